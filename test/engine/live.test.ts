@@ -11,7 +11,7 @@ import type { JournalBatch } from '../../electron/contract/journal.ts';
 import type { ClusterView, Operation, TimelineEvent } from '../../electron/contract/model.ts';
 import { type SeriesBatch, seriesKey } from '../../electron/contract/series.ts';
 import type { EngineResources } from '../../electron/engine/engine.ts';
-import { isolate } from '../../electron/engine/picture/partitions.ts';
+import { isolate } from '../../electron/contract/partitions.ts';
 import { until } from '../fixtures/until.ts';
 import {
   buildResources,

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { DemoCluster } from '../../electron/cli/demo/endpoints.ts';
 import { pause, Writer } from '../../electron/cli/demo/writer.ts';
 import type { ClusterView, Link } from '../../electron/contract/model.ts';
-import { between, majoritiesRing } from '../../electron/engine/picture/partitions.ts';
+import { between, majoritiesRing } from '../../electron/contract/partitions.ts';
 import {
   buildResources,
   cleanUp,

@@ -6,7 +6,7 @@ import { pino } from 'pino';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Action } from '../../contract/actions.ts';
 import type { Operation } from '../../contract/model.ts';
-import { between } from '../picture/partitions.ts';
+import { between } from '../../contract/partitions.ts';
 import { NOW, nodeIdOf, situationExample } from '../picture/situation-example.ts';
 import { FleetStore } from '../store/store.ts';
 import { Operations } from '../operations/operations.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { type Action, consequenceSchema } from '../../contract/actions.ts';
-import { between, bridge, isolate } from '../picture/partitions.ts';
+import { between, bridge, isolate } from '../../contract/partitions.ts';
 import { type Change, type Example, nodeIdOf, situationExample } from '../picture/situation-example.ts';
 import { consequenceOf } from './consequence.ts';
 

@@ -7,7 +7,7 @@ import type { ActiveFault, Link } from '../../../cluster-node/contract/fault.ts'
 import type { FaultView } from '../../contract/model.ts';
 import { AgentError } from '../agents/agent-error.ts';
 import { CutLinks } from '../picture/links.ts';
-import { isolate } from '../picture/partitions.ts';
+import { isolate } from '../../contract/partitions.ts';
 import { pictureOf } from '../picture/picture.ts';
 import { holdingFaults, type MemberDesired, type Situation } from '../picture/situation.ts';
 import { counted, listed } from '../picture/wording.ts';

@@ -12,7 +12,7 @@ import type { AgentChannel } from '../agents/agent-link.ts';
 import { Agents, agentTarget } from '../agents/agents.ts';
 import { LineReader } from '../agents/line-reader.ts';
 import { FaultLedger } from '../faults/ledger.ts';
-import { isolate } from '../picture/partitions.ts';
+import { isolate } from '../../contract/partitions.ts';
 import { pictureOf } from '../picture/picture.ts';
 import { type Change, NOW, nodeIdOf, situationExample } from '../picture/situation-example.ts';
 import { asFounder } from '../store/records.ts';

@@ -3,7 +3,7 @@ import type { Link, PartitionFault } from '../../../cluster-node/contract/fault.
 import { type FaultNature, mustBite } from '../faults/plan/fault-state.ts';
 import { partitionTitle } from '../faults/plan/fault-title.ts';
 import type { OperationRun } from '../operations/operations.ts';
-import { isolate } from '../picture/partitions.ts';
+import { isolate } from '../../contract/partitions.ts';
 import { type Course, courseNow, outlookAt } from '../picture/outlook.ts';
 import { type MemberPicture, type Picture, pictureOf } from '../picture/picture.ts';
 import { counted, listed } from '../picture/wording.ts';

@@ -2,7 +2,7 @@
 import type { Link } from '../../../cluster-node/contract/fault.ts';
 import type { Action } from '../../contract/actions.ts';
 import type { Random } from '../checker/random.ts';
-import * as partitions from '../picture/partitions.ts';
+import * as partitions from '../../contract/partitions.ts';
 import type { MemberPicture, Picture } from '../picture/picture.ts';
 import { parseDuration } from './duration.ts';
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { healthOf } from './health.ts';
-import { isolate } from './partitions.ts';
+import { isolate } from '../../contract/partitions.ts';
 import { pictureOf } from './picture.ts';
 import { type Change, type Example, situationExample } from './situation-example.ts';
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { CutLinks, outlookOf, quorumSize } from './links.ts';
-import { between, bridge, isolate, majoritiesRing, mute } from './partitions.ts';
+import { between, bridge, isolate, majoritiesRing, mute } from '../../contract/partitions.ts';
 
 const five = [1, 2, 3, 4, 5];
 

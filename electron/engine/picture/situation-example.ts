@@ -3,7 +3,7 @@
 import { ballotOf } from '../../../cluster-node/contract/ballot.ts';
 import type { NodeSample, ServiceState } from '../../../cluster-node/contract/sample.ts';
 import type { FaultView } from '../../contract/model.ts';
-import { between } from './partitions.ts';
+import { between } from '../../contract/partitions.ts';
 import type { NodeObservation, Situation } from './situation.ts';
 
 export const NOW = 1_700_000_000_000;

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { ActiveFault } from '../../../../cluster-node/contract/fault.ts';
 import { type KnownFault, mustBite, newFault, notInjected, recalledFault, settled, withNode } from './fault-state.ts';
-import { isolate, mute } from '../../picture/partitions.ts';
+import { isolate, mute } from '../../../contract/partitions.ts';
 
 const T = 1_700_000_000_000;
 const ttlMs = 10_000;

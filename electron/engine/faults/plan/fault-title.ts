@@ -1,6 +1,6 @@
 /** Describes a partition by its groups, or link by link if there are none. */
 import type { Link } from '../../../../cluster-node/contract/fault.ts';
-import { between } from '../../picture/partitions.ts';
+import { between } from '../../../contract/partitions.ts';
 
 const MAX_LISTED_LINKS = 6;
 

@@ -2,7 +2,7 @@
  * Computes partitions as sets of directed links between member slots. A node drops outgoing and incoming messages on
  * a cut link. So a link stays cut as long as one of its two nodes holds the fault.
  */
-import type { Link } from '../../../cluster-node/contract/fault.ts';
+import type { Link } from '../../cluster-node/contract/fault.ts';
 
 /** All links between members of different groups, in both directions. Members without a group keep their links. */
 export function between(groups: readonly (readonly number[])[]): Link[] {
