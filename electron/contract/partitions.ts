@@ -1,6 +1,6 @@
 /**
- * Computes partitions as sets of directed links between member slots. A node drops outgoing and incoming messages on
- * a cut link. So a link stays cut as long as one of its two nodes holds the fault.
+ * Typical partitions as directed links between member slots, for the console, the command line and drills. Names follow
+ * Jepsen's nemeses and Ng et al., "Omni-Paxos: Breaking the Barriers of Partial Connectivity", 2023.
  */
 import type { Link } from '../../cluster-node/contract/fault.ts';
 
@@ -51,4 +51,64 @@ export function majoritiesRing(members: readonly number[]): Link[] {
 /** Messages from `from` are dropped. It still receives those of the others. */
 export function mute(from: number, members: readonly number[]): Link[] {
   return members.filter((member) => member !== from).map((to) => ({ from, to }));
+}
+
+/** Messages to `to` are dropped. The others still receive its own. */
+export function deafen(to: number, members: readonly number[]): Link[] {
+  return members.filter((member) => member !== to).map((from) => ({ from, to }));
+}
+
+/** Each member reaches only its neighbours in the list. */
+export function chain(members: readonly number[]): Link[] {
+  return members.flatMap((from, at) =>
+    members.filter((_, otherAt) => Math.abs(at - otherAt) > 1).map((to) => ({ from, to })),
+  );
+}
+
+interface Layout {
+  readonly members: readonly number[];
+  /** null: none is known. */
+  readonly leader: number | null;
+  /** The members that the partition is about. They keep their links to each other. */
+  readonly targets?: readonly number[];
+}
+
+const NO_LEADER = 'nobody is known to lead';
+
+function othersOf({ members, targets = [] }: Layout): number[] {
+  return members.filter((member) => !targets.includes(member));
+}
+
+/** A shape that needs targets. Without any, it is about the leader. */
+function around(shape: (targets: readonly number[], others: readonly number[]) => Link[]) {
+  return (layout: Layout) => {
+    const targets = layout.targets ?? (layout.leader === null ? null : [layout.leader]);
+    return targets === null ? NO_LEADER : shape(targets, othersOf({ ...layout, targets }));
+  };
+}
+
+const shapes = {
+  isolate: around((targets, others) => between([targets, others])),
+  mute: around((targets, others) => targets.flatMap((target) => mute(target, others))),
+  deafen: around((targets, others) => targets.flatMap((target) => deafen(target, others))),
+  /** Targets fill the smaller half first. */
+  halves: (layout) => halves([...othersOf(layout), ...(layout.targets ?? [])]),
+  'leader-in-minority': ({ members, leader }) => (leader === null ? NO_LEADER : leaderInMinority(leader, members)),
+  bridge: around((_, others) => halves(others)),
+  ring: ({ members }) => majoritiesRing(members),
+  /** The chain begins with the targets. */
+  chain: (layout) => chain([...(layout.targets ?? []), ...othersOf(layout)]),
+  all: ({ members }) => between(members.map((member) => [member])),
+} satisfies Record<string, (layout: Layout) => Link[] | string>;
+
+export type PartitionName = keyof typeof shapes;
+export const partitionNames = Object.keys(shapes) as PartitionName[];
+
+/** The links of a partition, or a sentence that says why there are none. */
+export function namedPartition(name: PartitionName, layout: Layout): Link[] | string {
+  const links = shapes[name](layout);
+  if (links.length > 0) return links;
+  const count = layout.members.length;
+  if (count > 1 && othersOf(layout).length === 0) return 'all nodes are targets, so none is left for the other side';
+  return `${count === 1 ? '1 node is' : `${count} nodes are`} too few for this`;
 }

@@ -1,0 +1,62 @@
+/** Finds the nodes that a fault is aimed at, by role or by name, for the console, the command line and drills. */
+import type { NodeView } from './model.ts';
+
+type Target = Pick<NodeView, 'nodeId' | 'name' | 'memberSlot' | 'standing'>;
+
+interface Candidates<N extends Target> {
+  readonly nodes: readonly N[];
+  /** Member slot. null: no leader is known. */
+  readonly leader: number | null;
+  /** Roles select only nodes that run. */
+  readonly runs: (node: N) => boolean;
+  /** Chooses among nodes that fit equally well. The list is never empty. */
+  readonly pick: (choices: readonly N[]) => N;
+}
+
+export const targetRoles = ['leader', 'follower', 'any', 'minority', 'majority', 'all'] as const;
+
+/**
+ * `text` lists roles, names or ids, separated by commas. A name wins over a role, and "follower,follower" selects two
+ * nodes. Returns a sentence if there are no such nodes.
+ */
+export function findTargets<N extends Target>(text: string, among: Candidates<N>): N[] | string {
+  const found = new Set<N>();
+  for (const word of text.split(',').map((part) => part.trim())) {
+    const named = among.nodes.find(({ name, nodeId }) => word === name || word === nodeId);
+    const nodes = named ? [named] : withRole(word, among, found);
+    if (typeof nodes === 'string') return nodes;
+    for (const node of nodes) found.add(node);
+  }
+  return [...found];
+}
+
+function withRole<N extends Target>(role: string, among: Candidates<N>, taken: ReadonlySet<N>): N[] | string {
+  const running = among.nodes.filter(among.runs);
+  const leader = running.find(({ memberSlot }) => memberSlot === among.leader);
+  const free = running.filter((node) => !taken.has(node));
+  const followers = free.filter((node) => node !== leader && node.standing === 'voter');
+  const voters = among.nodes.filter(({ standing }) => standing === 'voter').length;
+  const quorum = Math.floor(voters / 2) + 1;
+  const fill = (count: number, choices: readonly N[], chosen: N[] = []) => {
+    if (chosen.length + choices.length < count)
+      return count === 1 ? 'no such node runs' : `too few nodes run for a ${role} of ${count}`;
+    while (chosen.length < count) chosen.push(among.pick(choices.filter((node) => !chosen.includes(node))));
+    return chosen;
+  };
+  switch (role) {
+    case 'leader':
+      return leader ? [leader] : 'nobody is known to lead';
+    case 'follower':
+      return fill(1, followers);
+    case 'any':
+      return fill(1, free);
+    case 'minority':
+      return voters > quorum ? fill(voters - quorum, followers) : 'fewer than 3 voters have no minority';
+    case 'majority':
+      return fill(quorum, followers, leader ? [leader] : []);
+    case 'all':
+      return running.length > 0 ? running : 'no node runs';
+    default:
+      return `there is no node "${role}"; nodes are ${among.nodes.map(({ name }) => name).join(', ')}; roles are ${targetRoles.join(', ')}`;
+  }
+}
