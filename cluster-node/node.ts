@@ -8,7 +8,7 @@ import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
 import type { AdminServer } from './api/admin.ts';
-import { type ClientServer, createClientServer } from './api/client-server.ts';
+import { type ClientServer, createClientServer, defaultClientBounds } from './api/client-server.ts';
 import { VERSION } from './basics/version.ts';
 import type { MemberSlot, Slot } from './contract/ballot.ts';
 import { quorumSizesOf } from './contract/configuration.ts';
@@ -158,7 +158,8 @@ export class SynodNode {
       memory: this.#memory,
       handover: this.#handover,
     });
-    this.#clients = createClientServer(this.#port, loaded.clientTls);
+    const progressMs = config.watchProgressMs ?? defaultClientBounds.progressMs;
+    this.#clients = createClientServer(this.#port, loaded.clientTls, { ...defaultClientBounds, progressMs });
     parts.diskEvents.on('durable', (upTo, tookMs) => this.#onDurable(upTo, tookMs));
     parts.diskEvents.on('stalled', (isStalled, error) => {
       this.#logDisk.onStalled(isStalled, error);

@@ -5,6 +5,7 @@
  */
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import tls from 'node:tls';
+import { DEFAULT_WATCH_PROGRESS_MS } from '../contract/cluster-settings.ts';
 import { etcdErrors } from '../machine/errors.ts';
 import { Newcomers } from '../net/newcomers.ts';
 import { authMethods } from './auth-service.ts';
@@ -73,8 +74,7 @@ export const defaultClientBounds: ClientBounds = {
   connections: 2048,
   newcomers: 1024,
   newcomerMs: 5000,
-  // As etcd does it.
-  progressMs: 600_000,
+  progressMs: DEFAULT_WATCH_PROGRESS_MS,
 };
 
 export function createClientServer(

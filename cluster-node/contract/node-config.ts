@@ -2,6 +2,7 @@
  * A node's configuration file, `config.json` in the node's folder: written by the engine at provisioning, read once at start.
  */
 import * as z from 'zod';
+import { clusterSettingsSchema } from './cluster-settings.ts';
 import { nodeLayout } from './host-layout.ts';
 
 const port = z.number().int().min(1).max(65535);
@@ -82,6 +83,7 @@ export const nodeConfigSchema = z
       .object({ driftRatio: z.number().min(0).max(0.5) })
       .nullable()
       .default(null),
+    ...clusterSettingsSchema.shape,
   })
   .refine((config) => [...config.members, config.joining].some((member) => member?.nodeId === config.nodeId), {
     message: 'nodeId is neither among the members nor joining',

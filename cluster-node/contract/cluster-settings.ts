@@ -1,0 +1,65 @@
+/**
+ * Settings that an operator chooses for all nodes of a cluster. Each may be absent, and none changes how a log entry is
+ * executed. So nodes with different settings, or of a release that ignores them, work together.
+ */
+import * as z from 'zod';
+
+const HOUR_MS = 3_600_000;
+
+/** Addresses that every host has: loopback, and all interfaces. */
+export const listenAddresses = ['127.0.0.1', '::1', '0.0.0.0', '::'] as const;
+
+const autoCompactionSchema = z.discriminatedUnion('mode', [
+  z.object({
+    mode: z.literal('periodic'),
+    retentionMs: z
+      .number()
+      .int()
+      .min(1000)
+      .max(365 * 24 * HOUR_MS),
+  }),
+  z.object({ mode: z.literal('revision'), revisions: z.number().int().min(1) }),
+]);
+export type AutoCompaction = z.infer<typeof autoCompactionSchema>;
+
+export const clusterSettingsSchema = z.object({
+  /** How much history the leader keeps when it compacts. Absent: only clients compact. */
+  autoCompaction: autoCompactionSchema.optional(),
+  /** Most memory for keys, history and leases. Absent: what the host can spare, which also caps a higher quota. */
+  quotaBytes: z
+    .number()
+    .int()
+    .min(8 * 2 ** 20)
+    .optional(),
+  /** Interval of progress notices to idle watchers that ask for them. Absent: `DEFAULT_WATCH_PROGRESS_MS`. */
+  watchProgressMs: z
+    .number()
+    .int()
+    .min(100)
+    .max(24 * HOUR_MS)
+    .optional(),
+  /** Serves health and metrics in plain HTTP, without client certificates. Absent: off. */
+  listenMetrics: z
+    .object({
+      /** Absent: the node's own address. */
+      address: z.enum(listenAddresses).optional(),
+      port: z.number().int().min(1024).max(65535),
+    })
+    .optional(),
+});
+export type ClusterSettings = z.infer<typeof clusterSettingsSchema>;
+
+/** As in etcd. */
+export const DEFAULT_WATCH_PROGRESS_MS = 600_000;
+
+/** What a cluster is created with, unless the operator chooses otherwise. */
+export const newClusterSettings: ClusterSettings = { autoCompaction: { mode: 'periodic', retentionMs: HOUR_MS } };
+
+/** Where the node at `nodeAddress` serves health and metrics without certificates. null: nowhere. */
+export function metricsListenerOf(
+  settings: ClusterSettings | undefined,
+  nodeAddress: string,
+): { readonly address: string; readonly port: number } | null {
+  const wanted = settings?.listenMetrics;
+  return wanted === undefined ? null : { address: wanted.address ?? nodeAddress, port: wanted.port };
+}
