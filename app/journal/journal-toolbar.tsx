@@ -8,7 +8,7 @@ import { IconAction } from '../ui/icon-action.tsx';
 import { Segmented } from '../ui/segmented.tsx';
 import { plural } from '../words/format.ts';
 import type { LineFilter } from './filter.ts';
-import { parseMoment } from './moment.ts';
+import { parseMoment } from '../words/moment.ts';
 
 const levels = [
   { value: 0, label: 'All' },

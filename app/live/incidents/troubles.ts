@@ -4,7 +4,7 @@ import type { HostHealthSummary } from '../../../electron/contract/health.ts';
 import type { ClusterView, HostView, NodeView } from '../../../electron/contract/model.ts';
 import { formatRoute } from '../../route/route.ts';
 import { listed } from '../../words/format.ts';
-import { type ToldReasons, tellOnce } from '../one-computer.ts';
+import { type ToldReasons, tellOnce } from '../../../electron/contract/one-computer.ts';
 
 export interface Trouble {
   /** Identifies the trouble for as long as it lasts. */

@@ -6,7 +6,7 @@
 import { type Metric, metricsOf, type SubjectKind, subjectKindOf, subjectKinds } from '../../contract/metrics.ts';
 import type { History } from './history.ts';
 import { everySecond, keptStretch } from './query.ts';
-import { plain } from './rings/downsample.ts';
+import { plain } from '../../contract/downsample.ts';
 import type { Columns } from './rings/rings.ts';
 import type { Tier } from './store/tiers.ts';
 

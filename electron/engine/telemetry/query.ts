@@ -1,7 +1,7 @@
 /** Answers queries for any period: from memory, from the file, or both. */
 import type { HistoryBatch, HistoryQuestion } from '../../contract/history.ts';
 import type { History } from './history.ts';
-import { downsample, type RawColumns } from './rings/downsample.ts';
+import { downsample, type RawColumns } from '../../contract/downsample.ts';
 import { OLDEST_SECONDS, SECONDS, type Tier, tierFor } from './store/tiers.ts';
 
 /**

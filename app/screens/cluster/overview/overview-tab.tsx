@@ -12,7 +12,7 @@ import { LogLanes } from './log-lanes.tsx';
 import { NodeClaims } from './node-claims.tsx';
 
 /** Loaded lazily, because the first screen does not need recharts. */
-const ClusterCharts = lazy(() => import('./cluster-charts.tsx'));
+const ClusterCharts = lazy(() => import('../../../charts/cluster/cluster-charts.tsx'));
 
 export function OverviewTab({ cluster }: { cluster: ClusterView }) {
   // The lower part is rendered later, so that no single frame renders everything.

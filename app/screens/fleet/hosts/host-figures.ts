@@ -2,7 +2,7 @@
 import type { HostHealthSummary } from '../../../../electron/contract/health.ts';
 import type { ClusterView, HostView, NodeView } from '../../../../electron/contract/model.ts';
 import { knownOfHost, knownOfNode } from '../../../live/last-known.ts';
-import { type ToldReasons, tellOnce } from '../../../live/one-computer.ts';
+import { type ToldReasons, tellOnce } from '../../../../electron/contract/one-computer.ts';
 
 export interface HostFigures {
   readonly host: HostView;

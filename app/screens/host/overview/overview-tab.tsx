@@ -8,7 +8,7 @@ import { HostFigures } from './host-figures.tsx';
 import { HostNodes } from './host-nodes.tsx';
 
 /** Loaded lazily, because the first screen does not need recharts. */
-const HostCharts = lazy(() => import('./host-charts.tsx'));
+const HostCharts = lazy(() => import('../../../charts/host-charts.tsx'));
 
 /** `details` null: not loaded. */
 export function OverviewTab(props: { host: HostView; health: HostHealthSummary | null; details: HostHealth | null }) {

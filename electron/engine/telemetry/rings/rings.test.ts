@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { Random } from '../../checker/random.ts';
 import { ratePerSecond } from '../rates.ts';
-import { downsample, type RawColumns } from './downsample.ts';
+import { downsample, type RawColumns } from '../../../contract/downsample.ts';
 import { Frame } from './frame.ts';
 import { Rings } from './rings.ts';
 

@@ -1,7 +1,7 @@
-import { highlightedGroup } from '../../../charts/highlight.ts';
-import { useStore } from '../../../state/store.ts';
-import { cn } from '../../../ui/class-names.ts';
-import { Swatch } from '../../../ui/swatch.tsx';
+import { highlightedGroup } from '../highlight.ts';
+import { useStore } from '../../state/store.ts';
+import { cn } from '../../ui/class-names.ts';
+import { Swatch } from '../../ui/swatch.tsx';
 import type { ChartedMember } from './chart-lines.ts';
 
 /** Highlights the lines of one node in all charts, so that they can be told apart without colour. */

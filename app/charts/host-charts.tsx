@@ -1,15 +1,15 @@
 /** The charts of a host. The nodes' fsync latency is shown together with that of their disk. */
 import { memo, useMemo } from 'react';
-import { diskSubject } from '../../../../electron/contract/metrics.ts';
-import type { HostView } from '../../../../electron/contract/model.ts';
-import { type ChartLine, seriesOf } from '../../../charts/chart-line.ts';
-import { ChartPanel } from '../../../charts/chart-panel.tsx';
-import { TimeChart } from '../../../charts/time-chart.tsx';
-import { fleet } from '../../../live/fleet.ts';
-import { knownOfHost } from '../../../live/last-known.ts';
-import { useStore } from '../../../state/store.ts';
-import { nodeColour } from '../../../ui/node-colour.ts';
-import { formatBytes, formatMs, formatPercent } from '../../../words/format.ts';
+import { diskSubject } from '../../electron/contract/metrics.ts';
+import type { HostView } from '../../electron/contract/model.ts';
+import { type ChartLine, seriesOf } from './chart-line.ts';
+import { ChartPanel } from './chart-panel.tsx';
+import { TimeChart } from './time-chart.tsx';
+import { fleet } from '../live/fleet.ts';
+import { knownOfHost } from '../live/last-known.ts';
+import { useStore } from '../state/store.ts';
+import { nodeColour } from '../ui/node-colour.ts';
+import { formatBytes, formatMs, formatPercent } from '../words/format.ts';
 
 interface Charted {
   readonly hostId: string;

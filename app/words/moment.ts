@@ -1,6 +1,6 @@
 /** Parses a time that an operator typed. */
 import { timeZone } from '../state/preferences.ts';
-import { formatDate } from '../words/format.ts';
+import { formatDate } from './format.ts';
 
 const unitMs = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 } as const;
 

@@ -1,8 +1,8 @@
 /** The lines of a cluster's charts. */
-import { clusterMetrics, type HostMetric, type NodeMetric, seriesKey } from '../../../../electron/contract/series.ts';
-import { type ChartLine, seriesOf } from '../../../charts/chart-line.ts';
-import { figureAt, type Row, rowsOf } from '../../../live/rows.ts';
-import { nodeColour } from '../../../ui/node-colour.ts';
+import { clusterMetrics, type HostMetric, type NodeMetric, seriesKey } from '../../../electron/contract/series.ts';
+import { type ChartLine, seriesOf } from '../chart-line.ts';
+import { figureAt, type Row, rowsOf } from '../../live/rows.ts';
+import { nodeColour } from '../../ui/node-colour.ts';
 
 export interface ChartedMember {
   readonly memberSlot: number;

@@ -1,10 +1,10 @@
 /** The charts of a cluster, from writes and latency down to the disks of its hosts. */
 import { memo, useMemo } from 'react';
-import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { ChartPanel } from '../../../charts/chart-panel.tsx';
-import { TimeChart } from '../../../charts/time-chart.tsx';
-import { useHosts } from '../../../live/fleet.ts';
-import { formatCompact, formatMs, formatPercent } from '../../../words/format.ts';
+import type { ClusterView } from '../../../electron/contract/model.ts';
+import { ChartPanel } from '../chart-panel.tsx';
+import { TimeChart } from '../time-chart.tsx';
+import { useHosts } from '../../live/fleet.ts';
+import { formatCompact, formatMs, formatPercent } from '../../words/format.ts';
 import { type ChartedMember, linesOf, recordedSeries, withLag } from './chart-lines.ts';
 import { LeaderLanes } from './leader-lanes.tsx';
 import { NodeHighlight } from './node-highlight.tsx';

@@ -1,6 +1,6 @@
 /** Several hosts can be the same computer, as in the lab. Their common problems are shown once, not once per host. */
-import type { HealthReason, HostHealthSummary } from '../../electron/contract/health.ts';
-import type { HostView } from '../../electron/contract/model.ts';
+import type { HealthReason, HostHealthSummary } from './health.ts';
+import type { HostView } from './model.ts';
 
 export interface ToldReasons {
   /** The reasons that no earlier host has shown. */

@@ -4,7 +4,9 @@
  * spike of one second stays visible (a mean would hide slow syncs), and all series share one time axis. If a series
  * has no values in one half of an interval, that row stays unknown.
  */
-import type { Columns } from './rings.ts';
+import type { SeriesBatch } from './series.ts';
+
+type Columns = Pick<SeriesBatch, 'atUnixMs' | 'series'>;
 
 /** Series with a common time axis. NaN: unknown. */
 export interface RawColumns {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import type { HealthReason } from '../../electron/contract/health.ts';
-import type { HostView } from '../../electron/contract/model.ts';
+import type { HealthReason } from './health.ts';
+import type { HostView } from './model.ts';
 import { tellOnce } from './one-computer.ts';
 
 const reason = (subject: string): HealthReason => ({ level: 'warn', subject, text: 'It is busy.', nextStep: '' });

@@ -1,11 +1,11 @@
 /** The leader over time, as seen by the majority and by each node, so that disagreements are visible. */
 import { memo } from 'react';
-import { formatBallot } from '../../../../electron/contract/model.ts';
-import { panelColumns, pointedAt, useShownRecording } from '../../../charts/chart-context.ts';
-import { LeaderRibbon } from '../../../charts/leader-ribbon.tsx';
-import { figureAt, type Row, rowAt } from '../../../live/rows.ts';
-import { useStore } from '../../../state/store.ts';
-import { cn } from '../../../ui/class-names.ts';
+import { formatBallot } from '../../../electron/contract/model.ts';
+import { panelColumns, pointedAt, useShownRecording } from '../chart-context.ts';
+import { LeaderRibbon } from '../leader-ribbon.tsx';
+import { figureAt, type Row, rowAt } from '../../live/rows.ts';
+import { useStore } from '../../state/store.ts';
+import { cn } from '../../ui/class-names.ts';
 import type { ChartedMember } from './chart-lines.ts';
 
 export const LeaderLanes = memo(function LeaderLanes(props: { clusterId: string; members: readonly ChartedMember[] }) {
