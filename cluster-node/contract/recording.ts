@@ -1,0 +1,176 @@
+/**
+ * What a node's flight recorder keeps: docs/flight-recorder.md. A figure that could not be read is null, never zero.
+ * Files and pages hold figures by position, so add new ones at the end of their list.
+ */
+import * as z from 'zod';
+
+/** How the values of several seconds become one. */
+export type Combination = 'last' | 'max' | 'mean' | 'sum';
+
+export const nodeFigures = {
+  /** Member slot; 0: none. */
+  believedLeader: 'last',
+  leaderBallot: 'last',
+  /** 1: the node is connected with a quorum, both ways. 0: it is not. */
+  hasQuorum: 'mean',
+  decidedUpTo: 'last',
+  appliedUpTo: 'last',
+  /** Requests of this node's own clients. Failed writes were refused or timed out. */
+  writes: 'sum',
+  reads: 'sum',
+  failedWrites: 'sum',
+  requestBytes: 'sum',
+  pendingRequests: 'max',
+  undecidedSlots: 'max',
+  commitP50Ms: 'mean',
+  commitP99Ms: 'max',
+  fsyncP50Ms: 'mean',
+  fsyncP99Ms: 'max',
+  /** Includes a sync that has not ended yet. */
+  longestSyncMs: 'max',
+  /** 1: the log has no room. */
+  isDiskFull: 'max',
+  /** 1: the node refuses puts to save its memory. */
+  isMemoryShort: 'max',
+  /** By how much the event loop's ticks came late: in all, and the worst one. */
+  lateMs: 'sum',
+  longestPauseMs: 'max',
+  /** How long the main thread ran, and how long it was ready and got no CPU. */
+  cpuRunMs: 'sum',
+  cpuWaitMs: 'sum',
+  dataBytes: 'last',
+  residentBytes: 'max',
+  heapUsedRatio: 'max',
+  // Figures of the host follow.
+  cpuRatio: 'mean',
+  /** Share of the CPUs' time that the hypervisor took. */
+  stolenRatio: 'mean',
+  load1: 'mean',
+  memoryUsedRatio: 'max',
+  /** Processes that the kernel has killed for lack of memory since it booted. */
+  oomKills: 'last',
+  tcpRetransmits: 'sum',
+  diskUsedRatio: 'max',
+  /** Mean time of a write and of a cache flush on the device that holds the data. */
+  deviceWriteMs: 'mean',
+  deviceFlushMs: 'mean',
+  deviceBusyRatio: 'mean',
+} as const satisfies Record<string, Combination>;
+export type NodeFigure = keyof typeof nodeFigures;
+
+/** What a node measures of each other member. */
+export const peerFigures = {
+  /** Longest time without a heartbeat from it. The silence may have begun in an earlier interval. */
+  silentMs: 'max',
+  heartbeats: 'sum',
+  /** Heartbeats that never came although a later one did. */
+  lostHeartbeats: 'sum',
+  roundTripMs: 'mean',
+  /** What the peer says of its own disk. A node with a bad disk may be unable to record that itself. */
+  syncMs: 'max',
+  isDiskFull: 'max',
+} as const satisfies Record<string, Combination>;
+export type PeerFigure = keyof typeof peerFigures;
+
+const figure = z.number().nullable().default(null);
+const namesOf = <Name extends string>(figures: Record<Name, Combination>) => Object.keys(figures) as Name[];
+
+/** An object with one value for each figure. */
+export function mapFigures<Name extends string, Value>(
+  figures: Record<Name, Combination>,
+  valueFor: (name: Name, position: number) => Value,
+): Record<Name, Value> {
+  return Object.fromEntries(namesOf(figures).map((name, at) => [name, valueFor(name, at)])) as Record<Name, Value>;
+}
+
+/** Covers the `spanMs` that end at `atUnixMs`: a second, ten seconds, or longer if the process stood still. */
+export const recordedSampleSchema = z.object({
+  atUnixMs: z.number(),
+  spanMs: z.number(),
+  ...mapFigures(nodeFigures, () => figure),
+  peers: z.array(z.object({ memberSlot: z.number(), ...mapFigures(peerFigures, () => figure) })),
+});
+export type RecordedSample = z.infer<typeof recordedSampleSchema>;
+export type Measurement = Omit<RecordedSample, 'atUnixMs'>;
+
+const valuesSchema = z.array(z.number().nullable());
+/** A measurement without its names: the span, the node's figures, and each peer's member slot and figures. */
+export const packedSchema = z.tuple([z.number(), valuesSchema, z.array(z.tuple([z.number(), valuesSchema]))]);
+export type Packed = z.infer<typeof packedSchema>;
+
+export function pack(measured: Measurement): Packed {
+  const short = (value: number | null) =>
+    value === null || Number.isInteger(value) ? value : Math.round(value * 1000) / 1000;
+  return [
+    Math.round(measured.spanMs),
+    namesOf(nodeFigures).map((name) => short(measured[name])),
+    measured.peers.map((peer) => [peer.memberSlot, namesOf(peerFigures).map((name) => short(peer[name]))]),
+  ];
+}
+
+export function unpack(atUnixMs: number, [spanMs, values, peers]: Packed): RecordedSample {
+  return {
+    atUnixMs,
+    spanMs,
+    ...mapFigures(nodeFigures, (_, at) => values[at] ?? null),
+    peers: peers.map(([memberSlot, own]) => ({ memberSlot, ...mapFigures(peerFigures, (_, at) => own[at] ?? null) })),
+  };
+}
+
+/** How a run of the node ended. `failed`: it ended itself with an error. `killed`: it ended without a word. */
+export const runEndSchema = z.object({
+  way: z.enum(['stopped', 'failed', 'killed', 'outOfMemory', 'hostRestarted']).catch('killed'),
+  /** Follows the node's name: "was killed". */
+  text: z.string(),
+  /** Time since the last line of that run. */
+  agoMs: z.number(),
+});
+export type RunEnd = z.infer<typeof runEndSchema>;
+
+/** Events that only the recorder has. It also keeps every `NodeEvent`. */
+export type RecorderEventKind =
+  | 'runBegan'
+  | 'runEnded'
+  | 'slowSync'
+  | 'loopPaused'
+  | 'clockStepped'
+  | 'writesFailed'
+  | 'snapshotTaken'
+  | 'snapshotFetched'
+  | 'recordLost';
+
+export const recordedEventSchema = z.object({
+  /** For what took a while: its end. */
+  atUnixMs: z.number(),
+  /** A `RecorderEventKind`, a kind of `NodeEvent`, or a kind of a later release. */
+  kind: z.string(),
+  /** Follows the node's name. It holds no stored key or value. */
+  text: z.string(),
+  /** How long it took; for `clockStepped` the step, which is negative when the clock was set back. */
+  ms: z.number().optional(),
+  /** Of `runBegan`: how the run before ended, and the figure `oomKills`. */
+  lastRun: runEndSchema.optional(),
+  oomKills: z.number().nullable().optional(),
+  /** Of `runEnded`. */
+  exitCode: z.number().optional(),
+  /** Of a `NodeEvent`, as the admin socket gives them. */
+  boot: z.number().optional(),
+  sequence: z.number().optional(),
+  ballot: z.number().nullable().optional(),
+  memberSlot: z.number().nullable().optional(),
+});
+export type RecordedEvent = z.infer<typeof recordedEventSchema>;
+
+export const recordingRequestSchema = z.object({ fromUnixMs: z.number(), toUnixMs: z.number() });
+export type RecordingRequest = z.infer<typeof recordingRequestSchema>;
+
+/** Oldest first, on the host's present clock. */
+export const recordingPageSchema = z.object({
+  samples: z.array(z.tuple([z.number(), packedSchema])),
+  events: z.array(recordedEventSchema),
+  /** Where the next page begins; null: this is the last one. */
+  nextUnixMs: z.number().nullable(),
+  /** How the newest run ended; null: its process is still there, or nothing tells. */
+  lastRun: runEndSchema.nullable(),
+});
+export type RecordingPage = z.infer<typeof recordingPageSchema>;

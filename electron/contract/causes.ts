@@ -1,0 +1,118 @@
+/** Why a cluster behaved as it did in a stretch of time. All times are on the engine's clock. */
+import * as z from 'zod';
+import { recordedEventSchema, recordedSampleSchema, runEndSchema } from '../../cluster-node/contract/recording.ts';
+import { call } from './call.ts';
+import { faultSpanSchema } from './history.ts';
+import { clusterIdSchema, hostIdSchema, nodeIdSchema } from './model.ts';
+
+/** The last moment that a `Date` can hold. */
+const LATEST_UNIX_MS = 8.64e15;
+const stretch = { fromUnixMs: z.number(), toUnixMs: z.number() };
+
+/** What one node's flight recorder holds of a stretch, oldest first. */
+export const nodeRecordingSchema = z.object({
+  nodeId: nodeIdSchema,
+  name: z.string(),
+  memberSlot: z.number().int(),
+  hostId: hostIdSchema,
+  hostName: z.string(),
+  samples: z.array(recordedSampleSchema),
+  events: z.array(recordedEventSchema),
+  readAtUnixMs: z.number(),
+  /** How its newest run ended; null: its process was there at `readAtUnixMs`, or nothing tells. */
+  lastRun: runEndSchema.nullable(),
+  /** Why the record could not be read whole, and what to do; null: it was read. */
+  problem: z.string().nullable(),
+});
+export type NodeRecording = z.infer<typeof nodeRecordingSchema>;
+
+/** Everything that an explanation is computed from, as plain JSON. */
+export const factsSchema = z.object({
+  clusterId: clusterIdSchema,
+  ...stretch,
+  heartbeatMs: z.number(),
+  electionTimeoutMs: z.number(),
+  /** They begin some minutes before the stretch, which shows what is usual. */
+  nodes: z.array(nodeRecordingSchema),
+  /** What operators did through this console. `kind` is that of the operation. */
+  acts: z.array(
+    z.object({
+      kind: z.string(),
+      title: z.string(),
+      nodeId: nodeIdSchema.nullable(),
+      who: z.string(),
+      why: z.string().nullable(),
+      ...stretch,
+    }),
+  ),
+  faults: z.array(faultSpanSchema),
+});
+export type Facts = z.infer<typeof factsSchema>;
+
+export const evidenceSchema = z.object({
+  text: z.string(),
+  ...stretch,
+  /** Where to look: series of the history, the journal of a node, or the audit log. */
+  link: z.discriminatedUnion('kind', [
+    z.object({ kind: z.literal('chart'), keys: z.array(z.string()) }),
+    z.object({ kind: z.literal('journal'), nodeId: nodeIdSchema }),
+    z.object({ kind: z.literal('audit') }),
+  ]),
+});
+export type Evidence = z.infer<typeof evidenceSchema>;
+
+/** `cause` is a name from the table of causes, such as "slowDisk"; `title` is for people. */
+const consideredSchema = z.object({ cause: z.string(), title: z.string(), text: z.string() });
+
+export const findingSchema = consideredSchema.extend({
+  ...stretch,
+  /** Where the cause lay: both ends for a single link, none for a cause that is no host's fault. */
+  nodeIds: z.array(nodeIdSchema),
+  hostIds: z.array(hostIdSchema),
+  evidence: z.array(evidenceSchema),
+});
+export type Finding = z.infer<typeof findingSchema>;
+
+export const explanationSchema = z.object({
+  clusterId: clusterIdSchema,
+  ...stretch,
+  /** `quiet`: the records cover the stretch and show nothing wrong. `unknown`: they do not tell. */
+  verdict: z.enum(['explained', 'quiet', 'unknown']),
+  sentence: z.string(),
+  /** What clients noticed; null: nothing, as far as recorded. */
+  effect: evidenceSchema.nullable(),
+  /** The weightiest first. */
+  causes: z.array(findingSchema),
+  /** Causes that were considered, each with the figure that speaks against it. */
+  ruledOut: z.array(consideredSchema),
+  /** What the figures do not tell, in sentences. */
+  notKnown: z.array(z.string()),
+});
+export type Explanation = z.infer<typeof explanationSchema>;
+
+function isTimeZone(timeZone: string): boolean {
+  try {
+    return Boolean(new Intl.DateTimeFormat('en', { timeZone }));
+  } catch {
+    return false;
+  }
+}
+
+const moment = z.number().min(0).max(LATEST_UNIX_MS);
+export const explainQuestionSchema = z
+  .object({
+    clusterId: clusterIdSchema,
+    fromUnixMs: moment,
+    toUnixMs: moment,
+    /** For the times in sentences. Default: the engine's. */
+    timeZone: z.string().max(100).refine(isTimeZone, 'name a time zone such as Europe/Paris or UTC').optional(),
+  })
+  .refine(({ fromUnixMs, toUnixMs }) => fromUnixMs <= toUnixMs, {
+    message: 'the period must not end before it begins',
+  });
+export type ExplainQuestion = z.infer<typeof explainQuestionSchema>;
+
+export const causeCalls = {
+  /** Reads the flight recorders of the cluster's nodes, running or not. A host that does not answer is named in `notKnown`. */
+  explain: call.input(explainQuestionSchema).output(explanationSchema),
+};
