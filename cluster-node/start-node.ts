@@ -23,7 +23,7 @@ import { StateAudit } from './runtime/state/state-audit.ts';
 import { NodeMeters } from './runtime/telemetry/sample.ts';
 import { plantSeed, refuseLessThanSeed } from './runtime/birth/seed.ts';
 import { type InstalledState, Snapshots } from './runtime/state/snapshots.ts';
-import { noteVows } from './runtime/birth/vow-note.ts';
+import { noteGrants } from './runtime/birth/grant-note.ts';
 import { type EntryDamagedError, isNoSpace } from './storage/errors.ts';
 import { dropFetched, openSnapshotStore } from './storage/snapshot-store.ts';
 import { openStorage } from './storage/storage.ts';
@@ -160,8 +160,8 @@ async function prepare(
     onProgress: progress,
   });
   refuseLessThanSeed(loaded.seed, recovered.machine.appliedUpTo);
-  await noteVows(dataDir, leaseReadsOf(config)?.durationMs ?? 0, (milliseconds) => {
-    const doing = `it waits ${milliseconds} ms for the end of lease vows made before electionTimeoutMs or leaseReads was changed`;
+  await noteGrants(dataDir, leaseReadsOf(config)?.durationMs ?? 0, (milliseconds) => {
+    const doing = `it waits ${milliseconds} ms for the end of read leases granted before electionTimeoutMs or leaseReads was changed`;
     progress(doing);
     logger.info({ milliseconds }, doing);
     return sleep(milliseconds);

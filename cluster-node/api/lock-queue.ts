@@ -11,7 +11,7 @@ import { explain, fail } from './calls.ts';
 import type { NodePort } from './port.ts';
 
 const PROPOSAL_MS = 7000;
-/** Of a lease that the client did not bring: nobody renews it. */
+/** Length of the lease for a client that brought none. Nobody renews it. */
 const OWN_LEASE_SECONDS = 60n;
 
 export interface Place {

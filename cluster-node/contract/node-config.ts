@@ -24,7 +24,7 @@ export const memberAddressSchema = z.object({
 });
 export type MemberAddress = z.infer<typeof memberAddressSchema>;
 
-/** Milliseconds; also the longest that a lease vow lasts. */
+/** Milliseconds; also the longest that a read lease lasts. */
 export const MAX_ELECTION_TIMEOUT_MS = 60_000;
 
 export const nodeConfigSchema = z

@@ -32,7 +32,7 @@ export const nodeFigures = {
   isDiskFull: 'max',
   /** 1: the node refuses puts to save its memory. */
   isMemoryShort: 'max',
-  /** By how much the event loop's ticks came late: in all, and the worst one. */
+  /** Keyed by how much the event loop's ticks came late: in all, and the worst one. */
   lateMs: 'sum',
   longestPauseMs: 'max',
   /** How long the main thread ran, and how long it was ready and got no CPU. */

@@ -5,7 +5,7 @@
 import type { Ballot, MemberSlot, Slot } from '../contract/ballot.ts';
 import { type Accept, type Entry, MORE_ON_REQUEST, type Prepare } from '../contract/peer.ts';
 import { AnswerSizes } from './answer-sizes.ts';
-import type { LeaseVow } from './lease.ts';
+import type { LeaseGrant } from './lease.ts';
 import type { Membership } from './membership.ts';
 import type { Outbox } from './outbox.ts';
 import type { ReplicaLog } from './replica-log.ts';
@@ -32,7 +32,7 @@ interface Parts {
   readonly log: ReplicaLog;
   readonly rules: PaxosRules;
   readonly membership: Membership;
-  readonly vow: LeaseVow;
+  readonly grant: LeaseGrant;
   readonly maxBatchBytes: number;
   readonly heartbeatMs: number;
   /** The bounds of every leader. */
@@ -78,10 +78,10 @@ export class Acceptor {
     return configId >= this.#parts.membership.configId && ballot >= this.promised;
   }
 
-  /** Phase 1b. While a lease is vowed a higher ballot gets no answer yet; its candidate asks again every heartbeat. */
+  /** Phase 1b. While a lease is granted a higher ballot gets no answer yet; its candidate asks again every heartbeat. */
   onPrepare(from: MemberSlot, message: Prepare): void {
     if (!this.mayPromise(message)) return this.#refuse(from, message.ballot);
-    if (message.ballot > this.promised && this.#parts.vow.forbids(message.leaseReleased)) return;
+    if (message.ballot > this.promised && this.#parts.grant.forbids(message.leaseReleased)) return;
     if (message.ballot > this.promised) this.raise(message.ballot);
     this.#sendPromise(from, message);
   }

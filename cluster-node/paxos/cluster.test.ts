@@ -149,7 +149,7 @@ describe('a change of leader', () => {
     expect([1, 2, 3].map((member) => cluster.status(member).promised)).toEqual(ballots);
   });
 
-  it('is left to another candidate that a voter has promised more, while vows keep both waiting', () => {
+  it('is left to another candidate that a voter has promised more, while grants keep both waiting', () => {
     const cluster = new DiskCluster([1, 2, 3]);
     cluster.run(1000);
     const leader = cluster.leader();

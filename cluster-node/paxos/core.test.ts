@@ -361,7 +361,7 @@ describe('a follower', () => {
 });
 
 describe('client requests', () => {
-  it('wait for a leader for as long as vows to a dead one may keep others from leading, and four timeouts more', () => {
+  it('wait for a leader for as long as grants to a dead one may keep others from leading, and four timeouts more', () => {
     const leaseReads = { durationMs: 700, driftRatio: 0.01 };
     const core = new PaxosCore({ ...OPTIONS, leaseReads }, null);
     core.step({ kind: 'propose', request: { origin: 1, boot: 1, sequence: 1 }, value: Buffer.from('a write') }, 0);

@@ -24,7 +24,7 @@ import { HealthComparison } from './health-comparison.ts';
 import { Jitter } from './jitter.ts';
 import { Lag } from './lag.ts';
 import { Learner } from './learner.ts';
-import { LeaderLease, LeaseVow } from './lease.ts';
+import { LeaderLease, LeaseGrant } from './lease.ts';
 import { Membership } from './membership.ts';
 import { Outbox } from './outbox.ts';
 import { type Peer, Peers } from './peers.ts';
@@ -42,7 +42,7 @@ export class PaxosCore {
   readonly #membership: Membership;
   readonly #out: Outbox;
   readonly #log: ReplicaLog;
-  readonly #vow: LeaseVow;
+  readonly #grant: LeaseGrant;
   readonly #lease: LeaderLease;
   readonly #health: HealthComparison;
   readonly #peers: Peers;
@@ -74,12 +74,12 @@ export class PaxosCore {
     const peers = new Peers({ membership, rules, timeoutMs: options.electionTimeoutMs });
     this.#peers = peers;
     const lease = options.leaseReads ?? null;
-    const vow = new LeaseVow({ out, rules, lease }, recovered !== null);
-    this.#vow = vow;
+    const grant = new LeaseGrant({ out, rules, lease }, recovered !== null);
+    this.#grant = grant;
     const { heartbeatMs } = options;
     this.#lease = new LeaderLease({ out, rules, lease, membership, peers, heartbeatMs });
     const bounds = { maxBatchBytes, maxUndecidedSlots, maxUndecidedBytes, heartbeatMs };
-    this.#acceptor = new Acceptor({ out, log, rules, membership, vow, ...bounds }, promised);
+    this.#acceptor = new Acceptor({ out, log, rules, membership, grant, ...bounds }, promised);
     this.#health = new HealthComparison({ out, peers, membership, options });
     const jitter = new Jitter(options.seed ^ Math.imul(self, 0x9e3779b1));
     this.#election = new Election({ out, peers, options, jitter }, promised);
@@ -127,7 +127,7 @@ export class PaxosCore {
       peers,
       election: this.#election,
       confirmation: this.#confirmation,
-      vow,
+      grant,
       lease: this.#lease,
       health: this.#health,
       onNewLeader: () => this.#onNewLeader(),
@@ -333,7 +333,7 @@ export class PaxosCore {
     } else if (this.#election.leader === peer.member && this.#election.forget()) this.#election.hasNewView = true;
     const { decidedUpTo } = this.#log;
     const confirms = leads && leaderBallot === promised;
-    const leaseGrantedMs = leads ? this.#vow.grant(leaderBallot, promised) : 0;
+    const leaseGrantedMs = leads ? this.#grant.give(leaderBallot, promised) : 0;
     this.#out.send(peer.member, { kind: 'heartbeatReply', sequence, promised, decidedUpTo, confirms, leaseGrantedMs });
   }
 

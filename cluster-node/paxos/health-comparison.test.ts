@@ -80,7 +80,7 @@ describe('a leader that is ill', () => {
     expect(cluster.leader()).toBe(leader);
   });
 
-  it('does not throw leadership to and fro while members are ill by turns', () => {
+  it('does not keep moving leadership while members are ill by turns', () => {
     const { cluster } = led();
     let changes = 0;
     for (let round = 0; round < 10; round++) {

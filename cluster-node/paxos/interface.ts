@@ -36,7 +36,7 @@ export interface CoreOptions {
   /** Decided and applied slots kept in memory for peers that are a little behind; 4096 when left out. */
   readonly memorySlots?: number;
   /**
-   * Lets the leader answer reads without asking, while a quorum has vowed to promise no other ballot. null or left out: off. It
+   * Lets the leader answer reads without asking, while a quorum has granted it a lease. null or left out: off. It
    * must not be shorter (nor off) than in an earlier life that ended less than that life's duration ago.
    */
   readonly leaseReads?: LeaseReads | null;
@@ -66,7 +66,7 @@ export interface RecoveredState {
 export type DurableRecord =
   | { readonly kind: 'promised'; readonly ballot: Ballot }
   | { readonly kind: 'accepted'; readonly entry: Entry }
-  /** Knowledge, not a vow: may be lost in a crash without harm, so nothing waits for it. Entries up to it, or a snapshot, are on disk. */
+  /** Knowledge, not a vote: may be lost in a crash without harm, so nothing waits for it. Entries up to it, or a snapshot, are on disk. */
   | { readonly kind: 'decided'; readonly upTo: Slot };
 
 export type Input =

@@ -46,7 +46,7 @@ export class Learner {
   #asked: Question | null = null;
   /** Questions in a row that nobody answered in time. */
   #unanswered = 0;
-  /** The last one that brought nothing. Asked again at once it would go to and fro as fast as the network does. */
+  /** The last request that returned nothing. Repeating it at once would be a busy loop over the network. */
   #barren: Question | null = null;
   /** In this life. A snapshot may reach further than what the log recorded before: until it is recorded, the log does not give the rest. */
   #recordedUpTo: Slot = 0;

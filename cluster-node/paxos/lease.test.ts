@@ -53,7 +53,7 @@ describe('a leader with a lease', () => {
     expect(readNow(cluster, leader, 2)).toEqual({ isAnswered: true, sends: 0 });
   });
 
-  it('gives it up for good when it hands over, and the target need not wait for the vows to end', () => {
+  it('gives it up for good when it hands over, and the target need not wait for the grants to end', () => {
     const { cluster, leader, others } = led();
     const [target] = others;
     cluster.give(leader, { kind: 'transfer', target });
@@ -103,7 +103,7 @@ function readsStaleWhileShortened(rules: PaxosRules): boolean {
 }
 
 describe('while the duration is changed from member to member', () => {
-  it('a leader relies on no more than was vowed to it', () => {
+  it('a leader relies on no more than was granted to it', () => {
     expect(readsStaleWhileShortened(PAXOS_RULES)).toBe(false);
   });
 
@@ -115,7 +115,7 @@ describe('while the duration is changed from member to member', () => {
 });
 
 /**
- * Plays a third member that does not hear the leader: it asks the one that vowed for a promise, in the name of a hand-over by an
+ * Plays a third member that does not hear the leader: it asks the one that granted a lease for a promise, in the name of a hand-over by an
  * earlier leader, and if it gets it, has a value accepted there. Whether the leader, who hears nothing of that, still answers reads.
  */
 function readsPastAnother(rules: PaxosRules, heartbeatOfEarlier: boolean): boolean {
@@ -154,13 +154,13 @@ function readsPastAnother(rules: PaxosRules, heartbeatOfEarlier: boolean): boole
   return readNow(cluster, leader, 1).isAnswered;
 }
 
-describe('a vow', () => {
+describe('a grant', () => {
   it.each([true, false])('keeps its leader the only one who decides, an earlier one talking: %s', (talks) => {
     expect(readsPastAnother(PAXOS_RULES, talks)).toBe(false);
   });
 
   it('that ended when it was made would let a read miss what another decided', () => {
-    expect(readsPastAnother({ ...PAXOS_RULES, vowEnd: (nowMs) => nowMs }, false)).toBe(true);
+    expect(readsPastAnother({ ...PAXOS_RULES, grantEnd: (nowMs) => nowMs }, false)).toBe(true);
   });
 
   it('made to an earlier leader in place of the present one would, too: the earlier one has given its lease up', () => {
@@ -168,11 +168,11 @@ describe('a vow', () => {
   });
 });
 
-describe('a member that vowed', () => {
+describe('a member that granted a lease', () => {
   const prepare = (ballot: number, leaseReleased = 0) =>
     ({ kind: 'prepare', ballot, configId: 1, fromSlot: 1, leaseReleased }) as const;
 
-  it('answers no prepare until the vow has ended, and then does', () => {
+  it('answers no prepare until the grant has ended, and then does', () => {
     const { cluster, leader, others } = led();
     const [member, candidate] = others;
     const ballot = cluster.status(member).promised + 10 * 1024;
@@ -197,7 +197,7 @@ describe('a member that vowed', () => {
     expect(cluster.status(member).promised).toBe(ballot);
   });
 
-  it('keeps still for a full duration after a restart, since it may have vowed before', () => {
+  it('keeps still for a full duration after a restart, since it may have granted a lease before', () => {
     const { cluster, leader, others } = led();
     const [member, candidate] = others;
     cluster.isolate(leader);
@@ -209,7 +209,7 @@ describe('a member that vowed', () => {
     cluster.nowMs += LEASE.durationMs - 10;
     cluster.give(member, { kind: 'message', from: candidate, message: prepare(promised + 10 * 1024) });
     expect(cluster.status(member).promised).toBe(promised);
-    // Nor may a leader release it: the one it vowed to may be another than its disk tells.
+    // Nor may a leader release it: the one it granted it to may be another than its disk tells.
     cluster.give(member, { kind: 'message', from: candidate, message: prepare(promised + 10 * 1024, promised) });
     expect(cluster.status(member).promised).toBe(promised);
     cluster.nowMs += 10;

@@ -36,14 +36,14 @@ export class Outbox {
     this.#effects.push({ kind: 'persist', sequence: this.lastRecord, record });
   }
 
-  /** Sends at once: the message vows nothing that is not on disk already. */
+  /** Sends at once: the message reports nothing that is not on disk already. */
   send(to: MemberSlot, message: PeerMessage): void {
     this.#effects.push({ kind: 'send', to, message, afterDurable: 0 });
   }
 
-  /** Sends once everything persisted so far is on disk: the message is a vow. */
+  /** Sends once everything persisted so far is on disk: the message reports a vote. */
   sendDurable(to: MemberSlot, message: PeerMessage): void {
-    const mustWait = this.lastRecord > this.durableUpTo && this.#rules.isVow(message.kind);
+    const mustWait = this.lastRecord > this.durableUpTo && this.#rules.waitsForDisk(message.kind);
     const afterDurable = mustWait ? this.lastRecord : 0;
     this.#effects.push({ kind: 'send', to, message, afterDurable });
   }

@@ -20,7 +20,7 @@ export interface Peer {
   /** Highest sequence of our heartbeats as leader of `repliedUnder` that it answered while it had promised that ballot. */
   repliedSequence: number;
   repliedUnder: Ballot;
-  /** It vowed not to promise another ballot in answer to a heartbeat sent then, to the leader of `grantedUnder`. */
+  /** It granted a lease in answer to a heartbeat sent then, to the leader of `grantedUnder`. */
   grantSentAtMs: number;
   /** For how long, from some time after that. */
   grantedMs: number;

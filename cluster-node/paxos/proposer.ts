@@ -14,7 +14,7 @@ import type { CoreOptions, CoreStatus } from './interface.ts';
 import type { HealthComparison } from './health-comparison.ts';
 import { Leadership } from './leadership.ts';
 import type { Learner } from './learner.ts';
-import type { LeaderLease, LeaseVow } from './lease.ts';
+import type { LeaderLease, LeaseGrant } from './lease.ts';
 import type { Membership } from './membership.ts';
 import type { Outbox } from './outbox.ts';
 import type { Peers } from './peers.ts';
@@ -35,7 +35,7 @@ interface Parts {
   readonly peers: Peers;
   readonly election: Election;
   readonly confirmation: ReadConfirmation;
-  readonly vow: LeaseVow;
+  readonly grant: LeaseGrant;
   readonly lease: LeaderLease;
   readonly health: HealthComparison;
   readonly onNewLeader: () => void;
@@ -139,7 +139,7 @@ export class Proposer {
 
   /**
    * An acceptor bound to a higher ballot will never accept from this leader: make room for one it can accept from. A candidate
-   * would be such a leader. While vows to an earlier one keep it waiting, the other one waits as well; so would they take
+   * would be such a leader. While grants to an earlier one keep it waiting, the other one waits as well; so would they take
    * turns, if both went on: each led for a moment, deposed by the promise that the other got meanwhile.
    */
   onForeignPromise(promised: Ballot): void {
@@ -150,10 +150,10 @@ export class Proposer {
 
   /** The leader whose promised ballot this node has hands over to it. */
   onTransferredTo(ballot: Ballot): void {
-    const { acceptor, membership, options, vow } = this.#parts;
+    const { acceptor, membership, options, grant } = this.#parts;
     if (ballot !== acceptor.promised || this.leadership !== null || !membership.isVoter(options.self)) return;
-    // What it may have vowed before a restart: the leader tells it again every heartbeat.
-    if (vow.forbids(ballot)) return;
+    // What it may have granted before a restart: the leader tells it again every heartbeat.
+    if (grant.forbids(ballot)) return;
     this.#campaign('transfer', ballot);
   }
 
@@ -214,10 +214,10 @@ export class Proposer {
   }
 
   #considerCampaign(): void {
-    const { election, acceptor, peers, log, membership, vow, health } = this.#parts;
+    const { election, acceptor, peers, log, membership, grant, health } = this.#parts;
     if (election.isContent(acceptor.promised)) return;
     if (election.forget()) election.hasNewView = true;
-    if (!membership.isVoter(membership.self) || vow.forbids(0)) return;
+    if (!membership.isVoter(membership.self) || grant.forbids(0)) return;
     const isBehind = log.lostSlots > 0 || peers.all.some((peer) => peer.decidedUpTo > log.decidedUpTo);
     if (election.isDue({ isBehind, isImpaired: health.isImpaired() })) this.#campaign('noLeader', 0);
   }

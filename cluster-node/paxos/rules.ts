@@ -29,8 +29,8 @@ export interface PaxosRules {
   binding(known: Entry | undefined, reported: Entry): Entry | undefined;
   /** "Different proposers choose their numbers from disjoint sets of numbers", and each one a higher number every time. */
   nextBallot(above: Ballot, self: MemberSlot): Ballot;
-  /** "An acceptor must remember": the messages that may only leave once what they vow is on disk. */
-  isVow(kind: PeerMessage['kind']): boolean;
+  /** "An acceptor must remember": the messages that may only leave once what they report is on disk. */
+  waitsForDisk(kind: PeerMessage['kind']): boolean;
 
   /** A proposer is an acceptor too: what it accepted itself counts among the reports. */
   ownReport(own: Entry | undefined): Entry | undefined;
@@ -81,23 +81,23 @@ export interface PaxosRules {
    */
   replyConfirms(reply: HeartbeatReply): boolean;
 
-  /** A member vows only to the leader whose ballot it has promised. */
+  /** A member grants a lease only to the leader whose ballot it has promised. */
   mayGrant(leaderBallot: Ballot, promised: Ballot): boolean;
-  /** Until when a vow binds that is made now. */
-  vowEnd(nowMs: number, lease: LeaseReads): number;
-  /** Until when a vow may bind that was made in an earlier life. */
-  vowEndAfterRestart(nowMs: number, lease: LeaseReads): number;
-  /** While a vow is in force its maker answers no prepare of another ballot and does not campaign. */
-  isVowInForce(untilMs: number, nowMs: number): boolean;
-  /** The leader of `released` gave its lease up; what was vowed to it or to an earlier one binds no more. */
-  releases(released: Ballot, vowedTo: Ballot): boolean;
-  /** Until when a leader may rely on a vow for `grantedMs` that answers a heartbeat sent at `sentAtMs`. */
+  /** Until when a grant binds that is made now. */
+  grantEnd(nowMs: number, lease: LeaseReads): number;
+  /** Until when a grant may bind that was made in an earlier life. */
+  grantEndAfterRestart(nowMs: number, lease: LeaseReads): number;
+  /** While a grant is in force its maker answers no prepare of another ballot and does not campaign. */
+  isGrantInForce(untilMs: number, nowMs: number): boolean;
+  /** The leader of `released` gave its lease up; what was granted to it or to an earlier one binds no more. */
+  releases(released: Ballot, grantedTo: Ballot): boolean;
+  /** Until when a leader may rely on a grant for `grantedMs` that answers a heartbeat sent at `sentAtMs`. */
   leaseEnd(sentAtMs: number, lease: LeaseReads, grantedMs: number): number;
   /** What a leader gives up when it hands over, for as long as it leads under this ballot. */
   isLeaseReleased(ballot: Ballot, released: Ballot): boolean;
 }
 
-const VOWS: ReadonlySet<PeerMessage['kind']> = new Set(['prepare', 'promise', 'accepted']);
+const AFTER_DISK: ReadonlySet<PeerMessage['kind']> = new Set(['prepare', 'promise', 'accepted']);
 
 export const PAXOS_RULES: PaxosRules = {
   voters: votersOf,
@@ -107,7 +107,7 @@ export const PAXOS_RULES: PaxosRules = {
   mayAccept: (promised, ballot) => ballot >= promised,
   binding: (known, reported) => (known === undefined || reported.ballot > known.ballot ? reported : known),
   nextBallot,
-  isVow: (kind) => VOWS.has(kind),
+  waitsForDisk: (kind) => AFTER_DISK.has(kind),
 
   ownReport: (own) => own,
   isNextPage: (coveredUpTo, pageFrom) => pageFrom <= coveredUpTo + 1,
@@ -129,10 +129,10 @@ export const PAXOS_RULES: PaxosRules = {
   replyConfirms: (reply) => reply.confirms,
 
   mayGrant: (leaderBallot, promised) => leaderBallot === promised,
-  vowEnd: (nowMs, lease) => nowMs + lease.durationMs,
-  vowEndAfterRestart: (nowMs, lease) => nowMs + lease.durationMs,
-  isVowInForce: (untilMs, nowMs) => nowMs < untilMs,
-  releases: (released, vowedTo) => released >= vowedTo && released > 0,
+  grantEnd: (nowMs, lease) => nowMs + lease.durationMs,
+  grantEndAfterRestart: (nowMs, lease) => nowMs + lease.durationMs,
+  isGrantInForce: (untilMs, nowMs) => nowMs < untilMs,
+  releases: (released, grantedTo) => released >= grantedTo && released > 0,
   leaseEnd: (sentAtMs, lease, grantedMs) => sentAtMs + Math.min(lease.durationMs, grantedMs) * (1 - lease.driftRatio),
   isLeaseReleased: (ballot, released) => ballot <= released,
 };

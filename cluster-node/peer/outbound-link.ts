@@ -19,7 +19,7 @@ const SILENCE_MS = 2000;
 const WRITE_BYTES = 256 * 1024;
 
 export interface PeerAddress extends MemberAddress {
-  /** Of one that has moved: where it was. It may be still, when it is only about to move, so both are tried in turn. */
+  /** The previous address of a member that moves. It may still be there, so both addresses are tried in turn. */
   readonly before?: Pick<MemberAddress, 'address' | 'peerPort'>;
 }
 

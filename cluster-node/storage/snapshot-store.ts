@@ -5,7 +5,7 @@
  *   writing.tmp                  one that is being taken; of no use after a restart
  *   <slot>-<sha256>.incoming     one that is being fetched from a peer
  *
- * None of it is a vow: a snapshot that cannot be written or does not check costs a longer log or a fetch from a peer, never
+ * None of it is a vote: a snapshot that cannot be written or does not check costs a longer log or a fetch from a peer, never
  * the node. Writing is slow on purpose and synced as it goes, so that the log's own syncs never queue behind it.
  */
 import { mkdir, open, readdir, rename, rm, statfs } from 'node:fs/promises';

@@ -49,7 +49,7 @@ export interface LiveFleetOptions {
 export class LiveFleet {
   readonly #options: LiveFleetOptions;
   readonly #listeners = new Set<() => void>();
-  /** By cluster: the last agreed leader with its ballot, and since when. */
+  /** Keyed by cluster: the last agreed leader with its ballot, and since when. */
   readonly #leaders = new Map<string, { claim: string; sinceUnixMs: number }>();
   readonly #knownMembers = new Map<string, readonly string[]>();
   readonly #stops: (() => void)[] = [];

@@ -17,7 +17,7 @@ const PAUSE_MS = 25;
 export interface LoadOptions {
   readonly seed: number;
   readonly clients: number;
-  /** Of each put, to fill disks. */
+  /** Size of each put, to fill disks. */
   readonly valueBytes?: number;
   /** Mean pause between a client's requests. */
   readonly thinkMs?: number;

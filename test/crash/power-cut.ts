@@ -69,7 +69,7 @@ function pathsByInode(folder: string): Map<number, string> {
   return new Map(files.map(({ parentPath, name }) => [statSync(join(parentPath, name)).ino, join(parentPath, name)]));
 }
 
-/** By file, in the order in which they were made. */
+/** The writes to each file, in the order in which they were made. */
 function writesToTakeBack(journal: string, forget: number): Map<number, Write[]> {
   // A line cut short by the kill is one of a write that was not begun.
   const lines = journal

@@ -21,7 +21,7 @@ const app = join(root, 'dist/app');
 const folder = join(import.meta.dirname, 'pictures');
 const madeBy = join(folder, 'chromium.txt');
 const isRewritten = process.env['SYNOD_PICTURES'] === 'rewrite';
-/** Of all pixels; edges of letters are no difference. */
+/** Share of pixels that may differ. Anti-aliased edges do not count. */
 const DIFFERENT_RATIO = 0.0005;
 const SAME_WITHIN_MS = 15_000;
 const REWRITTEN_AFTER_MS = 3000;

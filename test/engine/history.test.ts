@@ -141,7 +141,7 @@ describe('history of a running cluster', { timeout: 60_000 }, () => {
       encoding: 'utf8',
     });
     expect([taken.status, taken.stderr]).toEqual([0, '']);
-    // Of each block: id, times, duration, samples.
+    // Each block has id, times, duration, samples.
     const samples = taken.stdout
       .split('\n')
       .slice(1)

@@ -23,7 +23,7 @@ import { killAtStep } from './kill-engine.ts';
 import { type Console, Consoles } from './two-consoles.ts';
 
 const ports = { peerPort: 17_780, clientPort: 17_779 };
-/** Of the times that hosts give to what they report. */
+/** Possible error of the times that hosts report. */
 const CLOCK_DOUBT_MS = 100;
 const anyPorts = { peerPort: null, clientPort: null, dataFolder: null };
 

@@ -14,7 +14,7 @@ const nameOf = (key: Uint8Array) => Buffer.from(key).toString('hex');
 
 /** Puts and deletions only; hex names sort as bytes do. */
 class Model {
-  /** By revision. */
+  /** The keys at each revision. */
   readonly past: Keys[] = [new Map(), new Map()];
 
   get revision(): number {

@@ -92,7 +92,7 @@ test.skipIf(!hasEtcd)(
   60_000,
 );
 
-/** By revision, and then by key: etcd keeps the order in a transaction, we do so only for what happens while somebody watches. */
+/** Sorted by revision, then by key: etcd keeps the order in a transaction, we do so only for what happens while somebody watches. */
 function eventsOf(received: readonly pb.WatchResponse[], watchId: bigint): Event[] {
   const events = received.filter((response) => response.watchId === watchId).flatMap((response) => response.events);
   const revisions = events.map(({ kv }) => kv?.modRevision ?? 0n);

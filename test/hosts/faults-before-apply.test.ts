@@ -173,7 +173,7 @@ describe.skipIf(obstacle !== null)(
       }
     });
 
-    /** Of the cluster as it was asked for, or, once a failed apply has begun it, as it is. */
+    /** Plans the cluster as it was asked for, or, once a failed apply has begun it, as it is. */
     async function planned() {
       const [cluster] = (await under.client.fleet.get()).clusters;
       return under.client.clusters.plan(cluster ? { clusterId: cluster.clusterId } : request());

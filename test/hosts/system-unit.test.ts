@@ -152,7 +152,7 @@ describe.skipIf(obstacle !== null)(`the place 'system' (skipped: ${obstacle})`, 
       async () => Number(await ofUnit('WatchdogTimestampMonotonic')) > beats + 6e6,
       PATIENCE_MS,
     );
-    // Of systemd itself: an agent on a busy host may have to say that it does not know just now.
+    // Ask systemd itself: an agent on a busy host may have to say that it does not know just now.
     expect([await ofUnit('MainPID'), await ofUnit('NRestarts')]).toEqual([`${pid}`, '0']);
 
     await host.root(`kill -STOP ${pid}`);

@@ -46,7 +46,7 @@ export class DataDisk {
     return JSON.parse(await readFile(this.#seenFromOutside('faults'), 'utf8')) as DiskFaults;
   }
 
-  /** Of all requests since the host was made. */
+  /** Counts all requests since the host was made. */
   async counts(): Promise<DiskCounts> {
     return JSON.parse(await readFile(this.#seenFromOutside('counts'), 'utf8')) as DiskCounts;
   }

@@ -41,5 +41,5 @@ export const STRICT: HostOptions = {
   startFile: 'sleep 0.5',
 };
 
-/** Of `ops` (sudo without password), `deploy` (sudo asks for it) and `plain` (no sudo). Only where sshd is told to ask for it. */
+/** Password of `ops` (sudo without password), `deploy` (sudo asks for it) and `plain` (no sudo). Only where sshd is told to ask for it. */
 export const PASSWORD = 'synod-lab';

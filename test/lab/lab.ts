@@ -179,7 +179,7 @@ async function enclose(name: string, endsWithOwner: boolean): Promise<LabState> 
   const labs = readLabs();
   if (labs.some((lab) => lab.name === name))
     throw new Error(`lab ${name} is up already: npm run lab -- down --name ${name}`);
-  // By labs, and by whatever else this machine has.
+  // Addresses that labs or anything else on this machine use.
   const addresses = Object.values(networkInterfaces()).flatMap((each) => each ?? []);
   const taken = new Set(addresses.map(({ address }) => address.split('.').slice(0, 3).join('.')));
   const subnet = Array.from({ length: SUBNETS }, (_, x) => x).find((x) => !taken.has(`10.77.${x}`));

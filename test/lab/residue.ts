@@ -6,7 +6,7 @@ import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { labFolder, readState } from './lab-state.ts';
 
-/** Of all of Linux's clocks for people. */
+/** USER_HZ: the unit of the times in /proc. */
 const TICKS_PER_SECOND = 100;
 
 export interface Footprint {
@@ -45,7 +45,7 @@ export function footprintOf(labName: string): Footprint {
   };
 }
 
-/** Of the footprint, and whatever carries the lab's name. Empty: nothing. */
+/** What is left of the footprint, and whatever carries the lab's name. Empty: nothing. */
 export function residueOf(footprint: Footprint): Residue[] {
   const { labName } = footprint;
   const group = `synod-lab-${labName}`;

@@ -18,7 +18,7 @@ export interface RootPlan {
   readonly name: string;
   readonly options: HostOptions;
   readonly keys: readonly HostKey[];
-  /** Of the key that may log in as anyone. */
+  /** Public key that may log in as anyone. */
   readonly authorizedKey: string;
   /** Lines of /etc/hosts. */
   readonly neighbours: readonly string[];

@@ -1,4 +1,4 @@
-/** With leases the leader answers reads by itself, for as long as what the others vowed lasts; without, it has to ask. */
+/** With leases the leader answers reads by itself, for as long as what the others granted lasts; without, it has to ask. */
 import { afterEach, expect, test, vi } from 'vitest';
 import { createTestCluster, type TestCluster } from '../fixtures/test-cluster.ts';
 import { until } from '../fixtures/until.ts';

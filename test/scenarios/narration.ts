@@ -85,8 +85,8 @@ export function messageWords(message: PeerMessage): string {
     }
     case 'heartbeatReply': {
       const confirms = message.confirms ? ', confirms' : '';
-      const vows = message.leaseGrantedMs > 0 ? `, vows ${message.leaseGrantedMs} ms` : '';
-      return `reply ${message.sequence}: promised ${formatBallot(message.promised)}${confirms}${vows}`;
+      const grants = message.leaseGrantedMs > 0 ? `, grants ${message.leaseGrantedMs} ms` : '';
+      return `reply ${message.sequence}: promised ${formatBallot(message.promised)}${confirms}${grants}`;
     }
     case 'catchUpRequest':
       return `what is decided from slot ${message.fromSlot} on?`;

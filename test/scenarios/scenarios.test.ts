@@ -42,10 +42,10 @@ describe('a scenario', () => {
   it('changes when a rule that it is about is broken', () => {
     const broken: Record<string, Partial<PaxosRules>> = {
       'phase-1-highest-ballot-binds.txt': { binding: (known, reported) => known ?? reported },
-      'promise-waits-for-disk.txt': { isVow: () => false },
+      'promise-waits-for-disk.txt': { waitsForDisk: () => false },
       'corrupt-record.txt': { mayHide: () => false },
       'reconfiguration-remove.txt': { isLast: () => false },
-      'lease-read.txt': { isVowInForce: () => false },
+      'lease-read.txt': { isGrantInForce: () => false },
       'read-index.txt': { confirmingRound: () => 0 },
       'duel.txt': { mayAccept: () => true },
     };

@@ -16,11 +16,11 @@ const SLOTS_CHECKED_PER_ANSWER = 32;
 
 /** What the checker remembers of one member. */
 interface Acceptor {
-  /** As the process has vowed; after a crash, as the disk has it. */
+  /** As the process has promised; after a crash, as the disk has it. */
   promised: Ballot;
   /** On disk. */
   durablePromise: Ballot;
-  /** The highest ballot accepted by vow that is or was on disk, by slot. What it only learned as decided is not in here. */
+  /** The highest ballot accepted by vote that is or was on disk, by slot. What it only learned as decided is not in here. */
   readonly acceptedAt: Ballot[];
   /** The ballot of what it learned as decided after it had promised a higher one, by slot. */
   readonly learnedAt: Ballot[];
@@ -79,7 +79,7 @@ export class Checker {
     this.votes.durable(member, record.entry);
   }
 
-  /** After a crash only what is on the disk binds the node, and it must be all that it ever vowed aloud. */
+  /** After a crash only what is on the disk binds the node, and it must be every vote that it ever sent. */
   onRestart(member: MemberSlot): void {
     const acceptor = this.#acceptor(member);
     acceptor.promised = acceptor.durablePromise;

@@ -94,9 +94,9 @@ export const CONTROLS = {
   'quorum minus one in phase 1': smallQuorums({ phase1: 1, phase2: 0 }),
   'quorum minus one in phase 2': smallQuorums({ phase1: 0, phase2: 1 }),
   'shares ballots with another member': rule({ nextBallot: (above) => nextBallot(above, 1) }),
-  'prepares before durable': rule({ isVow: (kind) => kind !== 'prepare' && PAXOS_RULES.isVow(kind) }),
-  'promises before durable': rule({ isVow: (kind) => kind !== 'promise' && PAXOS_RULES.isVow(kind) }),
-  'accepts before durable': rule({ isVow: (kind) => kind !== 'accepted' && PAXOS_RULES.isVow(kind) }),
+  'prepares before durable': rule({ waitsForDisk: (kind) => kind !== 'prepare' && PAXOS_RULES.waitsForDisk(kind) }),
+  'promises before durable': rule({ waitsForDisk: (kind) => kind !== 'promise' && PAXOS_RULES.waitsForDisk(kind) }),
+  'accepts before durable': rule({ waitsForDisk: (kind) => kind !== 'accepted' && PAXOS_RULES.waitsForDisk(kind) }),
 
   // A log of many slots.
   'ignores its own acceptances': rule({ ownReport: () => undefined }),
@@ -150,9 +150,9 @@ export const CONTROLS = {
   'reads past what earlier leaders decided': rule({ readSlot: (decidedUpTo) => decidedUpTo }),
   'reads without a round': rule({ confirmingRound: () => 0 }),
   'reads on the strength of an earlier round': rule({ confirmingRound: (sequence) => sequence }),
-  'vows and promises all the same': rule({ isVowInForce: () => false }),
-  'ends a vow when anyone asks': rule({ releases: () => true }),
-  'forgets its vow at a crash': rule({ vowEndAfterRestart: (nowMs) => nowMs }),
+  'grants a lease and promises all the same': rule({ isGrantInForce: () => false }),
+  'ends a grant when anyone asks': rule({ releases: () => true }),
+  'forgets its grant at a crash': rule({ grantEndAfterRestart: (nowMs) => nowMs }),
   'a lease that never ends': rule({ leaseEnd: (sentAtMs) => sentAtMs + 1e9 }),
   'keeps its lease when it hands over': rule({ isLeaseReleased: () => false }),
 

@@ -32,7 +32,7 @@ interface Kind {
 const percent = (ratio: number) => `${(ratio * 100).toFixed(1)} %`;
 const ms = (duration: number) => `${duration.toFixed(0)} ms`;
 const NEVER = [0, 0] as const;
-/** Of the members that may join later, so many are struck like the first ones; nothing happens to one that is not there. */
+/** Number of later members that faults can hit. A fault does nothing to a member that has not joined. */
 const JOINERS = 2;
 
 const KINDS = {

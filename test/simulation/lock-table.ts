@@ -19,7 +19,7 @@ export interface EndedLock {
 
 export interface LockState {
   readonly leases: readonly Lease[];
-  /** By lock: its lease, and the slot in which it was taken, the fencing token. */
+  /** Keyed by lock: its lease, and the slot in which it was taken, the fencing token. */
   readonly holders: ReadonlyMap<number, Holder>;
 }
 
@@ -35,7 +35,7 @@ export class LockTable {
   readonly leases = new Leases();
   readonly #holders: Map<number, Holder>;
   readonly #endsRenewed: boolean;
-  /** By the last action. */
+  /** The lock that the last action ended. */
   ended: EndedLock | null = null;
 
   /** `endsRenewed`: a negative control. */

@@ -37,7 +37,7 @@ export class Replica {
   #isTaking = false;
   /** On disk, and about to be told to the core. */
   #fetched: Snapshot | null = null;
-  /** Of the snapshot of which a part was fetched; 0: none. */
+  /** Slot of the partly fetched snapshot; 0: none. */
   #begunSlot: Slot = 0;
   readonly #around: ReplicaSurroundings;
 

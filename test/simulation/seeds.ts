@@ -24,7 +24,7 @@ export interface Job {
 
 export interface Done {
   readonly outcome: Outcome;
-  /** Of processor time. */
+  /** Processor time. */
   readonly tookMs: number;
 }
 

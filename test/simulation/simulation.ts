@@ -157,9 +157,9 @@ class Simulation {
     }
     // One that was just added may not be told before the leader knows it; until then no leader is its own.
     const aware = core.filter(knowsItself);
-    // Nobody may lead before the vows to the last leader have ended.
-    const vowedMs = this.#mix.leaseReads?.durationMs ?? 0;
-    const boundMs = LIVENESS_BOUND_MS + vowedMs + this.#sizesMs(core);
+    // Nobody may lead before the grants to the last leader have ended.
+    const grantedMs = this.#mix.leaseReads?.durationMs ?? 0;
+    const boundMs = LIVENESS_BOUND_MS + grantedMs + this.#sizesMs(core);
     this.#expectWithin(boundMs, 'every request ends', () =>
       core.every((node) => node.clients.waitingCount === 0 || !this.#isMember(node)),
     );
@@ -172,7 +172,7 @@ class Simulation {
     this.#expectWithin(levelMs, 'all nodes level', () => areLevel(nodes.filter((node) => this.#isMember(node))));
     this.#expectLeader(
       nodes.filter((node) => this.#isMember(node)),
-      LIVENESS_BOUND_MS + vowedMs,
+      LIVENESS_BOUND_MS + grantedMs,
     );
   }
 

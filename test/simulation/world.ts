@@ -73,7 +73,7 @@ export class World {
     return this.nowMs >= this.calmSinceMs;
   }
 
-  /** Of the cores, with what the control breaks. */
+  /** The rules for all cores, including the one that the control breaks. */
   get rules(): PaxosRules {
     const { rules, countsByEarlierConfiguration } = this.control;
     if (!countsByEarlierConfiguration) return rules;

@@ -27,9 +27,9 @@ export function isAskedElsewhere({ vendor, model }: { readonly vendor: string; r
   return /3ware|amcc|areca/i.test(`${vendor} ${model}`);
 }
 
-/** Of a 3ware controller, by its driver. */
+/** Device name of a 3ware controller, by its driver. */
 const threeWare: Readonly<Record<string, string>> = { '3w-xxxx': 'twe', '3w-9xxx': 'twa', '3w-sas': 'twl' };
-/** Of what Areca's controllers show beside their volumes (SPC: "processor"). */
+/** SCSI type of the device that Areca's controllers show beside their volumes (SPC: "processor"). */
 const PROCESSOR = '3';
 
 /** Those that are asked under a device of their own: 3ware by its driver's, Areca by the generic one of the controller itself. */

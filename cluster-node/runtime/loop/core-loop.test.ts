@@ -64,7 +64,7 @@ const entryOf = (slot: number): Entry => {
   return { slot, ballot: 1025, value, digest: crc32(value) };
 };
 
-test('a message that vows something leaves only when that is on disk', async () => {
+test('a message that reports a vote leaves only when that is on disk', async () => {
   const { loop, done } = scripted([[persist(1), send(2, 1), send(3, 0), persist(2), send(4, 2)]]);
   loop.submit({ kind: 'tick' });
   await turn();
@@ -198,7 +198,7 @@ test('what is delivered is executed in order and reported in the same turn', asy
 });
 
 test('of repeated prepares and promises one a member and page is held, of the highest ballot', async () => {
-  const vow = (ballot: number, page: number): Effect => ({
+  const vote = (ballot: number, page: number): Effect => ({
     kind: 'send',
     to: 2,
     message: { kind: 'promise', ballot, fromSlot: 1, page, last: page === 1, entries: [], faulty: [], decidedUpTo: 0 },
@@ -213,8 +213,8 @@ test('of repeated prepares and promises one a member and page is held, of the hi
   const left: string[] = [];
   const send = (to: number, message: PeerMessage) =>
     left.push(`${message.kind} ${'ballot' in message ? message.ballot : ''} to ${to}`);
-  const repeated = Array.from({ length: 1000 }, () => [vow(1025, 0), vow(1025, 1), ask(2, 3), ask(3, 3)]).flat();
-  const { loop } = scripted([[persist(1), ...repeated, vow(2049, 0), vow(1025, 0)]], {
+  const repeated = Array.from({ length: 1000 }, () => [vote(1025, 0), vote(1025, 1), ask(2, 3), ask(3, 3)]).flat();
+  const { loop } = scripted([[persist(1), ...repeated, vote(2049, 0), vote(1025, 0)]], {
     peers: { send, flush: () => {} },
   });
   loop.submit({ kind: 'tick' });

@@ -1,7 +1,7 @@
-/** The records of one write: a head, then vows, then at most one decided record. Encoded as they come, into its own memory. */
+/** The records of one write: a head, then votes, then at most one decided record. Encoded as they come, into its own memory. */
 import type { Slot } from '../../contract/ballot.ts';
 import type { EntryPlace } from './entry-index.ts';
-import type { Vow } from './head.ts';
+import type { Vote } from './head.ts';
 import { type Frame, frameOf, putHeader, RECORD_HEADER_BYTES, type RecordKind, recordBytes } from './record.ts';
 
 /** Every segment begins with these bytes; they tell a stranger what the file is, nothing depends on them. */
@@ -9,7 +9,7 @@ export const SEGMENT_MAGIC = Buffer.from('SYNODLG2');
 export const SEGMENT_START = SEGMENT_MAGIC.length;
 const DECIDED_BYTES = RECORD_HEADER_BYTES;
 
-export type PlacedVow = Vow & EntryPlace;
+export type PlacedVote = Vote & EntryPlace;
 
 interface BatchStart {
   readonly memory: Uint8Array;
@@ -25,7 +25,7 @@ export class Batch {
   readonly frame: Frame;
   readonly segment: number;
   readonly firstNumber: number;
-  readonly vows: PlacedVow[] = [];
+  readonly votes: PlacedVote[] = [];
   /** Said by a record of this batch; 0 when none says so. */
   decidedUpTo: Slot = 0;
   /** Sequence number of the last record in the batch, whatever its encoding; 0 when there is none. */
@@ -99,7 +99,7 @@ export class Batch {
     const syncedUpTo = firstNumber - 1;
     const header = { kind, payloadBytes, number, syncedUpTo, segment, offset, slot, ballot, digest, life };
     putHeader(this.frame, at, { header, salt });
-    if (kind === 'accepted' || kind === 'promised') this.vows.push({ number, slot, ballot, digest, segment, offset });
+    if (kind === 'accepted' || kind === 'promised') this.votes.push({ number, slot, ballot, digest, segment, offset });
     this.#nextNumber += 1;
     this.#length = end;
   }

@@ -1,23 +1,23 @@
 /**
- * Every batch begins with a head. It says what the log amounts to before this batch, and repeats the headers of the vows made
+ * Every batch begins with a head. It says what the log amounts to before this batch, and repeats the headers of the votes made
  * since the head before: so that a record that the disk destroys is not forgotten, and so that any later head bounds what it
  * may have been. A segment begins with a head too, which is why old segments can be removed.
  *
  *   0   base slot        u64: everything up to it is in a snapshot
  *   8   kept from        u64: entries of lower slots may have been removed
  *   16  accepted up to   u64: no record before this one accepted a higher slot
- *   24  covers from      u64: record number; of the records from it up to this one, those not listed below are no vows
+ *   24  covers from      u64: record number; of the records from it up to this one, those not listed below are no votes
  *   32  first segment    u32: lower segments were removed on purpose
  *   36  count            u32
- *   40  per vow: record number - covers from u32, digest u32, slot u64 (0: a promise), ballot u64
+ *   40  per vote: record number - covers from u32, digest u32, slot u64 (0: a promise), ballot u64
  */
 import { type Frame, putSafeInteger, safeIntegerAt } from './record.ts';
 
 const HEAD_BYTES = 40;
-const VOW_BYTES = 24;
+const VOTE_BYTES = 24;
 
 /** A promised (slot 0) or accepted record without its value. */
-export interface Vow {
+export interface Vote {
   readonly number: number;
   readonly slot: number;
   readonly ballot: number;
@@ -30,11 +30,11 @@ export interface Head {
   readonly acceptedUpTo: number;
   readonly coversFrom: number;
   readonly firstSegment: number;
-  readonly vows: readonly Vow[];
+  readonly votes: readonly Vote[];
 }
 
-export function headBytes(vows: number): number {
-  return HEAD_BYTES + vows * VOW_BYTES;
+export function headBytes(votes: number): number {
+  return HEAD_BYTES + votes * VOTE_BYTES;
 }
 
 export function putHead(frame: Frame, at: number, head: Head): void {
@@ -43,24 +43,24 @@ export function putHead(frame: Frame, at: number, head: Head): void {
   putSafeInteger(frame, at + 16, head.acceptedUpTo);
   putSafeInteger(frame, at + 24, head.coversFrom);
   frame.view.setUint32(at + 32, head.firstSegment, true);
-  frame.view.setUint32(at + 36, head.vows.length, true);
+  frame.view.setUint32(at + 36, head.votes.length, true);
   let next = at + HEAD_BYTES;
-  for (const vow of head.vows) {
-    frame.view.setUint32(next, vow.number - head.coversFrom, true);
-    frame.view.setUint32(next + 4, vow.digest, true);
-    putSafeInteger(frame, next + 8, vow.slot);
-    putSafeInteger(frame, next + 16, vow.ballot);
-    next += VOW_BYTES;
+  for (const vote of head.votes) {
+    frame.view.setUint32(next, vote.number - head.coversFrom, true);
+    frame.view.setUint32(next + 4, vote.digest, true);
+    putSafeInteger(frame, next + 8, vote.slot);
+    putSafeInteger(frame, next + 16, vote.ballot);
+    next += VOTE_BYTES;
   }
 }
 
 /** The head whose intact payload stands at `at`. */
 export function headAt(frame: Frame, at: number): Head {
   const coversFrom = safeIntegerAt(frame, at + 24);
-  const vows: Vow[] = [];
+  const votes: Vote[] = [];
   const count = frame.view.getUint32(at + 36, true);
-  for (let index = 0, next = at + HEAD_BYTES; index < count; index++, next += VOW_BYTES)
-    vows.push({
+  for (let index = 0, next = at + HEAD_BYTES; index < count; index++, next += VOTE_BYTES)
+    votes.push({
       number: coversFrom + frame.view.getUint32(next, true),
       digest: frame.view.getUint32(next + 4, true),
       slot: safeIntegerAt(frame, next + 8),
@@ -72,6 +72,6 @@ export function headAt(frame: Frame, at: number): Head {
     acceptedUpTo: safeIntegerAt(frame, at + 16),
     coversFrom,
     firstSegment: frame.view.getUint32(at + 32, true),
-    vows,
+    votes,
   };
 }

@@ -1,7 +1,7 @@
 /**
  * What the records of a log amount to, taken one after another, and what is known of those that are missing among them.
  *
- * A missing record is first only a number. The next head that covers it says what it was: no vow, a promise (then it counts as if
+ * A missing record is first only a number. The next head that covers it says what it was: no vote, a promise (then it counts as if
  * it were there), or an accepted slot (then the slot is faulty, unless a later record holds it anew). If the repetition is lost
  * too, the head still says which ballot was promised and up to which slot anything was accepted: every slot that was not
  * decided when the record was written may be concerned.
@@ -10,7 +10,7 @@ import type { Ballot, Slot } from '../../contract/ballot.ts';
 import type { FaultySlot } from '../../contract/peer.ts';
 import type { Damage } from './damage.ts';
 import { EntryIndex } from './entry-index.ts';
-import type { Head, Vow } from './head.ts';
+import type { Head, Vote } from './head.ts';
 import type { RecordHeader } from './record.ts';
 import type { FoundRecord } from './segment-scan.ts';
 
@@ -26,8 +26,8 @@ interface Missing {
 export class LogLedger {
   readonly index = new EntryIndex();
   readonly damages: Damage[] = [];
-  /** Vows since the last intact head, for the head to come. */
-  uncovered: Vow[] = [];
+  /** Votes since the last intact head, for the head to come. */
+  uncovered: Vote[] = [];
   headNumber = 1;
   promised: Ballot = 0;
   acceptedUpTo: Slot = 0;
@@ -129,7 +129,7 @@ export class LogLedger {
 
   #explain(missing: Missing, header: RecordHeader, head: Head): void {
     const isMissing = (number: number) => missing.ranges.some(({ from, upTo }) => number >= from && number <= upTo);
-    for (const { number, slot, ballot } of head.vows) {
+    for (const { number, slot, ballot } of head.votes) {
       if (!isMissing(number)) continue;
       this.promised = Math.max(this.promised, ballot);
       if (slot > 0 && !missing.acceptedSince.has(slot)) this.#lost(slot, ballot, missing.decidedUpTo);

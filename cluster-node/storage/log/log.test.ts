@@ -142,7 +142,7 @@ test('faulty slots that are written anew are whole after the next start', () => 
   expectNothingForgotten(log, second);
 });
 
-test('trimming removes whole segments, keeps every vow, and survives a crash at any point', () => {
+test('trimming removes whole segments, keeps every vote, and survives a crash at any point', () => {
   for (let seed = 1; seed <= 40; seed++) {
     const { log, history, random } = grow(seed, 150);
     log.stop();

@@ -12,7 +12,7 @@ import { Batch, SEGMENT_START } from './batch.ts';
 import { checksum } from './checksum.ts';
 import { type DiskCommand, type LogLane, MARK_FILE, segmentFile } from './commands.ts';
 import type { EntryIndex } from './entry-index.ts';
-import { headBytes, putHead, type Vow } from './head.ts';
+import { headBytes, putHead, type Vote } from './head.ts';
 import { encodeMark, MARK_SLOT_BYTES, MARK_SLOTS, type Mark } from './mark.ts';
 import type { LogPosition, LogSegment, LogSizes } from './position.ts';
 import { RECORD_HEADER_BYTES, recordBytes } from './record.ts';
@@ -48,7 +48,7 @@ export class LogPlanner {
   #baseSlot: Slot;
   #keptFrom: Slot;
   #firstSegment: number;
-  #vows: readonly Vow[];
+  #votes: readonly Vote[];
   #headNumber: number;
   #mark: Mark;
   #filling: Batch | null = null;
@@ -86,7 +86,7 @@ export class LogPlanner {
     this.#baseSlot = this.#durableBase = position.baseSlot;
     this.#keptFrom = position.keptFrom;
     this.#firstSegment = this.#removedBelow = position.firstSegment;
-    this.#vows = position.vows;
+    this.#votes = position.votes;
     this.#headNumber = position.headNumber;
     this.#mark = position.mark;
   }
@@ -126,7 +126,7 @@ export class LogPlanner {
 
   /** `vouch` would do something. */
   get needsVouching(): boolean {
-    return this.#durableNumber > this.#mark.upTo || this.#vows.length > 0;
+    return this.#durableNumber > this.#mark.upTo || this.#votes.length > 0;
   }
 
   /** A batch waits for its segment's file, which the side lane is to create. */
@@ -161,11 +161,11 @@ export class LogPlanner {
   }
 
   /**
-   * To be called now and then (200 ms) after something became durable: has the last vows repeated by a head of their own when
+   * To be called now and then (200 ms) after something became durable: has the last votes repeated by a head of their own when
    * nothing else follows them, and notes in the mark how far the log is. Neither holds anything up.
    */
   vouch(): void {
-    if (this.#vows.length > 0 && this.#filling === null && this.#closed.length === 0 && this.#inFlight === null)
+    if (this.#votes.length > 0 && this.#filling === null && this.#closed.length === 0 && this.#inFlight === null)
       this.#isHeadDue = true;
     if (this.#pendingMark !== null || this.#durableNumber <= this.#mark.upTo) return;
     const slot = (this.#mark.slot + 1) % MARK_SLOTS;
@@ -262,7 +262,7 @@ export class LogPlanner {
   /** Begins a batch with its head, in the next segment where it and a record of `size` bytes do not fit this one. */
   #begin(size: number): Batch {
     const { segmentBytes, batchBytes, position } = this.#options;
-    const headSize = recordBytes(headBytes(this.#vows.length));
+    const headSize = recordBytes(headBytes(this.#votes.length));
     const needed = headSize + size + RECORD_HEADER_BYTES;
     if (this.#offset + needed > segmentBytes) {
       if (SEGMENT_START + needed > segmentBytes) throw new RangeError(`a record of ${size} bytes fits no segment`);
@@ -289,14 +289,14 @@ export class LogPlanner {
     const baseSlot = this.#baseSlot;
     const firstSegment = this.#firstSegment;
     const at = batch.payloadAt;
-    const payloadBytes = headBytes(this.#vows.length);
+    const payloadBytes = headBytes(this.#votes.length);
     putHead(batch.frame, at, {
       baseSlot,
       keptFrom: this.#keptFrom,
       acceptedUpTo: this.#acceptedUpTo,
       coversFrom: this.#headNumber,
       firstSegment,
-      vows: this.#vows,
+      votes: this.#votes,
     });
     const digest = checksum(batch.frame.bytes, { start: at, end: at + payloadBytes, seed: 0 });
     batch.add('head', { slot: this.#decidedUpTo, ballot: this.#promised, payloadBytes, digest });
@@ -319,7 +319,7 @@ export class LogPlanner {
     this.#filling = null;
     this.#isFlushDue = false;
     this.#closed.push(batch);
-    this.#vows = batch.vows;
+    this.#votes = batch.votes;
     this.#offset = batch.endOffset;
     this.#nextNumber = batch.nextNumber;
     this.#unsyncedBytes += batch.byteLength;
@@ -328,7 +328,7 @@ export class LogPlanner {
   #landed(): void {
     const batch = this.#inFlight as Batch;
     this.#inFlight = null;
-    for (const vow of batch.vows) if (vow.slot > 0) this.#index.accepted(vow.slot, vow.ballot, vow);
+    for (const vote of batch.votes) if (vote.slot > 0) this.#index.accepted(vote.slot, vote.ballot, vote);
     if (batch.decidedUpTo > 0) this.#index.decided(batch.decidedUpTo);
     this.#durableNumber = batch.nextNumber - 1;
     this.#durableUpTo = Math.max(this.#durableUpTo, batch.lastSequence);

@@ -1,7 +1,7 @@
 /** Where a log goes on: what its planner has to know of what is on disk. */
 import type { Ballot, Slot } from '../../contract/ballot.ts';
 import { SEGMENT_START } from './batch.ts';
-import type { Vow } from './head.ts';
+import type { Vote } from './head.ts';
 import type { Mark } from './mark.ts';
 
 export interface LogSizes {
@@ -34,8 +34,8 @@ export interface LogPosition {
   readonly baseSlot: Slot;
   readonly keptFrom: Slot;
   readonly firstSegment: number;
-  /** Vows since the last head, and that head's number. */
-  readonly vows: readonly Vow[];
+  /** Votes since the last head, and that head's number. */
+  readonly votes: readonly Vote[];
   readonly headNumber: number;
 }
 
@@ -56,7 +56,7 @@ export function emptyPosition(salt: number): LogPosition {
     baseSlot: 0,
     keptFrom: 1,
     firstSegment: 1,
-    vows: [],
+    votes: [],
     headNumber: 1,
   };
 }

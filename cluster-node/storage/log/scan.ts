@@ -4,7 +4,7 @@
  *
  * The one thing that may be dropped is a torn tail: records behind everything that was ever synced. How far that was, later
  * records tell, and the mark. Other damage takes away what stood there but not the knowledge of it: the next head repeats the
- * headers. A slot whose accepted value is lost is *faulty*, never empty. Only where a vow itself may be forgotten is the log
+ * headers. A slot whose accepted value is lost is *faulty*, never empty. Only where a vote itself may be forgotten is the log
  * *amnesiac*: the node must not vote from it again (Alagappan et al., Protocol-Aware Recovery, FAST'18).
  *
  * The limit: one write cannot tell a torn record from one that rotted. If the disk damages just the last write before a crash,
@@ -303,7 +303,7 @@ class LogScan {
       baseSlot: ledger.baseSlot,
       keptFrom: ledger.keptFrom,
       firstSegment,
-      vows: ledger.uncovered,
+      votes: ledger.uncovered,
       headNumber: ledger.headNumber,
     };
   }

@@ -27,7 +27,7 @@ type Words = Consequence['words'];
 export interface ActionKind<A extends Action = Action> {
   /** As what its operation is on record. */
   readonly recordedAs: Operation['kind'];
-  /** Of its operation: "Stop node-2". */
+  /** Title of its operation: "Stop node-2". */
   title(picture: Picture, action: A): string;
   /** What its dialog says where that is not the title, and what it acts on where that is not one node. */
   words?(picture: Picture, action: A): Partial<Words>;

@@ -82,7 +82,7 @@ describe('faults', () => {
   /** Member slots of nodes that the samples show to be stopped. */
   let stopped: number[];
   let now: number;
-  /** Of the partition that was injected last. */
+  /** The partition that was injected last. */
   let faultId: string;
 
   beforeEach(async () => {

@@ -31,7 +31,7 @@ export class Privileges {
   readonly #hosts: Pick<Hosts, 'connection' | 'get'>;
   readonly #secrets: SecretStore;
   readonly #prompts: Prompts;
-  /** By host id. Several callers wait for the same result, so that nobody is asked twice. */
+  /** Keyed by host id. Several callers wait for the same result, so that nobody is asked twice. */
   readonly #known = new Map<string, Promise<Elevation>>();
 
   constructor(parts: { hosts: Pick<Hosts, 'connection' | 'get'>; secrets: SecretStore; prompts: Prompts }) {

@@ -58,11 +58,11 @@ export interface HostSituation {
 export interface Situation {
   readonly nowUnixMs: number;
   readonly cluster: ClusterDesired;
-  /** By member slot. */
+  /** Sorted by member slot. */
   readonly members: readonly MemberDesired[];
-  /** By host id. */
+  /** Keyed by host id. */
   readonly hosts: ReadonlyMap<string, HostSituation>;
-  /** By node id; a node that was never seen is absent. */
+  /** Keyed by node id; a node that was never seen is absent. */
   readonly observations: ReadonlyMap<string, NodeObservation>;
   /** All faults of this cluster, including ended ones. */
   readonly faults: readonly FaultView[];

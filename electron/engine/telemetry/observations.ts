@@ -8,7 +8,7 @@ import { type CounterReading, ratePerSecond } from './rates.ts';
 export class Observations {
   readonly #hosts = new Map<string, HostObservation>();
   readonly #nodes = new Map<string, NodeObservation>();
-  /** By node: when a call about its service was last answered. */
+  /** Keyed by node: when a call about its service was last answered. */
   readonly #answeredAtUnixMs = new Map<string, number>();
   readonly #writes = new Map<string, CounterReading>();
   readonly #listeners = new Set<(received: ReceivedSample) => void>();
@@ -62,7 +62,7 @@ export class Observations {
     return this.#nodes.get(nodeId) ?? null;
   }
 
-  /** By node id, including old ones. */
+  /** Keyed by node id, including old ones. */
   get nodes(): ReadonlyMap<string, NodeObservation> {
     return this.#nodes;
   }

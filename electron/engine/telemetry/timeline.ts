@@ -40,9 +40,9 @@ export interface TimelineOptions {
 
 export class Timeline {
   readonly #options: TimelineOptions;
-  /** By node id: the last event that was handled. */
+  /** Keyed by node id: the last event that was handled. */
   readonly #cursors = new Map<string, EventPlace>();
-  /** By cluster id: leaders up to this ballot were written by an earlier engine. */
+  /** Keyed by cluster id: leaders up to this ballot were written by an earlier engine. */
   readonly #toldBallots = new Map<string, number>();
   /** When the loss of a peer was last written, by the same keys. */
   readonly #lastTold = new Map<string, number>();

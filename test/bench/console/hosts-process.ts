@@ -14,7 +14,7 @@ import { type GeneratedHost, generateHosts, sampleAt } from '../telemetry/genera
 /** Said once, when all of them listen. */
 export interface Listening {
   readonly kind: 'listening';
-  /** Of all of them, as a line of known_hosts has it. */
+  /** The key that all hosts share, in the format of known_hosts. */
   readonly hostKey: string;
   /** In the order of `generateHosts`. */
   readonly ports: readonly number[];
@@ -24,7 +24,7 @@ export interface Listening {
 export interface Sampled {
   readonly kind: 'sampled';
   readonly hostId: string;
-  /** Of the host's node, higher in each sample; null: there is no node. */
+  /** The decided slot of the host's node, higher in each sample; null: there is no node. */
   readonly decidedUpTo: number | null;
   readonly atUnixMs: number;
 }

@@ -22,7 +22,7 @@ interface Figure {
   readonly name: string;
   /** Seconds, one a run. */
   readonly seconds: number[];
-  /** Of a core, of the engine alone: the hosts' own work, which real hosts do by themselves, is not in it. */
+  /** CPU time of the engine, without the work of the hosts. */
   readonly engineCpuSeconds: number[];
   /** What is wanted, in seconds. */
   readonly wanted: number | null;

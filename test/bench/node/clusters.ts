@@ -36,7 +36,7 @@ export interface BenchNode {
   readonly dir: string;
   readonly clientPort: number;
   pid(): Promise<number>;
-  /** By itself or killed. */
+  /** True if the process has exited or was killed. */
   hasEnded(): boolean;
   start(): void;
   /** kill -9; done when the process is gone. */

@@ -13,7 +13,7 @@ export interface Sample {
 export interface Row {
   readonly scenario: string;
   readonly figure: string;
-  /** By cluster: median, lowest and highest of the rounds. */
+  /** Keyed by cluster: median, lowest and highest of the rounds. */
   readonly values: Readonly<Record<string, { readonly median: number; readonly min: number; readonly max: number }>>;
   /** Synod to etcd, of the medians; null when one of them was not measured. */
   readonly ratio: number | null;

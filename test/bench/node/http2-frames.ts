@@ -17,7 +17,7 @@ export const frameFlags = { endStream: 1, ack: 1, endHeaders: 4, padded: 8 } as 
 export const settingIds = { initialWindowSize: 4 } as const;
 
 export const FRAME_HEADER_BYTES = 9;
-/** Of a connection, and of a stream unless the settings say otherwise. */
+/** Initial window of a connection, and of a stream unless the settings say otherwise. */
 export const DEFAULT_WINDOW_BYTES = 65_535;
 export const PREFACE = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
 
@@ -27,7 +27,7 @@ export interface FrameView {
   flags: number;
   streamId: number;
   bytes: Buffer;
-  /** Of the payload. */
+  /** Offset of the payload. */
   start: number;
   end: number;
 }

@@ -48,7 +48,7 @@ export interface LoadResult {
 }
 
 export interface ProbeResult {
-  /** Of every acknowledged put, in order: unix milliseconds with fractions. */
+  /** Time of every acknowledged put, in order: unix milliseconds with fractions. */
   readonly acknowledgedAtMs: readonly number[];
 }
 

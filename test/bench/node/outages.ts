@@ -87,7 +87,7 @@ async function longestGap({ client }: Bench, nodes: readonly BenchNode[], event:
   return longestGapAfter(acknowledgedAtMs, eventAtMs);
 }
 
-/** Of the times between neighbours of which the later one lies after `fromMs`. Throws when nothing followed. */
+/** The longest gap between two consecutive times that ends after `fromMs`. Throws when nothing followed. */
 export function longestGapAfter(timesMs: readonly number[], fromMs: number): number {
   let longest = -1;
   for (const [index, atMs] of timesMs.entries()) {

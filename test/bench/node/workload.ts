@@ -23,7 +23,7 @@ export interface Request {
   readonly leastReplyBytes: number;
 }
 
-/** Of a mixed load, linearizable. */
+/** Share of linearizable reads in a mixed load. */
 const READ_RATIO = 0.8;
 const KEY_DIGITS = 10;
 const KEY_PREFIX = 'bench/';

@@ -17,9 +17,9 @@ const CERTAINTY_MS = 500;
 
 export interface KnownFault {
   readonly view: FaultView;
-  /** By node id: the latest time at which its lease ends, on the engine's clock. */
+  /** Keyed by node id: the latest time at which its lease ends, on the engine's clock. */
   readonly endsAtUnixMs: ReadonlyMap<string, number>;
-  /** By node id: older observations say nothing about the fault. */
+  /** Keyed by node id: older observations say nothing about the fault. */
   readonly changedAtUnixMs: ReadonlyMap<string, number>;
   /** An operator healed it, so it did not expire. */
   readonly healAsked: boolean;

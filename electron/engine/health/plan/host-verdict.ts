@@ -18,7 +18,7 @@ export interface HostFindings {
   readonly hardware: Hardware | null;
   readonly drives: Drives | null;
   readonly verdicts: readonly DriveVerdict[];
-  /** By mount point. Empty if forecasts were not computed. */
+  /** Keyed by mount point. Empty if forecasts were not computed. */
   readonly forecasts: ReadonlyMap<string, Forecast>;
   readonly syncs: readonly { readonly node: string; readonly verdict: SyncVerdict }[];
 }

@@ -15,7 +15,7 @@ export interface FoundNode {
   readonly nodeId: string;
   /** null: it cannot be read. */
   readonly config: ReturnType<typeof nodeConfigSchema.parse> | null;
-  /** By file name in its `tls` folder. */
+  /** Keyed by file name in its `tls` folder. */
   readonly tls: ReadonlyMap<string, string>;
   /** Name of the version's folder. null: unknown. */
   readonly runtimeVersion: string | null;
@@ -25,7 +25,7 @@ export interface FoundNode {
 export interface FoundOnHost {
   readonly host: StoredHost;
   readonly place: PlaceName;
-  /** By cluster id. */
+  /** Keyed by cluster id. */
   readonly records: ReadonlyMap<string, string>;
   readonly nodes: readonly FoundNode[];
 }

@@ -26,7 +26,7 @@ export interface ShipOptions {
 export class Shipping {
   readonly #resources: EngineResources;
   readonly #runtimes: Runtimes;
-  /** By host and path. */
+  /** Keyed by host and path. */
   readonly #turns = new Map<string, ConcurrencyLimit>();
   readonly #digests = new Map<string, { key: string; digest: Promise<string> }>();
 

@@ -43,7 +43,7 @@ export interface KnownOfHost {
 }
 
 export interface ObservedHost extends KnownOfHost {
-  /** By absolute path. Missing paths do not exist. */
+  /** Keyed by absolute path. Missing paths do not exist. */
   readonly entries: ReadonlyMap<string, ObservedEntry>;
   /** SHA-256 of regular files. */
   readonly digests: ReadonlyMap<string, string>;

@@ -37,7 +37,7 @@ export interface ClusterRequest {
   readonly peerPort: number | null;
   readonly clientPort: number | null;
   readonly place: 'home' | 'system';
-  /** By host id. */
+  /** Keyed by host id. */
   readonly dataFolders: Readonly<Record<string, string>>;
 }
 

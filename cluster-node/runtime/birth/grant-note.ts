@@ -16,7 +16,7 @@ const FILE = 'vowed';
  * the milliseconds for which earlier, longer leases may still be in force, and not at all if there are none. Throws
  * the system's error.
  */
-export async function noteVows(
+export async function noteGrants(
   dataDir: string,
   durationMs: number,
   wait: (milliseconds: number) => Promise<unknown>,
