@@ -68,6 +68,7 @@ const nodeOrder = [
   'supervisor',
   'inspect',
   'runtime/admin',
+  'runtime/faults',
   'runtime/clients',
   'runtime/loop',
   'runtime/birth',

@@ -27,6 +27,8 @@ import { PendingCalls } from './runtime/clients/pending.ts';
 import type { Alarms } from './runtime/events/alarms.ts';
 import type { DiskEvents } from './runtime/events/disk-events.ts';
 import type { EventLog } from './runtime/events/event-log.ts';
+import type { DowntimePort } from './runtime/faults/effects.ts';
+import { NodeFaults } from './runtime/faults/node-faults.ts';
 import { bootClock } from './runtime/loop/boot-clock.ts';
 import { CoreLoop } from './runtime/loop/core-loop.ts';
 import { LogDisk } from './runtime/loop/log-disk.ts';
@@ -75,6 +77,7 @@ export interface NodeParts {
   readonly onStateDiverged: (reason: string, trustedUpTo: Slot) => void;
   readonly onEntryDamaged: (error: EntryDamagedError) => void;
   readonly onTicked: () => void;
+  readonly downtime: DowntimePort;
 }
 
 export class SynodNode {
@@ -83,7 +86,7 @@ export class SynodNode {
   readonly #parts: NodeParts;
   readonly #self: MemberAddress;
   readonly #memory: MemoryWatch;
-  readonly #filter: LinkFilter;
+  readonly #faults: NodeFaults;
   readonly #logDisk: LogDisk;
   readonly #links: PeerLinks;
   readonly #state: StateKeeper;
@@ -105,8 +108,12 @@ export class SynodNode {
     // The parts below give inputs to the core's loop, which is built after them because it carries out its effects with them.
     const submit = (input: Input) => this.#loop.submit(input);
     this.#memory = new MemoryWatch((isShort, text) => alarms[isShort ? 'raise' : 'clear']('memory', text));
-    this.#filter = new LinkFilter({
-      self: self.memberSlot,
+    const filter = new LinkFilter(self.memberSlot);
+    this.#faults = new NodeFaults({
+      filter,
+      gate: parts.storage.gate,
+      downtime: parts.downtime,
+      random: Math.random,
       nowMs: () => performance.now(),
       onEnd: (faultId, reason) => eventLog.record({ kind: 'faultEnded', text: `fault ${faultId} ended: ${reason}` }),
     });
@@ -116,7 +123,7 @@ export class SynodNode {
       self,
       tls: loaded.peerTls,
       promised: recovered.core.promised,
-      filter: this.#filter,
+      filter,
       logDisk: this.#logDisk,
       submit,
       onDigest: (from, digest) => this.#state.onPeerDigest(from, digest),
@@ -186,7 +193,7 @@ export class SynodNode {
       adminHandlers({
         ...this.#parts,
         boot: this.#boot,
-        filter: this.#filter,
+        faults: this.#faults,
         handover: this.#handover,
         reconfiguring: this.#reconfiguring,
         sample: () => this.#sample(),
@@ -214,10 +221,11 @@ export class SynodNode {
     if (this.#ticks) clearInterval(this.#ticks);
     this.#pending.stop();
     this.#loop.stop();
+    // A stalled disk would keep the log from closing.
+    this.#faults.close();
     await Promise.all([this.#clients.close(0), this.#links.transport.close(), snapshots.close(), disks.close()]);
     await storage.close();
     await admin.close();
-    this.#filter.close();
     meters.close();
   }
 
@@ -302,7 +310,7 @@ export class SynodNode {
       isDiskFull: this.#logDisk.isFull,
       pendingCalls: this.#pending.size,
       isConnected: (member) => this.#links.transport.isConnected(member),
-      faults: this.#filter.list(),
+      faults: this.#faults.list(),
     });
   }
 

@@ -1,7 +1,12 @@
 /** `synod-node run`: the process around a node. It ends on SIGTERM, or when continuing would be unsafe. */
+import { dirname, join } from 'node:path';
 import { setFlagsFromString } from 'node:v8';
 import { AdminSocketError } from './api/admin.ts';
 import { type NodeExitCode, nodeExitCodes } from './contract/exit-codes.ts';
+import { nodeLayout } from './contract/host-layout.ts';
+import { InjectedDiskError } from './storage/disk-gate.ts';
+import { Downtime } from './supervisor/downtime.ts';
+import { downtimePathOf } from './supervisor/downtime-note.ts';
 import { startNode } from './start-node.ts';
 import { noteDiskFailure } from './storage/disk-failures.ts';
 import { DataDamagedError, DataLockedError, DataMismatchError, isNoSpace } from './storage/errors.ts';
@@ -53,7 +58,13 @@ export async function runNode(configPath: string): Promise<number> {
   const serviceManager = serviceManagerOf(process.env, nodeLogger);
   let doing = 'it starts';
   serviceManager.starting(() => doing);
+  const downtime = new Downtime({
+    notePath: downtimePathOf(loaded.birthPath),
+    supervisorSocket: process.env['NOTIFY_SOCKET'] ? null : join(dirname(configPath), nodeLayout.supervisorSocket),
+    logger: nodeLogger,
+  });
   const surroundings = {
+    downtime,
     logger: nodeLogger,
     onProgress: (text: string) => {
       doing = text;
@@ -65,16 +76,20 @@ export async function runNode(configPath: string): Promise<number> {
     onEntryDamaged: (error: Error) =>
       end(nodeExitCodes.entryDamaged, error, `${error.message}; starting again repairs it from the peers`),
   };
-  const starting = startNode(loaded, surroundings).catch((error: unknown) => {
-    if ((error as NodeJS.ErrnoException).code === 'EIO') return endForDisk(loaded.dataDir, error, end);
-    const hint = isNoSpace(error) ? `; free some space for ${loaded.dataDir} and start the node again` : '';
-    return end(exitCodeOf(error), error, `the node cannot start: ${(error as Error).message}${hint}`);
-  });
+  const starting = downtime
+    .waitOut(surroundings.onProgress)
+    .then(() => startNode(loaded, surroundings))
+    .catch((error: unknown) => {
+      if ((error as NodeJS.ErrnoException).code === 'EIO') return endForDisk(loaded.dataDir, error, end);
+      const hint = isNoSpace(error) ? `; free some space for ${loaded.dataDir} and start the node again` : '';
+      return end(exitCodeOf(error), error, `the node cannot start: ${(error as Error).message}${hint}`);
+    });
   // An interrupted start leaves no more behind than a crash does, and the next start handles that.
   const node = await Promise.race([starting, stopAsked.then(() => null)]);
   if (node !== null) {
     for (const option of EARLY_COMPILING) setFlagsFromString(option);
     serviceManager.ready();
+    void downtime.crashWhenDue();
     rehearseElections().catch((error: unknown) =>
       nodeLogger.warn({ err: error }, 'the rehearsal of an election failed'),
     );
@@ -104,7 +119,8 @@ function endForDisk(
   if (isNoSpace(error))
     return end(nodeExitCodes.diskFull, error, `no space left in ${dataDir}; free some and start the node again`);
   const what = `reading or writing the log in ${dataDir} failed`;
-  if (!noteDiskFailure(dataDir, Date.now()))
+  // An injected failure must not count against the real disk.
+  if (error instanceof InjectedDiskError || !noteDiskFailure(dataDir, Date.now()))
     return end(nodeExitCodes.diskFailed, error, `${what}; what is on disk is unknown until the node has read it again`);
   return end(
     nodeExitCodes.diskStoodDown,

@@ -44,6 +44,7 @@ export interface NodeSurroundings {
   readonly onProgress: (doing: string) => void;
   /** Called at every tick that the core has processed. */
   readonly onTicked: () => void;
+  readonly downtime: NodeParts['downtime'];
 }
 
 /** Starts a node. Throws ListenError, the errors of storage/errors.ts, or the system's; then nothing is left open. */
@@ -124,7 +125,7 @@ async function prepare(
 ): Promise<NodeParts> {
   const { loaded, storage, diskEvents, membership, alarms, logger } = first;
   const { config, self, dataDir } = loaded;
-  const { onEntryDamaged, onTicked } = surroundings;
+  const { onEntryDamaged, onTicked, downtime } = surroundings;
   const { clusterId } = config;
   const store = await openSnapshotStore({ dataDir, clusterId });
   diskEvents.on('stalled', (isStalled) => {
@@ -175,7 +176,7 @@ async function prepare(
     const end = () => surroundings.onStateDiverged(reason);
     void enterQuarantine(dataDir, { reason, trustedUpTo }).then(end, end);
   };
-  return { ...first, recovered, snapshots, audit, disks, hello, onStateDiverged, onEntryDamaged, onTicked };
+  return { ...first, recovered, snapshots, audit, disks, hello, onStateDiverged, onEntryDamaged, onTicked, downtime };
 }
 
 /** The log is of no use without the state before it, so this asks the peers until one gives a snapshot. */

@@ -14,13 +14,15 @@ import type { HostPlace } from '../contract/host-layout.ts';
 import { CallFailedError, failCall } from '../supervisor/socket-call.ts';
 import { askNode } from './ask-node.ts';
 import { KeyedQueue, within } from './bounded.ts';
+import { endDowntime, healInNode, injectInNode, listFaults } from './faults.ts';
 import { listNodeFolders, type NodeFolder, openNodeFolder } from './node-folders.ts';
 import type { NodeService } from './node-service.ts';
-import { endPause, pauseNode, pauseOf } from './pauses.ts';
+import { endPause, pauseNode } from './pauses.ts';
 import { removeNode } from './remove-node.ts';
 import { serviceOf, stateOfFound } from './service.ts';
 
 const DISK_TIMEOUT_MS = 10_000;
+const DOWNTIME_TIMEOUT_MS = 2_000;
 const ADMIN_TIMEOUT_MS = 5_000;
 
 type Actions = { readonly [C in AgentCall]: (params: AgentParams<C>) => Promise<AgentResult<C>> };
@@ -76,6 +78,8 @@ function agentActions(place: HostPlace): Actions {
       const folder = await openFolder(place, nodeId);
       // A paused node could neither end in an orderly way nor answer.
       await endPause(folder);
+      // A disk that hangs must not keep an operator from stopping the node.
+      await within(endDowntime(folder), DOWNTIME_TIMEOUT_MS, false);
       return job(serviceOf(folder));
     });
   return {
@@ -100,25 +104,15 @@ function agentActions(place: HostPlace): Actions {
     injectFault: async ({ nodeId, lease: { fault, ...lease } }) => {
       if (fault.kind === 'pause')
         return perNode.run(nodeId, async () => pauseNode(await openFolder(place, nodeId), { ...lease, fault }));
-      const folder = await openFolder(place, nodeId);
-      return askNode(folder, { call: 'injectFault', params: { ...lease, fault }, timeoutMs: ADMIN_TIMEOUT_MS });
+      return injectInNode(await openFolder(place, nodeId), { ...lease, fault });
     },
     healFault: async ({ nodeId, faultId }) => {
       // In the queue: a pause that was asked for before may only be about to begin.
       const endIt = async () => endPause(await openFolder(place, nodeId), faultId);
       if (await perNode.run(nodeId, endIt)) return { healed: true };
-      const folder = await openFolder(place, nodeId);
-      if (await pauseOf(folder))
-        throw failCall('refused', `node ${nodeId} is paused and can heal nothing now`, 'end the pause first');
-      return askNode(folder, { call: 'healFault', params: { faultId }, timeoutMs: ADMIN_TIMEOUT_MS });
+      return healInNode(await openFolder(place, nodeId), faultId);
     },
-    listFaults: async ({ nodeId }) => {
-      const folder = await openFolder(place, nodeId);
-      const pause = await pauseOf(folder);
-      if (pause) return { faults: [pause], isComplete: false };
-      const held = await askNode(folder, { call: 'listFaults', params: {}, timeoutMs: ADMIN_TIMEOUT_MS });
-      return { ...held, isComplete: true };
-    },
+    listFaults: async ({ nodeId }) => listFaults(await openFolder(place, nodeId)),
     ...nodeActions(place),
   };
 }

@@ -5,6 +5,7 @@ import * as z from 'zod';
 import { type HostPlace, nodeLayout } from '../contract/host-layout.ts';
 import { nodeConfigSchema } from '../contract/node-config.ts';
 import { assertSocketPath } from '../supervisor/control.ts';
+import { downtimePathOf } from '../supervisor/downtime-note.ts';
 import { CallFailedError, failCall } from '../supervisor/socket-call.ts';
 
 interface Folder {
@@ -13,6 +14,7 @@ interface Folder {
   readonly nodeDir: string;
   readonly adminSocket: string;
   readonly dataDir: string;
+  readonly downtimePath: string;
 }
 
 /** A node of the place `home`. */
@@ -79,6 +81,7 @@ export async function openNodeFolder(place: HostPlace, nodeId: string): Promise<
     nodeDir,
     adminSocket: resolve(nodeDir, config.adminSocket),
     dataDir: resolve(nodeDir, config.dataDir),
+    downtimePath: downtimePathOf(resolve(nodeDir, config.birthFile)),
   };
   assertSocketPath(folder.adminSocket);
   if (place.name === 'system') return { ...folder, keeper: 'systemd', unit: unit.name };

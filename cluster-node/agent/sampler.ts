@@ -3,12 +3,14 @@
  * takes long makes the next one late. A node that does not answer in time has no figures in this round, never old ones.
  */
 import { setTimeout as pause } from 'node:timers/promises';
+import { type ActiveFault, faultName } from '../contract/fault.ts';
 import type { HostPlace } from '../contract/host-layout.ts';
 import type { Sample, ServiceState } from '../contract/sample.ts';
 import { unknownState } from './answering.ts';
 import { singleFlight, within } from './bounded.ts';
 import { CallFailedError } from '../supervisor/socket-call.ts';
 import { askNode } from './ask-node.ts';
+import { downtimeOf } from './faults.ts';
 import { HostSampler } from './host/host-sampler.ts';
 import { type FoundFolder, listNodeFolders, type NodeFolder } from './node-folders.ts';
 import type { Outbox } from './outbox.ts';
@@ -41,7 +43,7 @@ export class Sampler {
   #folders: FoundFolder[] = [];
   readonly #cursors = new Map<string, EventCursor>();
   /** Service state by node. Each node has one query at a time, because queries that hang on a disk would use up the threads. */
-  readonly #states = new Map<string, (found: FoundFolder) => Promise<ServiceState>>();
+  readonly #states = new Map<string, (found: FoundFolder) => Promise<Kept>>();
 
   constructor(options: SamplerOptions) {
     this.#options = options;
@@ -97,37 +99,49 @@ export class Sampler {
   async #sampleNode(found: FoundFolder): Promise<Sample['nodes'][number]> {
     const { folder, nodeId } = found;
     let starting: string | null = null;
-    const [service, node] = await Promise.all([
-      within(
-        this.#stateOf(found),
-        STATE_TIMEOUT_MS,
-        unknownState(nodeId, 'its folder cannot be read: the disk may hang'),
-      ),
+    const [{ service, downtime }, node] = await Promise.all([
+      within(this.#stateOf(found), STATE_TIMEOUT_MS, {
+        service: unknownState(nodeId, 'its folder cannot be read: the disk may hang'),
+        downtime: [],
+      }),
       folder &&
         askNode(folder, { call: 'sample', params: {}, timeoutMs: NODE_TIMEOUT_MS }).catch((error: unknown) => {
           if (error instanceof CallFailedError && error.callError.kind === 'starting') starting = error.message;
           return null;
         }),
     ]);
+    const paused = node === null && service.pid !== null ? pauseOfProcess(service.pid) : null;
     return {
       service: starting === null ? service : { ...service, reason: service.reason ?? starting },
       node: node?.nodeId === nodeId ? node : null,
-      hostFaults: node === null ? faultsOfHost(service) : [],
+      hostFaults: [...downtime, ...(paused ? [paused] : [])].map(({ faultId, remainingMs }) => ({
+        faultId,
+        remainingMs,
+      })),
     };
   }
 
-  #stateOf(found: FoundFolder): Promise<ServiceState> {
+  #stateOf(found: FoundFolder): Promise<Kept> {
     let look = this.#states.get(found.nodeId);
     if (!look) {
-      look = singleFlight(stateOfFound);
+      look = singleFlight(keptStateOf);
       this.#states.set(found.nodeId, look);
     }
     return look(found);
   }
 }
 
-/** Why a node that runs may not answer. */
-function faultsOfHost({ pid }: ServiceState): Sample['nodes'][number]['hostFaults'] {
-  const pause = pid === null ? null : pauseOfProcess(pid);
-  return pause ? [{ faultId: pause.faultId, remainingMs: pause.remainingMs }] : [];
+interface Kept {
+  readonly service: ServiceState;
+  readonly downtime: readonly ActiveFault[];
+}
+
+/** A process that only waits for the end of a fault does not count as a running node. */
+async function keptStateOf(found: FoundFolder): Promise<Kept> {
+  const service = await stateOfFound(found);
+  const downtime = found.folder ? await downtimeOf(found.folder) : [];
+  const down = downtime.find(({ fault, hasBitten }) => hasBitten && fault.kind !== 'crashLoop');
+  if (!down || !['running', 'restarting'].includes(service.state)) return { service, downtime };
+  const reason = `fault ${down.faultId} (${faultName(down.fault.kind)}) keeps it down`;
+  return { service: { ...service, state: 'restarting', pid: null, reason }, downtime };
 }

@@ -4,7 +4,7 @@
  */
 import * as z from 'zod';
 import { configurationChangeSchema, configurationSchema } from './configuration.ts';
-import { activePartitionSchema, partitionLeaseSchema } from './fault.ts';
+import { activeNodeFaultSchema, nodeLeaseSchema } from './fault.ts';
 import { heldSlotsSchema, heldValueSchema, slotWindowSchema } from './held-slots.ts';
 import { nodeSampleSchema } from './sample.ts';
 
@@ -70,10 +70,10 @@ export const adminCalls = {
       configuration: configurationSchema,
     }),
   },
-  injectFault: { params: partitionLeaseSchema, result: activePartitionSchema },
+  injectFault: { params: nodeLeaseSchema, result: activeNodeFaultSchema },
   /** Heals one fault; healing what is not there is no error. */
   healFault: { params: z.object({ faultId: z.string() }), result: z.object({ healed: z.boolean() }) },
-  listFaults: { params: nothing, result: z.object({ faults: z.array(activePartitionSchema) }) },
+  listFaults: { params: nothing, result: z.object({ faults: z.array(activeNodeFaultSchema) }) },
   /** What this node's disk holds in these slots, and how far the node is. */
   heldSlots: { params: slotWindowSchema, result: heldSlotsSchema },
   /** The value of one slot, decoded. */

@@ -1,6 +1,6 @@
 /**
- * Faults are leases: whoever holds one ends it at its deadline by its own monotonic clock, whatever happens to the console. The node holds a
- * partition; a process of its own on the node's host holds a pause. Both end when the node is restarted.
+ * Faults are leases: whoever holds one ends it at its deadline by its own monotonic clock, whatever happens to the console. A process of its
+ * own on the node's host holds a pause; the node holds all others. They end when an operator restarts the node.
  */
 import * as z from 'zod';
 import { type PlaceName, WATCHDOG_SECONDS } from './host-layout.ts';
@@ -23,19 +23,66 @@ export const LONGEST_PAUSE_MS: Readonly<Record<PlaceName, number>> = {
   system: (WATCHDOG_SECONDS * 1000) / 2,
 };
 
+const links = z.array(linkSchema).min(1).max(1000);
+const delayMs = z.number().int().min(1).max(10_000);
+
 /** Messages on these links are dropped. Each node drops what it would send on a cut link and what arrives on one. */
 export const partitionFaultSchema = z.object({
   kind: z.literal('partition'),
-  links: z.array(linkSchema).min(1).max(1000),
+  links,
 });
 export type PartitionFault = z.infer<typeof partitionFaultSchema>;
 
-/** The node's process is stopped (SIGSTOP). Its connections stay open, and it answers nothing. */
-export const pauseFaultSchema = z.object({ kind: z.literal('pause') });
+function kindOf<const K extends string, S extends z.ZodRawShape>(kind: K, settings: S) {
+  return z.object({ kind: z.literal(kind), ...settings });
+}
 
-export const faultSchema = z.discriminatedUnion('kind', [partitionFaultSchema, pauseFaultSchema]);
+export const faultSchemas = {
+  /** The sender delays each message by `delayMs` ± `jitterMs`, and keeps their order. */
+  slowLinks: kindOf('slowLinks', { links, delayMs, jitterMs: z.number().int().min(0).max(10_000) }),
+  /** The sender drops this share of the messages. */
+  lossyLinks: kindOf('lossyLinks', { links, lossRatio: z.number().min(0.01).max(0.99) }),
+  /** Each write of the log takes this much longer. */
+  slowDisk: kindOf('slowDisk', { delayMs }),
+  /** No write of the log returns. */
+  stalledDisk: kindOf('stalledDisk', {}),
+  /** Writes of the log fail with ENOSPC. */
+  fullDisk: kindOf('fullDisk', {}),
+  /** The next write of the log fails with EIO. The node exits and stays down. */
+  failingDisk: kindOf('failingDisk', {}),
+  /** The node's main thread runs for only this share of the time. */
+  starvedCpu: kindOf('starvedCpu', { cpuRatio: z.number().min(0.02).max(0.9) }),
+  /** The node gets SIGTERM and stays down. */
+  stop: kindOf('stop', {}),
+  /** The node gets SIGKILL and stays down. */
+  kill: kindOf('kill', {}),
+  /** The node gets SIGKILL, and again `upMs` after each start. */
+  crashLoop: kindOf('crashLoop', { upMs: z.number().int().min(100).max(60_000) }),
+  /** A kill that all nodes get at the same time. */
+  powerCut: kindOf('powerCut', {}),
+};
+
+/** The faults that a node can hold itself. */
+export const nodeFaultSchema = z.discriminatedUnion('kind', [partitionFaultSchema, ...Object.values(faultSchemas)]);
+export type NodeFault = z.infer<typeof nodeFaultSchema>;
+
+/** The node's process is stopped (SIGSTOP). Its connections stay open, and it answers nothing. */
+const pauseFaultSchema = kindOf('pause', {});
+
+export const faultSchema = z.discriminatedUnion('kind', [pauseFaultSchema, ...nodeFaultSchema.options]);
 export type Fault = z.infer<typeof faultSchema>;
-export const faultKindSchema = z.enum(['partition', 'pause']) satisfies z.ZodType<Fault['kind']>;
+export type FaultOf<K extends Fault['kind']> = Extract<Fault, { kind: K }>;
+export const faultKindSchema = z.enum(faultSchema.options.map(({ shape }) => shape.kind.value));
+
+/** "slow disk". */
+export function faultName(kind: Fault['kind']): string {
+  return kind.replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`).replace('cpu', 'CPU');
+}
+
+/** Whether the fault ends the node's process, so that a supervisor or systemd must start another. */
+export function endsProcess(kind: Fault['kind']): boolean {
+  return ['stop', 'kill', 'crashLoop', 'powerCut', 'failingDisk'].includes(kind);
+}
 
 function leaseOf<F extends z.ZodType>(fault: F) {
   return z.object({
@@ -51,8 +98,10 @@ function activeOf<F extends z.ZodType>(fault: F) {
     faultId: z.string(),
     fault,
     remainingMs: z.number().min(0),
-    /** Messages that this fault has dropped on this node, which proves that it works. Always 0 for a pause. */
+    /** Messages that this fault has dropped on this node. */
     droppedMessages: z.number().int().min(0),
+    /** The fault has had an effect on a message, a write or the process. Pauses and earlier releases do not say. */
+    hasBitten: z.boolean().optional(),
   });
 }
 
@@ -61,8 +110,7 @@ export type FaultLease = z.infer<typeof faultLeaseSchema>;
 export const activeFaultSchema = activeOf(faultSchema);
 export type ActiveFault = z.infer<typeof activeFaultSchema>;
 
-/** The faults that a node can hold itself. */
-export const partitionLeaseSchema = leaseOf(partitionFaultSchema);
-export type PartitionLease = z.infer<typeof partitionLeaseSchema>;
-export const activePartitionSchema = activeOf(partitionFaultSchema);
-export type ActivePartition = z.infer<typeof activePartitionSchema>;
+export const nodeLeaseSchema = leaseOf(nodeFaultSchema);
+export type NodeLease = z.infer<typeof nodeLeaseSchema>;
+export const activeNodeFaultSchema = activeOf(nodeFaultSchema);
+export type ActiveNodeFault = z.infer<typeof activeNodeFaultSchema>;

@@ -34,6 +34,8 @@ export const nodeLayout = {
   launch: 'launch.json',
   /** Written by the node at its first start: an empty data folder is lost data from then on. */
   birth: 'born.json',
+  /** Exists while a fault keeps the node down or crashing. It lies beside `birth` in both places. */
+  downtime: 'downtime.json',
   tlsDir: 'tls',
   dataDir: 'data',
   logFile: 'log/node.log',

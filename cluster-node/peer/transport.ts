@@ -106,7 +106,13 @@ export class Transport {
     const link = this.#links.get(to)?.link;
     if (!link?.isUp || this.#options.filter.dropsTo(to)) return;
     const isEssential = message.kind !== 'heartbeat' && message.kind !== 'heartbeatReply';
-    link.send(this.#frameOf(message), isEssential);
+    const frame = this.#frameOf(message);
+    if (this.#options.filter.delaysTo(to)) this.#sendLater(to, frame, isEssential);
+    else link.send(frame, isEssential);
+  }
+
+  #sendLater(to: MemberSlot, frame: Buffer, isEssential: boolean): void {
+    this.#options.filter.delay(to, frame.length, () => this.#links.get(to)?.link.send(frame, isEssential));
   }
 
   /** Sends what would leave at the end of the turn. */

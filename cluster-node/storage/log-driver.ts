@@ -9,6 +9,7 @@ import { constants } from 'node:fs';
 import { open, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { DiskGate } from './disk-gate.ts';
 import { DiskThread } from './disk-thread.ts';
 import { isNoSpace, LogClosedError } from './errors.ts';
 import { createZeroed, syncFolder, writeFully } from './files.ts';
@@ -46,6 +47,7 @@ interface BaseWaiter {
 
 export class LogDriver {
   readonly planner: LogPlanner;
+  readonly gate = new DiskGate();
   readonly #dataDir: string;
   readonly #events: LogEvents;
   readonly #thread: DiskThread;
@@ -55,6 +57,8 @@ export class LogDriver {
   #isAwaited = true;
   /** When the last file was begun. */
   #createdFromMs = 0;
+  /** Since when each lane waits at the gate. */
+  readonly #gatedFromMs: Record<LogLane, number | null> = { log: null, side: null };
   #isStalled = false;
   /** What does not fit the disk is not tried again. */
   #isClosing = false;
@@ -94,8 +98,9 @@ export class LogDriver {
 
   /** How long the log has been written to, or has waited for its next file; 0 when it does neither. */
   writingForMs(nowMs: number): number {
-    const creatingMs = this.planner.waitsForSegment ? nowMs - this.#createdFromMs : 0;
-    return Math.max(creatingMs, this.#thread.writingForMs(nowMs));
+    const gated = this.#gatedFromMs;
+    const creatingMs = this.planner.waitsForSegment ? nowMs - (gated.side ?? this.#createdFromMs) : 0;
+    return Math.max(creatingMs, nowMs - (gated.log ?? nowMs), this.#thread.writingForMs(nowMs));
   }
 
   /** Resolves when the log on disk says that everything up to `slot` is in a snapshot. Throws LogClosedError when it is closed before. */
@@ -171,7 +176,7 @@ export class LogDriver {
     for (;;) {
       const startedMs = performance.now();
       try {
-        const tookMs = await this.#once(command);
+        const tookMs = await (this.gate.isOpen ? this.#once(command) : this.#throughGate(command));
         if (this.#isStalled && (command.lane === 'log' || command.kind === 'create')) this.#stall(false, null);
         return tookMs ?? performance.now() - startedMs;
       } catch (error) {
@@ -181,6 +186,17 @@ export class LogDriver {
         await sleep(NO_SPACE_RETRY_MS);
       }
     }
+  }
+
+  /** Gives no time of its own, so that the wait counts as part of the write. */
+  async #throughGate(command: DiskCommand): Promise<undefined> {
+    this.#gatedFromMs[command.lane] = performance.now();
+    try {
+      await this.gate.pass();
+    } finally {
+      this.#gatedFromMs[command.lane] = null;
+    }
+    await this.#once(command);
   }
 
   async #once(command: DiskCommand): Promise<number | undefined> {

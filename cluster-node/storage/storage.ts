@@ -115,6 +115,10 @@ export class Storage {
     return { promised, decidedUpTo, undecided: accepted.length, faulty: faulty.length, droppedBytes };
   }
 
+  get gate(): LogDriver['gate'] {
+    return this.#driver.gate;
+  }
+
   get unsyncedRecords(): number {
     return this.#driver.planner.unsyncedRecords;
   }

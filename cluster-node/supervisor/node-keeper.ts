@@ -7,6 +7,7 @@ import { closeSync } from 'node:fs';
 import { join } from 'node:path';
 import { nodeLayout } from '../contract/host-layout.ts';
 import type { SupervisorStatus } from './control.ts';
+import { readDowntimeSync } from './downtime-note.ts';
 import { launchRelease, nodeArguments, readLaunch } from './launch.ts';
 import { appendSupervisorLine, lastLinesSince, lineInWords, logSize, openLog } from './node-log.ts';
 import { identify, isAlive, type ProcessIdentity, signalProcess } from './process-identity.ts';
@@ -184,10 +185,11 @@ export class NodeKeeper {
     }
     const livedMs = performance.now() - life.startedAtMs;
     const lastLines = lastLinesSince(this.#logPath, life.logOffset, REASON_LINES).map(lineInWords);
+    const fault = readDowntimeSync(join(this.#options.nodeDir, nodeLayout.downtime));
     const decision = decideRestart(this.#options.policy, this.#fastExits, {
       ...exit,
       livedMs,
-      onRequest: life.endRequested,
+      onRequest: life.endRequested || fault?.node.pid === life.identity.pid,
     });
     this.#carryOut(decision, lastLines);
   }

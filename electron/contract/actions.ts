@@ -1,9 +1,12 @@
 /** Actions on a cluster: their input, their names on the screen and the consequences computed before they run. */
 import * as z from 'zod';
-import { linkSchema } from '../../cluster-node/contract/fault.ts';
+import { faultSchemas, linkSchema, partitionFaultSchema } from '../../cluster-node/contract/fault.ts';
 import { call } from './call.ts';
 import { clusterIdSchema, faultIdSchema, nodeIdSchema } from './model.ts';
 import { startedSchema } from './operations.ts';
+
+const lease = { clusterId: clusterIdSchema, ttlMs: z.number().int().min(1000).max(3_600_000) };
+const leaseOnNodes = { ...lease, nodeIds: z.array(nodeIdSchema).min(1).max(31) };
 
 /** Every action that changes a running cluster. */
 export const actionSchema = z.discriminatedUnion('kind', [
@@ -18,18 +21,19 @@ export const actionSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('nodeRestart'), clusterId: clusterIdSchema, nodeId: nodeIdSchema }),
   z.object({ kind: z.literal('nodeKill'), clusterId: clusterIdSchema, nodeId: nodeIdSchema }),
   z.object({ kind: z.literal('failover'), clusterId: clusterIdSchema, target: nodeIdSchema }),
-  z.object({
-    kind: z.literal('partition'),
-    clusterId: clusterIdSchema,
-    links: z.array(linkSchema).min(1).max(1000),
-    ttlMs: z.number().int().min(1000).max(3_600_000),
-  }),
-  z.object({
-    kind: z.literal('pause'),
-    clusterId: clusterIdSchema,
-    nodeId: nodeIdSchema,
-    ttlMs: z.number().int().min(1000).max(3_600_000),
-  }),
+  partitionFaultSchema.extend(lease),
+  z.object({ kind: z.literal('pause'), ...lease, nodeId: nodeIdSchema }),
+  faultSchemas.slowLinks.extend(lease),
+  faultSchemas.lossyLinks.extend(lease),
+  faultSchemas.slowDisk.extend(leaseOnNodes),
+  faultSchemas.stalledDisk.extend(leaseOnNodes),
+  faultSchemas.fullDisk.extend(leaseOnNodes),
+  faultSchemas.failingDisk.extend(leaseOnNodes),
+  faultSchemas.starvedCpu.extend(leaseOnNodes),
+  faultSchemas.stop.extend(leaseOnNodes),
+  faultSchemas.kill.extend(leaseOnNodes),
+  faultSchemas.crashLoop.extend(leaseOnNodes),
+  faultSchemas.powerCut.extend(lease),
   z.object({ kind: z.literal('heal'), clusterId: clusterIdSchema, faultId: faultIdSchema }),
   z.object({ kind: z.literal('healAll'), clusterId: clusterIdSchema }),
   /** `confirmName` must repeat the cluster's name: its data is deleted. */

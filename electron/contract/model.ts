@@ -173,9 +173,14 @@ export const faultViewSchema = z.object({
   faultId: faultIdSchema,
   clusterId: clusterIdSchema,
   kind: faultKindSchema,
+  /** The links that it cuts. */
   links: z.array(linkSchema),
   /** Its nodes are paused and answer nothing until the fault ends. */
   pausesNodes: z.boolean().default(false),
+  /** No quorum can count on its nodes. `process`: they are down, or may be at any moment. `votes`: they cannot write. */
+  disables: z.enum(['process', 'votes']).optional(),
+  /** The links that it makes slow or lossy. `delayMs` is the longest delay. */
+  impairs: z.object({ links: z.array(linkSchema), delayMs: z.number(), lossRatio: z.number() }).optional(),
   /** Such as "{node-1, node-2} | {node-3}, both ways", or the list of links. */
   title: z.string(),
   injectedAtUnixMs: z.number(),

@@ -1,6 +1,7 @@
 /** Handlers for the calls on the admin socket. Their parameters have been parsed already. */
 import { AdminCallError, type AdminHandlers } from '../../api/admin.ts';
-import type { LinkFilter } from '../../peer/link-filter.ts';
+import { faultName, type NodeFault } from '../../contract/fault.ts';
+import type { NodeFaults } from '../faults/node-faults.ts';
 import type { NodeSample } from '../../contract/sample.ts';
 import { type AcceptorSources, frontiersOf, heldValueOf } from './acceptor-view.ts';
 import type { Handover } from '../members/handover.ts';
@@ -12,14 +13,14 @@ export interface AdminSurroundings extends AcceptorSources {
   readonly loaded: Pick<LoadedConfig, 'config'>;
   readonly boot: number;
   readonly eventLog: EventLog;
-  readonly filter: LinkFilter;
+  readonly faults: NodeFaults;
   readonly handover: Handover;
   readonly reconfiguring: Reconfiguring;
   readonly sample: () => NodeSample;
 }
 
 export function adminHandlers(around: AdminSurroundings): AdminHandlers {
-  const { boot, eventLog, filter, handover, membership, reconfiguring } = around;
+  const { boot, eventLog, faults, handover, membership, reconfiguring } = around;
   return {
     sample: () => around.sample(),
     events: (asked) => ({ boot, events: eventLog.after(asked.boot === boot ? asked.afterSequence : 0) }),
@@ -34,15 +35,14 @@ export function adminHandlers(around: AdminSurroundings): AdminHandlers {
     configuration: () => ({ configuration: membership.configuration }),
     reconfigure: ({ change, timeoutMs }) => reconfiguring.change(change, timeoutMs),
     injectFault: (lease) => {
-      const active = filter.inject(lease);
-      const name = (member: number) => membership.nameOf(member);
-      const links = lease.fault.links.map(({ from, to }) => `${name(from)}→${name(to)}`).join(' ');
-      const text = `fault ${lease.faultId} for ${lease.ttlMs} ms: messages vanish on ${links}`;
+      const active = faults.inject(lease);
+      const what = describeFault(lease.fault, (member) => membership.nameOf(member));
+      const text = `fault ${lease.faultId} for ${lease.ttlMs} ms: ${what}`;
       eventLog.record({ kind: 'faultInjected', text });
       return active;
     },
-    healFault: ({ faultId }) => ({ healed: filter.heal(faultId) }),
-    listFaults: () => ({ faults: filter.list() }),
+    healFault: ({ faultId }) => ({ healed: faults.heal(faultId) }),
+    listFaults: () => ({ faults: faults.list() }),
     heldSlots: async ({ fromSlot, count }) => {
       // Read before the slots, so that every slot called decided is among them, unless this disk lags behind.
       const frontiers = frontiersOf(around);
@@ -53,4 +53,10 @@ export function adminHandlers(around: AdminSurroundings): AdminHandlers {
     },
     heldValue: async ({ slot }) => heldValueOf(await around.storage.held.entry(slot)),
   };
+}
+
+function describeFault(fault: NodeFault, nameOf: (member: number) => string): string {
+  if (!('links' in fault)) return faultName(fault.kind);
+  const links = fault.links.map(({ from, to }) => `${nameOf(from)}→${nameOf(to)}`).join(' ');
+  return `${fault.kind === 'partition' ? 'messages vanish on' : faultName(fault.kind)} ${links}`;
 }

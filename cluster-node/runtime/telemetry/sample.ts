@@ -1,6 +1,6 @@
 /** The figures that a node reports once a second. */
 import type { MemberRole } from '../../contract/configuration.ts';
-import type { ActivePartition } from '../../contract/fault.ts';
+import type { ActiveNodeFault } from '../../contract/fault.ts';
 import type { MemberAddress } from '../../contract/node-config.ts';
 import type { NodeSample } from '../../contract/sample.ts';
 import type { KeyValueMachine } from '../../machine/machine.ts';
@@ -62,7 +62,7 @@ export interface SampleSources {
   readonly isDiskFull: boolean;
   readonly pendingCalls: number;
   readonly isConnected: (member: number) => boolean;
-  readonly faults: readonly ActivePartition[];
+  readonly faults: readonly ActiveNodeFault[];
 }
 
 /** Resets the percentiles, so that the next sample covers the next interval. */

@@ -34,7 +34,7 @@ function destruction(picture: Picture, confirmName: string): Draft {
         { host, what: 'look again that nothing of it is left' },
       ];
     }),
-    after: { alive: [], unheard: [], cut: [], leader: null },
+    after: { alive: [], unheard: [], cut: [], impairments: [], leader: null },
     interruptionMs: 0,
     quorumBackMs: null,
     undo: null,

@@ -1,6 +1,7 @@
 /** Ending faults before their deadline: one, or all that any node holds. */
 import type { Link } from '../../../cluster-node/contract/fault.ts';
 import type { FaultView } from '../../contract/model.ts';
+import { impairmentsOf } from '../picture/impairments.ts';
 import { CutLinks } from '../picture/links.ts';
 import { courseNow, faultLinks, silentLinks } from '../picture/outlook.ts';
 import type { Picture } from '../picture/picture.ts';
@@ -57,8 +58,12 @@ function healing(
   const explained = new CutLinks(at.healed.flatMap((fault) => fault.links));
   const silent = silentLinks(picture).filter((link) => !explained.cuts(link.from, link.to));
   const woken = picture.members
-    .filter(({ standing, pausedBy }) => standing === 'voter' && pausedBy !== null && at.healed.includes(pausedBy))
+    .filter(({ standing, pausedBy, disabledBy }) => {
+      const causes = pausedBy === null ? disabledBy : [pausedBy, ...disabledBy];
+      return standing === 'voter' && causes.length > 0 && causes.every((fault) => at.healed.includes(fault));
+    })
     .map(({ memberSlot }) => memberSlot);
+  const staying = holdingFaults(picture.situation.faults).filter((fault) => !at.healed.includes(fault));
   const unaskable = picture.members.filter((member) => !picture.situation.hosts.get(member.hostId)?.agentConnected);
   return {
     refusals: at.refusals,
@@ -66,7 +71,12 @@ function healing(
     runs: picture.members
       .filter((member) => !unaskable.includes(member))
       .map((member) => runsOn(picture, member, `${member.name} ends the fault and proves it`)),
-    after: { ...now, alive: [...now.alive, ...woken], cut: [...at.left, ...silent] },
+    after: {
+      ...now,
+      alive: [...now.alive, ...woken],
+      cut: [...at.left, ...silent],
+      impairments: impairmentsOf(staying),
+    },
     interruptionMs: 0,
     quorumBackMs: electionMs(picture),
     undo: 'Inject it again.',

@@ -101,8 +101,9 @@ async function healOnAll(port: FaultPort, run: OperationRun, healing: Healing): 
     };
   if (faultIds.size === 0) return 'No node holds a fault.';
   const healed = results.filter((result) => result.status === 'fulfilled' && result.value.healed).length;
-  const heard = await hearAgain(port, run, { clusterId: situation.cluster.clusterId, faults });
-  return `${healed === 0 ? 'No node holds it any more' : `Healed on ${counted(healed, 'node')} in ${tookMs} ms`}. ${heard}`;
+  const wasSilent = faults.some((fault) => fault.links.length > 0 || silencesNodes(fault));
+  const heard = wasSilent ? await hearAgain(port, run, { clusterId: situation.cluster.clusterId, faults }) : '';
+  return `${healed === 0 ? 'No node holds it any more' : `Healed on ${counted(healed, 'node')} in ${tookMs} ms`}. ${heard}`.trim();
 }
 
 function placeOf(situation: Situation, node: MemberDesired) {
@@ -119,8 +120,10 @@ export async function healOn(
 ): Promise<'readBack' | 'notRunning'> {
   const { nodeId, hostId } = at.node;
   let faults: ActiveFault[] | null;
+  let wasHeld: boolean;
   try {
-    await port.agents.call(hostId, 'healFault', { nodeId, faultId: at.faultId }).catch(unlessNotRunning);
+    const answer = await port.agents.call(hostId, 'healFault', { nodeId, faultId: at.faultId }).catch(unlessNotRunning);
+    wasHeld = answer?.healed === true;
     faults = await faultsOn(port, at.node);
   } catch (error) {
     port.ledger.note(at.faultId, { nodeId, state: 'unknown', failure: failureOf(error) });
@@ -129,7 +132,7 @@ export async function healOn(
   const held = faults?.find((fault) => fault.faultId === at.faultId);
   if (held) throw stillHeld(at.node, held);
   port.ledger.note(at.faultId, { nodeId, state: 'healed' });
-  return faults === null ? 'notRunning' : 'readBack';
+  return faults === null && !wasHeld ? 'notRunning' : 'readBack';
 }
 
 function stillHeld(node: MemberDesired, fault: ActiveFault): FailureError {
@@ -150,8 +153,9 @@ async function faultsOn(port: FaultPort, node: MemberDesired): Promise<ActiveFau
   return answer?.faults ?? null;
 }
 
-function unlessNotRunning(error: unknown): undefined {
-  if (error instanceof AgentError && error.kind === 'notRunning') return undefined;
+export function unlessNotRunning(error: unknown): undefined {
+  // A node that is still starting has taken no fault yet.
+  if (error instanceof AgentError && (error.kind === 'notRunning' || error.kind === 'starting')) return undefined;
   throw error;
 }
 
@@ -168,20 +172,20 @@ async function hearAgain(
   await run.step({ hostId: null, host: null, step: HEAR }, async () => {
     const { members } = port.situation(clusterId);
     const slots = members.map(({ memberSlot }) => memberSlot);
-    const paused = members.filter(({ nodeId }) => faults.some((fault) => pauses(fault, nodeId)));
+    const silenced = members.filter(({ nodeId }) => faults.some((fault) => silences(fault, nodeId)));
     const cut = faults.flatMap((fault) => fault.links);
-    const links = [...cut, ...paused.flatMap(({ memberSlot }) => isolate(memberSlot, slots))];
+    const links = [...cut, ...silenced.flatMap(({ memberSlot }) => isolate(memberSlot, slots))];
     const healedAt = port.clock();
-    const deafNow = () => deafNodes(port.situation(clusterId), { links, healedAt, paused });
+    const deafNow = () => deafNodes(port.situation(clusterId), { links, healedAt, silenced });
     const wait = { timeoutMs: HEARD_WITHIN_MS, signal: run.signal };
     const heard = await port.observations.waitFor(() => (deafNow().length === 0 ? true : null), wait);
     const deaf = deafNow();
     const unseen = unseenEnds(port.situation(clusterId), links);
-    const names = listed(paused.map(({ name }) => name));
+    const names = listed(silenced.map(({ name }) => name));
     const all =
-      cut.length === 0 && paused.length > 0 ? names : unseen.some ? 'The rest of what was cut' : 'All that was cut';
+      cut.length === 0 && silenced.length > 0 ? names : unseen.some ? 'The rest of what was cut' : 'All that was cut';
     const seen = heard
-      ? `${all} ${all === names && paused.length > 1 ? 'are' : 'is'} heard again.`
+      ? `${all} ${all === names && silenced.length > 1 ? 'are' : 'is'} heard again.`
       : `${listed(deaf)} ${deaf.length === 1 ? 'does' : 'do'} not hear all peers yet.`;
     sentence = [unseen.sentence, ...(heard && unseen.all ? [] : [seen])].join(' ').trim();
     return { state: heard && !unseen.some ? 'succeeded' : 'unknown', detail: sentence };
@@ -189,8 +193,12 @@ async function hearAgain(
   return sentence;
 }
 
-function pauses({ pausesNodes, nodes }: FaultView, nodeId: string): boolean {
-  return pausesNodes && nodes.some((node) => node.nodeId === nodeId);
+function silencesNodes({ pausesNodes, disables }: FaultView): boolean {
+  return pausesNodes || disables === 'process';
+}
+
+function silences(fault: FaultView, nodeId: string): boolean {
+  return silencesNodes(fault) && fault.nodes.some((node) => node.nodeId === nodeId);
 }
 
 /** Links of which an end does not run, so that nothing can be heard on them, whether cut or not. */
@@ -206,11 +214,11 @@ function unseenEnds(situation: Situation, links: readonly Link[]) {
 
 /**
  * Running nodes that do not hear a running peer that they should hear again. A node not sampled since is one of them, and so is one that was
- * paused and does not answer yet.
+ * paused or down and does not answer yet.
  */
 function deafNodes(
   situation: Situation,
-  at: { links: readonly Link[]; healedAt: number; paused: readonly MemberDesired[] },
+  at: { links: readonly Link[]; healedAt: number; silenced: readonly MemberDesired[] },
 ): string[] {
   const { members } = pictureOf(situation);
   const stillCut = new CutLinks(holdingFaults(situation.faults).flatMap((fault) => fault.links));
@@ -218,8 +226,9 @@ function deafNodes(
   const expected = at.links.filter(({ from, to }) => running.has(from) && running.has(to) && !stillCut.cuts(from, to));
   return members
     .filter((member) => {
-      const wasPaused = at.paused.some(({ nodeId }) => nodeId === member.nodeId);
-      if (wasPaused && member.service?.state === 'running' && member.sample === null) return true;
+      const wasSilenced = at.silenced.some(({ nodeId }) => nodeId === member.nodeId);
+      const isKept = member.service?.state === 'running' || member.service?.state === 'restarting';
+      if (wasSilenced && isKept && member.sample === null) return true;
       const sources = expected.filter((link) => link.to === member.memberSlot).map((link) => link.from);
       if (sources.length === 0) return false;
       if ((member.observation?.observedAtUnixMs ?? 0) <= at.healedAt) return true;

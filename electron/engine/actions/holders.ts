@@ -16,5 +16,6 @@ export function whyIdle({ hosts }: Situation, member: MemberPicture): string {
   if (member.service?.state === 'stopped') return 'is stopped';
   if (hosts.get(member.hostId)?.agentConnected !== true) return 'cannot be asked';
   if (member.pausedBy !== null) return 'is paused';
+  if (member.disabledBy.some(({ disables }) => disables === 'process')) return 'is down by an injected fault';
   return member.fresh ? 'does not answer' : 'is not heard of';
 }

@@ -4,6 +4,7 @@ import type { FaultNature } from '../faults/plan/fault-state.ts';
 import { courseNow } from '../picture/outlook.ts';
 import type { MemberPicture, Picture } from '../picture/picture.ts';
 import type { ActionKind, ActionOf, FaultKind } from './action-kind.ts';
+import { seconds } from './faults/lease-words.ts';
 import { whyIdle } from './holders.ts';
 import { injectFault } from './inject.ts';
 import { followLeader } from './next-leader.ts';
@@ -87,8 +88,4 @@ function refusals(picture: Picture, member: MemberPicture, ttlMs: number): strin
       `On ${cluster.name} a pause may last ${seconds(longestMs)} at most: systemd restarts a node that stands still for longer.`,
     ];
   return course.unaskable(picture, member);
-}
-
-function seconds(ms: number): string {
-  return `${Math.round(ms / 1000)} s`;
 }

@@ -6,6 +6,17 @@ import type { FaultNature } from '../faults/plan/fault-state.ts';
 import type { ActionKind, ActionOf, FaultKind } from './action-kind.ts';
 import { clusterDestroy } from './destroy.ts';
 import { failover } from './failover.ts';
+import { crashLoop } from './faults/crash-loop.ts';
+import { failingDisk } from './faults/failing-disk.ts';
+import { fullDisk } from './faults/full-disk.ts';
+import { kill } from './faults/kill.ts';
+import { lossyLinks } from './faults/lossy-links.ts';
+import { powerCut } from './faults/power-cut.ts';
+import { slowDisk } from './faults/slow-disk.ts';
+import { slowLinks } from './faults/slow-links.ts';
+import { stalledDisk } from './faults/stalled-disk.ts';
+import { starvedCpu } from './faults/starved-cpu.ts';
+import { stop } from './faults/stop.ts';
 import { heal, healAll } from './heal.ts';
 import { nodeKill } from './kill.ts';
 import { partition } from './partition.ts';
@@ -28,6 +39,17 @@ export const actionKinds: {
   nodeKill,
   partition,
   pause,
+  slowLinks,
+  lossyLinks,
+  slowDisk,
+  stalledDisk,
+  fullDisk,
+  failingDisk,
+  starvedCpu,
+  stop,
+  kill,
+  crashLoop,
+  powerCut,
   clusterDestroy,
 };
 

@@ -5,7 +5,7 @@
  * recorded as long as history.
  */
 import type { Logger } from 'pino';
-import type { ActiveFault, Fault } from '../../../cluster-node/contract/fault.ts';
+import { type ActiveFault, type Fault, faultName } from '../../../cluster-node/contract/fault.ts';
 import type { AgentResult } from '../../../cluster-node/contract/agent.ts';
 import type { FaultSpan, FaultSpansQuestion } from '../../contract/history.ts';
 import type { Failure, FaultView } from '../../contract/model.ts';
@@ -46,6 +46,8 @@ export interface LedgerOptions {
 
 export interface FoundAt {
   readonly nodeId: string;
+  /** Ids of other nodes that hold the same fault. */
+  readonly alsoOn?: readonly string[];
   /** All members of the cluster. */
   readonly members: readonly { readonly nodeId: string; readonly memberSlot: number; readonly name: string }[];
 }
@@ -136,6 +138,7 @@ export class FaultLedger {
     for (const active of faults) {
       const known = this.#faults.get(active.faultId);
       if (!known || known.view.endedAtUnixMs !== null) this.#adopt(nodeId, active);
+      else this.#retitle(known, nodeId, active);
       this.note(active.faultId, { nodeId, state: 'active', active });
     }
     if (!isComplete) return;
@@ -145,6 +148,15 @@ export class FaultLedger {
       if (node && holds(node.state) && !names.has(fault.view.faultId))
         this.note(fault.view.faultId, { nodeId, state: 'healed' });
     }
+  }
+
+  /** A fault of another console is found node by node, and its title names all nodes found so far. */
+  #retitle(known: KnownFault, nodeId: string, { faultId, fault }: ActiveFault): void {
+    const alsoOn = known.view.nodes.map((node) => node.nodeId);
+    if (alsoOn.includes(nodeId) || this.#busy.get(faultId) === 'injecting') return;
+    const members = this.#options.store.listMembers(known.view.clusterId);
+    const { title } = this.#options.natureOf(fault, { nodeId, alsoOn, members });
+    this.#put({ ...known, view: { ...known.view, title } });
   }
 
   #adopt(nodeId: string, active: ActiveFault): void {
@@ -256,7 +268,7 @@ export class FaultLedger {
 
 /** "Partition". */
 function subjectOf({ kind }: FaultView): string {
-  return kind.charAt(0).toUpperCase() + kind.slice(1);
+  return faultName(kind).replace(/^./, (letter) => letter.toUpperCase());
 }
 
 function holds(state: FaultView['nodes'][number]['state']): boolean {

@@ -3,6 +3,7 @@
  * which are missing and why. Contains no figures that change every second, such as ages. The view has those
  * separately.
  */
+import { faultName } from '../../../cluster-node/contract/fault.ts';
 import type { ClusterView, Failure } from '../../contract/model.ts';
 import {
   conditionOf,
@@ -114,6 +115,9 @@ interface Reason {
 const be = (what: string): Reason => ({ one: `is ${what}`, many: `are ${what}` });
 
 function reasonOf(member: MemberPicture, picture: Picture): Reason {
+  const [fault] = member.disabledBy;
+  if (fault && member.fresh)
+    return be(`disabled by an injected fault (${faultName(fault.kind)}) until ${timeOf(fault.healsAtUnixMs)}`);
   if (isSilent(member)) return { one: 'runs but does not answer', many: 'run but do not answer' };
   if (member.sample !== null && !votes(member)) return { one: 'votes for nothing', many: 'vote for nothing' };
   switch (conditionOf(member, picture.leader)) {

@@ -4,6 +4,7 @@
  */
 import type { Link } from '../../../cluster-node/contract/fault.ts';
 import type { Consequence } from '../../contract/actions.ts';
+import { type Impairment, impairmentsOf, unreliableLinks } from './impairments.ts';
 import { CutLinks, type Outlook, outlookOf } from './links.ts';
 import { isSilentPeer, type Picture, votes } from './picture.ts';
 import { holdingFaults } from './situation.ts';
@@ -15,17 +16,20 @@ export interface Course {
   /** Member slots of voters whose state is unknown. */
   readonly unheard: readonly number[];
   readonly cut: readonly Link[];
+  /** Slow and lossy links. */
+  readonly impairments: readonly Impairment[];
   /** The known leader. null: none, or unknown. */
   readonly leader: number | null;
 }
 
 /** The current state, including links that faults cut, or that were silent for longer than an election timeout. */
 export function courseNow(picture: Picture): Course {
-  const voting = picture.members.filter((member) => member.standing === 'voter');
+  const voting = picture.members.filter((member) => member.standing === 'voter' && member.disabledBy.length === 0);
   return {
     alive: voting.filter(votes).map((member) => member.memberSlot),
     unheard: voting.filter((member) => member.alive === null).map((member) => member.memberSlot),
     cut: [...faultLinks(picture), ...silentLinks(picture)],
+    impairments: impairmentsOf(holdingFaults(picture.situation.faults)),
     leader: picture.leader?.memberSlot ?? null,
   };
 }
@@ -56,10 +60,11 @@ export function outlookAt(course: Course, quorumSize: number): Outlook {
   });
 }
 
-/** Figures for a state. `writable` is null if it depends on voters whose state is unknown. */
+/** Figures for a state. `writable` is null if it depends on voters whose state is unknown, or on unreliable links. */
 export function quorumOutlook(course: Course, picture: Picture): Consequence['before'] {
   const size = picture.quorumSize;
-  const certain = outlookAt(course, size);
+  const unreliable = unreliableLinks(course.impairments, picture.situation.cluster);
+  const certain = outlookAt({ ...course, cut: [...course.cut, ...unreliable] }, size);
   const atBest = outlookAt({ ...course, alive: [...course.alive, ...course.unheard] }, size);
   const working = certain.working.length;
   return {

@@ -22,6 +22,8 @@ export interface MemberPicture extends MemberDesired {
   readonly alive: boolean | null;
   /** The fault that pauses the node. null: no such fault is known. */
   readonly pausedBy: FaultView | null;
+  /** Faults that end its process or keep it from writing its log. */
+  readonly disabledBy: readonly FaultView[];
 }
 
 export interface BelievedLeader {
@@ -100,20 +102,32 @@ function memberPicture(member: MemberDesired, situation: Situation, standing: St
   const fresh = observation !== null && situation.nowUnixMs - observation.observedAtUnixMs <= FRESH_MS;
   const service = fresh ? observation.service : null;
   const heard = fresh ? observation.sample : null;
-  const pause = pauseOf(member.nodeId, situation);
+  const faults = faultsHeldBy(member.nodeId, situation);
+  const disabledBy = faults.filter(({ disables }) => disables !== undefined);
+  const pause = faults.find(({ pausesNodes }) => pausesNodes) ?? null;
   const isOlder = (observation?.observedAtUnixMs ?? 0) <= (pause?.injectedAtUnixMs ?? 0) + PAUSING_MS;
   const pausedBy = heard === null || isOlder ? pause : null;
   const sample = pausedBy === null ? heard : null;
-  return { ...member, standing, observation, fresh, service, sample, alive: fresh ? sample !== null : null, pausedBy };
+  return {
+    ...member,
+    standing,
+    observation,
+    fresh,
+    service,
+    sample,
+    alive: fresh ? sample !== null : null,
+    pausedBy,
+    disabledBy,
+  };
 }
 
 /** For this long after a pause was requested, the node may still have answered. */
 const PAUSING_MS = 1000;
 
-function pauseOf(nodeId: string, { faults }: Situation): FaultView | null {
-  const holds = ({ pausesNodes, nodes }: FaultView) =>
-    pausesNodes && nodes.some((node) => node.nodeId === nodeId && ['active', 'unknown'].includes(node.state));
-  return holdingFaults(faults).find(holds) ?? null;
+function faultsHeldBy(nodeId: string, { faults }: Situation): FaultView[] {
+  return holdingFaults(faults).filter(({ nodes }) =>
+    nodes.some((node) => node.nodeId === nodeId && ['active', 'unknown'].includes(node.state)),
+  );
 }
 
 /**
@@ -162,7 +176,8 @@ export function isSilentPeer(
 }
 
 /** True if the node answers and votes. Earlier releases report that they do not vote only as an alarm. */
-export function votes({ sample }: MemberPicture): boolean {
+export function votes({ sample, disabledBy }: MemberPicture): boolean {
+  if (disabledBy.some(({ disables }) => disables === 'votes')) return false;
   return sample?.votes === true && !sample.alarms.some((alarm) => alarm.includes('votes for nothing'));
 }
 
@@ -206,6 +221,7 @@ export function conditionOf(member: MemberPicture, leader: BelievedLeader | null
   const { service, sample } = member;
   if (service === null) return 'unknown';
   if (member.pausedBy !== null && service.state === 'running') return 'paused';
+  if (sample === null && service.state === 'restarting' && member.disabledBy.length > 0) return 'stopped';
   if (sample === null) return isSilent(member) ? 'unknown' : conditionOfService(service);
   // A follower of the leader does not need to reach a quorum itself.
   if (!sample.quorumConnected && (leader === null || !follows(member, leader))) return 'minority';

@@ -26,7 +26,9 @@ export interface KnownFault {
 }
 
 /** The kind of a fault and what it does. */
-export type FaultNature = Readonly<Pick<FaultView, 'kind' | 'title' | 'links' | 'pausesNodes'>>;
+export type FaultNature = Readonly<
+  Pick<FaultView, 'kind' | 'title' | 'links' | 'pausesNodes' | 'disables' | 'impairs'>
+>;
 
 export interface NewFault extends FaultNature {
   readonly faultId: string;
@@ -44,6 +46,8 @@ export function newFault(fault: NewFault): KnownFault {
       kind: fault.kind,
       links: [...fault.links],
       pausesNodes: fault.pausesNodes,
+      ...(fault.disables && { disables: fault.disables }),
+      ...(fault.impairs && { impairs: fault.impairs }),
       title: fault.title,
       injectedAtUnixMs: fault.nowUnixMs,
       healsAtUnixMs: fault.nowUnixMs + fault.ttlMs,

@@ -128,7 +128,7 @@ function isUnavoidable({ members, quorumSize, leader }: Picture): boolean {
 
 function wouldLoseQuorum(picture: Picture, { member, host }: Turn): FailureError {
   const out = picture.members.filter((one) => !picture.working.includes(one.memberSlot));
-  const isByFault = out.some((one) => one.pausedBy !== null || isCutByFault(one, picture));
+  const isByFault = out.some((one) => one.pausedBy !== null || one.disabledBy.length > 0 || isCutByFault(one, picture));
   return new FailureError({
     kind: 'wouldLoseQuorum',
     host: host.name,

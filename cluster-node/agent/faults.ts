@@ -1,0 +1,73 @@
+/** Injects, lists and heals the faults of a node: in its process, in its note of downtime, and its pause. */
+import { rm } from 'node:fs/promises';
+import type { AgentResult } from '../contract/agent.ts';
+import { type ActiveFault, endsProcess, type NodeLease } from '../contract/fault.ts';
+import { readDowntime, remainingMsOf } from '../supervisor/downtime-note.ts';
+import { isAlive } from '../supervisor/process-identity.ts';
+import { findRecorded } from '../supervisor/run-records.ts';
+import { CallFailedError, failCall } from '../supervisor/socket-call.ts';
+import { askNode } from './ask-node.ts';
+import type { NodeFolder } from './node-folders.ts';
+import { pauseOf } from './pauses.ts';
+
+const timeoutMs = 5_000;
+
+export async function injectInNode(folder: NodeFolder, lease: NodeLease): Promise<ActiveFault> {
+  const needsSupervisor = folder.keeper === 'supervisor' && endsProcess(lease.fault.kind);
+  if (needsSupervisor && !(await findRecorded(folder.nodeDir, 'supervisor'))) {
+    const message = `node ${folder.nodeId} has no supervisor, so nothing would start it after the fault`;
+    throw failCall('refused', message, 'start the node, which gives it one, then try again');
+  }
+  return askNode(folder, { call: 'injectFault', params: lease, timeoutMs });
+}
+
+export async function healInNode(folder: NodeFolder, faultId: string): Promise<AgentResult<'healFault'>> {
+  if (await endDowntime(folder, faultId)) return { healed: true };
+  if (await pauseOf(folder))
+    throw failCall('refused', `node ${folder.nodeId} is paused and can heal nothing now`, 'end the pause first');
+  try {
+    return await askNode(folder, { call: 'healFault', params: { faultId }, timeoutMs });
+  } catch (error) {
+    // A failing disk may have ended the process meanwhile.
+    if (await endDowntime(folder, faultId)) return { healed: true };
+    throw error;
+  }
+}
+
+export async function listFaults(folder: NodeFolder): Promise<AgentResult<'listFaults'>> {
+  const pause = await pauseOf(folder);
+  if (pause) return { faults: [pause, ...(await downtimeOf(folder))], isComplete: false };
+  try {
+    const ask = () => askNode(folder, { call: 'listFaults', params: {}, timeoutMs });
+    // A process that is killed during the call leaves a broken connection. The second call finds out that it is gone.
+    const { faults } = await ask().catch((error: unknown) =>
+      kindOf(error) === 'timeout' ? Promise.reject(error) : ask(),
+    );
+    return { faults: [...faults, ...(await downtimeOf(folder))], isComplete: true };
+  } catch (error) {
+    const faults = await downtimeOf(folder);
+    const kind = kindOf(error);
+    if (faults.length === 0) throw error;
+    return { faults, isComplete: kind === 'notRunning' || kind === 'starting' };
+  }
+}
+
+function kindOf(error: unknown) {
+  return error instanceof CallFailedError ? error.callError.kind : null;
+}
+
+/** The fault that keeps the node down or crashing, if there is one. */
+export async function downtimeOf(folder: NodeFolder): Promise<ActiveFault[]> {
+  const note = await readDowntime(folder.downtimePath);
+  if (note === null) return [];
+  const { faultId, fault, node } = note;
+  return [{ faultId, fault, remainingMs: remainingMsOf(note), droppedMessages: 0, hasBitten: !isAlive(node) }];
+}
+
+/** False when there is no downtime, or not the one that is named. */
+export async function endDowntime({ downtimePath }: NodeFolder, faultId?: string): Promise<boolean> {
+  const note = await readDowntime(downtimePath);
+  if (note === null || (faultId !== undefined && note.faultId !== faultId)) return false;
+  await rm(downtimePath, { force: true });
+  return true;
+}

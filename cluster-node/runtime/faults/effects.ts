@@ -1,0 +1,85 @@
+/** What each kind of fault does inside the node. An effect begins when it is called, and returns its cure. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { FaultOf, NodeFault, NodeLease } from '../../contract/fault.ts';
+import type { LinkFilter } from '../../peer/link-filter.ts';
+import { type DiskGate, InjectedDiskError } from '../../storage/disk-gate.ts';
+import { starveCpu } from './starve-cpu.ts';
+
+/** Holds the faults that outlast this process. */
+export interface DowntimePort {
+  /** Makes the following processes of this node keep the lease. Throws if it cannot. */
+  arm(lease: NodeLease): void;
+  /** Ends this process soon, so that another one is started at once. */
+  endProcess(signal: 'SIGTERM' | 'SIGKILL'): void;
+}
+
+export interface FaultTargets {
+  readonly filter: LinkFilter;
+  readonly gate: DiskGate;
+  readonly downtime: DowntimePort;
+  /** From 0 up to 1. */
+  readonly random: () => number;
+}
+
+/** What an effect knows of its lease. */
+interface Grip extends FaultTargets {
+  readonly faultId: string;
+  readonly ended: AbortSignal;
+  readonly remainingMs: () => number;
+  /** Notes that the fault has an effect now. False: the deadline has passed, though its timer may be late. */
+  readonly bites: () => boolean;
+  /** As `bites`, and counts a dropped message. */
+  readonly drops: () => boolean;
+}
+
+/** Returns null if it has passed the lease on to the downtime. */
+type Effect<F> = (fault: F, grip: Grip) => (() => void) | null;
+
+const effects: { readonly [K in NodeFault['kind']]: Effect<FaultOf<K>> } = {
+  partition: ({ links }, { filter, drops }) => filter.add({ links, dropsSent: drops, dropsReceived: drops }),
+  lossyLinks: ({ links, lossRatio }, { filter, random, drops }) =>
+    filter.add({ links, dropsSent: () => random() < lossRatio && drops() }),
+  slowLinks: ({ links, delayMs, jitterMs }, { filter, random, bites }) =>
+    filter.add({ links, delayMs: () => (bites() ? Math.max(0, delayMs + (2 * random() - 1) * jitterMs) : 0) }),
+  slowDisk: ({ delayMs }, grip) => delayWrites(grip, delayMs),
+  stalledDisk: (_, grip) => delayWrites(grip, grip.remainingMs()),
+  fullDisk: (_, { gate, bites, faultId }) =>
+    gate.add(async () => {
+      if (bites()) throw new InjectedDiskError('ENOSPC', faultId);
+    }),
+  failingDisk: failWrites,
+  starvedCpu: ({ cpuRatio }, { bites }) => starveCpu(cpuRatio, bites),
+  stop: endingWith('SIGTERM'),
+  kill: endingWith('SIGKILL'),
+  crashLoop: endingWith('SIGKILL'),
+  powerCut: endingWith('SIGKILL'),
+};
+
+export const beginEffect: Effect<NodeFault> = (fault, grip) => (effects[fault.kind] as Effect<NodeFault>)(fault, grip);
+
+/** The end of the lease releases a write that waits. */
+function delayWrites({ gate, bites, ended }: Grip, delayMs: number): () => void {
+  return gate.add(async () => {
+    if (bites()) await sleep(delayMs, undefined, { signal: ended }).catch(() => undefined);
+  });
+}
+
+function failWrites(fault: NodeFault, { gate, bites, downtime, faultId, remainingMs }: Grip): () => void {
+  return gate.add(async () => {
+    if (!bites()) return;
+    try {
+      downtime.arm({ faultId, fault, ttlMs: remainingMs() });
+    } catch {
+      // The write fails all the same, and the fault ends early with this process.
+    }
+    throw new InjectedDiskError('EIO', faultId);
+  });
+}
+
+function endingWith(signal: 'SIGTERM' | 'SIGKILL'): Effect<NodeFault> {
+  return (fault, { downtime, faultId, remainingMs }) => {
+    downtime.arm({ faultId, fault, ttlMs: remainingMs() });
+    downtime.endProcess(signal);
+    return null;
+  };
+}

@@ -1,0 +1,50 @@
+/**
+ * The lease of a fault that ends the node's process, as a file beside the node's note of birth. Only the node writes
+ * it. It counts until its deadline or the host's next boot, and removing it heals the fault.
+ */
+import { readFileSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import * as z from 'zod';
+import { nodeFaultSchema } from '../contract/fault.ts';
+import { nodeLayout } from '../contract/host-layout.ts';
+import { uptimeMs } from './pause-note.ts';
+import { currentBootId, processIdentitySchema } from './process-identity.ts';
+
+const noteSchema = z.object({
+  faultId: z.string(),
+  fault: nodeFaultSchema,
+  /** The process that took the fault. */
+  node: processIdentitySchema,
+  /** On the host's boot clock, which no change of the date moves. */
+  untilUptimeMs: z.number(),
+});
+export type DowntimeNote = z.infer<typeof noteSchema>;
+
+export function downtimePathOf(birthPath: string): string {
+  return join(dirname(birthPath), nodeLayout.downtime);
+}
+
+/** null: there is no note that counts. A note that cannot be read keeps no node down. */
+export function readDowntime(path: string): Promise<DowntimeNote | null> {
+  return readFile(path, 'utf8')
+    .then(inForce)
+    .catch(() => null);
+}
+
+export function readDowntimeSync(path: string): DowntimeNote | null {
+  try {
+    return inForce(readFileSync(path, 'utf8'));
+  } catch {
+    return null;
+  }
+}
+
+export function remainingMsOf({ untilUptimeMs }: DowntimeNote): number {
+  return Math.max(0, untilUptimeMs - uptimeMs());
+}
+
+function inForce(text: string): DowntimeNote | null {
+  const note = noteSchema.parse(JSON.parse(text));
+  return note.node.bootId === currentBootId() && remainingMsOf(note) > 0 ? note : null;
+}

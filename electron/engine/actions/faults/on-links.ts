@@ -1,0 +1,120 @@
+/** Makes the action for a fault that impairs links without cutting them. The sender of each link holds it. */
+import { type FaultOf, faultName, faultSchema } from '../../../../cluster-node/contract/fault.ts';
+import type { FoundAt } from '../../faults/ledger.ts';
+import type { FaultNature } from '../../faults/plan/fault-state.ts';
+import { partitionTitle } from '../../faults/plan/fault-title.ts';
+import { type Impairment, unreliableLinks } from '../../picture/impairments.ts';
+import { courseNow, outlookAt } from '../../picture/outlook.ts';
+import type { Picture } from '../../picture/picture.ts';
+import { counted } from '../../picture/wording.ts';
+import type { ActionKind, ActionOf, FaultKind } from '../action-kind.ts';
+import type { Draft } from '../draft.ts';
+import { holdersOf, whyIdle } from '../holders.ts';
+import { injectFault } from '../inject.ts';
+import { electionMs, refused, runsOn } from '../node-course.ts';
+import { PROVE } from '../prove-cut.ts';
+import { seconds, undoOf } from './lease-words.ts';
+import { type Proof, proveBite } from './prove-bite.ts';
+
+type Kind = 'slowLinks' | 'lossyLinks';
+type Order = ActionOf<Kind>;
+
+interface LinkFaultSpec<F> {
+  /** The number of links follows: "Slow down". */
+  readonly verb: string;
+  /** Its settings, for its title: "100 ± 20 ms". */
+  figures(fault: F): string;
+  /** What a sender does after it has armed the cure. */
+  readonly does: string;
+  impairs(fault: F): Impairment;
+  readonly proof: Proof;
+}
+
+type Spec = LinkFaultSpec<FaultOf<Kind>>;
+
+export function faultOnLinks<K extends Kind>(spec: LinkFaultSpec<FaultOf<K>>): ActionKind<ActionOf<K>> & FaultKind<K> {
+  const title = ({ links }: Order) => `${spec.verb} ${counted(links.length, 'link')}`;
+  return {
+    recordedAs: 'faultInject',
+    title: (_, order) => title(order),
+    words: (_, order: Order) => ({ title: `${title(order)} for ${seconds(order.ttlMs)}`, tone: 'fault' }),
+    // Links and settings are chosen in a form.
+    offers: () => [],
+    alias: '',
+    consequence: (picture, order) => consequence(spec, picture, order),
+    nature: (fault, { members }) => natureOf(spec, fault, members),
+    run: ({ nodes, faults }, run, order: Order) => {
+      const { clusterId, ttlMs } = order;
+      const picture = nodes.picture(clusterId);
+      const { holders } = sendersOf(picture, order);
+      const nature = natureOf(spec, order, picture.members);
+      return injectFault(faults, run, {
+        clusterId,
+        fault: faultSchema.parse(order),
+        nature,
+        ttlMs,
+        holders,
+        step: 'Arm the cure and impair the links',
+        proofs: [PROVE],
+        proven: async (faultId) => {
+          const { sentence } = await proveBite(faults, run, { faultId, holders, proof: spec.proof });
+          return `Injected for ${seconds(ttlMs)}: ${nature.title}. ${sentence}`;
+        },
+      });
+    },
+  };
+}
+
+function sendersOf({ situation, members }: Picture, { links }: Order) {
+  return holdersOf(
+    situation,
+    members.filter(({ memberSlot }) => links.some(({ from }) => from === memberSlot)),
+  );
+}
+
+function natureOf(spec: Spec, fault: FaultOf<Kind>, members: FoundAt['members']): FaultNature {
+  const title = `${partitionTitle(fault.links, members)} (${faultName(fault.kind)}, ${spec.figures(fault)})`;
+  return { kind: fault.kind, links: [], pausesNodes: false, impairs: spec.impairs(fault), title };
+}
+
+function consequence(spec: Spec, picture: Picture, order: Order): Draft {
+  const { links, ttlMs } = order;
+  const { members, situation, quorumSize } = picture;
+  const strange = links
+    .flatMap(({ from, to }) => [from, to])
+    .find((slot) => !members.some((one) => one.memberSlot === slot));
+  if (strange !== undefined) return refused(picture, `There is no member ${strange}.`);
+  if (links.some(({ from, to }) => from === to)) return refused(picture, 'A node has no link to itself.');
+  const { holders, idle } = sendersOf(picture, order);
+  const unheld = idle.map(
+    (one) => `${one.name} ${whyIdle(situation, one)} and cannot hold the fault on what it sends.`,
+  );
+  if (holders.length === 0) return refused(picture, unheld.join(' '));
+  const now = courseNow(picture);
+  const after = { ...now, impairments: [...now.impairments, spec.impairs(order)] };
+  const unreliable = unreliableLinks(after.impairments, situation.cluster);
+  const leaderNeeds = (some: Order['links']) =>
+    now.leader !== null &&
+    !outlookAt({ ...now, cut: [...now.cut, ...some] }, quorumSize).candidates.includes(now.leader);
+  const mayLoseLeader = leaderNeeds(unreliable);
+  const timeout = `the election timeout of ${situation.cluster.electionTimeoutMs} ms`;
+  return {
+    refusals: [],
+    warnings: [
+      ...(leaderNeeds(links) ? ['The leader needs these links for its quorum, so writes take longer.'] : []),
+      ...(unreliable.length > 0 ? [`Heartbeats may miss ${timeout}, so the figures do not count on these links.`] : []),
+      ...unheld,
+    ],
+    runs: holders.map((member) =>
+      runsOn(
+        picture,
+        member,
+        `${member.name} arms its cure in ${seconds(ttlMs)}, then ${spec.does} (${spec.figures(order)})`,
+      ),
+    ),
+    after,
+    interruptionMs: mayLoseLeader ? electionMs(picture) : 0,
+    quorumBackMs: outlookAt(now, quorumSize).candidates.length > 0 ? ttlMs + electionMs(picture) : null,
+    undo: undoOf(ttlMs),
+  };
+}

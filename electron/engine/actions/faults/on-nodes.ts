@@ -1,0 +1,165 @@
+/** Makes the action for a fault that each of some nodes holds on itself: on its disk, its processor time or its process. */
+import {
+  endsProcess,
+  type Fault,
+  type FaultOf,
+  faultName,
+  faultSchema,
+} from '../../../../cluster-node/contract/fault.ts';
+import type { FaultView } from '../../../contract/model.ts';
+import type { FaultNature } from '../../faults/plan/fault-state.ts';
+import type { OperationRun } from '../../operations/operations.ts';
+import { courseNow, outlookAt } from '../../picture/outlook.ts';
+import type { MemberPicture, Picture } from '../../picture/picture.ts';
+import { listed } from '../../picture/wording.ts';
+import type { ActionKind, ActionOf, ActionPort, FaultKind } from '../action-kind.ts';
+import type { Draft } from '../draft.ts';
+import { whyIdle } from '../holders.ts';
+import { injectFault } from '../inject.ts';
+import * as course from '../node-course.ts';
+import { beginning, isServiceWork, markEnd } from '../node-service.ts';
+import { PROVE } from '../prove-cut.ts';
+import { seconds, undoOf } from './lease-words.ts';
+import { type Proof, proveBite } from './prove-bite.ts';
+
+type Kind = Exclude<Fault, { links: unknown } | { kind: 'pause' }>['kind'];
+type Order = ActionOf<Kind>;
+
+/** An idle cluster writes nothing, so waiting for long would not help. */
+export const WRITE_MET: Proof = { withinMs: 300, seen: 'writes of the log meet it', unseen: 'nothing was written yet' };
+export const PROCESS_ENDED: Proof = {
+  withinMs: 10_000,
+  seen: 'each process has ended',
+  unseen: 'the process was not seen to end',
+};
+
+interface NodeFaultSpec<F> {
+  /** The names of the nodes follow: "Slow down the disk of". */
+  readonly verb: string;
+  /** Its settings, for its title: "200 ms a write". */
+  figures?(fault: F): string;
+  /** What a node does after it has armed the cure: "delays each write of its log". */
+  readonly does: string;
+  /** The nodes run, but cannot write their votes. */
+  readonly stopsVotes?: true;
+  /** How long writes stop if the leader is disabled. Default: one election. */
+  leaderGapMs?(picture: Picture): number;
+  /** `isInEveryQuorum`: the other nodes cannot decide without these. */
+  warnings(fault: F, at: { hitsLeader: boolean; isInEveryQuorum: boolean }): string[];
+  readonly proof: Proof;
+}
+
+type Spec = NodeFaultSpec<Fault>;
+
+export function faultOnNodes<K extends Kind>(spec: NodeFaultSpec<FaultOf<K>>): ActionKind<ActionOf<K>> & FaultKind<K> {
+  const title = (picture: Picture, order: Order) => `${spec.verb} ${namesOf(targetsOf(picture, order))}`;
+  return {
+    recordedAs: 'faultInject',
+    title,
+    words: (picture, order: Order) => ({
+      title: `${title(picture, order)} for ${seconds(order.ttlMs)}`,
+      targetId: 'nodeIds' in order ? order.nodeIds.join(' ') : order.clusterId,
+      tone: 'fault',
+    }),
+    // Nodes and settings are chosen in a form.
+    offers: () => [],
+    alias: '',
+    consequence: (picture, order) => consequence(spec, picture, order),
+    clashesWith: (order: Order, running) =>
+      isServiceWork(running, 'nodeIds' in order ? order.nodeIds : [running.nodeId ?? '']),
+    nature: (fault, { nodeId, alsoOn = [], members }) =>
+      natureOf(
+        spec,
+        fault,
+        members.filter((one) => one.nodeId === nodeId || alsoOn.includes(one.nodeId)),
+      ),
+    run: (port, run, order) => inject(port, run, { spec, order }),
+  };
+}
+
+/** An order without nodes means all that may have a process. */
+function targetsOf({ members }: Picture, order: Order): MemberPicture[] {
+  return members.filter(({ nodeId, service }) =>
+    'nodeIds' in order ? order.nodeIds.includes(nodeId) : service?.pid !== null || service.state === 'unknown',
+  );
+}
+
+function namesOf(nodes: readonly { readonly name: string }[]): string {
+  return listed(nodes.map(({ name }) => name)) || 'no node';
+}
+
+function disablesOf(spec: Spec, { kind }: Fault): FaultView['disables'] {
+  if (endsProcess(kind)) return 'process';
+  return spec.stopsVotes && 'votes';
+}
+
+function natureOf(spec: Spec, fault: Fault, nodes: readonly { readonly name: string }[]): FaultNature {
+  const figures = spec.figures ? `, ${spec.figures(fault)}` : '';
+  const title = `${namesOf(nodes)} (${faultName(fault.kind)}${figures})`;
+  return { kind: fault.kind, links: [], pausesNodes: false, disables: disablesOf(spec, fault), title };
+}
+
+function consequence(spec: Spec, picture: Picture, order: Order): Draft {
+  const targets = targetsOf(picture, order);
+  const missing = 'nodeIds' in order && order.nodeIds.find((id) => !targets.some(({ nodeId }) => nodeId === id));
+  if (missing) return course.refused(picture, course.noSuchNode(picture, missing));
+  if (targets.length === 0) return course.refused(picture, 'No node runs.');
+  const now = courseNow(picture);
+  const without = targets.reduce((left, { memberSlot }) => course.goneFrom(left, memberSlot), now);
+  const isInEveryQuorum = outlookAt(without, picture.quorumSize).candidates.length === 0;
+  const leader = targets.find(({ memberSlot }) => memberSlot === now.leader);
+  const disables = disablesOf(spec, order);
+  const gapMs = leader && disables ? (spec.leaderGapMs ?? course.electionMs)(picture) : 0;
+  const hasQuorum = outlookAt(now, picture.quorumSize).candidates.length > 0;
+  return {
+    refusals: targets.flatMap((member) => refusals(picture, member, order)),
+    warnings: [
+      ...(gapMs > 0 && !isInEveryQuorum
+        ? [`${leader?.name} leads. Writes may stop for about ${gapMs} ms, until another node leads.`]
+        : []),
+      ...spec.warnings(order, { hitsLeader: leader !== undefined, isInEveryQuorum }),
+    ],
+    runs: targets.map((member) =>
+      course.runsOn(picture, member, `${member.name} arms its cure in ${seconds(order.ttlMs)}, then ${spec.does}`),
+    ),
+    after: disables ? without : now,
+    interruptionMs: gapMs,
+    quorumBackMs: hasQuorum ? order.ttlMs + course.backMs(picture) : null,
+    undo: undoOf(order.ttlMs),
+  };
+}
+
+function refusals(picture: Picture, member: MemberPicture, { kind }: Order): string[] {
+  if (member.alive !== true)
+    return [`${member.name} ${whyIdle(picture.situation, member)}, so it cannot take the fault.`];
+  const other = member.disabledBy.find(({ disables }) => disables === 'process');
+  if (other && endsProcess(kind))
+    return [`${member.name} holds ${other.faultId} (${faultName(other.kind)}); heal that first.`];
+  return course.unaskable(picture, member);
+}
+
+function inject({ nodes, faults }: ActionPort, run: OperationRun, { spec, order }: { spec: Spec; order: Order }) {
+  const { clusterId, ttlMs } = order;
+  const holders = targetsOf(nodes.picture(clusterId), order);
+  const fault = faultSchema.parse(order);
+  const nature = natureOf(spec, fault, holders);
+  const ending =
+    spec.proof === PROCESS_ENDED ? holders.map(({ nodeId }) => beginning(nodes, { clusterId, nodeId })) : [];
+  return injectFault(faults, run, {
+    clusterId,
+    fault,
+    nature,
+    ttlMs,
+    holders,
+    step: `Arm the cure and inject the ${faultName(fault.kind)}`,
+    proofs: [PROVE],
+    proven: async (faultId) => {
+      for (const began of ending) markEnd(nodes, began);
+      const { sentence, bitten } = await proveBite(faults, run, { faultId, holders, proof: spec.proof });
+      // The last sample still shows these nodes running, and the next action would be judged by it.
+      for (const { service } of nature.disables === 'process' ? bitten : [])
+        if (service) nodes.observations.takeAnswer({ ...service, state: 'restarting', pid: null }, nodes.clock());
+      return `Injected for ${seconds(ttlMs)}: ${nature.title}. ${sentence}`;
+    },
+  });
+}

@@ -1,0 +1,45 @@
+/** Reads back that the nodes hold a fault, and whether it has had an effect on them. */
+import { setTimeout as delay } from 'node:timers/promises';
+import type { OperationRun } from '../../operations/operations.ts';
+import type { MemberPicture } from '../../picture/picture.ts';
+import { listed } from '../../picture/wording.ts';
+import type { FaultPort } from '../fault-port.ts';
+import { unlessNotRunning } from '../healing.ts';
+import { PROVE } from '../prove-cut.ts';
+
+const LOOK_EVERY_MS = 50;
+
+export interface Proof {
+  readonly withinMs: number;
+  /** What was seen if it bites: "messages are delayed". */
+  readonly seen: string;
+  /** What is missing otherwise: "no message was delayed yet". */
+  readonly unseen: string;
+}
+
+/** Returns a sentence for the outcome, and the nodes on which the fault was seen to bite. */
+export async function proveBite(
+  port: FaultPort,
+  run: OperationRun,
+  { faultId, holders, proof }: { faultId: string; holders: readonly MemberPicture[]; proof: Proof },
+): Promise<{ sentence: string; bitten: MemberPicture[] }> {
+  const endsAt = port.clock() + proof.withinMs;
+  const bites = async ({ hostId, nodeId }: MemberPicture) => {
+    for (;;) {
+      const held = await port.agents.call(hostId, 'listFaults', { nodeId }).catch(unlessNotRunning);
+      const active = held?.faults.find((fault) => fault.faultId === faultId);
+      if (held) port.ledger.noteHeld(nodeId, held);
+      if (!active || active.hasBitten || port.clock() >= endsAt) return active?.hasBitten === true;
+      await delay(LOOK_EVERY_MS, undefined, { signal: run.signal });
+    }
+  };
+  const { detail, bitten } = await run.step(PROVE, async () => {
+    const answers = await Promise.all(holders.map(bites));
+    const bitten = holders.filter((_, at) => answers[at]);
+    const others = listed(holders.filter((_, at) => !answers[at]).map(({ name }) => name));
+    return others === ''
+      ? { state: 'succeeded', bitten, detail: `It works: ${proof.seen}` }
+      : { state: 'unknown', bitten, detail: `It is not proven on ${others}: ${proof.unseen}` };
+  });
+  return { sentence: `${detail}.`, bitten };
+}
