@@ -27,7 +27,7 @@ export async function act(client: EngineClient, action: Action, given: Consent):
   if (before.writable !== false && after.writable !== true)
     await agree(given, {
       what: `Writes ${after.writable === null ? 'may stop' : 'stop'}.`,
-      scriptsMay: action.kind !== 'pause',
+      scriptsMay: consequence.words.tone !== 'fault' || action.kind === 'partition',
     });
   const { operationId } = await client.actions.run(action);
   return follow(client, operationId);

@@ -18,7 +18,7 @@ At a terminal, answer yes or no. If nodes and their data are deleted, type the
 name of what is deleted.
 
 In a script, use --yes to confirm. Without it, nothing is changed and the exit
-code is 2. Exception: node stop, failover and fault inject also run without --yes,
+code is 2. Exception: node stop, failover and partitions also run without --yes,
 with a warning on stderr, because older scripts rely on it.
 
 --confirm NAME works like --yes, but only if the name is correct.`,

@@ -1,5 +1,5 @@
 /** Finds the nodes that a fault is aimed at, by role or by name, for the console, the command line and drills. */
-import type { NodeView } from './model.ts';
+import type { ClusterView, NodeView } from './model.ts';
 
 type Target = Pick<NodeView, 'nodeId' | 'name' | 'memberSlot' | 'standing'>;
 
@@ -28,6 +28,16 @@ export function findTargets<N extends Target>(text: string, among: Candidates<N>
     for (const node of nodes) found.add(node);
   }
   return [...found];
+}
+
+/** As `findTargets`. Of nodes that fit equally well it takes the first. */
+export function findTargetsIn({ nodes, leader }: ClusterView, text: string): NodeView[] | string {
+  return findTargets(text, {
+    nodes,
+    leader: leader?.memberSlot ?? null,
+    runs: ({ condition }) => ['leader', 'follower', 'candidate', 'minority'].includes(condition),
+    pick: ([first]) => first as NodeView,
+  });
 }
 
 function withRole<N extends Target>(role: string, among: Candidates<N>, taken: ReadonlySet<N>): N[] | string {

@@ -118,7 +118,7 @@ export class ClusterOnScreen {
     const paused = await this.leader();
     await this.goTo('Faults');
     const faults = this.at('node-faults');
-    await faults.getByRole('combobox').selectOption('1 minute');
+    await faults.getByLabel('Heals by itself after').selectOption('1 minute');
     await faults.getByRole('button', { name: `Pause ${paused}` }).click();
     await this.runPreviewed();
     await this.at('fault-banner').waitFor(PATIENCE);

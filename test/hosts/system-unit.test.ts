@@ -139,6 +139,28 @@ describe.skipIf(obstacle !== null)(`the place 'system' (skipped: ${obstacle})`, 
     await host.root('rm /etc/systemd/logind.conf.d/kill.conf && systemctl restart systemd-logind');
   });
 
+  it('keeps a stopped node down until the fault is healed', async () => {
+    const faultId = 'f-test0002';
+    await agent.call('injectFault', { nodeId, lease: { faultId, ttlMs: 600_000, fault: { kind: 'stop' } } });
+    const waits = async () =>
+      (await agent.call('logTail', { nodeId, lines: 3 })).lines.join().includes('keeps it down');
+    await until('the process that waits', waits, PATIENCE_MS);
+    await until('the fault in a sample', () => agent.latest(nodeId)?.service.reason?.includes(faultId), PATIENCE_MS);
+    expect(await agent.call('listFaults', { nodeId })).toMatchObject({ faults: [{ faultId, hasBitten: true }] });
+    expect(await agent.call('healFault', { nodeId, faultId })).toEqual({ healed: true });
+    await until('figures', () => agent.latest(nodeId)?.node, PATIENCE_MS);
+  });
+
+  it('has a node back after a kill for a while, with the agent dead', async () => {
+    const pid = await ofUnit('MainPID');
+    await agent.call('injectFault', { nodeId, lease: { faultId: 'f-test0003', ttlMs: 2000, fault: { kind: 'kill' } } });
+    agent.process.kill('SIGKILL');
+    const isBack = async () => (await ofUnit('MainPID')) !== pid && (await ofUnit('ActiveState')) === 'active';
+    await until('the next process', isBack, PATIENCE_MS);
+    expect(await host.root(`ls ${stateDir}`)).not.toContain('downtime');
+    agent = await agentOf(node);
+  });
+
   it('ends a node that gives no sign of life, and starts it again', async () => {
     const dropIn = `/run/systemd/system/${unit.name}.d`;
     await host.root(

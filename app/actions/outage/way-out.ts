@@ -27,17 +27,26 @@ const courses: readonly (readonly Remedy[])[] = [
 
 export function wayOutOf(cluster: Cluster, hosts: readonly Pick<HostView, 'hostId' | 'name'>[]): WayOut {
   const voters = cluster.nodes.filter(({ standing }) => standing === 'voter');
-  const stopped = voters.filter(({ condition }) => condition === 'stopped' || condition === 'failed');
+  const holding = cluster.faults.filter(isHolding);
+  const disabled = holding.flatMap(({ disables, nodes }) =>
+    disables ? nodes.filter(({ state }) => state === 'active') : [],
+  );
+  const held = voters.filter(
+    ({ condition, nodeId }) =>
+      condition === 'paused' || (condition !== 'unknown' && disabled.some((one) => one.nodeId === nodeId)),
+  );
+  const stopped = voters
+    .filter((node) => !held.includes(node))
+    .filter(({ condition }) => condition === 'stopped' || condition === 'failed');
   const unheard = voters.filter(({ condition, service }) => condition === 'unknown' && service === null);
   const frozen = voters.filter(({ condition, service }) => condition === 'unknown' && service !== null);
-  const paused = voters.filter(({ condition }) => condition === 'paused');
-  const running = voters.filter((node) => ![stopped, unheard, frozen, paused].some((group) => group.includes(node)));
-  const cuts = cluster.faults.filter(isHolding).flatMap(({ links }) => links);
-  const hasFaults = cuts.length > 0 || paused.length > 0;
+  const running = voters.filter((node) => ![stopped, unheard, frozen, held].some((group) => group.includes(node)));
+  const cuts = holding.flatMap(({ links, impairs }) => impairs?.links ?? links);
+  const hasFaults = cuts.length > 0 || held.length > 0;
   const isEnough = (course: readonly Remedy[]) => {
     const nodes = [
       ...running,
-      ...(course.includes('heal') ? paused : []),
+      ...(course.includes('heal') ? held : []),
       ...(course.includes('start') ? stopped : []),
       ...(course.includes('restart') ? frozen : []),
     ];

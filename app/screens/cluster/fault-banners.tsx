@@ -1,4 +1,5 @@
-import { CirclePause, Scissors } from 'lucide-react';
+import { CirclePause, Scissors, Zap } from 'lucide-react';
+import { faultName } from '../../../cluster-node/contract/fault.ts';
 import type { ClusterView, FaultView } from '../../../electron/contract/model.ts';
 import { ask } from '../../actions/requests.ts';
 import { isHolding } from '../../live/fault-state.ts';
@@ -25,7 +26,8 @@ export function FaultBanners({ cluster }: { cluster: ClusterView }) {
       <Icon of={fault} />
       <p className="min-w-0">
         <b className="inline-block font-semibold first-letter:uppercase">
-          {fault.kind} {words[fault.state as keyof typeof words] ?? fault.state}
+          {faultName(fault.kind)} {fault.impairs && 'fault '}
+          {words[fault.state as keyof typeof words] ?? fault.state}
         </b>{' '}
         <span className="text-dim">· {fault.title}</span>
       </p>
@@ -46,7 +48,7 @@ export function FaultBanners({ cluster }: { cluster: ClusterView }) {
   ));
 }
 
-function Icon({ of: { pausesNodes } }: { of: FaultView }) {
-  const Shape = pausesNodes ? CirclePause : Scissors;
+function Icon({ of: { pausesNodes, links } }: { of: FaultView }) {
+  const Shape = pausesNodes ? CirclePause : links.length > 0 ? Scissors : Zap;
   return <Shape aria-hidden className="size-4 shrink-0 text-fault" />;
 }

@@ -1,49 +1,60 @@
-import type { Command } from 'commander';
-import type { Link } from '../../../cluster-node/contract/fault.ts';
-import type { ClusterView } from '../../contract/model.ts';
+import { Argument, type Command, Option } from 'commander';
+import { faultForms, faultKinds, faultSettings } from '../../contract/fault-forms.ts';
+import type { Operation } from '../../contract/model.ts';
+import { partitionNames } from '../../contract/partitions.ts';
+import { targetRoles } from '../../contract/targets.ts';
 import { act } from '../act.ts';
 import { addConsentOption, type Consent } from '../consent.ts';
 import { type GlobalOptions, printResult, UsageError, withEngine } from '../context.ts';
-import { findNode } from '../find.ts';
+import { actionsOf, checkOrder, type FaultOrder, wordOf } from '../fault-order.ts';
 import { observedCluster, observedClusters } from '../observed.ts';
 import { collect } from '../options.ts';
 import { resolveStateDir } from '../state-dir.ts';
 import { table } from '../table.ts';
 import { wholeNumber } from './lab.ts';
 
-interface InjectOptions extends Consent {
-  readonly cluster?: string;
-  readonly isolate?: string;
-  readonly cut?: string;
-  readonly link?: string[];
-  readonly ttl: number;
-}
+type InjectOptions = Consent & Omit<FaultOrder, 'kind' | 'targets'> & { readonly cluster?: string };
+
+const TARGETS = `names, ids or roles, separated by commas; roles: ${targetRoles.join(', ')}`;
 
 /** `synod fault inject|pause|heal|list`. */
 export function addFaultCommands(program: Command): void {
   const fault = program.command('fault').description('inject faults for tests; they end by themselves');
   const stateDir = () => resolveStateDir(program.opts<GlobalOptions>().state);
 
-  addConsentOption(fault.command('inject'))
-    .description('cut links between nodes for a limited time')
-    .option('--cluster <cluster>', 'the cluster, if there are several')
-    .option('--isolate <node>', 'cut all links of this node, in both directions')
-    .option('--cut <groups>', 'cut all links between two groups: "node-1,node-2|node-3"')
-    .option('--link <pair>', 'cut one directed link: "node-1->node-2"; can be repeated', collect)
-    .option('--ttl <seconds>', 'the fault ends after this time', wholeNumber(1, 3600), 60)
-    .action(async (given: InjectOptions) => {
-      const options = program.opts<GlobalOptions>();
-      await withEngine(stateDir(), async (client) => {
-        const cluster = await observedCluster(client, given.cluster);
-        const links = linksOf(cluster, given);
-        const action = { kind: 'partition', clusterId: cluster.clusterId, links, ttlMs: given.ttl * 1000 } as const;
-        const operation = await act(client, action, given);
-        printResult(options, { ok: true, operation }, () => operation.outcome ?? operation.title);
-      });
+  const inject = async (order: InjectOptions & FaultOrder) => {
+    checkOrder(order);
+    await withEngine(stateDir(), async (client) => {
+      const cluster = await observedCluster(client, order.cluster);
+      const operations: Operation[] = [];
+      for (const action of actionsOf(cluster, order)) operations.push(await act(client, action, order));
+      const result = { ok: true, operation: operations.at(-1), ...(operations.length > 1 && { operations }) };
+      printResult(program.opts<GlobalOptions>(), result, () =>
+        operations.map(({ outcome, title }) => outcome ?? title).join('\n'),
+      );
     });
+  };
+
+  const injecting = addConsentOption(fault.command('inject'))
+    .description('disturb links, disks or processes for a limited time')
+    .addArgument(new Argument('[kind]', 'the kind of fault').choices(faultKinds.map(wordOf)).default('partition'))
+    .argument('[nodes]', TARGETS)
+    .option('--cluster <cluster>', 'the cluster, if there are several')
+    .addOption(
+      new Option('--partition <name>', 'the links of a named partition, around the nodes').choices(partitionNames),
+    )
+    .option('--isolate <node>', 'all links of this node, in both directions')
+    .option('--cut <groups>', 'all links between two groups: "node-1,node-2|node-3"')
+    .option('--link <pair>', 'one directed link: "node-1->node-2"; can be repeated', collect)
+    .option('--ttl <seconds>', 'the fault ends after this time', wholeNumber(1, 3600), 60)
+    .addHelpText('after', kindsHelp())
+    .action((word: string, targets: string | undefined, given: InjectOptions) =>
+      inject({ ...given, targets, kind: faultKinds.find((kind) => wordOf(kind) === word) ?? 'partition' }),
+    );
+  addSettings(injecting);
 
   addConsentOption(fault.command('pause'))
-    .argument('<node>', 'name or id')
+    .argument('<node>', TARGETS)
     .description("pause a node's process (SIGSTOP); it does not answer, but its connections stay open")
     .option('--cluster <cluster>', 'the cluster, where there are several')
     .option(
@@ -52,16 +63,7 @@ export function addFaultCommands(program: Command): void {
       wholeNumber(1, 3600),
       10,
     )
-    .action(async (name: string, given: Consent & { cluster?: string; ttl: number }) => {
-      const options = program.opts<GlobalOptions>();
-      await withEngine(stateDir(), async (client) => {
-        const cluster = await observedCluster(client, given.cluster);
-        const { nodeId } = findNode(cluster, name);
-        const action = { kind: 'pause', clusterId: cluster.clusterId, nodeId, ttlMs: given.ttl * 1000 } as const;
-        const operation = await act(client, action, given);
-        printResult(options, { ok: true, operation }, () => operation.outcome ?? operation.title);
-      });
-    });
+    .action((targets: string, given: InjectOptions) => inject({ ...given, targets, kind: 'pause' }));
 
   fault
     .command('heal')
@@ -109,42 +111,18 @@ export function addFaultCommands(program: Command): void {
     });
 }
 
-/** The directed links selected by the options. Throws UsageError if there are none, or if a node does not exist. */
-function linksOf(cluster: ClusterView, given: InjectOptions): Link[] {
-  const slot = (name: string) => findNode(cluster, name.trim()).memberSlot;
-  const all = cluster.nodes.map((node) => node.memberSlot);
-  const links: Link[] = [];
-  if (given.isolate !== undefined) {
-    const alone = slot(given.isolate);
-    links.push(
-      ...bothWays(
-        [alone],
-        all.filter((other) => other !== alone),
-      ),
+function addSettings(command: Command): void {
+  for (const [name, { label, unit, min, max, usual }] of Object.entries(faultSettings)) {
+    const kinds = faultKinds.filter((kind) => faultForms[kind].settings.some((setting) => setting === name));
+    const what = label.replace(/^[A-Z](?=[a-z])/, (letter) => letter.toLowerCase());
+    command.option(
+      `--${name} <${unit}>`,
+      `${what}, for ${kinds.map(wordOf).join(' and ')} (default: ${usual})`,
+      wholeNumber(min, max),
     );
   }
-  if (given.cut !== undefined) {
-    const [left, right, ...more] = given.cut.split('|').map((group) => group.split(',').map(slot));
-    if (left === undefined || right === undefined || more.length > 0)
-      throw new UsageError('--cut needs two groups: "node-1,node-2|node-3"');
-    if (left.some((member) => right.includes(member))) throw new UsageError('a node cannot be in both groups of --cut');
-    links.push(...bothWays(left, right));
-  }
-  for (const text of given.link ?? []) {
-    const [from, to, ...more] = text.split('->');
-    if (from === undefined || to === undefined || more.length > 0)
-      throw new UsageError('--link needs the form "node-1->node-2"');
-    links.push({ from: slot(from), to: slot(to) });
-  }
-  if (links.length === 0) throw new UsageError('select links with --isolate, --cut or --link');
-  return links;
 }
 
-function bothWays(left: readonly number[], right: readonly number[]): Link[] {
-  return left.flatMap((a) =>
-    right.flatMap((b) => [
-      { from: a, to: b },
-      { from: b, to: a },
-    ]),
-  );
+function kindsHelp(): string {
+  return ['\nKinds:', ...faultKinds.map((kind) => `  ${wordOf(kind).padEnd(14)}${faultForms[kind].about}`)].join('\n');
 }

@@ -85,7 +85,7 @@ function Proof({ fault, cluster }: { fault: FaultView; cluster: ClusterView }) {
               ) : (
                 <>
                   {applied.state}
-                  {fault.links.length > 0 &&
+                  {(fault.links.length > 0 || fault.kind === 'lossyLinks') &&
                     applied.droppedMessages !== null &&
                     `, ${formatCount(applied.droppedMessages)} dropped`}
                 </>

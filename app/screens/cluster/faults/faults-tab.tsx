@@ -1,6 +1,5 @@
-/** Draws a partition in a matrix. A graph and the consequences, which the engine computes, are shown while drawing. */
+/** Selects links for a fault in a matrix. A graph and the consequences, which the engine computes, are shown while drawing. */
 import { useMemo, useState } from 'react';
-import type { Action } from '../../../../electron/contract/actions.ts';
 import type { ClusterView, Link } from '../../../../electron/contract/model.ts';
 import { ConsequenceView } from '../../../actions/consequence-view.tsx';
 import { ask } from '../../../actions/requests.ts';
@@ -19,6 +18,7 @@ import { linkKey, linkViews } from '../topology/links.ts';
 import { TopologyGraph } from '../topology/topology-graph.tsx';
 import { draftOf, emptyDraft, isSymmetric, linksOf } from './draft.ts';
 import { DrillsCard } from './drills-card.tsx';
+import { actionOf, type FaultChoice, FaultChoiceFields } from './fault-choice.tsx';
 import { FaultList } from './fault-list.tsx';
 import { GeneratorBar } from './generator-bar.tsx';
 import { LinkMatrix } from './link-matrix.tsx';
@@ -34,38 +34,47 @@ const ttls = [
 ];
 /** Waits while the operator draws several cells. */
 const PREVIEW_DELAY_MS = 200;
+const NO_LINKS: readonly Link[] = [];
 
 export function FaultsTab({ cluster }: { cluster: ClusterView }) {
   const [draft, setDraft] = useState(emptyDraft);
   const [bothWays, setBothWays] = useState(true);
   const [ttl, setTtl] = useState('60000');
+  const [choice, setChoice] = useState<FaultChoice>({ kind: 'partition', texts: {} });
   const { clusterId } = cluster;
   const links = useMemo(() => linksOf(draft), [draft]);
   const holding = cluster.faults.filter(isHolding);
   const cutNow = new Set(holding.flatMap((fault) => fault.links.map(linkKey)));
-  const action = useMemo<Action | null>(
-    () => (links.length === 0 ? null : { kind: 'partition', clusterId, links, ttlMs: Number(ttl) }),
-    [links, clusterId, ttl],
+  const action = useMemo(
+    () => actionOf(choice, { clusterId, links, ttlMs: Number(ttl) }),
+    [choice, links, clusterId, ttl],
   );
   const preview = usePreview(action, PREVIEW_DELAY_MS);
   const draw = (drawn: readonly Link[]) => {
     setDraft(draftOf(drawn));
     if (drawn.length > 0) setBothWays(isSymmetric(drawn));
   };
-  const injected = links.length > 0 && links.every((link) => cutNow.has(linkKey(link)));
+  const alike = holding.filter(({ kind }) => kind === choice.kind);
+  const heldNow = new Set(alike.flatMap((fault) => (fault.impairs ?? fault).links.map(linkKey)));
+  const injected = links.length > 0 && links.every((link) => heldNow.has(linkKey(link)));
   if (injected) setDraft(emptyDraft);
   return (
     <>
-      <div className="grid grid-cols-[minmax(0,1fr)_minmax(340px,400px)] gap-3.5 max-[1099px]:grid-cols-[minmax(0,1fr)] min-[1700px]:grid-cols-[auto_minmax(0,1fr)_420px]">
+      <div className="grid grid-cols-[minmax(0,1fr)_minmax(340px,400px)] gap-3.5 max-[1099px]:grid-cols-[minmax(0,1fr)] min-[1700px]:grid-cols-[fit-content(580px)_minmax(0,1fr)_420px]">
         <Card
-          title="Draw a partition"
+          title="Disturb links"
           aside={
-            links.length === 0 ? 'click a cell to cut that link' : `${plural(links.length, 'directed link')} selected`
+            links.length === 0
+              ? 'click a cell to select that link'
+              : `${plural(links.length, 'directed link')} selected`
           }
         >
           <GeneratorBar cluster={cluster} onDraw={draw} />
           <div className="mt-3 overflow-x-auto">
             <LinkMatrix nodes={cluster.nodes} draft={draft} cutNow={cutNow} bothWays={bothWays} onChange={setDraft} />
+          </div>
+          <div className="mt-3 flex flex-wrap items-start gap-4">
+            <FaultChoiceFields choice={choice} onChange={setChoice} />
           </div>
           <div className="mt-3 flex flex-wrap items-end gap-4">
             <label className="flex h-8 items-center gap-2">
@@ -97,7 +106,7 @@ export function FaultsTab({ cluster }: { cluster: ClusterView }) {
           </div>
         </Card>
         <Outlook cluster={cluster} preview={preview} drawn={action !== null} />
-        <DraftGraph cluster={cluster} drawn={links} />
+        <DraftGraph cluster={cluster} drawn={choice.kind === 'partition' ? links : NO_LINKS} />
       </div>
       <NodeFaults cluster={cluster} />
       <FaultList cluster={cluster} />
@@ -116,7 +125,7 @@ function Outlook({ cluster, preview, drawn }: { cluster: ClusterView; preview: P
       className="max-[1699px]:order-last max-[1699px]:col-span-full"
       testId="draft-consequence"
     >
-      {!drawn && <p className="text-dim">Draw a partition to see its effect on the quorum, the leader and writes.</p>}
+      {!drawn && <p className="text-dim">Select links to see the effect on the quorum, the leader and writes.</p>}
       {drawn && preview.failure !== null && <FailureNote failure={preview.failure} />}
       {drawn && preview.failure === null && consequence !== null && (
         <div className={cn(waiting && 'opacity-50')}>

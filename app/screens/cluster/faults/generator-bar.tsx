@@ -1,23 +1,28 @@
 import { ChevronDown } from 'lucide-react';
 import type { ClusterView, Link } from '../../../../electron/contract/model.ts';
+import { deafen, isolate, mute, namedPartition, type PartitionName } from '../../../../electron/contract/partitions.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Menu, MenuItem } from '../../../ui/menu.tsx';
 import { Swatch } from '../../../ui/swatch.tsx';
-import { bridge, chain, deafen, halves, isolate, mute, ringOfMajorities } from './generators.ts';
+
+const labels: readonly (readonly [string, PartitionName])[] = [
+  ['Isolate leader', 'isolate'],
+  ['Leader in minority', 'leader-in-minority'],
+  ['Halves', 'halves'],
+  ['Bridge', 'bridge'],
+  ['Ring', 'ring'],
+  ['Chain', 'chain'],
+  ['All links', 'all'],
+];
 
 /** Draws a typical partition with one click. Shapes that would cut no link in this cluster are disabled. */
 export function GeneratorBar({ cluster, onDraw }: { cluster: ClusterView; onDraw: (links: readonly Link[]) => void }) {
   const slots = cluster.nodes.map((node) => node.memberSlot);
-  const leader = cluster.leader?.memberSlot ?? 0;
-  const middle = slots[Math.floor(slots.length / 2)] ?? 0;
-  const target = leader === 0 ? middle : leader;
-  const shapes: readonly (readonly [string, Link[]])[] = [
-    ['Isolate leader', leader === 0 ? [] : isolate(slots, leader)],
-    ['Halves', halves(slots, leader)],
-    ['Bridge', bridge(slots, slots.find((slot) => slot !== target) ?? middle)],
-    ['Ring', ringOfMajorities(slots)],
-    ['Chain', chain(slots)],
-  ];
+  const leader = cluster.leader?.memberSlot ?? null;
+  const shapes = labels.map(([label, name]) => {
+    const links = namedPartition(name, { members: slots, leader });
+    return [label, typeof links === 'string' ? [] : links] as const;
+  });
   return (
     <div className="flex flex-wrap gap-1.5">
       <Menu
@@ -28,7 +33,7 @@ export function GeneratorBar({ cluster, onDraw }: { cluster: ClusterView; onDraw
         }
       >
         {cluster.nodes.map((node) => (
-          <MenuItem key={node.nodeId} onClick={() => onDraw(isolate(slots, node.memberSlot))}>
+          <MenuItem key={node.nodeId} onClick={() => onDraw(isolate(node.memberSlot, slots))}>
             <Swatch memberSlot={node.memberSlot} />
             {node.name}
           </MenuItem>
@@ -42,13 +47,13 @@ export function GeneratorBar({ cluster, onDraw }: { cluster: ClusterView; onDraw
         }
       >
         {cluster.nodes.map((node) => (
-          <MenuItem key={`mute ${node.nodeId}`} onClick={() => onDraw(mute(slots, node.memberSlot))}>
+          <MenuItem key={`mute ${node.nodeId}`} onClick={() => onDraw(mute(node.memberSlot, slots))}>
             <Swatch memberSlot={node.memberSlot} />
             No node hears {node.name}
           </MenuItem>
         ))}
         {cluster.nodes.map((node) => (
-          <MenuItem key={`deafen ${node.nodeId}`} onClick={() => onDraw(deafen(slots, node.memberSlot))}>
+          <MenuItem key={`deafen ${node.nodeId}`} onClick={() => onDraw(deafen(node.memberSlot, slots))}>
             <Swatch memberSlot={node.memberSlot} />
             {node.name} hears no node
           </MenuItem>

@@ -102,7 +102,7 @@ function Head(props: { node: NodeView; label: string; onClick: () => void; small
   return (
     <button
       type="button"
-      aria-label={`${props.label}: cut or reconnect`}
+      aria-label={`${props.label}: select or deselect`}
       onClick={props.onClick}
       className="flex h-8 w-full items-center justify-start gap-1.5 rounded-md px-1.5 text-xs text-dim hover:bg-raise hover:text-text"
     >
@@ -131,7 +131,7 @@ function Cell(props: {
       data-cell={props.cell}
       data-testid={`matrix-cell-${from.name}-${to.name}`}
       aria-pressed={cut}
-      aria-label={`${from.name} to ${to.name}: ${cut ? 'selected to cut' : 'connected'}${cutNow ? ', cut now' : ''}`}
+      aria-label={`${from.name} to ${to.name}: ${cut ? 'selected' : 'connected'}${cutNow ? ', cut now' : ''}`}
       tabIndex={props.tabIndex}
       onFocus={props.onFocus}
       onKeyDown={props.onKeyDown}

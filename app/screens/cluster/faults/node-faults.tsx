@@ -1,12 +1,13 @@
-/** Faults of single nodes. The engine lists the possible ones, so new kinds appear here automatically. */
+/** Faults of processes and disks: choose the kind, then click the nodes that get it. */
 import { useState } from 'react';
-import type { Action } from '../../../../electron/contract/actions.ts';
+import { faultForms } from '../../../../electron/contract/fault-forms.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
+import { findTargetsIn } from '../../../../electron/contract/targets.ts';
 import { ask } from '../../../actions/requests.ts';
-import { useOffers } from '../../../actions/use-offers.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { SelectField } from '../../../ui/field.tsx';
+import { actionOf, type FaultChoice, FaultChoiceFields, labelOf } from './fault-choice.tsx';
 
 const durations = [
   { value: '5000', label: '5 seconds' },
@@ -18,11 +19,20 @@ const durations = [
 
 export function NodeFaults({ cluster }: { cluster: ClusterView }) {
   const [duration, setDuration] = useState('10000');
-  const faults = useOffers(cluster.clusterId).filter(({ tone, action }) => tone === 'fault' && 'nodeId' in action);
-  if (faults.length === 0) return null;
+  const [choice, setChoice] = useState<FaultChoice>({ kind: 'pause', texts: {} });
+  const { on, about } = faultForms[choice.kind];
+  const names = cluster.nodes.map(({ name }) => name);
+  const targets = on === 'cluster' ? ['all'] : on === 'node' ? names : [...names, 'minority', 'majority', 'all'];
+  const actionOn = (target: string) => {
+    const found = findTargetsIn(cluster, target);
+    if (typeof found === 'string') return null;
+    const nodeIds = found.map(({ nodeId }) => nodeId);
+    return actionOf(choice, { clusterId: cluster.clusterId, ttlMs: Number(duration), nodeIds, nodeId: nodeIds[0] });
+  };
   return (
-    <Card title="Disturb one node" aside="a preview shows the consequences first" testId="node-faults">
-      <div className="flex flex-wrap items-end gap-4">
+    <Card title="Disturb nodes" aside={about} testId="node-faults">
+      <div className="flex flex-wrap items-start gap-4">
+        <FaultChoiceFields choice={choice} onChange={setChoice} />
         <SelectField
           label="Heals by itself after"
           options={durations}
@@ -30,23 +40,24 @@ export function NodeFaults({ cluster }: { cluster: ClusterView }) {
           onChange={(event) => setDuration(event.target.value)}
           className="w-40"
         />
-        <div className="flex flex-wrap gap-1.5">
-          {faults.map(({ action, run, targetId }) => (
-            <Button
-              key={`${action.kind} ${targetId}`}
-              needsEngine
-              look="fault"
-              onClick={() => ask(lasting(action, Number(duration)))}
-            >
-              {run}…
-            </Button>
-          ))}
+        <div className="mt-5 flex flex-wrap gap-1.5">
+          {targets.map((target) => {
+            const action = actionOn(target);
+            return (
+              <Button
+                key={target}
+                needsEngine
+                look="fault"
+                aria-label={`${labelOf(choice.kind)} ${target}…`}
+                disabled={action === null}
+                onClick={() => action !== null && ask(action)}
+              >
+                {target}…
+              </Button>
+            );
+          })}
         </div>
       </div>
     </Card>
   );
-}
-
-function lasting(action: Action, ttlMs: number): Action {
-  return 'ttlMs' in action ? { ...action, ttlMs } : action;
 }

@@ -1,0 +1,32 @@
+import { expect, it } from 'vitest';
+import { findTargets } from './targets.ts';
+
+const nodes = [1, 2, 3, 4, 5].map((slot) => ({
+  nodeId: `n-${slot}`,
+  name: `node-${slot}`,
+  memberSlot: slot,
+  standing: 'voter' as const,
+}));
+
+function find(text: string, down: readonly number[]) {
+  const found = findTargets(text, {
+    nodes,
+    leader: 2,
+    runs: ({ memberSlot }) => !down.includes(memberSlot),
+    pick: (choices) => choices[0]!,
+  });
+  return typeof found === 'string' ? found : found.map(({ memberSlot }) => memberSlot);
+}
+
+it.each<[string, number[], unknown]>([
+  ['leader, node-2, n-5', [], [2, 5]],
+  ['follower,follower', [1], [3, 4]],
+  ['minority', [], [1, 3]],
+  ['majority', [], [2, 1, 3]],
+  ['all', [4], [1, 2, 3, 5]],
+  ['leader', [2], 'nobody is known to lead'],
+  ['majority', [1, 3, 4], 'too few nodes run for a majority of 3'],
+  ['lader', [], expect.stringContaining('there is no node "lader"')],
+])('finds "%s" with %j down', (text, down, expected) => {
+  expect(find(text, down)).toEqual(expected);
+});

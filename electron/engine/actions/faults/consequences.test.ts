@@ -1,0 +1,76 @@
+import { expect, it } from 'vitest';
+import type { Fault } from '../../../../cluster-node/contract/fault.ts';
+import { actionSchema } from '../../../contract/actions.ts';
+import { faultFields, faultKinds } from '../../../contract/fault-forms.ts';
+import { between, isolate } from '../../../contract/partitions.ts';
+import { healthOf } from '../../picture/health.ts';
+import { pictureOf } from '../../picture/picture.ts';
+import type { Situation } from '../../picture/situation.ts';
+import { faultExample, nodeIdOf, situationExample } from '../../picture/situation-example.ts';
+import { consequenceOf } from '../consequence.ts';
+import { natureOf } from '../registry.ts';
+
+const whole = situationExample({ voters: 3 });
+const oneStopped = situationExample({
+  voters: 3,
+  change: { 3: { service: { state: 'stopped', pid: null }, sample: false } },
+});
+const allLinks = between([[1], [2], [3]]);
+const onSecond = { nodeId: nodeIdOf(2), nodeIds: [nodeIdOf(2)], links: isolate(2, [1, 2, 3]) };
+const told = (situation: Situation, fields: object) =>
+  consequenceOf(situation, actionSchema.parse({ clusterId: 'c-00000001', ttlMs: 10_000, ...onSecond, ...fields }));
+
+function holding(fault: Fault, slots: readonly number[]): Situation {
+  const nodes = slots.map((slot) => ({
+    nodeId: nodeIdOf(slot),
+    state: 'active' as const,
+    droppedMessages: 0,
+    failure: null,
+  }));
+  return {
+    ...whole,
+    faults: [{ ...faultExample([]), ...natureOf(fault, { nodeId: nodeIdOf(3), members: whole.members }), nodes }],
+  };
+}
+
+it('counts a node that is stopped already: only faults that slow down leave the quorum', () => {
+  const harmless = faultKinds.filter((kind) => told(oneStopped, faultFields(kind, {})).after.writable);
+  expect(harmless).toEqual(['slowLinks', 'lossyLinks', 'slowDisk', 'starvedCpu']);
+});
+
+it.each<Fault>([{ kind: 'stalledDisk' }, { kind: 'failingDisk' }, { kind: 'crashLoop', upMs: 1000 }])(
+  'does not count on a node that answers but holds $kind, until that is healed',
+  (fault) => {
+    expect(told(holding(fault, [3]), { kind: 'nodeStop' }).after).toMatchObject({ working: 1, writable: false });
+    expect(told(holding(fault, [3]), { kind: 'healAll' }).after.working).toBe(3);
+  },
+);
+
+it('says that writes have stopped where the disks of a quorum stall', () => {
+  expect(healthOf(pictureOf(holding({ kind: 'stalledDisk' }, [2, 3])))).toMatchObject({
+    headline: 'Writes have stopped.',
+    detail: expect.stringContaining('node-2 and node-3 are disabled by an injected fault (stalled disk)'),
+  });
+});
+
+it('doubts the quorum where delays add up to the election timeout, or most heartbeats are lost', () => {
+  const slow: Fault = { kind: 'slowLinks', links: allLinks, delayMs: 100, jitterMs: 0 };
+  expect(told(whole, slow).after.writable).toBe(true);
+  expect(told(holding(slow, [1, 2, 3]), slow).after.writable).toBe(null);
+  expect(told(whole, { kind: 'lossyLinks', links: allLinks, lossRatio: 0.5 }).after.writable).toBe(null);
+});
+
+it('refuses nodes that cannot take the fault', () => {
+  expect(told(oneStopped, { kind: 'kill', nodeIds: [nodeIdOf(3)] }).refusals).toEqual([
+    'node-3 is stopped, so it cannot take the fault.',
+  ]);
+  expect(told(holding({ kind: 'crashLoop', upMs: 1000 }, [2]), { kind: 'kill' }).refusals.join()).toContain(
+    'heal that first',
+  );
+});
+
+it('leaves a stopped node out of a power cut, and says what is not lost', () => {
+  const { runs, refusals, warnings } = told(oneStopped, { kind: 'powerCut' });
+  expect([runs.map(({ host }) => host), refusals]).toEqual([['host-1', 'host-2'], []]);
+  expect(warnings.join()).toContain('without root');
+});
