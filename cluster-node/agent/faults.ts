@@ -38,22 +38,14 @@ export async function listFaults(folder: NodeFolder): Promise<AgentResult<'listF
   const pause = await pauseOf(folder);
   if (pause) return { faults: [pause, ...(await downtimeOf(folder))], isComplete: false };
   try {
-    const ask = () => askNode(folder, { call: 'listFaults', params: {}, timeoutMs });
-    // A process that is killed during the call leaves a broken connection. The second call finds out that it is gone.
-    const { faults } = await ask().catch((error: unknown) =>
-      kindOf(error) === 'timeout' ? Promise.reject(error) : ask(),
-    );
+    const { faults } = await askNode(folder, { call: 'listFaults', params: {}, timeoutMs });
     return { faults: [...faults, ...(await downtimeOf(folder))], isComplete: true };
   } catch (error) {
     const faults = await downtimeOf(folder);
-    const kind = kindOf(error);
+    const kind = error instanceof CallFailedError ? error.callError.kind : null;
     if (faults.length === 0) throw error;
     return { faults, isComplete: kind === 'notRunning' || kind === 'starting' };
   }
-}
-
-function kindOf(error: unknown) {
-  return error instanceof CallFailedError ? error.callError.kind : null;
 }
 
 /** The fault that keeps the node down or crashing, if there is one. */
