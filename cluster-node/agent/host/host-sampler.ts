@@ -10,8 +10,8 @@ import type { Drives, Hardware } from '../../contract/hardware.ts';
 import type { DiskSample, HostSample } from '../../contract/sample.ts';
 import { singleFlight, within } from '../bounded.ts';
 import { readHardware } from './hardware.ts';
-import * as proc from './proc.ts';
-import * as rates from './rates.ts';
+import * as proc from '../../metrics/proc.ts';
+import * as rates from '../../metrics/rates.ts';
 import { SlowReader } from './slow-reader.ts';
 import { readDrives } from './smart-reader.ts';
 

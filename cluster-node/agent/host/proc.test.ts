@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import * as proc from './proc.ts';
-import * as rates from './rates.ts';
+import * as proc from '../../metrics/proc.ts';
+import * as rates from '../../metrics/rates.ts';
 
 /** See captures/README.md for where they come from. */
 const capture = (name: string) => readFileSync(new URL(`captures/${name}.txt`, import.meta.url), 'utf8');
