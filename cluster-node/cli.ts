@@ -11,6 +11,7 @@ const USAGE = `usage: synod-node run --config FILE
        synod-node agent [--place home|system]
        synod-node supervise --node-dir DIR
        synod-node inspect --data DIR [--json] [--records FROM..TO]
+       synod-node inspect --data DIR --recording [--json] [--from TIME] [--to TIME]
        synod-node version`;
 
 async function main(argv: readonly string[]): Promise<number> {

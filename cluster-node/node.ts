@@ -18,6 +18,8 @@ import { explainListen } from './net/listen.ts';
 import type { CoreEvent, Input } from './paxos/interface.ts';
 import type { Hello } from './peer/codec.ts';
 import { LinkFilter } from './peer/link-filter.ts';
+import type { Recorder } from './recorder/recorder.ts';
+import { RecorderSampler } from './recorder/sampler.ts';
 import { adminHandlers } from './runtime/admin/admin-handlers.ts';
 import { createCore } from './runtime/birth/create-core.ts';
 import type { LoadedConfig } from './runtime/birth/load-config.ts';
@@ -69,6 +71,7 @@ export interface NodeParts {
   readonly hello: Hello;
   readonly meters: NodeMeters;
   readonly eventLog: EventLog;
+  readonly recorder: Recorder;
   readonly alarms: Alarms;
   /** Listens already. */
   readonly admin: AdminServer;
@@ -97,6 +100,7 @@ export class SynodNode {
   readonly #port: ClientPort;
   readonly #clients: ClientServer;
   readonly #reconfiguring: Reconfiguring;
+  readonly #sampler: RecorderSampler;
   #ticks: NodeJS.Timeout | null = null;
   #isStopping = false;
 
@@ -139,6 +143,7 @@ export class SynodNode {
     this.#pending = new PendingCalls({
       nowMs: () => performance.now(),
       abandon: (sequence) => submit({ kind: 'abandon', request: this.#port.requestId(sequence) }),
+      onWriteFailed: (reason) => parts.meters.tally.onWriteFailed(reason),
       startRead: (sequence) => submit({ kind: 'read', request: this.#port.requestId(sequence) }),
     });
     this.#loop = this.#createLoop();
@@ -167,6 +172,7 @@ export class SynodNode {
     });
     const progressMs = config.watchProgressMs ?? defaultClientBounds.progressMs;
     this.#clients = createClientServer(this.#port, loaded.clientTls, { ...defaultClientBounds, progressMs });
+    this.#sampler = this.#startRecording();
     parts.diskEvents.on('durable', (upTo, tookMs) => this.#onDurable(upTo, tookMs));
     parts.diskEvents.on('stalled', (isStalled, error) => {
       this.#logDisk.onStalled(isStalled, error);
@@ -235,7 +241,10 @@ export class SynodNode {
 
   #onTick(): void {
     const nowMs = performance.now();
-    this.#health.onTick(nowMs, this.#parts.storage.writingForMs(nowMs));
+    const writingForMs = this.#parts.storage.writingForMs(nowMs);
+    this.#health.onTick(nowMs, writingForMs);
+    this.#parts.meters.tally.onTick(nowMs, this.#tickMs, writingForMs);
+    this.#sampler.onTick(nowMs);
     this.#loop.submit({ kind: 'tick' });
     this.#port.tick(nowMs);
     this.#links.tick(nowMs);
@@ -295,6 +304,19 @@ export class SynodNode {
       },
       onTicked: this.#parts.onTicked,
     });
+  }
+
+  #startRecording(): RecorderSampler {
+    const { recorder, eventLog, meters, storage, logger } = this.#parts;
+    eventLog.follow(({ atUnixMs: _, ...event }) => recorder.event({ ...event, boot: this.#boot }));
+    const look = () => ({
+      core: this.#loop.status(),
+      pendingRequests: this.#pending.size,
+      dataBytes: storage.dataBytes,
+      isDiskFull: this.#logDisk.isFull,
+      isMemoryShort: this.#memory.isShort,
+    });
+    return new RecorderSampler({ recorder, tally: meters.tally, logger, look });
   }
 
   #sample(): NodeSample {

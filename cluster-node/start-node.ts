@@ -10,6 +10,7 @@ import type { Slot } from './contract/ballot.ts';
 import { firstConfiguration } from './contract/configuration.ts';
 import { type NodeParts, SynodNode } from './node.ts';
 import { helloOf } from './peer/codec.ts';
+import { Recorder } from './recorder/recorder.ts';
 import { leaseReadsOf } from './runtime/birth/create-core.ts';
 import { Alarms } from './runtime/events/alarms.ts';
 import type { DiskEvents } from './runtime/events/disk-events.ts';
@@ -82,6 +83,9 @@ async function start(loaded: LoadedConfig, surroundings: NodeSurroundings): Prom
       onFatal: onDiskFailed,
     },
   });
+  const recorder = new Recorder({ dataDir, logger });
+  await recorder.begin();
+  process.once('exit', (exitCode) => recorder.end(exitCode));
   let doing = '';
   const progress = (text: string) => {
     doing = text;
@@ -93,7 +97,7 @@ async function start(loaded: LoadedConfig, surroundings: NodeSurroundings): Prom
     doing: () => doing,
     onFailure: (call, error) => logger.error({ call, err: error }, 'an admin call failed'),
   });
-  const first = { loaded, storage, diskEvents, meters, membership, eventLog, alarms, admin, logger };
+  const first = { loaded, storage, diskEvents, meters, membership, eventLog, alarms, admin, logger, recorder };
   let node: SynodNode;
   try {
     await admin.listen();
@@ -114,7 +118,16 @@ async function start(loaded: LoadedConfig, surroundings: NodeSurroundings): Prom
 /** The parts that exist before the node's state is read. */
 type FirstParts = Pick<
   NodeParts,
-  'loaded' | 'storage' | 'diskEvents' | 'meters' | 'membership' | 'eventLog' | 'alarms' | 'admin' | 'logger'
+  | 'loaded'
+  | 'storage'
+  | 'diskEvents'
+  | 'meters'
+  | 'membership'
+  | 'eventLog'
+  | 'alarms'
+  | 'admin'
+  | 'logger'
+  | 'recorder'
 >;
 
 /** Reads the node's state and builds everything that the running node consists of. */
@@ -144,6 +157,7 @@ async function prepare(
     tls: loaded.peerTls,
     rule: config.snapshotRule ?? undefined,
     logger,
+    recorder: first.recorder,
     peers: () => membership.reachable(performance.now()),
     audit,
     alarms,

@@ -18,6 +18,7 @@ import { endDowntime, healInNode, injectInNode, listFaults } from './faults.ts';
 import { listNodeFolders, type NodeFolder, openNodeFolder } from './node-folders.ts';
 import type { NodeService } from './node-service.ts';
 import { endPause, pauseNode } from './pauses.ts';
+import { recordingPage } from './recording.ts';
 import { removeNode } from './remove-node.ts';
 import { serviceOf, stateOfFound } from './service.ts';
 
@@ -97,6 +98,8 @@ function agentActions(place: HostPlace): Actions {
       const folder = await openFolder(place, nodeId);
       return { lines: await onDisk(serviceOf(folder).tailLog(lines), `reading the log of ${nodeId}`) };
     },
+    recording: async ({ nodeId, ...request }) =>
+      onDisk(recordingPage(await openFolder(place, nodeId), request), `reading the flight record of ${nodeId}`),
     logPage: async ({ nodeId, ...request }) => {
       const folder = await openFolder(place, nodeId);
       return onDisk(serviceOf(folder).logPage(request), `reading the log of ${nodeId}`);

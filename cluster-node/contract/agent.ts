@@ -6,6 +6,7 @@ import * as z from 'zod';
 import { adminCalls, callErrorSchema, nodeEventSchema } from './admin.ts';
 import { activeFaultSchema, faultLeaseSchema } from './fault.ts';
 import { logPageRequestSchema, logPageSchema } from './log-page.ts';
+import { recordingPageSchema, recordingRequestSchema } from './recording.ts';
 import { sampleSchema, serviceStateSchema } from './sample.ts';
 
 export const AGENT_PROTOCOL_VERSION = 1;
@@ -68,6 +69,8 @@ export const agentCalls = {
   },
   /** A page of the node's log, to follow it or to go back in it. */
   logPage: { params: z.object({ nodeId, ...logPageRequestSchema.shape }), result: logPageSchema },
+  /** A page of the node's flight record. The last page also has the first sample and the first start after the stretch. */
+  recording: { params: recordingRequestSchema.extend({ nodeId }), result: recordingPageSchema },
   /** Holds a fault: in the node, or on its host where the node cannot hold it. Answers when it works. */
   injectFault: { params: z.object({ nodeId, lease: faultLeaseSchema }), result: activeFaultSchema },
   /** Heals one fault; healing what is not there is no error. */

@@ -4,23 +4,42 @@ import { parseArgs } from 'node:util';
 import { formatBallot } from '../contract/ballot.ts';
 import { nodeExitCodes } from '../contract/exit-codes.ts';
 import { type InspectReport, inspectData, ownerOf, type RecordRange, type SegmentReport } from './inspect.ts';
+import { showRecording } from './recording.ts';
 
 const exitCodes = { sound: 0, faulty: 1, refuses: nodeExitCodes.dataRefused } as const;
 const SHOWN_FAULTY = 20;
 
 export async function runInspect(argv: readonly string[]): Promise<number> {
-  const options = { data: { type: 'string' }, json: { type: 'boolean' }, records: { type: 'string' } } as const;
+  const options = {
+    data: { type: 'string' },
+    json: { type: 'boolean' },
+    records: { type: 'string' },
+    recording: { type: 'boolean' },
+    from: { type: 'string' },
+    to: { type: 'string' },
+  } as const;
   const { values } = parseArgs({ args: [...argv], options });
   if (values.data === undefined) throw new Error('--data DIR is missing');
   if (statSync(values.data, { throwIfNoEntry: false })?.isDirectory() !== true)
     throw new Error(`--data ${values.data}: there is no such folder`);
+  if (values.recording) {
+    await print(await showRecording(values.data, values));
+    return 0;
+  }
+  if (values.from !== undefined || values.to !== undefined) throw new Error('--from and --to need --recording');
   const records = values.records === undefined ? null : rangeOf(values.records);
   const owner = ownerOf(values.data);
   const report = await inspectData(values.data, records);
   const output = values.json ? JSON.stringify({ ...report, isInUse: owner !== null }, null, 2) : inWords(report, owner);
-  // A pipe takes only so much at once, and the process ends right after this.
-  await new Promise((resolve) => process.stdout.write(`${output}\n`, resolve));
+  await print(output);
   return exitCodes[report.verdict];
+}
+
+/** A pipe takes only so much at once, and the process ends right after this. */
+function print(output: string): Promise<unknown> {
+  // A reader such as `head` may leave early.
+  process.stdout.on('error', () => undefined);
+  return new Promise((resolve) => process.stdout.write(`${output}\n`, resolve));
 }
 
 function rangeOf(text: string): RecordRange {

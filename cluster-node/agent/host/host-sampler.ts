@@ -2,7 +2,7 @@
  * Figures of the host. Files under /proc are read directly: the kernel answers them from memory. What touches a disk goes
  * through the thread pool with a deadline, one such job at a time. Where there is no /proc every figure is unknown.
  */
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { realpath, statfs } from 'node:fs/promises';
 import { availableParallelism } from 'node:os';
 import { basename } from 'node:path';
@@ -12,6 +12,7 @@ import { singleFlight, within } from '../bounded.ts';
 import { readHardware } from './hardware.ts';
 import * as proc from '../../metrics/proc.ts';
 import * as rates from '../../metrics/rates.ts';
+import { readProc } from '../../metrics/read-proc.ts';
 import { SlowReader } from './slow-reader.ts';
 import { readDrives } from './smart-reader.ts';
 
@@ -183,12 +184,4 @@ function countersOf(disks: readonly proc.DiskCounters[], mount: proc.Mount): pro
     disks.find(({ deviceNumber }) => deviceNumber === mount.deviceNumber) ??
     disks.find(({ name }) => mount.source.startsWith('/dev/') && name === basename(mount.source))
   );
-}
-
-function readProc(name: string): string {
-  try {
-    return readFileSync(`/proc/${name}`, 'utf8');
-  } catch {
-    return '';
-  }
 }

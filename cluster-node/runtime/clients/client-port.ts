@@ -100,12 +100,16 @@ export class ClientPort implements NodePort {
   }
 
   propose(operation: Operation, timeoutMs: number): Promise<OperationResult> {
-    const { pending, loop } = this.#around;
+    const { pending, loop, meters } = this.#around;
     const refusal = this.#refusal() ?? this.#refusalOfChange(operation);
-    if (refusal) return Promise.reject(refusal);
+    if (refusal) {
+      meters.tally.onWriteFailed(refusal.reason);
+      return Promise.reject(refusal);
+    }
     const { sequence, acknowledgedBelow } = pending.next();
     const request = this.requestId(sequence);
     const value = encodeCommand({ request, acknowledgedBelow }, operation);
+    meters.tally.counts.requestBytes += value.length;
     const result = pending.proposal(sequence, timeoutMs);
     loop.submit({ kind: 'propose', request, value });
     return result;

@@ -13,6 +13,7 @@ beforeEach(() => {
   abandoned = [];
   started = [];
   pending = new PendingCalls({
+    onWriteFailed: () => undefined,
     nowMs: () => nowMs,
     abandon: (sequence) => abandoned.push(sequence),
     startRead: (sequence) => started.push(sequence),

@@ -108,6 +108,7 @@ export interface PendingSurroundings {
   /** The core may stop trying. */
   abandon(sequence: number): void;
   startRead(sequence: number): void;
+  onWriteFailed(reason: UnavailableReason): void;
 }
 
 export class PendingCalls {
@@ -152,6 +153,7 @@ export class PendingCalls {
     const nowMs = this.#around.nowMs();
     for (const sequence of this.#proposals.overdue(nowMs)) {
       this.#proposals.reject(sequence, 'timeout', true);
+      this.#around.onWriteFailed('timeout');
       this.#around.abandon(sequence);
     }
     for (const sequence of this.#reads.overdue(nowMs)) this.#reads.reject(sequence, 'timeout', false);
@@ -178,6 +180,7 @@ export class PendingCalls {
   }
 
   refused(sequence: number, reason: 'busy' | 'noLeader'): void {
+    if (this.#proposals.has(sequence)) this.#around.onWriteFailed(reason);
     this.#proposals.reject(sequence, reason, false);
     for (const reader of this.#takeReaders(sequence)) this.#reads.reject(reader, reason, false);
   }

@@ -19,6 +19,7 @@ export class EventLog {
   readonly #logger: Logger;
   readonly #nameOf: (member: MemberSlot) => string;
   readonly #meters: Pick<NodeMeters, 'leaderChanges'>;
+  #follower: ((event: NodeEvent) => void) | null = null;
 
   constructor(options: {
     readonly logger: Logger;
@@ -31,8 +32,16 @@ export class EventLog {
   }
 
   record(event: Pick<NodeEvent, 'kind' | 'text'> & Partial<Pick<NodeEvent, 'ballot' | 'memberSlot'>>): void {
-    const { sequence, kind, ballot, memberSlot, text } = this.#events.add({ ballot: null, memberSlot: null, ...event });
+    const added = this.#events.add({ ballot: null, memberSlot: null, ...event });
+    const { sequence, kind, ballot, memberSlot, text } = added;
     this.#logger.info({ event: kind, sequence, ballot, memberSlot }, text);
+    this.#follower?.(added);
+  }
+
+  /** Passes the events so far, and each new one, to the one follower. */
+  follow(follower: (event: NodeEvent) => void): void {
+    for (const event of this.after(0)) follower(event);
+    this.#follower = follower;
   }
 
   /** Records another node's misbehaviour. Only some of these events are logged and the rest are counted, so that they cannot fill the log. */

@@ -16,6 +16,7 @@ import { Door } from '../members/door.ts';
 import type { KnownDisks } from '../members/known-disks.ts';
 import type { Membership } from '../members/membership.ts';
 import { digestFrame, type StateAudit, type StateDigest } from '../state/state-audit.ts';
+import type { NodeMeters } from '../telemetry/sample.ts';
 import type { LogDisk } from './log-disk.ts';
 
 /** How often connections to members that were removed a while ago are looked for and closed. */
@@ -34,6 +35,7 @@ export interface PeerLinksParts {
   readonly logDisk: LogDisk;
   readonly eventLog: EventLog;
   readonly alarms: Alarms;
+  readonly meters: Pick<NodeMeters, 'tally'>;
   readonly logger: Logger;
   readonly submit: (input: Input) => void;
   /** A member told the digest of its state. */
@@ -57,6 +59,7 @@ export class PeerLinks {
       ...diskChecks(parts),
       peers: membership.reachable(performance.now()),
       onMessage: (from, message) => {
+        if (message.kind === 'heartbeat') parts.meters.tally.onHeartbeat(from, message);
         if (door.admits(from, message)) submit({ kind: 'message', from, message });
       },
       onDigest: (from, { of, slot, digest }) => {

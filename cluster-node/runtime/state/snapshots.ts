@@ -14,6 +14,7 @@ import type { Hello } from '../../peer/codec.ts';
 import type { PeerTls } from '../../peer/identity.ts';
 import { fetchSnapshot, type SnapshotSink } from '../../peer/snapshot-client.ts';
 import { serveSnapshot } from '../../peer/snapshot-server.ts';
+import type { Recorder } from '../../recorder/recorder.ts';
 import { isNoSpace } from '../../storage/errors.ts';
 import type { SnapshotInfo } from '../../storage/snapshot-file.ts';
 import type { IncomingSnapshot, OfferedSnapshot } from '../../storage/snapshot-incoming.ts';
@@ -51,6 +52,7 @@ export interface SnapshotsSurroundings {
   /** When restored machines take snapshots; undefined: the default rule. */
   readonly rule: SnapshotRule | undefined;
   readonly logger: Logger;
+  readonly recorder: Pick<Recorder, 'event'>;
   /** Everybody who may be asked for a snapshot; this node is left out here. */
   readonly peers: () => readonly MemberAddress[];
   /** Snapshots of disputed slots are not given to peers, and members whose state differs from the majority's are not asked. */
@@ -107,6 +109,8 @@ export class Snapshots {
       this.#found(snapshot);
       const tookMs = Math.round(performance.now() - startedMs);
       logger.info({ slot, bytes: snapshot.fileBytes, tookMs }, 'took a snapshot');
+      const text = `took a snapshot of ${snapshot.fileBytes} bytes at slot ${slot}`;
+      this.#around.recorder.event({ kind: 'snapshotTaken', ms: tookMs, text });
       alarms.clear('snapshot', 'a snapshot could be taken again');
       onTaken(snapshot);
       if (before > 0) this.#around.trim(before);
@@ -196,10 +200,13 @@ export class Snapshots {
       const sink = sinkOf(store, ({ slot, fileBytes }, fromByte) =>
         logger.info({ slot, fileBytes, fromByte, peer: peer.name }, 'fetching a snapshot'),
       );
+      const startedMs = performance.now();
       try {
         const slot = await fetchSnapshot({ peer, hello, tls, ...range, sink, signal: this.#stop.signal });
         logger.info({ slot, peer: peer.name }, 'got a snapshot');
         const state = await this.loadNewest();
+        const text = `fetched the snapshot of slot ${slot} from ${peer.name}`;
+        this.#around.recorder.event({ kind: 'snapshotFetched', ms: Math.round(performance.now() - startedMs), text });
         alarms.clear('fetch', 'a snapshot came from a peer');
         return state;
       } catch (error) {

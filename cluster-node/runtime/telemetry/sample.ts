@@ -8,6 +8,7 @@ import { EventLoopLag } from '../../metrics/event-loop-lag.ts';
 import { Histogram } from '../../metrics/histogram.ts';
 import { LatencyWindow } from '../../metrics/latency.ts';
 import type { CoreStatus } from '../../paxos/interface.ts';
+import { Tally } from '../../recorder/tally.ts';
 import { damagesInWords } from '../../storage/log/damage.ts';
 import type { Storage } from '../../storage/storage.ts';
 
@@ -19,16 +20,21 @@ export class NodeMeters {
   readonly commitSinceStart = new Histogram();
   readonly fsyncSinceStart = new Histogram();
   readonly lag = new EventLoopLag();
+  /** For the flight recorder, whose intervals are not those of a console. */
+  readonly tally = new Tally();
   writesTotal = 0;
   readsTotal = 0;
   /** Changes of leader that this node has seen. */
   leaderChanges = 0;
 
   observe(kind: 'write' | 'read', latencyMs: number): void {
-    if (kind === 'read') this.readsTotal += 1;
-    else {
+    if (kind === 'read') {
+      this.readsTotal += 1;
+      this.tally.counts.reads += 1;
+    } else {
       this.writesTotal += 1;
       this.#commit.record(latencyMs);
+      this.tally.commits.record(latencyMs);
       this.commitSinceStart.record(latencyMs);
     }
   }
@@ -36,6 +42,7 @@ export class NodeMeters {
   /** One group commit. */
   onSync(tookMs: number): void {
     this.#fsync.record(tookMs);
+    this.tally.onSync(tookMs);
     this.fsyncSinceStart.record(tookMs);
   }
 

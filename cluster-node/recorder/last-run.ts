@@ -1,0 +1,51 @@
+/** How a node's newest run ended. A killed process cannot say so; its last lines and the kernel's counters tell. */
+import { nodeExitCodes } from '../contract/exit-codes.ts';
+import { type RunEnd, unpack } from '../contract/recording.ts';
+import { type Stamp, stampNow } from './format.ts';
+import { oomKillsNow } from './host-figures.ts';
+import { eventsIn, readLines, samplesIn } from './read.ts';
+
+/** The kernel counts its kills for the whole host. After this long, a new one says little about this node. */
+const OOM_WITHIN_MS = 60_000;
+const FULL_HEAP_RATIO = 0.9;
+const LAST_LINES = 20;
+
+/** Call it only when no process of the node runs. null: there is no record. Throws the system's error. */
+export async function readLastRun(
+  dataDir: string,
+  { now, oomKills }: { now: Stamp; oomKills: number | null } = { now: stampNow(), oomKills: oomKillsNow() },
+): Promise<RunEnd | null> {
+  const newest = { fromUnixMs: Number.POSITIVE_INFINITY, now };
+  const seconds = (await readLines(dataDir, 'seconds', newest)).slice(-LAST_LINES);
+  const eventLines = (await readLines(dataDir, 'events', newest)).slice(-LAST_LINES);
+  const [last] = [...seconds.slice(-1), ...eventLines.slice(-1)].sort((a, b) => b.atUnixMs - a.atUnixMs);
+  if (last === undefined) return null;
+  const agoMs = Math.max(0, now.unixMs - last.atUnixMs);
+  const run = eventsIn(eventLines).findLast(({ kind }) => kind === 'runBegan' || kind === 'runEnded');
+  const sample = samplesIn(seconds)
+    .map((packed) => unpack(...packed))
+    .at(-1);
+  const isOtherBoot = last.stamp.bootId !== now.bootId;
+  if (run?.exitCode !== undefined && run.exitCode !== nodeExitCodes.stopped)
+    return { way: 'failed', text: run.text, agoMs };
+  if (run?.kind === 'runEnded')
+    return isOtherBoot
+      ? { way: 'hostRestarted', text: 'was stopped, and its host restarted', agoMs }
+      : { way: 'stopped', text: run.text, agoMs };
+  if (isOtherBoot)
+    return { way: 'hostRestarted', text: 'went down with its host, which restarted without a shutdown', agoMs };
+  const ownSample = sample !== undefined && sample.atUnixMs > (run?.atUnixMs ?? 0) ? sample : undefined;
+  const killsThen = (ownSample ?? run)?.oomKills ?? Number.POSITIVE_INFINITY;
+  if ((oomKills ?? 0) > killsThen && agoMs < OOM_WITHIN_MS)
+    return { way: 'outOfMemory', text: 'died when the kernel killed a process for lack of memory', agoMs };
+  if ((ownSample?.heapUsedRatio ?? 0) >= FULL_HEAP_RATIO)
+    return { way: 'outOfMemory', text: 'died with its heap full', agoMs };
+  return { way: 'killed', text: 'was killed', agoMs };
+}
+
+/** Follows the node's name. */
+export function exitInWords(exitCode: number): string {
+  if (exitCode === nodeExitCodes.stopped) return 'was stopped';
+  const name = Object.entries(nodeExitCodes).find(([, code]) => code === exitCode)?.[0] ?? 'unknown';
+  return `ended itself with exit code ${exitCode} (${name.replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`)})`;
+}

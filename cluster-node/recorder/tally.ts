@@ -1,0 +1,96 @@
+/** Counts what happens in the node between two samples of the recorder. Each call costs a few additions. */
+import type { MemberSlot } from '../contract/ballot.ts';
+import type { Heartbeat } from '../contract/peer.ts';
+import type { Measurement } from '../contract/recording.ts';
+import { LatencyWindow } from '../metrics/latency.ts';
+import type { CoreStatus } from '../paxos/interface.ts';
+
+/** Timers are this late on an idle machine. */
+const PUNCTUAL_MS = 2;
+
+const noCounts = () => ({ reads: 0, failedWrites: 0, requestBytes: 0, longestSyncMs: 0, lateMs: 0, longestPauseMs: 0 });
+const noPeerCounts = () => ({ silentMs: 0, heartbeats: 0, lostHeartbeats: 0 });
+
+interface PeerTally {
+  heardAtMs: number;
+  last: Pick<Heartbeat, 'sequence' | 'health'> | null;
+  counts: ReturnType<typeof noPeerCounts>;
+}
+
+export class Tally {
+  counts = noCounts();
+  /** Why the last write failed. */
+  failure = '';
+  readonly commits = new LatencyWindow();
+  readonly #syncs = new LatencyWindow();
+  #peers = new Map<MemberSlot, PeerTally>();
+  #tickedAtMs: number | null = null;
+
+  onWriteFailed(reason: string): void {
+    this.counts.failedWrites += 1;
+    this.failure = reason;
+  }
+
+  onSync(tookMs: number): void {
+    this.#syncs.record(tookMs);
+    this.counts.longestSyncMs = Math.max(this.counts.longestSyncMs, tookMs);
+  }
+
+  /** `tickMs` is the interval at which this should be called. `syncingForMs` is the age of the sync under way. */
+  onTick(nowMs: number, tickMs: number, syncingForMs: number): void {
+    const { counts } = this;
+    const lateMs = Math.round(nowMs - (this.#tickedAtMs ?? nowMs) - tickMs);
+    this.#tickedAtMs = nowMs;
+    if (lateMs > PUNCTUAL_MS) counts.lateMs += lateMs;
+    counts.longestPauseMs = Math.max(counts.longestPauseMs, lateMs);
+    counts.longestSyncMs = Math.max(counts.longestSyncMs, syncingForMs);
+  }
+
+  onHeartbeat(from: MemberSlot, heartbeat: Pick<Heartbeat, 'sequence' | 'health'>): void {
+    const peer = this.#peers.get(from);
+    if (peer === undefined || this.#tickedAtMs === null) return;
+    const { counts, last } = peer;
+    counts.heartbeats += 1;
+    // A peer that restarted counts from 1 again.
+    if (last !== null) counts.lostHeartbeats += Math.max(0, heartbeat.sequence - last.sequence - 1);
+    counts.silentMs = Math.max(counts.silentMs, this.#tickedAtMs - peer.heardAtMs);
+    peer.heardAtMs = this.#tickedAtMs;
+    peer.last = heartbeat;
+  }
+
+  /** Returns the figures since the last call. From now on it counts the heartbeats of `peers`. */
+  take(nowMs: number, peers: CoreStatus['peers']) {
+    const { counts } = this;
+    this.counts = noCounts();
+    const commits = this.commits.take();
+    const syncs = this.#syncs.take();
+    return {
+      ...counts,
+      writes: commits.count,
+      commitP50Ms: commits.p50Ms,
+      commitP99Ms: commits.p99Ms,
+      fsyncP50Ms: syncs.p50Ms,
+      fsyncP99Ms: syncs.p99Ms,
+      peers: this.#takePeers(nowMs, peers),
+    };
+  }
+
+  #takePeers(nowMs: number, peers: CoreStatus['peers']): Measurement['peers'] {
+    const before = this.#peers;
+    this.#peers = new Map();
+    return peers.flatMap(({ member, roundTripMs }) => {
+      const peer = before.get(member);
+      this.#peers.set(member, { heardAtMs: nowMs, last: null, ...peer, counts: noPeerCounts() });
+      if (peer === undefined) return [];
+      const health = peer.counts.heartbeats > 0 ? peer.last?.health : undefined;
+      return {
+        memberSlot: member,
+        ...peer.counts,
+        silentMs: Math.round(Math.max(peer.counts.silentMs, nowMs - peer.heardAtMs)),
+        roundTripMs: health ? roundTripMs : null,
+        syncMs: health ? Math.round(health.syncMs) : null,
+        isDiskFull: health ? Number(health.isDiskFull) : null,
+      };
+    });
+  }
+}

@@ -1,0 +1,86 @@
+/** Appends lines to the files of one track. Lines that the disk does not take wait in memory, up to a limit. */
+import { appendFileSync } from 'node:fs';
+import { appendFile, mkdir, rm, stat, statfs } from 'node:fs/promises';
+import { FILE_BYTES, fileNumbers, filePath, keptFiles, type Track } from './format.ts';
+
+/** About a quarter of an hour of seconds. Beyond it the oldest lines are dropped. */
+const MOST_WAITING_BYTES = FILE_BYTES / 2;
+/** With less free space than four segments of the log, a track shrinks to two files. */
+const SCARCE_BYTES = 64 * 2 ** 20;
+const FILES_WHEN_SCARCE = 2;
+
+export class TrackWriter {
+  /** Lines that were never written. The owner resets it. */
+  dropped = 0;
+  readonly #folder: string;
+  readonly #track: Track;
+  readonly #waiting: Buffer[] = [];
+  #waitingBytes = 0;
+  /** null: the folder must be looked at first. */
+  #file: { readonly path: string; bytes: number } | null = null;
+  #isSynced = true;
+
+  constructor(folder: string, track: Track) {
+    this.#folder = folder;
+    this.#track = track;
+  }
+
+  add(line: string): void {
+    const bytes = Buffer.from(line);
+    this.#waiting.push(bytes);
+    this.#waitingBytes += bytes.length;
+    for (; this.#waitingBytes > MOST_WAITING_BYTES; this.dropped++) this.#forget(1);
+  }
+
+  /** One call at a time. Throws the system's error; the lines are then written again, and readers skip repeated ones. */
+  async write({ sync }: { readonly sync: boolean }): Promise<void> {
+    const last = this.#waiting.at(-1);
+    if (last === undefined && (this.#isSynced || !sync)) return;
+    const batch = Buffer.concat(this.#waiting);
+    try {
+      if (this.#file === null || this.#file.bytes + batch.length > FILE_BYTES)
+        this.#file = await this.#fileWithRoom(batch.length);
+      await appendFile(this.#file.path, batch, { mode: 0o600, flush: sync });
+      this.#file.bytes += batch.length;
+    } catch (error) {
+      this.#file = null;
+      throw error;
+    }
+    this.#isSynced = sync;
+    if (last !== undefined) this.#forget(this.#waiting.indexOf(last) + 1);
+  }
+
+  /** For the end of the process, when nothing asynchronous runs any more. */
+  writeAtExit(): void {
+    try {
+      if (this.#file !== null && this.#waitingBytes > 0) appendFileSync(this.#file.path, Buffer.concat(this.#waiting));
+    } catch {
+      // The node must end with its own exit code, also on a bad disk.
+    }
+  }
+
+  #forget(lines: number): void {
+    for (const { length } of this.#waiting.splice(0, lines)) this.#waitingBytes -= length;
+  }
+
+  async #fileWithRoom(wantedBytes: number): Promise<{ path: string; bytes: number }> {
+    const pathOf = (number: number) => filePath(this.#folder, this.#track, number);
+    // Not recursive: a data folder that was moved away must not come back.
+    await mkdir(this.#folder, { mode: 0o700 }).catch((error: NodeJS.ErrnoException) => {
+      if (error.code !== 'EEXIST') throw error;
+    });
+    const numbers = await fileNumbers(this.#folder, this.#track);
+    const newest = numbers.at(-1);
+    if (newest !== undefined) {
+      const { size } = await stat(pathOf(newest));
+      if (size + wantedBytes <= FILE_BYTES) return { path: pathOf(newest), bytes: size };
+    }
+    const { bavail, bsize } = await statfs(this.#folder);
+    const kept = bavail * bsize < SCARCE_BYTES ? FILES_WHEN_SCARCE : keptFiles[this.#track];
+    for (const number of numbers.slice(0, 1 - kept)) await rm(pathOf(number), { force: true });
+    const path = pathOf((newest ?? 0) + 1);
+    // Fails if something that is no file has this name. Opening a pipe would block for ever.
+    await appendFile(path, '', { flag: 'ax', mode: 0o600 });
+    return { path, bytes: 0 };
+  }
+}
