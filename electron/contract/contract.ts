@@ -6,6 +6,7 @@ import { consoleCalls } from './about.ts';
 import { actionCalls } from './actions.ts';
 import { auditCalls } from './audit.ts';
 import { backupCalls } from './backup.ts';
+import { causeCalls } from './causes.ts';
 import { clusterCalls } from './clusters.ts';
 import { drillCalls } from './drills.ts';
 import { eventCalls } from './events.ts';
@@ -38,6 +39,7 @@ export const contract = {
   events: eventCalls,
   health: healthCalls,
   history: historyCalls,
+  causes: causeCalls,
   slots: slotCalls,
   journal: journalCalls,
   terminals: terminalCalls,

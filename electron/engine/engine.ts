@@ -17,6 +17,8 @@ import { Audit } from './audit/audit.ts';
 import { auditHandlers } from './audit/audit-calls.ts';
 import { backupHandlers } from './backup/backup-calls.ts';
 import { Backups } from './backup/backups.ts';
+import { causeHandlers } from './causes/cause-calls.ts';
+import { Causes } from './causes/causes.ts';
 import { CertificateDates } from './certificates/certificate-dates.ts';
 import type { EngineResources } from './computer/resources.ts';
 import { consoleHandlers } from './console-calls.ts';
@@ -51,6 +53,8 @@ import { hostChangeHandlers } from './provision/host-change-calls.ts';
 import { labHandlers } from './provision/lab-calls.ts';
 import { LabFleet } from './provision/lab-fleet.ts';
 import { LOCK_SECONDS } from './provision/record/lock-file.ts';
+import { GapFiller } from './recordings/gap-filler.ts';
+import { Recordings } from './recordings/recordings.ts';
 import { createRouter, type EngineRouter } from './router.ts';
 import { type ConfigWorld, realWorld } from './ssh/config/world.ts';
 import { elevatedCommand } from './ssh/elevation.ts';
@@ -141,6 +145,9 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
   const ledger = new FaultLedger({ store, agents, natureOf, log, clock });
   const leaders = new LeaderChanges(clock);
   const timeline = new Timeline({ store, leaders });
+  const recordings = new Recordings({ store, agents, clock });
+  const gaps = new GapFiller({ store, agents, recordings, history, timeline, log, clock });
+  const causes = new Causes({ store, recordings, audit, ledger });
   const clustersDir = folder.file('clusters');
   const shipping = new Shipping({ resources, runtimes: new Runtimes(resources) });
   // Only called after all parts exist.
@@ -205,6 +212,7 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
     events: eventHandlers(store),
     health: healthHandlers({ health, hosts }),
     history: historyHandlers({ history, answers, recordedFaults: (question) => ledger.recorded(question) }),
+    causes: causeHandlers(causes),
     slots: slotHandlers({ acceptors, store }),
     journal: journalHandlers({ store, agents, hosts, clock }),
     terminals: terminalHandlers(new Terminals({ hosts, audit })),
@@ -218,6 +226,7 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
       // This aborts running operations. Some wait for calls on connections, which end when those are closed below.
       const ended = operations.close();
       fleet.stop();
+      gaps.stop();
       prompts.close();
       // Enough time to heal the faults of a drill and to release locks on hosts. Closing the connections ends the rest.
       await Promise.race([ended, new Promise((resolve) => setTimeout(resolve, PARTING_MS).unref())]);

@@ -11,6 +11,8 @@ import type { HistoryStore } from './store/history-store.ts';
 
 /** Length of the history in memory: one hour. */
 export const HISTORY_SECONDS = 3600;
+/** Gaps are filled in pieces of this length, between which the present seconds get their turn. */
+const FILLED_AT_ONCE_MS = 5 * 60_000;
 
 export class History {
   readonly rings = new Rings(HISTORY_SECONDS);
@@ -18,6 +20,8 @@ export class History {
   readonly store: HistoryStore | null;
   readonly #listeners = new Set<() => void>();
   #late = 0;
+  /** How often the past in memory has changed. */
+  fills = 0;
 
   constructor(store: HistoryStore | null = null) {
     this.store = store;
@@ -32,6 +36,20 @@ export class History {
     if (!this.rings.append(frame)) return;
     this.store?.put(frame);
     for (const listener of this.#listeners) listener();
+  }
+
+  /** Adds past seconds, oldest first, where nothing is known. Rejects with HistoryUnavailableError. */
+  async fill(frames: Iterable<Frame>): Promise<void> {
+    const pieceOf = ({ atUnixMs }: Frame) => Math.floor(atUnixMs / FILLED_AT_ONCE_MS);
+    const piece: Frame[] = [];
+    let isChanged = false;
+    for (const frame of frames) {
+      if (piece[0] !== undefined && pieceOf(piece[0]) !== pieceOf(frame)) await this.store?.fill(piece.splice(0));
+      piece.push(frame);
+      if (this.rings.fill(frame)) isChanged = true;
+    }
+    await this.store?.fill(piece);
+    if (isChanged) this.fills += 1;
   }
 
   /** Calls the listener after each recorded second. Returns a function that unsubscribes. */

@@ -47,6 +47,7 @@ export async function* liveSeries(request: SeriesRequest): AsyncGenerator<Series
   const seconds = Math.floor(request.windowMs / 1000);
   let sentUpTo = rings.headUnixMs;
   let appended = 0;
+  let { fills } = history;
   yield await whole(request, sentUpTo);
   while (await nextSecond(history, sentUpTo, request.signal)) {
     const head = rings.headUnixMs ?? 0;
@@ -54,7 +55,8 @@ export async function* liveSeries(request: SeriesRequest): AsyncGenerator<Series
     sentUpTo = head;
     appended += missed;
     if (missed > 1) history.countLate();
-    if (appended > APPENDS_BEFORE_RESET || missed < 0) {
+    if (appended > APPENDS_BEFORE_RESET || missed < 0 || fills !== history.fills) {
+      fills = history.fills;
       appended = 0;
       yield await whole(request, head);
     } else yield { reset: false, ...rings.columns(keys, missed) };

@@ -32,6 +32,9 @@ const TOLD = 'told';
 /** Identifies an event of a node: start of the node, and number within it. */
 const eventPlaceSchema = z.object({ boot: z.number(), sequence: z.number() });
 type EventPlace = z.infer<typeof eventPlaceSchema>;
+/** `others`: the last event of each of the node's other runs, which a flight record can bring again. */
+const toldSchema = eventPlaceSchema.extend({ others: z.array(eventPlaceSchema).default([]) });
+const RUNS_KEPT = 50;
 
 export interface TimelineOptions {
   readonly store: FleetStore;
@@ -76,6 +79,14 @@ export class Timeline {
     }
   }
 
+  /** An event of a run that has ended, from the node's flight record. */
+  takeRecordedEvent(member: StoredMember, boot: number, event: NodeEvent): void {
+    // These are told by which peers are lost now, which a past event must not change.
+    if (event.kind === 'peerUp' || event.kind === 'peerDown') return;
+    this.#options.leaders.take(member.clusterId, member.memberSlot, event);
+    this.#tellNodeEvent(member, event, { boot, sequence: event.sequence });
+  }
+
   /** Forgets a node or cluster that was removed. */
   forget(id: string): void {
     this.#toldBallots.delete(id);
@@ -87,9 +98,12 @@ export class Timeline {
     const { clusterId, hostId, nodeId } = member;
     // Called for old events as well, because it records which peers are lost.
     const wording = this.#wordingOf(member, event);
-    if (isUpTo(store.getDocument(TOLD, nodeId, eventPlaceSchema), place)) return;
+    const told = store.getDocument(TOLD, nodeId, toldSchema);
+    const runs = told === null ? [] : [{ boot: told.boot, sequence: told.sequence }, ...told.others];
+    if (runs.some((last) => isUpTo(last, place))) return;
     if (wording) store.appendEvent({ clusterId, hostId, nodeId, atUnixMs: event.atUnixMs, ...wording });
-    store.putDocument(TOLD, nodeId, place);
+    const others = runs.filter(({ boot }) => boot !== place.boot).slice(0, RUNS_KEPT);
+    store.putDocument(TOLD, nodeId, { ...place, others });
   }
 
   /** null: the event is already in the timeline, comes from another source, or is not useful for an operator. */

@@ -1,6 +1,6 @@
 /**
  * Keeps the last hour in memory. Each subject has a ring buffer with one row per second, all on the same time axis.
- * Seconds without an observation contain NaN, which is returned as null. Gaps are never filled. A buffer is allocated
+ * Seconds without an observation contain NaN, which is returned as null. Gaps are not smoothed. A buffer is allocated
  * with the first observation of its subject, and freed when all its rows are too old. So memory does not grow with
  * time.
  */
@@ -83,6 +83,23 @@ export class Rings {
     if (this.#head === null) this.#first = second;
     this.#head = second;
     return true;
+  }
+
+  /** Adds a past second where nothing is known of a subject. Returns whether there was such a gap. */
+  fill(frame: Frame): boolean {
+    const second = frame.atUnixMs / 1000;
+    if (this.#head === null || second > this.#head || second <= this.#head - this.capacity) return false;
+    let isFilled = false;
+    for (const { subject, kind, values } of frame.rows) {
+      const ring = this.#ringOf(subject, layoutOf(kind));
+      const { rowBytes } = ring.layout;
+      const at = this.#index(second) * rowBytes;
+      if (!ring.layout.isUnknown(ring.view, { at, rowBytes })) continue;
+      ring.layout.write(values, ring.view, at);
+      ring.lastHeard = Math.max(ring.lastHeard, second);
+      isFilled = true;
+    }
+    return isFilled;
   }
 
   #ringOf(subject: string, layout: RowLayout): Ring {

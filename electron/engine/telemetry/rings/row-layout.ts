@@ -43,6 +43,11 @@ export class RowLayout {
     }
   }
 
+  /** Whether the row has no known value. */
+  isUnknown(from: DataView, row: { readonly at: number; readonly rowBytes: number }): boolean {
+    return this.fields.every((_, index) => Number.isNaN(this.read(from, row, index)));
+  }
+
   /** NaN: unknown, or missing in a row of an earlier version. `at` and `rowBytes`: position and length of the row. */
   read(from: DataView, row: { readonly at: number; readonly rowBytes: number }, index: number): number {
     const field = this.fields[index];

@@ -6,6 +6,7 @@
 import type { DatabaseSync } from 'node:sqlite';
 import { type SubjectKind, subjectKindOf } from '../../../contract/metrics.ts';
 import { layoutOf } from '../rings/row-layout.ts';
+import { fillGaps, type PastSecond } from './fill-gaps.ts';
 import { HistoryReader } from './history-reader.ts';
 import { openHistory, setAside } from './history-schema.ts';
 import { rowsIn } from './packed-second.ts';
@@ -78,18 +79,30 @@ export class HistoryFile {
   /** Writes one second in a transaction. `news`: subjects that appear for the first time. Throws SQLite's error. */
   append(second: { atUnixMs: number; rows: Uint8Array; news: readonly Subject[] }): void {
     const at = Math.floor(second.atUnixMs / 1000);
-    for (const subject of second.news) this.#learn(subject);
-    this.#news.push(...second.news);
-    this.#transaction(() => {
-      const add = this.#database.prepare('INSERT OR REPLACE INTO subjects (subject_id, key, kind) VALUES (?, ?, ?)');
-      for (const { id, key } of this.#news) add.run(id, key, subjectKindOf(key));
+    this.#writeWith(second.news, () => {
       this.#database.prepare('INSERT OR REPLACE INTO seconds (at, rows) VALUES (?, ?)').run(at, second.rows);
       this.#database.prepare('DELETE FROM seconds WHERE at < ?').run(at - SECONDS.keptSeconds);
       for (const stretch of this.#stretches) this.#writeIfOver(stretch, at);
       this.#prune(at);
     });
-    this.#news = [];
     for (const stretch of this.#stretches) this.#take(stretch, at, second.rows);
+  }
+
+  /** Adds past seconds where nothing is known. Throws SQLite's error. */
+  fill({ seconds, news }: { seconds: readonly PastSecond[]; news: readonly Subject[] }): void {
+    this.#writeWith(news, () => fillGaps({ database: this.#database, kinds: this.#kinds }, seconds));
+  }
+
+  /** One transaction for the new subjects and the work. */
+  #writeWith(news: readonly Subject[], work: () => void): void {
+    for (const subject of news) this.#learn(subject);
+    this.#news.push(...news);
+    this.#transaction(() => {
+      const add = this.#database.prepare('INSERT OR REPLACE INTO subjects (subject_id, key, kind) VALUES (?, ?, ?)');
+      for (const { id, key } of this.#news) add.run(id, key, subjectKindOf(key));
+      work();
+    });
+    this.#news = [];
   }
 
   /** Renames a damaged file and creates a new one. Throws if that fails as well. */

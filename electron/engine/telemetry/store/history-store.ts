@@ -116,6 +116,19 @@ export class HistoryStore {
     return this.#ask({ about: 'steps', ...question }) as Promise<Columns>;
   }
 
+  /** Adds past seconds where the file has a gap. Rejects with HistoryUnavailableError. */
+  async fill(frames: readonly Frame[]): Promise<void> {
+    // The numbers of the subjects come before the thread's first answer.
+    if (this.#state === 'opening') await this.facts();
+    if (this.#state !== 'ready') return;
+    const seconds = frames.map((frame) => ({
+      at: frame.atUnixMs / 1000,
+      rows: packFrame(frame, ({ subject }) => this.#idOf(subject)),
+    }));
+    // The new subjects stay in the list, because this question may be refused.
+    await this.#ask({ about: 'gaps', seconds, news: this.#news });
+  }
+
   facts(): Promise<FileFacts> {
     return this.#ask({ about: 'file' }) as Promise<FileFacts>;
   }

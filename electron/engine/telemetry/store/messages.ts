@@ -2,6 +2,7 @@
  * Messages between the engine and the thread of the history file. They are not parsed, because no one else can send
  * them.
  */
+import type { PastSecond } from './fill-gaps.ts';
 import type { Tier } from './tiers.ts';
 
 export interface ThreadOptions {
@@ -29,6 +30,11 @@ export type Question =
       readonly tier: Tier;
       readonly mean: boolean;
       readonly maxPoints: number;
+    }
+  | {
+      readonly about: 'gaps';
+      readonly seconds: readonly PastSecond[];
+      readonly news: readonly { id: number; key: string }[];
     }
   | { readonly about: 'file' };
 

@@ -34,6 +34,21 @@ export function packFrame(frame: Frame, idOf: (row: Frame['rows'][number]) => nu
   return bytes;
 }
 
+/** Packs rows that are bytes already, by the number of their subject. */
+export function packRows(rows: ReadonlyMap<number, Uint8Array>): Uint8Array {
+  const bytes = new Uint8Array([...rows.values()].reduce((sum, row) => sum + HEAD_BYTES + row.length, COUNT_BYTES));
+  const view = new DataView(bytes.buffer);
+  view.setUint32(0, rows.size, true);
+  let at = COUNT_BYTES;
+  for (const [subjectId, row] of rows) {
+    view.setUint32(at, subjectId, true);
+    view.setUint16(at + 4, row.length, true);
+    bytes.set(row, at + HEAD_BYTES);
+    at += HEAD_BYTES + row.length;
+  }
+  return bytes;
+}
+
 export function* rowsIn(bytes: Uint8Array): Generator<PackedRow, void, void> {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   const count = view.getUint32(0, true);

@@ -66,7 +66,8 @@ function answer(id: number, question: Question): void {
   }
 }
 
-function find({ reader, open }: HistoryFile, question: Question): unknown {
+function find(opened: HistoryFile, question: Question): unknown {
+  const { reader, open } = opened;
   switch (question.about) {
     case 'seconds':
       return reader.seconds(question.keys, question);
@@ -78,6 +79,8 @@ function find({ reader, open }: HistoryFile, question: Question): unknown {
       const atUnixMs = Float64Array.from({ length }, (_, at) => (first + (at * tier.stepSeconds) / 2) * 1000);
       return downsample({ atUnixMs, series }, maxPoints);
     }
+    case 'gaps':
+      return opened.fill(question);
     case 'file':
       return {
         bytes: reader.bytes(),

@@ -1,0 +1,69 @@
+/** Gathers the facts of a stretch from the hosts and from this console, and explains them. */
+import type { ExplainQuestion, Explanation, Facts } from '../../contract/causes.ts';
+import type { Audit } from '../audit/audit.ts';
+import type { FaultLedger } from '../faults/ledger.ts';
+import type { Recordings } from '../recordings/recordings.ts';
+import type { FleetStore } from '../store/store.ts';
+import { explain } from './plan/explain.ts';
+
+/** The time before a stretch shows what is usual. */
+const BEFORE_MS = 5 * 60_000;
+/** A snapshot is recorded at its end, and a short stretch may hold too little of a trouble to recognise it. */
+const AFTER_MS = 30_000;
+const MOST_ACTS = 500;
+
+interface CausesParts {
+  readonly store: FleetStore;
+  readonly recordings: Recordings;
+  readonly audit: Audit;
+  readonly ledger: FaultLedger;
+}
+
+export class Causes {
+  readonly #parts: CausesParts;
+
+  constructor(parts: CausesParts) {
+    this.#parts = parts;
+  }
+
+  /** Throws FailureError `notFound`. */
+  async explain(question: ExplainQuestion): Promise<Explanation> {
+    return explain(await this.facts(question), question.timeZone);
+  }
+
+  /** Throws FailureError `notFound`. A record that cannot be read has a `problem`. */
+  async facts({ clusterId, fromUnixMs, toUnixMs }: Omit<ExplainQuestion, 'timeZone'>): Promise<Facts> {
+    const { store, recordings, ledger } = this.#parts;
+    const { heartbeatMs, electionTimeoutMs } = store.cluster(clusterId);
+    const wider = { clusterId, fromUnixMs: fromUnixMs - BEFORE_MS, toUnixMs: toUnixMs + AFTER_MS };
+    const nodes = await recordings.read(wider);
+    // A node may have been stopped long before the stretch.
+    const since = nodes
+      .flatMap((node) => [...node.events, { atUnixMs: node.readAtUnixMs, lastRun: node.lastRun }])
+      .reduce((first, { atUnixMs, lastRun }) => Math.min(first, atUnixMs - (lastRun?.agoMs ?? 0)), fromUnixMs);
+    const acts = this.#acts(clusterId, wider.toUnixMs).filter((act) => act.toUnixMs >= since - BEFORE_MS);
+    return {
+      clusterId,
+      fromUnixMs,
+      toUnixMs,
+      heartbeatMs,
+      electionTimeoutMs,
+      nodes,
+      acts,
+      faults: ledger.recorded(wider),
+    };
+  }
+
+  /** The audit log knows who and why; the operation knows the node. */
+  #acts(clusterId: string, untilUnixMs: number): Facts['acts'] {
+    const { store, audit } = this.#parts;
+    return audit
+      .list({ limit: MOST_ACTS, cluster: store.cluster(clusterId).name })
+      .flatMap(({ operationId, who, why }) => {
+        const operation = store.getOperation(operationId);
+        if (operation?.clusterId !== clusterId || operation.startedAtUnixMs > untilUnixMs) return [];
+        const { kind, title, nodeId, startedAtUnixMs, endedAtUnixMs } = operation;
+        return { kind, title, nodeId, who, why, fromUnixMs: startedAtUnixMs, toUnixMs: endedAtUnixMs ?? untilUnixMs };
+      });
+  }
+}

@@ -1,0 +1,204 @@
+import { beforeEach, expect, test } from 'vitest';
+import { type RecordedSample, type RunEnd, recordedSampleSchema } from '../../../../cluster-node/contract/recording.ts';
+import { explanationSchema, type Facts, type NodeRecording } from '../../../contract/causes.ts';
+import { isSeriesKey } from '../../../contract/metrics.ts';
+import { explain } from './explain.ts';
+import { causes } from './registry.ts';
+
+/** Records of a minute from 14:02:00. Troubles last from second 20 to second 30. */
+const at = (second: number) => Date.UTC(2026, 2, 1, 14, 2, second);
+const isInTrouble = ({ atUnixMs }: RecordedSample) => atUnixMs > at(20) && atUnixMs <= at(30);
+const slots = [1, 2, 3];
+let facts: Facts;
+
+function healthy(memberSlot: number): NodeRecording {
+  const peers = slots
+    .filter((slot) => slot !== memberSlot)
+    .map((slot) => ({ memberSlot: slot, silentMs: 55, heartbeats: 20, roundTripMs: 1 }));
+  const protocol = { believedLeader: 1, hasQuorum: 1, writes: 10, commitP99Ms: 4, fsyncP50Ms: 1, longestSyncMs: 2 };
+  const process = { lateMs: 0, longestPauseMs: 1, cpuRunMs: 20, cpuWaitMs: 1 };
+  const host = { memoryUsedRatio: 0.3, diskUsedRatio: 0.4, deviceWriteMs: 0.5, deviceBusyRatio: 0.02 };
+  const samples = Array.from({ length: 61 }, (_, second) =>
+    recordedSampleSchema.parse({
+      atUnixMs: at(second),
+      spanMs: 1000,
+      decidedUpTo: second * 30,
+      appliedUpTo: second * 30,
+      ...protocol,
+      ...process,
+      ...host,
+      peers,
+    }),
+  );
+  const names = {
+    nodeId: `n-0000000${memberSlot}`,
+    name: `node-${memberSlot}`,
+    hostId: `h-0000000${memberSlot}`,
+    hostName: `db${memberSlot}`,
+  };
+  return { ...names, memberSlot, samples, events: [], readAtUnixMs: at(60), lastRun: null, problem: null };
+}
+
+beforeEach(() => {
+  const timing = { fromUnixMs: at(15), toUnixMs: at(40), heartbeatMs: 50, electionTimeoutMs: 300 };
+  facts = { clusterId: 'c-00000001', ...timing, nodes: slots.map(healthy), acts: [], faults: [] };
+});
+
+const node = (slot: number) => facts.nodes[slot - 1] as NodeRecording;
+
+function suffer(among: readonly number[], figures: Partial<RecordedSample>): void {
+  for (const slot of among) for (const sample of node(slot).samples.filter(isInTrouble)) Object.assign(sample, figures);
+}
+
+type Heard = (second: number) => Partial<RecordedSample['peers'][number]>;
+const nothing: Heard = (second) => ({ heartbeats: 0, silentMs: (second + 1) * 1000, roundTripMs: null });
+
+function hear(sender: number, heard: Heard, receivers = slots): void {
+  for (const slot of receivers)
+    for (const [second, { peers }] of node(slot).samples.filter(isInTrouble).entries())
+      Object.assign(peers.find(({ memberSlot }) => memberSlot === sender) ?? {}, heard(second));
+}
+
+function end(slot: number, way: RunEnd['way']): void {
+  node(slot).samples = node(slot).samples.filter((sample) => !isInTrouble(sample));
+  node(slot).events.push({
+    atUnixMs: at(30),
+    kind: 'runBegan',
+    text: '',
+    lastRun: { way, text: `was ${way}`, agoMs: 10_000 },
+  });
+  hear(slot, nothing);
+}
+
+/** Each cause with the member slots that it names. */
+function named(): string[] {
+  const { causes: found } = explanationSchema.parse(explain(facts));
+  const keys = found.flatMap(({ evidence }) =>
+    evidence.flatMap(({ link }) => (link.kind === 'chart' ? link.keys : [])),
+  );
+  expect(keys.filter((key) => !isSeriesKey(key))).toEqual([]);
+  return found.map(({ cause, nodeIds }) => [cause, ...nodeIds.map((nodeId) => nodeId.at(-1))].join(' '));
+}
+
+test('a healthy stretch rules every cause out', () => {
+  const { verdict, ruledOut, notKnown } = explain(facts);
+  expect([verdict, notKnown]).toEqual(['quiet', []]);
+  expect(ruledOut.map(({ cause }) => cause)).toEqual(Object.keys(causes));
+});
+
+test('the slow disk is named, not the leader that waited for it', () => {
+  suffer([1], { commitP99Ms: 2000 });
+  suffer([2], { fsyncP50Ms: 1900, longestSyncMs: 1950, deviceFlushMs: 1800 });
+  end(3, 'stopped');
+  facts.acts.push({
+    kind: 'nodeStop',
+    title: 'Stop node-3',
+    nodeId: node(3).nodeId,
+    who: 'ann@desk',
+    why: null,
+    fromUnixMs: at(19),
+    toUnixMs: at(21),
+  });
+  expect(explain(facts, 'UTC').sentence).toBe(
+    'Commits took up to 2 s from 14:02:20 to 14:02:30: node-3 on db3 was stopped by ann@desk at 14:02:20 and was back after 10 s; ' +
+      "node-2's disk on db2 took 1.9 s a sync from 14:02:20 to 14:02:30 (the device was slow); " +
+      'node-1 led and had to wait, since it has no majority without node-3 and node-2.',
+  );
+});
+
+test('a slow sync on a fast device is told apart', () => {
+  suffer([2], { fsyncP50Ms: 200 });
+  expect(explain(facts).sentence).toContain('only the sync');
+});
+
+test.each(['killed', 'failed', 'outOfMemory', 'hostRestarted'] as const)(
+  'the silence of a node that is %s is not blamed on its links',
+  (way) => {
+    end(2, way);
+    expect(named()).toEqual([`${way} 2`]);
+  },
+);
+
+test('two nodes down take the majority', () => {
+  end(2, 'killed');
+  end(3, 'killed');
+  suffer([1], { hasQuorum: 0, decidedUpTo: 600 });
+  expect(named()).toEqual(['killed 2', 'killed 3', 'majorityGone']);
+  expect(explain(facts, 'Asia/Tokyo').effect?.text).toBe('Writes stopped from 23:02:20 to 23:02:30.');
+});
+
+test('a starved node measures slow syncs and round trips, and neither is blamed', () => {
+  suffer([2], { lateMs: 900, cpuWaitMs: 900, longestPauseMs: 95, fsyncP50Ms: 190, stolenRatio: 0.6 });
+  hear(2, () => ({ roundTripMs: 180 }));
+  expect(named()).toEqual(['cpuStarved 2']);
+  expect(explain(facts).sentence).toContain('the hypervisor took 60 %');
+});
+
+test('a pause is found when it is over, and while it lasts', () => {
+  hear(1, nothing);
+  suffer([1], { spanMs: 10_000, lateMs: 9900, longestPauseMs: 9900, longestSyncMs: 9900 });
+  node(1).samples.splice(21, 9);
+  expect(named()).toEqual(['paused 1']);
+  for (const one of facts.nodes) one.samples = one.samples.filter(({ atUnixMs }) => atUnixMs < at(30));
+  expect(named()).toEqual(['paused 1']);
+});
+
+test('one cut link names both ends; two name the node that they share', () => {
+  hear(2, nothing, [1]);
+  expect(named()).toEqual(['linkCut 1 2']);
+  expect(explain(facts).sentence).toContain('nothing came from node-2 to node-1');
+  hear(2, nothing, [3]);
+  expect(named()).toEqual(['linkCut 2']);
+});
+
+test.each([
+  ['linkLossy 3', { lostHeartbeats: 5 }],
+  ['linkSlow 3', { roundTripMs: 120 }],
+  ['diskFull 3', { isDiskFull: 1 }],
+])('%s is found from what the peers measured', (expected, figures) => {
+  hear(3, () => figures);
+  expect(named()).toEqual([expected]);
+});
+
+test('load that slows all disks blames no host, and hides no disk that is slower than the others', () => {
+  suffer(slots, { writes: 9000, commitP99Ms: 120, fsyncP50Ms: 40 });
+  expect(named()).toEqual(['clientsLoad']);
+  suffer([3], { fsyncP50Ms: 400 });
+  expect(named()).toEqual(['slowDisk 3', 'clientsLoad']);
+});
+
+test.each([
+  ['snapshot', 'snapshotTaken'],
+  ['catchUp 2', 'snapshotFetched'],
+  ['faultInjected', 'faultInjected'],
+  ['clockStepped 2', 'clockStepped'],
+])('%s is found from its event', (expected, kind) => {
+  node(2).events.push({ atUnixMs: at(30), kind, text: '', ms: 4000 });
+  expect(named()).toEqual([expected]);
+});
+
+test('a step of the clock, or a snapshot at another time, does not explain slow commits', () => {
+  suffer([1], { commitP99Ms: 800 });
+  node(2).events.push(
+    { atUnixMs: at(25), kind: 'clockStepped', text: '', ms: 9000 },
+    { atUnixMs: at(39), kind: 'snapshotTaken', text: '', ms: 100 },
+  );
+  expect(explain(facts)).toMatchObject({
+    verdict: 'unknown',
+    sentence: expect.stringContaining('the cause is not known'),
+  });
+});
+
+test('a node without a record is not known, and a time without any rules nothing out', () => {
+  hear(3, nothing);
+  Object.assign(node(3), { samples: [], problem: 'db3 does not answer.' });
+  expect(named()).toEqual(['unheard 3']);
+  expect(explain(facts)).toMatchObject({
+    verdict: 'unknown',
+    notKnown: [expect.stringContaining('db3 does not answer')],
+  });
+  expect(explain({ ...facts, fromUnixMs: at(-900), toUnixMs: at(-800) })).toMatchObject({
+    verdict: 'unknown',
+    ruledOut: [],
+  });
+});

@@ -1,0 +1,96 @@
+/**
+ * For the causes that lie between nodes. A node that is down or stands still is silent too, so a link is judged only while
+ * the records of both ends show that they ran.
+ */
+import { longestPauseMs, type Report, type Scene, type SceneNode, wasAway } from './scene.ts';
+import { during, type Episode, episodesOf, lengthOf } from './spans.ts';
+import { highest, total } from './statistics.ts';
+import { listed } from './words.ts';
+
+/** After a longer pause of either end, queues drain and say nothing about the link. */
+const MOST_PAUSE_MS = 250;
+/** A silence that outlasts a pause or a restart by this much has a cause of its own. */
+const LOOK_BACK_MS = 10_000;
+/** TCP sends a lost segment again after 200 ms at the earliest. */
+const RESEND_MS = 150;
+/** A node is at fault if this share of the trouble is on its links. */
+const COMMON_RATIO = 0.85;
+
+/** `pauseMs`: how much of a delay the two processes account for. */
+export type Reading = Report & { readonly pauseMs: number };
+
+interface Link {
+  readonly sender: SceneNode;
+  readonly receiver: SceneNode;
+}
+export type LinkEpisode = Link & Episode<Reading>;
+
+/** Each direction is a link of its own. */
+export function linksOf({ nodes }: Scene): (Link & { readonly reports: readonly Report[] })[] {
+  return nodes.flatMap((sender) =>
+    nodes
+      .filter((receiver) => receiver !== sender)
+      .map((receiver) => ({ sender, receiver, reports: sender.reports.filter(({ by }) => by === receiver.nodeId) })),
+  );
+}
+
+/** The times at which `isBad` holds even after the pauses of both ends are allowed for. */
+export function badEpisodes(
+  { sender, receiver, reports }: ReturnType<typeof linksOf>[number],
+  isBad: (report: Report, pauseMs: number) => boolean,
+): LinkEpisode[] {
+  const readings = reports
+    .filter((report) => isBad(report, 0))
+    .flatMap((report) => {
+      const span = { ...report, fromUnixMs: report.fromUnixMs - Math.min(report.silentMs ?? 0, LOOK_BACK_MS) };
+      const ranThrough =
+        (during(sender.samples, report).at(-1)?.toUnixMs ?? 0) >= report.toUnixMs &&
+        (sender.samples[0]?.fromUnixMs ?? 0) <= span.fromUnixMs;
+      if (!ranThrough || wasAway(sender, span) || wasAway(receiver, span)) return [];
+      const pauseMs = longestPauseMs(sender, span) + longestPauseMs(receiver, span);
+      const isTelling = pauseMs < Math.max(MOST_PAUSE_MS, (report.silentMs ?? 0) / 3);
+      return isTelling && isBad(report, pauseMs) ? { ...report, pauseMs } : [];
+    });
+  return episodesOf(readings).map((episode) => ({ sender, receiver, ...episode }));
+}
+
+export const longestSilenceMs = ({ parts }: LinkEpisode) => highest(parts, ({ silentMs }) => silentMs) ?? 0;
+
+/** Times at which heartbeats stayed away, each with all links that suffered then. `cut`: those that passed nothing. */
+export function interruptions(scene: Scene) {
+  const limitMs = scene.heartbeatMs + Math.max(scene.heartbeatMs, RESEND_MS);
+  const isBad = (report: Report, pauseMs: number) =>
+    (report.silentMs ?? 0) - pauseMs >= limitMs || (report.lostHeartbeats ?? 0) > 0;
+  // One silence fills the episode, but for its first and last sample.
+  const isCut = (episode: LinkEpisode) =>
+    longestSilenceMs(episode) >=
+    Math.max(2 * scene.electionTimeoutMs, lengthOf(episode) - 2 * (highest(episode.parts, lengthOf) ?? 0));
+  const weight = (episodes: readonly LinkEpisode[]) => total(episodes, lengthOf);
+  return episodesOf(
+    linksOf(scene).flatMap((link) => badEpisodes(link, isBad)),
+    0,
+  ).map((group) => {
+    const cut = group.parts.filter(isCut);
+    return { ...group, cut: weight(cut) >= weight(group.parts) * COMMON_RATIO ? cut : [] };
+  });
+}
+
+/** The node that the links have in common. Without one, nothing tells which end is at fault, and all ends are named. */
+export function placeOf(episodes: readonly LinkEpisode[]): { nodes: SceneNode[]; words: string } {
+  const ends = [...new Set(episodes.flatMap(({ sender, receiver }) => [sender, receiver]))].sort(
+    (a, b) => a.memberSlot - b.memberSlot,
+  );
+  const weightAt = (node: SceneNode) =>
+    total(
+      episodes.filter(({ sender, receiver }) => sender === node || receiver === node),
+      lengthOf,
+    );
+  const common = ends.filter((node) => weightAt(node) >= total(episodes, lengthOf) * COMMON_RATIO);
+  const nodes = common.length > 0 ? common : ends;
+  const names = listed(nodes.map(({ name }) => name));
+  if (nodes.length === 1) return { nodes, words: `the links of ${names}` };
+  return { nodes, words: `the ${nodes.length === 2 ? 'link' : 'links'} between ${names}` };
+}
+
+/** What all nodes measured of each other within the stretch. */
+export const reportsIn = (scene: Scene) => scene.samples.flatMap(({ peers }) => peers);

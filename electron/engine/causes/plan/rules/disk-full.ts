@@ -1,0 +1,27 @@
+/** The log had no room. The record has none then either, so the word of the node's peers counts too. */
+import { type Cause, hostSeries, inChart, inJournal } from '../cause.ts';
+import { atWorst } from '../scene.ts';
+import { episodesOf, spanOf } from '../spans.ts';
+import { percent } from '../words.ts';
+
+export const diskFull: Cause = {
+  title: 'Disk full',
+  find: (scene) =>
+    scene.nodes.flatMap((node) =>
+      episodesOf([...node.samples, ...node.reports].filter(({ isDiskFull }) => isDiskFull)).map((episode) => ({
+        ...spanOf(episode),
+        nodes: [node],
+        text: `${node.name}'s disk on ${node.hostName} was full ${scene.when(episode)}`,
+        evidence: [
+          inJournal(episode, node, `${node.name} had no room for its log and voted for nothing.`),
+          inChart(episode, hostSeries(node, 'diskUsedRatio'), `Used space of the data disk on ${node.hostName}.`),
+        ],
+      })),
+    ),
+  against: (scene) =>
+    atWorst(
+      scene,
+      ({ diskUsedRatio }) => diskUsedRatio,
+      (ratio) => `Every log had room; the fullest disk was ${percent(ratio)} used.`,
+    ),
+};

@@ -1,0 +1,9 @@
+/** The node ended itself. Its exit code says why. */
+import type { Cause } from '../cause.ts';
+import { endings } from '../endings.ts';
+
+export const failed: Cause = {
+  title: 'Ended with an error',
+  find: (scene) => endings(scene, 'failed'),
+  against: () => 'No node recorded an exit with an error.',
+};

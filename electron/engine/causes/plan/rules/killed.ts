@@ -1,0 +1,9 @@
+/** A run ended without a last word while the host stayed up. */
+import type { Cause } from '../cause.ts';
+import { endings } from '../endings.ts';
+
+export const killed: Cause = {
+  title: 'Killed',
+  find: (scene) => endings(scene, 'killed', ['nodeKill']),
+  against: () => 'No record breaks off without another reason.',
+};

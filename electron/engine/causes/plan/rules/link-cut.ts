@@ -1,0 +1,32 @@
+/** Both nodes ran, and one of them heard nothing of the other. */
+import { type Cause, inJournal } from '../cause.ts';
+import { interruptions, longestSilenceMs, placeOf, reportsIn } from '../links.ts';
+import { spanOf } from '../spans.ts';
+import { duration, listed } from '../words.ts';
+
+export const linkCut: Cause = {
+  title: 'Link cut or one-way',
+  find: (scene) =>
+    interruptions(scene)
+      .filter(({ cut }) => cut.length > 0)
+      .map(({ cut, ...span }) => {
+        const { nodes, words } = placeOf(cut);
+        const isOneWay = !cut.some((a) => cut.some((b) => a.sender === b.receiver && a.receiver === b.sender));
+        const ways = listed([...new Set(cut.map(({ sender, receiver }) => `from ${sender.name} to ${receiver.name}`))]);
+        return {
+          ...spanOf(span),
+          nodes,
+          text: isOneWay
+            ? `${words} worked only one way ${scene.when(span)} (nothing came ${ways})`
+            : `${words} passed nothing ${scene.when(span)}`,
+          evidence: cut.map((link) =>
+            inJournal(
+              link,
+              link.receiver,
+              `${link.receiver.name} heard nothing of ${link.sender.name} for ${duration(longestSilenceMs(link))} while both ran.`,
+            ),
+          ),
+        };
+      }),
+  against: (scene) => (reportsIn(scene).length === 0 ? null : 'No link stayed silent while both of its ends ran.'),
+};

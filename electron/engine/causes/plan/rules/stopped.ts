@@ -1,0 +1,11 @@
+/** The node ended in an orderly way because somebody asked it to. */
+import type { Cause } from '../cause.ts';
+import { endings } from '../endings.ts';
+
+const STOPPING = ['nodeStop', 'nodeRestart', 'clusterRestart', 'certificatesRotate', 'membersChange', 'clusterCreate'];
+
+export const stopped: Cause = {
+  title: 'Stopped by an operator',
+  find: (scene) => endings(scene, 'stopped', STOPPING),
+  against: () => 'No node recorded an orderly stop.',
+};

@@ -1,0 +1,22 @@
+/** Summaries of a figure. Unknown values are left out; null: all are unknown. */
+export type Figure<T> = (item: T) => number | null;
+
+function quantile<T>(items: readonly T[], figure: Figure<T>, share: number): number | null {
+  const sorted = items.flatMap((item) => figure(item) ?? []).sort((a, b) => a - b);
+  return sorted[Math.round((sorted.length - 1) * share)] ?? null;
+}
+
+export const lowest = <T>(items: readonly T[], figure: Figure<T>) => quantile(items, figure, 0);
+export const median = <T>(items: readonly T[], figure: Figure<T>) => quantile(items, figure, 0.5);
+export const highest = <T>(items: readonly T[], figure: Figure<T>) => quantile(items, figure, 1);
+/** The lower quartile: it holds even if a trouble fills most of the record. */
+export const usual = <T>(items: readonly T[], figure: Figure<T>) => quantile(items, figure, 0.25);
+export const total = <T>(items: readonly T[], figure: Figure<T>) =>
+  items.reduce((sum, item) => sum + (figure(item) ?? 0), 0);
+
+const UNUSUAL_RATIO = 5;
+
+/** Where a figure is too high: five times the usual one, but always from `atMost` on and never below `atLeast`. */
+export function limitOver(usually: number | null, { atLeast, atMost }: { atLeast: number; atMost: number }): number {
+  return Math.min(atMost, Math.max(atLeast, (usually ?? 0) * UNUSUAL_RATIO));
+}

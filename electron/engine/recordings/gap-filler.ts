@@ -1,0 +1,133 @@
+/** Fills what this console did not see, in history and timeline, from the nodes' flight records. What it saw itself stays. */
+import type { Logger } from 'pino';
+import { z } from 'zod';
+import type { Agents } from '../agents/agents.ts';
+import type { FleetStore } from '../store/store.ts';
+import { HISTORY_SECONDS, type History } from '../telemetry/history.ts';
+import type { Timeline } from '../telemetry/timeline.ts';
+import { framesOf } from './frames.ts';
+import { tellMissedEvents } from './missed-events.ts';
+import type { Recordings } from './recordings.ts';
+
+/** A document for each cluster: by node id, the time up to which the console has no gap. */
+const COMPLETE = 'completeUpTo';
+const completeSchema = z.record(z.string(), z.number());
+
+const DAY_MS = 24 * 3_600_000;
+/** Lets the cluster's other hosts connect, and the record reach the first second that the console saw. */
+const SETTLE_MS = 3000;
+/** A longer time between two samples of a host is a gap. */
+const GAP_MS = 5000;
+const TIDY_MS = 60_000;
+/** A record that cannot be read for this long after its host has connected waits for the next connection. */
+const RETRY_MS = 5 * TIDY_MS;
+
+interface GapFillerParts {
+  readonly store: FleetStore;
+  readonly agents: Agents;
+  readonly recordings: Recordings;
+  readonly history: History;
+  readonly timeline: Timeline;
+  readonly log: Logger;
+  readonly clock: () => number;
+}
+
+export class GapFiller {
+  readonly #parts: GapFillerParts;
+  /** By host id: the latest time in which its samples came without a gap. */
+  readonly #watched = new Map<string, { readonly fromUnixMs: number; toUnixMs: number }>();
+  readonly #due = new Map<string, NodeJS.Timeout>();
+  readonly #tidying = setInterval(() => this.#tidy(), TIDY_MS).unref();
+  /** One cluster at a time, which bounds the memory. */
+  #queue: Promise<void> = Promise.resolve();
+  #isStopped = false;
+
+  constructor(parts: GapFillerParts) {
+    this.#parts = parts;
+    parts.agents.listen({
+      onSample: ({ hostId }) => this.#onSample(hostId),
+      onNodeEvents: () => {},
+      onState: () => {},
+    });
+  }
+
+  /** Resolves when the gaps are filled as far as the hosts answer. Never rejects. */
+  fill(clusterId: string): Promise<void> {
+    this.#queue = this.#queue
+      .then(() => this.#fill(clusterId))
+      .catch((error: unknown) => {
+        if (!this.#isStopped) this.#parts.log.warn({ err: error, clusterId }, 'gaps of the history not filled');
+      });
+    return this.#queue;
+  }
+
+  stop(): void {
+    this.#tidy();
+    this.#isStopped = true;
+    for (const timer of [this.#tidying, ...this.#due.values()]) clearTimeout(timer);
+  }
+
+  #onSample(hostId: string): void {
+    const { store, clock } = this.#parts;
+    const watched = this.#watched.get(hostId);
+    if (watched !== undefined && clock() - watched.toUnixMs < GAP_MS) watched.toUnixMs = clock();
+    else if (!this.#isStopped) {
+      for (const { clusterId } of store.listMembersOnHost(hostId)) {
+        if (watched !== undefined) this.#noteWatched(clusterId);
+        this.#fillSoon(clusterId);
+      }
+      this.#watched.set(hostId, { fromUnixMs: clock(), toUnixMs: clock() });
+    }
+  }
+
+  #fillSoon(clusterId: string): void {
+    clearTimeout(this.#due.get(clusterId));
+    this.#due.set(clusterId, setTimeout(() => void this.fill(clusterId), SETTLE_MS).unref());
+  }
+
+  /** Saves how far the console has watched, and tries again where a record could not be read. */
+  #tidy(): void {
+    if (this.#isStopped) return;
+    try {
+      for (const { clusterId } of this.#parts.store.listClusters())
+        if (this.#noteWatched(clusterId).hasGap) this.#fillSoon(clusterId);
+    } catch (error) {
+      this.#parts.log.warn({ err: error }, 'the watched time was not saved');
+    }
+  }
+
+  /** `hasGap`: a host that has lately connected has a node with a gap. */
+  #noteWatched(clusterId: string): { complete: Record<string, number>; hasGap: boolean } {
+    const { store, clock } = this.#parts;
+    const known = store.getDocument(COMPLETE, clusterId, completeSchema);
+    const complete: Record<string, number> = {};
+    let hasGap = false;
+    for (const { nodeId, hostId } of store.listMembers(clusterId)) {
+      const upTo = Math.max(known?.[nodeId] ?? 0, clock() - DAY_MS);
+      const watched = this.#watched.get(hostId);
+      const isJoined = watched !== undefined && watched.fromUnixMs <= upTo;
+      complete[nodeId] = isJoined ? Math.max(upTo, watched.toUnixMs) : upTo;
+      hasGap ||= !isJoined && watched !== undefined && clock() - watched.fromUnixMs < RETRY_MS;
+    }
+    store.putDocument(COMPLETE, clusterId, complete);
+    return { complete, hasGap };
+  }
+
+  async #fill(clusterId: string): Promise<void> {
+    const { store, agents, recordings, history, clock } = this.#parts;
+    if (this.#isStopped || store.getCluster(clusterId) === null) return;
+    const { complete } = this.#noteWatched(clusterId);
+    const toUnixMs = clock();
+    const reachable = store.listMembers(clusterId).filter(({ hostId }) => agents.stateOf(hostId)?.kind !== 'lost');
+    const fromUnixMs = Math.min(toUnixMs, ...reachable.map(({ nodeId }) => complete[nodeId] ?? toUnixMs)) - GAP_MS;
+    const nodes = await recordings.read({ clusterId, fromUnixMs, toUnixMs });
+    if (this.#isStopped) return;
+    await history.fill(framesOf(clusterId, nodes, toUnixMs - HISTORY_SECONDS * 1000));
+    if (this.#isStopped || store.getCluster(clusterId) === null) return;
+    for (const node of nodes.filter(({ problem }) => problem === null)) {
+      tellMissedEvents(this.#parts, node, { fromUnixMs: complete[node.nodeId] ?? fromUnixMs, toUnixMs });
+      complete[node.nodeId] = toUnixMs;
+    }
+    store.putDocument(COMPLETE, clusterId, complete);
+  }
+}

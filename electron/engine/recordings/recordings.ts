@@ -1,0 +1,101 @@
+/** Reads the nodes' flight records through their hosts' agents, and puts them on the engine's clock. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { type RecordingPage, type RecordingRequest, unpack } from '../../../cluster-node/contract/recording.ts';
+import type { NodeRecording } from '../../contract/causes.ts';
+import { AgentError } from '../agents/agent-error.ts';
+import type { Agents } from '../agents/agents.ts';
+import { FailureError, failureOf } from '../failures/failure.ts';
+import type { StoredMember } from '../store/records.ts';
+import type { FleetStore } from '../store/store.ts';
+
+/** An engine that has just started is still logging in. */
+const CONNECT_MS = 10_000;
+const LOOK_AGAIN_MS = 50;
+/** A host that hangs is often the incident itself. It must not hold up the answer. */
+const ANSWER_MS = 4000;
+/** More than a whole record has. */
+const MOST_PAGES = 100;
+
+interface RecordingsParts {
+  readonly store: FleetStore;
+  readonly agents: Pick<Agents, 'call' | 'stateOf' | 'clockOffsetMs' | 'clockDoubtMs'>;
+  readonly clock: () => number;
+}
+
+export class Recordings {
+  readonly #parts: RecordingsParts;
+
+  constructor(parts: RecordingsParts) {
+    this.#parts = parts;
+  }
+
+  /** One recording for each member. One that cannot be read has a `problem`, and holds what came before that. */
+  read({ clusterId, ...stretch }: RecordingRequest & { readonly clusterId: string }): Promise<NodeRecording[]> {
+    return Promise.all(this.#parts.store.listMembers(clusterId).map((member) => this.#readNode(member, stretch)));
+  }
+
+  async #readNode(
+    { nodeId, name, memberSlot, hostId }: StoredMember,
+    stretch: RecordingRequest,
+  ): Promise<NodeRecording> {
+    const { store, agents, clock } = this.#parts;
+    const hostName = store.getHost(hostId)?.name ?? hostId;
+    const pages: RecordingPage[] = [];
+    let offsetMs = 0;
+    let problem: string | null = null;
+    try {
+      for (let ms = 0; ms < CONNECT_MS && agents.stateOf(hostId)?.kind === 'connecting'; ms += LOOK_AGAIN_MS)
+        await sleep(LOOK_AGAIN_MS);
+      offsetMs = Math.round(await inTime(this.#offsetMs(hostId), hostName));
+      const toUnixMs = stretch.toUnixMs + offsetMs;
+      let fromUnixMs: number | null = stretch.fromUnixMs + offsetMs;
+      while (fromUnixMs !== null && pages.length < MOST_PAGES) {
+        const page: RecordingPage = await inTime(
+          agents.call(hostId, 'recording', { nodeId, fromUnixMs, toUnixMs }),
+          hostName,
+        );
+        pages.push(page);
+        fromUnixMs = page.nextUnixMs;
+      }
+    } catch (error) {
+      problem = problemOf(error, hostName);
+    }
+    return {
+      nodeId,
+      name,
+      memberSlot,
+      hostId,
+      hostName,
+      samples: pages.flatMap(({ samples }) => samples.map(([atUnixMs, packed]) => unpack(atUnixMs - offsetMs, packed))),
+      events: pages.flatMap(({ events }) => events.map((event) => ({ ...event, atUnixMs: event.atUnixMs - offsetMs }))),
+      readAtUnixMs: clock(),
+      lastRun: pages.at(-1)?.lastRun ?? null,
+      problem,
+    };
+  }
+
+  /** Host clock minus engine clock. A new session has no estimate yet. */
+  async #offsetMs(hostId: string): Promise<number> {
+    const { agents, clock } = this.#parts;
+    const known = agents.clockOffsetMs(hostId);
+    if (known !== null && agents.clockDoubtMs(hostId) !== null) return known;
+    const askedAt = clock();
+    const { unixMs } = await agents.call(hostId, 'clock', {});
+    return unixMs - (askedAt + clock()) / 2;
+  }
+}
+
+function inTime<T>(answer: Promise<T>, host: string): Promise<T> {
+  const late = sleep(ANSWER_MS, null, { ref: false }).then(() => {
+    const message = `${host} did not answer within ${ANSWER_MS / 1000} s`;
+    throw new FailureError({ kind: 'timeout', message, nextStep: 'Ask again when the host and its disk answer.' });
+  });
+  return Promise.race([answer, late]);
+}
+
+function problemOf(error: unknown, host: string): string {
+  if (error instanceof AgentError && error.kind === 'badRequest')
+    return `${host} runs an older release, which has no flight recorder. Apply the cluster to upgrade it.`;
+  const { message, nextStep } = failureOf(error, { host });
+  return `${message.replace(/\.$/, '')}. ${nextStep}`;
+}

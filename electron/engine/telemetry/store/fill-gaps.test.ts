@@ -1,0 +1,45 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { Frame } from '../rings/frame.ts';
+import { Rings } from '../rings/rings.ts';
+import { HistoryFile } from './history-file.ts';
+import { packFrame } from './packed-second.ts';
+import { ROLLED_UP } from './tiers.ts';
+
+const NOW = 1_800_000_000;
+const HOST = 'h-00000001';
+const KEY = `${HOST}/load1`;
+
+function second(at: number, load1: number | null) {
+  const frame = new Frame(at * 1000);
+  frame.put(HOST, { load1 });
+  return { frame, at, atUnixMs: frame.atUnixMs, rows: packFrame(frame, () => 1), news: [{ id: 1, key: HOST }] };
+}
+
+const seen = [second(NOW, 1), second(NOW + 1, null), second(NOW + 3, 1)];
+const recorded = [-7200, 0, 1, 2, 3].map((offset) => second(NOW + offset, 9));
+
+test('the file takes past seconds only where it knows nothing, in every tier', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'gaps-'));
+  const file = new HistoryFile({ path: join(folder, 'history.db'), nowUnixMs: NOW * 1000 });
+  onTestFinished(() => {
+    file.close();
+    rmSync(folder, { recursive: true });
+  });
+  for (const one of seen) file.append(one);
+  file.fill({ seconds: recorded, news: [] });
+  expect(file.reader.seconds([KEY], { from: NOW, to: NOW + 3 }).get(KEY)).toEqual(Float64Array.of(1, 9, 9, 1));
+  for (const tier of ROLLED_UP) {
+    const question = { from: NOW - 7200, to: NOW - 7200, tier, mean: false, open: () => null };
+    expect(file.reader.steps([KEY], question).get(KEY)).toEqual(Float64Array.of(9, 9));
+  }
+});
+
+test('so does the memory', () => {
+  const rings = new Rings(3600);
+  for (const { frame } of seen) rings.append(frame);
+  expect(recorded.map(({ frame }) => rings.fill(frame))).toEqual([false, false, true, true, false]);
+  expect(rings.columns([KEY], 4).series[KEY]).toEqual([1, 9, 9, 1]);
+});
