@@ -12,9 +12,13 @@ const START_DEADLINE_MS = 120_000;
 const absenceWorkload = { kind: 'put', valueBytes: 256, keys: 10_000 } as const;
 const smallWorkload = { kind: 'put', valueBytes: 16, keys: 10_000 } as const;
 
-/** A follower is killed, misses `absenceMs` of puts to the leader, and is started while they go on. */
+/**
+ * A follower is killed, misses puts to the leader, and is started while they go on. The first cluster's follower is away for `absenceMs`,
+ * the next one's until it has missed as many entries.
+ */
 export async function measureAbsence(bench: Bench, absenceMs: number): Promise<Sample[]> {
   const samples: Sample[] = [];
+  let toMiss: number | null = null;
   for (const cluster of bench.clusters) {
     const { leader, follower } = await rolesOf(cluster);
     const loading = bench.client.load({
@@ -29,11 +33,13 @@ export async function measureAbsence(bench: Bench, absenceMs: number): Promise<S
     await pause(1000);
     const had = Number((await statusOf(follower)).raftAppliedIndex);
     await follower.kill();
-    await pause(absenceMs);
+    if (toMiss === null) await pause(absenceMs);
+    else await untilApplied(leader, { slot: had + toMiss, deadlineMs: absenceMs + START_DEADLINE_MS });
     follower.start();
     const startedMs = performance.now();
     const goal = await levelWithOthers(cluster, follower, START_DEADLINE_MS);
     const tookMs = performance.now() - startedMs;
+    toMiss ??= goal - had;
     bench.client.stop();
     const { operations, elapsedMs } = await loading;
     const figures = {
@@ -80,6 +86,11 @@ export async function measureStart(
     }
   }
   return samples;
+}
+
+async function untilApplied(node: BenchNode, { slot, deadlineMs }: { slot: number; deadlineMs: number }) {
+  const hasApplied = async () => Number((await statusOf(node)).raftAppliedIndex) >= slot;
+  await until(`${node.name} to apply slot ${slot}`, hasApplied, deadlineMs);
 }
 
 async function rolesOf(cluster: BenchCluster): Promise<{ leader: BenchNode; follower: BenchNode }> {
