@@ -77,12 +77,14 @@ async function follow(client: EngineClient, { options, clusterId }: Followed): P
   const isScreen = process.stdout.isTTY && !options.json;
   if (isScreen) process.stdout.write(HOME + CLEAR_BELOW);
   const said = new Map<string, string>();
-  let shownAtMs = Number.NEGATIVE_INFINITY;
+  let shown = { headlines: '', atMs: Number.NEGATIVE_INFINITY };
   try {
     for await (const fleet of wholes<FleetSnapshot>(await client.fleet.changes(undefined, { signal }))) {
-      if (performance.now() - shownAtMs < REDRAW_MS) continue;
-      shownAtMs = performance.now();
       const clusters = fleet.clusters.filter((one) => clusterId === undefined || one.clusterId === clusterId);
+      // A change of health is never skipped: an outage may be shorter than the time between two redraws.
+      const headlines = clusters.map(({ health }) => health.headline).join('\n');
+      if (headlines === shown.headlines && performance.now() - shown.atMs < REDRAW_MS) continue;
+      shown = { headlines, atMs: performance.now() };
       if (isScreen) {
         const lines = `${new Date(fleet.atUnixMs).toTimeString().slice(0, 8)}\n${describeClusters(clusters)}\n`;
         process.stdout.write(HOME + lines.replaceAll('\n', `${CLEAR_LINE}\n`) + CLEAR_BELOW);
