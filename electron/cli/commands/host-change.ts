@@ -18,9 +18,9 @@ interface ChangeOptions extends LoginOptions {
 }
 
 const HOW = `
-The new login must lead to the same machine, which is checked by its host key. If
-the host has nodes, the command first shows the effect on their clusters and asks.
-In a script, it changes nothing without --yes.
+The new login must lead to the same machine, which is checked by its host key. A new
+address restarts nodes, so the command first shows the effect on their clusters and
+asks. In a script, it then changes nothing without --yes.
 After an interruption, \`synod cluster apply CLUSTER\` completes the change.
 Exit codes: 0 done; 1 refused, failed or partly done; 2 nothing was changed, or some
 nodes are not updated yet.`;
@@ -43,8 +43,9 @@ export function addHostChangeCommand(host: Command, program: Command): void {
         const found = findHost(await client.fleet.get(), name);
         const change = await changeOf(found.hostId, name, given);
         const preview = await client.hosts.previewChange(change);
-        // A change with a single step affects no node, so it needs no confirmation.
-        const isAgreed = given.yes === true || preview.runs.length === 1;
+        // Only a new address restarts nodes. The first step is the login.
+        const restartsNodes = given.address !== undefined && preview.runs.length > 1;
+        const isAgreed = given.yes === true || !restartsNodes;
         if (!(await tellFirst(preview, { options, isAgreed }))) return;
         const { host: view, operationIds, waiting } = await client.hosts.change(change);
         const operations: Operation[] = [];

@@ -14,18 +14,21 @@ import { Button } from '../../../ui/button.tsx';
 import { CheckField } from '../../../ui/check-field.tsx';
 import { Dialog } from '../../../ui/dialog.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
+import { TextField } from '../../../ui/field.tsx';
 import { Sentences } from '../../../ui/sentences.tsx';
 
 export function ChangeDialog({ host, onClose }: { host: HostView; onClose: () => void }) {
   // The host from when the dialog was opened. `host` changes as soon as the change is done.
   const [before] = useState(host);
   const [form, setForm] = useState<LoginForm>(() => loginFormOf(host));
+  const [fingerprint, setFingerprint] = useState('');
   const [isShown, setShown] = useState(false);
   const [agrees, setAgrees] = useState(false);
   const [done, setDone] = useState<HostChanged | null>(null);
   const started = useStart();
   const isDone = done !== null;
-  const change = changeOf(before, form);
+  const changed = changeOf(before, form);
+  const change = changed && { ...changed, ...(fingerprint !== '' && { fingerprint }) };
   const preview = useAnswer(isShown && !isDone ? change : null, previewOf);
   const found = preview.value;
   const mayRun = found !== null && found.refusals.length === 0 && (!found.stopsWrites || agrees) && !started.isAsked;
@@ -84,6 +87,15 @@ export function ChangeDialog({ host, onClose }: { host: HostView; onClose: () =>
         <StartedView started={started} />
         {isDone && <ChangedView name={form.name} done={done} />}
         {!isShown && <LoginFields form={form} onChange={(part) => setForm({ ...form, ...part })} />}
+        {!isShown && (
+          <TextField
+            label="Fingerprint of a new host key"
+            placeholder="SHA256:…"
+            hint="only needed for a key that is not known yet, such as one on a new way to the host"
+            value={fingerprint}
+            onChange={(event) => setFingerprint(event.target.value.trim())}
+          />
+        )}
         {preview.isAsking && <Busy className="justify-center py-10">Testing the login. Nothing is changed…</Busy>}
         {!isDone && preview.failure !== null && <FailureNote failure={preview.failure} />}
         {!isDone && found !== null && found.refusals.length > 0 && <Sentences items={found.refusals} tone="refusal" />}
