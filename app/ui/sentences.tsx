@@ -1,4 +1,5 @@
 import { CircleX, OctagonAlert, TriangleAlert } from 'lucide-react';
+import { withoutCommands } from '../words/next-step.ts';
 import { cn } from './class-names.ts';
 
 const looks = {
@@ -19,7 +20,7 @@ export function Sentences(props: { items: readonly string[]; tone: keyof typeof 
         {items.map((item) => (
           <li key={item} className="flex gap-2">
             <Icon aria-label={tone} className={cn('mt-0.5 size-4 shrink-0', mark)} />
-            <span className="min-w-0 [overflow-wrap:anywhere]">{item}</span>
+            <span className="min-w-0 [overflow-wrap:anywhere]">{withoutCommands(item)}</span>
           </li>
         ))}
       </ul>

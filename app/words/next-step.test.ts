@@ -12,6 +12,12 @@ it('leaves out commands that stand in parentheses', () => {
   expect(nextStepOf({ kind: 'notLevel', nextStep })).toBe('See the log of node-1, then run this again.');
 });
 
+it('leaves out commands that end a sentence', () => {
+  const nextStep =
+    'Take it away first: synod cluster remove-node orders node-1. Then add one.\nOr forget it: synod host remove db1 --gone';
+  expect(nextStepOf({ kind: 'unreachable', nextStep })).toBe('Take it away first. Then add one.\nOr forget it.');
+});
+
 it("keeps the engine's advice for other failures", () => {
   expect(nextStepOf({ kind: 'busy', nextStep: 'Wait for it to end.' })).toBe('Wait for it to end.');
 });

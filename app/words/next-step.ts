@@ -2,12 +2,9 @@ import type { Failure } from '../../electron/contract/model.ts';
 
 /** Kinds of failures for which the engine's own advice names commands or options of the command line. */
 const inThisWindow: Readonly<Record<string, string>> = {
-  authoritiesDiffer:
-    'Enter the fingerprint of its certificate authority. The other console shows it when it exports keys.',
   backupFailed:
     'Check that a majority of the nodes works and that this computer reaches their client ports. Then try again. If the other nodes are gone for good, save what one of them knows: synod cluster backup with --as-known-by.',
   behind: 'Take over the current record on the cluster\'s tab "Changes". Then try again.',
-  fileExists: 'Choose another file name.',
   hostInUse:
     "Remove or replace the node first. If it is the cluster's only node, destroy the cluster. Then remove the host.",
   hostsLeft:
@@ -15,11 +12,8 @@ const inThisWindow: Readonly<Record<string, string>> = {
   keyFileUnreadable:
     "Check the path and whether you may read the file. If it works with ssh, change the host's connection to this computer's ssh.",
   labUnreadable: 'Remove the trial cluster, which does not need that file. Then start it again.',
-  nameTaken: 'Take the cluster over in a console with another state folder.',
-  noAuthority: 'Select hosts that carry nodes of the cluster.',
   noAuthorityKey:
     'On the console that has the key, export it: the cluster\'s tab "Changes", "Export keys". Then import the file here, in the menu of the fleet.',
-  notAgreed: 'Accept that writes may stop, or bring back nodes first.',
   notCleaned:
     'Fix the cause, then remove the node again, which deletes its files. If the host is gone for good, remove the host from the fleet.',
   otherAuthority:
@@ -28,15 +22,19 @@ const inThisWindow: Readonly<Record<string, string>> = {
   recordNotOurs:
     'If another console replaced the certificate authority, take the cluster over from its hosts with the new fingerprint. Otherwise find out who changed the record.',
   rotationUnderWay: 'Finish replacing the certificates on the other console. Then take the cluster over.',
-  sudoPasswordNeeded: 'Enter the password when this window asks for it. It is kept in memory only, unless you save it.',
   wasRemoved: 'Remove the node, which deletes its files. Then add a new one.',
-  whichCluster: 'Enter the name or id of the cluster.',
 };
 
-/** " (synod node log node-1)": the window shows the same elsewhere. */
+/** The two ways in which the engine adds a command to a sentence that is whole without it. */
 const COMMAND_BESIDE = / \(synod [^()]*\)/g;
+const COMMAND_AT_END = /: synod [a-z].*?(\.(?= )|\.?$)/gm;
+
+/** A text of the engine for this window, which has buttons instead of commands. */
+export function withoutCommands(text: string): string {
+  return text.replace(COMMAND_BESIDE, '').replace(COMMAND_AT_END, '.');
+}
 
 /** What the operator can do about a failure in this window. */
 export function nextStepOf({ kind, nextStep }: Pick<Failure, 'kind' | 'nextStep'>): string {
-  return inThisWindow[kind] ?? nextStep.replace(COMMAND_BESIDE, '');
+  return inThisWindow[kind] ?? withoutCommands(nextStep);
 }

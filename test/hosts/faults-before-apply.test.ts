@@ -52,7 +52,7 @@ const faults: readonly Fault[] = [
     cure: "sed -i 's/^ops .*/ops ALL=(ALL) NOPASSWD: ALL/' /etc/sudoers.d/lab",
     kind: 'sudoPasswordNeeded',
     says: /On db1, sudo asks for the password of ops/,
-    nextStep: /--sudo-password-stdin/,
+    nextStep: /Enter the password when asked/,
   },
   {
     what: 'sudo that refuses from now on',

@@ -22,7 +22,7 @@ describe.skipIf(process.platform === 'win32')('the place of a backup', () => {
     await putInPlace(aside, path, false);
     rmSync(path);
     writeFileSync(path, 'old');
-    const refused = { failure: { kind: 'fileExists', nextStep: expect.stringContaining('--force') as string } };
+    const refused = { failure: { kind: 'fileExists', message: expect.stringContaining('left as it is') as string } };
     await expect(putInPlace(aside, path, false)).rejects.toMatchObject(refused);
     expect(readFileSync(path, 'utf8')).toBe('old');
     await putInPlace(aside, path, true);

@@ -33,7 +33,7 @@ function taken(path: string, there: Stats): FailureError {
     message: there.isFile()
       ? `There is a file ${path} already. It was left as it is.`
       : `${path} is ${kindOf(there)}, which no backup replaces. It was left as it is.`,
-    nextStep: there.isFile() ? 'Give another name, or --force to replace it.' : 'Give another name.',
+    nextStep: 'Give another name.',
   });
 }
 

@@ -52,13 +52,11 @@ export async function certificateWarnings(
   const expireAtUnixMs = at.dates.expireAtUnixMs(cluster.clusterId);
   const warnings: string[] = [];
   if (rotation !== null)
-    warnings.push(
-      `The replacement of its certificates is not finished (${rotation.phase}); go on with \`${command}\`.`,
-    );
+    warnings.push(`The replacement of its certificates is not finished (${rotation.phase}). Continue it (${command}).`);
   if (expireAtUnixMs !== null && expireAtUnixMs - at.nowUnixMs < RENEW_CERTIFICATES_BEFORE_MS) {
     const date = new Date(expireAtUnixMs).toISOString().slice(0, 10);
     const verb = expireAtUnixMs < at.nowUnixMs ? 'expired' : 'expires';
-    warnings.push(`The first of its certificates ${verb} on ${date}; replace them with \`${command}\`.`);
+    warnings.push(`The first of its certificates ${verb} on ${date}; replace them (${command}).`);
   }
   return warnings;
 }

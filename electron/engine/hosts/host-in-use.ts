@@ -15,7 +15,7 @@ export function wayToForget(host: string): string {
 
 /** Advice for a running cluster if the host of one of its nodes will never answer again. */
 export function wayWithout({ cluster, node, host }: Readonly<Record<'cluster' | 'node' | 'host', string>>): string {
-  return `If ${host} is gone for good, take its node out first: synod cluster remove-node ${cluster} ${node}, or replace-node with another host.`;
+  return `If ${host} is gone for good, take its node out first: synod cluster remove-node ${cluster} ${node}. Or replace the node on another host (synod cluster replace-node ${cluster} ${node} HOST).`;
 }
 
 /** Command that removes the files of such a node from its host. */

@@ -154,7 +154,7 @@ export class Privileges {
       kind: 'sudoPasswordNeeded',
       host: name,
       problem: `On ${name}, ${what} of ${user}.`,
-      nextStep: 'Give it when asked, or by --sudo-password-stdin; it is kept in memory only, unless you want it kept.',
+      nextStep: 'Enter the password when asked. It is kept in memory only, unless you save it.',
     });
   }
 }

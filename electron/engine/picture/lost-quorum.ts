@@ -9,5 +9,5 @@ export function wayAnew({ members, quorumSize, situation }: Picture): string | n
   if (furthest === undefined || answering.length >= quorumSize) return null;
   const { name } = situation.cluster;
   const save = `synod cluster backup ${name} --to FILE --as-known-by ${furthest.name}`;
-  return `If the other nodes are gone for good, make a new cluster with what ${furthest.name} knows: ${save}; synod cluster restore FILE --name NEW --hosts HOSTS; synod cluster destroy ${name}`;
+  return `If the other nodes are gone for good, make a new cluster with what ${furthest.name} knows. At a terminal, run ${save}; synod cluster restore FILE --name NEW --hosts HOSTS; synod cluster destroy ${name}`;
 }

@@ -177,7 +177,7 @@ export class HostChanges {
       const why = say(error);
       const isNewKey = failureOf(error).kind === 'hostKeyUnknown';
       reasons.push(
-        `${why.includes(wanted.address) ? '' : `${sayLogin(wanted)}: `}${why}${isNewKey ? ' To trust it, give its fingerprint with the change (--fingerprint).' : ''}`,
+        `${why.includes(wanted.address) ? '' : `${sayLogin(wanted)}: `}${why}${isNewKey ? ' To trust it, give its fingerprint with the change (synod host change HOST --fingerprint SHA256:…).' : ''}`,
       );
     }
     return reasons;
@@ -221,7 +221,7 @@ export class HostChanges {
       if (away.length === 0) return;
       const waits = !isMajority(members.length - away.length, members.length);
       const they = `${listed(away.toSorted())} ${away.length === 1 ? 'does' : 'do'} not answer`;
-      const what = `Change ${away.length === 1 ? 'its address' : 'their addresses'}, too, if they have moved; else bring them back and run`;
+      const what = `Change ${away.length === 1 ? 'its address' : 'their addresses'}, too, if they have moved; else bring them back and apply the cluster:`;
       const who = waits ? `The nodes of ${name} do not follow yet` : `Not all nodes of ${name} follow yet`;
       found.push({ cluster, waits, why: `${who}: ${they}. ${what} synod cluster apply ${name}.` });
     });

@@ -73,7 +73,7 @@ export class HistoryAnswers {
       throw new FailureError({
         kind: 'noPrometheus',
         message: 'No Prometheus server is named from which history could come.',
-        nextStep: "Name one with `synod history prometheus URL`, or ask for this console's own history.",
+        nextStep: "Name one (synod history prometheus URL), or ask for this console's own history.",
       });
     return prometheusHistory(
       new PrometheusServer(url),

@@ -199,7 +199,7 @@ function refuseTakenName(store: FleetStore, { cluster }: ClusterRecord): void {
   throw new FailureError({
     kind: 'nameTaken',
     message: `This console has another cluster named ${cluster.name} (${other.clusterId}); the one on these hosts is ${cluster.clusterId}.`,
-    nextStep: 'Use another state folder (--state) for it.',
+    nextStep: 'Take the cluster over in a console with another state folder.',
   });
 }
 

@@ -28,7 +28,7 @@ export function clusterIdIn(found: readonly FoundOnHost[], wanted: string | null
   throw new FailureError({
     kind: 'whichCluster',
     message: `The hosts that were asked carry several clusters: ${say(new Map(matching))}.`,
-    nextStep: 'Say which one with --cluster.',
+    nextStep: 'Give the name or id of the cluster.',
   });
 }
 
@@ -91,7 +91,10 @@ export function believedAuthorities(found: readonly FoundOnHost[], input: Belief
       byHost.length === 0
         ? `None of the hosts has a node of ${clusterId} with the certificate of its authority.`
         : `The hosts show different authorities for ${clusterId}: ${byHost.map(({ host, shown }) => `${host} ${shown.map(fingerprintOf).join(' ')}`).join('; ')}. Nothing was taken over.`,
-    nextStep: 'Name the right one with --authority SHA256:…, as the console that has the cluster shows it.',
+    nextStep:
+      byHost.length === 0
+        ? 'Select hosts that carry nodes of the cluster.'
+        : 'Give the fingerprint of its certificate authority. The other console shows it when it exports keys.',
   });
 }
 

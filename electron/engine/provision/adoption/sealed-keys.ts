@@ -76,7 +76,7 @@ function parseSealed(text: string): z.infer<typeof sealedSchema> {
   try {
     return sealedSchema.parse(JSON.parse(text));
   } catch {
-    throw badFile('it was not made by `synod cluster export-keys`, or by a later version of it');
+    throw badFile('it is no export of a cluster’s keys, or one of a later version');
   }
 }
 

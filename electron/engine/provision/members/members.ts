@@ -224,6 +224,6 @@ function notAgreed(warnings: readonly string[]): FailureError {
   return new FailureError({
     kind: 'notAgreed',
     message: `${warnings.join(' ')} Nothing was changed.`,
-    nextStep: 'Agree to that with --accept-outage, or bring back nodes first.',
+    nextStep: 'Accept that writes may stop, or bring back nodes first.',
   });
 }

@@ -80,7 +80,7 @@ export async function moveData(work: MembersWork, member: StoredMember, to: stri
     if (error instanceof FailureError && refusesData(error.message)) throw error;
     throw stopped(error, {
       done: `No data of ${member.name} were lost; until it is level again the cluster does without it.`,
-      goOn: `Then run \`synod cluster move-node ${cluster.name} ${host.name}\` again with the same folder: it goes on there.`,
+      goOn: `Then move the node again with the same folder (synod cluster move-node ${cluster.name} ${host.name}): it goes on there.`,
     });
   }
 }

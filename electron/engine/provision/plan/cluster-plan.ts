@@ -179,7 +179,7 @@ function warningsOf(input: ClusterPlanInput): string[] {
     warnings.push(`${size} nodes tolerate no more failures than ${size - 1} do; use an odd number.`);
   for (const hosts of sharingMachineId(input.hosts))
     warnings.push(
-      `${listed(hosts.map(({ view }) => view.name))} have the same machine id: they are one machine, or copies of one image. \`synod host check\` shows how to give one a new id.`,
+      `${listed(hosts.map(({ view }) => view.name))} have the same machine id: they are one machine, or copies of one image. A check of the hosts (synod host check) shows how to give one a new id.`,
     );
   for (const { view } of input.hosts)
     if (view.clockOffsetMs !== null && Math.abs(view.clockOffsetMs) > 60_000)

@@ -259,7 +259,7 @@ function notRestarted({ name }: StoredCluster, away: readonly HostApply[]): Fail
   return new FailureError({
     kind: 'notAllRestarted',
     message: `All nodes of ${name} were restarted but ${namesOf(away)}: ${hosts} ${away.length === 1 ? 'does' : 'do'} not answer.`,
-    nextStep: `Once ${hosts} ${away.length === 1 ? 'answers' : 'answer'}: ${commands.join('\n')}`,
+    nextStep: `Once ${hosts} ${away.length === 1 ? 'answers' : 'answer'}, restart the rest: ${commands.join('; ')}`,
   });
 }
 

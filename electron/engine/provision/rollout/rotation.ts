@@ -161,7 +161,7 @@ function stopped({ cluster, run }: Work, phase: string, cause: unknown): unknown
     {
       ...failure,
       message: `${failure.message} The replacement of certificates stopped in "${phase}": nodes with the old ones and with the new ones work together.`,
-      nextStep: `${failure.nextStep} Then run \`synod cluster rotate-certificates ${cluster.name}\` again: it goes on there.`,
+      nextStep: `${failure.nextStep} Then replace the certificates again (synod cluster rotate-certificates ${cluster.name}): it goes on there.`,
     },
     { cause },
   );
@@ -169,7 +169,7 @@ function stopped({ cluster, run }: Work, phase: string, cause: unknown): unknown
 
 function sayHeld({ cluster, keys }: Work): string {
   const { ca, cert, key } = keys.access();
-  return `Every node of ${cluster.name} trusts the new authority beside the old one. Give clients their new files now (${ca}, ${cert}, ${key}), then run this again without --hold: the old ones are refused afterwards.`;
+  return `Every node of ${cluster.name} trusts the new authority beside the old one. Give clients their new files now (${ca}, ${cert}, ${key}), then finish the replacement (synod cluster rotate-certificates ${cluster.name}): the old ones are refused afterwards.`;
 }
 
 async function sayDone({ cluster, keys }: Work, { authority }: Rotation): Promise<string> {

@@ -29,7 +29,7 @@ export async function assertKeyFile(target: SshTarget): Promise<void> {
 
 /** Advice for a key that ssh can read, but not Synod's own SSH. */
 export function waysWithKey(path: string): string {
-  return `if ssh logs in with it, write it anew in OpenSSH's own format (ssh-keygen -p -f ${path}), or reach the host with --transport openssh`;
+  return `if ssh logs in with it, write it anew in OpenSSH's own format (ssh-keygen -p -f ${path}), or reach the host with the system's ssh (synod host way HOST --transport openssh)`;
 }
 
 function unreadable(target: SshTarget, path: string, at: { why: string; cause: Error }): SshError {
