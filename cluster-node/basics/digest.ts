@@ -1,25 +1,50 @@
 /**
  * CRC-32 (IEEE 802.3, reflected, as in gzip and `zlib.crc32`), in plain TypeScript because the pure core may not
  * import a Node module. It detects accidental corruption in memory and on the wire; it does not protect against an
- * attacker.
+ * attacker. It takes eight bytes a step ("slicing by 8"), because those table lookups do not wait for each other.
  */
 const POLYNOMIAL = 0xedb88320;
 
-const TABLE = buildTable();
+/** Eight tables of 256 entries. Table n has the remainder of a byte that n zero bytes follow. */
+const TABLES = buildTables();
 
-function buildTable(): Uint32Array {
-  const table = new Uint32Array(256);
-  for (let byte = 0; byte < 256; byte++) {
-    let remainder = byte;
+function buildTables(): Int32Array {
+  const tables = new Int32Array(8 * 256);
+  for (let at = 0; at < tables.length; at++) {
+    let remainder = at < 256 ? at : (tables[at - 256] as number);
     for (let bit = 0; bit < 8; bit++) remainder = remainder & 1 ? (remainder >>> 1) ^ POLYNOMIAL : remainder >>> 1;
-    table[byte] = remainder;
+    tables[at] = remainder;
   }
-  return table;
+  return tables;
+}
+
+export interface DigestPart {
+  readonly start: number;
+  readonly end: number;
+  /** The CRC of what came before. */
+  readonly seed: number;
 }
 
 /** CRC-32 of `value` as an unsigned 32-bit integer; 0 for an empty value. */
 export function digestOf(value: Uint8Array): number {
-  let crc = 0xffffffff;
-  for (let at = 0; at < value.length; at++) crc = (TABLE[(crc ^ (value[at] as number)) & 0xff] as number) ^ (crc >>> 8);
-  return (crc ^ 0xffffffff) >>> 0;
+  return digestOfPart(value, { start: 0, end: value.length, seed: 0 });
+}
+
+/** The same for `bytes[start..end)`. */
+export function digestOfPart(bytes: Uint8Array, { start, end, seed }: DigestPart): number {
+  const tables = TABLES;
+  let crc = ~seed;
+  let at = start;
+  for (; at + 8 <= end; at += 8)
+    crc =
+      (tables[0x700 | ((crc ^ (bytes[at] as number)) & 0xff)] as number) ^
+      (tables[0x600 | (((crc >>> 8) ^ (bytes[at + 1] as number)) & 0xff)] as number) ^
+      (tables[0x500 | (((crc >>> 16) ^ (bytes[at + 2] as number)) & 0xff)] as number) ^
+      (tables[0x400 | ((crc >>> 24) ^ (bytes[at + 3] as number))] as number) ^
+      (tables[0x300 | (bytes[at + 4] as number)] as number) ^
+      (tables[0x200 | (bytes[at + 5] as number)] as number) ^
+      (tables[0x100 | (bytes[at + 6] as number)] as number) ^
+      (tables[bytes[at + 7] as number] as number);
+  for (; at < end; at++) crc = (tables[(crc ^ (bytes[at] as number)) & 0xff] as number) ^ (crc >>> 8);
+  return ~crc >>> 0;
 }
