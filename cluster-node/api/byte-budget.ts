@@ -1,11 +1,20 @@
 /** How many bytes may be kept at once. What is taken must be given back. A part takes from itself and from all that it is a part of. */
 export class ByteBudget {
   readonly #wholes: readonly ByteBudget[];
+  readonly #bytes: number;
   #left: number;
 
   constructor(bytes: number, ...wholes: readonly ByteBudget[]) {
+    this.#bytes = bytes;
     this.#left = bytes;
     this.#wholes = wholes;
+  }
+
+  /** The share that is taken, 0 to 1: of this budget or of one that it is a part of, whichever is fuller. */
+  get usedRatio(): number {
+    let ratio = 1 - this.#left / this.#bytes;
+    for (const whole of this.#wholes) ratio = Math.max(ratio, whole.usedRatio);
+    return ratio;
   }
 
   /** False, and nothing is taken, when so many are not left. */
@@ -36,6 +45,16 @@ export class ByteAccount {
 
   constructor(budget: ByteBudget) {
     this.#budget = budget;
+  }
+
+  /** More than half of the budget is free. */
+  get isAmple(): boolean {
+    return this.#budget.usedRatio < 0.5;
+  }
+
+  /** Less than a quarter of the budget is free. Streams that last leave that quarter to calls. */
+  get isScarce(): boolean {
+    return this.#budget.usedRatio > 0.75;
   }
 
   take(bytes: number): boolean {

@@ -49,12 +49,18 @@ export interface ConversationParts {
 
 /** What a message that waits to be taken costs besides itself, its frame included. */
 const UNSENT_BYTES = 256;
-/** Unread request bytes that the stream's own share of the budget covers. */
+/** So many unread request bytes count as under way, so that a client is heard even when its watchers fill the lasting room. */
 const SMALL_BYTES = 12 * 1024;
 
 /** As "too many requests" it would be the end for etcd's clients; after this they go on with another node. */
 export function noRoom(): GrpcError {
   return new GrpcError(grpcCode.unavailable, 'etcdserver: no room for more of what this client says or is told');
+}
+
+/** Takes bytes, or gives them back if the number is negative. */
+function settle(account: ByteAccount, bytes: number): void {
+  if (bytes > 0 && !account.take(bytes)) throw noRoom();
+  if (bytes < 0) account.give(-bytes);
 }
 
 export class ConversationCall implements StreamListener, Speaker, Talker {
@@ -86,6 +92,10 @@ export class ConversationCall implements StreamListener, Speaker, Talker {
 
   get isContent(): boolean {
     return this.isBehind || this.#reader.unreadBytes === 0;
+  }
+
+  get mayWait(): boolean {
+    return !this.room.isScarce;
   }
 
   say(message: Uint8Array): void {
@@ -177,10 +187,11 @@ export class ConversationCall implements StreamListener, Speaker, Talker {
   }
 
   #payForUnheard(): void {
-    const bytes = Math.max(0, this.#reader.unreadBytes - SMALL_BYTES);
-    const more = bytes - this.#unheardBytes;
-    if (more > 0 && !this.lastingRoom.take(more)) throw noRoom();
-    if (more < 0) this.lastingRoom.give(-more);
+    if (!this.isOpen) return;
+    const bytes = this.#reader.unreadBytes;
+    const small = Math.min(bytes, SMALL_BYTES) - Math.min(this.#unheardBytes, SMALL_BYTES);
+    settle(this.room, small);
+    settle(this.lastingRoom, bytes - this.#unheardBytes - small);
     this.#unheardBytes = bytes;
   }
 

@@ -61,6 +61,8 @@ export interface GrpcService {
 /** What a stream keeps besides large bodies, roughly, and a chunk besides its bytes. */
 const STREAM_BYTES = 16 * 1024;
 const CHUNK_BYTES = 256;
+/** What an idle conversation keeps. It pays for all its messages itself. */
+const CONVERSATION_BYTES = 4 * 1024;
 /** Largest request for a stream of answers; the stream's own share of the budget covers it. */
 const SMALL_REQUEST_BYTES = 4 * 1024;
 /** So much of an answer is paid for with the stream, so that a change that was taken in can be answered whatever others keep. */
@@ -85,7 +87,8 @@ export function serveGrpc(stream: Http2Stream, headers: RequestHeaders, service:
   const refusal = service.refuse(headers);
   if (refusal) return endWithStatus(stream, refusal.code, refusal.message);
   const room = new ByteAccount(service.budget);
-  if (!room.take(STREAM_BYTES)) return endWithError(stream, conversing ? noRoom() : tooManyRequests());
+  const hasRoom = conversing ? !room.isScarce && room.take(CONVERSATION_BYTES) : room.take(STREAM_BYTES);
+  if (!hasRoom) return endWithError(stream, conversing ? noRoom() : tooManyRequests());
   const { maxMessageBytes } = service.limits;
   if (conversing) {
     const lastingRoom = new ByteAccount(service.lasting);
@@ -118,6 +121,8 @@ class UnaryCall implements StreamListener {
   #request: Uint8Array | null = null;
   /** Bytes of the answer that are counted in the budget, including the part that the stream's own share covers. */
   #answerBytes = 0;
+  /** The method has not answered yet. */
+  #isWorking = false;
 
   constructor(
     stream: Http2Stream,
@@ -152,19 +157,31 @@ class UnaryCall implements StreamListener {
       return endWithStatus(this.#stream, grpcCode.internal, 'the request ended before its message');
     try {
       const response = this.#method(this.#request, this.#call);
-      if (response instanceof Promise)
-        response.then(
-          (bytes) => this.#answer(bytes),
-          (error: unknown) => endWithError(this.#stream, error),
-        );
-      else this.#answer(response);
+      if (!(response instanceof Promise)) return this.#answer(response);
+      this.#isWorking = true;
+      response.then(
+        (bytes) => {
+          this.#endWork();
+          this.#answer(bytes);
+        },
+        (error: unknown) => {
+          this.#endWork();
+          endWithError(this.#stream, error);
+        },
+      );
     } catch (error) {
       endWithError(this.#stream, error);
     }
   }
 
+  /** A cancelled call keeps its room while the node works on it, so a client cannot pile up work by cancelling (CVE-2023-44487). */
   onClose(): void {
-    this.#room.close();
+    if (!this.#isWorking) this.#room.close();
+  }
+
+  #endWork(): void {
+    this.#isWorking = false;
+    if (!this.#stream.isOpen) this.#room.close();
   }
 
   #answer(response: Uint8Array): void {
@@ -184,7 +201,7 @@ class UnaryCall implements StreamListener {
 
   #keepAnswer(bytes: number): boolean {
     const total = this.#answerBytes + bytes;
-    const isKept = this.#room.take(beyondSmall(total) - beyondSmall(this.#answerBytes));
+    const isKept = this.#stream.isOpen && this.#room.take(beyondSmall(total) - beyondSmall(this.#answerBytes));
     if (isKept) this.#answerBytes = total;
     return isKept;
   }

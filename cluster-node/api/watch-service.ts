@@ -163,6 +163,8 @@ class WatchStream implements Conversation {
   }
 
   #tellProgressOfEach(): void {
+    // Notices would pile up for a client that does not read.
+    if (this.#parts.speaker.unsentBytes >= MAX_UNSENT_BYTES) return;
     for (const [watchId, watcher] of this.#watchers)
       if (watcher.takeIdleness() && this.#parts.port.watches.isUpToDate(watcher)) this.#say({ watchId });
   }
@@ -217,7 +219,9 @@ class StreamWatcher implements Watcher {
 
   get hasRoom(): boolean {
     const { speaker } = this.#stream;
-    return speaker.isOpen && speaker.unsentBytes < MAX_UNSENT_BYTES;
+    const { isOpen, unsentBytes, room } = speaker;
+    // Thousands of slow streams cannot have a full queue each.
+    return isOpen && (unsentBytes === 0 || (unsentBytes < MAX_UNSENT_BYTES && room.isAmple));
   }
 
   /** Whether it wishes to be told how far it is, and has heard nothing since the last call. */

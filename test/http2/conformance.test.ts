@@ -1,5 +1,6 @@
 /** What RFC 9113 says of a server, asked with single frames; and what a hostile client cannot do. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { MAX_STREAMS } from '../../cluster-node/api/http2/connection.ts';
 import { errorCode, flag, frameType, PREFACE } from '../../cluster-node/api/http2/wire.ts';
 import { until } from '../fixtures/until.ts';
 import { EchoServer } from './echo-server.ts';
@@ -176,25 +177,26 @@ test('takes what its own windows allow, and no more', async () => {
   expect(client.of(frameType.rstStream, 1)).toEqual([]);
 });
 
-test('of 1500 streams at once 1024 are served and the others refused', async () => {
+test('streams beyond the limit are refused, and the others served', async () => {
   const client = connect().begin();
-  for (let at = 0; at < 1500; at++) client.send(open(2 * at + 1));
+  for (let at = 0; at < MAX_STREAMS + 476; at++) client.send(open(2 * at + 1));
   await until('all', () => client.frames.filter(({ type }) => type === frameType.rstStream).length === 476);
-  expect(await client.reset(2 * 1024 + 1)).toBe(refusedStream);
-  expect(server.opened).toBe(1024);
+  expect(await client.reset(2 * MAX_STREAMS + 1)).toBe(refusedStream);
+  expect(server.opened).toBe(MAX_STREAMS);
   client.send(data(1, 'x', true));
   await client.answered(1);
 });
 
-test('streams reset one after the other end the connection', async () => {
-  const client = connect().begin();
-  for (let at = 0; at < 1100; at++)
+test('cancelled streams are closed, and the others go on', async () => {
+  const client = connect().begin().send(open(1));
+  for (let at = 1; at <= 5000; at++)
     client.send(open(2 * at + 1), frame(frameType.rstStream, 2 * at + 1, { payload: uint32s(8) }));
-  expect(await client.goaway()).toBe(errorCode.enhanceYourCalm);
-  expect(server.closed).toBe(server.opened);
+  client.send(data(1, 'x', true));
+  await client.answered(1);
+  expect([server.opened, server.closed]).toEqual([5001, 5001]);
 });
 
-test('so do streams that the server is made to reset', async () => {
+test('streams that the server is made to reset, one after the other, end the connection', async () => {
   const client = connect().begin();
   for (let at = 0; at < 1100; at++) client.send(open(2 * at + 1), frame(8, 2 * at + 1, { payload: uint32s(0) }));
   expect(await client.goaway()).toBe(errorCode.enhanceYourCalm);

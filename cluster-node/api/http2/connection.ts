@@ -3,8 +3,9 @@
  * answers. It keeps the connection's rules and hands each request to its owner as a stream.
  *
  * A client can make it keep little: one unfinished frame, one header block, `MAX_UNSENT_BYTES` that it does not read, its
- * streams (1024). What streams keep is counted by their listeners. Each way to make it work for nothing ends in a GOAWAY with
- * ENHANCE_YOUR_CALM: streams reset one after the other, header blocks without end, acknowledgements that nobody reads.
+ * streams. What streams keep is counted by their listeners. Each way to make it work for nothing ends in a GOAWAY with
+ * ENHANCE_YOUR_CALM: streams broken one after the other, header blocks without end, acknowledgements that nobody reads.
+ * A client may cancel any number of streams: a listener pays for its work until the work ends, so cancelling gains nothing.
  */
 import type { Socket } from 'node:net';
 import { NumberMap } from '../../basics/number-map.ts';
@@ -29,7 +30,8 @@ import {
   withoutPadding,
 } from './wire.ts';
 
-const MAX_STREAMS = 1024;
+/** More than a connection's byte budget pays for. The budget refuses a call at once; at this limit clients would wait in silence. */
+export const MAX_STREAMS = 32_768;
 const CONNECTION_WINDOW = 4 << 20;
 /** Largest list of headers, and largest block from which one is decoded. */
 const MAX_HEADER_BYTES = 32 * 1024;
@@ -38,6 +40,13 @@ const MAX_UNSENT_BYTES = 1 << 20;
 const MAX_ENDED = 1024;
 /** A connection that was told to go may read why for so long. */
 const LINGER_MS = 1000;
+/** Resets with these codes are our own decision, not a client's breach of the protocol. */
+const BLAMELESS: readonly number[] = [
+  errorCode.noError,
+  errorCode.cancel,
+  errorCode.refusedStream,
+  errorCode.internalError,
+];
 const NOTHING = Buffer.alloc(0);
 
 export interface ConnectionOptions {
@@ -98,12 +107,16 @@ export class Http2Connection implements StreamHost {
     this.#end();
   }
 
-  /** Resets streams on which nothing has moved since more than so many calls, and ends a connection that reads nothing. */
+  /**
+   * Resets streams on which nothing has moved since more than so many calls, and ends a connection that reads nothing. Streams that may
+   * wait for their client stay, and so does their connection.
+   */
   resetStalled(rounds: number): void {
     this.round++;
     if (this.#socket.writableLength === 0) this.#writtenAt = this.round;
-    if (this.round - this.#writtenAt > rounds) return this.destroy();
-    for (const stream of this.#streams.values()) if (stream.isStalled(rounds)) stream.reset(errorCode.cancel);
+    const streams = [...this.#streams.values()];
+    if (this.round - this.#writtenAt > rounds && !streams.some(({ mayWait }) => mayWait)) return this.destroy();
+    for (const stream of streams) stream.resetIfStalled(rounds);
   }
 
   sendHeaders(streamId: number, block: Buffer, isLast: boolean): void {
@@ -175,7 +188,7 @@ export class Http2Connection implements StreamHost {
     const stream = this.#streams.get(streamId);
     if (!stream) {
       // The client may not have heard of its end yet.
-      if (!this.#ended.has(streamId)) this.#resetStream(streamId, errorCode.streamClosed);
+      if (!this.#ended.has(streamId)) this.#sendReset(streamId, errorCode.streamClosed);
       return;
     }
     stream.receive(data, bytes);
@@ -220,9 +233,7 @@ export class Http2Connection implements StreamHost {
     this.#expectKnown(frame.streamId);
     this.#ended.delete(frame.streamId);
     const stream = this.#streams.get(frame.streamId);
-    if (!stream) return;
-    this.#resets.take();
-    this.#forget(stream);
+    if (stream) this.#forget(stream);
   }
 
   #onSettings(frame: Frame): void {
@@ -281,11 +292,14 @@ export class Http2Connection implements StreamHost {
     this.#remember(streamId);
   }
 
-  /** Costs the client of its allowance where it was its fault: it can make us reset as well as reset (CVE-2025-8671). */
+  /** Takes from the client's allowance if it broke the protocol. */
   #resetStream(streamId: number, code: number): void {
+    this.#sendReset(streamId, code);
+    if (!BLAMELESS.includes(code)) this.#resets.take();
+  }
+
+  #sendReset(streamId: number, code: number): void {
     this.output.frame({ type: frameType.rstStream, flags: 0, streamId }, uint32(code));
-    if (code !== errorCode.noError && code !== errorCode.cancel && code !== errorCode.refusedStream)
-      this.#resets.take();
   }
 
   #remember(streamId: number): void {

@@ -1,6 +1,6 @@
 /**
- * How many streams may come to nothing by the client's doing: each made us work for no answer (CVE-2023-44487, "rapid
- * reset"). So many at once, and a few a second for ever, as nghttp2 allows.
+ * How many streams a client may make us reset by breaking the protocol (CVE-2025-8671). So many at once, and a few a second
+ * for ever, as nghttp2 allows.
  */
 import { ConnectionError, errorCode } from './wire.ts';
 

@@ -12,6 +12,8 @@ export interface StreamListener {
   readonly isContent?: boolean;
   /** True while the client should send no more than it may already; `takeMore` follows. */
   readonly isBehind?: boolean;
+  /** Only on streams that last, such as watches: true while what was written may wait for the client without a time limit. */
+  readonly mayWait?: boolean | undefined;
   /** The client has sent all. */
   onEnd(): void;
   /** All that was written has left. */
@@ -78,6 +80,10 @@ export class Http2Stream {
   /** Headers have gone out: what ends the answer are trailers. */
   get hasResponded(): boolean {
     return this.#hasResponded;
+  }
+
+  get mayWait(): boolean {
+    return this.#listener.mayWait === true;
   }
 
   listen(listener: StreamListener): void {
@@ -164,10 +170,13 @@ export class Http2Stream {
     return true;
   }
 
-  /** For the connection: true when the client has neither sent nor taken anything for more than so many rounds. */
-  isStalled(rounds: number): boolean {
-    const waitsForClient = (!this.#hasRequest && this.#listener.isContent !== true) || this.#first() !== undefined;
-    return waitsForClient && this.#host.round - this.#movedAt > rounds;
+  /** For the connection: resets the stream if the client has neither sent nor taken anything for more than so many rounds. */
+  resetIfStalled(rounds: number): void {
+    if (this.#host.round - this.#movedAt <= rounds) return;
+    if (!this.#hasRequest && this.#listener.isContent !== true) return this.reset(errorCode.cancel);
+    if (this.#first() === undefined || this.mayWait) return;
+    // etcd's clients open a watch again after an internal error, but not after a cancellation.
+    this.reset(this.#listener.mayWait === undefined ? errorCode.cancel : errorCode.internalError);
   }
 
   /** For the connection. */

@@ -19,6 +19,7 @@ export const flag = { ack: 0x1, endStream: 0x1, endHeaders: 0x4, padded: 0x8, pr
 export const errorCode = {
   noError: 0,
   protocolError: 1,
+  internalError: 2,
   flowControlError: 3,
   streamClosed: 5,
   frameSizeError: 6,

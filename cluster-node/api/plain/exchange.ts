@@ -67,6 +67,8 @@ class Body {
   }
 }
 
+/** What a stream of HTTP/2 keeps besides its bodies, roughly. */
+const STREAM_BYTES = 8 * 1024;
 const NOTHING = (): void => {};
 
 export function answerHttp1(
@@ -131,9 +133,13 @@ export function answerHttp2(
   { stream, headers }: { stream: Http2Stream; headers: RequestHeaders },
   serving: Serving,
 ): void {
+  if (!serving.room.take(STREAM_BYTES)) return stream.end(headerBlock({ ':status': '429' }));
   const answer = new Http2Answer(stream, serving.room);
   const body = new Body(serving);
   stream.listen({
+    get mayWait() {
+      return answer.isLasting ? !serving.room.isScarce : undefined;
+    },
     onData: (chunk) => {
       const refusal = body.add(chunk);
       if (refusal !== null) stream.end(headerBlock({ ':status': String(refusal) }));
@@ -151,6 +157,8 @@ export function answerHttp2(
 }
 
 class Http2Answer implements PlainAnswer {
+  /** The answer has no known length, as that of a watch. */
+  isLasting = false;
   onDrained = NOTHING;
   onClose = NOTHING;
   readonly room: ByteAccount;
@@ -166,6 +174,7 @@ class Http2Answer implements PlainAnswer {
   }
 
   begin(status: number, type: string): void {
+    this.isLasting = true;
     this.#stream.respond(headerBlock({ ':status': String(status), 'content-type': type }));
   }
 
