@@ -63,7 +63,9 @@ test('a flood of events stays within the files of its track', async () => {
     track.add(lineOf(now, 'x'.repeat(FILE_BYTES / 3)));
     await track.write({ sync: false });
   }
-  const sizes = readdirSync(folder).map((name) => statSync(join(folder, name)).size);
+  const sizes = readdirSync(folder)
+    .filter((name) => name.startsWith('events'))
+    .map((name) => statSync(join(folder, name)).size);
   expect(sizes).toHaveLength(keptFiles.events);
   expect(Math.max(...sizes)).toBeLessThanOrEqual(FILE_BYTES);
 });

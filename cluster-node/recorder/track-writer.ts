@@ -35,7 +35,8 @@ export class TrackWriter {
   /** One call at a time. Throws the system's error; the lines are then written again, and readers skip repeated ones. */
   async write({ sync }: { readonly sync: boolean }): Promise<void> {
     const last = this.#waiting.at(-1);
-    if (last === undefined && (this.#isSynced || !sync)) return;
+    // The first call makes the file even without a line, so that `writeAtExit` has one.
+    if (this.#file !== null && last === undefined && (this.#isSynced || !sync)) return;
     const batch = Buffer.concat(this.#waiting);
     try {
       if (this.#file === null || this.#file.bytes + batch.length > FILE_BYTES)

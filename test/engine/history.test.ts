@@ -76,7 +76,7 @@ describe('history of a running cluster', { timeout: 60_000 }, () => {
     expect(appended).toBeGreaterThanOrEqual(2);
   });
 
-  it('is still there after the engine was started again, with a gap for the time between', async () => {
+  it('is still there after the engine was started again', async () => {
     const before = knownIn((await ask()).series[keys[0]!]).length;
     await under.engine.close();
     under = await startEngine(stateDir, resources);

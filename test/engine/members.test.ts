@@ -255,7 +255,7 @@ describe.skipIf(process.platform !== 'linux')('the members of a cluster', { time
       expect(operation.outcome).toContain(`level on ${dataFolder}/synod/${nodeId}/data`);
       expect(operation.steps.find(({ step }) => step === 'Copy the data')?.detail).toMatch(/files, equal by SHA-256/);
     });
-    expect(readdirSync(join(dataFolder, 'synod', nodeId, 'data'))).toContain('log');
+    expect(readdirSync(join(dataFolder, 'synod', nodeId, 'data'))).toEqual(expect.arrayContaining(['log', 'recorder']));
     expect(readdirSync(consoles.pathAt(number - 1, 'nodes', nodeId))).not.toContain('data.moved');
     expect(existsSync(consoles.pathAt(number - 1, 'nodes', nodeId, 'data'))).toBe(false);
     expect(readFileSync(consoles.pathAt(number - 1, 'nodes', nodeId, 'config.json'), 'utf8')).toContain(dataFolder);
