@@ -9,8 +9,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
 import type { AdminServer } from './api/admin.ts';
 import { type ClientServer, createClientServer, defaultClientBounds } from './api/client-server.ts';
+import { listenForMetrics } from './api/plain/metrics-listener.ts';
 import { VERSION } from './basics/version.ts';
 import type { MemberSlot, Slot } from './contract/ballot.ts';
+import { metricsListenerOf } from './contract/cluster-settings.ts';
 import { quorumSizesOf } from './contract/configuration.ts';
 import type { MemberAddress } from './contract/node-config.ts';
 import type { NodeSample } from './contract/sample.ts';
@@ -102,6 +104,7 @@ export class SynodNode {
   readonly #reconfiguring: Reconfiguring;
   readonly #sampler: RecorderSampler;
   #ticks: NodeJS.Timeout | null = null;
+  #closeMetrics: (() => void) | null = null;
   #isStopping = false;
 
   constructor(parts: NodeParts) {
@@ -111,7 +114,10 @@ export class SynodNode {
     this.#self = self;
     // The parts below give inputs to the core's loop, which is built after them because it carries out its effects with them.
     const submit = (input: Input) => this.#loop.submit(input);
-    this.#memory = new MemoryWatch((isShort, text) => alarms[isShort ? 'raise' : 'clear']('memory', text));
+    this.#memory = new MemoryWatch({
+      quotaBytes: config.quotaBytes,
+      onChange: (isShort, text) => alarms[isShort ? 'raise' : 'clear']('memory', text),
+    });
     const filter = new LinkFilter(self.memberSlot);
     this.#faults = new NodeFaults({
       filter,
@@ -189,6 +195,8 @@ export class SynodNode {
       { purpose: 'client', host, port: clientPort },
       this.#clients.listen({ host, port: clientPort }).then(() => undefined),
     );
+    const metrics = metricsListenerOf(this.#parts.loaded.config, host);
+    if (metrics !== null) this.#closeMetrics = await listenForMetrics(this.#port, metrics);
     this.#ticks = setInterval(() => this.#onTick(), this.#tickMs);
     const { decidedUpTo } = recovered.core;
     logger.info({ ...storage.found, decidedUpTo }, 'read the log');
@@ -225,6 +233,7 @@ export class SynodNode {
     const { snapshots, storage, disks, meters, admin } = this.#parts;
     this.#isStopping = this.#port.isStopping = true;
     if (this.#ticks) clearInterval(this.#ticks);
+    this.#closeMetrics?.();
     this.#pending.stop();
     this.#loop.stop();
     // A stalled disk would keep the log from closing.
@@ -249,7 +258,7 @@ export class SynodNode {
     this.#port.tick(nowMs);
     this.#links.tick(nowMs);
     this.#state.machine.sweep(SWEPT_VERSIONS_PER_TICK);
-    this.#memory.look(this.#state.machine.held);
+    this.#memory.look(this.#state.machine.held, nowMs);
   }
 
   #onDurable(upTo: number, tookMs: number): void {

@@ -74,17 +74,21 @@ function alarmsOf(port: NodePort): pb.AlarmMember[] {
 function statusOf(port: NodePort, headers: Headers): pb.StatusResponse {
   const status = port.status();
   const leader = port.members.find((member) => member.memberSlot === status.believedLeader);
-  const bytes = BigInt(status.dataBytes);
+  const { totalBytes, unusedBytes } = port.machine.held;
+  // Worded as by etcd, with the space at the end.
+  const alarms = alarmsOf(port).map(
+    ({ memberID, alarm }) => `memberID:${memberID} alarm:${pb.alarmTypeToJSON(alarm)} `,
+  );
   return {
     header: headers.now(),
     version: ETCD_VERSION,
-    dbSize: bytes,
-    dbSizeInUse: bytes,
+    dbSize: BigInt(totalBytes),
+    dbSizeInUse: BigInt(totalBytes - unusedBytes),
     leader: leader ? memberIdOf(leader.nodeId) : 0n,
     raftIndex: BigInt(status.decidedUpTo),
     raftTerm: BigInt(port.leaderBallot),
     raftAppliedIndex: BigInt(status.appliedUpTo),
-    errors: leader ? [] : ['etcdserver: no leader'],
+    errors: leader ? alarms : ['etcdserver: no leader', ...alarms],
     isLearner: port.members.some(({ memberSlot, role }) => memberSlot === port.self.memberSlot && role === 'learner'),
   };
 }

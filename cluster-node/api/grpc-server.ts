@@ -75,6 +75,14 @@ const answerBlock = headerBlock(answerHeaders);
 const okBlock = headerBlock({ 'grpc-status': '0' });
 const notGrpcBlock = headerBlock({ ':status': '415' });
 
+/** Calls that go through the whole store. Only the client's deadline limits them. */
+const longCalls = new Set(['Defragment', 'Hash', 'HashKV'].map((name) => `/etcdserverpb.Maintenance/${name}`));
+
+/** The most time that the server gives to a call. */
+export function longestMsOf(path: string, limits: GrpcLimits): number {
+  return longCalls.has(path) ? Infinity : limits.maxTimeoutMs;
+}
+
 /** Serves one stream. The stream must be fresh: nothing read, nothing answered. */
 export function serveGrpc(stream: Http2Stream, headers: RequestHeaders, service: GrpcService): void {
   if (!headers.get('content-type')?.startsWith('application/grpc')) return stream.end(notGrpcBlock);
@@ -102,7 +110,10 @@ export function serveGrpc(stream: Http2Stream, headers: RequestHeaders, service:
     const parts = { method: streaming, ends: answerEnds, room, maxMessageBytes: SMALL_REQUEST_BYTES };
     return stream.listen(new StreamingCall(stream, parts));
   }
-  const timeoutMs = Math.min(parseGrpcTimeout(headers.get('grpc-timeout')) ?? Infinity, service.limits.maxTimeoutMs);
+  const timeoutMs = Math.min(
+    parseGrpcTimeout(headers.get('grpc-timeout')) ?? Infinity,
+    longestMsOf(path, service.limits),
+  );
   if (method) stream.listen(new UnaryCall(stream, { method, room, timeoutMs, maxMessageBytes }));
 }
 

@@ -27,14 +27,15 @@ export function maintenanceMethods(port: NodePort): [string, UnaryMethod][] {
   };
 
   /** Goes through all keys bit by bit. One call at a time: each slows the node down. */
-  async function inSteps<T>(timeoutMs: number, steps: Iterator<void, T>): Promise<T> {
+  async function inSteps<T>({ timeoutMs, keepAnswer }: Call, steps: Iterator<void, T>): Promise<T> {
     if (isBusy) fail(etcdErrors.tooManyRequests);
     isBusy = true;
     const endMs = performance.now() + timeoutMs;
     try {
       for (let step = steps.next(); ; step = steps.next()) {
         if (step.done) return step.value;
-        if (performance.now() > endMs) fail(etcdErrors.timeout);
+        const isClientGone = !keepAnswer(0);
+        if (isClientGone || performance.now() > endMs) fail(etcdErrors.timeout);
         await nextTurn();
       }
     } finally {
@@ -44,18 +45,18 @@ export function maintenanceMethods(port: NodePort): [string, UnaryMethod][] {
   }
 
   /** There are no files that could be made smaller; what compactions left in memory is given back at once. */
-  const defragment = async (_: pb.DefragmentRequest, { timeoutMs }: Call): Promise<pb.DefragmentResponse> => {
-    await inSteps(timeoutMs, sweeping(port));
+  const defragment = async (_: pb.DefragmentRequest, call: Call): Promise<pb.DefragmentResponse> => {
+    await inSteps(call, sweeping(port));
     return { header: headers.now() };
   };
 
-  const hashKeys = async ({ revision }: pb.HashKVRequest, { timeoutMs }: Call): Promise<pb.HashKVResponse> => {
+  const hashKeys = async ({ revision }: pb.HashKVRequest, call: Call): Promise<pb.HashKVResponse> => {
     const { machine } = port;
     const header = headers.now();
     const compactRevision = BigInt(machine.history.compactedUpTo);
     const hashing = machine.hashAt(revision);
     if ('error' in hashing) fail(hashing.error);
-    return { header, hash: await inSteps(timeoutMs, hashing), compactRevision };
+    return { header, hash: await inSteps(call, hashing), compactRevision };
   };
 
   const service = '/etcdserverpb.Maintenance';

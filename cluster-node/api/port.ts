@@ -56,7 +56,6 @@ export interface NodePort {
     readonly believedLeader: MemberSlot;
     readonly decidedUpTo: Slot;
     readonly appliedUpTo: Slot;
-    readonly dataBytes: number;
   };
   /** `failed`: for certain; `unknown`: it may still happen. */
   handOver(to: MemberSlot, timeoutMs: number): Promise<'transferred' | 'notLeader' | 'failed' | 'unknown'>;

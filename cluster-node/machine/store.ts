@@ -33,13 +33,15 @@ export interface Stretch {
 export interface Held {
   /** Deleted ones too, until their last version is swept away. */
   readonly keys: number;
-  /** Total size of the keys. */
-  readonly keyBytes: number;
   readonly versions: number;
   /** Total size of the slabs that hold the versions. */
   readonly versionBytes: number;
-  /** Approximate size of the leases and of the index from leases to keys. */
-  readonly leaseBytes: number;
+  /** The part of the slabs that holds no version. */
+  readonly unusedBytes: number;
+  /** Approximate size of the index of keys and of the leases, which are in the JavaScript heap. */
+  readonly heapBytes: number;
+  /** Slabs and heap together: what the quota counts. */
+  readonly totalBytes: number;
 }
 
 /** What a store holds apart from the versions themselves. */
@@ -60,7 +62,9 @@ export interface StoreView extends StoreState {
   close(): void;
 }
 
-/** What a version costs beyond its key and value, about. */
+/** Heap that a key needs besides its own bytes (measured, Node 24). */
+const KEY_OVERHEAD_BYTES = 45;
+/** What `storedBytes` counts for a version besides key and value. Snapshots contain the sum, so it must never change. */
 const VERSION_OVERHEAD_BYTES = 48;
 
 export class Store {
@@ -104,8 +108,9 @@ export class Store {
   /** What is in memory now, which depends on how far `sweep` has come. */
   get held(): Held {
     const { size: keys, keyBytes } = this.#keys;
-    const { count: versions, slabBytes: versionBytes } = this.versions;
-    return { keys, keyBytes, versions, versionBytes, leaseBytes: this.leases.heldBytes };
+    const { count: versions, slabBytes: versionBytes, unusedBytes } = this.versions;
+    const heapBytes = keys * KEY_OVERHEAD_BYTES + keyBytes + this.leases.heldBytes;
+    return { keys, versions, versionBytes, unusedBytes, heapBytes, totalBytes: versionBytes + heapBytes };
   }
   /** What all versions come to, an estimate that is the same on every node: see `compact`. */
   get storedBytes(): number {

@@ -106,6 +106,10 @@ export class Versions {
     if (slab.usedBytes === 0 && numberOf(ref) !== this.#filling) this.#leave(numberOf(ref));
   }
 
+  get unusedBytes(): number {
+    return this.slabBytes - this.#usedBytes;
+  }
+
   /** More than half of what the slabs take is unused: moving the scattered versions gives memory back. */
   get isScattered(): boolean {
     return this.slabBytes > 2 * this.#usedBytes + 2 * SLAB_BYTES;

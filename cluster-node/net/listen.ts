@@ -16,16 +16,19 @@ export function listenOn(server: Server, { host, port }: { host: string; port: n
   });
 }
 
+/** The field of the configuration that sets each port. */
+const fields = { peer: 'peerPort', client: 'clientPort', metrics: 'listenMetrics' };
+
 /** Names the port's purpose and the next step in place of a bare EADDRINUSE. Other errors pass unchanged. */
 export async function explainListen<T>(
-  { purpose, host, port }: { purpose: 'peer' | 'client'; host: string; port: number },
+  { purpose, host, port }: { purpose: keyof typeof fields; host: string; port: number },
   listening: Promise<T>,
 ): Promise<T> {
   try {
     return await listening;
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
-    const field = purpose === 'peer' ? 'peerPort' : 'clientPort';
+    const field = fields[purpose];
     if (code === 'EADDRINUSE')
       throw new ListenError(
         `the ${purpose} port ${host}:${port} is in use by another process; stop it or choose another ${field}`,

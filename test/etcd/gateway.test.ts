@@ -139,7 +139,7 @@ test('tells balancers whether there is a leader, and clients which etcd it behav
   expect(await ask(port, '/health')).toEqual({ status: 200, body: { health: 'true', reason: '' } });
   expect((await ask(port, '/readyz')).status).toBe(200);
   const orphan = new SingleMachinePort();
-  orphan.status = () => ({ believedLeader: 0, decidedUpTo: 0, appliedUpTo: 0, dataBytes: 0 });
+  orphan.status = () => ({ believedLeader: 0, decidedUpTo: 0, appliedUpTo: 0 });
   const alone = await serve(orphan);
   expect(await ask(alone, '/health')).toMatchObject({ status: 503, body: { health: 'false' } });
   expect([(await ask(alone, '/livez')).status, (await ask(alone, '/readyz')).status]).toEqual([200, 503]);

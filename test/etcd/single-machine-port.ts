@@ -62,7 +62,6 @@ export class SingleMachinePort implements NodePort {
       believedLeader: this.failure || !this.hasLeader ? 0 : 1,
       decidedUpTo: appliedUpTo,
       appliedUpTo,
-      dataBytes: 4096,
     };
   }
 

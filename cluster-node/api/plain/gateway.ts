@@ -7,7 +7,7 @@ import { ByteAccount, type ByteBudget } from '../byte-budget.ts';
 import type { ConversationMethod, Speaker } from '../grpc-conversation.ts';
 import { noRoom } from '../grpc-conversation.ts';
 import { GrpcError, tooManyRequests } from '../grpc-frame.ts';
-import type { GrpcService, UnaryMethod } from '../grpc-server.ts';
+import { type GrpcService, longestMsOf, type UnaryMethod } from '../grpc-server.ts';
 import type { PlainAnswer, PlainRequest } from './exchange.ts';
 import { type GatewayCall, gatewayCalls } from './gateway-calls.ts';
 
@@ -57,7 +57,7 @@ interface Answering<Method> {
 }
 
 function answerOnce({ call, method, message, answer, room, parts }: Answering<UnaryMethod>): void {
-  const timeoutMs = parts.service.limits.maxTimeoutMs;
+  const timeoutMs = longestMsOf(call.rpc, parts.service.limits);
   const keepAnswer = (bytes: number) => room.take(COPIES * bytes);
   const send = (response: Uint8Array) => {
     if (answer.isOpen) answer.whole(200, TYPE, Buffer.from(JSON.stringify(call.read(response))));

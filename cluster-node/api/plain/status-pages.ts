@@ -31,7 +31,7 @@ export class StatusPages {
   }
 
   /** False: there is no such page. */
-  answer({ method, path }: PlainRequest, answer: PlainAnswer): boolean {
+  answer({ method, path }: Pick<PlainRequest, 'method' | 'path'>, answer: Pick<PlainAnswer, 'whole'>): boolean {
     const make = this.#pages.get(path);
     if (make === undefined) return false;
     if (method !== 'GET' && method !== 'HEAD') answer.whole(405, TEXT_TYPE, Buffer.from('Method Not Allowed\n'));

@@ -13,6 +13,7 @@ import type { CoreLoop } from '../loop/core-loop.ts';
 import type { LogDisk } from '../loop/log-disk.ts';
 import type { Handover } from '../members/handover.ts';
 import type { Membership } from '../members/membership.ts';
+import { AutoCompactor } from './auto-compactor.ts';
 import { LeaseWarden } from './lease-warden.ts';
 import { nodeMetrics } from '../telemetry/node-metrics.ts';
 import type { PendingCalls } from './pending.ts';
@@ -26,7 +27,7 @@ import type { StateKeeper } from '../state/state-keeper.ts';
 const MAX_PENDING_CALLS = 20_000;
 
 export interface ClientPortSurroundings {
-  readonly config: Pick<NodeConfig, 'clusterId' | 'electionTimeoutMs'>;
+  readonly config: Pick<NodeConfig, 'clusterId' | 'electionTimeoutMs' | 'autoCompaction'>;
   readonly self: MemberAddress;
   readonly boot: number;
   readonly meters: NodeMeters;
@@ -38,7 +39,7 @@ export interface ClientPortSurroundings {
   readonly loop: Pick<CoreLoop, 'status' | 'leaderBallot' | 'submit'>;
   readonly storage: Pick<Storage, 'dataBytes'>;
   readonly logDisk: LogDisk;
-  readonly memory: Pick<MemoryWatch, 'isShort'>;
+  readonly memory: Pick<MemoryWatch, 'isShort' | 'quotaBytes'>;
   readonly handover: Handover;
 }
 
@@ -47,10 +48,13 @@ export class ClientPort implements NodePort {
   isStopping = false;
   readonly #around: ClientPortSurroundings;
   readonly #leases: LeaseWarden;
+  readonly #compactor: AutoCompactor | undefined;
 
   constructor(around: ClientPortSurroundings) {
     this.#around = around;
     this.#leases = new LeaseWarden(this);
+    const { autoCompaction } = around.config;
+    this.#compactor = autoCompaction && new AutoCompactor(this, autoCompaction);
     this.watches = new Watches({
       history: () => this.machine.history,
       nowMs: () => performance.now(),
@@ -67,7 +71,9 @@ export class ClientPort implements NodePort {
   /** Call this often; `nowMs` is monotonic. */
   tick(nowMs: number): void {
     this.#around.pending.expire();
-    this.#leases.tick(nowMs, () => this.#around.loop.status().role === 'leader');
+    const leads = () => this.#around.loop.status().role === 'leader';
+    this.#leases.tick(nowMs, leads);
+    this.#compactor?.tick(nowMs, leads);
   }
 
   get clusterId(): string {
@@ -122,12 +128,7 @@ export class ClientPort implements NodePort {
 
   status() {
     const { believedLeader, decidedUpTo, appliedUpTo } = this.#around.loop.status();
-    return {
-      believedLeader,
-      decidedUpTo,
-      appliedUpTo,
-      dataBytes: this.#around.storage.dataBytes,
-    };
+    return { believedLeader, decidedUpTo, appliedUpTo };
   }
 
   async handOver(to: MemberSlot, timeoutMs: number) {
@@ -161,6 +162,7 @@ export class ClientPort implements NodePort {
       pendingCalls: pending.size,
       watchers: this.watches.size,
       dataBytes: storage.dataBytes,
+      quotaBytes: this.#around.memory.quotaBytes,
       isDiskFull: logDisk.isFull,
     });
   }

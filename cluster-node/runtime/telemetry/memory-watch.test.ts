@@ -1,23 +1,50 @@
 import { expect, test } from 'vitest';
 import { MemoryWatch } from './memory-watch.ts';
 
-const limits = { heapBytes: 100_000_000, machineBytes: 1_000_000_000 };
+const MIB = 2 ** 20;
 
-test('memory is short before it is gone, and enough only when there is room again', () => {
+function watching(quotaBytes?: number) {
+  const limits = { heapBytes: 100_000_000, machineBytes: 1256 * MIB, takenBytes: 0 };
   const told: [boolean, string][] = [];
-  const watch = new MemoryWatch((...change) => told.push(change), limits);
+  const watch = new MemoryWatch({ quotaBytes, onChange: (...change) => told.push(change) }, () => ({ ...limits }));
+  let nowMs = 0;
+  const isShortAt = (mebibytes: number) => {
+    watch.look({ keys: 10, versions: 700, heapBytes: 500, totalBytes: mebibytes * MIB }, (nowMs += 1000));
+    return watch.isShort;
+  };
+  return { watch, limits, told, isShortAt };
+}
+
+test('memory is short before the heap is full, and enough only when there is room again', () => {
+  const { watch, told } = watching();
   for (const keys of [500_000, 690_000, 710_000, 690_000, 640_000, 690_000])
-    watch.look({ keys, keyBytes: keys * 55, versions: 800_000, versionBytes: 0, leaseBytes: 0 });
+    watch.look({ keys, versions: 800_000, heapBytes: keys * 100, totalBytes: keys * 200 }, 0);
   expect(told).toEqual([
-    [true, expect.stringMatching(/holds 800000 versions of 710000 keys, and puts are refused.*etcdctl compaction/)],
+    [
+      true,
+      expect.stringMatching(/holds 800000 versions of 710000 keys, and puts are refused.*heap.*etcdctl compaction/),
+    ],
     [false, 'there is memory for more keys again'],
   ]);
+  expect(watch.quotaBytes).toBe(140_000_000);
 });
 
-test('versions count by the memory of the machine', () => {
-  const watch = new MemoryWatch(() => undefined, limits);
-  watch.look({ keys: 10, keyBytes: 100, versions: 700, versionBytes: 690_000_000, leaseBytes: 0 });
-  expect(watch.isShort).toBe(false);
-  watch.look({ keys: 10, keyBytes: 100, versions: 700, versionBytes: 710_000_000, leaseBytes: 0 });
-  expect(watch.isShort).toBe(true);
+test.for([undefined, 4096 * MIB])('the machine limits the store, with a quota of %s', (quotaBytes) => {
+  expect([690, 710].map(watching(quotaBytes).isShortAt)).toEqual([false, true]);
+});
+
+test("the operator's quota limits the store", () => {
+  const { isShortAt, told } = watching(100 * MIB);
+  expect([100, 101, 94, 92].map(isShortAt)).toEqual([false, true, true, false]);
+  expect(told[0]?.[1]).toContain('quota is 100 MiB');
+});
+
+test('other processes lower the quota, but never stop a small store', () => {
+  const { isShortAt, limits, told } = watching();
+  expect(isShortAt(400)).toBe(false);
+  limits.takenBytes = 500 * MIB;
+  expect(isShortAt(400)).toBe(true);
+  expect(told[0]?.[1]).toContain('can spare 350 MiB: it allows 1256 MiB, and other processes use 500 MiB');
+  limits.takenBytes = 1200 * MIB;
+  expect(isShortAt(70)).toBe(false);
 });

@@ -1,56 +1,88 @@
 /**
- * Watches whether this node has memory for more data. Every node holds every version of every key until the history is
- * compacted. Without a limit all nodes would run out of memory at the same slot, and again at each start. So puts are
+ * Compares the memory of the store with its quota. Every node holds every version of every key until the history is
+ * compacted. Without a quota all nodes would run out of memory at the same slot, and again at each start. So puts are
  * refused while there is still enough memory to compact, to delete, and to restart.
  */
-import { totalmem } from 'node:os';
 import { getHeapStatistics } from 'node:v8';
 import type { Held } from '../../machine/store.ts';
+import { type HostMemory, readHostMemory } from './host-memory.ts';
 
-/** Heap that a key needs besides its own bytes (measured, Node 24). */
-const KEY_OVERHEAD_BYTES = 45;
+const MIB = 2 ** 20;
 /** Part of V8's heap limit that is reserved for short-lived objects (Node 24). */
-const YOUNG_BYTES = 192 * 2 ** 20;
-/** Heap that a node needs for everything else. */
-const OWN_BYTES = 64 * 2 ** 20;
-const SHORT_RATIO = 0.7;
-const ENOUGH_RATIO = 0.65;
+const YOUNG_BYTES = 192 * MIB;
+/** Heap that a node needs besides its store. */
+const OWN_HEAP_BYTES = 64 * MIB;
+/** Memory that a node under load needs besides its store. */
+const OWN_BYTES = 256 * MIB;
+/** Share of the remaining heap or memory that the store may fill. */
+const STORE_RATIO = 0.7;
+/** The store may always have this share of the machine: refusing puts to a smaller one would not help the host. */
+const LEAST_RATIO = 1 / 16;
+/** Puts are accepted again below this share of the quota. */
+const ENOUGH_RATIO = 0.93;
+const READ_LIMITS_MS = 1000;
 
-export interface MemoryLimits {
+export interface MemoryLimits extends HostMemory {
   readonly heapBytes: number;
-  readonly machineBytes: number;
+}
+
+export interface MemoryWatchOptions {
+  /** The operator's quota, if there is one. */
+  readonly quotaBytes: number | undefined;
+  /** Called with a sentence when memory becomes short, and when there is enough again. */
+  readonly onChange: (isShort: boolean, text: string) => void;
 }
 
 export class MemoryWatch {
   isShort = false;
-  readonly #limits: MemoryLimits;
-  readonly #onChange: (isShort: boolean, text: string) => void;
+  /** The lowest of the operator's quota, what the host can spare, and the size at which keys would fill the heap. */
+  quotaBytes: number | null = null;
+  readonly #options: MemoryWatchOptions;
+  readonly #readLimits: () => MemoryLimits;
+  #known: { readonly limits: MemoryLimits; readonly atMs: number } | null = null;
 
-  /** `onChange` is called with a sentence when memory becomes short, and when there is enough again. */
-  constructor(onChange: (isShort: boolean, text: string) => void, limits = limitsOfProcess()) {
-    this.#onChange = onChange;
-    this.#limits = limits;
+  constructor(options: MemoryWatchOptions, readLimits = limitsOfProcess) {
+    this.#options = options;
+    this.#readLimits = readLimits;
   }
 
-  look({ keys, keyBytes, versions, versionBytes, leaseBytes }: Held): void {
-    const { heapBytes, machineBytes } = this.#limits;
-    const ownBytes = keys * KEY_OVERHEAD_BYTES + keyBytes + leaseBytes;
-    const ratio = Math.max(ownBytes / heapBytes, (ownBytes + versionBytes) / machineBytes);
-    const isShort = ratio > (this.isShort ? ENOUGH_RATIO : SHORT_RATIO);
+  /** Call this often; `nowMs` is monotonic. */
+  look(held: Pick<Held, 'keys' | 'versions' | 'heapBytes' | 'totalBytes'>, nowMs: number): void {
+    const { heapBytes, machineBytes, takenBytes } = this.#limitsAt(nowMs);
+    const { quotaBytes: chosen = Number.POSITIVE_INFINITY, onChange } = this.#options;
+    const ofHost = Math.max(STORE_RATIO * (machineBytes - takenBytes - OWN_BYTES), LEAST_RATIO * machineBytes);
+    const ofHeap = held.heapBytes === 0 ? ofHost : (held.totalBytes / held.heapBytes) * STORE_RATIO * heapBytes;
+    const quota = Math.min(chosen, ofHost, ofHeap);
+    this.quotaBytes = Math.floor(quota);
+    const isShort = held.totalBytes > quota * (this.isShort ? ENOUGH_RATIO : 1);
     if (isShort === this.isShort) return;
     this.isShort = isShort;
-    const text =
-      `memory is short: this node holds ${versions} versions of ${keys} keys, and puts are refused. Compact the history (etcdctl compaction ` +
-      'REVISION), after deleting what is not needed, or move the nodes to hosts with more memory';
-    this.#onChange(isShort, isShort ? text : 'there is memory for more keys again');
+    if (!isShort) return onChange(false, 'there is memory for more keys again');
+    const cause =
+      quota === chosen
+        ? `The cluster's quota is ${mebibytes(quota)}; it can be raised`
+        : quota === ofHost
+          ? `The host can spare ${mebibytes(quota)}: it allows ${mebibytes(machineBytes)}, and other processes use ${mebibytes(takenBytes)}`
+          : 'Keys and leases fill the JavaScript heap';
+    onChange(
+      true,
+      `memory is short: this node holds ${held.versions} versions of ${held.keys} keys, and puts are refused. ${cause}. ` +
+        'Delete what is not needed, then compact the history (etcdctl compaction REVISION)',
+    );
   }
+
+  #limitsAt(nowMs: number): MemoryLimits {
+    if (this.#known === null || nowMs - this.#known.atMs >= READ_LIMITS_MS)
+      this.#known = { limits: this.#readLimits(), atMs: nowMs };
+    return this.#known.limits;
+  }
+}
+
+function mebibytes(bytes: number): string {
+  return `${Math.round(bytes / MIB)} MiB`;
 }
 
 function limitsOfProcess(): MemoryLimits {
   const { heap_size_limit: limit } = getHeapStatistics();
-  return {
-    heapBytes: Math.max(limit - YOUNG_BYTES - OWN_BYTES, limit / 8),
-    // The second figure is the limit of the process's control group, if it has one.
-    machineBytes: Math.min(totalmem(), process.constrainedMemory() || Number.POSITIVE_INFINITY),
-  };
+  return { heapBytes: Math.max(limit - YOUNG_BYTES - OWN_HEAP_BYTES, limit / 8), ...readHostMemory() };
 }

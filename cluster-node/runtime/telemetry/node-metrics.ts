@@ -19,6 +19,7 @@ export interface MetricSources {
   readonly pendingCalls: number;
   readonly watchers: number;
   readonly dataBytes: number;
+  readonly quotaBytes: number | null;
   readonly isDiskFull: boolean;
 }
 
@@ -29,6 +30,7 @@ export function nodeMetrics(sources: MetricSources): string {
   putClients(text, sources);
   putPeers(text, sources);
   putStorage(text, sources);
+  putMemory(text, sources);
   putProcess(text, sources);
   return text.toString();
 }
@@ -101,8 +103,19 @@ function putPeers(text: Exposition, { core }: MetricSources): void {
 function putStorage(text: Exposition, { meters, dataBytes, isDiskFull }: MetricSources): void {
   const help = 'Time of a group commit to the log: write and sync in one.';
   text.histogram('etcd_disk_wal_fsync_duration_seconds', help, meters.fsyncSinceStart.read());
-  text.gauge('etcd_mvcc_db_total_size_in_bytes', 'Size of the data folder.', dataBytes);
+  text.gauge('synod_data_folder_bytes', 'Size of the data folder.', dataBytes);
   text.gauge('synod_disk_full', 'Whether there is no room for the log.', Number(isDiskFull));
+}
+
+/** etcd's database is a file, and ours is in memory. Its alerts on size, growth and fragmentation use these names. */
+function putMemory(text: Exposition, { machine, quotaBytes }: MetricSources): void {
+  const { totalBytes, unusedBytes, versions } = machine.held;
+  const compacted = Math.max(0, machine.history.compactedUpTo);
+  text.gauge('etcd_server_quota_backend_bytes', 'Size of the store above which puts are refused.', quotaBytes);
+  text.gauge('etcd_mvcc_db_total_size_in_bytes', 'Memory of the store: keys, history and leases.', totalBytes);
+  text.gauge('etcd_mvcc_db_total_size_in_use_in_bytes', 'Memory of the store without gaps.', totalBytes - unusedBytes);
+  text.gauge('etcd_debugging_mvcc_compact_revision', 'Revision of the last compaction; 0: none.', compacted);
+  text.gauge('synod_versions', 'Versions of keys in memory.', versions);
 }
 
 /** Named as in Prometheus' client libraries. */

@@ -36,7 +36,8 @@ const ofNode: Readonly<Record<string, Make>> = {
   leaderBallot: newest('synod_leader_ballot'),
   pendingRequests: newest('etcd_server_proposals_pending'),
   undecidedSlots: newest('synod_undecided_slots'),
-  dataBytes: newest('etcd_mvcc_db_total_size_in_bytes'),
+  // Older nodes report the data folder under etcd's name, which newer ones use for memory.
+  dataBytes: newest('(synod_data_folder_bytes or etcd_mvcc_db_total_size_in_bytes)'),
   residentBytes: newest('process_resident_memory_bytes'),
   slowestPeerMs: ({ node }) => `1000 * max(synod_peer_round_trip_seconds ${node})`,
 };

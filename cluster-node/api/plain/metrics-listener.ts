@@ -1,0 +1,38 @@
+/**
+ * Serves the status pages, and nothing else, in plain HTTP/1.1 for probes and scrapers that have no certificate.
+ * Anybody may connect, so each connection gets one answer and a few seconds.
+ */
+import { createServer } from 'node:http';
+import { explainListen, listenOn } from '../../net/listen.ts';
+import { Newcomers } from '../../net/newcomers.ts';
+import type { NodePort } from '../port.ts';
+import { pathOf } from './exchange.ts';
+import { StatusPages } from './status-pages.ts';
+
+const CONNECTIONS = { atMost: 128, deadlineMs: 10_000 };
+const MAX_HEADER_BYTES = 8192;
+
+/** Resolves with the function that closes the listener. Rejects with ListenError. */
+export async function listenForMetrics(
+  node: Pick<NodePort, 'metrics' | 'status'>,
+  { address: host, port }: { readonly address: string; readonly port: number },
+): Promise<() => void> {
+  const pages = new StatusPages({ metrics: () => node.metrics(), hasLeader: () => node.status().believedLeader !== 0 });
+  const server = createServer({ maxHeaderSize: MAX_HEADER_BYTES }, ({ method = '', url }, response) => {
+    const whole = (status: number, type: string, text: Buffer) =>
+      response
+        .writeHead(status, { 'content-type': type, 'content-length': text.length, connection: 'close' })
+        .end(text);
+    if (!pages.answer({ method, path: pathOf(url) }, { whole }))
+      whole(404, 'text/plain; charset=utf-8', Buffer.from('404 page not found\n'));
+  });
+  server.maxRequestsPerSocket = 1;
+  const connections = new Newcomers(server, CONNECTIONS);
+  await explainListen({ purpose: 'metrics', host, port }, listenOn(server, { host, port }));
+  // A connection that could not be accepted must not end the process.
+  server.on('error', () => {});
+  return () => {
+    server.close();
+    connections.clear();
+  };
+}
