@@ -4,6 +4,7 @@
  *   demo       the whole main job: provisioning, unavailability after failover, kill and partition
  *   node       three nodes beside three of etcd
  *   recovery   five nodes beside five of etcd, after all went at once or had full disks
+ *   memory     resident memory of one node beside one of etcd, for millions of versions
  *   hosts      provisioning on five hosts of the lab, and plans over a hundred
  *   console    the whole console with 100 hosts and 50 nodes, from the hosts to the screen
  *   telemetry  what watching 100 hosts and 50 nodes costs the engine
@@ -15,6 +16,7 @@ import { join } from 'node:path';
 import { benchConsole } from './console/suite.ts';
 import { benchDemo } from './demo.ts';
 import { benchHosts } from './hosts/suite.ts';
+import { benchMemory } from './memory/suite.ts';
 import { benchNode } from './node/suite.ts';
 import { benchRecovery } from './recovery/suite.ts';
 import { benchTelemetry } from './telemetry/suite.ts';
@@ -29,6 +31,7 @@ const suites: Readonly<Record<string, Suite>> = {
   demo: { run: benchDemo, file: 'demo.ts' },
   node: { run: benchNode, file: 'node/suite.ts' },
   recovery: { run: benchRecovery, file: 'recovery/suite.ts' },
+  memory: { run: benchMemory, file: 'memory/suite.ts' },
   hosts: { run: benchHosts, file: 'hosts/suite.ts' },
   console: { run: benchConsole, file: 'console/suite.ts' },
   telemetry: { run: benchTelemetry, file: 'telemetry/suite.ts' },
