@@ -1,6 +1,7 @@
 /** Calls that plan, create, change and share clusters. */
 import { eventIterator } from '@orpc/contract';
 import * as z from 'zod';
+import { clusterSettingsSchema } from '../../cluster-node/contract/cluster-settings.ts';
 import {
   adoptionRequestSchema,
   adoptionSchema,
@@ -14,6 +15,7 @@ import { clusterIdSchema, folderSchema, hostIdSchema, nameSchema, placeSchema } 
 import { startedSchema } from './operations.ts';
 import { hostPlanSchema } from './plan.ts';
 import { seriesBatchSchema } from './series.ts';
+import { settingsChangeSchema } from './settings.ts';
 
 export const clusterPlanSchema = z.object({
   name: nameSchema,
@@ -49,10 +51,24 @@ export const clusterRequestSchema = z.object({
   place: placeSchema.default('home'),
   /** Data folder for each host that should not use the default one. */
   dataFolders: z.record(hostIdSchema, folderSchema).default({}),
+  /** Changes to `newClusterSettings`. */
+  settings: settingsChangeSchema.optional(),
 });
 
 /** The input type: fields with a default are optional. */
 export type ClusterRequest = z.input<typeof clusterRequestSchema>;
+
+const configureRequestSchema = z
+  .object({
+    clusterId: clusterIdSchema,
+    heartbeatMs: z.number().int().min(5).max(10_000),
+    electionTimeoutMs: z.number().int().min(20).max(60_000),
+    settings: settingsChangeSchema.optional(),
+  })
+  .refine((wanted) => wanted.electionTimeoutMs >= 3 * wanted.heartbeatMs, {
+    message: 'the election timeout must be at least three heartbeats',
+  });
+export type ConfigureRequest = z.infer<typeof configureRequestSchema>;
 
 export const clusterCalls = {
   /** Plans a new cluster or changes to an existing one. Changes nothing on any host. */
@@ -109,20 +125,14 @@ export const clusterCalls = {
       }),
     )
     .output(startedSchema),
-  /** Sets the desired timeouts. `plan` shows the effect, and `apply` restarts the nodes one at a time. */
-  configure: call
-    .input(
-      z
-        .object({
-          clusterId: clusterIdSchema,
-          heartbeatMs: z.number().int().min(5).max(10_000),
-          electionTimeoutMs: z.number().int().min(20).max(60_000),
-        })
-        .refine((wanted) => wanted.electionTimeoutMs >= 3 * wanted.heartbeatMs, {
-          message: 'the election timeout must be at least three heartbeats',
-        }),
-    )
-    .output(z.object({ heartbeatMs: z.number().int(), electionTimeoutMs: z.number().int() })),
+  /** Sets the desired timeouts and settings. `plan` shows the effect, and `apply` restarts the nodes one at a time. */
+  configure: call.input(configureRequestSchema).output(
+    z.object({
+      heartbeatMs: z.number().int(),
+      electionTimeoutMs: z.number().int(),
+      settings: clusterSettingsSchema.optional(),
+    }),
+  ),
   /** Endpoints and certificate files for etcd clients. The files are on the engine's computer. */
   access: call.input(z.object({ clusterId: clusterIdSchema })).output(
     z.object({

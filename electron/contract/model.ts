@@ -3,6 +3,7 @@
  * observed, or too long ago.
  */
 import * as z from 'zod';
+import { clusterSettingsSchema } from '../../cluster-node/contract/cluster-settings.ts';
 import { faultKindSchema, linkSchema } from '../../cluster-node/contract/fault.ts';
 import { hostSampleSchema, nodeSampleSchema, serviceStateSchema } from '../../cluster-node/contract/sample.ts';
 import { addressSchema, givenAddressSchema } from './address.ts';
@@ -217,9 +218,10 @@ export const clusterViewSchema = z.object({
   /** State of provisioning, not of health. */
   lifecycle: z.enum(['provisioning', 'provisioned', 'incomplete', 'destroying']),
   place: placeSchema,
-  /** Desired timeouts. A change takes effect with the next apply. */
+  /** Desired timeouts and settings. A change takes effect with the next apply. */
   heartbeatMs: z.number().int(),
   electionTimeoutMs: z.number().int(),
+  settings: clusterSettingsSchema.optional(),
   health: healthSchema,
   quorum: z.object({
     voters: z.number().int(),

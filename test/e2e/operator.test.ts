@@ -109,6 +109,10 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
   it('says what a stale plan no longer knows, plans again, and restarts in turn what changed', async () => {
     await here.tab('Changes');
     await here.shown(here.at('plan-card'), /Nothing to do: no host needs changes/);
+    await here.at('maintain-settings').click();
+    await here.page.getByLabel('Watch progress').fill('5s');
+    await here.dialog.getByRole('button', { name: 'Save' }).click();
+    await here.shown(here.at('plan-card'), /\+\s+"watchProgressMs": 5000/);
     await here.at('maintain-timeouts').click();
     await here.page.getByLabel('Heartbeat, ms').fill('60');
     await here.dialog.getByRole('button', { name: 'Save' }).click();

@@ -60,6 +60,7 @@ function ofCluster({ clusterId, name }: ClusterView, offers: readonly Offer[]): 
     dialog({ name: 'backup', clusterId }, `Back up ${name}`, 'into a file', 'backup snapshot dump save'),
     dialog({ name: 'rotate', clusterId }, `Replace the certificates of ${name}`, 'rotate keys', 'tls renew expired'),
     dialog({ name: 'timeouts', clusterId }, `Change the timeouts of ${name}`, 'heartbeat, election'),
+    dialog({ name: 'settings', clusterId }, `Change the settings of ${name}`, 'compaction, quota, metrics port'),
     dialog({ name: 'exportKeys', clusterId }, `Export the keys of ${name}`, 'authority'),
   ];
 }

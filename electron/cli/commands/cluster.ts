@@ -8,10 +8,12 @@ import { findCluster, parseName } from '../find.ts';
 import { follow } from '../follow.ts';
 import { observedCluster } from '../observed.ts';
 import { joinByComma } from '../options.ts';
+import { assertSameSettings } from '../setting-options.ts';
 import { resolveStateDir } from '../state-dir.ts';
 import { addAdoptCommands } from './adopt.ts';
 import { addBackupCommands } from './backup.ts';
 import { addClusterListCommand } from './cluster-list.ts';
+import { addConfigureCommand } from './configure.ts';
 import { addMemberCommands } from './members.ts';
 import { addPlaceOptions, addPlanCommands, type NewCluster, newCluster, type PlaceOptions } from './plan.ts';
 import { addRollingCommands } from './rolling.ts';
@@ -41,6 +43,7 @@ export function addClusterCommands(program: Command): void {
       const existing = fleet.clusters.find((view) => view.name === name);
       if (existing !== undefined) {
         assertSameHosts(existing, request.hostIds);
+        assertSameSettings(existing, given);
         note(`${name} exists. Continuing with the missing steps.`);
         await agreeToPlan(client, given, existing);
       }
@@ -78,6 +81,7 @@ export function addClusterCommands(program: Command): void {
 
   addPlanCommands(program, cluster);
   addRollingCommands(program, cluster);
+  addConfigureCommand(program, cluster);
   addRotateCommand(program, cluster);
   addMemberCommands(program, cluster);
   addBackupCommands(program, cluster);

@@ -4,6 +4,7 @@ import type { AuditEntry } from '../../contract/audit.ts';
 import type { ClusterPlan } from '../../contract/clusters.ts';
 import { type Failure, folderSchema } from '../../contract/model.ts';
 import type { HostPlan } from '../../contract/plan.ts';
+import { newClusterSettings, type SettingsChange } from '../../contract/settings.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { asCalled, commandLine } from '../again.ts';
 import { agreeToPlan } from '../consent.ts';
@@ -19,6 +20,7 @@ import {
 import { findHost, parseName } from '../find.ts';
 import { follow } from '../follow.ts';
 import { collect, joinByComma } from '../options.ts';
+import { addSettingOptions, assertSameSettings, type SettingOptions, settingsChangeOf } from '../setting-options.ts';
 import { resolveStateDir } from '../state-dir.ts';
 import { table } from '../table.ts';
 import { wholeNumber } from './lab.ts';
@@ -28,7 +30,7 @@ Exit codes: 0 nothing to do, or applied and verified; 1 failed; 2 changes are
 pending; 3 refused because of a problem on a host; 64 wrong use. A plan changes
 nothing.`;
 
-export interface PlaceOptions {
+export interface PlaceOptions extends SettingOptions {
   readonly hosts?: string;
   readonly place: string;
   readonly dataDir?: string[];
@@ -38,11 +40,12 @@ export interface PlaceOptions {
 
 /** Adds the options for a new cluster, which several commands share. */
 export function addPlaceOptions(command: Command): Command {
-  return command
+  command
     .option('--place <home|system>', "install in the login's home, or in system folders, which needs root", 'home')
     .option('--data-dir <[host=]folder>', 'folder for the data, for one host or for all; can be repeated', collect)
     .option('--peer-port <port>', 'port between nodes', wholeNumber(1, 65535))
     .option('--client-port <port>', 'port for clients', wholeNumber(1, 65535));
+  return addSettingOptions(command, newClusterSettings);
 }
 
 export interface NewCluster {
@@ -52,6 +55,7 @@ export interface NewCluster {
   readonly clientPort: number | null;
   readonly place: 'home' | 'system';
   readonly dataFolders: Record<string, string>;
+  readonly settings: SettingsChange;
 }
 
 /** The request for a new cluster. Throws UsageError. */
@@ -73,7 +77,7 @@ export async function newCluster(client: EngineClient, name: string, given: Plac
     for (const { hostId } of chosen) dataFolders[hostId] = parsed.data;
   }
   const ports = { peerPort: given.peerPort ?? null, clientPort: given.clientPort ?? null };
-  return { name, hostIds, ...ports, place, dataFolders };
+  return { name, hostIds, ...ports, place, dataFolders, settings: settingsChangeOf(given) };
 }
 
 export function addPlanCommands(program: Command, cluster: Command): void {
@@ -179,6 +183,7 @@ async function planOf(client: EngineClient, name: string, given: PlaceOptions): 
     if (JSON.stringify(hostIds.toSorted()) !== JSON.stringify(present.toSorted()))
       throw new UsageError(`the cluster "${name}" exists on other hosts. Omit --hosts, or use another name.`);
   }
+  assertSameSettings(existing, given);
   return client.clusters.plan({ clusterId: existing.clusterId });
 }
 

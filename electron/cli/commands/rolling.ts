@@ -1,11 +1,10 @@
-/** `synod cluster restart|configure`. */
+/** `synod cluster restart`. */
 import type { Command } from 'commander';
 import { addConsentOption, agreeToRestarts, type Consent } from '../consent.ts';
-import { type GlobalOptions, note, printResult, withEngine } from '../context.ts';
+import { type GlobalOptions, printResult, withEngine } from '../context.ts';
 import { findCluster } from '../find.ts';
 import { follow } from '../follow.ts';
 import { resolveStateDir } from '../state-dir.ts';
-import { wholeNumber } from './lab.ts';
 
 export function addRollingCommands(program: Command, cluster: Command): void {
   const stateDir = () => resolveStateDir(program.opts<GlobalOptions>().state);
@@ -22,30 +21,6 @@ export function addRollingCommands(program: Command, cluster: Command): void {
         const started = await client.clusters.restart({ clusterId, why: given.why ?? null });
         const operation = await follow(client, started.operationId);
         printResult(program.opts(), { ok: true, operation }, () => operation.outcome ?? `${name} was restarted.`);
-      });
-    });
-
-  cluster
-    .command('configure')
-    .argument('<cluster>')
-    .description('set the timeouts; `cluster plan` and `cluster apply` change the nodes')
-    .requiredOption('--heartbeat <ms>', 'how often the leader contacts the other nodes', wholeNumber(5, 10_000))
-    .requiredOption(
-      '--election-timeout <ms>',
-      'how long the leader may be silent before the others elect a new one',
-      wholeNumber(20, 60_000),
-    )
-    .action(async (name: string, given: { heartbeat: number; electionTimeout: number }) => {
-      await withEngine(stateDir(), async (client) => {
-        const { clusterId } = findCluster(await client.fleet.get(), name);
-        const wanted = { heartbeatMs: given.heartbeat, electionTimeoutMs: given.electionTimeout };
-        const chosen = await client.clusters.configure({ clusterId, ...wanted });
-        printResult(
-          program.opts(),
-          { ok: true, ...chosen },
-          () => `The new timeouts of ${name} are saved. No node was changed yet.`,
-        );
-        note(`To see the changes: synod cluster plan ${name}`);
       });
     });
 }

@@ -32,6 +32,7 @@ export interface ClusterDesired {
   readonly place: ClusterView['place'];
   readonly heartbeatMs: number;
   readonly electionTimeoutMs: number;
+  readonly settings?: ClusterView['settings'];
 }
 
 /** The last observation of a node, even if it is old. */

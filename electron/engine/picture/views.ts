@@ -101,6 +101,7 @@ export function clusterView(situation: Situation): ClusterView {
     place: cluster.place,
     heartbeatMs: cluster.heartbeatMs,
     electionTimeoutMs: cluster.electionTimeoutMs,
+    settings: cluster.settings ?? {},
     health: healthOf(picture),
     quorum: quorumView(picture),
     leader: leaderView(picture),

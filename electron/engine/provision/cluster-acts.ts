@@ -3,8 +3,11 @@
  * its result.
  */
 import type { Adoption, AdoptionRequest } from '../../contract/adoption.ts';
+import type { ConfigureRequest } from '../../contract/clusters.ts';
+import { describeSettings } from '../../contract/settings.ts';
 import type { Audit } from '../audit/audit.ts';
-import type { Clusters, ClusterTimeouts } from './clusters.ts';
+import type { StoredCluster } from '../store/records.ts';
+import type { Clusters } from './clusters.ts';
 
 export class ClusterActs {
   readonly #clusters: Clusters;
@@ -15,13 +18,14 @@ export class ClusterActs {
     this.#audit = audit;
   }
 
-  async configure(wanted: ClusterTimeouts): Promise<Omit<ClusterTimeouts, 'clusterId'>> {
+  async configure(wanted: ConfigureRequest) {
     const { name: cluster } = this.#clusters.get(wanted.clusterId);
-    const act = { kind: 'clusterConfigure', title: `Set the timeouts of ${cluster}`, cluster };
-    const say = ({ heartbeatMs, electionTimeoutMs }: Omit<ClusterTimeouts, 'clusterId'>) =>
-      `heartbeat ${heartbeatMs} ms, election timeout ${electionTimeoutMs} ms, from the next apply on`;
-    const { heartbeatMs, electionTimeoutMs } = await this.#audit.act(act, () => this.#clusters.configure(wanted), say);
-    return { heartbeatMs, electionTimeoutMs };
+    const verb = Object.keys(wanted.settings ?? {}).length > 0 ? 'Change the settings' : 'Set the timeouts';
+    const act = { kind: 'clusterConfigure', title: `${verb} of ${cluster}`, cluster };
+    const say = ({ heartbeatMs, electionTimeoutMs, settings }: StoredCluster) =>
+      `heartbeat ${heartbeatMs} ms, election timeout ${electionTimeoutMs} ms, ${describeSettings(settings)}, from the next apply on`;
+    const stored = await this.#audit.act(act, () => this.#clusters.configure(wanted), say);
+    return { heartbeatMs: stored.heartbeatMs, electionTimeoutMs: stored.electionTimeoutMs, settings: stored.settings };
   }
 
   adopt(request: AdoptionRequest & { digest: string }): Promise<Adoption> {

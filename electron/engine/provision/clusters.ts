@@ -5,8 +5,9 @@
 import type { Logger } from 'pino';
 import type { SharedRecord as SharedRecordView } from '../../contract/adoption.ts';
 import type { BackupManifest } from '../../contract/backup.ts';
-import type { ClusterPlan } from '../../contract/clusters.ts';
+import type { ClusterPlan, ConfigureRequest } from '../../contract/clusters.ts';
 import type { Operation } from '../../contract/model.ts';
+import { changedSettings } from '../../contract/settings.ts';
 import type { Audit } from '../audit/audit.ts';
 import { readBackup } from '../backup/backup-file.ts';
 import type { CertificateDates } from '../certificates/certificate-dates.ts';
@@ -54,13 +55,6 @@ export interface ApplyRequest {
 interface ProvisionOptions extends Partial<Pick<ProvisionRequest, 'agreed' | 'follows'>> {
   readonly why?: string | null;
   readonly title?: string;
-}
-
-/** In milliseconds. The election timeout must be at least three heartbeat intervals. */
-export interface ClusterTimeouts {
-  readonly clusterId: string;
-  readonly heartbeatMs: number;
-  readonly electionTimeoutMs: number;
 }
 
 export class Clusters {
@@ -257,11 +251,11 @@ export class Clusters {
     });
   }
 
-  /** Stores new timeouts. The next apply changes the nodes. Throws FailureError `busy`, `notFound`. */
-  configure({ clusterId, heartbeatMs, electionTimeoutMs }: ClusterTimeouts): StoredCluster {
+  /** Stores new timeouts and settings. The next apply changes the nodes. Throws FailureError `busy`, `notFound`. */
+  configure({ clusterId, heartbeatMs, electionTimeoutMs, settings: change }: ConfigureRequest): StoredCluster {
     const cluster = this.get(clusterId);
     this.#refuseWhileBusy(cluster);
-    const changed = { ...cluster, heartbeatMs, electionTimeoutMs };
+    const changed = { ...cluster, heartbeatMs, electionTimeoutMs, settings: changedSettings(cluster.settings, change) };
     this.#options.store.putCluster(changed);
     return changed;
   }

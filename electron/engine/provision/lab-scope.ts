@@ -1,6 +1,7 @@
 /** The addresses and ports of a lab. Read before its removal, to check afterwards that they are free. */
 import { labStatus } from '../lab/lab.ts';
 import type { ResidueScope } from '../lab/residue.ts';
+import { portsOf } from '../store/records.ts';
 import type { FleetStore } from '../store/store.ts';
 
 /** The lab's SSH servers, and the nodes on its hosts. Throws FailureError if the lab cannot be read. */
@@ -15,8 +16,8 @@ export function placesOf(store: FleetStore): ResidueScope['ports'] {
   const members = labHosts.flatMap((host) => store.listMembersOnHost(host.hostId));
   return [
     ...labHosts.map(({ address, port }) => ({ address, port })),
-    ...members.flatMap(({ address, peerPort, clientPort }) =>
-      [peerPort, clientPort].map((port) => ({ address, port })),
+    ...members.flatMap((member) =>
+      portsOf(member, store.cluster(member.clusterId)).map((port) => ({ address: member.address, port })),
     ),
   ];
 }

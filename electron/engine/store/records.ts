@@ -1,5 +1,6 @@
 /** Records of the store: the wanted fleet. Uses the contract's schemas where they fit. */
 import { z } from 'zod';
+import { clusterSettingsSchema } from '../../../cluster-node/contract/cluster-settings.ts';
 import { type MemberAddress, memberAddressSchema } from '../../../cluster-node/contract/node-config.ts';
 import {
   clusterIdSchema,
@@ -45,6 +46,8 @@ export const storedClusterSchema = z.object({
   releaseVersion: z.string(),
   heartbeatMs: z.number().int(),
   electionTimeoutMs: z.number().int(),
+  /** Absent in clusters of older releases, which so keep their whole history. */
+  settings: clusterSettingsSchema.optional(),
   /** Which folders of a host it uses: see `hostPlace`. */
   place: placeSchema.default('home'),
   /**
@@ -95,6 +98,11 @@ export function addressOf({ memberSlot, nodeId, name, address, peerPort, clientP
 /** The member as it is in the cluster's log. */
 export function loggedOf(member: StoredMember): MemberAddress {
   return { ...addressOf(member), address: member.loggedAddress ?? member.address };
+}
+
+/** All ports on which the member's node listens. */
+export function portsOf({ peerPort, clientPort }: MemberAddress, { settings }: StoredCluster): number[] {
+  return [peerPort, clientPort, ...(settings?.listenMetrics ? [settings.listenMetrics.port] : [])];
 }
 
 /** Address for clients. */

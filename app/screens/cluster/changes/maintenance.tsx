@@ -2,6 +2,7 @@
 import type { ReactNode } from 'react';
 import { RENEW_CERTIFICATES_BEFORE_MS } from '../../../../electron/contract/certificates.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
+import { describeSettings } from '../../../../electron/contract/settings.ts';
 import { ask, useScreenDialog } from '../../../actions/requests.ts';
 import { useNow } from '../../../state/clock.ts';
 import { Card } from '../../../ui/card.tsx';
@@ -11,6 +12,7 @@ import { BackupDialog } from './backup-dialog.tsx';
 import { ExportKeysDialog } from './export-keys-dialog.tsx';
 import { RestartDialog } from './restart-dialog.tsx';
 import { RotateDialog } from './rotate-dialog.tsx';
+import { SettingsDialog } from './settings-dialog.tsx';
 import { TimeoutsDialog } from './timeouts-dialog.tsx';
 import { WorkRow } from './work-row.tsx';
 
@@ -19,6 +21,7 @@ const dialogs = {
   rotate: RotateDialog,
   backup: BackupDialog,
   timeouts: TimeoutsDialog,
+  settings: SettingsDialog,
   exportKeys: ExportKeysDialog,
 };
 
@@ -27,6 +30,7 @@ const dialogNames = [
   'rotate',
   'backup',
   'timeouts',
+  'settings',
   'exportKeys',
 ] as const satisfies (keyof typeof dialogs)[];
 
@@ -59,6 +63,11 @@ export function Maintenance({ cluster }: { cluster: ClusterView }) {
           title: 'Timeouts',
           verb: 'Change',
           said: `Heartbeat ${cluster.heartbeatMs} ms, election ${cluster.electionTimeoutMs} ms.`,
+        })}
+        {row('settings', {
+          title: 'Settings',
+          verb: 'Change',
+          said: `With ${describeSettings(cluster.settings)}.`,
         })}
         {row('exportKeys', {
           title: 'Export keys',

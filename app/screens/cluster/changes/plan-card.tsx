@@ -12,9 +12,9 @@ export function PlanCard({ cluster }: { cluster: ClusterView }) {
   const operations = useOperations().filter((each) => each.clusterId === clusterId);
   const others = operations.find(isRunning);
   const isFree = others === undefined;
-  // Plans again when the desired timeouts change and after each operation.
+  // Plans again when the desired timeouts or settings change and after each operation.
   const ended = operations.find((each) => !isRunning(each))?.operationId;
-  const occasion = `${heartbeatMs} ${electionTimeoutMs} ${ended}`;
+  const occasion = `${heartbeatMs} ${electionTimeoutMs} ${JSON.stringify(cluster.settings)} ${ended}`;
   const apply = useApply(isFree ? { clusterId } : null, { occasion });
   const { started, planned } = apply;
   const isBegun = started.operationId !== null;

@@ -1,8 +1,10 @@
 /** The form for a new cluster. Fields with good defaults are folded. */
 import { useState } from 'react';
 import type { HostView } from '../../../../electron/contract/model.ts';
+import { newClusterSettings } from '../../../../electron/contract/settings.ts';
 import { folderProblem, nameProblem } from '../../../actions/field-problems.ts';
 import { PortField } from '../../../actions/port-field.tsx';
+import { SettingsFields } from '../../../actions/settings-fields.tsx';
 import { TextField } from '../../../ui/field.tsx';
 import { Fold } from '../../../ui/fold.tsx';
 import { Segmented } from '../../../ui/segmented.tsx';
@@ -60,6 +62,13 @@ export function ClusterFormView({ form, hosts }: { form: ClusterForm; hosts: rea
             />
           </div>
         </div>
+      </Fold>
+      <Fold title="Compaction, quota and metrics" testId="settings-of-cluster">
+        <SettingsFields
+          before={newClusterSettings}
+          typed={fields.settings}
+          onChange={(settings) => set({ settings })}
+        />
       </Fold>
     </div>
   );

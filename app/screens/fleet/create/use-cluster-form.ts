@@ -2,6 +2,7 @@
 import { useState } from 'react';
 import type { ClusterRequest } from '../../../../electron/contract/clusters.ts';
 import { folderProblem, nameProblem, portProblem } from '../../../actions/field-problems.ts';
+import { settingsChangeOf, type TypedSettings } from '../../../actions/settings-fields.tsx';
 
 const blank = {
   name: '',
@@ -13,6 +14,7 @@ const blank = {
   folders: {} as Readonly<Record<string, string>>,
   peerPort: '',
   clientPort: '',
+  settings: {} as TypedSettings,
 };
 export type ClusterFields = typeof blank;
 
@@ -44,6 +46,8 @@ function requestOf(fields: ClusterFields): ClusterRequest | null {
     ...hostIds.map((hostId) => folderProblem(ofHost(hostId))),
   ];
   if (name === '' || hostIds.length === 0 || problems.some((problem) => problem !== null)) return null;
+  const settings = settingsChangeOf(fields.settings);
+  if (settings === null) return null;
   const chosen = hostIds.filter((hostId) => ofHost(hostId) !== '');
   return {
     name,
@@ -52,5 +56,6 @@ function requestOf(fields: ClusterFields): ClusterRequest | null {
     dataFolders: Object.fromEntries(chosen.map((hostId) => [hostId, ofHost(hostId)])),
     peerPort: peerPort === '' ? null : Number(peerPort),
     clientPort: clientPort === '' ? null : Number(clientPort),
+    settings,
   };
 }

@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { namedIn } from '../../../../cluster-node/contract/node-config.ts';
 import { nameSchema } from '../../../contract/model.ts';
+import { settingTexts } from '../../../contract/settings.ts';
 import { certificatesIn } from '../../certificates/certificates.ts';
 import { FailureError } from '../../failures/failure.ts';
 import { type ClusterRecord, fingerprintOf, type SignedRecord, verifyRecord } from '../record/cluster-record.ts';
@@ -202,6 +203,11 @@ function differencesOf(
     ['its port for clients', member.clientPort, own?.clientPort],
     ['its heartbeat', cluster.heartbeatMs, config?.heartbeatMs],
     ['its election timeout', cluster.electionTimeoutMs, config?.electionTimeoutMs],
+    ...Object.values(settingTexts).map(({ label, show }): [string, Shown, Shown] => [
+      `its ${label.toLowerCase()}`,
+      show(cluster.settings ?? {}),
+      config && show(config),
+    ]),
     ['its release', cluster.releaseVersion, node.releaseVersion],
     ['its runtime', cluster.runtimeVersion, node.runtimeVersion],
   ];

@@ -24,11 +24,13 @@ import { dataDirOf, desiredOfHost, type NodeKeyFiles, type SeedFile } from '../p
 import { unfitness } from '../plan/fitness.ts';
 import { type GoneInput, goneFromHost } from '../plan/gone.ts';
 import { type HostStep, planHost } from '../plan/host-plan.ts';
+import { metricsPortProblem } from '../plan/metrics-port.ts';
 import { type KnownOfHost, type ObservedHost, parseObserved } from '../plan/observed-host.ts';
 import { obstacleIn } from '../plan/obstacles.ts';
 import type { Resource } from '../plan/resources.ts';
 import { keptFolders } from './capture.ts';
 import { type KnownDigest, observeScript } from './observe-script.ts';
+import { memberPortsAt } from './planned-host.ts';
 import type { Shipping } from './shipped-files.ts';
 
 export interface LookParts {
@@ -116,11 +118,12 @@ export async function lookAtHost(
   const desired = isGone ? goneFromHost({ ...gone, observed }) : asked;
   const steps = planHost(desired, observed);
   const at = { place, home: gathered.facts.home, clusterId: wish.cluster.clusterId, nodeId: wish.member.nodeId };
+  const isRunning = observed.services.get(wish.member.nodeId)?.hasProcess === true;
   const problem =
     obstacleIn({ ...at, dataDir: dataDirOf(input), desired, observed }) ??
     (isGone
       ? null
-      : unfitness({
+      : (unfitness({
           place: place.name,
           gathered,
           observed,
@@ -128,10 +131,17 @@ export async function lookAtHost(
           disk,
           dataFolder: wish.member.dataFolder,
           member: wish.member,
-          isRunning: observed.services.get(wish.member.nodeId)?.hasProcess === true,
+          isRunning,
           hasData: observed.filled.has(dataDirOf(input)),
           names: { cluster: wish.cluster.name, node: wish.member.name, host: wish.host.name },
-        }));
+        }) ??
+        metricsPortProblem({
+          ...wish,
+          listeners: gathered.listeners,
+          memberPorts: memberPortsAt(parts.store, wish.member.address),
+          sharesNetwork: wish.cluster.origin === 'lab' && wish.members.length > 1,
+          runningConfig: isRunning ? (observed.contents.get(place.node(wish.member.nodeId).config) ?? '') : null,
+        })));
   return {
     place,
     gathered,

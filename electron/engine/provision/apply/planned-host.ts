@@ -1,6 +1,6 @@
 /** A host with its last facts, and the ports that a node would get there. */
 import type { Hosts } from '../../hosts/hosts.ts';
-import type { StoredHost } from '../../store/records.ts';
+import { portsOf, type StoredHost } from '../../store/records.ts';
 import type { FleetStore } from '../../store/store.ts';
 import { DEFAULT_CLIENT_PORT, DEFAULT_PEER_PORT, type PlannedHost } from '../plan/cluster-plan.ts';
 import { freeLabPorts } from './free-ports.ts';
@@ -42,11 +42,11 @@ async function portsFor(
 }
 
 /** Ports of all clusters' members at this address. */
-function memberPortsAt(store: FleetStore, address: string): { port: number; cluster: string }[] {
+export function memberPortsAt(store: FleetStore, address: string): { port: number; cluster: string }[] {
   return store.listClusters().flatMap((cluster) =>
     store
       .listMembers(cluster.clusterId)
       .filter((member) => member.address === address)
-      .flatMap((member) => [member.peerPort, member.clientPort].map((port) => ({ port, cluster: cluster.name }))),
+      .flatMap((member) => portsOf(member, cluster).map((port) => ({ port, cluster: cluster.name }))),
   );
 }

@@ -2,6 +2,7 @@
  * Plans a new cluster and finds what prevents it, from known facts and without contacting the hosts. Used for the
  * preview and, with new facts, for the creation itself.
  */
+import { type ClusterSettings, metricsListenerOf } from '../../../../cluster-node/contract/cluster-settings.ts';
 import { hostPlace } from '../../../../cluster-node/contract/host-layout.ts';
 import type { ClusterPlan } from '../../../contract/clusters.ts';
 import type { HostView } from '../../../contract/model.ts';
@@ -41,6 +42,7 @@ export interface ClusterPlanInput {
   /** Names of existing clusters. */
   readonly takenNames: readonly string[];
   readonly place: 'home' | 'system';
+  readonly settings?: ClusterSettings;
   readonly runtimeVersion: string;
   readonly releaseVersion: string;
 }
@@ -79,8 +81,13 @@ function putsOf(input: ClusterPlanInput): string[] {
     `${host.view.name}: the Node ${input.runtimeVersion} runtime in ${place.runtime(input.runtimeVersion)}`,
     `${host.view.name}: the node program ${input.releaseVersion} in ${place.release(input.releaseVersion)}`,
     `${host.view.name}: node-${at + 1} with its configuration, certificates${isHome ? ', log and data' : ''} in ${place.nodesDir}/`,
-    `${host.view.name}: ${isHome ? 'one supervisor and one node process' : 'one systemd unit'}, listening on ${host.view.address} ports ${host.peerPort} (peers) and ${host.clientPort} (clients)`,
+    `${host.view.name}: ${isHome ? 'one supervisor and one node process' : 'one systemd unit'}, listening on ${host.view.address} ports ${host.peerPort} (peers) and ${host.clientPort} (clients)${alsoListening(input, host)}`,
   ]);
+}
+
+function alsoListening({ settings }: ClusterPlanInput, { view }: PlannedHost): string {
+  const metrics = metricsListenerOf(settings, view.address);
+  return metrics === null ? '' : `, and on ${metrics.address} port ${metrics.port} (metrics, without certificates)`;
 }
 
 function refusalsOfWhole(input: ClusterPlanInput): string[] {

@@ -1,4 +1,5 @@
 /** Lists everything that a host needs for one node, from the first folder to the running service. */
+import type { ClusterSettings } from '../../../../cluster-node/contract/cluster-settings.ts';
 import {
   dataDirOn,
   type HostPlace,
@@ -23,6 +24,7 @@ export interface DesiredInput {
     readonly releaseVersion: string;
     readonly heartbeatMs: number;
     readonly electionTimeoutMs: number;
+    readonly settings?: ClusterSettings | undefined;
   };
   readonly member: MemberAddress;
   /** The cluster's first voters. */
@@ -233,6 +235,7 @@ function nodeConfigOf(input: DesiredInput): NodeConfig {
     },
     heartbeatMs: cluster.heartbeatMs,
     electionTimeoutMs: cluster.electionTimeoutMs,
+    ...cluster.settings,
   });
 }
 

@@ -3,6 +3,7 @@
  * steps. Pure.
  */
 import { z } from 'zod';
+import { clusterSettingsSchema } from '../../../../cluster-node/contract/cluster-settings.ts';
 import {
   clusterIdSchema,
   folderSchema,
@@ -31,6 +32,7 @@ export const clusterDraftSchema = z.object({
   name: nameSchema,
   clusterId: clusterIdSchema,
   place: placeSchema,
+  settings: clusterSettingsSchema.optional(),
   members: z.array(
     z.object({
       hostId: hostIdSchema,

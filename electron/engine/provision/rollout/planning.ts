@@ -4,6 +4,7 @@
  */
 import { DEFAULT_ELECTION_TIMEOUT_MS, DEFAULT_HEARTBEAT_MS } from '../../../../cluster-node/contract/node-config.ts';
 import type { ClusterPlan } from '../../../contract/clusters.ts';
+import { changedSettings, newClusterSettings, type SettingsChange } from '../../../contract/settings.ts';
 import type { NodePort } from '../../actions/node-port.ts';
 import { type CertificateDates, certificateWarnings } from '../../certificates/certificate-dates.ts';
 import type { ClusterKeys } from '../../certificates/cluster-keys.ts';
@@ -39,6 +40,7 @@ export interface ClusterRequest {
   readonly place: 'home' | 'system';
   /** Keyed by host id. */
   readonly dataFolders: Readonly<Record<string, string>>;
+  readonly settings?: SettingsChange | undefined;
 }
 
 export interface PlanningOptions extends LookParts {
@@ -153,6 +155,7 @@ export class Planning {
       name: request.name,
       hosts: planned,
       place: request.place,
+      settings: changedSettings(newClusterSettings, request.settings),
       takenNames: store.listClusters().map((cluster) => cluster.name),
       runtimeVersion: resources.runtimeVersion,
       releaseVersion: resources.nodeBundleVersion,
@@ -184,6 +187,7 @@ export class Planning {
       name: request.name,
       clusterId: isFree ? before.clusterId : newId('c'),
       place: request.place,
+      settings: changedSettings(newClusterSettings, request.settings),
       members: judged.members.map(({ hostId, nodeName, address, peerPort, clientPort }) => ({
         hostId,
         nodeId: nodeIdOf(hostId),
@@ -211,6 +215,7 @@ export class Planning {
       releaseVersion: '',
       heartbeatMs: DEFAULT_HEARTBEAT_MS,
       electionTimeoutMs: DEFAULT_ELECTION_TIMEOUT_MS,
+      settings: draft.settings ?? {},
       place,
       founders: [],
     });

@@ -1,0 +1,46 @@
+/** The fields for the settings of a new or existing cluster. */
+import {
+  type ClusterSettings,
+  readSetting,
+  type SettingName,
+  type SettingsChange,
+  settingNames,
+  settingTexts,
+} from '../../electron/contract/settings.ts';
+import { TextField } from '../ui/field.tsx';
+
+/** Texts of the fields that were edited. */
+export type TypedSettings = Readonly<Partial<Record<SettingName, string>>>;
+
+/** null: a field is invalid. */
+export function settingsChangeOf(typed: TypedSettings): SettingsChange | null {
+  const changes = settingNames.map((name) => (typed[name] === undefined ? {} : readSetting(name, typed[name])));
+  return changes.includes(null) ? null : Object.assign({}, ...changes);
+}
+
+interface SettingsFieldsProps {
+  readonly before: ClusterSettings;
+  readonly typed: TypedSettings;
+  readonly onChange: (typed: TypedSettings) => void;
+}
+
+export function SettingsFields({ before, typed, onChange }: SettingsFieldsProps) {
+  return (
+    <div className="grid grid-cols-2 gap-3">
+      {settingNames.map((name) => {
+        const { label, meaning, forms, show } = settingTexts[name];
+        const text = typed[name] ?? show(before);
+        return (
+          <TextField
+            key={name}
+            label={label}
+            hint={`${meaning}: ${forms}`}
+            problem={readSetting(name, text) === null ? `give ${forms}` : null}
+            value={text}
+            onChange={(event) => onChange({ ...typed, [name]: event.target.value })}
+          />
+        );
+      })}
+    </div>
+  );
+}

@@ -1,0 +1,46 @@
+/** `synod cluster configure`. */
+import type { Command } from 'commander';
+import { describeSettings } from '../../contract/settings.ts';
+import { type GlobalOptions, note, printResult, UsageError, withEngine } from '../context.ts';
+import { findCluster } from '../find.ts';
+import { addSettingOptions, type SettingOptions, settingsChangeOf } from '../setting-options.ts';
+import { resolveStateDir } from '../state-dir.ts';
+import { wholeNumber } from './lab.ts';
+
+interface ConfigureOptions extends SettingOptions {
+  readonly heartbeat?: number;
+  readonly electionTimeout?: number;
+}
+
+export function addConfigureCommand(program: Command, cluster: Command): void {
+  const command = cluster
+    .command('configure')
+    .argument('<cluster>')
+    .description('change timeouts and settings; `cluster plan` and `cluster apply` change the nodes')
+    .option('--heartbeat <ms>', 'how often the leader contacts the other nodes', wholeNumber(5, 10_000))
+    .option(
+      '--election-timeout <ms>',
+      'how long the leader may be silent before the others elect a new one',
+      wholeNumber(20, 60_000),
+    );
+  addSettingOptions(command).action(async (name: string, given: ConfigureOptions) => {
+    await withEngine(resolveStateDir(program.opts<GlobalOptions>().state), async (client) => {
+      const found = findCluster(await client.fleet.get(), name);
+      if (Object.keys(given).length === 0)
+        throw new UsageError(`give at least one option. ${name} has ${describeSettings(found.settings)}`);
+      const chosen = await client.clusters.configure({
+        clusterId: found.clusterId,
+        heartbeatMs: given.heartbeat ?? found.heartbeatMs,
+        electionTimeoutMs: given.electionTimeout ?? found.electionTimeoutMs,
+        settings: settingsChangeOf(given),
+      });
+      const timeouts = `heartbeat ${chosen.heartbeatMs} ms, election timeout ${chosen.electionTimeoutMs} ms`;
+      printResult(
+        program.opts(),
+        { ok: true, ...chosen },
+        () => `Saved for ${name}: ${timeouts}, ${describeSettings(chosen.settings)}. No node was changed yet.`,
+      );
+      note(`To see the changes: synod cluster plan ${name}`);
+    });
+  });
+}

@@ -1,0 +1,38 @@
+import { expect, test } from 'vitest';
+import { changedSettings, newClusterSettings, readSetting, settingTexts } from './settings.ts';
+
+test.for([
+  ['autoCompaction', 'periodic:90m', { mode: 'periodic', retentionMs: 5_400_000 }, 'periodic:90m'],
+  ['autoCompaction', ' 24 h\r', { mode: 'periodic', retentionMs: 86_400_000 }, 'periodic:1d'],
+  ['autoCompaction', 'revision:1000', { mode: 'revision', revisions: 1000 }, 'revision:1000'],
+  ['autoCompaction', 'Off', null, 'off'],
+  ['quotaBytes', '1.5 GiB', 1_610_612_736, '1536MiB'],
+  ['quotaBytes', '8589934592', 8_589_934_592, '8GiB'],
+  ['quotaBytes', '2gb', 2e9, '2GB'],
+  ['quotaBytes', 'auto', null, 'auto'],
+  ['watchProgressMs', '5s', 5000, '5s'],
+  ['watchProgressMs', '600s', null, '10m'],
+  ['listenMetrics', '2381', { port: 2381 }, '2381'],
+  ['listenMetrics', 'http://127.0.0.1:2381', { address: '127.0.0.1', port: 2381 }, '127.0.0.1:2381'],
+  ['listenMetrics', '[::]:2381', { address: '::', port: 2381 }, '[::]:2381'],
+] as const)('%s: reads %j, and reads what it shows', ([name, text, value, shown]) => {
+  const change = readSetting(name, text);
+  expect(change).toStrictEqual({ [name]: value });
+  expect(settingTexts[name].show(changedSettings({}, change ?? {}))).toBe(shown);
+  expect(readSetting(name, shown)).toStrictEqual(change);
+});
+
+test.for([
+  ['autoCompaction', ['', '1000', 'periodic', 'periodic:0s', 'revision:0', 'revision:1h', '366d']],
+  ['quotaBytes', ['2', '-1GiB', '1,5GiB', '1constructor', '9'.repeat(30)]],
+  ['watchProgressMs', ['5', '1ms', '25d']],
+  ['listenMetrics', ['80', '65536', '192.0.2.1:2381', 'https://127.0.0.1:2381']],
+] as const)('%s: refuses what is unclear or out of range', ([name, texts]) => {
+  expect(texts.filter((text) => readSetting(name, text) !== null)).toEqual([]);
+});
+
+test('a change keeps the settings that it does not name', () => {
+  const settings = changedSettings(newClusterSettings, { quotaBytes: 2e9, autoCompaction: undefined });
+  expect(settings).toStrictEqual({ ...newClusterSettings, quotaBytes: 2e9 });
+  expect(changedSettings(settings, { autoCompaction: null })).toStrictEqual({ quotaBytes: 2e9 });
+});

@@ -1,0 +1,122 @@
+/** A cluster's settings as people read and type them, in the console and on the command line, and changes to them. */
+import * as z from 'zod';
+import {
+  type ClusterSettings,
+  clusterSettingsSchema,
+  DEFAULT_WATCH_PROGRESS_MS,
+  listenAddresses,
+} from '../../cluster-node/contract/cluster-settings.ts';
+
+export { type ClusterSettings, newClusterSettings } from '../../cluster-node/contract/cluster-settings.ts';
+
+const { shape } = clusterSettingsSchema;
+
+/** An absent setting stays as it is, and null removes it. */
+export const settingsChangeSchema = z.strictObject({
+  autoCompaction: shape.autoCompaction.nullish(),
+  quotaBytes: shape.quotaBytes.nullish(),
+  watchProgressMs: shape.watchProgressMs.nullish(),
+  listenMetrics: shape.listenMetrics.nullish(),
+});
+export type SettingsChange = z.infer<typeof settingsChangeSchema>;
+
+export function changedSettings(before: ClusterSettings = {}, change: SettingsChange = {}): ClusterSettings {
+  const entries = settingNames.map((name) => [name, change[name] === undefined ? before[name] : change[name]]);
+  return clusterSettingsSchema.parse(Object.fromEntries(entries.filter(([, value]) => value != null)));
+}
+
+/** An amount is shown in the first unit that divides it. */
+type Units = Readonly<Record<string, number>>;
+const times: Units = { d: 86_400_000, h: 3_600_000, m: 60_000, s: 1000, ms: 1 };
+const sizes: Units = { GiB: 2 ** 30, MiB: 2 ** 20, GB: 1e9, MB: 1e6, '': 1 };
+
+interface SettingText {
+  readonly label: string;
+  readonly meaning: string;
+  /** What may be typed. */
+  readonly forms: string;
+  /** Gets lower-case text without spaces. The schema checks the result. */
+  readonly read: (text: string) => unknown;
+  readonly show: (settings: ClusterSettings) => string;
+}
+
+export type SettingName = keyof ClusterSettings;
+export const settingNames = clusterSettingsSchema.keyof().options;
+
+export const settingTexts: Readonly<Record<SettingName, SettingText>> = {
+  autoCompaction: {
+    label: 'Automatic compaction',
+    meaning: 'how much history is kept',
+    forms: 'periodic:1h (1s to 365d), revision:10000, or off',
+    read: (text) => {
+      if (text === 'off') return null;
+      const revisions = /^revision:(\d+)$/.exec(text)?.[1];
+      if (revisions !== undefined) return { mode: 'revision', revisions: Number(revisions) };
+      return { mode: 'periodic', retentionMs: readAmount(text.replace(/^periodic:/, ''), times) };
+    },
+    show: ({ autoCompaction: rule }) => {
+      if (rule === undefined) return 'off';
+      return `${rule.mode}:${rule.mode === 'periodic' ? showAmount(rule.retentionMs, times) : rule.revisions}`;
+    },
+  },
+  quotaBytes: {
+    label: 'Quota',
+    meaning: 'most memory for keys and their history',
+    forms: 'a size such as 2GiB (at least 8MiB), or auto for what the host can spare',
+    read: (text) => (text === 'auto' ? null : readAmount(text, sizes)),
+    show: ({ quotaBytes }) => (quotaBytes === undefined ? 'auto' : showAmount(quotaBytes, sizes)),
+  },
+  watchProgressMs: {
+    label: 'Watch progress',
+    meaning: 'how often idle watchers are told the revision',
+    forms: 'a time from 100ms to 1d, such as 5s for Kubernetes',
+    read: (text) => {
+      const milliseconds = readAmount(text, times);
+      return milliseconds === DEFAULT_WATCH_PROGRESS_MS ? null : milliseconds;
+    },
+    show: ({ watchProgressMs = DEFAULT_WATCH_PROGRESS_MS }) => showAmount(watchProgressMs, times),
+  },
+  listenMetrics: {
+    label: 'Metrics port',
+    meaning: 'serves health and metrics without certificates',
+    forms: `a port from 1024, ADDRESS:PORT (${listenAddresses.map(bracketed).join(', ')}), or off`,
+    read: (text) => {
+      if (text === 'off') return null;
+      const [, address, port] = /^(?:http:\/\/)?(?:\[?([\d.:]+)\]?:)?(\d+)$/.exec(text) ?? [];
+      return { ...(address !== undefined && { address }), port: Number(port) };
+    },
+    show: ({ listenMetrics: at }) => {
+      if (at === undefined) return 'off';
+      return at.address === undefined ? String(at.port) : `${bracketed(at.address)}:${at.port}`;
+    },
+  },
+};
+
+/** The change that the text asks for. null: the text has none of the setting's `forms`. */
+export function readSetting(name: SettingName, text: string): SettingsChange | null {
+  const value = settingTexts[name].read(text.replace(/\s/g, '').toLowerCase());
+  return settingsChangeSchema.safeParse({ [name]: value }).data ?? null;
+}
+
+/** Such as "automatic compaction periodic:1h, quota auto, …". */
+export function describeSettings(settings: ClusterSettings = {}): string {
+  return Object.values(settingTexts)
+    .map(({ label, show }) => `${label.toLowerCase()} ${show(settings)}`)
+    .join(', ');
+}
+
+/** NaN: the text is not a number with one of the units. */
+function readAmount(text: string, units: Units): number {
+  const [, number, unit] = /^(\d+(?:\.\d+)?)([a-z]*)$/.exec(text) ?? [];
+  const [, factor = Number.NaN] = Object.entries(units).find(([name]) => name.toLowerCase() === unit) ?? [];
+  return Math.round(Number(number) * factor);
+}
+
+function showAmount(amount: number, units: Units): string {
+  const [unit = '', factor = 1] = Object.entries(units).find(([, size]) => amount % size === 0) ?? [];
+  return `${amount / factor}${unit}`;
+}
+
+function bracketed(address: string): string {
+  return address.includes(':') ? `[${address}]` : address;
+}

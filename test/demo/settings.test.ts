@@ -1,0 +1,60 @@
+/** A cluster's settings go from the command line to real nodes and to the record on their hosts. */
+import { globSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, expect, test } from 'vitest';
+import { listenOn } from '../../cluster-node/net/listen.ts';
+import { labRootFor } from '../../electron/engine/lab/lab-place.ts';
+import { readLabState } from '../../electron/engine/lab/lab-state.ts';
+import { freePorts } from '../fixtures/free-ports.ts';
+import { until } from '../fixtures/until.ts';
+import { startSynod } from './synod.ts';
+
+const place = mkdtempSync(join(tmpdir(), 'sy-set-'));
+const state = join(place, 'state');
+const foreign = createServer();
+
+async function run(line: string, code = 0): Promise<string> {
+  const command = startSynod(['--state', state, '--json', ...line.split(' ')]);
+  const result = JSON.stringify(await command.firstObject);
+  expect(await command.exited, `${line}: ${result} ${command.said()}`).toBe(code);
+  return result;
+}
+
+afterAll(async () => {
+  foreign.close();
+  await run('lab down --yes');
+  rmSync(place, { recursive: true });
+}, 60_000);
+
+test('settings are created, checked, changed and removed', { timeout: 240_000 }, async () => {
+  await run('lab up --hosts 1');
+  const { address, home } = (await readLabState(labRootFor(state)))!.hosts[0]!;
+  const [port = 0, taken = 0] = await freePorts(2);
+  await listenOn(foreign, { host: address, port: taken });
+  const onHost = (pattern: string) => JSON.parse(readFileSync(globSync(join(home, '.synod', pattern))[0]!, 'utf8'));
+  const metrics = async () => (await fetch(`http://${address}:${port}/metrics`)).text();
+
+  await run(`cluster create orders --hosts host-1 --quota 16MiB --watch-progress 5s --listen-metrics ${port}`);
+  const settings = {
+    autoCompaction: { mode: 'periodic', retentionMs: 3_600_000 },
+    quotaBytes: 16 << 20,
+    watchProgressMs: 5000,
+    listenMetrics: { port },
+  };
+  expect(onHost('nodes/*/config.json')).toMatchObject(settings);
+  expect(onHost('clusters/*.json').cluster.settings).toEqual(settings);
+  await until('the quota', async () => (await metrics()).includes('etcd_server_quota_backend_bytes 16777216'));
+  await run('cluster plan orders --quota 16MiB');
+  expect(await run('cluster plan orders --quota 1GiB', 64)).toContain('cluster configure orders --quota 1GiB');
+
+  await run(`cluster configure orders --listen-metrics ${taken}`);
+  expect(await run('cluster plan orders', 3)).toContain(`port ${taken} of ${address} is in use`);
+
+  await run('cluster configure orders --listen-metrics off --auto-compaction off --quota auto');
+  await run('cluster apply orders --yes');
+  expect(onHost('clusters/*.json').cluster.settings).toEqual({ watchProgressMs: 5000 });
+  expect(Object.keys(onHost('nodes/*/config.json')).filter((name) => name in settings)).toEqual(['watchProgressMs']);
+  await expect(metrics()).rejects.toThrow();
+});
