@@ -1,7 +1,7 @@
 /**
  * Takes away what a compaction left behind. A compaction counts at once, because readers look at `compactedUpTo`; the memory
  * comes back afterwards, in steps that look at a bounded number of versions: a first pass over all keys drops versions, and where that
- * left holes in the slabs a second one moves what stands between them. Nobody can tell how far it has come.
+ * left holes in the slabs further ones move what stands between them. Nobody can tell how far it has come.
  */
 import type { KeyText, MapEntry, OrderedMap } from './ordered-map.ts';
 import { NO_VERSION, type VersionRef, type Versions } from './versions.ts';
@@ -21,6 +21,8 @@ export class Sweeper {
   /** What a compaction at this revision drops has been taken away, but for the pass under way. */
   #sweptUpTo = -1;
   #pass: 'none' | 'dropping' | 'moving' = 'none';
+  /** The last pass moved versions, and may have left more to move. */
+  #hasMoved = false;
   #walk: (() => MapEntry<VersionRef> | null) | null = null;
   #place: Place | null = null;
 
@@ -32,16 +34,24 @@ export class Sweeper {
   /** Looks at up to `maxVersions` versions; true while there is more to do. `horizon`: nobody reads below this revision. */
   step(horizon: number, maxVersions: number): boolean {
     for (let left = maxVersions; left > 0; left--) {
-      if (this.#pass === 'none') {
-        if (horizon <= this.#sweptUpTo) return false;
-        this.#sweptUpTo = horizon;
-        this.#begin('dropping');
-      }
+      if (this.#pass === 'none' && !this.#beginNext(horizon)) return false;
       this.#place ??= this.#nextKey();
       if (this.#place === null) this.#endPass();
       else this.#place = this.#pass === 'dropping' ? this.#drop(this.#place) : this.#move(this.#place);
     }
-    return this.#pass !== 'none' || horizon > this.#sweptUpTo;
+    return this.#pass !== 'none' || this.#beginNext(horizon);
+  }
+
+  /** False: there is nothing to do now. */
+  #beginNext(horizon: number): boolean {
+    if (horizon > this.#sweptUpTo) {
+      this.#sweptUpTo = horizon;
+      this.#begin('dropping');
+    } else if (this.#hasMoved && !this.#versions.isHeldBack) {
+      this.#hasMoved = false;
+      if (this.#versions.chooseSlabsToEmpty()) this.#begin('moving');
+    }
+    return this.#pass !== 'none';
   }
 
   #begin(pass: 'dropping' | 'moving'): void {
@@ -50,7 +60,8 @@ export class Sweeper {
   }
 
   #endPass(): void {
-    if (this.#pass === 'dropping' && this.#versions.isScattered) this.#begin('moving');
+    this.#hasMoved = this.#pass === 'moving';
+    if (this.#pass === 'dropping' && this.#versions.chooseSlabsToEmpty()) this.#begin('moving');
     else this.#pass = 'none';
   }
 

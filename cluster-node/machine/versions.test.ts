@@ -114,3 +114,52 @@ test('large values have slabs of their own, which go with them', () => {
   expect(store.held.versionBytes).toBeLessThan(500_000 + SLAB_BYTES + 200);
   expect(read(store)).toEqual(['large: 500000 lar', 'small: 10 sma']);
 });
+
+test('deleting every third key frees memory, and needs little more meanwhile', () => {
+  const store = new Store();
+  for (let number = 0; number < 18_000; number++) put(store, `${number % 3} ${(number * 7919) % 18_000}`, 1000);
+  store.deleteRange({ key: Buffer.from('0'), rangeEnd: Buffer.from('1') });
+  store.compact(store.commit());
+  const before = read(store);
+  const full = store.held.versionBytes;
+  let highest = full;
+  while (store.sweep(100)) highest = Math.max(highest, store.held.versionBytes);
+  expect(highest / full).toBeLessThan(1.16);
+  expect(store.held.versionBytes / full).toBeLessThan(0.8);
+  expect(read(store)).toEqual(before);
+});
+
+test('versions read the same on both sides of each limit of the short head', () => {
+  const sizes = [
+    [1, 0],
+    [1, 32_766],
+    [1, 32_768],
+    [32_767, 0],
+    [70_000, 70_000],
+  ] as const;
+  for (const [keyBytes, valueBytes] of sizes)
+    for (const lease of [0n, -1n, 1n << 32n]) {
+      const store = new Store();
+      store.restoreState({ revision: 2 ** 32 - 3, compactedUpTo: -1, hash: 0, storedBytes: 0 });
+      store.leases.grant({ id: lease, ttl: 1, renewedAt: 1 });
+      const change = { key: Buffer.alloc(keyBytes, 'key'), value: Buffer.alloc(valueBytes, 'value'), lease };
+      for (const version of [1n, 2n, 3n, 4n]) {
+        store.put(change);
+        const modRevision = BigInt(store.commit());
+        const ref = store.latest(change.key);
+        const { key, value, ...numbers } = store.versions.pair(ref);
+        expect(numbers).toEqual({ createRevision: 2n ** 32n - 2n, modRevision, version, lease });
+        expect([change.key.equals(key), change.value.equals(value), store.versions.hasLease(ref)]).toEqual([
+          true,
+          true,
+          lease !== 0n,
+        ]);
+      }
+    }
+});
+
+test('a small version costs 24 bytes besides key and value', () => {
+  const store = new Store();
+  put(store, 'sixteen letters.', 256);
+  expect(store.held.versionBytes - store.held.unusedBytes).toBe(24 + 16 + 256);
+});

@@ -3,13 +3,17 @@
  * slab of 256 KiB, and is named by the number that says where it stands: whatever a million versions come to, the garbage collector has
  * nothing to do with them. Numbers are little-endian, a record begins at a multiple of eight.
  *
- *   bytes 0-7     revision of the transaction that made it
- *   bytes 8-15    revision that created the key's present life; 0 for a deletion
- *   bytes 16-23   changes in the key's present life; 0 for a deletion
- *   bytes 24-31   the version before this one
- *   bytes 32-39   lease
- *   bytes 40-47   lengths of key and value
- *   bytes 48-     key, then value; a deletion has neither: whoever comes to it knows the key
+ * A record is a head, the key, and the value. A deletion has only a head, with 0 as its create revision and version. The
+ * short head serves versions without a lease whose numbers fit into it.
+ *
+ *                                                 bytes of the short head    of the long head
+ *   the version before this one                   0-7                        0-7
+ *   length of the key                             8-9                        8-11, with the bit LONG
+ *   length of the value                           10-11                      12-15
+ *   revision of the transaction that made it      12-15                      24-31
+ *   revision that created the key's present life  16-19                      32-39
+ *   changes in the key's present life             20-23                      40-47
+ *   lease                                                                    16-23
  */
 import type { KeyValue } from '../contract/etcd/kv.ts';
 
@@ -18,25 +22,38 @@ export type VersionRef = number;
 /** What stands before the first version of a key, and before the last that a compaction kept. */
 export const NO_VERSION: VersionRef = 0;
 
-const CREATE_REVISION = 8;
-const VERSION = 16;
-const PREVIOUS = 24;
-const LEASE = 32;
-const KEY_BYTES = 40;
-const VALUE_BYTES = 44;
-const HEAD_BYTES = 48;
+const PREVIOUS = 0;
+const KEY_BYTES = 8;
+const SHORT_VALUE_BYTES = 10;
+const LONG_VALUE_BYTES = 12;
+const LEASE = 16;
+/** Offsets of the three counters in the short head. In the long head they are twice as far. */
+const REVISION = 12;
+const CREATE_REVISION = 16;
+const VERSION = 20;
+const SHORT_HEAD_BYTES = 24;
+const LONG_HEAD_BYTES = 48;
+/** The highest bit of bytes 8-11. Lengths in a short head are too small to set it. */
+const LONG = 2 ** 31;
+const MAX_SHORT_LENGTH = 2 ** 15 - 1;
+/** The other two counters are never above the revision. */
+const MAX_SHORT_REVISION = 2 ** 32 - 1;
 
 const ALIGNMENT = 8;
 const SLAB_BYTES = 256 * 1024;
 const PLACES_PER_SLAB = SLAB_BYTES / ALIGNMENT;
 /** What is larger gets a slab of its own, so that the rest of a slab is never much. */
 const MAX_SHARED_BYTES = SLAB_BYTES / 8;
+/** Gaps are closed when they exceed this share of all slabs. One pass copies at most this share, too. */
+const GAP_RATIO = 1 / 8;
 
 interface Slab {
   readonly bytes: Buffer;
   readonly numbers: DataView;
   /** Bytes of it that versions still use. */
   usedBytes: number;
+  /** Its versions are being moved to other slabs. */
+  isLeaving: boolean;
 }
 
 /** A version that is to be held. */
@@ -77,18 +94,26 @@ export class Versions {
 
   /** Copies the bytes. Nothing stands before it yet. */
   add({ revision, createRevision, version, lease, key, value }: NewVersion): VersionRef {
-    const ref = this.#room(recordBytes(key.length, value.length));
+    const length = key.length + value.length;
+    const isShort = lease === 0n && revision <= MAX_SHORT_REVISION && length <= MAX_SHORT_LENGTH;
+    const headBytes = isShort ? SHORT_HEAD_BYTES : LONG_HEAD_BYTES;
+    const ref = this.#room(aligned(headBytes + length));
     const { bytes, numbers } = this.#slabOf(ref);
     const at = offsetOf(ref);
-    numbers.setFloat64(at, revision, true);
-    numbers.setFloat64(at + CREATE_REVISION, createRevision, true);
-    numbers.setFloat64(at + VERSION, version, true);
     numbers.setFloat64(at + PREVIOUS, NO_VERSION, true);
-    numbers.setBigInt64(at + LEASE, lease, true);
-    numbers.setUint32(at + KEY_BYTES, key.length, true);
-    numbers.setUint32(at + VALUE_BYTES, value.length, true);
-    bytes.set(key, at + HEAD_BYTES);
-    bytes.set(value, at + HEAD_BYTES + key.length);
+    if (isShort) {
+      numbers.setUint16(at + KEY_BYTES, key.length, true);
+      numbers.setUint16(at + SHORT_VALUE_BYTES, value.length, true);
+    } else {
+      numbers.setUint32(at + KEY_BYTES, LONG + key.length, true);
+      numbers.setUint32(at + LONG_VALUE_BYTES, value.length, true);
+      numbers.setBigInt64(at + LEASE, lease, true);
+    }
+    this.#setCounter(ref, REVISION, revision);
+    this.#setCounter(ref, CREATE_REVISION, createRevision);
+    this.#setCounter(ref, VERSION, version);
+    bytes.set(key, at + headBytes);
+    bytes.set(value, at + headBytes + key.length);
     return ref;
   }
 
@@ -99,7 +124,7 @@ export class Versions {
   /** The version is needed no more, and `ref` is no name any longer. */
   drop(ref: VersionRef): void {
     const slab = this.#slabOf(ref);
-    const bytes = recordBytes(this.keyBytes(ref), this.valueBytes(ref));
+    const bytes = this.#recordBytes(ref);
     slab.usedBytes -= bytes;
     this.#usedBytes -= bytes;
     this.count -= 1;
@@ -110,9 +135,30 @@ export class Versions {
     return this.slabBytes - this.#usedBytes;
   }
 
-  /** More than half of what the slabs take is unused: moving the scattered versions gives memory back. */
-  get isScattered(): boolean {
-    return this.slabBytes > 2 * this.#usedBytes + 2 * SLAB_BYTES;
+  /** Empty slabs wait for a reader to close. */
+  get isHeldBack(): boolean {
+    return this.#emptySlabs.length > 0;
+  }
+
+  /**
+   * Marks the emptiest slabs for `shouldMove`; false when the gaps are not worth it. A slab is freed only with its last
+   * version, so moving everything at once would need much memory just when there is least.
+   */
+  chooseSlabsToEmpty(): boolean {
+    const filling = this.#slabs[this.#filling];
+    const sparse = this.#slabs
+      .filter((slab) => slab !== null)
+      .filter(
+        (slab) => slab !== filling && slab.usedBytes > 0 && slab.bytes.length - slab.usedBytes > MAX_SHARED_BYTES,
+      );
+    const gapBytes = sparse.reduce((sum, slab) => sum + SLAB_BYTES - slab.usedBytes, 0);
+    if (gapBytes <= this.slabBytes * GAP_RATIO) return false;
+    let allowedBytes = Math.max(this.slabBytes * GAP_RATIO, SLAB_BYTES);
+    for (const slab of sparse.sort((left, right) => left.usedBytes - right.usedBytes)) {
+      allowedBytes -= slab.usedBytes;
+      slab.isLeaving = allowedBytes >= 0;
+    }
+    return true;
   }
 
   /** From now on what is dropped can still be read, until `closeReader` is given the same number. */
@@ -127,15 +173,13 @@ export class Versions {
     this.#freeSlabs();
   }
 
-  /** Most of its slab is unused: where it is moved, the slab can go. */
   shouldMove(ref: VersionRef): boolean {
-    const slab = this.#slabOf(ref);
-    return numberOf(ref) !== this.#filling && slab.usedBytes * 2 < slab.bytes.length;
+    return this.#slabOf(ref).isLeaving;
   }
 
   /** The same version once more, somewhere else. */
   copy(ref: VersionRef): VersionRef {
-    const length = recordBytes(this.keyBytes(ref), this.valueBytes(ref));
+    const length = this.#recordBytes(ref);
     const copy = this.#room(length);
     const at = offsetOf(ref);
     this.#slabOf(ref).bytes.copy(this.#slabOf(copy).bytes, offsetOf(copy), at, at + length);
@@ -143,16 +187,16 @@ export class Versions {
   }
 
   revision(ref: VersionRef): number {
-    return this.#slabOf(ref).numbers.getFloat64(offsetOf(ref), true);
+    return this.#counter(ref, REVISION);
   }
 
   createRevision(ref: VersionRef): number {
-    return this.#slabOf(ref).numbers.getFloat64(offsetOf(ref) + CREATE_REVISION, true);
+    return this.#counter(ref, CREATE_REVISION);
   }
 
   /** Changes in the key's present life, this one too; 0 for a deletion. */
   version(ref: VersionRef): number {
-    return this.#slabOf(ref).numbers.getFloat64(offsetOf(ref) + VERSION, true);
+    return this.#counter(ref, VERSION);
   }
 
   isDeletion(ref: VersionRef): boolean {
@@ -160,21 +204,31 @@ export class Versions {
   }
 
   lease(ref: VersionRef): bigint {
-    return this.#slabOf(ref).numbers.getBigInt64(offsetOf(ref) + LEASE, true);
+    const { numbers } = this.#slabOf(ref);
+    const at = offsetOf(ref);
+    return isLong(numbers, at) ? numbers.getBigInt64(at + LEASE, true) : 0n;
   }
 
   hasLease(ref: VersionRef): boolean {
     const { numbers } = this.#slabOf(ref);
-    const at = offsetOf(ref) + LEASE;
-    return numbers.getUint32(at, true) !== 0 || numbers.getUint32(at + 4, true) !== 0;
+    const at = offsetOf(ref);
+    return isLong(numbers, at) && (numbers.getUint32(at + LEASE) !== 0 || numbers.getUint32(at + LEASE + 4) !== 0);
   }
 
   keyBytes(ref: VersionRef): number {
-    return this.#slabOf(ref).numbers.getUint32(offsetOf(ref) + KEY_BYTES, true);
+    const { numbers } = this.#slabOf(ref);
+    const at = offsetOf(ref);
+    return isLong(numbers, at)
+      ? numbers.getUint32(at + KEY_BYTES, true) & ~LONG
+      : numbers.getUint16(at + KEY_BYTES, true);
   }
 
   valueBytes(ref: VersionRef): number {
-    return this.#slabOf(ref).numbers.getUint32(offsetOf(ref) + VALUE_BYTES, true);
+    const { numbers } = this.#slabOf(ref);
+    const at = offsetOf(ref);
+    return isLong(numbers, at)
+      ? numbers.getUint32(at + LONG_VALUE_BYTES, true)
+      : numbers.getUint16(at + SHORT_VALUE_BYTES, true);
   }
 
   previous(ref: VersionRef): VersionRef {
@@ -187,10 +241,8 @@ export class Versions {
 
   /** Makes a pair one more change in the life that `previous`, a pair too, belongs to. */
   continueLife(ref: VersionRef, previous: VersionRef): void {
-    const { numbers } = this.#slabOf(ref);
-    const at = offsetOf(ref);
-    numbers.setFloat64(at + CREATE_REVISION, this.createRevision(previous), true);
-    numbers.setFloat64(at + VERSION, this.version(previous) + 1, true);
+    this.#setCounter(ref, CREATE_REVISION, this.createRevision(previous));
+    this.#setCounter(ref, VERSION, this.version(previous) + 1);
   }
 
   /** Not of a deletion. The bytes are the store's own: do not change them. Likewise the next three. */
@@ -240,9 +292,30 @@ export class Versions {
     return this.#slabs[numberOf(ref)] as Slab;
   }
 
+  #counter(ref: VersionRef, field: number): number {
+    const { numbers } = this.#slabOf(ref);
+    const at = offsetOf(ref);
+    return isLong(numbers, at) ? numbers.getFloat64(at + 2 * field, true) : numbers.getUint32(at + field, true);
+  }
+
+  #setCounter(ref: VersionRef, field: number, value: number): void {
+    const { numbers } = this.#slabOf(ref);
+    const at = offsetOf(ref);
+    if (isLong(numbers, at)) numbers.setFloat64(at + 2 * field, value, true);
+    else numbers.setUint32(at + field, value, true);
+  }
+
+  #headBytes(ref: VersionRef): number {
+    return isLong(this.#slabOf(ref).numbers, offsetOf(ref)) ? LONG_HEAD_BYTES : SHORT_HEAD_BYTES;
+  }
+
+  #recordBytes(ref: VersionRef): number {
+    return aligned(this.#headBytes(ref) + this.keyBytes(ref) + this.valueBytes(ref));
+  }
+
   #part(ref: VersionRef, from: number, length: number): Uint8Array {
     const { bytes } = this.#slabOf(ref);
-    return new Uint8Array(bytes.buffer, bytes.byteOffset + offsetOf(ref) + HEAD_BYTES + from, length);
+    return new Uint8Array(bytes.buffer, bytes.byteOffset + offsetOf(ref) + this.#headBytes(ref) + from, length);
   }
 
   #room(bytes: number): VersionRef {
@@ -265,7 +338,12 @@ export class Versions {
     const bytes = Buffer.allocUnsafeSlow(length);
     this.slabBytes += length;
     const number = this.#freeNumbers.pop() ?? this.#slabs.length;
-    this.#slabs[number] = { bytes, numbers: new DataView(bytes.buffer, bytes.byteOffset, length), usedBytes };
+    this.#slabs[number] = {
+      bytes,
+      numbers: new DataView(bytes.buffer, bytes.byteOffset, length),
+      usedBytes,
+      isLeaving: false,
+    };
     return number;
   }
 
@@ -287,8 +365,12 @@ export class Versions {
   }
 }
 
-function recordBytes(keyBytes: number, valueBytes: number): number {
-  return Math.ceil((HEAD_BYTES + keyBytes + valueBytes) / ALIGNMENT) * ALIGNMENT;
+function isLong(numbers: DataView, at: number): boolean {
+  return numbers.getInt32(at + KEY_BYTES, true) < 0;
+}
+
+function aligned(bytes: number): number {
+  return Math.ceil(bytes / ALIGNMENT) * ALIGNMENT;
 }
 
 function numberOf(ref: VersionRef): number {
