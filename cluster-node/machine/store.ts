@@ -108,7 +108,7 @@ export class Store {
   /** What is in memory now, which depends on how far `sweep` has come. */
   get held(): Held {
     const { size: keys, keyBytes } = this.#keys;
-    const { count: versions, slabBytes: versionBytes, unusedBytes } = this.versions;
+    const { count: versions, slabBytes: versionBytes, unusedBytes } = this.versions.slabs;
     const heapBytes = keys * KEY_OVERHEAD_BYTES + keyBytes + this.leases.heldBytes;
     return { keys, versions, versionBytes, unusedBytes, heapBytes, totalBytes: versionBytes + heapBytes };
   }
@@ -233,7 +233,7 @@ export class Store {
 
   /** Not inside a transaction. */
   openView(): StoreView {
-    const reader = this.versions.openReader();
+    const reader = this.versions.slabs.openReader();
     const view: StoreView = {
       revision: this.#revision,
       compactedUpTo: this.#compactedUpTo,
@@ -243,7 +243,7 @@ export class Store {
       walk: () => this.#keys.walk(),
       close: () => {
         this.#views.delete(view);
-        this.versions.closeReader(reader);
+        this.versions.slabs.closeReader(reader);
       },
     };
     this.#views.add(view);

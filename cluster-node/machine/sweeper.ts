@@ -47,9 +47,9 @@ export class Sweeper {
     if (horizon > this.#sweptUpTo) {
       this.#sweptUpTo = horizon;
       this.#begin('dropping');
-    } else if (this.#hasMoved && !this.#versions.isHeldBack) {
+    } else if (this.#hasMoved && !this.#versions.slabs.isHeldBack) {
       this.#hasMoved = false;
-      if (this.#versions.chooseSlabsToEmpty()) this.#begin('moving');
+      if (this.#versions.slabs.chooseSlabsToEmpty()) this.#begin('moving');
     }
     return this.#pass !== 'none';
   }
@@ -61,7 +61,7 @@ export class Sweeper {
 
   #endPass(): void {
     this.#hasMoved = this.#pass === 'moving';
-    if (this.#pass === 'dropping' && this.#versions.chooseSlabsToEmpty()) this.#begin('moving');
+    if (this.#pass === 'dropping' && this.#versions.slabs.chooseSlabsToEmpty()) this.#begin('moving');
     else this.#pass = 'none';
   }
 
@@ -94,7 +94,7 @@ export class Sweeper {
     const { newer, version } = place;
     const versions = this.#versions;
     let moved = version;
-    if (versions.shouldMove(version)) {
+    if (versions.slabs.shouldMove(version)) {
       if (!this.#isStillThere(place)) return this.#again(place);
       moved = versions.copy(version);
       if (newer !== NO_VERSION) versions.setPrevious(newer, moved);

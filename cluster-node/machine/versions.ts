@@ -16,6 +16,7 @@
  *   lease                                                                    16-23
  */
 import type { KeyValue } from '../contract/etcd/kv.ts';
+import { aligned, offsetOf, Slabs } from './slabs.ts';
 
 /** Where a version stands. Good until `Versions.drop`, and for a reader that was there then until it is closed. */
 export type VersionRef = number;
@@ -39,23 +40,6 @@ const MAX_SHORT_LENGTH = 2 ** 15 - 1;
 /** The other two counters are never above the revision. */
 const MAX_SHORT_REVISION = 2 ** 32 - 1;
 
-const ALIGNMENT = 8;
-const SLAB_BYTES = 256 * 1024;
-const PLACES_PER_SLAB = SLAB_BYTES / ALIGNMENT;
-/** What is larger gets a slab of its own, so that the rest of a slab is never much. */
-const MAX_SHARED_BYTES = SLAB_BYTES / 8;
-/** Gaps are closed when they exceed this share of all slabs. One pass copies at most this share, too. */
-const GAP_RATIO = 1 / 8;
-
-interface Slab {
-  readonly bytes: Buffer;
-  readonly numbers: DataView;
-  /** Bytes of it that versions still use. */
-  usedBytes: number;
-  /** Its versions are being moved to other slabs. */
-  isLeaving: boolean;
-}
-
 /** A version that is to be held. */
 export interface NewVersion {
   readonly revision: number;
@@ -66,39 +50,18 @@ export interface NewVersion {
   readonly value: Uint8Array;
 }
 
-/** A slab without versions, and the newest of the readers that may still stand in it. */
-interface EmptySlab {
-  readonly number: number;
-  readonly reader: number;
-}
-
 const nothing = new Uint8Array(0);
 
 export class Versions {
-  /** Held now, deletions too. */
-  count = 0;
-  /** Total size of all slabs. */
-  slabBytes = 0;
-  #usedBytes = 0;
-  /** Slabs by number. Numbers begin at 1 so that no version reference is 0. */
-  readonly #slabs: (Slab | null)[] = [null];
-  readonly #freeNumbers: number[] = [];
-  /** In the order in which they became empty. */
-  #emptySlabs: EmptySlab[] = [];
-  /** Numbers of the open readers, ascending. */
-  readonly #readers = new Set<number>();
-  #lastReader = 0;
-  /** The slab that is being filled, and up to where it is. */
-  #filling = 0;
-  #end = SLAB_BYTES;
+  readonly slabs = new Slabs();
 
   /** Copies the bytes. Nothing stands before it yet. */
   add({ revision, createRevision, version, lease, key, value }: NewVersion): VersionRef {
     const length = key.length + value.length;
     const isShort = lease === 0n && revision <= MAX_SHORT_REVISION && length <= MAX_SHORT_LENGTH;
     const headBytes = isShort ? SHORT_HEAD_BYTES : LONG_HEAD_BYTES;
-    const ref = this.#room(aligned(headBytes + length));
-    const { bytes, numbers } = this.#slabOf(ref);
+    const ref = this.slabs.allocate(aligned(headBytes + length));
+    const { bytes, numbers } = this.slabs.of(ref);
     const at = offsetOf(ref);
     numbers.setFloat64(at + PREVIOUS, NO_VERSION, true);
     if (isShort) {
@@ -123,66 +86,15 @@ export class Versions {
 
   /** The version is needed no more, and `ref` is no name any longer. */
   drop(ref: VersionRef): void {
-    const slab = this.#slabOf(ref);
-    const bytes = this.#recordBytes(ref);
-    slab.usedBytes -= bytes;
-    this.#usedBytes -= bytes;
-    this.count -= 1;
-    if (slab.usedBytes === 0 && numberOf(ref) !== this.#filling) this.#leave(numberOf(ref));
-  }
-
-  get unusedBytes(): number {
-    return this.slabBytes - this.#usedBytes;
-  }
-
-  /** Empty slabs wait for a reader to close. */
-  get isHeldBack(): boolean {
-    return this.#emptySlabs.length > 0;
-  }
-
-  /**
-   * Marks the emptiest slabs for `shouldMove`; false when the gaps are not worth it. A slab is freed only with its last
-   * version, so moving everything at once would need much memory just when there is least.
-   */
-  chooseSlabsToEmpty(): boolean {
-    const filling = this.#slabs[this.#filling];
-    const sparse = this.#slabs
-      .filter((slab) => slab !== null)
-      .filter(
-        (slab) => slab !== filling && slab.usedBytes > 0 && slab.bytes.length - slab.usedBytes > MAX_SHARED_BYTES,
-      );
-    const gapBytes = sparse.reduce((sum, slab) => sum + SLAB_BYTES - slab.usedBytes, 0);
-    if (gapBytes <= this.slabBytes * GAP_RATIO) return false;
-    let allowedBytes = Math.max(this.slabBytes * GAP_RATIO, SLAB_BYTES);
-    for (const slab of sparse.sort((left, right) => left.usedBytes - right.usedBytes)) {
-      allowedBytes -= slab.usedBytes;
-      slab.isLeaving = allowedBytes >= 0;
-    }
-    return true;
-  }
-
-  /** From now on what is dropped can still be read, until `closeReader` is given the same number. */
-  openReader(): number {
-    this.#lastReader += 1;
-    this.#readers.add(this.#lastReader);
-    return this.#lastReader;
-  }
-
-  closeReader(reader: number): void {
-    this.#readers.delete(reader);
-    this.#freeSlabs();
-  }
-
-  shouldMove(ref: VersionRef): boolean {
-    return this.#slabOf(ref).isLeaving;
+    this.slabs.release(ref, this.#recordBytes(ref));
   }
 
   /** The same version once more, somewhere else. */
   copy(ref: VersionRef): VersionRef {
     const length = this.#recordBytes(ref);
-    const copy = this.#room(length);
+    const copy = this.slabs.allocate(length);
     const at = offsetOf(ref);
-    this.#slabOf(ref).bytes.copy(this.#slabOf(copy).bytes, offsetOf(copy), at, at + length);
+    this.slabs.of(ref).bytes.copy(this.slabs.of(copy).bytes, offsetOf(copy), at, at + length);
     return copy;
   }
 
@@ -204,19 +116,19 @@ export class Versions {
   }
 
   lease(ref: VersionRef): bigint {
-    const { numbers } = this.#slabOf(ref);
+    const { numbers } = this.slabs.of(ref);
     const at = offsetOf(ref);
     return isLong(numbers, at) ? numbers.getBigInt64(at + LEASE, true) : 0n;
   }
 
   hasLease(ref: VersionRef): boolean {
-    const { numbers } = this.#slabOf(ref);
+    const { numbers } = this.slabs.of(ref);
     const at = offsetOf(ref);
     return isLong(numbers, at) && (numbers.getUint32(at + LEASE) !== 0 || numbers.getUint32(at + LEASE + 4) !== 0);
   }
 
   keyBytes(ref: VersionRef): number {
-    const { numbers } = this.#slabOf(ref);
+    const { numbers } = this.slabs.of(ref);
     const at = offsetOf(ref);
     return isLong(numbers, at)
       ? numbers.getUint32(at + KEY_BYTES, true) & ~LONG
@@ -224,7 +136,7 @@ export class Versions {
   }
 
   valueBytes(ref: VersionRef): number {
-    const { numbers } = this.#slabOf(ref);
+    const { numbers } = this.slabs.of(ref);
     const at = offsetOf(ref);
     return isLong(numbers, at)
       ? numbers.getUint32(at + LONG_VALUE_BYTES, true)
@@ -232,11 +144,11 @@ export class Versions {
   }
 
   previous(ref: VersionRef): VersionRef {
-    return this.#slabOf(ref).numbers.getFloat64(offsetOf(ref) + PREVIOUS, true);
+    return this.slabs.of(ref).numbers.getFloat64(offsetOf(ref) + PREVIOUS, true);
   }
 
   setPrevious(ref: VersionRef, previous: VersionRef): void {
-    this.#slabOf(ref).numbers.setFloat64(offsetOf(ref) + PREVIOUS, previous, true);
+    this.slabs.of(ref).numbers.setFloat64(offsetOf(ref) + PREVIOUS, previous, true);
   }
 
   /** Makes a pair one more change in the life that `previous`, a pair too, belongs to. */
@@ -288,25 +200,21 @@ export class Versions {
     return this.revision(ref) <= compactedUpTo;
   }
 
-  #slabOf(ref: VersionRef): Slab {
-    return this.#slabs[numberOf(ref)] as Slab;
-  }
-
   #counter(ref: VersionRef, field: number): number {
-    const { numbers } = this.#slabOf(ref);
+    const { numbers } = this.slabs.of(ref);
     const at = offsetOf(ref);
     return isLong(numbers, at) ? numbers.getFloat64(at + 2 * field, true) : numbers.getUint32(at + field, true);
   }
 
   #setCounter(ref: VersionRef, field: number, value: number): void {
-    const { numbers } = this.#slabOf(ref);
+    const { numbers } = this.slabs.of(ref);
     const at = offsetOf(ref);
     if (isLong(numbers, at)) numbers.setFloat64(at + 2 * field, value, true);
     else numbers.setUint32(at + field, value, true);
   }
 
   #headBytes(ref: VersionRef): number {
-    return isLong(this.#slabOf(ref).numbers, offsetOf(ref)) ? LONG_HEAD_BYTES : SHORT_HEAD_BYTES;
+    return isLong(this.slabs.of(ref).numbers, offsetOf(ref)) ? LONG_HEAD_BYTES : SHORT_HEAD_BYTES;
   }
 
   #recordBytes(ref: VersionRef): number {
@@ -314,69 +222,11 @@ export class Versions {
   }
 
   #part(ref: VersionRef, from: number, length: number): Uint8Array {
-    const { bytes } = this.#slabOf(ref);
+    const { bytes } = this.slabs.of(ref);
     return new Uint8Array(bytes.buffer, bytes.byteOffset + offsetOf(ref) + this.#headBytes(ref) + from, length);
-  }
-
-  #room(bytes: number): VersionRef {
-    this.count += 1;
-    this.#usedBytes += bytes;
-    if (bytes > MAX_SHARED_BYTES) return this.#newSlab(bytes, bytes) * PLACES_PER_SLAB;
-    if (this.#end + bytes > SLAB_BYTES) {
-      const full = this.#filling;
-      this.#filling = this.#newSlab(SLAB_BYTES, 0);
-      this.#end = 0;
-      if (this.#slabs[full]?.usedBytes === 0) this.#leave(full);
-    }
-    const ref = this.#filling * PLACES_PER_SLAB + this.#end / ALIGNMENT;
-    this.#end += bytes;
-    this.#slabOf(ref).usedBytes += bytes;
-    return ref;
-  }
-
-  #newSlab(length: number, usedBytes: number): number {
-    const bytes = Buffer.allocUnsafeSlow(length);
-    this.slabBytes += length;
-    const number = this.#freeNumbers.pop() ?? this.#slabs.length;
-    this.#slabs[number] = {
-      bytes,
-      numbers: new DataView(bytes.buffer, bytes.byteOffset, length),
-      usedBytes,
-      isLeaving: false,
-    };
-    return number;
-  }
-
-  /** No version stands in the slab, and none will. */
-  #leave(number: number): void {
-    this.#emptySlabs.push({ number, reader: this.#lastReader });
-    this.#freeSlabs();
-  }
-
-  /** Whoever answers with bytes of a slab still has them. */
-  #freeSlabs(): void {
-    const [oldestReader = Number.POSITIVE_INFINITY] = this.#readers;
-    const kept = this.#emptySlabs.findIndex(({ reader }) => reader >= oldestReader);
-    for (const { number } of this.#emptySlabs.splice(0, kept === -1 ? this.#emptySlabs.length : kept)) {
-      this.slabBytes -= this.#slabs[number]?.bytes.length ?? 0;
-      this.#slabs[number] = null;
-      this.#freeNumbers.push(number);
-    }
   }
 }
 
 function isLong(numbers: DataView, at: number): boolean {
   return numbers.getInt32(at + KEY_BYTES, true) < 0;
-}
-
-function aligned(bytes: number): number {
-  return Math.ceil(bytes / ALIGNMENT) * ALIGNMENT;
-}
-
-function numberOf(ref: VersionRef): number {
-  return Math.floor(ref / PLACES_PER_SLAB);
-}
-
-function offsetOf(ref: VersionRef): number {
-  return (ref - numberOf(ref) * PLACES_PER_SLAB) * ALIGNMENT;
 }
