@@ -28,6 +28,8 @@ function strictOrder(name, root, folders) {
 }
 
 const engineOrder = [
+  'bundles',
+  'incidents',
   'drills',
   'preflight',
   'kv',

@@ -4,31 +4,34 @@
  */
 import { StrictMode } from 'react';
 import { createRoot } from 'react-dom/client';
+import { BUNDLE_PAGE, BUNDLE_PATH } from '../electron/contract/bundle.ts';
+import { openBundle, takeDroppedBundles } from './live/bundle.ts';
 import { watchFleet } from './live/fleet.ts';
 import { watchHostHealths } from './live/host-health.ts';
 import { watchIncidents } from './live/incidents/incidents.ts';
 import { watchOutages } from './live/outages.ts';
 import { watchPrompts } from './live/prompts.ts';
 import { keepLinksHere } from './route/router.ts';
-import { App } from './shell/app.tsx';
+import { App, BundleApp } from './shell/app.tsx';
 import { followTheme } from './shell/theme.ts';
 import { connect } from './state/connection.ts';
 import { desktop } from './state/desktop.ts';
 import './ui/theme.css';
 
 followTheme();
-connect();
-if (desktop !== null) keepLinksHere();
-watchFleet();
-watchOutages();
-watchHostHealths();
-watchPrompts();
-watchIncidents();
+takeDroppedBundles();
+const isBundleOnly = location.search === BUNDLE_PAGE;
+if (isBundleOnly) void openBundle(fetch(BUNDLE_PATH).then((answer) => answer.blob()));
+else {
+  connect();
+  if (desktop !== null) keepLinksHere();
+  watchFleet();
+  watchOutages();
+  watchHostHealths();
+  watchPrompts();
+  watchIncidents();
+}
 
 const root = document.getElementById('root');
 if (root === null) throw new Error('index.html has no #root');
-createRoot(root).render(
-  <StrictMode>
-    <App />
-  </StrictMode>,
-);
+createRoot(root).render(<StrictMode>{isBundleOnly ? <BundleApp /> : <App />}</StrictMode>);

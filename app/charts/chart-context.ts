@@ -1,5 +1,6 @@
 /** State that the charts of a panel share: the recording, its time range, and the moment under the pointer. */
-import { createContext, useContext } from 'react';
+import { createContext, type ReactNode, useContext } from 'react';
+import type { Bundle } from '../../electron/contract/bundle.ts';
 import type { FaultSpan } from '../../electron/contract/history.ts';
 import type { Recording } from '../live/recording.ts';
 import { createStore } from '../state/store.ts';
@@ -12,6 +13,26 @@ export const RecordingContext = createContext<Recording | null>(null);
 export function useShownRecording(): Recording {
   return useContext(RecordingContext) ?? nothing;
 }
+
+/** The same stretch at an earlier time, moved onto the shown one. null: no comparison. */
+export const EarlierContext = createContext<Recording | null>(null);
+
+/** What the Incidents page adds to a panel. */
+export interface Inquiry {
+  /** The figures come from this bundle. null: from the engine. */
+  readonly bundle: Bundle | null;
+  /** How much earlier the compared stretch is. 0: no comparison. */
+  readonly earlierByMs: number;
+  /** Shown below the time axis. */
+  readonly scrubber: ReactNode;
+  /** Shown above the charts, with the series that they need. */
+  readonly lanes: ReactNode;
+  readonly series: readonly string[];
+  /** Called for a click on the charts. */
+  readonly onPick: (atUnixMs: number) => void;
+}
+
+export const InquiryContext = createContext<Inquiry | null>(null);
 
 /** `subject`: the cluster or host; used in names of saved files. `faults`: shown as shaded areas. */
 export const AboutContext = createContext<{ readonly subject: string; readonly faults: readonly FaultSpan[] }>({

@@ -1,9 +1,10 @@
 /** The values of a chart's lines at the moment under the pointer, or the latest ones. */
 
+import { useContext } from 'react';
 import { figureAt, type Row, rowAt } from '../live/rows.ts';
 import { useStore } from '../state/store.ts';
 import { cn } from '../ui/class-names.ts';
-import { pointedAt, useShownRecording } from './chart-context.ts';
+import { EarlierContext, pointedAt, useShownRecording } from './chart-context.ts';
 import { type ChartLine, figureOf } from './chart-line.ts';
 
 /** With more lines than this, only the highest values are listed. */
@@ -15,10 +16,17 @@ export function ChartFigures(props: { lines: readonly ChartLine[]; format: (valu
   const { lines, format } = props;
   const { rows } = useShownRecording();
   const row = rowAt(rows, useStore(pointedAt));
+  const earlier = useContext(EarlierContext);
+  const earlierRow = rowAt(earlier?.rows ?? [], row?.t ?? null);
   const main = lines.filter((line) => line.isMinor !== true);
   const told = main.length <= MOST_TOLD ? main : highest(main, row).slice(0, MOST_TOLD);
   return (
-    <dl className={cn('grid gap-x-2 text-2xs', main.length > ONE_COLUMN ? 'grid-cols-2' : 'grid-cols-1')}>
+    <dl
+      className={cn(
+        'grid gap-x-2 text-2xs',
+        main.length > ONE_COLUMN && earlier === null ? 'grid-cols-2' : 'grid-cols-1',
+      )}
+    >
       {told.map((line) => {
         const minor = lines.find((other) => other.isMinor === true && other.group === line.group);
         return (
@@ -31,7 +39,10 @@ export function ChartFigures(props: { lines: readonly ChartLine[]; format: (valu
             </dt>
             <dd className={cn('whitespace-nowrap', main.length === 1 && 'text-sm font-semibold')}>
               {figureOf(line, row, format)}
-              {minor !== undefined && figureAt(row, minor.series) !== null && (
+              {earlier !== null && (
+                <span className="ml-1 text-2xs font-normal text-faint">was {figureOf(line, earlierRow, format)}</span>
+              )}
+              {earlier === null && minor !== undefined && figureAt(row, minor.series) !== null && (
                 <span className="ml-1 text-faint">
                   {main.length <= ONE_COLUMN && `${minor.part} `}
                   {format(figureAt(row, minor.series) ?? 0)}

@@ -2,12 +2,13 @@
  * Charts with a common time axis, so that values, faults and changes of leader of one moment are aligned. The time
  * range is part of the address. The axis stays visible while scrolling.
  */
-import { type ReactNode, useEffect, useMemo, useRef } from 'react';
+import { type ReactNode, useContext, useEffect, useMemo, useRef } from 'react';
+import { recordingIn } from '../live/bundle.ts';
 import { useFaultSpans } from '../live/fault-spans.ts';
-import { useRecording } from '../live/recording.ts';
-import { parseRange } from '../live/time-range.ts';
+import { type Recording, useRecording } from '../live/recording.ts';
+import { parseRange, type TimeRange } from '../live/time-range.ts';
 import { useRouteQuery } from '../route/router.ts';
-import { AboutContext, RecordingContext } from './chart-context.ts';
+import { AboutContext, EarlierContext, InquiryContext, RecordingContext } from './chart-context.ts';
 import { Crosshair } from './crosshair.tsx';
 import { FaultLane } from './fault-lane.tsx';
 import { Marks } from './marks.tsx';
@@ -29,21 +30,33 @@ interface ChartPanelProps {
 export function ChartPanel({ subject, series, clusterId, legend, children }: ChartPanelProps) {
   const query = useRouteQuery();
   const range = useMemo(() => parseRange(query), [query]);
-  const wanted = useMemo(() => (clusterId === null ? series : [...series, `${clusterId}/leader`]), [series, clusterId]);
-  const recording = useRecording(wanted, range);
+  const inquiry = useContext(InquiryContext);
+  const { bundle = null, earlierByMs = 0, series: more } = inquiry ?? {};
+  const wanted = useMemo(
+    () => [...new Set([...series, ...(more ?? []), ...(clusterId === null ? [] : [`${clusterId}/leader`])])],
+    [series, more, clusterId],
+  );
+  const bundled = useMemo(
+    () => bundle && recordingIn(bundle, wanted, range.kind === 'fixed' ? range : bundle),
+    [bundle, wanted, range],
+  );
+  const recording = useRecording(wanted, bundle === null ? range : null) ?? bundled;
+  const earlier = useEarlier(wanted, range, earlierByMs);
   const latest = useRef(recording);
   useEffect(() => {
     latest.current = recording;
   });
   const known = recording !== null && recording.rows.length > 0 ? recording : null;
-  const faults = useFaultSpans(clusterId, known);
+  const liveFaults = useFaultSpans(bundle === null ? clusterId : null, known);
+  const faults = bundle?.faults ?? liveFaults;
   const about = useMemo(() => ({ subject, faults }), [subject, faults]);
   return (
     <RecordingContext value={recording}>
       <section aria-label="Over time" className="surface" data-testid="charts">
         <div className="sticky top-0 z-20 rounded-t-lg border-b border-line bg-panel">
-          <TimeBar range={range} legend={legend} isKnown={recording !== null} latest={latest} />
+          <TimeBar range={range} clusterId={clusterId} legend={legend} isKnown={recording !== null} latest={latest} />
           <TimeAxis />
+          {inquiry?.scrubber}
         </div>
         <div className="relative">
           {known !== null && <Marks recording={known} faults={faults} clusterId={clusterId} />}
@@ -53,10 +66,28 @@ export function ChartPanel({ subject, series, clusterId, legend, children }: Cha
             </p>
           )}
           {clusterId !== null && <FaultLane faults={faults} />}
-          <AboutContext value={about}>{children}</AboutContext>
+          <AboutContext value={about}>
+            <EarlierContext value={earlier}>
+              {inquiry?.lanes}
+              {children}
+            </EarlierContext>
+          </AboutContext>
           <Crosshair />
         </div>
       </section>
     </RecordingContext>
   );
+}
+
+function useEarlier(keys: readonly string[], range: TimeRange, byMs: number): Recording | null {
+  const wanted =
+    byMs === 0 || range.kind !== 'fixed'
+      ? null
+      : { ...range, fromUnixMs: range.fromUnixMs - byMs, toUnixMs: range.toUnixMs - byMs };
+  const found = useRecording(keys, wanted);
+  return useMemo(() => {
+    // The recording of another range stays until the wanted one has arrived.
+    if (range.kind !== 'fixed' || found?.fromUnixMs !== range.fromUnixMs - byMs) return null;
+    return { ...found, ...range, rows: found.rows.map(({ t, columns, index }) => ({ t: t + byMs, columns, index })) };
+  }, [found, range, byMs]);
 }

@@ -2,13 +2,13 @@
  * Covers all charts of a panel. The pointer or the arrow keys select a moment. Dragging, or Shift with arrow keys,
  * selects a range; releasing or Enter zooms into it, Escape cancels.
  */
-import { type KeyboardEvent, type PointerEvent, useEffect, useState } from 'react';
-import { fixedRange, formatRange } from '../live/time-range.ts';
-import { goToQuery } from '../route/router.ts';
+import { type KeyboardEvent, type PointerEvent, useContext, useEffect, useState } from 'react';
+import { fixedRange, momentIn, rangeSettings } from '../live/time-range.ts';
+import { goToQuery, useRouteQuery } from '../route/router.ts';
 import { useStore } from '../state/store.ts';
 import { cn } from '../ui/class-names.ts';
 import { formatClock, formatDay, formatSpan } from '../words/format.ts';
-import { overPlots, pointedAt, useShownRecording } from './chart-context.ts';
+import { InquiryContext, overPlots, pointedAt, useShownRecording } from './chart-context.ts';
 import { percentAt, placeOf } from './time-axis.ts';
 
 /** A drag shorter than this share of the axis counts as a click. */
@@ -22,7 +22,13 @@ export function Crosshair() {
   const at = useStore(pointedAt);
   /** Start of the range that is being selected. null: none. */
   const [anchor, setAnchor] = useState<number | null>(null);
-  useEffect(() => () => pointedAt.set(null), []);
+  const inquiry = useContext(InquiryContext);
+  /** The moment in the address. The charts return to it when the pointer leaves. */
+  const held = momentIn(useRouteQuery());
+  useEffect(() => {
+    pointedAt.set(held);
+    return () => pointedAt.set(null);
+  }, [held]);
 
   const timeAt = (event: PointerEvent<HTMLElement>) => {
     const { left, width } = event.currentTarget.getBoundingClientRect();
@@ -31,7 +37,8 @@ export function Crosshair() {
   };
   const take = (to: number) => {
     if (anchor !== null && Math.abs(to - anchor) > spanMs * LEAST_DRAG)
-      goToQuery(formatRange(fixedRange({ fromUnixMs: Math.min(anchor, to), toUnixMs: Math.max(anchor, to) })));
+      goToQuery(rangeSettings(fixedRange({ fromUnixMs: Math.min(anchor, to), toUnixMs: Math.max(anchor, to) })));
+    else inquiry?.onPick(to);
     setAnchor(null);
   };
   const onKeyDown = (event: KeyboardEvent) => {
@@ -58,7 +65,7 @@ export function Crosshair() {
         'cursor-crosshair touch-pan-y select-none has-focus-visible:outline-2 has-focus-visible:-outline-offset-2 has-focus-visible:outline-accent',
       )}
       onPointerMove={(event) => pointedAt.set(timeAt(event))}
-      onPointerLeave={() => anchor === null && pointedAt.set(null)}
+      onPointerLeave={() => anchor === null && pointedAt.set(held)}
       onPointerDown={(event) => {
         if (event.button !== 0) return;
         event.currentTarget.setPointerCapture(event.pointerId);

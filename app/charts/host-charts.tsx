@@ -11,7 +11,7 @@ import { useStore } from '../state/store.ts';
 import { nodeColour } from '../ui/node-colour.ts';
 import { formatBytes, formatMs, formatPercent } from '../words/format.ts';
 
-interface Charted {
+export interface Charted {
   readonly hostId: string;
   /** Disks with node data come first. */
   readonly mountPoints: readonly string[];
@@ -29,11 +29,15 @@ export default function HostCharts({ host }: { host: HostView }) {
       .flatMap(({ nodes }) => nodes.filter(({ hostId }) => hostId === host.hostId))
       .map(({ nodeId, name, memberSlot }) => ({ nodeId, name, memberSlot })),
   };
-  return <Charts name={host.name} charted={JSON.stringify(charted)} clusterId={here[0]?.clusterId ?? null} />;
+  return <ChartsOfHost name={host.name} charted={JSON.stringify(charted)} clusterId={here[0]?.clusterId ?? null} />;
 }
 
 /** `charted` is text, so that the memo works: the host object changes with each sample. */
-const Charts = memo(function Charts(props: { name: string; charted: string; clusterId: string | null }) {
+export const ChartsOfHost = memo(function ChartsOfHost(props: {
+  name: string;
+  charted: string;
+  clusterId: string | null;
+}) {
   const lines = useMemo(() => linesOf(JSON.parse(props.charted) as Charted), [props.charted]);
   const series = useMemo(() => seriesOf(Object.values(lines).flat()), [lines]);
   const share = { unit: 'ratio', saysUnit: true, format: formatPercent } as const;

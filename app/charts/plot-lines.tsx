@@ -2,24 +2,30 @@
  * The lines of a chart. They use recharts' `Curve`, because its `Line` takes longer than one frame for all charts
  * (docs/performance.md).
  */
-import { memo } from 'react';
+import { memo, useContext } from 'react';
 import { Curve, usePlotArea } from 'recharts';
 import type { Recording } from '../live/recording.ts';
 import { figureAt } from '../live/rows.ts';
 import { useStore } from '../state/store.ts';
-import { useShownRecording } from './chart-context.ts';
+import { EarlierContext, useShownRecording } from './chart-context.ts';
 import { type ChartLine, lineLook } from './chart-line.ts';
 import { highlightedGroup } from './highlight.ts';
 
 /** `top` is the end of the value axis. */
 export function PlotLines({ lines, top }: { lines: readonly ChartLine[]; top: number }) {
   const recording = useShownRecording();
+  const earlier = useContext(EarlierContext);
   const highlighted = useStore(highlightedGroup);
   // The SVG is stretched to the plot area, so the points do not depend on its size.
   return (
     <svg {...usePlotArea()} viewBox={`0 0 ${WIDTH} ${HEIGHT}`} preserveAspectRatio="none" overflow="visible">
       {lines.map((line) => (
         <g key={line.series} opacity={isDimmed(line.group, highlighted) ? 0.14 : 1}>
+          {earlier !== null && line.isMinor !== true && (
+            <g opacity={0.55} strokeDasharray="5 4" data-testid="earlier-line">
+              <PlotLine line={line} top={top} recording={earlier} />
+            </g>
+          )}
           <PlotLine line={line} top={top} recording={recording} />
         </g>
       ))}

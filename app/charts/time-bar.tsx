@@ -1,17 +1,18 @@
 /** Selects the time range of the charts: the latest minutes to days, or a paused range with its age. */
 import { ChevronLeft, ChevronRight, Pause, Play, ZoomIn, ZoomOut } from 'lucide-react';
-import { memo, type ReactNode, type RefObject, useEffect } from 'react';
+import { memo, type ReactNode, type RefObject, useContext, useEffect } from 'react';
 import type { Recording } from '../live/recording.ts';
 import {
   fixedRange,
-  formatRange,
   latestSpans,
+  rangeAround,
+  rangeSettings,
   shifted,
   type TimeRange,
   usualRange,
   zoomed,
 } from '../live/time-range.ts';
-import { goToQuery } from '../route/router.ts';
+import { goToQuery, useLinkAtTime } from '../route/router.ts';
 import { engineNow, useNow } from '../state/clock.ts';
 import { timeZone } from '../state/preferences.ts';
 import { createStore, useStore } from '../state/store.ts';
@@ -19,46 +20,54 @@ import { Button } from '../ui/button.tsx';
 import { IconAction } from '../ui/icon-action.tsx';
 import { Segmented } from '../ui/segmented.tsx';
 import { formatClock, formatDay, formatSpan } from '../words/format.ts';
-import { pointedAt } from './chart-context.ts';
+import { InquiryContext, pointedAt } from './chart-context.ts';
+import { GoToTime } from './go-to-time.tsx';
 
 /** The range that "Resume" returns to. */
 const lastLatest = createStore<TimeRange>(usualRange);
 
 export const TimeBar = memo(function TimeBar(props: {
   range: TimeRange;
+  /** The cluster for which a fixed range can be explained. null: none. */
+  clusterId: string | null;
   legend: ReactNode;
   isKnown: boolean;
   /** The shown recording. A ref, so that new data does not render the bar again. */
   latest: RefObject<Recording | null>;
 }) {
-  const { range, legend, isKnown, latest } = props;
+  const { range, clusterId, legend, isKnown, latest } = props;
+  const inquiry = useContext(InquiryContext);
+  const linkTo = useLinkAtTime();
+  const now = () => inquiry?.bundle?.toUnixMs ?? engineNow();
   useEffect(() => {
     if (range.kind === 'latest') lastLatest.set(range);
   }, [range]);
-  const go = (next: TimeRange) => goToQuery(formatRange(next));
+  const go = (next: TimeRange) => goToQuery(rangeSettings(next));
   const move = (to: (shown: { fromUnixMs: number; toUnixMs: number }) => TimeRange) => () => {
     const shown = latest.current;
     if (shown !== null) go(to(shown));
   };
   const zoom = (factor: number) =>
-    move((shown) => zoomed(shown, { factor, nowUnixMs: engineNow(), around: pointedAt.get() }));
+    move((shown) => zoomed(shown, { factor, nowUnixMs: now(), around: pointedAt.get() }));
   return (
     <div className="flex flex-wrap items-center gap-x-3 gap-y-1.5 px-3.5 pt-2.5 pb-2">
       <h2 className="text-sm font-semibold">Over time</h2>
-      <Segmented
-        label="Latest"
-        value={range.kind === 'latest' ? range.spanMs : 0}
-        options={latestSpans}
-        onChange={(spanMs) => go({ kind: 'latest', spanMs })}
-      />
+      {!inquiry?.bundle && (
+        <Segmented
+          label="Latest"
+          value={range.kind === 'latest' ? range.spanMs : 0}
+          options={latestSpans}
+          onChange={(spanMs) => go({ kind: 'latest', spanMs })}
+        />
+      )}
       <span className="-mx-1 flex">
-        <IconAction label="Earlier" disabled={!isKnown} onClick={move((shown) => shifted(shown, -0.5, engineNow()))}>
+        <IconAction label="Earlier" disabled={!isKnown} onClick={move((shown) => shifted(shown, -0.5, now()))}>
           <ChevronLeft aria-hidden className="size-4" />
         </IconAction>
         <IconAction
           label="Later"
           disabled={range.kind === 'latest'}
-          onClick={move((shown) => shifted(shown, 0.5, engineNow()))}
+          onClick={move((shown) => shifted(shown, 0.5, now()))}
         >
           <ChevronRight aria-hidden className="size-4" />
         </IconAction>
@@ -69,12 +78,18 @@ export const TimeBar = memo(function TimeBar(props: {
           <ZoomOut aria-hidden className="size-4" />
         </IconAction>
       </span>
+      <GoToTime now={now} onMoment={(at) => goToQuery(rangeSettings(rangeAround(at, now()), Math.min(at, now())))} />
       {range.kind === 'latest' ? (
         <Button size="sm" disabled={!isKnown} onClick={move(fixedRange)} data-testid="charts-pause">
           <Pause aria-hidden className="size-3.5" /> Pause
         </Button>
       ) : (
-        <Standing range={range} onResume={() => go(lastLatest.get())} />
+        <Standing range={range} onResume={inquiry === null ? () => go(lastLatest.get()) : null} />
+      )}
+      {range.kind === 'fixed' && clusterId !== null && inquiry === null && (
+        <a className="text-xs text-accent underline" href={linkTo({ screen: 'incidents', clusterId })}>
+          Explain this stretch
+        </a>
       )}
       <span className="ml-auto">{legend}</span>
       <ZoneSwitch />
@@ -82,15 +97,17 @@ export const TimeBar = memo(function TimeBar(props: {
   );
 });
 
-function Standing({ range, onResume }: { range: TimeRange & { kind: 'fixed' }; onResume: () => void }) {
+function Standing({ range, onResume }: { range: TimeRange & { kind: 'fixed' }; onResume: (() => void) | null }) {
   const now = useNow();
   const { fromUnixMs, toUnixMs } = range;
   const isToday = formatDay(fromUnixMs) === formatDay(now);
   return (
     <>
-      <Button size="sm" look="primary" onClick={onResume} data-testid="charts-resume">
-        <Play aria-hidden className="size-3.5" /> Resume
-      </Button>
+      {onResume !== null && (
+        <Button size="sm" look="primary" onClick={onResume} data-testid="charts-resume">
+          <Play aria-hidden className="size-3.5" /> Resume
+        </Button>
+      )}
       <span className="text-xs text-dim" data-testid="charts-behind">
         {isToday ? '' : `${formatDay(fromUnixMs)} `}
         {formatClock(fromUnixMs)} to {formatDay(toUnixMs) === formatDay(fromUnixMs) ? '' : `${formatDay(toUnixMs)} `}

@@ -1,9 +1,9 @@
 /** One chart of a panel: title, values at the moment under the pointer, and plot. */
-import { memo, useEffect, useMemo, useRef } from 'react';
+import { memo, useContext, useEffect, useMemo, useRef } from 'react';
 import { figureAt, type Row } from '../live/rows.ts';
 import { cn } from '../ui/class-names.ts';
 import { topOf } from './axes.ts';
-import { panelColumns, RecordingContext, useShownRecording } from './chart-context.ts';
+import { EarlierContext, panelColumns, RecordingContext, useShownRecording } from './chart-context.ts';
 import { ChartFigures } from './chart-figures.tsx';
 import { type ChartLine, figureOf, lineName } from './chart-line.ts';
 import { ChartMenu } from './export/chart-menu.tsx';
@@ -34,8 +34,14 @@ export const TimeChart = memo(function TimeChart(props: TimeChartProps) {
     () => (derive === undefined ? recorded : { ...recorded, rows: derive(recorded.rows) }),
     [derive, recorded],
   );
-  const top = props.max ?? topOf(recording.rows, lines, whole === true);
-  const isMeasured = recording.rows.some((row) => lines.some(({ series }) => figureAt(row, series) !== null));
+  const compared = useContext(EarlierContext);
+  const earlier = useMemo(
+    () => (compared && derive ? { ...compared, rows: derive(compared.rows) } : compared),
+    [derive, compared],
+  );
+  const rows = earlier === null ? recording.rows : [...recording.rows, ...earlier.rows];
+  const top = props.max ?? topOf(rows, lines, whole === true);
+  const isMeasured = rows.some((row) => lines.some(({ series }) => figureAt(row, series) !== null));
   const chart = { title, unit, lines, format, top, recording };
   const latest = useRef(chart);
   useEffect(() => {
@@ -43,25 +49,27 @@ export const TimeChart = memo(function TimeChart(props: TimeChartProps) {
   });
   return (
     <RecordingContext value={recording}>
-      <figure
-        aria-label={summary(props, recording.rows.at(-1))}
-        className={cn(panelColumns, 'relative min-h-24 border-t border-line min-[1700px]:min-h-28')}
-      >
-        <div className="flex flex-col gap-1 py-2 pl-3.5">
-          <div className="flex items-center gap-1.5 pr-1">
-            <h3 className="text-xs font-semibold whitespace-nowrap text-dim">{title}</h3>
-            {props.saysUnit !== true && <span className="truncate text-2xs text-faint">{unit}</span>}
-            <ChartMenu title={title} latest={latest} />
+      <EarlierContext value={earlier}>
+        <figure
+          aria-label={summary(props, recording.rows.at(-1))}
+          className={cn(panelColumns, 'relative min-h-24 border-t border-line min-[1700px]:min-h-28')}
+        >
+          <div className="flex flex-col gap-1 py-2 pl-3.5">
+            <div className="flex items-center gap-1.5 pr-1">
+              <h3 className="text-xs font-semibold whitespace-nowrap text-dim">{title}</h3>
+              {props.saysUnit !== true && <span className="truncate text-2xs text-faint">{unit}</span>}
+              <ChartMenu title={title} latest={latest} />
+            </div>
+            <ChartFigures lines={lines} format={format} />
           </div>
-          <ChartFigures lines={lines} format={format} />
-        </div>
-        {recording.rows.length > 0 && (
-          <InSight className="relative col-span-2">
-            {isMeasured && <Plot lines={lines} top={top} format={format} />}
-            <UnknownStretches lines={lines} />
-          </InSight>
-        )}
-      </figure>
+          {recording.rows.length > 0 && (
+            <InSight className="relative col-span-2">
+              {isMeasured && <Plot lines={lines} top={top} format={format} />}
+              <UnknownStretches lines={lines} />
+            </InSight>
+          )}
+        </figure>
+      </EarlierContext>
     </RecordingContext>
   );
 });

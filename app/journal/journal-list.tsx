@@ -18,8 +18,8 @@ export function JournalList(props: {
   momentUnixMs: number | null;
   selected: string | null;
   onSelect: (key: string | null) => void;
-  onScrollUp: () => void;
-  onScrollToEnd: () => void;
+  onScrollUp?: () => void;
+  onScrollToEnd?: () => void;
 }) {
   const { lines, selected, onSelect } = props;
   const today = formatDate(useSecond());

@@ -2,6 +2,9 @@
 import { ChevronDown, ChevronUp } from 'lucide-react';
 import { useEffect, useMemo, useState } from 'react';
 import type { JournalOf } from '../../electron/contract/journal.ts';
+import { momentIn, parseRange } from '../live/time-range.ts';
+import { useRouteQuery } from '../route/router.ts';
+import { connection } from '../state/connection.ts';
 import { useStore } from '../state/store.ts';
 import { Button } from '../ui/button.tsx';
 import { FailureNote } from '../ui/failure-note.tsx';
@@ -30,6 +33,12 @@ export interface JournalViewProps {
 export function JournalView({ of, name, lanes, only = null }: JournalViewProps) {
   const [feed] = useState(() => new JournalFeed(of));
   useEffect(() => feed.start(), [feed]);
+  const query = useRouteQuery();
+  const reached = useStore(connection, ({ client }) => client !== null);
+  useEffect(() => {
+    const range = parseRange(query);
+    if (reached && range.kind === 'fixed') void feed.goTo(momentIn(query) ?? range.fromUnixMs);
+  }, [feed, query, reached]);
   const journal = useStore(feed.store);
   const [filter, setFilter] = useState<LineFilter>(() => ({
     text: '',

@@ -13,8 +13,8 @@ interface WindowOptions {
   readonly isFollowing: boolean;
   /** Scrolls this time into the upper third when it changes. null: none. */
   readonly momentUnixMs: number | null;
-  readonly onScrollUp: () => void;
-  readonly onScrollToEnd: () => void;
+  readonly onScrollUp?: () => void;
+  readonly onScrollToEnd?: () => void;
 }
 
 export function useWindow(options: WindowOptions) {
@@ -60,8 +60,8 @@ export function useWindow(options: WindowOptions) {
     const line = lines[Math.floor(scrollTop / ROW_HEIGHT_PX)];
     top.current = { line, offsetPx: scrollTop % ROW_HEIGHT_PX, scrollTop };
     look(element);
-    if (isFollowing && hasGoneUp && !isAtEnd) options.onScrollUp();
-    else if (!isFollowing && isAtEnd && !hasGoneUp) options.onScrollToEnd();
+    if (isFollowing && hasGoneUp && !isAtEnd) options.onScrollUp?.();
+    else if (!isFollowing && isAtEnd && !hasGoneUp) options.onScrollToEnd?.();
   };
 
   const scrollTo = (index: number) => {

@@ -37,14 +37,15 @@ function keep(question: string, recording: Recording): void {
 }
 
 /**
- * null: not loaded yet. After a change of range, the previous recording stays until the new one is loaded. React
+ * null: not loaded yet, or no `range`. After a change of range, the previous recording stays until the new one is loaded. React
  * renders a recording in a transition, so all charts switch to a new moment together, even on a busy computer.
  */
-export function useRecording(keys: readonly string[], range: TimeRange): Recording | null {
+export function useRecording(keys: readonly string[], range: TimeRange | null): Recording | null {
   const question = JSON.stringify([keys, range]);
   const [recording, setRecording] = useState<Recording | null>(null);
   useEffect(() => {
-    const [wanted, stretch] = JSON.parse(question) as [string[], TimeRange];
+    const [wanted, stretch] = JSON.parse(question) as [string[], TimeRange | null];
+    if (stretch === null) return;
     const show = (next: Recording) => {
       keep(question, next);
       startTransition(() => setRecording(next));
@@ -59,7 +60,7 @@ export function useRecording(keys: readonly string[], range: TimeRange): Recordi
       ? followLatest(wanted, stretch.spanMs, { show, fail })
       : followHistory(wanted, stretch, { show, fail });
   }, [question]);
-  return recording;
+  return range === null ? null : recording;
 }
 
 interface Reader {

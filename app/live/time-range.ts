@@ -49,6 +49,24 @@ export function formatRange(range: TimeRange): string {
   return name === undefined || range.spanMs === latestSpans[0].value ? '' : `last=${name}`;
 }
 
+/** The settings of an address that select this range and, in it, this moment. */
+export function rangeSettings(range: TimeRange, atUnixMs: number | null = null): Record<string, string | null> {
+  const at = atUnixMs === null ? null : new Date(atUnixMs).toISOString();
+  return { last: null, from: null, to: null, ...Object.fromEntries(new URLSearchParams(formatRange(range))), at };
+}
+
+/** The moment that an address selects. null: none. */
+export function momentIn(query: string): number | null {
+  const at = Date.parse(new URLSearchParams(query).get('at') ?? '');
+  return at >= 0 ? at : null;
+}
+
+/** Five minutes around a moment. The range never ends after `nowUnixMs`. */
+export function rangeAround(atUnixMs: number, nowUnixMs: number): TimeRange {
+  const halfMs = latestSpans[0].value / 2;
+  return endingBy({ fromUnixMs: atUnixMs - halfMs, toUnixMs: atUnixMs + halfMs }, nowUnixMs);
+}
+
 /** A fixed range in whole seconds. One that is too short or too long is adjusted around its middle. */
 export function fixedRange({ fromUnixMs, toUnixMs }: Stretch): TimeRange {
   const spanMs = Math.min(LONGEST_MS, Math.max(SHORTEST_MS, Math.abs(toUnixMs - fromUnixMs)));

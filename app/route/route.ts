@@ -9,10 +9,12 @@ export const hostTabs = ['overview', 'hardware', 'journal', 'setup'] as const;
 export type HostTab = (typeof hostTabs)[number];
 
 /** Screens without a subject: their address is their name. */
-const plainScreens = ['fleet', 'audit', 'settings', 'gallery'] as const;
+const plainScreens = ['fleet', 'audit', 'settings', 'gallery', 'bundle'] as const;
 
 export type Route =
   | { readonly screen: (typeof plainScreens)[number] }
+  /** Without a cluster: the first one. */
+  | { readonly screen: 'incidents'; readonly clusterId?: string }
   | { readonly screen: 'host'; readonly hostId: string; readonly tab: HostTab }
   | {
       readonly screen: 'cluster';
@@ -32,6 +34,7 @@ export type ClusterRoute = Extract<Route, { screen: 'cluster' }>;
 export function parseRoute(hash: string): Route {
   const [path = ''] = hash.replace(/^#\/?/, '').split('?');
   const [screen, id = '', name, detail = ''] = path.split('/');
+  if (screen === 'incidents') return id === '' ? { screen } : { screen, clusterId: id };
   if (screen === 'host' && id !== '')
     return { screen, hostId: id, tab: hostTabs.find((known) => known === name) ?? 'overview' };
   if (screen !== 'cluster' || id === '') return { screen: plainScreens.find((known) => known === screen) ?? 'fleet' };
@@ -44,9 +47,26 @@ export function parseRoute(hash: string): Route {
 
 export function formatRoute(route: Route): string {
   if (route.screen === 'host') return `#/host/${route.hostId}/${route.tab}`;
+  if (route.screen === 'incidents' && route.clusterId !== undefined) return `#/incidents/${route.clusterId}`;
   if (route.screen !== 'cluster') return `#/${route.screen}`;
   const detail = route.slot ?? route.nodeId ?? encodeURIComponent(route.key ?? '');
   return `#/cluster/${route.clusterId}/${route.tab}${detail === '' ? '' : `/${detail}`}`;
+}
+
+/** The address of `route` with the fixed time range and the moment of `query`, if the screen has a time. */
+export function formatRouteAtTime(route: Route, query: string): string {
+  const hasTime = route.screen === 'cluster' || route.screen === 'host' || route.screen === 'incidents';
+  const time = query.split('&').filter((part) => hasTime && /^(from|to|at)=/.test(part));
+  return time.length === 0 ? formatRoute(route) : `${formatRoute(route)}?${time.join('&')}`;
+}
+
+/** `query` with some settings replaced. null removes one. */
+export function changedQuery(query: string, changes: Readonly<Record<string, string | null>>): string {
+  const settings = new URLSearchParams(query);
+  for (const [name, value] of Object.entries(changes))
+    if (value === null) settings.delete(name);
+    else settings.set(name, value);
+  return settings.toString().replaceAll('%3A', ':');
 }
 
 /** Decodes a part of the address. A typed address may be encoded wrongly; it is then taken as it is. */

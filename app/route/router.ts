@@ -1,9 +1,10 @@
 /** Reads and changes the address of the current screen. */
 import { useSyncExternalStore } from 'react';
-import { formatRoute, parseRoute, type Route } from './route.ts';
+import { changedQuery, formatRouteAtTime, parseRoute, type Route } from './route.ts';
 
+/** Keeps a fixed time range. */
 export function goTo(route: Route): void {
-  location.hash = formatRoute(route);
+  location.hash = formatRouteAtTime(route, currentQuery());
 }
 
 /**
@@ -24,7 +25,7 @@ export function keepLinksHere(): void {
 
 /** Like `goTo`, but replaces the current entry of the browser's history. */
 export function moveTo(route: Route): void {
-  location.replace(formatRoute(route));
+  location.replace(formatRouteAtTime(route, currentQuery()));
 }
 
 function subscribe(listener: () => void): () => void {
@@ -43,11 +44,29 @@ export function useRoute(): Route {
 
 /** The part of the address after "?": settings of a screen, such as the time range of its charts. */
 export function useRouteQuery(): string {
-  return useSyncExternalStore(subscribe, () => location.hash.split('?')[1] ?? '');
+  return useSyncExternalStore(subscribe, currentQuery);
 }
 
-/** Changes the part after "?" and adds an entry to the browser's history. */
-export function goToQuery(query: string): void {
+export function currentQuery(): string {
+  return location.hash.split('?')[1] ?? '';
+}
+
+/** Returns a function that makes links which keep the current time range. */
+export function useLinkAtTime(): (route: Route) => string {
+  const query = useRouteQuery();
+  return (route) => formatRouteAtTime(route, query);
+}
+
+type Settings = Parameters<typeof changedQuery>[1];
+
+/** The current address with some settings after "?" replaced. */
+export function addressWith(changes: Settings): string {
   const [path = ''] = location.hash.split('?');
-  location.hash = query === '' ? path : `${path}?${query}`;
+  const query = changedQuery(currentQuery(), changes);
+  return query === '' ? path : `${path}?${query}`;
+}
+
+/** Changes settings after "?" and adds an entry to the browser's history. */
+export function goToQuery(changes: Settings): void {
+  location.hash = addressWith(changes);
 }

@@ -26,6 +26,9 @@ const GalleryScreen = lazy(async () => ({
   default: (await import('../screens/gallery/gallery-screen.tsx')).GalleryScreen,
 }));
 
+const IncidentsScreen = lazy(() => import('../screens/incidents/incidents-screen.tsx'));
+const BundleScreen = lazy(() => import('../screens/incidents/bundle-screen.tsx'));
+
 const Palette = lazy(async () => ({ default: (await import('./palette/palette.tsx')).Palette }));
 
 export function App() {
@@ -70,6 +73,22 @@ export function App() {
   );
 }
 
+/** The whole window when it shows a bundle and has no engine. */
+export function BundleApp() {
+  useStore(timeZone.store);
+  return (
+    <CSPProvider disableStyleElements>
+      <main className="relative h-full overflow-y-auto">
+        <ErrorBoundary>
+          <Suspense fallback={null}>
+            <BundleScreen />
+          </Suspense>
+        </ErrorBoundary>
+      </main>
+    </CSPProvider>
+  );
+}
+
 /** Identifies the content of a screen. When it changes, the screen starts with fresh state. */
 function subjectOf(route: Route): string {
   if (route.screen === 'cluster') return `${route.clusterId}/${route.tab}`;
@@ -104,6 +123,20 @@ const Screen = memo(function Screen({ route }: { route: Route }) {
         <OnceKnown>
           <HostScreen hostId={route.hostId} tab={route.tab} />
         </OnceKnown>
+      );
+    case 'incidents':
+      return (
+        <OnceKnown>
+          <Suspense fallback={null}>
+            <IncidentsScreen clusterId={route.clusterId} />
+          </Suspense>
+        </OnceKnown>
+      );
+    case 'bundle':
+      return (
+        <Suspense fallback={null}>
+          <BundleScreen />
+        </Suspense>
       );
     case 'audit':
       return (

@@ -1,19 +1,18 @@
-/** Lists the incidents since this window was opened, and counts the unread ones. */
+/** Lists the open and the latest incidents, and counts the unread ones. */
 import { Popover } from '@base-ui/react/popover';
 import { Bell } from 'lucide-react';
 import { useState } from 'react';
-import type { Incident } from '../live/incidents/incident-log.ts';
-import { incidents, incidentsReadUpTo, unreadIn } from '../live/incidents/incidents.ts';
-import { useNow } from '../state/clock.ts';
+import { IncidentLine } from '../live/incidents/incident-line.tsx';
+import { addressOf, incidents, markIncidentsRead, unreadIn } from '../live/incidents/incidents.ts';
 import { useStore } from '../state/store.ts';
 import { Button } from '../ui/button.tsx';
 import { cn } from '../ui/class-names.ts';
-import { HealthIcon } from '../ui/condition.tsx';
-import { formatClock, formatSpan } from '../words/format.ts';
+
+const MOST_LISTED = 50;
 
 export function IncidentBell() {
   const known = useStore(incidents);
-  const unread = unreadIn(known, useStore(incidentsReadUpTo));
+  const unread = unreadIn(known);
   const [open, setOpen] = useState(false);
   const goOn = known.filter(({ endedAtUnixMs }) => endedAtUnixMs === null).length;
   return (
@@ -21,7 +20,7 @@ export function IncidentBell() {
       open={open}
       onOpenChange={(next) => {
         setOpen(next);
-        if (next) incidentsReadUpTo.set(Math.max(0, ...known.map(({ incidentId }) => incidentId)));
+        if (next) markIncidentsRead();
       }}
     >
       <Popover.Trigger
@@ -53,42 +52,23 @@ export function IncidentBell() {
           >
             <header className="px-2.5 py-1.5">
               <Popover.Title className="font-semibold">Incidents</Popover.Title>
-              <p className="text-xs text-faint">
-                {goOn === 0 ? 'None active' : `${goOn} active`}. This list starts when the window is opened.
-              </p>
+              <p className="text-xs text-faint">{goOn === 0 ? 'None active' : `${goOn} active`}.</p>
             </header>
-            {known.map((incident) => (
-              <a
-                key={incident.incidentId}
-                href={incident.address}
-                onClick={() => setOpen(false)}
-                className="flex gap-2 rounded-md px-2.5 py-2 outline-offset-[-2px] hover:bg-raise"
-              >
-                <Line incident={incident} />
-              </a>
-            ))}
+            {known
+              .filter(({ endedAtUnixMs }, at) => at < MOST_LISTED || endedAtUnixMs === null)
+              .map((incident) => (
+                <a
+                  key={incident.incidentId}
+                  href={addressOf(incident)}
+                  onClick={() => setOpen(false)}
+                  className="flex gap-2 rounded-md px-2.5 py-2 outline-offset-[-2px] hover:bg-raise"
+                >
+                  <IncidentLine incident={incident} />
+                </a>
+              ))}
           </Popover.Popup>
         </Popover.Positioner>
       </Popover.Portal>
     </Popover.Root>
-  );
-}
-
-function Line({ incident }: { incident: Incident }) {
-  const { level, title, text, beganAtUnixMs, endedAtUnixMs } = incident;
-  const now = useNow();
-  const isOver = endedAtUnixMs !== null;
-  return (
-    <>
-      <HealthIcon level={isOver ? 'ok' : level} className="mt-0.5" />
-      <span className="min-w-0">
-        <span className={cn('block font-medium', isOver && 'text-dim')}>{title}</span>
-        <span className="block text-xs [overflow-wrap:anywhere] text-dim">{text}</span>
-        <span className="block text-xs text-faint">
-          {formatClock(beganAtUnixMs)} · {isOver ? 'ended after' : 'for'}{' '}
-          {formatSpan((endedAtUnixMs ?? now) - beganAtUnixMs)}
-        </span>
-      </span>
-    </>
   );
 }

@@ -6,7 +6,7 @@ import { keyHelpOpen, tabKeys } from './keys.ts';
 const keys: readonly (readonly [string, string])[] = [
   ['Ctrl K', 'search screens and actions (on a Mac: ⌘ K)'],
   ['/', 'go to the filter of this screen'],
-  ['g f', 'go to the fleet; g a: the audit; g s: settings'],
+  ['g f', 'go to the fleet; g i: incidents; g a: the audit; g s: settings'],
   ['1 … 9', 'go to the cluster at that place in the list'],
   [clusterTabs.map((tab) => tabKeys[tab]).join(' '), `${clusterTabs.join(', ')} of this cluster`],
   ['Esc', 'close the open dialog, or go back'],

@@ -33,6 +33,7 @@ export function takeTypedAhead(): string {
 /** Screens for the key after "g". */
 const places: Readonly<Record<string, Route>> = {
   f: { screen: 'fleet' },
+  i: { screen: 'incidents' },
   a: { screen: 'audit' },
   s: { screen: 'settings' },
 };

@@ -1,12 +1,12 @@
 /** Sets the window's title: number of unread incidents, then the current screen. */
 import { useEffect } from 'react';
 import { fleet } from '../live/fleet.ts';
-import { incidents, incidentsReadUpTo, unreadIn } from '../live/incidents/incidents.ts';
+import { incidents, unreadIn } from '../live/incidents/incidents.ts';
 import type { Route } from '../route/route.ts';
 import { useStore } from '../state/store.ts';
 
 export function usePageTitle(route: Route): void {
-  const unread = unreadIn(useStore(incidents), useStore(incidentsReadUpTo));
+  const unread = useStore(incidents, unreadIn);
   const cluster = useStore(fleet, (value) =>
     route.screen === 'cluster'
       ? value?.clusters.find(({ clusterId }) => clusterId === route.clusterId)?.name

@@ -2,6 +2,7 @@ import { Keyboard, Monitor, Moon, Search, Settings, Sun } from 'lucide-react';
 import type { ReactNode } from 'react';
 import { fleet } from '../live/fleet.ts';
 import { formatRoute, type Route } from '../route/route.ts';
+import { useLinkAtTime } from '../route/router.ts';
 import { useEngineReached } from '../state/connection.ts';
 import { theme } from '../state/preferences.ts';
 import { useStore } from '../state/store.ts';
@@ -16,6 +17,12 @@ import { keyHelpOpen, paletteOpen } from './keys.ts';
 export function Sidebar({ route }: { route: Route }) {
   const snapshot = useStore(fleet);
   const reached = useEngineReached();
+  const linkTo = useLinkAtTime();
+  const shown = snapshot?.clusters.find(({ clusterId, nodes }) =>
+    route.screen === 'host'
+      ? nodes.some(({ hostId }) => hostId === route.hostId)
+      : 'clusterId' in route && route.clusterId === clusterId,
+  );
   return (
     <nav
       aria-label="Main"
@@ -48,6 +55,12 @@ export function Sidebar({ route }: { route: Route }) {
       <Entry href={formatRoute({ screen: 'fleet' })} current={route.screen === 'fleet'}>
         <span>Fleet</span>
         <span className="text-xs text-faint">{snapshot !== null && plural(snapshot.hosts.length, 'host')}</span>
+      </Entry>
+      <Entry
+        href={linkTo({ screen: 'incidents', ...(shown && { clusterId: shown.clusterId }) })}
+        current={route.screen === 'incidents' || route.screen === 'bundle'}
+      >
+        Incidents
       </Entry>
       <Entry href={formatRoute({ screen: 'audit' })} current={route.screen === 'audit'}>
         Audit

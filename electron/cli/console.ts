@@ -77,6 +77,27 @@ export async function openConsole({ stateDir, ...options }: ConsoleOptions): Pro
   await console.close();
 }
 
+/** Shows a bundle until its window is closed or Ctrl-C is pressed. No engine runs, so no host can be reached. */
+export async function showBundle(
+  bundle: Uint8Array,
+  { hasWindow, onAddress }: { hasWindow: boolean; onAddress: (url: string) => void },
+): Promise<void> {
+  const command = commandLine(['incident', 'open', 'FILE'], []);
+  const server = await serveConsole({ engine: null, bundle, appDir: join(distDir, 'app'), port: 0, command });
+  const stopped = interrupted();
+  const window = hasWindow ? await openAppWindow(server.newUrl()) : null;
+  if (window?.opened) {
+    note('The bundle is open. To end, close its window or press Ctrl-C.');
+    await Promise.race([window.closed, stopped]);
+    window.close();
+  } else {
+    onAddress(server.newUrl());
+    note(`${window?.reason ?? ''} Open this address in a browser. It works only once. To end, press Ctrl-C.`.trim());
+    await stopped;
+  }
+  await server.close();
+}
+
 async function showAddress(server: ConsoleServer, options: GlobalOptions): Promise<void> {
   const url = server.newUrl();
   printResult(options, { ok: true, url }, () => url);

@@ -1,13 +1,44 @@
+import { Option } from 'commander';
 import { UsageError } from './context.ts';
 
 const units: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3600, d: 86_400 };
 
-/** Parses "now", "15m" (15 minutes ago; units s, m, h, d), or an ISO 8601 time. Throws UsageError. */
-export function parseMoment(text: string, nowUnixMs: number): number {
+/**
+ * Parses "now", "15m" (15 minutes ago; units s, m, h, d), "14:02" (the last time the clock showed that), or an ISO 8601
+ * time. Throws UsageError.
+ */
+function parseMoment(text: string, nowUnixMs: number): number {
   if (text === 'now') return nowUnixMs;
   const [, count, unit = ''] = /^-?(\d+)([smhd])$/.exec(text) ?? [];
   if (count !== undefined) return nowUnixMs - Number(count) * (units[unit] ?? 0) * 1000;
+  const [, hour, minute, second = '0'] = /^([01]?\d|2[0-3]):([0-5]\d)(?::([0-5]\d))?$/.exec(text) ?? [];
+  if (hour !== undefined) {
+    const day = new Date(nowUnixMs);
+    day.setHours(Number(hour), Number(minute), Number(second), 0);
+    return day.getTime() > nowUnixMs ? day.setDate(day.getDate() - 1) : day.getTime();
+  }
   const at = Date.parse(text);
   if (Number.isNaN(at)) throw new UsageError(`"${text}" is not a time. Use now, 15m, 2h, 3d, or 2026-01-31T12:00:00Z`);
   return at;
+}
+
+export interface Span {
+  readonly from: string;
+  readonly to: string;
+}
+
+export const since = (text: string) =>
+  new Option('--from <time>', 'start: how long ago (15m, 2h, 3d), a time (14:02), or a date and time').default(text);
+export const upTo = () => new Option('--to <time>', 'end, in the same form').default('now');
+
+export function stretchOf({ from, to }: Span): { fromUnixMs: number; toUnixMs: number } {
+  const now = Date.now();
+  const stretch = { fromUnixMs: parseMoment(from, now), toUnixMs: parseMoment(to, now) };
+  if (stretch.fromUnixMs > stretch.toUnixMs) throw new UsageError('--from must not be later than --to');
+  return stretch;
+}
+
+/** "2026-01-31 14:02:11" in this computer's time zone. `--from` and `--to` accept it. */
+export function localTime(unixMs: number): string {
+  return new Date(unixMs - new Date(unixMs).getTimezoneOffset() * 60_000).toISOString().slice(0, 19).replace('T', ' ');
 }

@@ -9,6 +9,7 @@ import { addFaultCommands } from './commands/fault.ts';
 import { addHelpCommand } from './commands/help.ts';
 import { addHistoryCommands } from './commands/history.ts';
 import { addHostCommands } from './commands/host.ts';
+import { addIncidentCommands } from './commands/incident.ts';
 import { addKeyValueCommands } from './commands/kv.ts';
 import { addLabCommands } from './commands/lab.ts';
 import { addNodeCommands } from './commands/node.ts';
@@ -50,6 +51,7 @@ export function createProgram(version: string, output: OutputConfiguration): Com
   addFailoverCommand(program);
   addFaultCommands(program);
   addDrillCommands(program);
+  addIncidentCommands(program);
   addHistoryCommands(program);
   addSlotsCommand(program);
   addKeyValueCommands(program);

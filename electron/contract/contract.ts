@@ -6,6 +6,7 @@ import { consoleCalls } from './about.ts';
 import { actionCalls } from './actions.ts';
 import { auditCalls } from './audit.ts';
 import { backupCalls } from './backup.ts';
+import { bundleCalls } from './bundle.ts';
 import { causeCalls } from './causes.ts';
 import { clusterCalls } from './clusters.ts';
 import { drillCalls } from './drills.ts';
@@ -15,6 +16,7 @@ import { healthCalls } from './health.ts';
 import { historyCalls } from './history.ts';
 import { hostChangeCalls } from './host-change.ts';
 import { hostCalls } from './hosts.ts';
+import { incidentCalls } from './incidents.ts';
 import { journalCalls, nodeCalls } from './journal.ts';
 import { kvCalls } from './kv.ts';
 import { labCalls } from './lab.ts';
@@ -40,6 +42,8 @@ export const contract = {
   health: healthCalls,
   history: historyCalls,
   causes: causeCalls,
+  incidents: incidentCalls,
+  bundles: bundleCalls,
   slots: slotCalls,
   journal: journalCalls,
   terminals: terminalCalls,

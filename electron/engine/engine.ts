@@ -17,6 +17,7 @@ import { Audit } from './audit/audit.ts';
 import { auditHandlers } from './audit/audit-calls.ts';
 import { backupHandlers } from './backup/backup-calls.ts';
 import { Backups } from './backup/backups.ts';
+import { bundleHandlers } from './bundles/bundle-calls.ts';
 import { causeHandlers } from './causes/cause-calls.ts';
 import { Causes } from './causes/causes.ts';
 import { CertificateDates } from './certificates/certificate-dates.ts';
@@ -34,6 +35,9 @@ import { Privileges } from './hosts/privileges.ts';
 import { promptHandlers } from './hosts/prompt-calls.ts';
 import { Prompts } from './hosts/prompts.ts';
 import { keepingOnlyAnswers, memorySecretStore, type SecretStore } from './hosts/secrets.ts';
+import { incidentHandlers } from './incidents/incident-calls.ts';
+import { IncidentWatch } from './incidents/incident-watch.ts';
+import { KeptIncidents } from './incidents/kept-incidents.ts';
 import { journalHandlers, nodeHandlers } from './journal/journal-calls.ts';
 import { KeyValues } from './kv/key-values.ts';
 import { kvHandlers } from './kv/kv-calls.ts';
@@ -188,6 +192,9 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
   });
   const hostView = (hostId: string) => fleet.hostView(hostId);
   const hostParts = { store, hosts, privileges, operations, audit, hostView };
+  const incidents = new KeptIncidents(store);
+  const watch = new IncidentWatch({ store, incidents, fleet, health, causes, log, clock });
+  const incidentParts = { ...shared, incidents, watch, gaps, observations };
   const router = createRouter({
     console: consoleHandlers({
       engineVersion,
@@ -213,6 +220,8 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
     health: healthHandlers({ health, hosts }),
     history: historyHandlers({ history, answers, recordedFaults: (question) => ledger.recorded(question) }),
     causes: causeHandlers(causes),
+    incidents: incidentHandlers(incidentParts),
+    bundles: bundleHandlers({ ...incidentParts, privileges, clusters, causes, answers, fleet }),
     slots: slotHandlers({ acceptors, store }),
     journal: journalHandlers({ store, agents, hosts, clock }),
     terminals: terminalHandlers(new Terminals({ hosts, audit })),
@@ -227,6 +236,7 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
       const ended = operations.close();
       fleet.stop();
       gaps.stop();
+      watch.stop();
       prompts.close();
       // Enough time to heal the faults of a drill and to release locks on hosts. Closing the connections ends the rest.
       await Promise.race([ended, new Promise((resolve) => setTimeout(resolve, PARTING_MS).unref())]);

@@ -3,12 +3,14 @@
  *
  *   GET /?token=…   exchanges the one-time token for a cookie, which all other requests need
  *   GET /…          the renderer's files, with a strict content security policy
+ *   GET /bundle     the incident bundle, if the server shows one instead of an engine
  *   WebSocket /rpc  the contract; Origin and Host must be this server's (against cross-site calls and DNS rebinding)
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import { RPCHandler } from '@orpc/server/ws';
 import { WebSocketServer } from 'ws';
+import { BUNDLE_PAGE, BUNDLE_PATH } from '../contract/bundle.ts';
 import { contentSecurityPolicy } from '../contract/content-policy.ts';
 import type { Engine } from '../engine/engine.ts';
 import { admitClient, MAX_MESSAGE_BYTES } from './rpc-client.ts';
@@ -23,7 +25,9 @@ export interface ConsoleServer {
 }
 
 export interface ConsoleOptions {
-  readonly engine: Engine;
+  /** null: the server only shows `bundle`. */
+  readonly engine: Engine | null;
+  readonly bundle?: Uint8Array;
   /** Folder of the built renderer. */
   readonly appDir: string;
   /** 0: any free port. */
@@ -48,12 +52,12 @@ export async function serveConsole(options: ConsoleOptions): Promise<ConsoleServ
   });
 
   const sockets = new WebSocketServer({ noServer: true, maxPayload: MAX_MESSAGE_BYTES });
-  const rpc = new RPCHandler(options.engine.router);
+  const rpc = options.engine && new RPCHandler(options.engine.router);
   server.on('upgrade', (request, socket, head) => {
     // Node.js removes its own error listener before an upgrade. Without one a connection reset would end the process.
     socket.on('error', () => socket.destroy());
     const path = URL.parse(request.url ?? '/', origin)?.pathname;
-    if (path !== '/rpc' || !isOurs(request) || request.headers.origin !== origin || !sessions.admits(request)) {
+    if (!rpc || path !== '/rpc' || !isOurs(request) || request.headers.origin !== origin || !sessions.admits(request)) {
       refuseUpgrade(socket as Socket);
       return;
     }
@@ -81,14 +85,15 @@ function listen(server: Server, port: number): Promise<void> {
   });
 }
 
-function answerPage(call: {
-  request: IncomingMessage;
-  response: ServerResponse;
-  sessions: Sessions;
-  appDir: string;
-  command: string;
-}): void {
-  const { request, response, sessions } = call;
+function answerPage(
+  call: ConsoleOptions & {
+    request: IncomingMessage;
+    response: ServerResponse;
+    sessions: Sessions;
+  },
+): void {
+  const { request, response, sessions, bundle } = call;
+  const location = bundle ? `/${BUNDLE_PAGE}` : '/';
   if (request.method !== 'GET' && request.method !== 'HEAD') {
     response.writeHead(405).end();
     return;
@@ -102,7 +107,7 @@ function answerPage(call: {
   const cookie = token === null ? null : sessions.redeem(token);
   if (cookie !== null) {
     // The redirect removes the token from the address bar and the history.
-    response.writeHead(303, { 'set-cookie': cookie, location: '/' }).end();
+    response.writeHead(303, { 'set-cookie': cookie, location }).end();
     return;
   }
   if (!sessions.admits(request)) {
@@ -110,7 +115,9 @@ function answerPage(call: {
     response.writeHead(403, { 'content-type': 'text/plain; charset=utf-8' }).end(text);
     return;
   }
-  if (token !== null) response.writeHead(303, { location: '/' }).end();
+  if (token !== null) response.writeHead(303, { location }).end();
+  else if (bundle && url.pathname === BUNDLE_PATH)
+    response.writeHead(200, { 'content-type': 'application/gzip', 'cache-control': 'no-store' }).end(bundle);
   else void sendFile(response, call.appDir, url.pathname);
 }
 

@@ -60,6 +60,18 @@ describe.skipIf(!runs)('charts on one time axis', { timeout: 60_000 }, () => {
     await at('charts-resume').click();
   });
 
+  it('go to a time that is typed, and say so if it is none', async () => {
+    const field = page.getByLabel('Go to time');
+    await field.fill('noon');
+    await field.press('Enter');
+    await page.getByRole('alert').getByText('Type 14:02').waitFor(PATIENCE);
+    const clock = (await page.evaluate('new Date(Date.now() - 300_000).toTimeString().slice(0, 8)')) as string;
+    await field.fill(clock);
+    await field.press('Enter');
+    await expect.poll(() => at('pointed-at').innerText(), PATIENCE).toBe(clock);
+    await at('charts-resume').click();
+  });
+
   it('show the same moment, however busy the computer is', async () => {
     await page.getByRole('figure', { name: 'CPU' }).scrollIntoViewIfNeeded();
     const devTools = await opened.context.newCDPSession(page);

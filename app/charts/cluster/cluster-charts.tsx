@@ -19,10 +19,11 @@ export default function ClusterCharts({ cluster }: { cluster: ClusterView }) {
     hostId,
     hostName: hosts.find((host) => host.hostId === hostId)?.name ?? hostId,
   }));
-  return <Charts clusterId={cluster.clusterId} name={cluster.name} identity={JSON.stringify(members)} />;
+  return <MemberCharts clusterId={cluster.clusterId} name={cluster.name} identity={JSON.stringify(members)} />;
 }
 
-const Charts = memo(function Charts(props: { clusterId: string; name: string; identity: string }) {
+/** `identity`: the members as JSON. */
+export const MemberCharts = memo(function MemberCharts(props: { clusterId: string; name: string; identity: string }) {
   const { clusterId, name, identity } = props;
   const members = useMemo(() => JSON.parse(identity) as readonly ChartedMember[], [identity]);
   const lines = useMemo(() => linesOf(members, clusterId), [members, clusterId]);

@@ -1,57 +1,90 @@
-/**
- * The incidents that this window has seen. They are listed in the sidebar and, if switched on, shown as desktop
- * notifications.
- */
+/** The incidents that the engine keeps. They are listed in the sidebar and, if switched on, shown as notifications. */
+import { wholes } from '../../../electron/contract/changes.ts';
+import { type Incident, stretchAround } from '../../../electron/contract/incidents.ts';
+import { formatRoute } from '../../route/route.ts';
 import { engineNow } from '../../state/clock.ts';
-import { connection } from '../../state/connection.ts';
+import { connection, engine } from '../../state/connection.ts';
 import { createStore } from '../../state/store.ts';
-import { fleet } from '../fleet.ts';
-import { hostHealths } from '../host-health.ts';
-import { type Incident, IncidentLog } from './incident-log.ts';
-import { keepIncidents, keptIncidents } from './kept-incidents.ts';
-import { notify } from './notify.ts';
-import { type Trouble, troublesIn } from './troubles.ts';
-
-const LOOK_EVERY_MS = 1_000;
+import { formatSpan } from '../../words/format.ts';
+import { follow } from '../follow.ts';
+import { fixedRange, formatRange } from '../time-range.ts';
+import { isNotifying, notify } from './notify.ts';
 
 /** Newest first. */
 export const incidents = createStore<readonly Incident[]>([]);
-/** The id of the newest incident that the operator has seen. Those after it are unread. */
-export const incidentsReadUpTo = createStore(0);
 
-export function unreadIn(known: readonly Incident[], readUpTo: number): number {
-  return known.filter(({ incidentId }) => incidentId > readUpTo).length;
+/** After a long absence only the newest incidents get a notification. The bell lists all. */
+const MOST_AT_ONCE = 5;
+const ENGINE_LOST_AFTER_MS = 5000;
+
+export function unreadIn(known: readonly Incident[]): number {
+  return known.filter(({ isRead }) => !isRead).length;
 }
 
-const engineLost: Trouble = {
-  key: 'engine',
-  level: 'bad',
-  title: 'The console cannot reach its engine',
-  text: 'The clusters keep running, but this console cannot see them.',
-  address: '#/fleet',
-};
+/** Without the engine they stay unread. */
+export function markIncidentsRead(): void {
+  const upToIncidentId = Math.max(0, ...incidents.get().map(({ incidentId }) => incidentId));
+  connection
+    .get()
+    .client?.incidents.markRead({ upToIncidentId })
+    .catch(() => {});
+}
+
+/** The screen on which an open incident can be ended, or the one that explains a closed one. */
+export function addressOf(incident: Incident): string {
+  const { clusterId, hostId, endedAtUnixMs } = incident;
+  const range = endedAtUnixMs === null ? '' : `?${formatRange(fixedRange(stretchAround(incident, engineNow())))}`;
+  if (clusterId === null) return formatRoute({ screen: 'host', hostId: hostId ?? '', tab: 'overview' }) + range;
+  if (endedAtUnixMs === null) return formatRoute({ screen: 'cluster', clusterId, tab: 'overview' });
+  return formatRoute({ screen: 'incidents', clusterId }) + range;
+}
+
+/** "for 3 min", "ended after 12 s". */
+export function durationOf({ beganAtUnixMs, endedAtUnixMs, isEndKnown }: Incident, nowUnixMs: number): string {
+  const span = formatSpan(Math.max(0, (endedAtUnixMs ?? nowUnixMs) - beganAtUnixMs));
+  return endedAtUnixMs === null ? `for ${span}` : `ended after ${isEndKnown ? '' : 'at least '}${span}`;
+}
 
 /** Keeps `incidents` current. Called once. */
 export function watchIncidents(): void {
-  const kept = keptIncidents();
-  const log = new IncidentLog(kept);
-  incidents.set(log.incidents);
-  incidentsReadUpTo.set(kept.readUpTo);
-  addEventListener('pagehide', () => keepIncidents({ ...log.memory, readUpTo: incidentsReadUpTo.get() }));
-  let known: readonly Trouble[] = kept.open.map(({ incident }) => incident);
-  let lookedAtMs = 0;
-  const look = () => {
-    const { state } = connection.get();
-    const [snapshot, health] = [fleet.get(), hostHealths.get()];
-    lookedAtMs = performance.now();
-    if (state === 'connecting' || snapshot === null || health === null) return;
-    // Without the engine, nobody can tell whether a trouble has ended, so the known ones stay.
-    if (state === 'online') known = troublesIn(snapshot, health, known);
-    for (const news of log.take(state === 'online' ? known : [...known, engineLost], engineNow())) notify(news);
-    incidents.set(log.incidents);
+  follow({
+    open: async (client, signal) => wholes<Incident[]>(await client.incidents.changes(undefined, { signal })),
+    onValue: (known) => {
+      incidents.set(known);
+      // If the connection is lost now, the news stays with the engine until the next change.
+      if (isNotifying())
+        engine()
+          .incidents.takeNews()
+          .then(tell, () => {});
+    },
+    whenItEnds: 'reopen',
+  });
+  watchEngine();
+}
+
+function tell(news: readonly Incident[]): void {
+  for (const incident of news.slice(0, MOST_AT_ONCE)) {
+    const { incidentId, title, text, endedAtUnixMs } = incident;
+    // The same tag replaces the notification of the beginning.
+    const about = { tag: `incident ${incidentId}`, hash: addressOf(incident) };
+    if (endedAtUnixMs === null) notify({ ...about, title, text });
+    else notify({ ...about, title: `Ended: ${title}`, text: `It ${durationOf(incident, endedAtUnixMs)}.` });
+  }
+}
+
+/** The engine cannot report its own loss, so the window does. */
+function watchEngine(): void {
+  const lost = {
+    title: 'The console cannot reach its engine',
+    text: 'The clusters keep running, but this console cannot see them.',
+    tag: 'engine',
+    hash: formatRoute({ screen: 'fleet' }),
   };
-  // Browsers slow down the timers of hidden windows to one a minute, so messages from the engine trigger checks too.
-  fleet.subscribe(() => performance.now() - lookedAtMs >= LOOK_EVERY_MS && look());
-  connection.subscribe(look);
-  setInterval(look, LOOK_EVERY_MS);
+  let timer: ReturnType<typeof setTimeout> | undefined;
+  connection.subscribe(() => {
+    if (connection.get().state === 'online') {
+      clearTimeout(timer);
+      timer = undefined;
+    } else timer ??= setTimeout(() => notify(lost), ENGINE_LOST_AFTER_MS);
+  });
 }

@@ -10,6 +10,7 @@ import { useHealth } from '../../live/health.ts';
 import { useOperations } from '../../live/operations.ts';
 import { useOutage } from '../../live/outages.ts';
 import { type ClusterRoute, type ClusterTab, clusterTabs, formatRoute } from '../../route/route.ts';
+import { useLinkAtTime } from '../../route/router.ts';
 import { Button } from '../../ui/button.tsx';
 import { cn } from '../../ui/class-names.ts';
 import { HealthIcon } from '../../ui/condition.tsx';
@@ -53,6 +54,7 @@ function Screen({ cluster, route }: { cluster: ClusterView; route: ClusterRoute 
   const { clusterId, tab, slot = null, nodeId = null } = route;
   const outage = useOutage(cluster);
   const holding = cluster.faults.filter(isHolding);
+  const linkTo = useLinkAtTime();
   return (
     <div className="grid grid-cols-[minmax(0,1fr)] content-start gap-3.5 px-5 pt-4 pb-8">
       {outage !== null && <OutageBand cluster={cluster} outage={outage} />}
@@ -80,7 +82,7 @@ function Screen({ cluster, route }: { cluster: ClusterView; route: ClusterRoute 
         {clusterTabs.map((each) => (
           <a
             key={each}
-            href={formatRoute({ screen: 'cluster', clusterId, tab: each })}
+            href={linkTo({ screen: 'cluster', clusterId, tab: each })}
             aria-current={each === tab ? 'page' : undefined}
             className={cn(
               '-mb-px border-b-2 border-transparent py-1.5 text-dim hover:text-text',

@@ -6,6 +6,7 @@ import type { HostView } from '../../../electron/contract/model.ts';
 import { useHosts } from '../../live/fleet.ts';
 import { useHostHealth, useHostHealths } from '../../live/host-health.ts';
 import { formatRoute, type HostTab, hostTabs } from '../../route/route.ts';
+import { useLinkAtTime } from '../../route/router.ts';
 import { openTerminal } from '../../terminal/open-terminals.ts';
 import { Button } from '../../ui/button.tsx';
 import { cn } from '../../ui/class-names.ts';
@@ -34,6 +35,7 @@ export function HostScreen({ hostId, tab }: { hostId: string; tab: HostTab }) {
 function Screen({ host, health, tab }: { host: HostView; health: HostHealthSummary | null; tab: HostTab }) {
   const { last, again } = useHostHealth(host.hostId);
   const { state, failure } = host.reachability;
+  const linkTo = useLinkAtTime();
   return (
     <div className="grid content-start gap-3.5 px-5 pt-4 pb-8" data-testid="host-screen">
       <header className="flex items-start gap-4">
@@ -60,7 +62,7 @@ function Screen({ host, health, tab }: { host: HostView; health: HostHealthSumma
         {hostTabs.map((each) => (
           <a
             key={each}
-            href={formatRoute({ screen: 'host', hostId: host.hostId, tab: each })}
+            href={linkTo({ screen: 'host', hostId: host.hostId, tab: each })}
             aria-current={each === tab ? 'page' : undefined}
             className={cn(
               '-mb-px border-b-2 border-transparent py-1.5 text-dim hover:text-text',

@@ -7,6 +7,7 @@ import { Segmented } from '../../ui/segmented.tsx';
 import { About } from './about.tsx';
 import { NotificationSetting } from './notification-setting.tsx';
 import { Setting } from './setting.tsx';
+import { ThresholdSettings } from './threshold-settings.tsx';
 
 export function SettingsScreen() {
   return (
@@ -25,6 +26,7 @@ export function SettingsScreen() {
       </Card>
       <Card title="Incidents">
         <NotificationSetting />
+        <ThresholdSettings />
       </Card>
       <About />
     </div>

@@ -37,6 +37,7 @@ export function entriesOf(
       go({ screen: 'host', hostId, tab: 'overview' }, name, `host ${address}`, 'server machine'),
     ),
     ...hosts.map(terminal),
+    go({ screen: 'incidents' }, 'Incidents', 'what happened, and the cause', 'outage explain bundle'),
     go({ screen: 'audit' }, 'Audit', 'who did what, when and why', 'history operations results trail'),
     go({ screen: 'settings' }, 'Settings', 'theme, times, notifications', 'preferences options dark light timezone'),
     dialog({ name: 'addHost' }, 'Add host', 'fleet', 'new server machine ssh'),

@@ -6,15 +6,10 @@ import type { HistoryBatch, HistoryCatalogue, HistoryStatus } from '../../contra
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { type GlobalOptions, note, printResult, UsageError, withEngine, withEngineAnew } from '../context.ts';
 import { localPath } from '../local-path.ts';
-import { parseMoment } from '../moment.ts';
+import { type Span, since, stretchOf, upTo } from '../moment.ts';
 import { resolveStateDir } from '../state-dir.ts';
 import { table } from '../table.ts';
 import { wholeNumber } from './lab.ts';
-
-interface Span {
-  readonly from: string;
-  readonly to: string;
-}
 
 interface QueryOptions extends Span {
   readonly metric?: string;
@@ -22,10 +17,6 @@ interface QueryOptions extends Span {
   readonly mean?: boolean;
   readonly source: 'own' | 'prometheus';
 }
-
-const since = (text: string) =>
-  new Option('--from <time>', 'start: how long ago (15m, 2h, 3d), or a date and time').default(text);
-const upTo = () => new Option('--to <time>', 'end, in the same form').default('now');
 
 export function addHistoryCommands(program: Command): void {
   const history = program.command('history').description('show recorded samples of hosts, disks, nodes and clusters');
@@ -117,13 +108,6 @@ export function addHistoryCommands(program: Command): void {
         printResult(options, { ok: true, ...status }, () => describeStatus(status));
       }),
     );
-}
-
-function stretchOf({ from, to }: Span): { fromUnixMs: number; toUnixMs: number } {
-  const now = Date.now();
-  const stretch = { fromUnixMs: parseMoment(from, now), toUnixMs: parseMoment(to, now) };
-  if (stretch.fromUnixMs > stretch.toUnixMs) throw new UsageError('--from must not be later than --to');
-  return stretch;
 }
 
 /** The series to query. Throws UsageError with the existing names. */

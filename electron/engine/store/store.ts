@@ -279,7 +279,7 @@ export class FleetStore {
     );
   }
 
-  // Documents: shown plans, the audit, and known files on hosts
+  // Documents: shown plans, the audit, incidents, and known files on hosts
 
   getDocument<T>(kind: string, key: string, schema: z.ZodType<T>): T | null {
     return this.#read(schema, 'SELECT doc FROM documents WHERE kind = ? AND key = ?', kind, key)[0] ?? null;
@@ -329,6 +329,15 @@ export class FleetStore {
       query.beforeEventId,
       query.limit,
     );
+  }
+
+  /** The first events of a cluster and of its hosts in a stretch of time, oldest first. */
+  listEventsIn(stretch: { clusterId: string; fromUnixMs: number; toUnixMs: number }, limit: number): TimelineEvent[] {
+    const sql = `SELECT json_set(doc, '$.eventId', event_id) AS doc, doc ->> '$.atUnixMs' AS at FROM events
+      WHERE at BETWEEN ?2 AND ?3 AND (cluster_id = ?1
+        OR cluster_id IS NULL AND doc ->> '$.hostId' IN (SELECT host_id FROM members WHERE cluster_id = ?1))
+      ORDER BY at, event_id LIMIT ?4`;
+    return this.#read(timelineEventSchema, sql, stretch.clusterId, stretch.fromUnixMs, stretch.toUnixMs, limit);
   }
 
   /** `atUnixMs` defaults to now. */

@@ -3,7 +3,7 @@ import type { HostHealth } from '../../../../electron/contract/health.ts';
 import type { HostView } from '../../../../electron/contract/model.ts';
 import { fleet } from '../../../live/fleet.ts';
 import { conditionAt } from '../../../live/health.ts';
-import { formatRoute } from '../../../route/route.ts';
+import { useLinkAtTime } from '../../../route/router.ts';
 import { useSecond } from '../../../state/clock.ts';
 import { useStore } from '../../../state/store.ts';
 import { Card } from '../../../ui/card.tsx';
@@ -11,6 +11,7 @@ import { NodeCondition } from '../../../ui/condition.tsx';
 import { Swatch } from '../../../ui/swatch.tsx';
 
 export function HostNodes({ host, details }: { host: HostView; details: HostHealth | null }) {
+  const linkTo = useLinkAtTime();
   const now = useSecond();
   const clusters = useStore(fleet, (value) => value?.clusters) ?? [];
   const here = clusters.flatMap((cluster) =>
@@ -25,7 +26,7 @@ export function HostNodes({ host, details }: { host: HostView; details: HostHeal
             <div className="flex items-center gap-2">
               <Swatch memberSlot={node.memberSlot} />
               <a
-                href={formatRoute({ screen: 'cluster', clusterId: cluster.clusterId, tab: 'nodes' })}
+                href={linkTo({ screen: 'cluster', clusterId: cluster.clusterId, tab: 'nodes' })}
                 className="font-medium underline decoration-edge underline-offset-2 hover:decoration-accent"
               >
                 {node.name}

@@ -1,0 +1,49 @@
+/** The bundle that this window has opened. It is read in the renderer's sandbox and never reaches the engine. */
+import { type Bundle, historyIn, readBundle } from '../../electron/contract/bundle.ts';
+import { formatRoute } from '../route/route.ts';
+import { createStore } from '../state/store.ts';
+import type { Recording } from './recording.ts';
+import { MAX_POINTS, rowsOf } from './rows.ts';
+import type { Stretch } from './time-range.ts';
+
+export type OpenedBundle =
+  | { readonly kind: 'none' | 'reading' }
+  | { readonly kind: 'refused'; readonly why: string }
+  | { readonly kind: 'open'; readonly bundle: Bundle };
+
+export const openedBundle = createStore<OpenedBundle>({ kind: 'none' });
+
+export async function openBundle(file: Blob | Promise<Blob>): Promise<void> {
+  const reading = { kind: 'reading' } as const;
+  openedBundle.set(reading);
+  const end = (result: OpenedBundle) => openedBundle.get() === reading && openedBundle.set(result);
+  try {
+    end({ kind: 'open', bundle: await readBundle(await file) });
+  } catch (error) {
+    end({ kind: 'refused', why: error instanceof Error ? error.message : String(error) });
+  }
+}
+
+/** Opens the file and goes to its screen. */
+export function showBundle(file: File | undefined): void {
+  if (file === undefined) return;
+  void openBundle(file);
+  location.hash = formatRoute({ screen: 'bundle' });
+}
+
+/** Opens files that are dropped on the window, except on a dialog or a field for files. Called once. */
+export function takeDroppedBundles(): void {
+  const take = (event: DragEvent) => {
+    const isForOther = event.target instanceof Element && event.target.closest('[role=dialog], [type=file]') !== null;
+    if (isForOther || event.dataTransfer?.types.includes('Files') !== true) return;
+    event.preventDefault();
+    if (event.type === 'drop') showBundle(event.dataTransfer.files[0]);
+  };
+  window.addEventListener('dragover', take);
+  window.addEventListener('drop', take);
+}
+
+export function recordingIn(bundle: Bundle, keys: readonly string[], { fromUnixMs, toUnixMs }: Stretch): Recording {
+  const rows = rowsOf(historyIn(bundle, { keys, fromUnixMs, toUnixMs, maxPoints: MAX_POINTS }));
+  return { rows, fromUnixMs, toUnixMs, notice: rows.length === 0 ? 'The bundle has no figures of this time.' : null };
+}

@@ -1,0 +1,120 @@
+/** Buttons that save the shown stretch as a bundle, and that open one. */
+import { Download, FolderOpen } from 'lucide-react';
+import { useRef, useState } from 'react';
+import type { ClusterStretch } from '../../../electron/contract/incidents.ts';
+import type { Failure } from '../../../electron/contract/model.ts';
+import { showBundle } from '../../live/bundle.ts';
+import { failureOf } from '../../live/failure.ts';
+import { engine } from '../../state/connection.ts';
+import { Busy } from '../../ui/busy.tsx';
+import { Button } from '../../ui/button.tsx';
+import { CheckField } from '../../ui/check-field.tsx';
+import { Dialog } from '../../ui/dialog.tsx';
+import { FailureNote } from '../../ui/failure-note.tsx';
+import { saveFile } from '../../ui/save-file.ts';
+import { formatDateTime, formatSpan } from '../../words/format.ts';
+
+export function OpenBundleButton() {
+  const chooser = useRef<HTMLInputElement>(null);
+  return (
+    <>
+      <Button onClick={() => chooser.current?.click()}>
+        <FolderOpen aria-hidden className="size-4" /> Open a bundle
+      </Button>
+      <input
+        ref={chooser}
+        type="file"
+        hidden
+        onChange={({ target }) => {
+          showBundle(target.files?.[0]);
+          target.value = '';
+        }}
+      />
+    </>
+  );
+}
+
+type Progress =
+  | { kind: 'choosing' | 'collecting' }
+  | { kind: 'made'; missing: string[] }
+  | { kind: 'failed'; failure: Failure };
+
+export function ExportButton({ stretch, name }: { stretch: ClusterStretch; name: string }) {
+  const [open, setOpen] = useState(false);
+  const [progress, setProgress] = useState<Progress>({ kind: 'choosing' });
+  const [keyNames, setKeyNames] = useState(false);
+  const [replaceAddresses, setReplaceAddresses] = useState(false);
+  const isCollecting = progress.kind === 'collecting';
+  const save = async () => {
+    setProgress({ kind: 'collecting' });
+    try {
+      const { base64, missing } = await engine().bundles.export({ ...stretch, keyNames, replaceAddresses });
+      const time = new Date(stretch.fromUnixMs).toISOString().slice(0, 19).replaceAll(':', '');
+      const bytes = Uint8Array.from(atob(base64), (byte) => byte.charCodeAt(0));
+      saveFile(`${name}-${time}.incident`, bytes, 'application/octet-stream');
+      setProgress({ kind: 'made', missing });
+    } catch (error) {
+      setProgress({ kind: 'failed', failure: failureOf(error) });
+      setOpen(true);
+    }
+  };
+  const begin = () => {
+    if (!isCollecting) setProgress({ kind: 'choosing' });
+    setOpen(true);
+  };
+  return (
+    <>
+      <Button needsEngine onClick={begin}>
+        <Download aria-hidden className="size-4" /> Export a bundle
+      </Button>
+      <Dialog
+        open={open}
+        onClose={() => setOpen(false)}
+        title="Export a bundle"
+        description={`${formatSpan(stretch.toUnixMs - stretch.fromUnixMs)} of ${name} from ${formatDateTime(stretch.fromUnixMs)}, in one file that opens on any computer with Synod.`}
+        footer={
+          <Button needsEngine look="primary" disabled={isCollecting} onClick={() => void save()}>
+            Save the bundle
+          </Button>
+        }
+      >
+        <div className="grid gap-3">
+          <p className="text-dim">
+            It holds figures, recordings, journals, actions, notes, the plan, configurations and a report on each data
+            folder. Private keys, tokens, passwords and stored values stay out.
+          </p>
+          <CheckField
+            label="Include names of keys"
+            hint="Those that operators changed through Synod."
+            checked={keyNames}
+            onChange={setKeyNames}
+          />
+          <CheckField
+            label="Replace addresses"
+            hint="Addresses and names of machines become address-1, address-2, …"
+            checked={replaceAddresses}
+            onChange={setReplaceAddresses}
+          />
+          {isCollecting && <Busy>Collecting from the hosts…</Busy>}
+          {progress.kind === 'failed' && <FailureNote failure={progress.failure} />}
+          {progress.kind === 'made' && (
+            <>
+              <output>The bundle is made. It lacks{progress.missing.length === 0 ? ' nothing.' : ':'}</output>
+              <Missing texts={progress.missing} />
+            </>
+          )}
+        </div>
+      </Dialog>
+    </>
+  );
+}
+
+export function Missing({ texts }: { texts: readonly string[] }) {
+  return (
+    <ul className="rounded-md bg-warnwash px-2.5 py-1.5 text-xs [overflow-wrap:anywhere] empty:hidden">
+      {[...new Set(texts)].map((text) => (
+        <li key={text}>{text}</li>
+      ))}
+    </ul>
+  );
+}

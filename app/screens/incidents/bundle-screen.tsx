@@ -1,0 +1,115 @@
+/** The Incidents page on a bundle. It asks the engine nothing and can change nothing. */
+import { useEffect, useMemo } from 'react';
+import type { Bundle } from '../../../electron/contract/bundle.ts';
+import { openedBundle } from '../../live/bundle.ts';
+import { fixedRange, formatRange, type Stretch } from '../../live/time-range.ts';
+import { formatRoute } from '../../route/route.ts';
+import { useRoute } from '../../route/router.ts';
+import { timeZone } from '../../state/preferences.ts';
+import { useStore } from '../../state/store.ts';
+import { Button } from '../../ui/button.tsx';
+import { Fold } from '../../ui/fold.tsx';
+import { saveFile } from '../../ui/save-file.ts';
+import { ScrollRegion } from '../../ui/scroll-region.tsx';
+import { formatDateTime } from '../../words/format.ts';
+import { addressOfStretch, useSelection } from './address.ts';
+import { Missing, OpenBundleButton } from './bundle-buttons.tsx';
+import { CauseCard } from './cause-card.tsx';
+import { IncidentList } from './incident-list.tsx';
+import { Listings } from './listings.tsx';
+import { StretchCharts } from './stretch-charts.tsx';
+
+export default function BundleScreen() {
+  const opened = useStore(openedBundle);
+  useStore(timeZone.store);
+  return (
+    <div className="grid grid-cols-[minmax(0,1fr)] content-start gap-3.5 px-5 pt-4">
+      <header className="flex items-center justify-between gap-3">
+        <h1 className="text-xl font-semibold">Bundle{opened.kind === 'open' && ` of ${opened.bundle.outline.name}`}</h1>
+        <OpenBundleButton />
+      </header>
+      {opened.kind === 'none' && <p className="text-dim">No bundle is open. Drop one on this window.</p>}
+      {opened.kind === 'reading' && <p className="text-dim">Reading…</p>}
+      {opened.kind === 'refused' && (
+        <p role="alert" className="rounded-md bg-badwash px-3.5 py-2.5">
+          {opened.why}
+        </p>
+      )}
+      {opened.kind === 'open' && <Opened bundle={opened.bundle} />}
+    </div>
+  );
+}
+
+function Opened({ bundle }: { bundle: Bundle }) {
+  const { range } = useSelection();
+  const isHere = useRoute().screen === 'bundle' || location.hash === '';
+  useEffect(() => {
+    if (isHere && range.kind !== 'fixed')
+      location.replace(`${formatRoute({ screen: 'bundle' })}?${formatRange(fixedRange(bundle))}`);
+  }, [isHere, range, bundle]);
+  const journal = useMemo(() => ({ entries: bundle.journal, missing: [] }), [bundle]);
+  const happenings = useMemo(() => ({ ...bundle, missing: [] }), [bundle]);
+  if (range.kind !== 'fixed') return null;
+  const distance = (one: Stretch) =>
+    Math.abs(one.fromUnixMs - range.fromUnixMs) + Math.abs(one.toUnixMs - range.toUnixMs);
+  const [nearest = null] = bundle.explanations.toSorted((a, b) => distance(a) - distance(b));
+  return (
+    <>
+      <About bundle={bundle} />
+      <div className="grid grid-cols-[minmax(0,2fr)_minmax(0,1fr)] gap-3.5">
+        <CauseCard explanation={nearest} failure={null} remark="its sentences use UTC" />
+        <IncidentList incidents={bundle.incidents} stretch={range} bundle={bundle} />
+      </div>
+      <StretchCharts happenings={happenings} bundle={bundle} />
+      <Listings happenings={happenings} stretch={range} journal={journal} onNotesChanged={null} />
+    </>
+  );
+}
+
+function About({ bundle }: { bundle: Bundle }) {
+  return (
+    <section aria-label="About the bundle" className="surface grid grid-cols-[minmax(0,1fr)] gap-1 px-3.5 py-2.5">
+      <p className="text-dim">
+        <b className="font-semibold text-text">Read-only.</b> It covers{' '}
+        <a className="text-accent underline" href={addressOfStretch(bundle)}>
+          {formatDateTime(bundle.fromUnixMs)} to {formatDateTime(bundle.toUnixMs)}
+        </a>{' '}
+        and was made at {formatDateTime(bundle.madeAtUnixMs)}, {bundle.keyNames ? 'with' : 'without'} names of keys.
+        {bundle.replaceAddresses && ' Addresses are replaced.'}
+      </p>
+      {bundle.missing.length > 0 && (
+        <Fold title={`What it lacks (${bundle.missing.length})`}>
+          <Missing texts={bundle.missing} />
+        </Fold>
+      )}
+      <Fold title="Versions, plan, configurations, data folders and recordings">
+        <div className="pl-4">
+          {bundle.attachments.map((one) => (
+            <Fold key={one.name} title={one.name}>
+              <Attachment {...one} />
+            </Fold>
+          ))}
+        </div>
+      </Fold>
+    </section>
+  );
+}
+
+const SHOWN_CHARACTERS = 50_000;
+
+function Attachment({ name, content }: Bundle['attachments'][number]) {
+  const text = useMemo(() => JSON.stringify(content ?? null, null, 2), [content]);
+  return (
+    <>
+      <ScrollRegion label={name} className="mb-1.5 max-h-80 overflow-auto rounded-md bg-bg p-2">
+        <pre className="font-mono text-2xs">
+          {text.slice(0, SHOWN_CHARACTERS)}
+          {text.length > SHOWN_CHARACTERS && '\n… Save it to see the rest.'}
+        </pre>
+      </ScrollRegion>
+      <Button size="sm" onClick={() => saveFile(`${name.replaceAll(/\W+/g, '-')}.json`, text, 'application/json')}>
+        Save
+      </Button>
+    </>
+  );
+}

@@ -1,0 +1,97 @@
+/** The cause of what happened in a stretch, with links to its evidence. */
+import { ChartLine, Hand, ScrollText } from 'lucide-react';
+import type { Evidence, Explanation } from '../../../electron/contract/causes.ts';
+import type { Failure } from '../../../electron/contract/model.ts';
+import { fixedRange, rangeSettings, type TimeRange } from '../../live/time-range.ts';
+import { addressWith } from '../../route/router.ts';
+import { Busy } from '../../ui/busy.tsx';
+import { Card } from '../../ui/card.tsx';
+import { FailureNote } from '../../ui/failure-note.tsx';
+import { Fold } from '../../ui/fold.tsx';
+import { formatClock } from '../../words/format.ts';
+import { useSelection } from './address.ts';
+
+export function CauseCard(props: { explanation: Explanation | null; failure: Failure | null; remark?: string }) {
+  const { explanation, failure, remark } = props;
+  const when = explanation && `${formatClock(explanation.fromUnixMs)} to ${formatClock(explanation.toUnixMs)}`;
+  return (
+    <Card title="Cause" aside={[when, remark].filter(Boolean).join(' · ')} testId="cause">
+      {failure !== null && <FailureNote failure={failure} />}
+      {failure === null && explanation === null && <Busy>Reading the recordings…</Busy>}
+      {explanation !== null && <Explained {...explanation} />}
+    </Card>
+  );
+}
+
+const icons = { chart: ChartLine, journal: ScrollText, audit: Hand };
+
+function Explained({ sentence, effect, causes, ruledOut, notKnown }: Explanation) {
+  const { range } = useSelection();
+  const evidence = [...(effect ? [effect] : []), ...causes.flatMap((cause) => cause.evidence)];
+  return (
+    <div className="grid gap-1.5 [overflow-wrap:anywhere]">
+      <p className="text-base font-medium" data-testid="cause-sentence">
+        {sentence}
+      </p>
+      {causes
+        .filter(({ text }) => !sentence.toLowerCase().includes(text.toLowerCase()))
+        .map(({ title, text }) => (
+          <p key={text} className="text-dim">
+            {title}: {text}
+          </p>
+        ))}
+      <ul aria-label="Evidence" className="grid gap-1 empty:hidden">
+        {evidence.map((one) => {
+          const Icon = icons[one.link.kind];
+          return (
+            <li key={JSON.stringify(one)}>
+              <a
+                className="inline-flex gap-1.5 text-accent hover:underline"
+                href={addressOf(one, range)}
+                onClick={showCharts}
+              >
+                <Icon aria-hidden className="mt-0.5 size-3.5 shrink-0" />
+                {one.text}
+              </a>
+            </li>
+          );
+        })}
+      </ul>
+      {notKnown.map((text) => (
+        <p key={text} className="text-xs text-dim">
+          <b className="font-medium text-warn">Not known:</b> {text}
+        </p>
+      ))}
+      {ruledOut.length > 0 && (
+        <Fold title={`Considered and ruled out (${ruledOut.length})`}>
+          <dl className="grid grid-cols-[max-content_1fr] gap-x-3 gap-y-0.5 text-xs">
+            {ruledOut.map(({ cause, title, text }) => (
+              <div key={cause} className="contents">
+                <dt>{title}</dt>
+                <dd className="text-dim">{text}</dd>
+              </div>
+            ))}
+          </dl>
+        </Fold>
+      )}
+    </div>
+  );
+}
+
+function showCharts(): void {
+  document.getElementById('stretch-charts')?.scrollIntoView();
+}
+
+/** Selects the evidence's moment. The stretch grows only if that moment lies outside of it. */
+function addressOf({ link, fromUnixMs, toUnixMs }: Evidence, range: TimeRange): string {
+  const at = link.kind === 'chart' ? (fromUnixMs + toUnixMs) / 2 : fromUnixMs;
+  const wide =
+    range.kind === 'fixed' && (at < range.fromUnixMs || at > range.toUnixMs)
+      ? fixedRange({ fromUnixMs: Math.min(range.fromUnixMs, at - 5000), toUnixMs: Math.max(range.toUnixMs, at + 5000) })
+      : range;
+  const time = rangeSettings(wide, at);
+  if (link.kind === 'chart') return addressWith({ ...time, series: link.keys.join(',') });
+  return addressWith(
+    link.kind === 'journal' ? { ...time, list: 'journal', node: link.nodeId } : { ...time, list: 'actions' },
+  );
+}

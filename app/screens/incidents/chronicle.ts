@@ -1,0 +1,41 @@
+import type { Happenings } from '../../../electron/contract/incidents.ts';
+import type { Stretch } from '../../live/time-range.ts';
+import type { EventLevel } from '../../ui/event-icon.tsx';
+
+interface Happening {
+  /** Of a note: its id. */
+  readonly key: string;
+  readonly atUnixMs: number;
+  readonly level: EventLevel;
+  readonly subject: string;
+  readonly text: string;
+}
+
+/** The events, operators' actions and notes of a stretch in one list, oldest first. */
+export function chronicleOf({ events, actions, notes }: Happenings, { fromUnixMs, toUnixMs }: Stretch): Happening[] {
+  return [
+    ...events.map(
+      ({ eventId, atUnixMs, level, subject, text }): Happening => ({
+        key: String(eventId),
+        atUnixMs,
+        level,
+        subject,
+        text,
+      }),
+    ),
+    ...actions.map(({ operationId: key, startedAtUnixMs: atUnixMs, who, title, why }): Happening => {
+      return { key, atUnixMs, level: 'action', subject: title, text: `by ${who}${why === null ? '' : `: ${why}`}` };
+    }),
+    ...notes.map(
+      ({ noteId, atUnixMs, who, text }): Happening => ({
+        key: noteId,
+        atUnixMs,
+        level: 'note',
+        subject: text,
+        text: `noted by ${who}`,
+      }),
+    ),
+  ]
+    .filter(({ atUnixMs }) => atUnixMs >= fromUnixMs && atUnixMs <= toUnixMs)
+    .sort((a, b) => a.atUnixMs - b.atUnixMs);
+}

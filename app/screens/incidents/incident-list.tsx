@@ -1,0 +1,46 @@
+import type { Bundle } from '../../../electron/contract/bundle.ts';
+import { type Incident, stretchAround } from '../../../electron/contract/incidents.ts';
+import { IncidentLine } from '../../live/incidents/incident-line.tsx';
+import type { Stretch } from '../../live/time-range.ts';
+import { useAtNow } from '../../state/clock.ts';
+import { Card } from '../../ui/card.tsx';
+import { cn } from '../../ui/class-names.ts';
+import { addressOfStretch } from './address.ts';
+
+interface Shown {
+  readonly stretch: Stretch;
+  readonly bundle: Bundle | null;
+}
+
+/** Each incident links to its stretch. Those in the shown stretch are marked. */
+export function IncidentList({ incidents, ...shown }: Shown & { incidents: readonly Incident[] }) {
+  return (
+    <Card title="Incidents" aside="newest first" testId="incident-list">
+      {incidents.length === 0 && <p className="text-dim">None is known.</p>}
+      <div className="relative -mx-1.5 grid max-h-52 gap-0.5 overflow-y-auto">
+        {incidents.map((incident) => (
+          <Entry key={incident.incidentId} incident={incident} {...shown} />
+        ))}
+      </div>
+    </Card>
+  );
+}
+
+function Entry({ incident, stretch, bundle }: Shown & { incident: Incident }) {
+  const { beganAtUnixMs, endedAtUnixMs } = incident;
+  const href = useAtNow((now) =>
+    addressOfStretch(stretchAround(incident, bundle?.toUnixMs ?? now - 1000), beganAtUnixMs),
+  );
+  const isShown = beganAtUnixMs <= stretch.toUnixMs && (endedAtUnixMs ?? stretch.toUnixMs) >= stretch.fromUnixMs;
+  return (
+    <a
+      href={href}
+      className={cn(
+        'flex gap-2 border-l-2 border-transparent px-1.5 py-1 outline-offset-[-2px] hover:bg-raise',
+        isShown && 'border-accent',
+      )}
+    >
+      <IncidentLine incident={incident} asOfUnixMs={bundle?.madeAtUnixMs} />
+    </a>
+  );
+}

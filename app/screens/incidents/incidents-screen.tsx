@@ -1,0 +1,115 @@
+/** One stretch of a cluster's time, from the engine: its cause, charts, events, actions and journals. */
+import { useEffect, useMemo } from 'react';
+import type { ExplainQuestion } from '../../../electron/contract/causes.ts';
+import { type ClusterStretch, concerns } from '../../../electron/contract/incidents.ts';
+import { fleet } from '../../live/fleet.ts';
+import { incidents } from '../../live/incidents/incidents.ts';
+import { fixedRange, rangeSettings } from '../../live/time-range.ts';
+import { useAnswer } from '../../live/use-answer.ts';
+import { changedQuery, formatRoute } from '../../route/route.ts';
+import { currentQuery, goTo, useRoute } from '../../route/router.ts';
+import { engineNow } from '../../state/clock.ts';
+import { connection, engine } from '../../state/connection.ts';
+import { timeZone } from '../../state/preferences.ts';
+import { useStore } from '../../state/store.ts';
+import { CopyButton } from '../../ui/copy-button.tsx';
+import { FailureNote } from '../../ui/failure-note.tsx';
+import { Segmented } from '../../ui/segmented.tsx';
+import { useSelection } from './address.ts';
+import { ExportButton, OpenBundleButton } from './bundle-buttons.tsx';
+import { CauseCard } from './cause-card.tsx';
+import { IncidentList } from './incident-list.tsx';
+import { Listings } from './listings.tsx';
+import { StretchCharts } from './stretch-charts.tsx';
+
+export default function IncidentsScreen(props: { clusterId: string | undefined }) {
+  // Text, so that the page does not render with each snapshot of the fleet.
+  const names = useStore(fleet, (value) =>
+    JSON.stringify(value?.clusters.map(({ clusterId, name }) => ({ value: clusterId, label: name })) ?? []),
+  );
+  const clusters = JSON.parse(names) as { value: string; label: string }[];
+  const cluster = clusters.find(({ value }) => value === (props.clusterId ?? value));
+  const stretch = useFixedStretch(cluster?.value ?? null);
+  return (
+    <div className="grid grid-cols-[minmax(0,1fr)] content-start gap-3.5 px-5 pt-4">
+      <header className="flex flex-wrap items-center gap-3">
+        <h1 className="text-xl font-semibold">Incidents{cluster && ` of ${cluster.label}`}</h1>
+        {clusters.length > (cluster ? 1 : 0) && (
+          <Segmented
+            label="Cluster"
+            value={cluster?.value ?? ''}
+            options={clusters}
+            onChange={(clusterId) => goTo({ screen: 'incidents', clusterId })}
+          />
+        )}
+        <div className="ml-auto flex items-center gap-2">
+          {stretch && <CopyButton label="Copy the address of this view" text={location.href} />}
+          <OpenBundleButton />
+          {stretch && cluster && <ExportButton stretch={stretch} name={cluster.label} />}
+        </div>
+      </header>
+      {cluster === undefined && (
+        <p className="text-dim">
+          {props.clusterId === undefined ? 'There is no cluster yet.' : 'That cluster is not in this fleet.'} A bundle
+          from another console can be dropped on this window.
+        </p>
+      )}
+      {stretch && <Inquiry key={stretch.clusterId} stretch={stretch} />}
+    </div>
+  );
+}
+
+/** Writes "the last five minutes" into the address as times, so that it shows the same to whoever gets it. */
+function useFixedStretch(clusterId: string | null): ClusterStretch | null {
+  const { range } = useSelection();
+  const route = useRoute();
+  useEffect(() => {
+    // This screen stays for a moment after the address has changed to another one.
+    if (route.screen !== 'incidents' || clusterId === null || (range.kind === 'fixed' && route.clusterId)) return;
+    const toUnixMs = Math.floor(engineNow() / 1000) * 1000;
+    const times =
+      range.kind === 'fixed' ? {} : rangeSettings(fixedRange({ fromUnixMs: toUnixMs - range.spanMs, toUnixMs }));
+    location.replace(`${formatRoute({ clusterId, ...route })}?${changedQuery(currentQuery(), times)}`);
+  }, [range, route, clusterId]);
+  return range.kind === 'fixed' && clusterId !== null
+    ? { clusterId, fromUnixMs: range.fromUnixMs, toUnixMs: range.toUnixMs }
+    : null;
+}
+
+const askCause = (question: ExplainQuestion) => engine().causes.explain(question);
+const askHappenings = (stretch: ClusterStretch) => engine().incidents.happenings(stretch);
+const askJournal = (stretch: ClusterStretch) => engine().incidents.journal(stretch);
+
+function Inquiry({ stretch }: { stretch: ClusterStretch }) {
+  const { listing } = useSelection();
+  const asked = useStore(connection, ({ client }) => client !== null) ? stretch : null;
+  const zone = useStore(timeZone.store) === 'utc' ? 'UTC' : Intl.DateTimeFormat().resolvedOptions().timeZone;
+  const cause = useAnswer(asked && { ...asked, timeZone: zone }, askCause);
+  const { last: happenings, failure, again } = useAnswer(asked, askHappenings);
+  const journal = useAnswer(listing === 'journal' ? asked : null, askJournal);
+  const all = useStore(incidents);
+  const own = useMemo(
+    () => all.filter((one) => concerns(one, stretch.clusterId, happenings?.outline.members ?? [])),
+    [all, stretch.clusterId, happenings],
+  );
+  return (
+    <>
+      <div className="grid grid-cols-[minmax(0,2fr)_minmax(0,1fr)] gap-3.5">
+        <CauseCard explanation={cause.value} failure={cause.failure} />
+        <IncidentList incidents={own} stretch={stretch} bundle={null} />
+      </div>
+      {failure !== null && <FailureNote failure={failure} />}
+      {happenings !== null && (
+        <>
+          <StretchCharts happenings={happenings} bundle={null} />
+          <Listings
+            happenings={happenings}
+            stretch={stretch}
+            journal={journal.failure === null ? journal.value : { entries: [], missing: [journal.failure.message] }}
+            onNotesChanged={again}
+          />
+        </>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,98 @@
+/** Events, journal and actions of the stretch. They stay in sight below the charts and follow the selected moment. */
+import { type SubmitEvent, useState } from 'react';
+import type { Happenings, StretchJournal } from '../../../electron/contract/incidents.ts';
+import { AuditTable } from '../../actions/audit/audit-table.tsx';
+import { failureOf } from '../../live/failure.ts';
+import type { Stretch } from '../../live/time-range.ts';
+import { goToQuery } from '../../route/router.ts';
+import { engine } from '../../state/connection.ts';
+import { Button } from '../../ui/button.tsx';
+import { ScrollRegion } from '../../ui/scroll-region.tsx';
+import { Segmented } from '../../ui/segmented.tsx';
+import { formatClock } from '../../words/format.ts';
+import { listings, useSelection } from './address.ts';
+import { Missing } from './bundle-buttons.tsx';
+import { EventList } from './event-list.tsx';
+import { JournalOfStretch } from './journal-of-stretch.tsx';
+
+interface ListingsProps {
+  readonly happenings: Happenings;
+  readonly stretch: Stretch;
+  /** null: it is being read. */
+  readonly journal: StretchJournal | null;
+  /** null: notes cannot be changed. */
+  readonly onNotesChanged: (() => void) | null;
+}
+
+export function Listings({ happenings, stretch, journal, onNotesChanged }: ListingsProps) {
+  const { listing, atUnixMs, nodeId } = useSelection();
+  const [text, setText] = useState('');
+  const [problems, setProblems] = useState<readonly string[]>([]);
+  const { outline } = happenings;
+  const moment = atUnixMs ?? stretch.toUnixMs;
+  const change = (work: Promise<unknown>) =>
+    void work.then(
+      () => {
+        setProblems([]);
+        onNotesChanged?.();
+      },
+      (error: unknown) => setProblems([failureOf(error).message]),
+    );
+  const add = (event: SubmitEvent) => {
+    event.preventDefault();
+    change(
+      engine()
+        .incidents.addNote({ clusterId: outline.clusterId, atUnixMs: moment, text })
+        .then(() => setText('')),
+    );
+  };
+  const remove = onNotesChanged && ((noteId: string) => change(engine().incidents.removeNote({ noteId })));
+  const actions = happenings.actions.filter(
+    ({ startedAtUnixMs, endedAtUnixMs }) =>
+      startedAtUnixMs <= stretch.toUnixMs && (endedAtUnixMs ?? startedAtUnixMs) >= stretch.fromUnixMs,
+  );
+  return (
+    <section
+      aria-label="What happened"
+      className="sticky bottom-0 z-20 -mx-5 flex h-[30vh] min-h-52 flex-col gap-1.5 border-t border-edge bg-panel px-5 pt-2"
+    >
+      <div className="flex items-center justify-between gap-3">
+        <Segmented
+          label="List"
+          value={listing}
+          options={listings}
+          onChange={(list) => goToQuery({ list, node: null })}
+        />
+        {onNotesChanged !== null && (
+          <form onSubmit={add} className="flex gap-2">
+            <input
+              aria-label="Note"
+              placeholder={`A note on ${formatClock(moment)}`}
+              maxLength={2000}
+              value={text}
+              onChange={(event) => setText(event.target.value)}
+              className="h-7 w-80 rounded-md border border-edge bg-bg px-2 text-xs placeholder:text-faint"
+            />
+            <Button needsEngine type="submit" size="sm" disabled={text.trim() === ''}>
+              Add note
+            </Button>
+          </form>
+        )}
+      </div>
+      <Missing texts={[...problems, ...happenings.missing]} />
+      {listing === 'events' && <EventList happenings={happenings} stretch={stretch} onRemoveNote={remove} />}
+      {listing === 'journal' && (
+        <JournalOfStretch key={nodeId} journal={journal} outline={outline} stretch={stretch} only={nodeId} />
+      )}
+      {listing === 'actions' && (
+        <ScrollRegion label="List of actions" className="relative min-h-0 overflow-y-auto">
+          {actions.length === 0 ? (
+            <p className="text-dim">No actions in this stretch.</p>
+          ) : (
+            <AuditTable entries={actions} />
+          )}
+        </ScrollRegion>
+      )}
+    </section>
+  );
+}

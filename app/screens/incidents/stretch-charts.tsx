@@ -1,0 +1,78 @@
+/** The charts of the cluster or of one of its hosts, with scrubber, incidents, events and evidence on the same axis. */
+import { useMemo } from 'react';
+import type { Bundle } from '../../../electron/contract/bundle.ts';
+import type { Happenings, Outline } from '../../../electron/contract/incidents.ts';
+import { type Inquiry, InquiryContext } from '../../charts/chart-context.ts';
+import { MemberCharts } from '../../charts/cluster/cluster-charts.tsx';
+import { type Charted, ChartsOfHost } from '../../charts/host-charts.tsx';
+import { goToQuery, useLinkAtTime } from '../../route/router.ts';
+import { Segmented } from '../../ui/segmented.tsx';
+import { comparisons, holdMoment, useSelection } from './address.ts';
+import { EvidenceCharts } from './evidence-charts.tsx';
+import { Lanes, Scrubber } from './lanes.tsx';
+
+export function StretchCharts({ happenings, bundle }: { happenings: Happenings; bundle: Bundle | null }) {
+  const { outline } = happenings;
+  const { clusterId, name, members } = outline;
+  const { comparison, hostId, series } = useSelection();
+  const linkTo = useLinkAtTime();
+  const host = members.find((member) => member.hostId === hostId);
+  const inquiry = useMemo(
+    (): Inquiry => ({
+      bundle,
+      earlierByMs: bundle === null ? comparison.earlierByMs : 0,
+      scrubber: <Scrubber outline={outline} isLive={bundle === null} />,
+      lanes: (
+        <>
+          <Lanes happenings={happenings} />
+          <EvidenceCharts outline={outline} series={series} />
+        </>
+      ),
+      series: [...series, ...outline.members.map(({ nodeId }) => `${nodeId}/decidedUpTo`)],
+      onPick: holdMoment,
+    }),
+    [bundle, comparison, outline, happenings, series],
+  );
+  const subjects = new Map([['', name], ...members.map((member) => [member.hostId, member.hostName] as const)]);
+  const own = host ? ({ screen: 'host', hostId: host.hostId } as const) : ({ screen: 'cluster', clusterId } as const);
+  return (
+    <>
+      <div
+        id="stretch-charts"
+        className="flex scroll-mt-2 flex-wrap items-center gap-x-3 gap-y-1.5 text-xs text-dim *:flex-wrap"
+      >
+        <Segmented
+          label="Charts of"
+          value={host?.hostId ?? ''}
+          options={Array.from(subjects, ([value, label]) => ({ value, label }))}
+          onChange={(value) => goToQuery({ host: value || null })}
+        />
+        {bundle === null && (
+          <>
+            <a className="text-accent underline" href={linkTo({ ...own, tab: 'overview' })}>
+              Go to {host?.hostName ?? name}
+            </a>
+            <span className="ml-auto">Compare, in dashed lines, with</span>
+            <Segmented
+              label="Compare with"
+              value={comparison.value}
+              options={comparisons}
+              onChange={(value) => goToQuery({ compare: value === 'none' ? null : value })}
+            />
+          </>
+        )}
+      </div>
+      <InquiryContext value={inquiry}>
+        {host === undefined ? (
+          <MemberCharts clusterId={clusterId} name={name} identity={JSON.stringify(members)} />
+        ) : (
+          <ChartsOfHost clusterId={clusterId} name={host.hostName} charted={JSON.stringify(chartedOf(host, outline))} />
+        )}
+      </InquiryContext>
+    </>
+  );
+}
+
+function chartedOf({ hostId, mountPoints }: Outline['members'][number], { members }: Outline): Charted {
+  return { hostId, mountPoints, nodes: members.filter((member) => member.hostId === hostId) };
+}

@@ -1,0 +1,153 @@
+/** `synod incident`: what went wrong, and why. */
+import type { Command } from 'commander';
+import type { Explanation } from '../../contract/causes.ts';
+import { concerns, type Happenings, type Incident, stretchAround, type Thresholds } from '../../contract/incidents.ts';
+import type { EngineClient } from '../../serve/engine-socket.ts';
+import { type GlobalOptions, printResult, UsageError, withEngine, withEngineAnew } from '../context.ts';
+import { findCluster } from '../find.ts';
+import { localTime, type Span, since, stretchOf, upTo } from '../moment.ts';
+import { observedCluster, observedFleet } from '../observed.ts';
+import { resolveStateDir } from '../state-dir.ts';
+import { table } from '../table.ts';
+import { addBundleCommands } from './incident-bundle.ts';
+import { wholeNumber } from './lab.ts';
+
+export function addIncidentCommands(program: Command): void {
+  const incident = program.command('incident').description('list incidents, explain them, and share them as bundles');
+  const options = () => program.opts<GlobalOptions>();
+  const withClient = (work: (client: EngineClient) => Promise<void>) =>
+    withEngine(resolveStateDir(options().state), work);
+
+  incident
+    .command('list')
+    .description('list incidents, also those of the time when no console ran')
+    .option('--cluster <name>', 'only those of this cluster and its hosts')
+    .action((given: { cluster?: string }) =>
+      withClient(async (client) => {
+        const fleet = await observedFleet(client);
+        const only = given.cluster === undefined ? null : findCluster(fleet, given.cluster);
+        const incidents = (await client.incidents.list()).filter(
+          (one) => !only || concerns(one, only.clusterId, only.nodes),
+        );
+        printResult(options(), { ok: true, incidents }, () =>
+          incidents.length === 0 ? 'No incidents are known.' : incidentTable(incidents),
+        );
+      }),
+    );
+
+  incident
+    .command('show')
+    .argument('<id>', 'its number in the list')
+    .description('show an incident with its cause, events, actions and notes')
+    .action((id: string) => withClient((client) => show(client, id, options())));
+
+  incident
+    .command('explain')
+    .description('say what happened in a stretch of time, where and why')
+    .option('--cluster <name>', 'the cluster (default: the only one)')
+    .addOption(since('15m'))
+    .addOption(upTo())
+    .action((given: Span & { cluster?: string }) =>
+      withClient(async (client) => {
+        const stretch = stretchOf(given);
+        const { clusterId } = await observedCluster(client, given.cluster);
+        const explanation = await client.causes.explain({ clusterId, ...stretch, timeZone: timeZone() });
+        printResult(options(), { ok: true, ...explanation }, () => describe(explanation));
+      }),
+    );
+
+  addBundleCommands(incident, options);
+
+  incident
+    .command('thresholds')
+    .description('show or change when incidents are opened')
+    .option('--lasts-seconds <n>', 'how long a trouble must last', wholeNumber(2, 600))
+    .option(
+      '--slow-factor <n>',
+      'commits are slow at this many times their usual 99th percentile',
+      wholeNumber(2, 1000),
+    )
+    .option('--slow-floor-ms <n>', 'faster commits are never slow', wholeNumber(1, 60_000))
+    .action((given: Partial<Thresholds>) => {
+      const isChange = Object.keys(given).length > 0;
+      return (isChange ? withEngineAnew : withEngine)(resolveStateDir(options().state), async (client) => {
+        const kept = await client.incidents.thresholds();
+        const now = isChange ? await client.incidents.setThresholds({ ...kept, ...given }) : kept;
+        const slow = `${now.slowFactor} times their usual 99th percentile, from ${now.slowFloorMs} ms on`;
+        printResult(
+          options(),
+          { ok: true, ...now },
+          () => `An incident opens after ${now.lastsSeconds} s. Commits are slow at ${slow}.`,
+        );
+      });
+    });
+}
+
+const timeZone = () => Intl.DateTimeFormat().resolvedOptions().timeZone;
+
+async function show(client: EngineClient, id: string, options: GlobalOptions): Promise<void> {
+  const { clusters, atUnixMs } = await observedFleet(client);
+  const incident = (await client.incidents.list()).find(({ incidentId }) => String(incidentId) === id);
+  if (incident === undefined) throw new UsageError(`there is no incident "${id}". For a list: \`synod incident list\``);
+  const cluster = clusters.find(({ clusterId, nodes }) => concerns(incident, clusterId, nodes));
+  const stretch = cluster && { clusterId: cluster.clusterId, ...stretchAround(incident, atUnixMs) };
+  const explanation = stretch ? await client.causes.explain({ ...stretch, timeZone: timeZone() }) : null;
+  const { events = [], actions = [], notes = [] } = stretch ? await client.incidents.happenings(stretch) : {};
+  printResult(options, { ok: true, incident, explanation, events, actions, notes }, () =>
+    [
+      incidentTable([incident]),
+      incident.text,
+      explanation === null
+        ? 'Its cluster is no longer in the fleet, so there are no recordings.'
+        : describe(explanation),
+      ...section('Events', chronicle({ events, actions, notes })),
+    ].join('\n\n'),
+  );
+}
+
+function incidentTable(incidents: readonly Incident[]): string {
+  const lasted = ({ beganAtUnixMs, endedAtUnixMs, isEndKnown }: Incident) =>
+    endedAtUnixMs === null
+      ? 'open'
+      : `${isEndKnown ? '' : 'at least '}${Math.round((endedAtUnixMs - beganAtUnixMs) / 1000)} s`;
+  return table(
+    ['id', 'began', 'lasted', 'level', 'what'],
+    incidents.map((one) => [one.incidentId, localTime(one.beganAtUnixMs), lasted(one), one.level, one.title]),
+  );
+}
+
+function chronicle({ events, actions, notes }: Pick<Happenings, 'events' | 'actions' | 'notes'>): string[] {
+  return [
+    ...events.map(({ atUnixMs, subject, text }) => [atUnixMs, `${subject} ${text}`] as const),
+    ...actions.map(
+      ({ startedAtUnixMs, who, title, result }) => [startedAtUnixMs, `${who}: ${title} (${result})`] as const,
+    ),
+    ...notes.map(({ atUnixMs, who, text }) => [atUnixMs, `note by ${who}: ${text}`] as const),
+  ]
+    .sort(([a], [b]) => a - b)
+    .map(([atUnixMs, text]) => `${localTime(atUnixMs)}  ${text}`);
+}
+
+function describe({ sentence, effect, causes, ruledOut, notKnown }: Explanation): string {
+  const evidence = [...(effect ? [effect] : []), ...causes.flatMap((cause) => cause.evidence)];
+  return [
+    sentence,
+    ...section(
+      'Causes',
+      causes.map(({ title, text }) => `${title}: ${text}`),
+    ),
+    ...section(
+      'Evidence',
+      evidence.map(({ text }) => text),
+    ),
+    ...section(
+      'Ruled out',
+      ruledOut.map(({ title, text }) => `${title}: ${text}`),
+    ),
+    ...section('Not known', notKnown),
+  ].join('\n\n');
+}
+
+function section(title: string, lines: readonly string[]): string[] {
+  return lines.length === 0 ? [] : [[title, ...lines].join('\n  ')];
+}

@@ -1,0 +1,118 @@
+/**
+ * A bundle: everything about a stretch of a cluster's time, as one file of gzipped JSON. It may come from a stranger, so
+ * the reader limits its size and parses all of it.
+ */
+import * as z from 'zod';
+import { call } from './call.ts';
+import { explanationSchema } from './causes.ts';
+import { downsample } from './downsample.ts';
+import { faultSpanSchema } from './history.ts';
+import { clusterStretchSchema, happeningsSchema, momentSchema, stretchJournalSchema } from './incidents.ts';
+
+export const BUNDLE_FORMAT = { format: 'synod-incident', version: 1 } as const;
+export const MAX_PACKED_BYTES = 32 << 20;
+export const MAX_UNPACKED_BYTES = 128 << 20;
+export const LONGEST_BUNDLE_MS = 24 * 3_600_000;
+export const MOST_EXPLANATIONS = 21;
+
+/** `synod incident open` serves the renderer with this query, and the file at this path. */
+export const BUNDLE_PAGE = '?bundle';
+export const BUNDLE_PATH = '/bundle';
+
+const historySchema = z
+  .object({
+    atUnixMs: z.array(momentSchema).max(100_000),
+    series: z.record(z.string(), z.array(z.number().nullable())),
+  })
+  .refine(({ atUnixMs, series }) => Object.values(series).every(({ length }) => length === atUnixMs.length), {
+    message: 'each series must have one value for each time',
+  });
+
+const bundleSchema = happeningsSchema
+  .extend({
+    format: z.literal(BUNDLE_FORMAT.format),
+    version: z.literal(BUNDLE_FORMAT.version),
+    madeAtUnixMs: momentSchema,
+    fromUnixMs: momentSchema,
+    toUnixMs: momentSchema,
+    keyNames: z.boolean(),
+    replaceAddresses: z.boolean(),
+    history: historySchema,
+    faults: z.array(faultSpanSchema).max(10_000),
+    journal: stretchJournalSchema.shape.entries,
+    /** Of the whole stretch, then of its incidents. */
+    explanations: z.array(explanationSchema).min(1).max(MOST_EXPLANATIONS),
+    /** Versions, plan, and each node's configuration, data folder and recording. They are only shown as text. */
+    attachments: z.array(z.object({ name: z.string(), content: z.unknown() })).max(300),
+  })
+  .refine(({ fromUnixMs, toUnixMs }) => fromUnixMs < toUnixMs, { message: 'the stretch must begin before it ends' })
+  .refine(
+    ({ explanations, faults }) =>
+      [
+        ...faults,
+        ...explanations.flatMap((one) => [one, one.effect ?? one, ...one.causes.flatMap((cause) => cause.evidence)]),
+      ]
+        .flatMap(({ fromUnixMs, toUnixMs }) => [fromUnixMs, toUnixMs ?? fromUnixMs])
+        .every((moment) => momentSchema.safeParse(moment).success),
+    { message: 'a time is out of range' },
+  );
+export type Bundle = z.infer<typeof bundleSchema>;
+
+const headSchema = z.object({ format: z.literal(BUNDLE_FORMAT.format), version: z.number() });
+const NO_BUNDLE = 'The file is not an incident bundle, or it is damaged or incomplete.';
+
+/** Throws an Error that says why the file cannot be opened. */
+export async function readBundle(file: Blob): Promise<Bundle> {
+  if (file.size > MAX_PACKED_BYTES)
+    throw new Error(`The file is larger than a bundle can be, ${MAX_PACKED_BYTES >> 20} MiB.`);
+  const content = await unpacked(file);
+  const head = headSchema.safeParse(content);
+  if (!head.success) throw new Error(NO_BUNDLE);
+  if (head.data.version > BUNDLE_FORMAT.version)
+    throw new Error(`The bundle has format ${head.data.version}. It needs a later version of Synod.`);
+  const parsed = bundleSchema.safeParse(content);
+  if (parsed.success) return parsed.data;
+  const [issue] = parsed.error.issues;
+  throw new Error(`The bundle is damaged at "${String(issue?.path[0] ?? 'its times')}": ${issue?.message}.`);
+}
+
+async function unpacked(file: Blob): Promise<unknown> {
+  let bytes = 0;
+  const limited = new TransformStream<Uint8Array, Uint8Array>({
+    transform(chunk, out) {
+      bytes += chunk.length;
+      if (bytes > MAX_UNPACKED_BYTES) out.error();
+      else out.enqueue(chunk);
+    },
+  });
+  try {
+    return await new Response(file.stream().pipeThrough(new DecompressionStream('gzip')).pipeThrough(limited)).json();
+  } catch (cause) {
+    const tooLarge = `The file unpacks to more than a bundle can hold, ${MAX_UNPACKED_BYTES >> 20} MiB.`;
+    throw new Error(bytes > MAX_UNPACKED_BYTES ? tooLarge : NO_BUNDLE, { cause });
+  }
+}
+
+/** Answers from a bundle what `history.query` answers from the engine. */
+export function historyIn(
+  { history }: Pick<Bundle, 'history'>,
+  question: { keys: readonly string[]; fromUnixMs: number; toUnixMs: number; maxPoints: number },
+) {
+  const firstUnixMs = Math.floor(question.fromUnixMs / 1000) * 1000;
+  const rows = history.atUnixMs.flatMap((at, row) => (at >= firstUnixMs && at <= question.toUnixMs ? [row] : []));
+  const part = (values: readonly (number | null)[] = []) => Float64Array.from(rows, (row) => values[row] ?? Number.NaN);
+  const series = new Map(question.keys.map((key) => [key, part(history.series[key])]));
+  return downsample({ atUnixMs: part(history.atUnixMs), series }, question.maxPoints);
+}
+
+const bundleRequestSchema = clusterStretchSchema.safeExtend({
+  /** Keeps the names of the keys that operators changed. */
+  keyNames: z.boolean().default(false),
+  replaceAddresses: z.boolean().default(false),
+});
+export type BundleRequest = z.infer<typeof bundleRequestSchema>;
+
+export const bundleCalls = {
+  /** Changes nothing on any host. `missing` says what it could not get. */
+  export: call.input(bundleRequestSchema).output(z.object({ base64: z.string(), missing: z.array(z.string()) })),
+};

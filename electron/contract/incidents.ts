@@ -1,0 +1,135 @@
+/** Incidents that the engine keeps, notes on moments, and everything that happened in a stretch of time. */
+import { eventIterator } from '@orpc/contract';
+import * as z from 'zod';
+import { auditEntrySchema } from './audit.ts';
+import { call } from './call.ts';
+import { changeSchema } from './changes.ts';
+import { journalEntrySchema } from './journal.ts';
+import { clusterIdSchema, hostIdSchema, nameSchema, nodeIdSchema, timelineEventSchema } from './model.ts';
+
+/** Milliseconds since 1970 on the engine's clock, up to the year 9999. */
+export const momentSchema = z.number().min(0).max(253_402_000_000_000);
+
+export const incidentSchema = z.object({
+  incidentId: z.number().int(),
+  /** Names what is wrong. At most one incident with a key is open. */
+  key: z.string(),
+  kind: z.enum(['writesStopped', 'slowCommits', 'noMargin', 'silence', 'nodeDown', 'alarm', 'host']),
+  level: z.enum(['warn', 'bad']),
+  /** null: the incident is about a host. */
+  clusterId: clusterIdSchema.nullable(),
+  hostId: hostIdSchema.nullable(),
+  title: z.string(),
+  text: z.string(),
+  beganAtUnixMs: momentSchema,
+  /** When it was last seen. */
+  seenAtUnixMs: momentSchema,
+  /** null: it is open. */
+  endedAtUnixMs: momentSchema.nullable(),
+  /** false: nobody saw it end, so it lasted at least until `endedAtUnixMs`. */
+  isEndKnown: z.boolean(),
+  /** `recordings`: found afterwards in what the nodes recorded. */
+  foundIn: z.enum(['live', 'recordings']),
+  isRead: z.boolean(),
+  /** What a notification has told of it. */
+  told: z.enum(['nothing', 'beginning', 'end']),
+});
+export type Incident = z.infer<typeof incidentSchema>;
+
+export const thresholdsSchema = z.object({
+  /** An incident opens after a trouble has lasted this long, and closes after it has been gone this long. */
+  lastsSeconds: z.number().int().min(2).max(600).default(5),
+  /** Commits are slow when their 99th percentile is this many times the usual one, and at least `slowFloorMs`. */
+  slowFactor: z.number().min(1.5).max(1000).default(5),
+  slowFloorMs: z.number().min(1).max(60_000).default(25),
+});
+export type Thresholds = z.infer<typeof thresholdsSchema>;
+
+export const noteSchema = z.object({
+  noteId: z.string().max(40),
+  clusterId: clusterIdSchema,
+  atUnixMs: momentSchema,
+  text: z.string(),
+  who: z.string(),
+});
+export type Note = z.infer<typeof noteSchema>;
+
+export const clusterStretchSchema = z
+  .object({ clusterId: clusterIdSchema, fromUnixMs: momentSchema.int(), toUnixMs: momentSchema.int() })
+  .refine(({ fromUnixMs, toUnixMs }) => fromUnixMs < toUnixMs, { message: 'the stretch must begin before it ends' });
+export type ClusterStretch = z.infer<typeof clusterStretchSchema>;
+
+/** A cluster's nodes and hosts, as far as charts and journal need them. */
+export const outlineSchema = z.object({
+  clusterId: clusterIdSchema,
+  name: nameSchema,
+  members: z
+    .array(
+      z.object({
+        memberSlot: z.number().int().min(1).max(1023),
+        nodeId: nodeIdSchema,
+        name: nameSchema,
+        hostId: hostIdSchema,
+        hostName: nameSchema,
+        /** Disks with node data come first. */
+        mountPoints: z.array(z.string()).max(8),
+      }),
+    )
+    .max(64),
+});
+export type Outline = z.infer<typeof outlineSchema>;
+
+/** Length of each list in `Happenings`, at most. */
+export const MOST_HAPPENINGS = 1000;
+
+export const happeningsSchema = z.object({
+  outline: outlineSchema,
+  incidents: z.array(incidentSchema).max(MOST_HAPPENINGS),
+  notes: z.array(noteSchema).max(MOST_HAPPENINGS),
+  /** Oldest first. */
+  events: z.array(timelineEventSchema.extend({ atUnixMs: momentSchema })).max(MOST_HAPPENINGS),
+  /** Newest first. */
+  actions: z.array(auditEntrySchema.extend({ startedAtUnixMs: momentSchema })).max(MOST_HAPPENINGS),
+  /** What is left out and why, one sentence each. */
+  missing: z.array(z.string()).max(MOST_HAPPENINGS),
+});
+export type Happenings = z.infer<typeof happeningsSchema>;
+
+export const stretchJournalSchema = z.object({
+  entries: z.array(journalEntrySchema.extend({ atUnixMs: momentSchema })),
+  missing: happeningsSchema.shape.missing,
+});
+export type StretchJournal = z.infer<typeof stretchJournalSchema>;
+
+const MARGIN_MS = 30_000;
+
+/** The stretch in which an incident is shown and explained: itself, and half a minute on either side. */
+export function stretchAround({ beganAtUnixMs, endedAtUnixMs }: Incident, nowUnixMs: number) {
+  const toUnixMs = Math.max(beganAtUnixMs, Math.min(nowUnixMs, (endedAtUnixMs ?? nowUnixMs) + MARGIN_MS));
+  return { fromUnixMs: Math.floor(beganAtUnixMs - MARGIN_MS), toUnixMs: Math.ceil(toUnixMs) };
+}
+
+/** Whether an incident is about this cluster or one of its hosts. */
+export function concerns(incident: Incident, clusterId: string, members: readonly { hostId: string }[]): boolean {
+  if (incident.clusterId !== null) return incident.clusterId === clusterId;
+  return members.some(({ hostId }) => hostId === incident.hostId);
+}
+
+export const incidentCalls = {
+  /** Newest first. First searches the nodes' recordings of the time that the engine did not see. */
+  list: call.output(z.array(incidentSchema)),
+  /** The known incidents, now and after each change. Read it with `wholes`. */
+  changes: call.output(eventIterator(changeSchema)),
+  markRead: call.input(z.object({ upToIncidentId: z.number().int() })).output(z.void()),
+  /** The incidents that began or ended since any caller last asked. So only one window notifies of each. */
+  takeNews: call.output(z.array(incidentSchema)),
+  thresholds: call.output(thresholdsSchema),
+  setThresholds: call.input(thresholdsSchema).output(thresholdsSchema),
+  addNote: call
+    .input(noteSchema.omit({ noteId: true, who: true }).extend({ text: z.string().trim().min(1).max(2000) }))
+    .output(noteSchema),
+  removeNote: call.input(noteSchema.pick({ noteId: true })).output(z.void()),
+  happenings: call.input(clusterStretchSchema).output(happeningsSchema),
+  /** The logs of the cluster's nodes and the journals of their hosts, merged on the engine's clock. */
+  journal: call.input(clusterStretchSchema).output(stretchJournalSchema),
+};

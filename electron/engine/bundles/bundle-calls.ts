@@ -1,0 +1,30 @@
+import { promisify } from 'node:util';
+import { gzip } from 'node:zlib';
+import { implement } from '@orpc/server';
+import { bundleCalls, LONGEST_BUNDLE_MS, MAX_PACKED_BYTES, MAX_UNPACKED_BYTES } from '../../contract/bundle.ts';
+import { FailureError } from '../failures/failure.ts';
+import { type BundleParts, gatherBundle } from './gather.ts';
+
+const os = implement(bundleCalls);
+
+export function bundleHandlers(parts: BundleParts) {
+  return os.router({
+    export: os.export.handler(async ({ input }) => {
+      const toUnixMs = Math.min(input.toUnixMs, parts.clock());
+      if (toUnixMs <= input.fromUnixMs) throw refusal('The stretch lies in the future.', 'Choose an earlier one.');
+      if (toUnixMs - input.fromUnixMs > LONGEST_BUNDLE_MS) throw refusal('A bundle holds at most 24 hours.');
+      const bundle = await gatherBundle(parts, { ...input, toUnixMs });
+      const json = Buffer.from(JSON.stringify(bundle));
+      const packed = json.length > MAX_UNPACKED_BYTES ? null : await promisify(gzip)(json);
+      if (packed === null || packed.length > MAX_PACKED_BYTES)
+        throw refusal(
+          `A bundle holds at most ${MAX_UNPACKED_BYTES >> 20} MiB, packed into ${MAX_PACKED_BYTES >> 20} MiB. This one would be larger.`,
+        );
+      return { base64: packed.toString('base64'), missing: bundle.missing };
+    }),
+  });
+}
+
+function refusal(message: string, nextStep = 'Choose a shorter stretch.'): FailureError {
+  return new FailureError({ kind: 'refused', message, nextStep });
+}

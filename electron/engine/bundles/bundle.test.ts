@@ -1,0 +1,112 @@
+import { gzipSync } from 'node:zlib';
+import { describe, expect, it } from 'vitest';
+import type { AuditEntry } from '../../contract/audit.ts';
+import { BUNDLE_FORMAT, type Bundle, MAX_PACKED_BYTES, readBundle } from '../../contract/bundle.ts';
+import { addressReplacer } from './plan/addresses.ts';
+import { scrubbed } from './plan/scrub.ts';
+
+const stretch = { fromUnixMs: 1000, toUnixMs: 2000 };
+const clusterId = 'c-orders01';
+const bundle: Bundle = {
+  ...BUNDLE_FORMAT,
+  ...stretch,
+  madeAtUnixMs: 3000,
+  keyNames: false,
+  replaceAddresses: false,
+  outline: { clusterId, name: 'orders', members: [] },
+  incidents: [],
+  notes: [],
+  events: [],
+  actions: [],
+  missing: [],
+  faults: [],
+  journal: [],
+  attachments: [],
+  history: { atUnixMs: [1000, 2000], series: { [`${clusterId}/leader`]: [1, null] } },
+  explanations: [
+    { clusterId, ...stretch, verdict: 'quiet', sentence: '', effect: null, causes: [], ruledOut: [], notKnown: [] },
+  ],
+};
+
+describe('what leaves the computer', () => {
+  const clean = (changes: Partial<Bundle>) => scrubbed({ ...bundle, ...changes }, (text) => text);
+  const line = (sourceId: string, identifier: string | null, line: string) => ({
+    sourceId,
+    identifier,
+    line,
+    position: '1',
+    atUnixMs: 1000,
+    level: 30,
+  });
+
+  it.each([
+    ['PASSWORD=hunter2 next', 'PASSWORD=[removed] next'],
+    ['{"token":"hun\\"ter 2","n":1}', '{"token":"[removed]","n":1}'],
+    ['Authorization: Bearer hunter2', 'Authorization: [removed]'],
+    ["etcdctl --user root:hunter2 --password 'hunter 2'", 'etcdctl --user root:[removed] --password [removed]'],
+    ['https://ops:hunter2@db1:2379 https://db2:2379', 'https://ops:[removed]@db1:2379 https://db2:2379'],
+    ['a -----BEGIN EC PRIVATE KEY-----\nhunter2\n-----END EC PRIVATE KEY----- b', 'a [removed] b'],
+  ])('%j', (text, wanted) => expect(clean({ journal: [line('n-1', null, text)] }).journal[0]?.line).toBe(wanted));
+
+  it('has no field that is named like a secret', () => {
+    const { attachments } = clean({ attachments: [{ name: 'a', content: { tls: { privateKey: 'x', ca: 'y' } } }] });
+    expect(attachments[0]?.content).toEqual({ tls: { privateKey: '[removed]', ca: 'y' } });
+  });
+
+  it("has only the system's own lines of a host's journal, and counts the others", () => {
+    const kept = line('h-1', 'kernel', 'Out of memory: Killed process 7');
+    const others = [
+      line('h-1', 'sudo', 'COMMAND=/bin/etcdctl put a hunter2'),
+      line('h-1', 'systemd', 'Started run-u7.service - /bin/mysql -phunter2'),
+    ];
+    expect(clean({ journal: [kept, ...others] })).toMatchObject({
+      journal: [kept],
+      missing: [expect.stringMatching(/: 2\.$/)],
+    });
+  });
+
+  it('names keys only on demand, and never has the digest of a value', () => {
+    const actions = [
+      { kind: 'keyPut', title: 'Write a b', outcome: 'SHA-256 ab12', why: 'a b was wrong' } as AuditEntry,
+    ];
+    expect(clean({ actions }).actions).toEqual([{ kind: 'keyPut', title: 'Write a key', outcome: null, why: null }]);
+    expect(clean({ actions, keyNames: true }).actions).toMatchObject([{ title: 'Write a b', outcome: null }]);
+  });
+
+  it('has one name for each address, and keeps times and versions', () => {
+    const replace = addressReplacer(['db1', 'db1.example.org']);
+    expect(replace('192.0.2.1:22, 192.0.2.11 and 192.0.2.1.')).toBe('address-1:22, address-2 and address-1.');
+    expect(replace('ops@DB1.example.org db1 db10')).toBe('ops@address-3 address-4 db10');
+    expect(replace('[2001:db8::1]:22 ::1 2001:db8:0:0:0:0:0:2 ::ffff:192.0.2.1')).toMatch(
+      /^\[address-5\]:22 address-6 address-7 [^.]*address-1$/,
+    );
+    expect(replace('2026-01-31T14:02:11.500Z 24.21.0')).toBe('2026-01-31T14:02:11.500Z 24.21.0');
+  });
+});
+
+describe('a file from a stranger', () => {
+  const packed = (changes: object) => gzipSync(JSON.stringify({ ...bundle, ...changes }));
+
+  it('is read if it is a bundle', async () => expect(await readBundle(new Blob([packed({})]))).toEqual(bundle));
+
+  it.each([
+    ['is empty', () => Buffer.alloc(0), /not an incident bundle/],
+    ['is cut short', () => packed({}).subarray(0, -9), /damaged or incomplete/],
+    ['is other JSON', () => gzipSync('null'), /not an incident bundle/],
+    ['is of a later format', () => packed({ version: 2 }), /format 2.*later version/],
+    ['has uneven series', () => packed({ history: { atUnixMs: [1], series: { a: [] } } }), /damaged at "history"/],
+    [
+      'has a time that no date holds',
+      () => packed({ explanations: [{ ...bundle.explanations[0], toUnixMs: 1e20 }] }),
+      /out of range/,
+    ],
+    ['is too large', () => Buffer.alloc(MAX_PACKED_BYTES + 1), /larger than/],
+    ['unpacks to too much', () => gzipSync(Buffer.alloc(129 << 20, ' '), { level: 1 }), /unpacks to more/],
+  ])(
+    'is refused if it %s',
+    async (_, content, why) => {
+      await expect(readBundle(new Blob([content()]))).rejects.toThrow(why);
+    },
+    60_000,
+  );
+});

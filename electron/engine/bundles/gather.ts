@@ -1,0 +1,130 @@
+/** Collects the contents of a bundle. A part that cannot be had is named in `missing`, and the rest is collected. */
+import { hostname } from 'node:os';
+import { BUNDLE_FORMAT, type Bundle, type BundleRequest, MOST_EXPLANATIONS } from '../../contract/bundle.ts';
+import type { FleetSnapshot } from '../../contract/fleet.ts';
+import { stretchAround } from '../../contract/incidents.ts';
+import type { Causes } from '../causes/causes.ts';
+import { explain } from '../causes/plan/explain.ts';
+import { failureOf } from '../failures/failure.ts';
+import type { Hosts } from '../hosts/hosts.ts';
+import type { Privileges } from '../hosts/privileges.ts';
+import { happeningsIn } from '../incidents/happenings.ts';
+import type { IncidentCallParts } from '../incidents/incident-calls.ts';
+import { stretchJournal } from '../incidents/stretch-journal.ts';
+import type { Clusters } from '../provision/clusters.ts';
+import type { HistoryAnswers } from '../telemetry/history-answers.ts';
+import { nodeFiles } from './node-files.ts';
+import { addressReplacer } from './plan/addresses.ts';
+import { scrubbed } from './plan/scrub.ts';
+import { wholeHistory } from './whole-history.ts';
+
+export interface BundleParts extends IncidentCallParts {
+  readonly hosts: Hosts;
+  readonly privileges: Privileges;
+  readonly clusters: Pick<Clusters, 'plan'>;
+  readonly causes: Pick<Causes, 'facts'>;
+  readonly answers: HistoryAnswers;
+  readonly fleet: { snapshot(): FleetSnapshot };
+}
+
+/** Throws FailureError `notFound`. */
+export async function gatherBundle(parts: BundleParts, request: BundleRequest): Promise<Bundle> {
+  const { clusterId, ...asked } = request;
+  const { fromUnixMs, toUnixMs } = asked;
+  const stretch = { clusterId, fromUnixMs, toUnixMs };
+  const [facts] = await Promise.all([parts.causes.facts(stretch), parts.gaps.fill(clusterId), parts.watch.catchUp()]);
+  const happenings = happeningsIn(parts, stretch);
+  const [figures, journal, state] = await Promise.all([
+    wholeHistory(parts.answers, happenings.outline, stretch),
+    stretchJournal(parts, stretch),
+    presentState(parts, clusterId),
+  ]);
+  const explained = [stretch, ...happenings.incidents.map((incident) => stretchAround(incident, toUnixMs))];
+  const bundle: Bundle = {
+    ...BUNDLE_FORMAT,
+    madeAtUnixMs: parts.clock(),
+    ...asked,
+    ...happenings,
+    missing: [
+      ...facts.nodes.flatMap(({ name, problem, samples }) =>
+        problem === null && samples.length > 0
+          ? []
+          : [`Recording of ${name}: ${problem ?? 'it holds nothing of this stretch.'}`],
+      ),
+      ...[happenings, figures, journal, state].flatMap(({ missing }) => missing),
+    ],
+    history: figures.history,
+    faults: facts.faults,
+    journal: journal.entries,
+    explanations: explained
+      .slice(0, MOST_EXPLANATIONS)
+      .map((part) =>
+        explain({ ...facts, fromUnixMs: Math.max(fromUnixMs, part.fromUnixMs), toUnixMs: part.toUnixMs }, 'UTC'),
+      ),
+    attachments: [
+      ...state.attachments,
+      ...facts.nodes.map((content) => ({ name: `Recording of ${content.name}`, content })),
+    ],
+  };
+  return scrubbed(bundle, request.replaceAddresses ? addressReplacer(machineNames(parts, bundle)) : (text) => text);
+}
+
+async function presentState(parts: BundleParts, clusterId: string) {
+  const { store, clusters, fleet } = parts;
+  const cluster = store.cluster(clusterId);
+  const members = store.listMembers(clusterId);
+  const wanted = new Map<string, () => Promise<unknown>>([
+    ['Versions', async () => versionsIn(fleet.snapshot(), clusterId)],
+    ['Cluster', async () => ({ ...cluster, members })],
+    ['Plan', () => clusters.plan({ clusterId })],
+  ]);
+  for (const member of members) {
+    const { configuration, inspection } = nodeFiles(parts, cluster, member);
+    wanted.set(`Configuration of ${member.name}`, configuration).set(`Data folder of ${member.name}`, inspection);
+  }
+  const missing: string[] = [];
+  const found = await Promise.all(
+    [...wanted].map(async ([name, read]) => {
+      try {
+        return [{ name, content: await read() }];
+      } catch (error) {
+        missing.push(`${name}: ${failureOf(error).message}`);
+        return [];
+      }
+    }),
+  );
+  return { attachments: found.flat(), missing: missing.sort() };
+}
+
+function versionsIn({ engineVersion, clusters, hosts }: FleetSnapshot, clusterId: string) {
+  const nodes = clusters
+    .find((cluster) => cluster.clusterId === clusterId)
+    ?.nodes.map(({ name, hostId, sample, lastKnown }) => {
+      const {
+        os = null,
+        kernel = null,
+        architecture = null,
+        libc = null,
+      } = hosts.find((host) => host.hostId === hostId)?.facts ?? {};
+      return { name, version: (sample ?? lastKnown?.sample)?.version ?? null, os, kernel, architecture, libc };
+    });
+  return { engineVersion, nodes };
+}
+
+/** All names by which the fleet's machines and the operators' computers are known. */
+function machineNames({ store }: BundleParts, { outline, actions, notes }: Bundle): string[] {
+  const { clusterId } = outline;
+  const jumpHosts = (via: string | null) =>
+    via === null || via === 'none'
+      ? []
+      : via.split(',').map((jump) => jump.replace(/^(ssh:\/\/)?(.*@)?|:\d+\/?$/g, ''));
+  return [
+    hostname(),
+    ...[...actions, ...notes].map(({ who }) => who.split('@').at(-1)),
+    ...store
+      .listHosts()
+      .flatMap(({ address, alias, via, facts }) => [address, alias, facts?.hostname, ...jumpHosts(via)]),
+    ...store.listMembers(clusterId).flatMap(({ address, loggedAddress }) => [address, loggedAddress]),
+    ...store.cluster(clusterId).founders.map(({ address }) => address),
+  ].flatMap((name) => name ?? []);
+}

@@ -1,0 +1,39 @@
+/** Reads a node's configuration and inspects its data folder, over SSH alone: the node need not run. */
+import { dataDirOn, hostPlace } from '../../../cluster-node/contract/host-layout.ts';
+import { nodeExitCodes } from '../../../cluster-node/contract/exit-codes.ts';
+import type { Hosts } from '../hosts/hosts.ts';
+import type { Privileges } from '../hosts/privileges.ts';
+import { sh } from '../ssh/basics/shell-command.ts';
+import type { StoredCluster, StoredMember } from '../store/records.ts';
+
+/** `inspect` reports a damaged folder with these exit codes, too. */
+const INSPECTED = [0, 1, nodeExitCodes.dataRefused];
+const TIMEOUT_MS = 60_000;
+
+/** Each function resolves with JSON, or throws what kept it from that. */
+export function nodeFiles(
+  { hosts, privileges }: { readonly hosts: Hosts; readonly privileges: Privileges },
+  cluster: StoredCluster,
+  { hostId, nodeId, dataFolder }: StoredMember,
+) {
+  const place = hostPlace(cluster.place, '.');
+  const node = place.node(nodeId);
+  const run = async (words: readonly string[], expectedExitCodes: readonly number[]): Promise<unknown> => {
+    const signal = AbortSignal.timeout(TIMEOUT_MS);
+    const isSystem = cluster.place === 'system';
+    const executor = await (isSystem ? privileges.root(hostId, signal) : hosts.connection(hostId, signal));
+    const command = isSystem ? sh`${words}` : sh`cd "$HOME" && ${words}`;
+    const { stdout, stderr } = await executor.exec(command, { expectedExitCodes, timeoutMs: TIMEOUT_MS });
+    try {
+      return JSON.parse(stdout);
+    } catch (cause) {
+      throw new Error(`\`${words.join(' ')}\` printed no JSON. ${stderr.slice(-300)}`.trim(), { cause });
+    }
+  };
+  const program = [place.runtime(cluster.runtimeVersion), place.release(cluster.releaseVersion)];
+  const data = dataFolder === null ? node.dataDir : dataDirOn(dataFolder, nodeId);
+  return {
+    configuration: () => run(['cat', node.config], [0]),
+    inspection: () => run(['nice', ...program, 'inspect', '--data', data, '--json'], INSPECTED),
+  };
+}

@@ -1,0 +1,59 @@
+/** Collects what the fleet file knows of a stretch of a cluster's time. */
+import {
+  type ClusterStretch,
+  concerns,
+  type Happenings,
+  MOST_HAPPENINGS,
+  type Outline,
+} from '../../contract/incidents.ts';
+import type { Audit } from '../audit/audit.ts';
+import type { FleetStore } from '../store/store.ts';
+import type { Observations } from '../telemetry/observations.ts';
+import type { KeptIncidents } from './kept-incidents.ts';
+import { notesIn } from './notes.ts';
+
+export interface HappeningsParts {
+  readonly store: FleetStore;
+  readonly incidents: KeptIncidents;
+  readonly audit: Audit;
+  readonly observations: Observations;
+}
+
+const SEARCHED_ACTIONS = 10_000;
+
+/** Throws FailureError `notFound`. */
+export function happeningsIn(parts: HappeningsParts, stretch: ClusterStretch): Happenings {
+  const { store, incidents, audit } = parts;
+  const { clusterId, fromUnixMs, toUnixMs } = stretch;
+  const outline = outlineOf(parts, clusterId);
+  const { members } = outline;
+  const overlaps = (from: number, to: number) => from <= toUnixMs && to >= fromUnixMs;
+  const events = store.listEventsIn(stretch, MOST_HAPPENINGS + 1);
+  const actions = audit
+    .list({ limit: SEARCHED_ACTIONS })
+    .filter(({ cluster, host }) =>
+      cluster === null ? members.some(({ hostName }) => hostName === host) : cluster === outline.name,
+    )
+    .filter(({ startedAtUnixMs, endedAtUnixMs }) => overlaps(startedAtUnixMs, endedAtUnixMs ?? startedAtUnixMs));
+  return {
+    outline,
+    incidents: incidents
+      .list()
+      .filter((one) => concerns(one, clusterId, members) && overlaps(one.beganAtUnixMs, one.endedAtUnixMs ?? toUnixMs)),
+    notes: notesIn(store, stretch),
+    events: events.slice(0, MOST_HAPPENINGS),
+    actions: actions.slice(-MOST_HAPPENINGS),
+    missing: Object.entries({ events, actions })
+      .filter(([, { length }]) => length > MOST_HAPPENINGS)
+      .map(([what]) => `Only the first ${MOST_HAPPENINGS} ${what} are listed. A shorter stretch shows the others.`),
+  };
+}
+
+function outlineOf({ store, observations }: HappeningsParts, clusterId: string): Outline {
+  const members = store.listMembers(clusterId).map(({ memberSlot, nodeId, name, hostId }) => {
+    const disks = observations.host(hostId)?.sample.disks.slice(0, 8) ?? [];
+    const mountPoints = disks.sort((a, b) => Number(b.holdsData) - Number(a.holdsData)).map((disk) => disk.mountPoint);
+    return { memberSlot, nodeId, name, hostId, hostName: store.getHost(hostId)?.name ?? hostId, mountPoints };
+  });
+  return { clusterId, name: store.cluster(clusterId).name, members };
+}

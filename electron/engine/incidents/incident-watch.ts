@@ -1,0 +1,151 @@
+/**
+ * Opens and closes incidents. It looks at the fleet once a second. For a time in which it could not see a cluster, it
+ * replays the nodes' recordings.
+ */
+import type { Logger } from 'pino';
+import { z } from 'zod';
+import type { FleetSnapshot } from '../../contract/fleet.ts';
+import type { ClusterView } from '../../contract/model.ts';
+import type { Causes } from '../causes/causes.ts';
+import type { HostHealths } from '../health/host-health.ts';
+import type { FleetStore } from '../store/store.ts';
+import type { KeptIncidents } from './kept-incidents.ts';
+import { ClusterJudge } from './plan/cluster-judge.ts';
+import { replay } from './plan/replay.ts';
+import { judgedClusters, lookAt } from './plan/troubles.ts';
+
+export interface IncidentWatchParts {
+  readonly store: FleetStore;
+  readonly incidents: KeptIncidents;
+  readonly fleet: { snapshot(): FleetSnapshot };
+  readonly health: Pick<HostHealths, 'list'>;
+  readonly causes: Pick<Causes, 'facts'>;
+  readonly log: Logger;
+  readonly clock: () => number;
+}
+
+/** By cluster: up to when it was searched for incidents, and its usual latency then. */
+const SEARCHED = 'incidentsSearched';
+const searchedSchema = z.object({ upToUnixMs: z.number(), usualMs: z.number().nullable() });
+
+/** A time in which the engine has seen a cluster without a break. */
+interface Sight {
+  readonly sinceUnixMs: number;
+  upToUnixMs: number;
+  /** The time before it was searched. */
+  isCaughtUp: boolean;
+  /** When to replay, or, once caught up, to store the progress. */
+  dueAtUnixMs: number;
+}
+
+const BREAK_MS = 5000;
+/** The engines of most commands end sooner, and so do not read recordings. */
+const DUE_AFTER_MS = 10_000;
+const RETRY_AFTER_MS = 300_000;
+const RECORDED_MS = 24 * 3_600_000;
+/** The newest seconds are not recorded yet. */
+const RECORDER_LAG_MS = 2000;
+
+export class IncidentWatch {
+  readonly #parts: IncidentWatchParts;
+  readonly #judges = new Map<string, ClusterJudge>();
+  readonly #sights = new Map<string, Sight>();
+  readonly #timer = setInterval(() => this.#look(), 1000).unref();
+  #isStopped = false;
+
+  constructor(parts: IncidentWatchParts) {
+    this.#parts = parts;
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    clearInterval(this.#timer);
+  }
+
+  /** Resolves when the recordings of all unseen time were searched, as far as the hosts answer. */
+  async catchUp(): Promise<void> {
+    const behind = this.#parts.fleet
+      .snapshot()
+      .clusters.filter(({ clusterId }) => !this.#sights.get(clusterId)?.isCaughtUp);
+    await Promise.all(
+      behind.filter(({ lifecycle }) => lifecycle !== 'destroying').map((cluster) => this.#replay(cluster)),
+    );
+    if (behind.length > 0 && !this.#isStopped) this.#look();
+  }
+
+  #look(): void {
+    const { fleet, health, incidents, log } = this.#parts;
+    try {
+      const { thresholds } = incidents;
+      const snapshot = fleet.snapshot();
+      const look = lookAt(snapshot, health.list(), (cluster, vitals) =>
+        this.#judgeOf(cluster).troubles(vitals, thresholds),
+      );
+      incidents.change((kept) => kept.take(look, thresholds.lastsSeconds * 1000));
+      for (const cluster of judgedClusters(snapshot))
+        if (cluster.quorum.tolerates !== null) this.#saw(cluster, snapshot.atUnixMs);
+    } catch (error) {
+      log.error({ err: error }, 'incidents not updated');
+    }
+  }
+
+  #judgeOf(cluster: ClusterView): ClusterJudge {
+    const judge = this.#judges.get(cluster.clusterId) ?? new ClusterJudge(cluster, this.#searched(cluster).usualMs);
+    this.#judges.set(cluster.clusterId, judge);
+    return judge;
+  }
+
+  #searched({ clusterId }: ClusterView) {
+    return this.#parts.store.getDocument(SEARCHED, clusterId, searchedSchema) ?? { upToUnixMs: 0, usualMs: null };
+  }
+
+  #saw(cluster: ClusterView, nowUnixMs: number): void {
+    const { clusterId } = cluster;
+    const sight = this.#sights.get(clusterId);
+    if (sight === undefined || Math.abs(nowUnixMs - sight.upToUnixMs) > BREAK_MS) {
+      const dueAtUnixMs = nowUnixMs + DUE_AFTER_MS;
+      this.#sights.set(clusterId, { sinceUnixMs: nowUnixMs, upToUnixMs: nowUnixMs, isCaughtUp: false, dueAtUnixMs });
+      return;
+    }
+    sight.upToUnixMs = nowUnixMs;
+    if (nowUnixMs < sight.dueAtUnixMs) return;
+    sight.dueAtUnixMs = nowUnixMs + (sight.isCaughtUp ? DUE_AFTER_MS : RETRY_AFTER_MS);
+    if (!sight.isCaughtUp) void this.#replay(cluster);
+    else
+      this.#parts.store.putDocument(SEARCHED, clusterId, {
+        upToUnixMs: nowUnixMs,
+        usualMs: this.#judgeOf(cluster).usualMs,
+      });
+  }
+
+  async #replay(cluster: ClusterView): Promise<void> {
+    const { causes, incidents, store, clock, log } = this.#parts;
+    const { clusterId, createdAtUnixMs } = cluster;
+    const { thresholds } = incidents;
+    const sight = this.#sights.get(clusterId);
+    // The searches overlap, because a trouble at their border is too short for an incident in either.
+    const overlapMs = thresholds.lastsSeconds * 1000 + RECORDER_LAG_MS;
+    try {
+      const { upToUnixMs, usualMs } = this.#searched(cluster);
+      const toUnixMs = clock() - RECORDER_LAG_MS;
+      const fromUnixMs = Math.max(upToUnixMs - 2 * overlapMs, createdAtUnixMs, toUnixMs - RECORDED_MS);
+      if (fromUnixMs >= toUnixMs) return;
+      const facts = await causes.facts({ clusterId, fromUnixMs, toUnixMs });
+      if (this.#isStopped) return;
+      const judge = new ClusterJudge(cluster, usualMs);
+      incidents.change((kept) =>
+        kept.merge(replay({ facts, cluster, judge, thresholds }), sight?.sinceUnixMs ?? toUnixMs),
+      );
+      if (facts.nodes.filter(({ problem }) => problem === null).length < cluster.quorum.size) return;
+      if (judge.usualMs !== null) this.#judges.set(clusterId, judge);
+      // A new cluster is searched from its creation again, so that the start of its nodes is known as such.
+      if (toUnixMs - createdAtUnixMs > RETRY_AFTER_MS)
+        store.putDocument(SEARCHED, clusterId, { upToUnixMs: toUnixMs, usualMs: judge.usualMs });
+      if (sight === undefined) return;
+      sight.isCaughtUp = toUnixMs - sight.sinceUnixMs >= overlapMs;
+      sight.dueAtUnixMs = clock() + DUE_AFTER_MS;
+    } catch (error) {
+      if (!this.#isStopped) log.warn({ err: error, clusterId }, 'recordings not searched for incidents');
+    }
+  }
+}
