@@ -62,3 +62,17 @@ it('refuses what is no pause', async () => {
   expect(await holdPause(['--fault', 'f-aaaaaaaa', '--pid', '1', '--start', '1', '--until', '5'])).toBe(2);
   expect(findPause(node)).toBeNull();
 });
+
+it("takes no other user's process for the holder", async ({ skip }) => {
+  skip(process.getuid?.() !== 0, 'only root can start a process as another user');
+  const words = pauseArguments({ faultId: 'f-aaaaaaaa', node, untilUptimeMs: uptimeMs() + 60_000, nodeDir });
+  const isFound = async (uid: number) => {
+    const shell = spawn('sh', ['-c', 'echo; read line', ...words], { uid, cwd: '/' });
+    await once(shell.stdout, 'data');
+    const found = findPause(node);
+    shell.stdin.end();
+    await once(shell, 'exit');
+    return found !== null;
+  };
+  expect([await isFound(65534), await isFound(0)]).toEqual([false, true]);
+});

@@ -96,9 +96,15 @@ function pauseOfCommandLine(pid: string): Pause | null {
   try {
     const words = readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0').slice(0, -1);
     const at = words.indexOf('pause');
-    return at === -1 ? null : parsePause(words.slice(at + 1));
+    return at === -1 || !isOfThisUser(pid) ? null : parsePause(words.slice(at + 1));
   } catch {
     // It ended meanwhile, or it belongs to another user.
     return null;
   }
+}
+
+/** Anybody can start a process with a holder's arguments. This reads the real user, which a setuid program inherits. */
+function isOfThisUser(pid: string): boolean {
+  const realUid = /^Uid:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1];
+  return Number(realUid) === process.getuid?.();
 }
