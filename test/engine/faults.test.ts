@@ -2,8 +2,9 @@
 import { globSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { actionsOf, type FaultOrder } from '../../electron/cli/fault-order.ts';
-import type { Action } from '../../electron/contract/actions.ts';
+import type { Fault } from '../../cluster-node/contract/fault.ts';
+import { type Action, actionSchema } from '../../electron/contract/actions.ts';
+import { isolate } from '../../electron/contract/partitions.ts';
 import type { ClusterView, NodeView } from '../../electron/contract/model.ts';
 import { labRootFor } from '../../electron/engine/lab/lab-place.ts';
 import { until } from '../fixtures/until.ts';
@@ -29,8 +30,11 @@ const run = async (action: Action) => succeeded(under.client, (await under.clien
 const filesNamed = (pattern: string) => globSync(`${labRootFor(stateDir)}/**/.synod/nodes/*/${pattern}`);
 const patiently: typeof until = (what, ask) => until(what, ask, 60_000);
 
-async function inject(order: Omit<FaultOrder, 'ttl'>, ttl = 600) {
-  const action = actionsOf(await view(), { targets: 'node-1', ...order, ttl })[0] as Action;
+/** Into the first `count` nodes. */
+async function inject(fault: Fault, { count = 1, ttlMs = 600_000 } = {}) {
+  const { clusterId, nodes } = await view();
+  const nodeIds = nodes.slice(0, count).map(({ nodeId }) => nodeId);
+  const action = actionSchema.parse({ ...fault, clusterId, nodeIds, ttlMs });
   // On a busy machine a node may miss a sample, and is refused until the next.
   const { operationId } = await patiently(
     'the injection',
@@ -83,8 +87,9 @@ describe('a fault', { timeout: 180_000 }, () => {
   }, 60_000);
 
   it('on links shows in round trips and in dropped messages', async () => {
-    await inject({ kind: 'slowLinks', delay: 60, jitter: 10 });
-    await inject({ kind: 'lossyLinks', loss: 10 });
+    const links = isolate(1, [1, 2, 3]);
+    await inject({ kind: 'slowLinks', links, delayMs: 60, jitterMs: 10 });
+    await inject({ kind: 'lossyLinks', links, lossRatio: 0.1 });
     await untilNode('slow round trips', ({ sample }) =>
       sample?.peers.every(({ roundTripMs }) => (roundTripMs ?? 0) >= 100),
     );
@@ -92,12 +97,12 @@ describe('a fault', { timeout: 180_000 }, () => {
   });
 
   it("that slows a disk shows in the node's own sync latency", async () => {
-    await inject({ kind: 'slowDisk', delay: 200 });
+    await inject({ kind: 'slowDisk', delayMs: 200 });
     await untilNode('slow syncs', ({ sample }) => (sample?.fsyncLatency?.p50Ms ?? 0) >= 180);
   });
 
   it("that starves the CPU shows in the node's event loop", async () => {
-    await inject({ kind: 'starvedCpu', cpu: 20 });
+    await inject({ kind: 'starvedCpu', cpuRatio: 0.2 });
     await untilNode('a late event loop', ({ sample }) => (sample?.eventLoopLagMs ?? 0) >= 50);
   });
 
@@ -128,12 +133,12 @@ describe('a fault', { timeout: 180_000 }, () => {
 
   it('that keeps a node crashing does so after each start', async () => {
     const before = (await node()).service?.restarts ?? 0;
-    await inject({ kind: 'crashLoop', up: 100 });
+    await inject({ kind: 'crashLoop', upMs: 100 });
     await patiently('three crashes', async () => ((await node()).service?.restarts ?? 0) >= before + 3);
   });
 
   it('that kills nodes is still known to the next console', async () => {
-    await inject({ kind: 'kill', targets: 'node-1,node-2' });
+    await inject({ kind: 'kill' }, { count: 2 });
     await under.engine.close();
     under = await start();
     const sentence = 'node-1 and node-2 are disabled by an injected fault (kill)';
@@ -147,7 +152,7 @@ describe('a fault', { timeout: 180_000 }, () => {
   it('that cuts the power replaces every process, and ends by itself', async () => {
     const pids = async () => (await view()).nodes.map(({ sample }) => sample?.pid);
     const before = await pids();
-    await inject({ kind: 'powerCut' }, 1);
+    await inject({ kind: 'powerCut' }, { ttlMs: 1000 });
     await patiently('new processes', async () => (await pids()).every((pid) => pid && !before.includes(pid)));
     await whole();
   });
