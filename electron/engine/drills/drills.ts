@@ -13,12 +13,12 @@ import type { Operations } from '../operations/operations.ts';
 import { healthOf } from '../picture/health.ts';
 import { type Picture, pictureOf } from '../picture/picture.ts';
 import type { FleetStore } from '../store/store.ts';
-import { type Drill, parseDrill } from './drill-file.ts';
-import { allExpectations } from './expectations.ts';
-import { shippedDrills } from './library.ts';
-import { reportPage } from './report-page.ts';
+import { type Drill, parseDrill } from './file/drill-file.ts';
+import { allExpectations } from './file/expectations.ts';
+import { shippedDrills } from './file/library.ts';
+import { reportPage } from './report/report-page.ts';
 import { runDrill, stepName } from './run-drill.ts';
-import { type StepKind, stepKinds } from './steps.ts';
+import { type StepKind, stepKinds } from './file/steps.ts';
 
 const REPORT = 'drillReport';
 const MAX_REPORTS = 100;

@@ -14,11 +14,11 @@ import { FailureError, failureOf } from '../failures/failure.ts';
 import type { OperationRun, StepName } from '../operations/operations.ts';
 import { pictureOf } from '../picture/picture.ts';
 import { holdingFaults } from '../picture/situation.ts';
-import type { Drill, DrillStep } from './drill-file.ts';
-import { drawMs, inWords, parseDuration } from './duration.ts';
-import { judgeAll } from './expectations.ts';
-import { Probe } from './probe.ts';
-import { type StepKind, stepKinds } from './steps.ts';
+import type { Drill, DrillStep } from './file/drill-file.ts';
+import { drawMs, inWords, parseDuration } from './file/duration.ts';
+import { judgeAll } from './file/expectations.ts';
+import { Probe } from './probe/probe.ts';
+import { type StepKind, stepKinds } from './file/steps.ts';
 
 const FIRST_WRITE_MS = 10_000;
 const WRITES_AGAIN_MS = 60_000;

@@ -1,9 +1,9 @@
 /** What a step of a drill can do. One entry each: most are one of the actions that an operator has as well. */
-import type { Link } from '../../../cluster-node/contract/fault.ts';
-import type { Action } from '../../contract/actions.ts';
-import type { Random } from '../checker/random.ts';
-import * as partitions from '../../contract/partitions.ts';
-import type { MemberPicture, Picture } from '../picture/picture.ts';
+import type { Link } from '../../../../cluster-node/contract/fault.ts';
+import type { Action } from '../../../contract/actions.ts';
+import type { Random } from '../../checker/random.ts';
+import * as partitions from '../../../contract/partitions.ts';
+import type { MemberPicture, Picture } from '../../picture/picture.ts';
 import { parseDuration } from './duration.ts';
 
 /** The cluster when the step begins. */

@@ -3,14 +3,14 @@
  * client libraries do. Others only read, one at each node, since a node that is cut off may answer with what was. Every call is written down, so that the end can tell what was lost and whether the answers fit together.
  */
 import { setTimeout as pause } from 'node:timers/promises';
-import type { ProbeFigures } from '../../contract/drills.ts';
-import type { Operation } from '../checker/history.ts';
-import { type KeyValueInput, type KeyValueOutput, keyValueModel } from '../checker/key-value.ts';
-import { checkLinearizable } from '../checker/linearizability.ts';
-import { Random } from '../checker/random.ts';
-import { EtcdCallError } from '../etcd/call-error.ts';
-import { EtcdClient, rangeOfPrefix } from '../etcd/client.ts';
-import type { EtcdEndpoint } from '../etcd/grpc-channel.ts';
+import type { ProbeFigures } from '../../../contract/drills.ts';
+import type { Operation } from '../../checker/history.ts';
+import { type KeyValueInput, type KeyValueOutput, keyValueModel } from '../../checker/key-value.ts';
+import { checkLinearizable } from '../../checker/linearizability.ts';
+import { Random } from '../../checker/random.ts';
+import { EtcdCallError } from '../../etcd/call-error.ts';
+import { EtcdClient, rangeOfPrefix } from '../../etcd/client.ts';
+import type { EtcdEndpoint } from '../../etcd/grpc-channel.ts';
 import { type Answer, askKey } from './ask-key.ts';
 import { ProbeLog } from './probe-log.ts';
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { Random } from '../checker/random.ts';
-import { FailureError } from '../failures/failure.ts';
+import { Random } from '../../checker/random.ts';
+import { FailureError } from '../../failures/failure.ts';
 import { parseDrill } from './drill-file.ts';
 import { drawMs, parseDuration } from './duration.ts';
 import { shippedDrills } from './library.ts';

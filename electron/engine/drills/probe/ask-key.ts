@@ -1,7 +1,7 @@
 /** One call of a client to the store, answered in the checker's words. */
-import * as pb from '../../../cluster-node/contract/etcd/rpc.ts';
-import type { KeyState, KeyValueInput, KeyValueOutput } from '../checker/key-value.ts';
-import type { EtcdClient } from '../etcd/client.ts';
+import * as pb from '../../../../cluster-node/contract/etcd/rpc.ts';
+import type { KeyState, KeyValueInput, KeyValueOutput } from '../../checker/key-value.ts';
+import type { EtcdClient } from '../../etcd/client.ts';
 
 export interface Answer {
   readonly output: KeyValueOutput;

@@ -1,5 +1,5 @@
 /** What a drill may expect of its clients' figures. One entry each. Lost writes and answers that do not fit together always count. */
-import type { DrillReport, ProbeFigures } from '../../contract/drills.ts';
+import type { DrillReport, ProbeFigures } from '../../../contract/drills.ts';
 import { inWords, parseDuration } from './duration.ts';
 
 export interface Seen {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { DrillReport } from '../../contract/drills.ts';
+import type { DrillReport } from '../../../contract/drills.ts';
 import { faultsOf, reportPage } from './report-page.ts';
 
 const step = (name: string, startedAtMs: number, faultUntilMs: number | null = null) => ({

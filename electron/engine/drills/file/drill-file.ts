@@ -18,7 +18,7 @@
  * A wrong file is refused with the line and what may stand there.
  */
 import { isMap, isScalar, isSeq, LineCounter, type Node, type Pair, parseDocument } from 'yaml';
-import { FailureError } from '../failures/failure.ts';
+import { FailureError } from '../../failures/failure.ts';
 import { type Duration, parseDuration } from './duration.ts';
 import { expectationKinds } from './expectations.ts';
 import { stepKinds } from './steps.ts';

@@ -1,6 +1,6 @@
 /** A drill's report as one HTML page that needs nothing else: no script, no network. */
-import type { DrillReport } from '../../contract/drills.ts';
-import { inWords } from './duration.ts';
+import type { DrillReport } from '../../../contract/drills.ts';
+import { inWords } from '../file/duration.ts';
 
 const WIDTH = 960;
 const HEIGHT = 150;

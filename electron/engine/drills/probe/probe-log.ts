@@ -1,6 +1,6 @@
 /** Figures of a probe's calls. */
-import type { ProbeFigures } from '../../contract/drills.ts';
-import type { EtcdCallError } from '../etcd/call-error.ts';
+import type { ProbeFigures } from '../../../contract/drills.ts';
+import type { EtcdCallError } from '../../etcd/call-error.ts';
 
 const ERROR_KINDS = 10;
 const MAX_ERROR_TEXTS = 100;

@@ -1,5 +1,5 @@
 /** Durations as people write them in a drill: "500 ms", "3s", "2 min", and "2 to 5 s", of which the seed draws one. */
-import type { Random } from '../checker/random.ts';
+import type { Random } from '../../checker/random.ts';
 
 const UNITS_MS = { ms: 1, s: 1000, sec: 1000, min: 60_000, m: 60_000, h: 3_600_000 } as const;
 const ONE = String.raw`(\d+(?:\.\d+)?)`;
