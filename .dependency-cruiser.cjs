@@ -61,6 +61,7 @@ const engineOrder = [
 
 /** Of the engine's folders, those that have more than one of their own. */
 const ordersWithin = {
+  drills: ['run', 'report', 'probe', 'file'],
   preflight: ['plan', 'probes'],
   provision: ['members', 'rollout', 'adoption', 'record', 'apply', 'plan'],
   ssh: ['openssh', 'ssh2', 'keys', 'config', 'basics'],

@@ -22,6 +22,8 @@ extraResources:
     to: synod/app
   - from: dist/history
     to: synod/history
+  - from: dist/simulator
+    to: synod/simulator
   - from: dist/build.json
     to: synod/build.json
   - from: node_modules/node-linux-${arch}/bin/node

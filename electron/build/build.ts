@@ -5,6 +5,7 @@
  *   cli/                    the command line with an engine of its own, and the shells' completions
  *   lab/server.js           the SSH server of the hosts on this computer
  *   history/thread.js       the thread that keeps history on disk
+ *   simulator/drill.js      the simulator, which predicts the result of a drill
  *   desktop/                main, engine and preload of the Electron shell
  *   app/                    the renderer
  *   build.json              what was built: the same for the same sources, wherever and whenever
@@ -88,6 +89,7 @@ async function buildProcesses(): Promise<void> {
     build(commandLine),
     build(esm('electron/engine/lab/server-main.ts', 'dist/lab/server.js')),
     build(esm('electron/engine/telemetry/store/thread-main.ts', 'dist/history/thread.js')),
+    build(esm('test/simulation/drill/main.ts', 'dist/simulator/drill.js')),
     build(esm('electron/desktop/main.ts', 'dist/desktop/main.js')),
     build(esm('electron/desktop/engine-process.ts', 'dist/desktop/engine.js')),
     build(cjs('electron/desktop/preload.ts', 'dist/desktop/preload.cjs')),

@@ -12,13 +12,17 @@ const SAID_AGAIN_MS = 15_000;
 
 /**
  * Follows an operation to its end and prints its steps on stderr. Throws CommandFailure unless it succeeds; an unknown
- * outcome counts as failure. `goOn`: the command that continues the operation after Ctrl-C.
+ * outcome counts as failure. `goOn`: the command that continues the operation after Ctrl-C. `stop`: what Ctrl-C does.
  */
-export async function follow(client: EngineClient, operationId: string, goOn = again({})): Promise<Operation> {
+export async function follow(
+  client: EngineClient,
+  operationId: string,
+  goOn = again({}),
+  stop = stopOf(client),
+): Promise<Operation> {
   const said = new Map<string, string>();
   let last: Operation | null = null;
   const left = new AbortController();
-  const stop = stopOf(client);
   let during = '';
   const onInterrupt = (): void => {
     interrupt();

@@ -26,6 +26,7 @@ export function loadResources(distDir: string): EngineResources {
     nodeBundleVersion: record.nodeBundle.version,
     labServerPath: process.platform === 'win32' ? null : join(distDir, 'lab/server.js'),
     historyThreadPath: join(distDir, 'history/thread.js'),
+    simulatorPath: join(distDir, 'simulator/drill.js'),
     nodeExecutable,
   };
 }

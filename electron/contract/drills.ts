@@ -2,29 +2,75 @@
 import * as z from 'zod';
 import { call } from './call.ts';
 import { clusterIdSchema, operationIdSchema } from './model.ts';
+import { startedSchema } from './operations.ts';
 
-/** `notInjected`: the cluster refused a step. `unknown`: the figures do not decide it. Only `pass` is a success. */
-export const drillVerdictSchema = z.enum(['pass', 'fail', 'aborted', 'notInjected', 'unknown']);
+export const MAX_SEED = 0xffffffff;
+export const MAX_DRILL_CHARACTERS = 100_000;
+export const MAX_SIMULATED_NODES = 15;
+
+/** `notInjected`: a step was not done, or had no effect. `unknown`: the figures do not decide. Only `pass` succeeds. */
+const drillVerdictSchema = z.enum(['pass', 'fail', 'aborted', 'notInjected', 'unknown']);
 export type DrillVerdict = z.infer<typeof drillVerdictSchema>;
 
-/** The text of a drill's file. Messages refer to it by `source`. */
-const drillTextSchema = z.object({ text: z.string().max(100_000), source: z.string().max(500) });
+export const verdictWords: Record<DrillVerdict, string> = {
+  pass: 'Passed',
+  fail: 'Failed',
+  aborted: 'Aborted',
+  notInjected: 'Not injected',
+  unknown: 'Unknown',
+};
 
-const drillSummarySchema = z.object({ name: z.string(), about: z.string() });
-export type DrillSummary = z.infer<typeof drillSummarySchema>;
+export const holdsWord = (holds: boolean | null): string => (holds === null ? 'unknown' : holds ? 'yes' : 'NO');
+
+const givenDrillSchema = z.object({
+  text: z.string().max(MAX_DRILL_CHARACTERS),
+  /** What messages call the file. */
+  source: z.string().max(4096),
+  /** Targets, times and the load are drawn from it. */
+  seed: z.number().int().min(0).max(MAX_SEED),
+  clusterId: clusterIdSchema,
+});
+export type GivenDrill = z.infer<typeof givenDrillSchema>;
+
+const drillOrderSchema = givenDrillSchema.extend({
+  /** Allows steps that leave no quorum. */
+  mayStopWrites: z.boolean(),
+  /** Must be the cluster's name if a step deletes a node with its data. */
+  confirmName: z.string().max(500).nullable().default(null),
+  why: z.string().max(500).nullable().default(null),
+});
+export type DrillOrder = z.infer<typeof drillOrderSchema>;
+
+const simulationOrderSchema = givenDrillSchema.omit({ clusterId: true }).extend({
+  /** A model of a real cluster, or so many nodes with default settings. */
+  on: z.union([
+    z.object({ clusterId: clusterIdSchema }),
+    z.object({ nodes: z.number().int().min(1).max(MAX_SIMULATED_NODES) }),
+  ]),
+});
+export type SimulationOrder = z.infer<typeof simulationOrderSchema>;
+
+const shippedDrillSchema = z.object({ name: z.string(), about: z.string(), text: z.string() });
+export type ShippedDrill = z.infer<typeof shippedDrillSchema>;
 
 /** What a drill would do to a cluster now. */
-const drillPreviewSchema = drillSummarySchema.extend({
+const drillPreviewSchema = z.object({
+  name: z.string(),
+  about: z.string(),
   steps: z.array(z.string()),
   expects: z.array(z.string()),
+  aborts: z.array(z.string()),
   /** Why it is refused. Empty: it may run. */
   refusals: z.array(z.string()),
   warnings: z.array(z.string()),
+  /** Says which step takes the quorum, so that it needs `mayStopWrites`. null: none does. */
+  stopsWrites: z.string().nullable(),
+  /** Says which step deletes a node, so that it needs `confirmName`. null: none does. */
+  deletesData: z.string().nullable(),
 });
 export type DrillPreview = z.infer<typeof drillPreviewSchema>;
 
 const secondSchema = z.object({
-  /** Since the clients started. */
   second: z.number().int(),
   writes: z.number().int(),
   errors: z.number().int(),
@@ -32,8 +78,16 @@ const secondSchema = z.object({
   slowestMs: z.number().nullable(),
 });
 
-/** Measurements of a drill's clients. */
-export const probeFiguresSchema = z.object({
+const shownCallSchema = z.object({
+  client: z.string(),
+  calledAtMs: z.number(),
+  returnedAtMs: z.number(),
+  /** The request and its answer. */
+  text: z.string(),
+});
+export type ShownCall = z.infer<typeof shownCallSchema>;
+
+const drillFiguresSchema = z.object({
   operations: z.number().int(),
   writes: z.number().int(),
   errors: z.number().int(),
@@ -43,76 +97,113 @@ export const probeFiguresSchema = z.object({
   writeGapMs: z.number(),
   p50Ms: z.number().nullable(),
   p99Ms: z.number().nullable(),
-  /** Number of acknowledged writes that the cluster has lost. null: it could not be read at the end. */
+  leaderChanges: z.number().int(),
+  /** Acknowledged writes that the cluster has lost. null: it could not be read at the end. */
   lostWrites: z.number().int().nullable(),
+  /** null: the checker gave up. */
   linearizable: z.boolean().nullable(),
-  /** A few calls that contradict each other. Empty unless `linearizable` is false. */
-  counterexample: z.array(z.string()),
+  /** Writes of a lock holder that took effect after another client had the lock. null: not measured. */
+  staleLockWrites: z.number().int().nullable(),
+  /** The fewest calls that show a violation. Empty: there is none. */
+  counterexample: z.array(shownCallSchema),
   seconds: z.array(secondSchema),
 });
-export type ProbeFigures = z.infer<typeof probeFiguresSchema>;
+export type DrillFigures = z.infer<typeof drillFiguresSchema>;
 
-export const drillReportSchema = z.object({
+/** `holds` null: unknown. */
+const expectationSchema = z.object({
+  name: z.string(),
+  wanted: z.string(),
+  seen: z.string(),
+  holds: z.boolean().nullable(),
+});
+export type Expectation = z.infer<typeof expectationSchema>;
+
+/** The result of a real or simulated run. All its times count from the start of the clients. */
+const drillOutcomeSchema = z.object({
+  verdict: drillVerdictSchema,
+  summary: z.string(),
+  steps: z.array(z.object({ step: z.string(), startedAtMs: z.number(), endedAtMs: z.number(), outcome: z.string() })),
+  faults: z.array(z.object({ title: z.string(), fromMs: z.number(), toMs: z.number() })),
+  expectations: z.array(expectationSchema),
+  figures: drillFiguresSchema,
+});
+export type DrillOutcome = z.infer<typeof drillOutcomeSchema>;
+
+export const predictionSchema = drillOutcomeSchema.extend({
+  /** What the simulator assumed, and what it left out. */
+  limits: z.array(z.string()),
+});
+export type Prediction = z.infer<typeof predictionSchema>;
+
+/** What a list shows of a report. */
+export const drillRunSchema = drillOutcomeSchema.pick({ verdict: true, summary: true }).extend({
   operationId: operationIdSchema,
   drill: z.string(),
-  about: z.string(),
-  /** The drill's file at the time of the run. */
-  text: z.string(),
   seed: z.number().int(),
   cluster: z.string(),
   clusterId: clusterIdSchema,
+  startedAtUnixMs: z.number(),
+});
+export type DrillRun = z.infer<typeof drillRunSchema>;
+
+export const drillReportSchema = drillRunSchema.extend({
+  ...drillOutcomeSchema.shape,
+  about: z.string(),
+  /** The drill's file at the time of the run. */
+  text: z.string(),
   who: z.string(),
   why: z.string().nullable(),
-  startedAtUnixMs: z.number(),
   endedAtUnixMs: z.number(),
-  verdict: drillVerdictSchema,
-  /** One sentence. */
-  summary: z.string(),
-  steps: z.array(
-    z.object({
-      step: z.string(),
-      /** Since the clients started. */
-      startedAtMs: z.number(),
-      endedAtMs: z.number(),
-      outcome: z.string(),
-      /** When its fault ends. null: the step injects none. */
-      faultUntilMs: z.number().nullable(),
-    }),
-  ),
-  expectations: z.array(
-    z.object({
-      name: z.string(),
-      wanted: z.string(),
-      seen: z.string(),
-      /** null: unknown. */
-      holds: z.boolean().nullable(),
-    }),
-  ),
-  /** Whether all faults have ended. */
-  healing: z.string(),
-  figures: probeFiguresSchema.nullable(),
+  /** What was checked after the last step. `holds` false: it was not seen. */
+  healing: z.array(z.object({ text: z.string(), holds: z.boolean() })),
+  /** A text says why there is none. */
+  prediction: z.union([predictionSchema, z.string()]),
+  /** The last run of a drill with this name on this cluster. */
+  previous: drillRunSchema
+    .extend({ isSameFile: z.boolean(), figures: drillFiguresSchema.omit({ seconds: true, counterexample: true }) })
+    .nullable(),
 });
 export type DrillReport = z.infer<typeof drillReportSchema>;
 
+/** `svg` is a whole image that needs no other file. */
+const drillPictureSchema = z.object({ title: z.string(), svg: z.string() });
+export type DrillPicture = z.infer<typeof drillPictureSchema>;
+
+/** A report as people read it. */
+const drillPageSchema = z.object({
+  /** The whole report as a page that needs no other file. */
+  html: z.string(),
+  pictures: z.array(drillPictureSchema),
+  /** This run beside the prediction and the last run. */
+  comparison: z.object({ head: z.array(z.string()), rows: z.array(z.array(z.string())), notes: z.array(z.string()) }),
+  /** The command that repeats the run. */
+  again: z.string(),
+});
+export type DrillPage = z.infer<typeof drillPageSchema>;
+
+const liveDrillSchema = drillFiguresSchema.pick({ writes: true, errors: true, writeGapMs: true }).extend({
+  /** Time since the last acknowledged write. */
+  gapMs: z.number(),
+  /** Those that can be judged before the end, by the figures so far. */
+  expectations: z.array(expectationSchema),
+  chart: drillPictureSchema,
+});
+export type LiveDrill = z.infer<typeof liveDrillSchema>;
+
+const ofRun = z.object({ operationId: operationIdSchema });
+
 export const drillCalls = {
   /** The drills that come with Synod. */
-  list: call.output(z.array(drillSummarySchema.extend({ text: z.string() }))),
-  check: call.input(drillTextSchema.extend({ clusterId: clusterIdSchema })).output(drillPreviewSchema),
-  /** Runs with the same seed have the same targets and times. */
-  run: call
-    .input(
-      drillTextSchema.extend({
-        clusterId: clusterIdSchema,
-        seed: z.number().int().min(0).max(0xffffffff),
-        /** Allows steps that leave no quorum. */
-        mayStopWrites: z.boolean(),
-        why: z.string().max(500).nullable().default(null),
-      }),
-    )
-    .output(z.object({ operationId: operationIdSchema })),
+  list: call.output(z.array(shippedDrillSchema)),
+  check: call.input(givenDrillSchema).output(drillPreviewSchema),
+  run: call.input(drillOrderSchema).output(startedSchema),
+  /** Runs the drill in the simulator. No host is touched. */
+  simulate: call.input(simulationOrderSchema).output(predictionSchema),
+  /** null: its clients do not work now. */
+  live: call.input(ofRun).output(liveDrillSchema.nullable()),
   /** Newest first. Only the last 100 are kept. */
-  reports: call.input(z.object({ clusterId: clusterIdSchema.nullable() })).output(z.array(drillReportSchema)),
-  /** The report as an HTML page that needs no other files. */
-  page: call.input(z.object({ operationId: operationIdSchema })).output(z.object({ html: z.string() })),
-  report: call.input(z.object({ operationId: operationIdSchema })).output(drillReportSchema),
+  reports: call.input(z.object({ clusterId: clusterIdSchema.nullable() })).output(z.array(drillRunSchema)),
+  report: call.input(ofRun).output(drillReportSchema),
+  page: call.input(ofRun).output(drillPageSchema),
 };

@@ -190,6 +190,7 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
     refuseWhileHeld: (clusterId) => clusters.refuseWhileHeld(clusterId),
     destroyCluster: ({ clusterId, confirmName }) => clusters.destroy(clusterId, confirmName),
   });
+  const drills = new Drills({ store, operations, audit, clusters, nodes, faults, resources });
   const hostView = (hostId: string) => fleet.hostView(hostId);
   const hostParts = { store, hosts, privileges, operations, audit, hostView };
   const incidents = new KeptIncidents(store);
@@ -212,7 +213,7 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
     clusters: clusterHandlers({ clusters, audit, store, history }),
     backups: backupHandlers({ backups, restore: (request) => clusters.restore(request) }),
     kv: kvHandlers(new KeyValues({ store, audit, clusters, nodes })),
-    drills: drillHandlers(new Drills({ store, operations, audit, clusters, nodes, faults })),
+    drills: drillHandlers(drills),
     actions: actionHandlers({ actions, audit }),
     operations: operationHandlers(operations),
     audit: auditHandlers(audit),
@@ -232,6 +233,7 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
   return {
     router,
     close: async () => {
+      drills.close();
       // This aborts running operations. Some wait for calls on connections, which end when those are closed below.
       const ended = operations.close();
       fleet.stop();

@@ -7,6 +7,7 @@
  *   memory     resident memory of one node beside one of etcd, for millions of versions
  *   hosts      provisioning on five hosts of the lab, and plans over a hundred
  *   console    the whole console with 100 hosts and 50 nodes, from the hosts to the screen
+ *   drill      what a long drill costs the engine
  *   telemetry  what watching 100 hosts and 50 nodes costs the engine
  *
  * `npm run bench -- SUITE --help` tells what else a suite takes.
@@ -15,6 +16,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { benchConsole } from './console/suite.ts';
 import { benchDemo } from './demo.ts';
+import { benchDrill } from './drill.ts';
 import { benchHosts } from './hosts/suite.ts';
 import { benchMemory } from './memory/suite.ts';
 import { benchNode } from './node/suite.ts';
@@ -34,6 +36,7 @@ const suites: Readonly<Record<string, Suite>> = {
   memory: { run: benchMemory, file: 'memory/suite.ts' },
   hosts: { run: benchHosts, file: 'hosts/suite.ts' },
   console: { run: benchConsole, file: 'console/suite.ts' },
+  drill: { run: benchDrill, file: 'drill.ts' },
   telemetry: { run: benchTelemetry, file: 'telemetry/suite.ts' },
 };
 

@@ -65,6 +65,7 @@ describe.runIf(obstacle === '')('installed with npm', () => {
     );
     expect(await place.shell('synod --version')).toMatchObject({ code: 0 });
     await works();
+    expect((await place.shell('synod drill simulate chain --seed 1')).stdout).toContain('seed 1. Passed');
     writeFileSync(join(place.home, 'open.mjs'), OPEN_ADDRESS);
     const started = await place.shell(START);
     expect(started, started.stderr).toMatchObject({ code: 0, stdout: '<title>Synod</title>' });

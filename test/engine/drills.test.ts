@@ -1,152 +1,92 @@
-/** Drills on hosts of this computer: what passes, what must not, and that nothing is left of the faults however it ends. */
-import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { DrillReport } from '../../electron/contract/drills.ts';
+/** The ways in which a drill ends on real nodes, that it is healed in each, and what the console shows of it. */
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { isBuilt } from '../demo/synod.ts';
+import { hasChromium, launchBrowser } from '../e2e/browser.ts';
+import { ConsoleInBrowser } from '../e2e/consoles-in-browser.ts';
 import { until } from '../fixtures/until.ts';
-import { buildNodeBundle, type Sabotage } from '../fixtures/node-bundle.ts';
-import {
-  buildResources,
-  cleanUp,
-  type EngineUnderTest,
-  ended,
-  makeStateDir,
-  startEngine,
-  succeeded,
-  withSmallRuntime,
-} from './engine-under-test.ts';
+import { DrilledCluster, drillOf } from './drilled-cluster.ts';
 
-/** Every read is answered from what the node itself has. */
-const STALE_READS: Sabotage = {
-  file: 'cluster-node/api/kv-service.ts',
-  instead: 'return options.serializable ? answerNow()',
-  put: 'return options.timeoutMs > 0 ? answerNow()',
-};
-
-class Cluster {
-  readonly #stateDir = makeStateDir();
-  #under: EngineUnderTest | null = null;
-
-  async begin(sabotage?: Sabotage): Promise<void> {
-    const build = join(this.#stateDir, 'build');
-    const resources = withSmallRuntime(await buildResources(build), build);
-    const nodeBundlePath = sabotage
-      ? await buildNodeBundle(build, { name: 'sabotaged.cjs', sabotage })
-      : resources.nodeBundlePath;
-    this.#under = await startEngine(this.#stateDir, { ...resources, nodeBundlePath });
-    await succeeded(this.client, (await this.client.lab.tryIt({ nodes: 3 })).operationId);
-  }
-
-  /** Another console on the same state folder, as after Ctrl-C. */
-  async reopen(): Promise<void> {
-    await this.#under?.engine.close();
-    this.#under = await startEngine(this.#stateDir, await buildResources(join(this.#stateDir, 'build')));
-  }
-
-  get client(): EngineUnderTest['client'] {
-    if (this.#under === null) throw new Error('it has not begun');
-    return this.#under.client;
-  }
-
-  async run(steps: readonly string[], { mayStopWrites = false, rest = '' } = {}): Promise<DrillReport> {
-    const [cluster] = (await this.client.fleet.get()).clusters;
-    const text = `name: mine\nsteps:\n${steps.map((step) => `  - {${step}}`).join('\n')}\n${rest}`;
-    const order = { clusterId: cluster?.clusterId ?? '', text, source: 'mine.yaml', seed: 1, mayStopWrites };
-    const { operationId } = await this.client.drills.run(order);
-    const operation = await ended(this.client, operationId);
-    const report = await this.client.drills.report({ operationId });
-    expect(operation.state === 'succeeded').toBe(report.verdict === 'pass');
-    return report;
-  }
-
-  /** By their states; those that are over are left out. */
-  async heldFaults(): Promise<string[]> {
-    const [cluster] = (await this.client.fleet.get()).clusters;
-    const over = new Set(['healed', 'expired', 'notInjected']);
-    return cluster?.faults.map(({ state }) => state).filter((state) => !over.has(state)) ?? [];
-  }
-
-  async close(): Promise<void> {
-    await this.#under?.engine.close();
-    await cleanUp(this.#stateDir);
-  }
-}
-
-describe('a drill', { timeout: 120_000 }, () => {
-  const cluster = new Cluster();
-  beforeAll(() => cluster.begin(), 180_000);
+describe('a drill', { timeout: 240_000 }, () => {
+  const cluster = new DrilledCluster();
+  beforeAll(() => cluster.begin(3), 240_000);
   afterAll(() => cluster.close(), 60_000);
 
-  it('passes where clients hardly notice, and leaves no key and no fault', async () => {
-    const report = await cluster.run([
-      'isolate: leader, for: 20 s',
-      'until: writes',
-      'heal: all',
-      'kill: follower',
-      'wait: 1 s',
-    ]);
-    expect(report).toMatchObject({ verdict: 'pass', figures: { lostWrites: 0, linearizable: true } });
-    expect(report.steps.map(({ step }) => step)).toContain('1. isolate leader for 20 s');
-    expect(await cluster.heldFaults()).toEqual([]);
-    const keys = await cluster.client.kv.list({
-      clusterId: report.clusterId,
-      prefix: 'synod-drill/',
-      delimiter: null,
-      from: null,
-      limit: 10,
-      asKnownBy: null,
-      revision: null,
-    });
-    expect(keys.entries).toEqual([]);
+  const LONG = drillOf(['isolate: leader, for: 5 min', 'wait: 4 min']);
+  const faultHolds = () => until('the fault', async () => (await cluster.heldFaults()).includes('active'), 60_000);
+
+  /** Asks again while it is refused for another reason, such as an election. */
+  async function isRefused(drill: string, reason: string): Promise<void> {
+    const order = await cluster.orderOf(drill);
+    await expect.poll(() => cluster.client.drills.run(order).catch(String), { timeout: 60_000 }).toContain(reason);
+  }
+
+  it('is refused before anything is done', async () => {
+    await isRefused('full-disks', 'stops writes');
+    await isRefused('replace-in-partition', 'deletes a node with its data');
+    await isRefused(drillOf(['isolate: lader, for: 60 s']), 'Step 1: there is no node "lader"');
+    await isRefused(drillOf(['add: nowhere']), 'Step 1: there is no host "nowhere"');
+    expect((await cluster.view()).faults).toEqual([]);
   });
 
-  it('fails where clients waited for longer than they should', async () => {
-    const report = await cluster.run(['failover: follower'], { rest: 'expect: {write gap: 1 ms}' });
+  it('fails if a limit is exceeded, and if a paused lock holder writes without fencing', async () => {
+    const steps = ['pause client: lock holder, for: 2 min, fencing: false', 'until: new lock holder'];
+    const { summary, figures } = await cluster.run(drillOf(steps, 'expect: {write gap: 1 ms}'));
+    expect(summary).toMatch(/^Failed: stale lock writes 1, wanted 0; write gap .* wanted 1 ms/);
+    expect(figures.counterexample.map(({ text }) => text.split(' ')[0])).toEqual(['take', 'take', 'write']);
+  });
+
+  it('is aborted when clients have waited for too long, and is compared with its last run', async () => {
+    const drill = drillOf(['cut: all, for: 5 min', 'wait: 4 min'], 'abort: {write gap: 2 s}');
+    const [last] = await cluster.client.drills.reports({ clusterId: null });
+    const report = await cluster.run(drill, { mayStopWrites: true, why: 'ticket 7' });
     expect(report).toMatchObject({
-      verdict: 'fail',
-      summary: expect.stringMatching(/^Failed\. write gap: .* wanted 1 ms/),
+      verdict: 'aborted',
+      summary: 'Aborted: nothing was written for 2 s.',
+      why: 'ticket 7',
     });
-  });
-
-  it('takes the quorum only where it may, and then ends when clients have waited for too long', async () => {
-    const steps = ['isolate: node-1, for: 60 s', 'isolate: node-2, for: 60 s', 'wait: 30 s'];
-    const refused = await cluster.run(steps);
-    expect(refused).toMatchObject({
-      verdict: 'notInjected',
-      summary: expect.stringContaining('would leave no quorum'),
-    });
-    expect(await cluster.heldFaults()).toEqual([]);
-    const unknown = cluster.run(['isolate: lader, for: 60 s']);
-    await expect(unknown).rejects.toThrow('Step 1: there is no node "lader"');
-    const aborted = await cluster.run(steps, { mayStopWrites: true, rest: 'abort: {write gap: 2 s}' });
-    expect(aborted).toMatchObject({ verdict: 'aborted', summary: 'Aborted: nothing was written for 2 s.' });
+    expect(report.prediction).toMatchObject({ verdict: 'aborted' });
+    expect(report.previous?.operationId).toBe(last?.operationId);
     expect(await cluster.heldFaults()).toEqual([]);
   });
-});
 
-it('is healed where the console closes in the middle', { timeout: 120_000 }, async () => {
-  const cluster = new Cluster();
-  try {
-    await cluster.begin();
-    const running = cluster.run(['isolate: leader, for: 300 s', 'wait: 60 s']).catch(() => null);
-    await until('the fault', async () => (await cluster.heldFaults()).includes('active'), 30_000);
+  it('is not injected if a fault has no effect', async () => {
+    const drill = drillOf(['kill: node-3, for: 5 min', 'mute: node-3, for: 1 s', 'wait: 1 s']);
+    const { summary } = await cluster.run(drill, { mayStopWrites: true });
+    expect(summary).toMatch(/^Not injected: no effect was seen of /);
+    expect(await cluster.heldFaults()).toEqual([]);
+  });
+
+  it('shows its write gap in the console, is stopped there, healed and reported', async ({ skip }) => {
+    skip(!hasChromium || !isBuilt, 'needs Chromium and a build');
+    const browser = await launchBrowser();
+    const screen = await ConsoleInBrowser.open(browser, cluster.under);
+    onTestFinished(() => screen.close().finally(() => browser.close()), 60_000);
+    await screen.page
+      .getByRole('link', { name: (await cluster.view()).name })
+      .first()
+      .click();
+    await screen.tab('Faults');
+    await screen.button('power-cut').click();
+    await screen.shown(screen.at('drills'), /Accept that writes stop/);
+    expect(await screen.at('drill-run').isDisabled()).toBe(true);
+    await cluster.start(LONG);
+    await faultHolds();
+    await screen.shown(screen.at('drill-live'), /Longest write gap\s+\d/);
+    await screen.at('drills').getByRole('button', { name: 'Stop' }).click();
+    await screen.button('Open the report').click({ timeout: 120_000 });
+    await screen.shown(
+      screen.dialog,
+      /Aborted: the drill was stopped\.\n.*A write was acknowledged after the healing/s,
+    );
+    expect(await cluster.heldFaults()).toEqual([]);
+    expect(screen.complaints).toEqual([]);
+  });
+
+  it('is healed and reported if the console closes in the middle', async () => {
+    const operationId = await cluster.start(LONG);
+    await faultHolds();
     await cluster.reopen();
-    await running;
-    await until('no fault', async () => (await cluster.heldFaults()).length === 0, 10_000);
-  } finally {
-    await cluster.close();
-  }
-});
-
-it('fails, with the answers that show it, where a node answers reads from memory alone', {
-  timeout: 240_000,
-}, async () => {
-  const cluster = new Cluster();
-  try {
-    await cluster.begin(STALE_READS);
-    const report = await cluster.run(['isolate: follower, for: 5 s', 'wait: 4 s', 'heal: all']);
-    expect(report).toMatchObject({ verdict: 'fail', figures: { linearizable: false } });
-    expect(report.figures?.counterexample.join('\n')).toMatch(/get .* →/);
-  } finally {
-    await cluster.close();
-  }
+    await until('no fault', async () => (await cluster.heldFaults()).length === 0, 60_000);
+    expect(await cluster.client.drills.report({ operationId })).toMatchObject({ verdict: 'aborted' });
+  });
 });

@@ -51,6 +51,7 @@ describe.skipIf(obstacle !== '')('the packaged application', () => {
     expect(files).toContain('/dist/desktop/main.js');
     expect(files).toContain('/dist/app/index.html');
     expect(files.filter((file) => /node_modules|\.tsx?$/.test(file))).toEqual([]);
+    expect(existsSync(join(installed, 'resources/synod/simulator/drill.js'))).toBe(true);
   });
 
   it('does the main job from another folder, for an ordinary user', async () => {

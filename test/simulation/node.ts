@@ -119,7 +119,7 @@ export class SimulatedNode {
     if (mix.driftRatio > 0) this.#world.count('clockDrift');
     checker.onRestart(this.member);
     const { recovered, configuration } = this.replica.restart(control.recovered(onDisk, this.disk.firstSlot));
-    const timing = { heartbeatMs: HEARTBEAT_MS, electionTimeoutMs: ELECTION_TIMEOUT_MS };
+    const timing = mix.timing ?? { heartbeatMs: HEARTBEAT_MS, electionTimeoutMs: ELECTION_TIMEOUT_MS };
     const own = { self: this.member, configuration, seed: this.#random.integer(0, 0x7fffffff) };
     const options = { ...own, ...timing, ...boundsOf(mix, control) };
     this.#core = new PaxosCore(options, isFirst ? null : recovered, this.#world.rules);

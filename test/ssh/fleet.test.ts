@@ -26,6 +26,7 @@ describe.runIf(hasSshd)('hosts of ~/.ssh/config', { timeout: 60_000 }, () => {
     nodeBundleVersion: '0',
     labServerPath: '/nowhere',
     historyThreadPath: null,
+    simulatorPath: '/nowhere',
     nodeExecutable: process.execPath,
   };
 

@@ -25,6 +25,7 @@ it('sends them once, however many clusters want them at the same time', async ()
       nodeBundleVersion: '0',
       labServerPath: null,
       historyThreadPath: null,
+      simulatorPath: '/nowhere',
       nodeExecutable: process.execPath,
     };
     const shipping = new Shipping({ resources, runtimes: new Runtimes(resources) });

@@ -1,28 +1,37 @@
-/** `synod drill list|show|check|run|report`. */
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
-import { text as readAll } from 'node:stream/consumers';
-import type { Command } from 'commander';
-import type { DrillReport } from '../../contract/drills.ts';
+/** `synod drill list|show|check|run|simulate|report`. */
+import { randomInt } from 'node:crypto';
+import { writeFileSync } from 'node:fs';
+import { type Command, Option } from 'commander';
+import { type DrillOrder, type DrillReport, MAX_SEED, MAX_SIMULATED_NODES } from '../../contract/drills.ts';
+import type { Failure } from '../../contract/model.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
+import { again } from '../again.ts';
+import { agree } from '../consent.ts';
 import { CommandFailure, type GlobalOptions, note, printResult, UsageError, withEngine } from '../context.ts';
 import { findCluster } from '../find.ts';
-import { follow } from '../follow.ts';
+import { follow, waitingFor } from '../follow.ts';
 import { localPath } from '../local-path.ts';
 import { observedCluster } from '../observed.ts';
 import { resolveStateDir } from '../state-dir.ts';
 import { table } from '../table.ts';
+import { wasInterrupted } from '../terminal.ts';
+import { findDrill } from './drill-input.ts';
+import { describePrediction, describePreview, describeReport, describeRuns } from './drill-text.ts';
 import { wholeNumber } from './lab.ts';
 
-const MAX_SEED = 0xffffffff;
-
+const DRILL = 'a file, "-" for standard input, a drill that comes with Synod, or the id of an earlier run';
 const FORMAT = `
 A drill is a YAML file. \`synod drill show leader-alone\` prints an example. The exit code is 0 only if the drill passes.`;
+const SIMULATED_NODES = 5;
+const EXIT_INTERRUPTED = 130;
 
-interface RunOptions {
+interface Options extends GlobalOptions {
   readonly cluster?: string;
   readonly seed?: number;
-  readonly repeat: number;
+  readonly repeat?: number;
+  readonly nodes?: number;
   readonly report?: string;
+  readonly html?: string;
   readonly yes?: boolean;
   readonly why?: string;
 }
@@ -30,154 +39,169 @@ interface RunOptions {
 export function addDrillCommands(program: Command): void {
   const drill = program.command('drill').description('inject faults while test clients work, and check the results');
   const stateDir = () => resolveStateDir(program.opts<GlobalOptions>().state);
+  const doing =
+    <A>(work: (client: EngineClient, argument: A, options: Options) => Promise<void>, { isShared = false } = {}) =>
+    (argument: A, options: Options) =>
+      withEngine(stateDir(), (client) => work(client, argument, { ...program.opts(), ...options }), { isShared });
+  const onCluster = (name: string, description: string) =>
+    drill
+      .command(name)
+      .argument('<drill>', DRILL)
+      .description(description)
+      .option('--cluster <cluster>', 'the cluster, if there are several')
+      .option('--seed <number>', 'draw the targets and times of an earlier run', wholeNumber(0, MAX_SEED));
+  const repeat = () =>
+    new Option(
+      '--repeat <times>',
+      'number of runs, each with the next seed; stops after the first that does not pass',
+    ).argParser(wholeNumber(1, 1000));
 
   drill
     .command('list')
     .description('list the drills that come with Synod')
-    .action(async () => {
-      await withEngine(stateDir(), async (client) => {
-        const drills = await client.drills.list();
-        printResult(program.opts(), { ok: true, drills }, () =>
-          table(
-            ['drill', 'what happens'],
-            drills.map(({ name, about }) => [name, about]),
-          ),
-        );
-      });
-    });
-
+    .action(() => withEngine(stateDir(), (client) => list(client, program.opts())));
   drill
     .command('show')
-    .argument('<drill>', 'name of the drill')
+    .argument('<drill>', DRILL)
     .description("print a drill's file, as a template for your own")
-    .action(async (name: string) => {
-      await withEngine(stateDir(), async (client) => {
-        const { text } = await shipped(client, name);
-        printResult(program.opts(), { ok: true, name, text }, () => text.trimEnd());
-      });
-    });
-
-  drill
-    .command('check')
-    .argument('<drill>', 'a file, "-" for standard input, or the name of a drill that comes with Synod')
-    .description('show what a drill would do, without running it')
-    .option('--cluster <cluster>', 'the cluster, if there are several')
-    .action(async (given: string, { cluster }: { cluster?: string }) => {
-      await withEngine(stateDir(), async (client) => {
-        const { clusterId } = await observedCluster(client, cluster);
-        const checked = await client.drills.check({ clusterId, ...(await read(client, given)) });
-        const lines = [
-          `${checked.name}: ${checked.about}`,
-          ...checked.steps.map((step) => `  ${step}`),
-          'Expected:',
-          ...checked.expects.map((one) => `  ${one}`),
-          ...checked.warnings.map((one) => `Note: ${one}`),
-          ...checked.refusals.map((one) => `It cannot run now: ${one}`),
-        ];
-        printResult(program.opts(), { ok: checked.refusals.length === 0, ...checked }, () => lines.join('\n'));
-        if (checked.refusals.length > 0) process.exitCode = 1;
-      });
-    });
-
-  drill
-    .command('run')
-    .argument('<drill>', 'a file, "-" for standard input, or the name of a drill that comes with Synod')
-    .description('run a drill, end its faults, and check the results')
-    .option('--cluster <cluster>', 'the cluster, if there are several')
-    .option('--seed <number>', 'repeat the targets and times of an earlier run', wholeNumber(0, MAX_SEED))
-    .option(
-      '--repeat <times>',
-      'number of runs, each with the next seed; stops after the first that does not pass',
-      wholeNumber(1, 1000),
-      1,
-    )
+    .action(doing(show));
+  onCluster('check', 'show what a drill would do, without running it').action(doing(check));
+  onCluster('run', 'run a drill, end its faults, and check the results')
+    .addOption(repeat())
     .option('--report <file>', 'write the report of the last run as an HTML page')
-    .option('--yes', 'run steps that leave no quorum; without it they are refused')
+    .option('--yes', 'run without asking, even if writes stop or a node is deleted')
     .option('--why <text>', 'reason, for the audit')
     .addHelpText('after', FORMAT)
-    .action(async (given: string, options: RunOptions) => {
-      await withEngine(stateDir(), async (client) => {
-        const { clusterId } = await observedCluster(client, options.cluster);
-        const file = await read(client, given);
-        const order = { clusterId, ...file, mayStopWrites: options.yes ?? false, why: options.why ?? null };
-        const firstSeed = options.seed ?? Math.floor(Math.random() * MAX_SEED);
-        for (let run = 0; run < options.repeat; run++) {
-          const seed = (firstSeed + run) % (MAX_SEED + 1);
-          if (options.repeat > 1) note(`Run ${run + 1} of ${options.repeat}, seed ${seed}`);
-          const { operationId } = await client.drills.run({ ...order, seed });
-          const failure = await follow(client, operationId).then(
-            () => null,
-            (error: unknown) => error,
-          );
-          const isLast = failure !== null || run + 1 === options.repeat;
-          if (isLast && options.report !== undefined) await writePage(client, operationId, options.report);
-          if (failure !== null) throw failure;
-          if (!isLast) continue;
-          const report = await client.drills.report({ operationId });
-          printResult(program.opts(), { ok: true, report }, () => `${report.summary}\nSeed ${seed}.`);
-        }
-      });
-    });
-
+    .action(doing(run, { isShared: true }));
+  onCluster('simulate', 'run a drill in the simulator, on a model of the cluster')
+    .addOption(repeat())
+    .addOption(
+      new Option('--nodes <count>', `simulate so many nodes instead; ${SIMULATED_NODES} if there is no cluster`)
+        .argParser(wholeNumber(1, MAX_SIMULATED_NODES))
+        .conflicts('cluster'),
+    )
+    .action(doing(simulate));
   drill
     .command('report')
     .argument('[operation]', 'id of a run; without it, all runs are listed')
     .description('show the reports of earlier runs')
     .option('--cluster <cluster>', 'only runs on this cluster')
     .option('--html <file>', 'write the report as an HTML page')
-    .action(async (operationId: string | undefined, given: { cluster?: string; html?: string }) => {
-      if (operationId === undefined && given.html !== undefined) throw new UsageError('--html needs the id of a run');
-      await withEngine(stateDir(), async (client) => {
-        if (operationId === undefined) return list(client, program.opts(), given.cluster);
-        const report = await client.drills.report({ operationId });
-        if (given.html !== undefined) await writePage(client, operationId, given.html);
-        printResult(program.opts(), { ok: true, report }, () => describe(report));
-      });
-    });
+    .action(doing(showReports));
 }
 
-async function list(client: EngineClient, options: GlobalOptions, cluster: string | undefined): Promise<void> {
-  const clusterId = cluster === undefined ? null : findCluster(await client.fleet.get(), cluster).clusterId;
+async function list(client: EngineClient, options: Options): Promise<void> {
+  const drills = await client.drills.list();
+  const rows = drills.map(({ name, about }) => [name, about]);
+  printResult(options, { ok: true, drills }, () => table(['drill', 'what happens'], rows));
+}
+
+async function show(client: EngineClient, name: string, options: Options): Promise<void> {
+  const { text } = await findDrill(client, name);
+  printResult(options, { ok: true, name, text }, () => text.trimEnd());
+}
+
+async function seeded(client: EngineClient, given: string, options: Options) {
+  const found = await findDrill(client, given);
+  return { ...found, seed: options.seed ?? found.seed ?? randomInt(MAX_SEED) };
+}
+
+async function check(client: EngineClient, given: string, options: Options): Promise<void> {
+  const file = await seeded(client, given, options);
+  const { clusterId } = await observedCluster(client, options.cluster);
+  const preview = await client.drills.check({ ...file, clusterId });
+  printResult(options, { ok: preview.refusals.length === 0, ...preview }, () => describePreview(preview));
+  if (preview.refusals.length > 0) process.exitCode = 1;
+}
+
+/** Returns the result of the first run that does not pass, or of the last. Sets the exit code. */
+async function repeated<T extends { ok: boolean }>(
+  firstSeed: number,
+  { repeat = 1 }: Options,
+  once: (seed: number) => Promise<T>,
+): Promise<T> {
+  for (let done = 0; ; done++) {
+    const seed = (firstSeed + done) % (MAX_SEED + 1);
+    if (repeat > 1) note(`Run ${done + 1} of ${repeat}, seed ${seed}`);
+    const result = await once(seed);
+    if (wasInterrupted()) process.exitCode = EXIT_INTERRUPTED;
+    else if (!result.ok) process.exitCode = 1;
+    else if (done + 1 < repeat) continue;
+    return result;
+  }
+}
+
+async function run(client: EngineClient, given: string, options: Options): Promise<void> {
+  const file = await seeded(client, given, options);
+  const { clusterId, name } = await observedCluster(client, options.cluster);
+  const { refusals, warnings, stopsWrites, deletesData } = await client.drills.check({ ...file, clusterId });
+  for (const warning of warnings) note(`warning: ${warning}`);
+  const what = [stopsWrites, deletesData].filter(Boolean).join(' ');
+  const asks = refusals.length === 0 && what !== '';
+  if (asks) await agree(options, { what, name, isTyped: deletesData !== null });
+  const consent = { mayStopWrites: options.yes ?? (asks && stopsWrites !== null), confirmName: asks ? name : null };
+  const order = { ...file, ...consent, clusterId, why: options.why ?? null };
+  const result = await repeated(file.seed, options, (seed) => runOnce(client, { ...order, seed }));
+  await printReport(client, result, { ...options, ...(options.report && { html: options.report }) });
+}
+
+interface Reported {
+  readonly ok: boolean;
+  readonly report: DrillReport;
+  readonly error?: Failure;
+}
+
+/** Ctrl-C stops the drill, which is then healed and judged as usual. */
+async function runOnce(client: EngineClient, order: DrillOrder): Promise<Reported> {
+  const started = await client.drills.run(order);
+  try {
+    await follow(client, started.operationId, again({}), async () => void (await client.operations.stop(started)));
+  } catch (error) {
+    const report = await client.drills.report(started).catch(() => null);
+    if (report === null || !(error instanceof CommandFailure)) throw error;
+    return { ok: false, error: error.failure, report };
+  }
+  return { ok: true, report: await client.drills.report(started) };
+}
+
+async function simulate(client: EngineClient, given: string, options: Options): Promise<void> {
+  const file = await seeded(client, given, options);
+  const hasCluster = options.cluster !== undefined || (await client.fleet.get()).clusters.length > 0;
+  const on =
+    options.nodes === undefined && hasCluster
+      ? { clusterId: (await observedCluster(client, options.cluster)).clusterId }
+      : { nodes: options.nodes ?? SIMULATED_NODES };
+  const result = await repeated(file.seed, options, async (seed) => {
+    const prediction = await waitingFor('the simulator', client.drills.simulate({ ...file, seed, on }));
+    return { ok: prediction.verdict === 'pass', seed, prediction };
+  });
+  printResult(options, result, () => describePrediction(result.prediction, result.seed));
+}
+
+async function showReports(client: EngineClient, operationId: string | undefined, options: Options): Promise<void> {
+  if (operationId !== undefined)
+    return printReport(client, { ok: true, report: await client.drills.report({ operationId }) }, options);
+  if (options.html !== undefined) throw new UsageError('--html needs the id of a run');
+  const clusterId =
+    options.cluster === undefined ? null : findCluster(await client.fleet.get(), options.cluster).clusterId;
   const reports = await client.drills.reports({ clusterId });
-  printResult(options, { ok: true, reports }, () =>
-    reports.length === 0
-      ? 'No drill has run.'
-      : table(
-          ['run', 'when', 'drill', 'cluster', 'result'],
-          reports.map((one) => [
-            one.operationId,
-            new Date(one.startedAtUnixMs).toISOString(),
-            one.drill,
-            one.cluster,
-            one.summary,
-          ]),
-        ),
-  );
+  printResult(options, { ok: true, reports }, () => describeRuns(reports));
 }
 
-function describe(report: DrillReport): string {
-  const mark = (holds: boolean | null) => (holds === null ? '?' : holds ? 'yes' : 'NO');
-  return [
-    report.summary,
-    table(
-      ['expected', 'wanted', 'seen', 'holds'],
-      report.expectations.map(({ name, wanted, seen, holds }) => [name, wanted, seen, mark(holds)]),
-    ),
-    ...(report.figures?.counterexample ?? []),
-    report.healing,
-    `Seed ${report.seed}.`,
-  ].join('\n');
+async function printReport(client: EngineClient, result: Reported, options: Options): Promise<void> {
+  const { report } = result;
+  const page = await client.drills.page({ operationId: report.operationId });
+  if (options.html !== undefined) writePage(localPath(options.html), page.html, report);
+  printResult(options, result, () => describeReport(report, page));
 }
 
-async function writePage(client: EngineClient, operationId: string, file: string): Promise<void> {
-  const path = localPath(file);
-  const { html } = await client.drills.page({ operationId });
+function writePage(path: string, html: string, { operationId, summary }: DrillReport): void {
   try {
     writeFileSync(path, html);
   } catch (error) {
     throw new CommandFailure({
       kind: 'cannotWrite',
-      message: `Cannot write the report to ${path}: ${(error as Error).message}`,
+      message: `${summary} Cannot write the report to ${path}: ${(error as Error).message}`,
       host: null,
       step: null,
       command: null,
@@ -187,21 +211,4 @@ async function writePage(client: EngineClient, operationId: string, file: string
     });
   }
   note(`The report is in ${path}.`);
-}
-
-/** Throws UsageError if `given` is neither a file nor the name of a drill. */
-async function read(client: EngineClient, given: string): Promise<{ text: string; source: string }> {
-  if (given === '-') return { text: await readAll(process.stdin), source: 'standard input' };
-  const path = localPath(given);
-  if (existsSync(path)) return { text: readFileSync(path, 'utf8'), source: given };
-  return { text: (await shipped(client, given)).text, source: given };
-}
-
-async function shipped(client: EngineClient, name: string): Promise<{ text: string }> {
-  const drills = await client.drills.list();
-  const found = drills.find((one) => one.name === name);
-  if (found !== undefined) return found;
-  throw new UsageError(
-    `there is no file and no drill "${name}". There are: ${drills.map((one) => one.name).join(', ')}`,
-  );
 }

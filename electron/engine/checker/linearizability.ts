@@ -14,7 +14,7 @@
  */
 import type { Model, Operation } from './history.ts';
 import { Search } from './search.ts';
-import { unexplainable } from './unexplainable.ts';
+import { lineOf, unexplainable } from './unexplainable.ts';
 
 export type Verdict =
   | { readonly kind: 'ok'; readonly steps: number }
@@ -25,6 +25,8 @@ export type Verdict =
        * call.
        */
       readonly window: readonly string[];
+      /** The same operations, each with its request and answer as text. */
+      readonly calls: readonly (Operation<unknown, unknown> & { readonly text: string })[];
       readonly steps: number;
     }
   /** The search was given up without a result. */
@@ -44,7 +46,9 @@ export function checkLinearizable<State extends object, Input, Output>(
   const { verdict, steps } = new Search(model, history, maxSteps).run();
   if (verdict === 'ok') return { kind: 'ok', steps };
   if (verdict === 'unknown') return { kind: 'unknown', why: `no answer within ${maxSteps} steps`, steps };
-  return { kind: 'violation', window: unexplainable(model, history, 2 * steps + 1_000_000), steps };
+  const fewest = unexplainable(model, history, 2 * steps + 1_000_000);
+  const calls = fewest.map((op) => Object.assign({ text: model.describe(op.input, op.returned?.output) }, op));
+  return { kind: 'violation', window: fewest.map((op) => lineOf(model, op)), calls, steps };
 }
 
 /**

@@ -6,14 +6,14 @@ import type { Model, Operation } from './history.ts';
 import { Search } from './search.ts';
 
 /**
- * Describes the operations that no order explains, one line each, sorted by call. `maxSteps` limits the effort of
+ * Returns the operations that no order explains, sorted by call. `maxSteps` limits the effort of
  * each attempt to omit something; the total is ten times that. Operations that would take longer are kept.
  */
 export function unexplainable<State extends object, Input, Output>(
   model: Model<State, Input, Output>,
   history: readonly Operation<Input, Output>[],
   maxSteps: number,
-): string[] {
+): Operation<Input, Output>[] {
   type Op = Operation<Input, Output>;
   let left = 10 * maxSteps;
   const isViolation = (operations: readonly Op[]) => {
@@ -27,7 +27,7 @@ export function unexplainable<State extends object, Input, Output>(
   const count = firstThat(byReturn.length, (tried) => isViolation(upTo(tried)));
   const answered = byReturn.slice(0, count);
   const kept = fewest(answered, (fewer) => isViolation(withOnly(history, fewer)));
-  return kept.toSorted((a, b) => a.calledAt - b.calledAt).map((op) => lineOf(model, op));
+  return kept.toSorted((a, b) => a.calledAt - b.calledAt);
 }
 
 /** The history in which the results of all other operations are unknown. */
@@ -63,7 +63,7 @@ function fewest<T>(items: readonly T[], holds: (rest: readonly T[]) => boolean):
   return rest;
 }
 
-function lineOf<State extends object, Input, Output>(
+export function lineOf<State extends object, Input, Output>(
   model: Model<State, Input, Output>,
   { client, calledAt, returned, input }: Operation<Input, Output>,
 ): string {

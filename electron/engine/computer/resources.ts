@@ -17,6 +17,8 @@ export interface EngineResources {
   readonly labServerPath: string | null;
   /** Program of the thread that stores history on disk. null: history is kept in memory only. */
   readonly historyThreadPath: string | null;
-  /** The Node executable that runs the lab. */
+  /** Program that runs a drill in the simulator. */
+  readonly simulatorPath: string;
+  /** The Node executable that runs the lab and the simulator. */
   readonly nodeExecutable: string;
 }

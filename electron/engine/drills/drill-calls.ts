@@ -1,6 +1,7 @@
 import { implement } from '@orpc/server';
 import { drillCalls } from '../../contract/drills.ts';
 import type { Drills } from './drills.ts';
+import { reportPage } from './report/report-page.ts';
 
 const os = implement(drillCalls);
 
@@ -9,8 +10,10 @@ export function drillHandlers(drills: Drills) {
     list: os.list.handler(() => drills.list()),
     check: os.check.handler(({ input }) => drills.check(input)),
     run: os.run.handler(({ input }) => drills.run(input)),
-    reports: os.reports.handler(({ input }) => drills.reports(input.clusterId)),
-    page: os.page.handler(({ input }) => ({ html: drills.page(input.operationId) })),
-    report: os.report.handler(({ input }) => drills.report(input.operationId)),
+    simulate: os.simulate.handler(({ input, signal }) => drills.simulate(input, signal)),
+    live: os.live.handler(({ input }) => drills.live(input.operationId)),
+    reports: os.reports.handler(({ input }) => drills.reports.list(input.clusterId)),
+    page: os.page.handler(({ input }) => reportPage(drills.reports.get(input.operationId))),
+    report: os.report.handler(({ input }) => drills.reports.get(input.operationId)),
   });
 }

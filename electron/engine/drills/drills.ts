@@ -1,189 +1,211 @@
-/** The drills of a console: those that are shipped, and what came of those that ran. */
+/** The drills of a console: checks, runs and simulates them. Methods throw FailureError `drillInvalid` and `notFound`. */
 import { readFile } from 'node:fs/promises';
-import { type DrillPreview, type DrillReport, type DrillSummary, drillReportSchema } from '../../contract/drills.ts';
+import type {
+  DrillOrder,
+  DrillPreview,
+  GivenDrill,
+  LiveDrill,
+  Prediction,
+  ShippedDrill,
+  SimulationOrder,
+} from '../../contract/drills.ts';
 import type { Operation } from '../../contract/model.ts';
-import type { ActionPort } from '../actions/action-kind.ts';
+import type { Outcome } from '../actions/action-kind.ts';
+import { whole } from '../actions/node-service.ts';
 import type { Audit } from '../audit/audit.ts';
-import { loginHere } from '../audit/this-console.ts';
-import type { AccessFiles } from '../certificates/cluster-keys.ts';
-import { Random } from '../checker/random.ts';
-import type { EtcdEndpoint } from '../etcd/grpc-channel.ts';
-import { FailureError } from '../failures/failure.ts';
-import type { Operations } from '../operations/operations.ts';
-import { healthOf } from '../picture/health.ts';
-import { type Picture, pictureOf } from '../picture/picture.ts';
-import type { FleetStore } from '../store/store.ts';
-import { type Drill, parseDrill } from './file/drill-file.ts';
-import { allExpectations } from './file/expectations.ts';
+import { holderOf, loginHere } from '../audit/this-console.ts';
+import type { EngineResources } from '../computer/resources.ts';
+import { FailureError, failureOf } from '../failures/failure.ts';
+import type { OperationRun } from '../operations/operations.ts';
+import type { Clusters } from '../provision/clusters.ts';
+import { parseDrill } from './file/drill-file.ts';
+import { judgeAll } from './file/expectations.ts';
 import { shippedDrills } from './file/library.ts';
-import { reportPage } from './report/report-page.ts';
-import { runDrill, stepName } from './run-drill.ts';
-import { type StepKind, stepKinds } from './file/steps.ts';
+import { previewOf } from './preview.ts';
+import { Probe, type ProbedNode } from './probe/probe.ts';
+import { writesChart } from './report/charts.ts';
+import { Reports } from './report/reports.ts';
+import { changeOf } from './run/change-members.ts';
+import { ClusterWatch } from './run/cluster-watch.ts';
+import { runDrill } from './run/run-drill.ts';
+import type { DrillPort, Running } from './run/running.ts';
+import { defaultModel, modelOf, predict, type SimulatorRequest } from './simulator.ts';
 
-const REPORT = 'drillReport';
-const MAX_REPORTS = 100;
+/** A closing engine keeps its connections a little longer than this. */
+const PARTING_MS = 1500;
+const FAILURE_KINDS = { fail: 'drillFailed', aborted: 'drillAborted', notInjected: 'drillNotInjected' };
 
-export interface DrillsOptions extends Pick<ActionPort, 'nodes' | 'faults'> {
-  readonly store: FleetStore;
-  readonly operations: Operations;
+interface DrillsOptions extends Pick<DrillPort, 'nodes' | 'faults' | 'store' | 'operations'> {
   readonly audit: Audit;
-  readonly clusters: {
-    /** Throws FailureError `notFound`, `noAuthorityKey`. */
-    access(clusterId: string): Promise<{ endpoints: string[]; tls: AccessFiles }>;
-    /** Throws where another console works on the cluster. */
-    refuseWhileHeld(clusterId: string): Promise<void>;
-  };
-}
-
-export interface GivenDrill {
-  readonly clusterId: string;
-  readonly text: string;
-  readonly source: string;
+  readonly clusters: Clusters;
+  readonly resources: EngineResources;
 }
 
 export class Drills {
+  readonly reports: Reports;
   readonly #options: DrillsOptions;
+  readonly #port: DrillPort;
+  readonly #running = new Map<string, Running>();
+  readonly #closed = new AbortController();
 
   constructor(options: DrillsOptions) {
     this.#options = options;
+    this.reports = new Reports(options.store);
+    this.#port = {
+      ...options,
+      members: options.clusters.members,
+      probedNodes: (clusterId) => this.#probedNodes(clusterId),
+      destroyCluster: () => {
+        throw new Error('no step of a drill destroys a cluster');
+      },
+    };
   }
 
-  list(): (DrillSummary & { text: string })[] {
+  /** The engine closes. Running drills get time to heal, but not to wait for the recovery. */
+  close(): void {
+    setTimeout(() => this.#closed.abort(), PARTING_MS).unref();
+  }
+
+  list(): ShippedDrill[] {
     return shippedDrills.map((text) => {
       const { name, about } = parseDrill(text, 'a shipped drill');
       return { name, about, text };
     });
   }
 
-  /** Throws FailureError `drillInvalid`, `notFound`. */
-  check({ clusterId, text, source }: GivenDrill): DrillPreview {
-    const drill = parseDrill(text, source);
-    const picture = pictureOf(this.#options.faults.situation(clusterId));
-    const health = healthOf(picture);
-    return {
-      name: drill.name,
-      about: drill.about,
-      steps: drill.steps.map((step, at) => stepName(step, at)),
-      expects: allExpectations(drill.expect).map(([name, wanted]) => `${name}: ${wanted}`),
-      refusals: [
-        ...(picture.working.length < picture.quorumSize ? [health.detail] : []),
-        ...impossibleSteps(drill, picture),
-      ],
-      warnings: picture.working.length < picture.voters.length ? [health.detail] : [],
-    };
+  check({ clusterId, text, source, seed }: GivenDrill): DrillPreview {
+    const { nodes, store, operations } = this.#options;
+    const preview = previewOf(parseDrill(text, source), {
+      picture: nodes.picture(clusterId),
+      seed,
+      flawOf: (move) => {
+        const change = changeOf(store, clusterId, move);
+        return typeof change === 'string' ? change : null;
+      },
+    });
+    const other = operations.runningOn(clusterId);
+    return other ? { ...preview, refusals: [`"${other.title}" is still running; wait for its end.`] } : preview;
   }
 
-  /** Throws FailureError `drillInvalid`, `refused`, `notFound`, `noAuthorityKey`. */
-  async run(order: GivenDrill & { seed: number; mayStopWrites: boolean; why: string | null }): Promise<Operation> {
-    const { clusterId, text, source, seed, mayStopWrites, why } = order;
-    const { operations, audit, clusters, faults, nodes } = this.#options;
-    const drill = parseDrill(text, source);
-    const endpoints = await this.#endpointsOf(clusterId);
-    const { refusals } = this.check(order);
-    const other = operations.runningOn(clusterId);
-    if (other !== null) refusals.push(`"${other.title}" is still running; wait for its end.`);
-    if (refusals.length > 0)
-      throw new FailureError({
-        kind: 'refused',
-        message: refusals.join(' '),
-        nextStep: 'Nothing was done. Bring the cluster to where it takes writes, then run the drill again.',
-      });
-    const title = `Drill ${drill.name}`;
-    const operation = operations.begin({ kind: 'drillRun', title, clusterId }, async (run) => {
+  /** Also throws FailureError `notSimulated`. */
+  simulate({ text, source, seed, on }: SimulationOrder, signal?: AbortSignal): Promise<Prediction> {
+    const { nodes, resources } = this.#options;
+    parseDrill(text, source);
+    const model = 'nodes' in on ? defaultModel(on.nodes) : modelOf(nodes.picture(on.clusterId));
+    return predict(
+      resources,
+      { text, seed, model },
+      AbortSignal.any([this.#closed.signal, ...(signal ? [signal] : [])]),
+    );
+  }
+
+  /** Also throws FailureError `refused`, `notAgreed`, `notConfirmed`, `noAuthorityKey`. */
+  async run(order: DrillOrder): Promise<Operation> {
+    const { operations, audit, clusters } = this.#options;
+    const { clusterId } = order;
+    const nodes = await this.#probedNodes(clusterId);
+    const preview = this.check(order);
+    refuseUnlessAllowed(preview, order, clusters.get(clusterId).name);
+    const spec = { kind: 'drillRun', title: `Drill ${preview.name}`, clusterId } as const;
+    const operation = operations.begin(spec, async (run) => {
       await clusters.refuseWhileHeld(clusterId);
-      const startedAtUnixMs = faults.clock();
-      const port = { nodes, faults, destroyCluster: refuseDestruction };
-      const { verdict, summary, steps, expectations, healing, figures } = await runDrill(port, run, {
-        clusterId,
-        drill,
-        seed,
-        mayStopWrites,
-        endpoints,
-      });
-      this.#keep({
-        operationId: run.operationId,
-        ...aboutOf(drill),
-        text,
-        seed,
-        cluster: faults.situation(clusterId).cluster.name,
-        clusterId,
-        who: loginHere(),
-        why,
-        startedAtUnixMs,
-        endedAtUnixMs: faults.clock(),
-        verdict,
-        summary,
-        steps,
-        expectations,
-        healing,
-        figures,
-      });
-      if (verdict === 'pass') return summary;
-      if (verdict === 'unknown') return { state: 'unknown', outcome: summary };
-      throw new FailureError({
-        kind: `drill${verdict[0]?.toUpperCase()}${verdict.slice(1)}`,
-        message: summary,
-        nextStep: `Read its report; seed ${seed} draws the same targets and times again.`,
+      const running = this.#start(run.operationId, order, nodes);
+      this.#running.set(run.operationId, running);
+      return this.#carryOut(running, run).finally(() => {
+        running.probe.close();
+        this.#running.delete(run.operationId);
       });
     });
-    audit.explain(operation.operationId, why);
+    audit.explain(operation.operationId, order.why);
     return operation;
   }
 
-  /** Newest first. */
-  reports(clusterId: string | null): DrillReport[] {
-    const about = { kind: REPORT, schema: drillReportSchema, limit: MAX_REPORTS };
-    return this.#options.store.findDocuments(about, (report) => clusterId === null || report.clusterId === clusterId);
-  }
-
-  /** Throws FailureError `notFound`. */
-  report(operationId: string): DrillReport {
-    const report = this.#options.store.getDocument(REPORT, operationId, drillReportSchema);
-    if (report !== null) return report;
-    throw new FailureError({
-      kind: 'notFound',
-      message: `There is no report of a drill ${operationId}.`,
-      nextStep: `List the reports: the last ${MAX_REPORTS} are kept, and a drill that was interrupted has none.`,
-    });
-  }
-
-  /** Throws FailureError `notFound`. */
-  page(operationId: string): string {
-    const report = this.report(operationId);
-    const isBefore = (one: DrillReport) => one.drill === report.drill && one.startedAtUnixMs < report.startedAtUnixMs;
-    return reportPage(report, this.reports(report.clusterId).find(isBefore) ?? null);
-  }
-
-  #keep(report: DrillReport): void {
-    const { store } = this.#options;
-    store.putDocument(REPORT, report.operationId, report);
-    for (const { operationId } of store.listDocuments(REPORT, drillReportSchema, 2 * MAX_REPORTS).slice(MAX_REPORTS))
-      store.removeDocument(REPORT, operationId);
-  }
-
-  async #endpointsOf(clusterId: string): Promise<EtcdEndpoint[]> {
-    const { endpoints, tls } = await this.#options.clusters.access(clusterId);
-    const [ca = '', cert = '', key = ''] = await Promise.all(
-      [tls.ca, tls.cert, tls.key].map((file) => readFile(file, 'utf8')),
+  live(operationId: string): LiveDrill | null {
+    const running = this.#running.get(operationId);
+    if (running === undefined) return null;
+    const { drill, probe, watch } = running;
+    const figures = { ...probe.log.figures(), leaderChanges: watch.leaderChanges };
+    const { writes, errors, writeGapMs } = figures;
+    const expectations = judgeAll(
+      drill.expect.filter(({ isGuarantee }) => !isGuarantee),
+      figures,
     );
-    return endpoints.map((endpoint) => ({ endpoint, tls: { ca, cert, key } }));
+    const chart = writesChart({ figures, faults: [...watch.spans, ...probe.lock.spans] });
+    return { writes, errors, writeGapMs, gapMs: probe.log.gapMs, expectations, chart };
+  }
+
+  #start(operationId: string, order: DrillOrder, nodes: readonly ProbedNode[]): Running {
+    const port = this.#port;
+    const drill = parseDrill(order.text, order.source);
+    const watch = new ClusterWatch(port, order.clusterId);
+    const prefix = `synod-drill/${holderOf(port.store)}/`;
+    const probe = new Probe({ ...drill, nodes, prefix, runId: operationId, seed: order.seed });
+    return { port, operationId, order, drill, watch, probe };
+  }
+
+  async #carryOut(running: Running, run: OperationRun): Promise<Outcome> {
+    const { operationId, order, drill, watch } = running;
+    const { text, seed, clusterId, why } = order;
+    const { picture: before, startedAtUnixMs } = watch;
+    const outcome = await runDrill(running, run, this.#closed.signal);
+    this.reports.keep({
+      ...outcome,
+      operationId,
+      drill: drill.name,
+      about: drill.about,
+      text,
+      seed,
+      cluster: before.situation.cluster.name,
+      clusterId,
+      who: loginHere(),
+      why,
+      startedAtUnixMs,
+      endedAtUnixMs: this.#options.faults.clock(),
+      prediction: await this.#predictAfterwards(run, { text, seed, model: modelOf(before) }),
+    });
+    const { verdict, summary } = outcome;
+    if (verdict === 'pass') return summary;
+    if (verdict === 'unknown') return { state: 'unknown', outcome: summary };
+    const nextStep = `Read its report: synod drill report ${operationId}`;
+    throw new FailureError({ kind: FAILURE_KINDS[verdict], message: summary, nextStep });
+  }
+
+  /** The simulator runs after the load, so that it takes no processor time from the clients. */
+  async #predictAfterwards(run: OperationRun, request: SimulatorRequest): Promise<Prediction | string> {
+    try {
+      const { prediction } = await run.step(whole('Simulate it for comparison'), async () => {
+        const prediction = await predict(this.#options.resources, request, run.signal);
+        return { state: 'succeeded', detail: null, prediction };
+      });
+      return prediction;
+    } catch (error) {
+      return run.signal.aborted ? 'The drill was stopped.' : failureOf(error).message;
+    }
+  }
+
+  async #probedNodes(clusterId: string): Promise<ProbedNode[]> {
+    const { clusters, store } = this.#options;
+    const { endpoints, tls: files } = await clusters.access(clusterId);
+    const members = store.listMembers(clusterId);
+    const tls = {
+      ca: await readFile(files.ca, 'utf8'),
+      cert: await readFile(files.cert, 'utf8'),
+      key: await readFile(files.key, 'utf8'),
+    };
+    return endpoints.map((endpoint, at) => ({ name: members[at]?.name ?? endpoint, endpoint, tls }));
   }
 }
 
-/** Why steps could not be done with the cluster as it is now. */
-function impossibleSteps({ steps }: Drill, picture: Picture): string[] {
-  const moment = { picture, random: new Random(0) };
-  return steps.flatMap((step, at) => {
-    const kind: StepKind = stepKinds[step.verb as keyof typeof stepKinds];
-    const action = kind.actionOf?.(moment, step.of, step.lasts?.fromMs ?? 0);
-    return typeof action === 'string' ? [`Step ${at + 1}: ${action}.`] : [];
-  });
-}
-
-function aboutOf({ name, about }: Drill): Pick<DrillReport, 'drill' | 'about'> {
-  return { drill: name, about };
-}
-
-function refuseDestruction(): never {
-  throw new Error('no step of a drill destroys a cluster');
+function refuseUnlessAllowed(
+  { refusals, stopsWrites, deletesData }: DrillPreview,
+  order: DrillOrder,
+  cluster: string,
+): void {
+  const refusal = (kind: string, message: string, next: string) =>
+    new FailureError({ kind, message, nextStep: `Nothing was done. ${next}` });
+  if (refusals.length > 0) throw refusal('refused', refusals.join(' '), 'Mend that, then run the drill again.');
+  if (stopsWrites !== null && !order.mayStopWrites)
+    throw refusal('notAgreed', stopsWrites, 'Accept that writes stop, or change the drill.');
+  if (deletesData !== null && order.confirmName !== cluster)
+    throw refusal('notConfirmed', deletesData, `Type ${cluster} to confirm.`);
 }

@@ -29,6 +29,16 @@ const methods = {
     response: pb.DeleteRangeResponse,
   },
   txn: { path: '/etcdserverpb.KV/Txn', request: pb.TxnRequest, response: pb.TxnResponse },
+  leaseGrant: {
+    path: '/etcdserverpb.Lease/LeaseGrant',
+    request: pb.LeaseGrantRequest,
+    response: pb.LeaseGrantResponse,
+  },
+  leaseKeepAlive: {
+    path: '/etcdserverpb.Lease/LeaseKeepAlive',
+    request: pb.LeaseKeepAliveRequest,
+    response: pb.LeaseKeepAliveResponse,
+  },
   status: { path: '/etcdserverpb.Maintenance/Status', request: pb.StatusRequest, response: pb.StatusResponse },
   snapshot: { path: '/etcdserverpb.Maintenance/Snapshot', request: pb.SnapshotRequest, response: pb.SnapshotResponse },
   memberList: {
@@ -84,6 +94,15 @@ export class EtcdClient {
 
   txn(request: pb.TxnRequest): Promise<pb.TxnResponse> {
     return this.#call(methods.txn, request);
+  }
+
+  /** Returns the id of the new lease. */
+  async grantLease(seconds: number): Promise<bigint> {
+    return (await this.#call(methods.leaseGrant, { ID: 0n, TTL: BigInt(seconds) })).ID;
+  }
+
+  async renewLease(id: bigint): Promise<void> {
+    await this.#call(methods.leaseKeepAlive, { ID: id });
   }
 
   status(): Promise<pb.StatusResponse> {

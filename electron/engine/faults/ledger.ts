@@ -214,7 +214,16 @@ export class FaultLedger {
   /** Ends faults whose time has passed. Called once a second. */
   tick(): void {
     for (const fault of this.#faults.values()) if (fault.view.endedAtUnixMs === null) this.#settle(fault);
+    this.#endOnDeletedNodes();
     this.#forgetOld();
+  }
+
+  /** A deleted node sends no sample that could show the end of its faults. */
+  #endOnDeletedNodes(): void {
+    for (const { view } of this.#faults.values())
+      for (const { nodeId, state } of view.nodes)
+        if (holds(state) && this.#options.store.getMember(nodeId) === null)
+          this.note(view.faultId, { nodeId, state: 'healed' });
   }
 
   #forgetOld(): void {

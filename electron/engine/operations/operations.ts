@@ -20,6 +20,8 @@ export interface StepName {
   readonly host: string | null;
   /** A few words, such as "Upload runtime". Unique for each host of an operation. */
   readonly step: string;
+  /** The step cleans up, so it also runs after the operation was stopped. */
+  readonly runsAfterStop?: true;
 }
 
 export interface StepResult {
@@ -139,7 +141,7 @@ export class Operations {
     action: (report: StepReport) => Promise<R>,
   ): Promise<R> {
     const step = this.#stepOf(at.operation, at.name);
-    at.signal.throwIfAborted();
+    if (!at.name.runsAfterStop) at.signal.throwIfAborted();
     Object.assign(step, { state: 'running', startedAtUnixMs: this.#clock(), endedAtUnixMs: null, failure: null });
     this.#changed(at.operation);
     try {

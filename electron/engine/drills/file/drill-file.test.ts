@@ -23,35 +23,47 @@ describe('the file of a drill', () => {
       '  - isolate: leader # alone\n    for: 2 to 4 s\n  - heal: all',
       'expect: {write gap: 3s}\nbudget: 1 min',
     );
-    const { steps, expect: wanted, budgetMs, abortGapMs } = parseDrill(text, 'mine.yaml');
-    expect(steps.map(({ verb, of }) => `${verb} ${of}`)).toEqual(['isolate leader', 'heal all']);
-    expect(steps[0]?.lasts).toMatchObject({ fromMs: 2000, toMs: 4000 });
-    expect([...wanted]).toEqual([['write gap', '3s']]);
-    expect([budgetMs, abortGapMs]).toEqual([60_000, 30_000]);
+    const { steps, expect: expected, aborts } = parseDrill(text, 'mine.yaml');
+    expect(steps.map(({ name }) => name)).toEqual(['1. isolate leader for 2 to 4 s', '2. heal all']);
+    expect(expected.map(({ name, wanted }) => `${name}: ${wanted}`)).toEqual([
+      'lost writes: 0',
+      'linearizable: true',
+      'write gap: 3s at most',
+    ]);
+    expect(aborts.map((one) => one.text).join()).toMatch(/written for 30 s.*budget of 60 s/);
+  });
+
+  it('writes repetitions out', () => {
+    const { steps } = parseDrill(drill('  - {repeat: 2, steps: [{kill: [leader, any], for: 2s}]}'), 'mine.yaml');
+    expect(steps.map(({ name }) => name)).toEqual(['1. kill leader, any for 2s', '2. kill leader, any for 2s']);
   });
 
   it('may have been saved by Windows, with a mark in front', () => {
     const text = `\uFEFF${drill('  - wait: 1 s')}`.replaceAll('\n', '\r\n');
-    expect(parseDrill(text, 'mine.yaml')).toMatchObject({ name: 'mine', steps: [{ verb: 'wait', of: '1 s' }] });
+    expect(parseDrill(text, 'mine.yaml')).toMatchObject({ name: 'mine', steps: [{ name: '1. wait 1 s' }] });
   });
 
   it.each([
     ['', 'mine.yaml, line 1: a drill has the entries name'],
     ['name: Mine\nsteps: []', 'line 1: a drill needs a "name" of small letters'],
-    ['name: mine', 'a drill needs "steps"'],
+    ['name: mine', '"steps" is missing'],
     [drill('  - isolat: leader'), 'line 3: "isolat" is not known here. Known: wait, until, isolate'],
-    [drill('  - isolate: leader'), 'line 3: "isolate" needs "for"'],
+    [drill('  - isolate: leader'), 'line 3: "for" is missing'],
     [drill('  - isolate: leader\n    for: ever'), 'line 4: "for" is a time'],
     [drill('  - isolate: leader\n    for: 100 ms'), 'line 4: "for" is 1 s at least'],
-    [drill('  - kill: leader\n    for: 3 s'), 'line 4: "kill" has no "for"'],
-    [drill('  - wait: soon'), 'line 3: say a time'],
-    [drill('  - wait: 100000 h'), 'line 3: a step waits for one hour at most'],
+    [drill('  - restart: leader\n    for: 3 s'), 'line 4: "for" is not known here'],
+    [drill('  - wait: 1 s\n    heal: all'), 'line 4: "wait" and "heal" are two steps'],
+    [drill('  - {lossy links: all, loss: 0.3, for: 3 s}'), '"loss" is a share from 1 % to 99 %'],
+    [drill('  - {repeat: 300, steps: [{repeat: 300, steps: [{wait: 1 s}]}]}'), '300 steps at most'],
+    [drill('  - wait: 1 s', 'expect: {lost writes: 3}'), '"lost writes" can only be 0'],
+    [drill('  - wait: soon'), 'line 3: "wait" is a time'],
+    [drill('  - wait: 100000 h'), 'line 3: "wait" is 60 min at most'],
     [drill('  - cut: pieces\n    for: 3 s'), 'line 3: "pieces" is not known here. Known: halves'],
     [drill('  - wait: 1 s\n  - [1, 2]'), 'line 4: a step has entries'],
-    [drill('  - wait: 1 s', 'expect:\n  write gap: 5'), 'say the longest time without a write'],
-    [drill('  - wait: 1 s', 'budget: 3 h'), 'one hour at most'],
+    [drill('  - wait: 1 s', 'expect:\n  write gap: 5'), 'line 5: "write gap" is a time with its unit'],
+    [drill('  - wait: 1 s', 'budget: 3 h'), '"budget" is 60 min at most'],
     [drill('  - wait: "1 s'), 'line '],
-    [drill('  - wait: &a 1 s\n  - wait: *a'), 'line 4: say what to wait'],
+    [drill('  - wait: &a 1 s\n  - wait: *a'), 'line 4: "wait" is a time'],
   ])('%j is refused with the place', (text, message) => expect(refusal(text)).toContain(message));
 
   it('is right for all that are shipped', () => {
@@ -61,9 +73,7 @@ describe('the file of a drill', () => {
 
 it('draws a time by the seed', () => {
   const duration = parseDuration('1.5 – 3 s');
-  const drawn = Array.from({ length: 50 }, (_, seed) =>
-    drawMs(duration ?? { fromMs: 0, toMs: 0, text: '' }, new Random(seed)),
-  );
+  const drawn = Array.from({ length: 50 }, (_, seed) => drawMs(duration ?? { fromMs: 0, toMs: 0 }, new Random(seed)));
   expect(Math.min(...drawn)).toBeGreaterThanOrEqual(1500);
   expect(Math.max(...drawn)).toBeLessThanOrEqual(3000);
   expect(new Set(drawn).size).toBeGreaterThan(20);

@@ -8,16 +8,15 @@ const PATTERN = new RegExp(`^${ONE}(?:\\s*(?:to|-|–)\\s*${ONE})?\\s*(${Object.
 export interface Duration {
   readonly fromMs: number;
   readonly toMs: number;
-  readonly text: string;
 }
 
-/** null: it is none. */
-export function parseDuration(value: string | null): Duration | null {
-  const [, from, to = from, unit] = (value === null ? null : PATTERN.exec(value.trim())) ?? [];
-  if (value === null || from === undefined || unit === undefined) return null;
+/** null: the text is no duration. */
+export function parseDuration(value: string): Duration | null {
+  const [, from, to = from, unit] = PATTERN.exec(value) ?? [];
+  if (from === undefined || unit === undefined) return null;
   const ms = UNITS_MS[unit as keyof typeof UNITS_MS];
   const [fromMs, toMs] = [Number(from) * ms, Number(to) * ms];
-  return fromMs <= toMs ? { fromMs, toMs, text: value.trim() } : null;
+  return fromMs <= toMs ? { fromMs, toMs } : null;
 }
 
 export function drawMs({ fromMs, toMs }: Duration, random: Random): number {
@@ -25,6 +24,6 @@ export function drawMs({ fromMs, toMs }: Duration, random: Random): number {
 }
 
 export function inWords(ms: number): string {
-  if (ms < 1000) return `${Math.round(ms)} ms`;
+  if (ms < 1000) return `${Number(ms.toFixed(ms < 10 ? 1 : 0))} ms`;
   return ms < 120_000 ? `${Number((ms / 1000).toFixed(1))} s` : `${Number((ms / 60_000).toFixed(1))} min`;
 }

@@ -1,74 +1,80 @@
-/** What a drill may expect of its clients' figures. One entry each. Lost writes and answers that do not fit together always count. */
-import type { DrillReport, ProbeFigures } from '../../../contract/drills.ts';
-import { inWords, parseDuration } from './duration.ts';
+/** What a drill expects of its figures. Limits are the file's choice; guarantees count in every drill. */
+import type { DrillFigures, Expectation } from '../../../contract/drills.ts';
+import { inWords } from './duration.ts';
+import type { Entries } from './entries.ts';
 
-export interface Seen {
-  readonly figures: ProbeFigures;
-  readonly leaderChanges: number;
+/** The engine remembers 200 changes of leader, so it could not see a higher limit exceeded. */
+export const MAX_LEADER_CHANGES = 199;
+
+type Judge = (figures: DrillFigures) => Pick<Expectation, 'seen' | 'holds'>;
+
+export interface Expected extends Pick<Expectation, 'name' | 'wanted'> {
+  /** It is judged only at the end, and fails even a drill that ended early. */
+  readonly isGuarantee: boolean;
+  readonly judge: Judge;
 }
 
-interface ExpectationKind {
-  /** What is wrong with what the file says; null: nothing. */
-  flawOf(wanted: string): string | null;
-  judge(wanted: string, seen: Seen): { readonly seen: string; readonly holds: boolean | null };
+const limitKinds: Record<string, (given: Entries, key: string) => Judge> = {
+  'write gap': (given, key) => atMost(given.time(key).toMs, ({ writeGapMs }) => writeGapMs, inWords),
+  'p99 latency': (given, key) => atMost(given.time(key).toMs, ({ p99Ms }) => p99Ms, inWords),
+  errors: (given, key) =>
+    atMost(
+      given.share(key),
+      ({ errors, operations }) => (operations === 0 ? null : errors / operations),
+      (ratio) => `${Number((100 * ratio).toPrecision(3))} %`,
+    ),
+  'leader changes': (given, key) =>
+    atMost(given.count(key, 0, MAX_LEADER_CHANGES), ({ leaderChanges }) => leaderChanges),
+};
+
+const guarantee = (name: string, wanted: string, judge: Judge): Expected => ({
+  name,
+  wanted,
+  judge,
+  isGuarantee: true,
+});
+const storeGuarantees = [
+  guarantee(
+    'lost writes',
+    '0',
+    atMost(0, ({ lostWrites }) => lostWrites),
+  ),
+  guarantee('linearizable', 'true', ({ linearizable: holds }) => ({ seen: String(holds ?? 'unknown'), holds })),
+];
+const lockGuarantee = guarantee(
+  'stale lock writes',
+  '0',
+  atMost(0, ({ staleLockWrites }) => staleLockWrites),
+);
+
+function atMost(
+  limit: number,
+  figureOf: (figures: DrillFigures) => number | null,
+  say: (value: number) => string = String,
+): Judge {
+  return (figures) => {
+    const value = figureOf(figures);
+    return value === null ? { seen: 'unknown', holds: null } : { seen: say(value), holds: value <= limit };
+  };
 }
 
-const atMost = (limit: number, value: number | null) => (value === null ? null : value <= limit);
-const isCount = (text: string) => /^\d{1,9}$/.test(text);
-const percentOf = (text: string) => Number(/^(\d+(?:\.\d+)?)\s*%$/.exec(text)?.[1] ?? Number.NaN);
-
-export const expectationKinds = {
-  'write gap': {
-    flawOf: (wanted) =>
-      parseDuration(wanted) === null ? 'say the longest time without a write, such as "5 s".' : null,
-    judge: (wanted, { figures }) => ({
-      seen: inWords(figures.writeGapMs),
-      holds: atMost(parseDuration(wanted)?.toMs ?? 0, figures.writeGapMs),
-    }),
-  },
-  'lost writes': {
-    flawOf: (wanted) => (isCount(wanted) ? null : 'say how many, such as 0.'),
-    judge: (wanted, { figures: { lostWrites } }) => ({
-      seen: lostWrites === null ? 'not known: no node could be read at the end' : String(lostWrites),
-      holds: atMost(Number(wanted), lostWrites),
-    }),
-  },
-  linearizable: {
-    flawOf: (wanted) => (wanted === 'true' ? null : 'this can only be "true".'),
-    judge: (_, { figures: { linearizable } }) => ({
-      seen: linearizable === null ? 'not known: too many answers to compare' : linearizable ? 'true' : 'false',
-      holds: linearizable,
-    }),
-  },
-  errors: {
-    flawOf: (wanted) => (Number.isNaN(percentOf(wanted)) ? 'say a share of all calls, such as "5 %".' : null),
-    judge: (wanted, { figures: { errors, operations } }) => {
-      const percent = operations === 0 ? null : (100 * errors) / operations;
-      return {
-        seen: percent === null ? 'no call was made' : `${percent.toFixed(1)} % (${errors} of ${operations})`,
-        holds: atMost(percentOf(wanted), percent),
-      };
-    },
-  },
-  'leader changes': {
-    flawOf: (wanted) => (isCount(wanted) ? null : 'say how many at most, such as 2.'),
-    judge: (wanted, { leaderChanges }) => ({
-      seen: String(leaderChanges),
-      holds: leaderChanges <= Number(wanted),
-    }),
-  },
-} as const satisfies Record<string, ExpectationKind>;
-
-const ALWAYS = { 'lost writes': '0', linearizable: 'true' };
-
-export function allExpectations(given: ReadonlyMap<string, string>): [string, string][] {
-  return Object.entries({ ...ALWAYS, ...Object.fromEntries(given) });
+export function readExpectations(file: Entries, usesLock: boolean): Expected[] {
+  const guarantees = usesLock ? [...storeGuarantees, lockGuarantee] : storeGuarantees;
+  const given = file.map('expect', [...Object.keys(limitKinds), ...guarantees.map(({ name }) => name)]);
+  if (given === null) return guarantees;
+  for (const { name, wanted } of guarantees)
+    if (given.has(name) && given.text(name) !== wanted) given.refuse(name, `"${name}" can only be ${wanted}.`);
+  const limits = Object.entries(limitKinds)
+    .filter(([name]) => given.has(name))
+    .map(([name, read]) => ({
+      name,
+      wanted: `${given.text(name)} at most`,
+      isGuarantee: false,
+      judge: read(given, name),
+    }));
+  return [...guarantees, ...limits];
 }
 
-export function judgeAll(given: ReadonlyMap<string, string>, seen: Seen): DrillReport['expectations'] {
-  return allExpectations(given).map(([name, wanted]) => ({
-    name,
-    wanted: name === 'linearizable' ? wanted : `${wanted} at most`,
-    ...expectationKinds[name as keyof typeof expectationKinds].judge(wanted, seen),
-  }));
+export function judgeAll(expected: readonly Expected[], figures: DrillFigures): Expectation[] {
+  return expected.map(({ name, wanted, judge }) => Object.assign({ name, wanted }, judge(figures)));
 }

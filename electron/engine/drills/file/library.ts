@@ -1,96 +1,198 @@
-/** Drills that are shipped: ordinary files, to run as they are or to copy and change. */
+/**
+ * The drills that come with Synod: ordinary files, to run as they are or to copy and change. They wait for events and have
+ * wide limits, so that their verdict does not depend on the speed of the hosts.
+ */
 export const shippedDrills = [
   `name: leader-alone
-about: The leader loses all its links. The others choose a new one.
+about: The leader loses all its links. The others elect a new one.
 steps:
-  - wait: 2 s
   - isolate: leader
-    for: 10 s
-  - wait: 6 s
+    for: 60 s
+  - until: new leader
+  - until: writes
+  - wait: 1 to 2 s
   - heal: all
-  - wait: 2 s
 expect:
-  write gap: 5 s
-  leader changes: 3
+  write gap: 20 s
 `,
   `name: kill-storm
-about: One node after the other is killed, the leader twice.
+about: The leader is killed, then as many followers as the cluster can spare, then the leader again and again.
 steps:
-  - wait: 1 to 2 s
   - kill: leader
-  - wait: 1 to 3 s
-  - kill: follower
-  - wait: 1 to 3 s
-  - kill: leader
-  - wait: 1 to 3 s
-  - kill: any
-  - wait: 2 s
-expect:
-  write gap: 8 s
-`,
-  `name: one-way
-about: Nothing that the leader sends arrives, though it hears the others.
-steps:
-  - wait: 2 s
-  - mute: leader
-    for: 10 s
-  - wait: 6 s
+    for: 60 s
+  - until: writes
   - heal: all
-  - wait: 2 s
-expect:
-  write gap: 5 s
-`,
-  `name: minority-site
-about: The leader is left with the smaller part of the cluster.
-steps:
-  - wait: 2 s
-  - cut: leader in the minority
-    for: 10 s
-  - wait: 6 s
+  - until: healthy
+  - kill: minority
+    for: 60 s
+  - until: writes
   - heal: all
+  - until: healthy
+  - crash loop: leader
+    up: 300 to 800 ms
+    for: 60 s
+  - until: writes
   - wait: 2 s
+  - heal: all
 expect:
-  write gap: 5 s
+  write gap: 20 s
+`,
+  `name: paused-leader
+about: The leader stands still until another one has taken writes. When it wakes, it must not answer with old values.
+steps:
+  - pause: leader
+    for: 10 s
+  - until: writes
+  - wait: 2 to 3 s
+  - heal: all
+expect:
+  write gap: 20 s
 `,
   `name: half-dead-switch
-about: Links to one node come and go, as with a failing switch.
+about: The leader's links flap between lossy, dead and sound.
 steps:
-  - isolate: follower
-    for: 2 to 4 s
-  - wait: 3 to 5 s
-  - mute: any
-    for: 2 to 4 s
-  - wait: 3 to 5 s
-  - isolate: any
-    for: 2 to 4 s
-  - wait: 3 to 5 s
+  - lossy links: leader
+    loss: 30 %
+    for: 60 s
+  - wait: 500 to 1000 ms
+  - repeat: 3
+    steps:
+      - isolate: same
+        for: 60 s
+      - until: writes
+      - wait: 100 to 500 ms
+      - heal: all
+expect:
+  write gap: 20 s
+`,
+  `name: one-way-loss
+about: Nothing that the leader sends arrives. Then the next leader can send, but hears nothing.
+steps:
+  - mute: leader
+    for: 60 s
+  - until: new leader
+  - until: writes
+  - heal: all
+  - until: healthy
+  - deafen: leader
+    for: 60 s
+  - until: new leader
+  - until: writes
   - heal: all
 expect:
-  write gap: 8 s
+  write gap: 20 s
 `,
-  `name: failover
-about: Leadership is handed over and back, which clients should hardly notice.
+  `name: chain
+about: Each node reaches only its neighbours in a chain, with the leader at one end.
 steps:
-  - wait: 2 s
-  - failover: follower
-  - wait: 2 s
-  - failover: follower
-  - wait: 2 s
+  - chain: leader
+    for: 60 s
+  - until: writes
+  - wait: 1 to 2 s
+  - until: writes
+  - heal: all
 expect:
-  write gap: 2 s
-  errors: 5 %
-  leader changes: 2
+  write gap: 20 s
 `,
-  `name: rolling-restart
-about: Each role is restarted in turn, as in maintenance.
+  `name: minority-site
+about: The site with the leader and a minority of the nodes is cut off. The other site goes on.
 steps:
-  - wait: 1 s
+  - cut: leader-in-minority
+    for: 60 s
+  - until: new leader
+  - until: writes
+  - wait: 1 to 2 s
+  - heal: all
+expect:
+  write gap: 20 s
+`,
+  `name: full-disks
+about: The disks of a quorum are full. Writes must stop, and come back by themselves when there is room.
+steps:
+  - full disk: majority
+    for: 60 s
+  - until: no writes
+  - wait: 1 to 2 s
+  - heal: all
+abort:
+  write gap: 60 s
+`,
+  `name: slow-leader-disk
+about: Each write to the leader's disk takes 300 ms. The followers' disks keep the cluster fast.
+steps:
+  - slow disk: leader
+    delay: 300 ms
+    for: 60 s
+  - wait: 2 to 3 s
+  - until: writes
+  - heal: all
+expect:
+  write gap: 20 s
+`,
+  `name: slow-follower
+about: One follower has slow links, a slow disk and little CPU. The others must not wait for it.
+steps:
+  - slow links: follower
+    delay: 80 ms
+    jitter: 20 ms
+    for: 60 s
+  - slow disk: same
+    delay: 200 ms
+    for: 60 s
+  - starved cpu: same
+    cpu: 30 %
+    for: 60 s
+  - wait: 1 to 2 s
+  - until: writes
+  - heal: all
+expect:
+  write gap: 20 s
+`,
+  `name: power-cut
+about: All nodes die at once, with writes that have not reached their disks. No acknowledged write may be missing.
+steps:
+  # What waits for a stalled disk dies with the process, as a cache does without power.
+  - stalled disk: all
+    for: 60 s
+  - wait: 1 to 2 s
+  - power cut: all
+    for: 60 s
+  - wait: 500 ms
+  - heal: all
+abort:
+  write gap: 60 s
+`,
+  `name: replace-in-partition
+about: A follower is cut off, and is replaced by a new node on its host. This deletes its copy of the data.
+steps:
+  - isolate: follower
+    for: 5 min
+  - until: writes
+  - wait: 1 to 2 s
+  - replace: same
+  - until: writes
+  - heal: all
+expect:
+  write gap: 20 s
+`,
+  `name: paused-lock-holder
+about: A client that holds a lock is paused past its lease. When it wakes, its write must be refused.
+steps:
+  - pause client: lock holder
+    for: 2 min
+  - until: new lock holder
+  - heal: all
+expect:
+  write gap: 20 s
+`,
+  `name: maintenance
+about: Leadership is handed over and a follower restarts, as during an upgrade.
+steps:
+  - failover: follower
+  - until: writes
   - restart: follower
   - until: writes
-  - restart: leader
-  - until: writes
-  - wait: 1 s
 expect:
-  write gap: 5 s
+  write gap: 20 s
 `,
 ] as const;

@@ -1,129 +1,153 @@
-/** What a step of a drill can do. One entry each: most are one of the actions that an operator has as well. */
+/** What a step of a drill can do. Each verb is one entry; most become an action that an operator has as well. */
 import type { Link } from '../../../../cluster-node/contract/fault.ts';
-import type { Action } from '../../../contract/actions.ts';
+import { type Action, actionSchema } from '../../../contract/actions.ts';
+import { namedPartition, type PartitionName } from '../../../contract/partitions.ts';
+import { targetRoles } from '../../../contract/targets.ts';
 import type { Random } from '../../checker/random.ts';
-import * as partitions from '../../../contract/partitions.ts';
-import type { MemberPicture, Picture } from '../../picture/picture.ts';
-import { parseDuration } from './duration.ts';
+import { drawMs } from './duration.ts';
+import { type Entries, HOUR_MS } from './entries.ts';
+import { drillEvents, type Moment, type Move, type Plan, type StageNode } from './moves.ts';
 
-/** The cluster when the step begins. */
-export interface Moment {
-  readonly picture: Picture;
-  readonly random: Random;
+interface StepKind {
+  /** The entries that it takes beside its verb. */
+  readonly settings: readonly string[];
+  read(given: Entries, verb: string): Plan;
 }
 
-export interface StepKind {
-  /** Whether it is a fault, which says how long it lasts. */
-  readonly lasts: boolean;
-  /** What is wrong with what the file says; null: nothing. */
-  flawOf(of: string): string | null;
-  /** The action that it is, or a sentence why there is none now; left out: drills do it themselves (run-drill.ts). */
-  actionOf?(moment: Moment, of: string, lastsMs: number): Action | string;
-}
+/** Reads what a step is aimed at. The result finds it when the step begins, or says why it cannot. */
+type Aim<T> = (given: Entries, verb: string) => (moment: Moment) => T | string;
+/** Reads one entry of a step. The result draws the action's field for it. */
+type Setting = (given: Entries, key: string) => (random: Random) => Record<string, number>;
 
-const MAX_WAIT_MS = 3_600_000;
+const someNodes: Aim<StageNode[]> = (given, verb) => {
+  const text = given.text(verb) || given.refuse(verb, `say which nodes: ${targetRoles.join(', ')}, same, or names.`);
+  return ({ find }) => find(text);
+};
+const oneNode = refined(someNodes, ([first, ...more]) =>
+  first && more.length === 0 ? first : 'this step takes one node; write one step for each',
+);
+const nodeIds = refined(someNodes, (nodes) => ({ nodeIds: nodes.map((node) => node.nodeId) }));
+const nodeId = refined(oneNode, (node) => ({ nodeId: node.nodeId }));
+const around = (name: PartitionName) => refined(someNodes, (nodes, moment) => linksOf(name, moment, nodes));
+const theirLinks = refined(someNodes, (nodes, moment) =>
+  linksOf(nodes.length < moment.nodes.filter(({ alive }) => alive).length ? 'isolate' : 'all', moment, nodes),
+);
+const shape = refined(word(['halves', 'leader-in-minority', 'ring', 'all']), ({ is }, moment) => linksOf(is, moment));
 
-const SHAPES = {
-  halves: partitions.halves,
-  ring: partitions.majoritiesRing,
-  'leader in the minority': (members: readonly number[], leader: number) =>
-    partitions.leaderInMinority(leader, members),
-  bridge: (members: readonly number[], leader: number) => partitions.bridge(leader, members),
-} as const satisfies Record<string, (members: readonly number[], leader: number) => Link[]>;
+const lease = { for: time('ttlMs', 1000, HOUR_MS) };
+const delay = time('delayMs', 1, 10_000);
+const jitter: Setting = (given, key) =>
+  given.has(key) ? time('jitterMs', 0, 10_000)(given, key) : () => ({ jitterMs: 0 });
 
-const isTarget = (of: string) => (of === '' ? 'say whom: leader, follower, any, or the name of a node.' : null);
-const oneOf = (known: readonly string[]) => (of: string) =>
-  known.includes(of) ? null : `"${of}" is not known here. Known: ${known.join(', ')}.`;
-const isTime = (of: string) => {
-  const duration = parseDuration(of);
-  if (duration === null) return 'say a time such as "3 s", or "2 to 5 s" to draw one.';
-  return duration.toMs > MAX_WAIT_MS ? 'a step waits for one hour at most.' : null;
+export const stepKinds: Readonly<Record<string, StepKind>> = {
+  wait: { settings: [], read: readWait },
+  until: plain(word(drillEvents), ({ is }) => ({ kind: 'until', event: is })),
+  isolate: acting('partition', around('isolate'), lease),
+  mute: acting('partition', around('mute'), lease),
+  deafen: acting('partition', around('deafen'), lease),
+  bridge: acting('partition', around('bridge'), lease),
+  chain: acting('partition', around('chain'), lease),
+  cut: acting('partition', shape, lease),
+  'slow links': acting('slowLinks', theirLinks, { ...lease, delay, jitter }),
+  'lossy links': acting('lossyLinks', theirLinks, { ...lease, loss: share('lossRatio', 1, 99) }),
+  'slow disk': acting('slowDisk', nodeIds, { ...lease, delay }),
+  'stalled disk': acting('stalledDisk', nodeIds, lease),
+  'full disk': acting('fullDisk', nodeIds, lease),
+  'failing disk': acting('failingDisk', nodeIds, lease),
+  'starved cpu': acting('starvedCpu', nodeIds, { ...lease, cpu: share('cpuRatio', 2, 90) }),
+  pause: acting('pause', nodeId, lease),
+  stop: acting('stop', nodeIds, lease),
+  kill: acting('kill', nodeIds, lease),
+  'crash loop': acting('crashLoop', nodeIds, { ...lease, up: time('upMs', 100, 60_000) }),
+  'power cut': acting('powerCut', word(['all']), lease),
+  'pause client': { settings: ['for', 'fencing'], read: readClientPause },
+  heal: plain(word(['all']), () => ({ kind: 'heal' })),
+  restart: acting('nodeRestart', nodeId),
+  failover: acting(
+    'failover',
+    refined(oneNode, (node) => ({ target: node.nodeId })),
+  ),
+  add: { settings: [], read: readAddition },
+  remove: plain(oneNode, (leaves) => ({ kind: 'members', leaves, comesOn: null })),
+  replace: { settings: ['on'], read: readReplacement },
 };
 
-export const stepKinds = {
-  wait: { lasts: false, flawOf: isTime },
-  until: { lasts: false, flawOf: oneOf(['writes']) },
-  isolate: cutting(partitions.isolate),
-  mute: cutting(partitions.mute),
-  cut: {
-    lasts: true,
-    flawOf: oneOf(Object.keys(SHAPES)),
-    actionOf: ({ picture }, of, ttlMs) => {
-      const { leader, voters } = picture;
-      if (leader === null) return 'nobody is known to lead';
-      return partitionOf(picture, SHAPES[of as keyof typeof SHAPES](voters, leader.memberSlot), ttlMs);
-    },
-  },
-  pause: {
-    lasts: true,
-    flawOf: isTarget,
-    actionOf: (moment, of, ttlMs) => {
-      const target = targetOf(moment, of);
-      if (typeof target === 'string') return target;
-      return { kind: 'pause', clusterId: clusterOf(moment.picture), nodeId: target.nodeId, ttlMs };
-    },
-  },
-  kill: onOne('nodeKill'),
-  restart: onOne('nodeRestart'),
-  failover: {
-    lasts: false,
-    flawOf: isTarget,
-    actionOf: (moment, of) => {
-      const target = targetOf(moment, of);
-      if (typeof target === 'string') return target;
-      return { kind: 'failover', clusterId: clusterOf(moment.picture), target: target.nodeId };
-    },
-  },
-  heal: {
-    lasts: false,
-    flawOf: oneOf(['all']),
-    actionOf: ({ picture }) => ({ kind: 'healAll', clusterId: clusterOf(picture) }),
-  },
-} as const satisfies Record<string, StepKind>;
+function readWait(given: Entries, verb: string): Plan {
+  const lasts = given.time(verb);
+  return ({ random }) => ({ kind: 'wait', ms: drawMs(lasts, random) });
+}
 
-function cutting(links: (one: number, members: readonly number[]) => Link[]): StepKind {
+function readClientPause(given: Entries, verb: string): Plan {
+  given.oneOf(verb, ['lock holder']);
+  const lasts = given.time('for', 1000);
+  const isFenced = !given.has('fencing') || given.oneOf('fencing', ['true', 'false']) === 'true';
+  return ({ random }) => ({ kind: 'pauseClient', ms: drawMs(lasts, random), isFenced });
+}
+
+function readAddition(given: Entries, verb: string): Plan {
+  const comesOn = given.text(verb) || given.refuse(verb, 'say which host gets the new node.');
+  return () => ({ kind: 'members', leaves: null, comesOn });
+}
+
+function readReplacement(given: Entries, verb: string): Plan {
+  const host = given.text('on');
+  return refined(oneNode, (leaves): Move => ({ kind: 'members', leaves, comesOn: host || leaves.hostId }))(given, verb);
+}
+
+function plain<T extends object>(aim: Aim<T>, moveOf: (found: T) => Move): StepKind {
+  return { settings: [], read: refined(aim, moveOf) };
+}
+
+function acting(kind: Action['kind'], aim: Aim<object>, settings: Record<string, Setting> = {}): StepKind {
   return {
-    lasts: true,
-    flawOf: isTarget,
-    actionOf: (moment, of, ttlMs) => {
-      const target = targetOf(moment, of);
-      if (typeof target === 'string') return target;
-      const { picture } = moment;
-      const slots = picture.members.map(({ memberSlot }) => memberSlot);
-      return partitionOf(picture, links(target.memberSlot, slots), ttlMs);
+    settings: Object.keys(settings),
+    read: (given, verb) => {
+      const draws = Object.entries(settings).map(([key, read]) => read(given, key));
+      const moveOf = (aimed: object, { clusterId, random }: Moment): Move => {
+        const fields: unknown = Object.assign({ kind, clusterId }, aimed, ...draws.map((draw) => draw(random)));
+        return { kind: 'act', action: actionSchema.parse(fields) };
+      };
+      return refined(aim, moveOf)(given, verb);
     },
   };
 }
 
-function onOne(kind: 'nodeKill' | 'nodeRestart'): StepKind {
-  return {
-    lasts: false,
-    flawOf: isTarget,
-    actionOf: (moment, of) => {
-      const target = targetOf(moment, of);
-      if (typeof target === 'string') return target;
-      return { kind, clusterId: clusterOf(moment.picture), nodeId: target.nodeId };
-    },
+function refined<T extends object, U extends object>(
+  aim: Aim<T>,
+  refine: (found: T, moment: Moment) => U | string,
+): Aim<U> {
+  return (given, verb) => {
+    const find = aim(given, verb);
+    return (moment) => {
+      const found = find(moment);
+      return typeof found === 'string' ? found : refine(found, moment);
+    };
   };
 }
 
-function partitionOf(picture: Picture, links: Link[], ttlMs: number): Action | string {
-  if (links.length === 0) return `${picture.members.length} nodes are too few for this`;
-  return { kind: 'partition', clusterId: clusterOf(picture), links, ttlMs };
+function word<const T extends string>(known: readonly T[]): Aim<{ is: T }> {
+  return (given, verb) => {
+    const is = given.oneOf(verb, known);
+    return () => ({ is });
+  };
 }
 
-/** A node by its role or its name; a sentence: there is none. */
-function targetOf({ picture, random }: Moment, of: string): MemberPicture | string {
-  const running = picture.members.filter(({ alive }) => alive === true);
-  const leads = ({ memberSlot }: MemberPicture) => memberSlot === picture.leader?.memberSlot;
-  const named = picture.members.find(({ name }) => name === of);
-  if (named !== undefined) return named;
-  if (of === 'leader') return running.find(leads) ?? 'nobody is known to lead';
-  const choices = of === 'any' ? running : of === 'follower' ? running.filter((one) => !leads(one)) : null;
-  if (choices === null) return `there is no node "${of}"; roles are leader, follower and any`;
-  return choices.length === 0 ? 'no such node runs' : random.pick(choices);
+function linksOf(name: PartitionName, { nodes, leader }: Moment, about?: StageNode[]): { links: Link[] } | string {
+  const slotsOf = (some: readonly StageNode[]) => some.map(({ memberSlot }) => memberSlot);
+  const links = namedPartition(name, { members: slotsOf(nodes), leader, ...(about && { targets: slotsOf(about) }) });
+  return typeof links === 'string' ? links : { links };
 }
 
-function clusterOf({ situation }: Picture): string {
-  return situation.cluster.clusterId;
+function time(field: string, fromMs: number, upToMs: number): Setting {
+  return (given, key) => {
+    const range = given.time(key, fromMs, upToMs);
+    return (random) => ({ [field]: drawMs(range, random) });
+  };
+}
+
+function share(field: string, fromPercent: number, upToPercent: number): Setting {
+  return (given, key) => {
+    const ratio = given.share(key, fromPercent, upToPercent);
+    return () => ({ [field]: ratio });
+  };
 }

@@ -1,63 +1,61 @@
-/** One call of a client to the store, answered in the checker's words. */
+/** The probe's calls to the store, answered in the checker's terms. All throw EtcdCallError. */
+import type { KeyValue } from '../../../../cluster-node/contract/etcd/kv.ts';
 import * as pb from '../../../../cluster-node/contract/etcd/rpc.ts';
 import type { KeyState, KeyValueInput, KeyValueOutput } from '../../checker/key-value.ts';
+import { EtcdCallError } from '../../etcd/call-error.ts';
 import type { EtcdClient } from '../../etcd/client.ts';
 
-export interface Answer {
-  readonly output: KeyValueOutput;
-  /** How often the key was written since it was created; 0: there is none, or the answer does not tell. */
-  readonly version: number;
+export type ProbeInput = Exclude<KeyValueInput, { kind: 'delete' }>;
+
+/** Each write also creates a key that nothing overwrites. So the end shows exactly which writes were lost. */
+export const receiptOf = (value: string): string => `receipts/${value}`;
+
+export async function askKey(client: EtcdClient, prefix: string, input: ProbeInput): Promise<KeyValueOutput> {
+  const key = prefix + input.key;
+  if (input.kind === 'get') return { kind: 'get', found: stateOf(await client.get(key)) };
+  const guard = input.kind === 'cas' ? { key, modRevision: input.expected?.modRevision ?? 0 } : null;
+  const { revision, found } = await putIf(client, guard, [
+    { key, value: input.value },
+    { key: prefix + receiptOf(input.value), value: '' },
+  ]);
+  if (revision === null) return { kind: 'notSwapped', found };
+  return { kind: input.kind === 'put' ? 'put' : 'swapped', revision };
 }
 
-/** Throws EtcdCallError. */
-export async function askKey(client: EtcdClient, input: KeyValueInput): Promise<Answer> {
-  const key = Buffer.from(input.key);
-  switch (input.kind) {
-    case 'get': {
-      const response = await client.range({ key });
-      return { output: { kind: 'get', found: stateOf(response) }, version: Number(response.kvs[0]?.version ?? 0) };
-    }
-    case 'put': {
-      const { header } = await client.put(key, input.value);
-      return { output: { kind: 'put', revision: revisionOf(header) }, version: 0 };
-    }
-    case 'delete': {
-      const { header, deleted } = await client.deleteRange({ key });
-      return { output: { kind: 'delete', deleted: deleted > 0n, revision: revisionOf(header) }, version: 0 };
-    }
-    case 'cas':
-      return { output: await swap(client, input), version: 0 };
-  }
-}
-
-async function swap(client: EtcdClient, input: Extract<KeyValueInput, { kind: 'cas' }>): Promise<KeyValueOutput> {
-  const key = Buffer.from(input.key);
+/** Writes in one transaction, if the guard's key has that revision. Otherwise `revision` is null and `found` is that key. */
+export async function putIf(
+  client: EtcdClient,
+  guard: { key: string; modRevision: number } | null,
+  puts: readonly { key: string; value: string; lease?: bigint }[],
+): Promise<{ revision: number | null; found: KeyState | null }> {
+  const guards = guard === null ? [] : [guard];
   const { header, succeeded, responses } = await client.txn(
     pb.TxnRequest.fromPartial({
-      compare: [
-        {
-          key,
-          result: pb.Compare_CompareResult.EQUAL,
-          target: pb.Compare_CompareTarget.MOD,
-          targetUnion: { $case: 'modRevision', value: BigInt(input.expected?.modRevision ?? 0) },
-        },
-      ],
-      success: [{ request: { $case: 'requestPut', value: { key, value: Buffer.from(input.value) } } }],
-      failure: [{ request: { $case: 'requestRange', value: { key } } }],
+      compare: guards.map(({ key, modRevision }) => ({
+        key: Buffer.from(key),
+        result: pb.Compare_CompareResult.EQUAL,
+        target: pb.Compare_CompareTarget.MOD,
+        targetUnion: { $case: 'modRevision' as const, value: BigInt(modRevision) },
+      })),
+      success: puts.map(({ key, value, lease = 0n }) => ({
+        request: { $case: 'requestPut' as const, value: { key: Buffer.from(key), value: Buffer.from(value), lease } },
+      })),
+      failure: guards.map(({ key }) => ({
+        request: { $case: 'requestRange' as const, value: { key: Buffer.from(key) } },
+      })),
     }),
   );
-  if (succeeded) return { kind: 'swapped', revision: revisionOf(header) };
+  if (succeeded && header) return { revision: Number(header.revision), found: null };
   const inner = responses[0]?.response;
-  if (inner?.$case !== 'responseRange') throw new Error('a refused swap was answered without what it found');
-  return { kind: 'notSwapped', found: stateOf(inner.value) };
+  if (inner?.$case !== 'responseRange') throw new EtcdCallError('timeout', 'the answer to a transaction is incomplete');
+  return { revision: null, found: stateOf(inner.value.kvs[0] ?? null) };
 }
 
-function stateOf({ kvs: [found] }: pb.RangeResponse): KeyState | null {
-  if (found === undefined) return null;
-  return { value: Buffer.from(found.value).toString(), modRevision: Number(found.modRevision) };
+export function stateOf(found: KeyValue | null): KeyState | null {
+  return found && { value: Buffer.from(found.value).toString(), modRevision: Number(found.modRevision) };
 }
 
-function revisionOf(header: pb.ResponseHeader | undefined): number {
-  if (header === undefined) throw new Error('an answer without a header');
-  return Number(header.revision);
+/** Any other error, such as an answer that cannot be decoded, leaves the call's outcome unknown. */
+export function callErrorOf(error: unknown): EtcdCallError {
+  return error instanceof EtcdCallError ? error : new EtcdCallError('timeout', String(error), { cause: error });
 }

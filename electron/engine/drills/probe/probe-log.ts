@@ -1,6 +1,7 @@
 /** Figures of a probe's calls. */
-import type { ProbeFigures } from '../../../contract/drills.ts';
+import type { DrillFigures } from '../../../contract/drills.ts';
 import type { EtcdCallError } from '../../etcd/call-error.ts';
+import { RECENT_CALLS, type Vitals } from '../file/aborts.ts';
 
 const ERROR_KINDS = 10;
 const MAX_ERROR_TEXTS = 100;
@@ -17,7 +18,10 @@ export class ProbeLog {
   readonly #seconds: Second[] = [];
   readonly #latenciesMs: number[] = [];
   readonly #errors = new Map<string, number>();
+  /** For each of the last calls, whether it failed. */
+  readonly #recent: boolean[] = [];
   #writes = 0;
+  #lastWriteCalledMs = Number.NEGATIVE_INFINITY;
   #lastWriteMs: number;
   #longestGapMs = 0;
 
@@ -28,13 +32,23 @@ export class ProbeLog {
     this.#lastWriteMs = this.startedAtMs;
   }
 
-  get writes(): number {
-    return this.#writes;
+  get elapsedMs(): number {
+    return this.#clock() - this.startedAtMs;
+  }
+
+  get vitals(): Omit<Vitals, 'leaderChanges' | 'nodesDown'> {
+    const { elapsedMs, longestGapMs } = this;
+    return { elapsedMs, longestGapMs, recentErrors: this.#recent.filter(Boolean).length };
+  }
+
+  /** True if a write was sent after this time and was acknowledged. */
+  hasWrittenSince(elapsedMs: number): boolean {
+    return this.#lastWriteCalledMs >= this.startedAtMs + elapsedMs;
   }
 
   /** How long nothing was written, now. */
   get gapMs(): number {
-    return this.#clock() - this.#lastWriteMs;
+    return Math.max(0, this.#clock() - this.#lastWriteMs);
   }
 
   /** The longest time without a write so far, the present one included. */
@@ -47,7 +61,9 @@ export class ProbeLog {
     this.#latenciesMs.push(latencyMs);
     const second = this.#second(returnedAt);
     second.slowestMs = Math.max(second.slowestMs ?? 0, latencyMs);
+    this.#remember(false);
     if (!isWrite) return;
+    this.#lastWriteCalledMs = Math.max(this.#lastWriteCalledMs, calledAt);
     second.writes += 1;
     this.#writes += 1;
     this.#longestGapMs = Math.max(this.#longestGapMs, returnedAt - this.#lastWriteMs);
@@ -56,6 +72,7 @@ export class ProbeLog {
 
   failed({ kind, message }: Pick<EtcdCallError, 'kind' | 'message'>): void {
     this.#second(this.#clock()).errors += 1;
+    this.#remember(true);
     const text = `${kind}: ${message}`;
     const counted = this.#errors.has(text) || this.#errors.size < MAX_ERROR_TEXTS ? text : 'others';
     this.#errors.set(counted, (this.#errors.get(counted) ?? 0) + 1);
@@ -67,7 +84,9 @@ export class ProbeLog {
     this.#lastWriteMs = Number.POSITIVE_INFINITY;
   }
 
-  figures(): Omit<ProbeFigures, 'lostWrites' | 'linearizable' | 'counterexample'> {
+  /** The figures so far. Those that need the final check are unknown. */
+  figures(): Omit<DrillFigures, 'leaderChanges'> {
+    if (this.gapMs > 0) this.#second(this.#clock());
     const errors = [...this.#errors.values()].reduce((sum, count) => sum + count, 0);
     const sorted = this.#latenciesMs.toSorted((a, b) => a - b);
     const at = (share: number) => (sorted.length === 0 ? null : rounded(sorted[Math.floor(sorted.length * share)]));
@@ -79,11 +98,19 @@ export class ProbeLog {
         .sort(([, a], [, b]) => b - a)
         .slice(0, ERROR_KINDS)
         .map(([text, count]) => ({ text, count })),
-      writeGapMs: Math.round(this.#longestGapMs),
+      writeGapMs: Math.round(this.longestGapMs),
       p50Ms: at(0.5),
       p99Ms: at(0.99),
+      lostWrites: null,
+      linearizable: null,
+      staleLockWrites: null,
+      counterexample: [],
       seconds: this.#seconds.map((one, second) => ({ second, ...one, slowestMs: rounded(one.slowestMs) })),
     };
+  }
+
+  #remember(hasFailed: boolean): void {
+    if (this.#recent.push(hasFailed) > RECENT_CALLS) this.#recent.shift();
   }
 
   #second(atMs: number): Second {

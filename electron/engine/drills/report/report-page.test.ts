@@ -1,14 +1,15 @@
 import { expect, it } from 'vitest';
 import type { DrillReport } from '../../../contract/drills.ts';
-import { faultsOf, reportPage } from './report-page.ts';
+import { ProbeLog } from '../probe/probe-log.ts';
+import { reportPage } from './report-page.ts';
 
-const step = (name: string, startedAtMs: number, faultUntilMs: number | null = null) => ({
-  step: name,
-  startedAtMs,
-  endedAtMs: startedAtMs + 100,
-  outcome: 'done',
-  faultUntilMs,
-});
+const figures = {
+  ...new ProbeLog(() => 0).figures(),
+  leaderChanges: 1,
+  writeGapMs: 400,
+  counterexample: [{ client: 'writer 1', calledAtMs: 1, returnedAtMs: 2, text: 'get k1 → <script>' }],
+  seconds: [0, 1, 2, 3].map((second) => ({ second, writes: 9, errors: 0, slowestMs: 3 })),
+};
 
 const report: DrillReport = {
   operationId: 'o-00000001',
@@ -24,21 +25,34 @@ const report: DrillReport = {
   endedAtUnixMs: 9000,
   verdict: 'fail',
   summary: 'Failed.',
-  steps: [step('1. isolate leader for 10 s', 1000, 11_000), step('2. heal all', 4000)],
-  expectations: [{ name: 'lost writes', wanted: '0 at most', seen: '2', holds: false }],
-  healing: 'No node holds a fault.',
-  figures: null,
+  steps: [{ step: '1. add <script>', startedAtMs: 0, endedAtMs: 1, outcome: 'done' }],
+  faults: [{ title: '<script>', fromMs: 1000, toMs: 3000 }],
+  expectations: [{ name: 'lost writes', wanted: '0', seen: '2', holds: false }],
+  healing: [{ text: 'No node holds a fault.', holds: true }],
+  figures,
+  prediction: 'The drill was stopped.',
+  previous: null,
 };
 
 it('keeps text as text, and loads nothing', () => {
-  const page = reportPage(report, null);
-  expect(page).toContain('&lt;script&gt;alert(1)&lt;/script&gt;');
-  expect(page).toContain('&quot;because&quot; &amp; so on');
-  expect(page).not.toMatch(/<script|<b> |src=|href=|url\(/);
-  expect(page).toContain("default-src 'none'");
+  const { html } = reportPage(report);
+  expect(html).toContain('&#60;script&#62;alert(1)&#60;/script&#62;');
+  expect(html).toContain('&#34;because&#34; &#38; so on');
+  expect(html).not.toMatch(/<script|# <b>|src=|href=|url\(/);
+  expect(html).toContain("default-src 'none'");
 });
 
-it('shades a fault until it was healed, or until its deadline', () => {
-  expect(faultsOf(report.steps)).toEqual([{ fromMs: 1000, toMs: 4100 }]);
-  expect(faultsOf(report.steps.slice(0, 1))).toEqual([{ fromMs: 1000, toMs: 11_000 }]);
+it('shades the seconds in which a fault was held', () => {
+  const chart = reportPage(report).pictures.find(({ title }) => title.startsWith('Acknowledged'))?.svg ?? '';
+  const [, x, width] = /x="([\d.]+)" y="0" width="([\d.]+)" class="shade"/.exec(chart) ?? [];
+  const placeOf = (label: string) => Number(new RegExp(`<text x="([\\d.]+)"[^>]*>${label}<`).exec(chart)?.[1] ?? -1);
+  expect([Number(x), Number(x) + Number(width)]).toEqual([placeOf('1 s'), placeOf('3 s')]);
+});
+
+it('sets the prediction and the last run beside the figures', () => {
+  const prediction = { ...report, figures: { ...figures, writeGapMs: 350 }, limits: ['Not simulated: x.'] };
+  const previous = { ...report, figures: { ...figures, writeGapMs: 2000 }, isSameFile: false };
+  const { html } = reportPage({ ...report, prediction, previous });
+  expect(html).toContain('<td>write gap<td>400 ms<td>350 ms<td>2 s');
+  expect(html).toContain('another version of the file.<br>Not simulated: x.');
 });

@@ -50,8 +50,8 @@ export class Members {
     this.#parts = parts;
   }
 
-  /** Throws FailureError `notFound`. */
-  async preview(change: MembersChange): Promise<MembersPreview> {
+  /** `askedBy`: the running operation, a drill, that asks for the change. Throws FailureError `notFound`. */
+  async preview(change: MembersChange, askedBy?: string): Promise<MembersPreview> {
     const { hosts, nodes, store } = this.#parts.provisioning;
     const cluster = store.cluster(change.clusterId);
     const member = 'nodeId' in change ? this.#memberOf(cluster, change.nodeId) : null;
@@ -59,7 +59,9 @@ export class Members {
     const wait = { clusterId: cluster.clusterId, timeoutMs: HEARD_WITHIN_MS, signal: new AbortController().signal };
     const { nowUnixMs } = nodes.picture(cluster.clusterId).situation;
     await follow(nodes, wait, (now) => (isHeardSince(now, nowUnixMs) ? now : null));
-    const busy = this.#parts.operations.runningOn(cluster.clusterId);
+    const busy = this.#parts.operations
+      .running()
+      .find(({ clusterId, operationId }) => clusterId === cluster.clusterId && operationId !== askedBy);
     const preview = previewOf({
       change,
       picture: nodes.picture(cluster.clusterId),
@@ -80,10 +82,10 @@ export class Members {
   }
 
   /** Throws FailureError `refused` with all reasons, `notConfirmed`, `notAgreed`, `notFound`, `noAuthorityKey`. */
-  async begin({ change, confirmName, acceptOutage, why }: ChangeRequest): Promise<Operation> {
+  async begin({ change, confirmName, acceptOutage, why }: ChangeRequest, askedBy?: string): Promise<Operation> {
     const { changes, provisioning } = this.#parts;
     const cluster = provisioning.store.cluster(change.clusterId);
-    const { title, refusals, stopsWrites, warnings } = await this.preview(change);
+    const { title, refusals, stopsWrites, warnings } = await this.preview(change, askedBy);
     if (refusals.length > 0) throw refusedBy(refusals);
     if (stopsWrites && !acceptOutage) throw notAgreed(warnings);
     this.#refuseUnconfirmed(cluster, change, confirmName);

@@ -1,0 +1,135 @@
+/** Edits and previews one drill, and starts it on the cluster or in the simulator. */
+import { useState } from 'react';
+import { type DrillPreview, type GivenDrill, MAX_SEED } from '../../../../../electron/contract/drills.ts';
+import type { ClusterView } from '../../../../../electron/contract/model.ts';
+import { useStart } from '../../../../actions/use-start.ts';
+import { WhyField } from '../../../../actions/why-field.tsx';
+import { isRunning, useOperations } from '../../../../live/operations.ts';
+import { useAnswer } from '../../../../live/use-answer.ts';
+import { engine } from '../../../../state/connection.ts';
+import { Button } from '../../../../ui/button.tsx';
+import { CheckField } from '../../../../ui/check-field.tsx';
+import { FailureNote } from '../../../../ui/failure-note.tsx';
+import { AreaField, TextField } from '../../../../ui/field.tsx';
+import { Fold } from '../../../../ui/fold.tsx';
+import { ScrollRegion } from '../../../../ui/scroll-region.tsx';
+import { SimulationDialog } from './simulation-dialog.tsx';
+
+export interface Draft {
+  readonly text: string;
+  /** As typed. "": a random one. */
+  readonly seed: string;
+}
+
+const checkDrill = (given: GivenDrill) => engine().drills.check(given);
+
+export function DrillForm(props: {
+  cluster: ClusterView;
+  draft: Draft;
+  onChange: (draft: Draft) => void;
+  onStarted: (operationId: string) => void;
+}) {
+  const { cluster, draft, onChange } = props;
+  const { text } = draft;
+  const [randomSeed] = useState(() => Math.floor(Math.random() * MAX_SEED));
+  const [why, setWhy] = useState('');
+  const [isSimulating, setSimulating] = useState(false);
+  // Consent counts only for the text for which it was given.
+  const noConsent = { text, mayStopWrites: false, confirmName: '' };
+  const [agreed, setAgreed] = useState(noConsent);
+  const consent = agreed.text === text ? agreed : noConsent;
+  const isSeedWrong = !/^\d*$/.test(draft.seed.trim()) || Number(draft.seed) > MAX_SEED;
+  const seed = isSeedWrong || draft.seed.trim() === '' ? randomSeed : Number(draft.seed);
+  const given = { clusterId: cluster.clusterId, text, source: 'the drill', seed };
+  const occasion = `${cluster.health.headline} ${cluster.health.detail} ${useOperations().filter(isRunning).length}`;
+  const check = useAnswer(text === '' ? null : given, checkDrill, occasion);
+  const preview = check.failure === null && text !== '' ? check.last : null;
+  const started = useStart();
+  const mayRun =
+    preview?.refusals.length === 0 &&
+    (preview.stopsWrites === null || consent.mayStopWrites) &&
+    (preview.deletesData === null || consent.confirmName === cluster.name);
+  const run = async () => {
+    const operation = await engine().drills.run({ ...given, ...consent, why: why.trim() || null });
+    props.onStarted(operation.operationId);
+    return operation;
+  };
+  return (
+    <div className="grid content-start gap-3">
+      {preview !== null && <Preview preview={preview} />}
+      {check.failure !== null && <FailureNote failure={check.failure} />}
+      <Fold title="Edit the file, or paste your own" testId="drill-edit">
+        <AreaField
+          label="YAML"
+          rows={14}
+          value={text}
+          onChange={(event) => onChange({ ...draft, text: event.target.value })}
+        />
+      </Fold>
+      {preview?.stopsWrites && (
+        <CheckField
+          label="Accept that writes stop"
+          hint={preview.stopsWrites}
+          checked={consent.mayStopWrites}
+          onChange={(mayStopWrites) => setAgreed({ ...consent, mayStopWrites })}
+        />
+      )}
+      {preview?.deletesData && (
+        <TextField
+          label={`${preview.deletesData} Type ${cluster.name} to confirm`}
+          value={consent.confirmName}
+          onChange={(event) => setAgreed({ ...consent, confirmName: event.target.value })}
+        />
+      )}
+      <div className="grid grid-cols-[8rem_minmax(0,1fr)] items-start gap-3">
+        <TextField
+          label="Seed"
+          placeholder="random"
+          inputMode="numeric"
+          value={draft.seed}
+          onChange={(event) => onChange({ text, seed: event.target.value })}
+          problem={isSeedWrong ? `a whole number up to ${MAX_SEED}` : null}
+        />
+        <WhyField value={why} onChange={setWhy} />
+      </div>
+      <div className="flex gap-2">
+        <Button
+          needsEngine
+          look="fault"
+          data-testid="drill-run"
+          disabled={!mayRun || isSeedWrong || started.isAsked}
+          onClick={() => void started.start(run)}
+        >
+          Run drill
+        </Button>
+        <Button needsEngine disabled={preview === null || isSeedWrong} onClick={() => setSimulating(true)}>
+          Simulate
+        </Button>
+      </div>
+      {started.refused !== null && <FailureNote failure={started.refused} />}
+      {isSimulating && <SimulationDialog given={given} onClose={() => setSimulating(false)} />}
+    </div>
+  );
+}
+
+function Preview({ preview }: { preview: DrillPreview }) {
+  return (
+    <div className="grid gap-2" data-testid="drill-preview">
+      <h3 className="font-semibold">{preview.name}</h3>
+      <p>{preview.about}</p>
+      <ScrollRegion label="Steps of the drill" className="max-h-72 overflow-y-auto">
+        <ol className="grid gap-0.5 text-xs text-dim">
+          {preview.steps.map((step) => (
+            <li key={step}>{step}</li>
+          ))}
+        </ol>
+      </ScrollRegion>
+      <p className="text-xs text-faint">Expected: {preview.expects.join(' · ')}</p>
+      <p className="text-xs text-faint">Aborted if {preview.aborts.join(', or ')}.</p>
+      {preview.warnings.length > 0 && <p className="text-xs text-warn">{preview.warnings.join(' ')}</p>}
+      {preview.refusals.length > 0 && (
+        <p className="text-xs text-bad">It cannot run now. {preview.refusals.join(' ')}</p>
+      )}
+    </div>
+  );
+}

@@ -1,0 +1,78 @@
+/** A drill while it runs, with what its clients see now, and then its verdict. */
+import { OperationProgress } from '../../../../actions/operation-progress.tsx';
+import { isRunning, useOperation } from '../../../../live/operations.ts';
+import { useAnswer } from '../../../../live/use-answer.ts';
+import { engineNow, useSecond } from '../../../../state/clock.ts';
+import { engine } from '../../../../state/connection.ts';
+import { Button } from '../../../../ui/button.tsx';
+import { KeyFigure, KeyFigureRow } from '../../../../ui/key-figure.tsx';
+import { formatCount, formatSpan } from '../../../../words/format.ts';
+import { Expectations, Picture, Verdict } from './parts.tsx';
+
+/** Older figures are shown as the last known ones. */
+const CURRENT_MS = 3000;
+
+const liveOf = async (operationId: string) => ({
+  live: await engine().drills.live({ operationId }),
+  atUnixMs: engineNow(),
+});
+const reportOf = (operationId: string) => engine().drills.report({ operationId });
+
+export function DrillRunView(props: {
+  operationId: string;
+  onReport: (operationId: string) => void;
+  onClose: () => void;
+}) {
+  const { operationId } = props;
+  const operation = useOperation(operationId);
+  const hasEnded = operation !== null && !isRunning(operation);
+  const report = useAnswer(hasEnded ? operationId : null, reportOf).value;
+  return (
+    <div className="grid gap-3">
+      <div className="flex items-center gap-2">
+        <h3 className="mr-auto font-semibold">{operation?.title ?? 'The drill is starting…'}</h3>
+        {report !== null && (
+          <Button size="sm" look="primary" onClick={() => props.onReport(operationId)}>
+            Open the report
+          </Button>
+        )}
+        {hasEnded && (
+          <Button size="sm" onClick={props.onClose}>
+            Back to the library
+          </Button>
+        )}
+      </div>
+      {!hasEnded && <LiveFigures operationId={operationId} />}
+      {report === null ? (
+        operation !== null && <OperationProgress operation={operation} />
+      ) : (
+        <>
+          <Verdict {...report} />
+          <Expectations {...report} />
+        </>
+      )}
+    </div>
+  );
+}
+
+function LiveFigures({ operationId }: { operationId: string }) {
+  const second = useSecond();
+  const { last } = useAnswer(operationId, liveOf, String(second));
+  if (!last?.live) return null;
+  const { live, atUnixMs } = last;
+  const exceeded = live.expectations.filter(({ holds }) => holds === false).map(({ name }) => name);
+  return (
+    <div className="grid gap-3" data-testid="drill-live">
+      <KeyFigureRow isCurrent={second - atUnixMs < CURRENT_MS} knownAtUnixMs={atUnixMs}>
+        <KeyFigure term="Since the last write">{formatSpan(live.gapMs)}</KeyFigure>
+        <KeyFigure term="Longest write gap">{formatSpan(live.writeGapMs)}</KeyFigure>
+        <KeyFigure term="Writes">{formatCount(live.writes)}</KeyFigure>
+        <KeyFigure term="Failed calls">{formatCount(live.errors)}</KeyFigure>
+        <KeyFigure term="Verdict so far" note={exceeded.join(', ') || 'data is checked at the end'}>
+          {exceeded.length === 0 ? 'within limits' : <span className="text-bad">over the limit</span>}
+        </KeyFigure>
+      </KeyFigureRow>
+      <Picture {...live.chart} />
+    </div>
+  );
+}

@@ -1,0 +1,81 @@
+/** What live, real and simulated runs of a drill show alike. */
+import {
+  type DrillOutcome,
+  type DrillPicture,
+  type DrillVerdict,
+  type Expectation,
+  holdsWord,
+} from '../../../../../electron/contract/drills.ts';
+import { cn } from '../../../../ui/class-names.ts';
+
+export const verdictTones: Record<DrillVerdict, string> = {
+  pass: 'text-ok',
+  fail: 'text-bad',
+  aborted: 'text-warn',
+  notInjected: 'text-warn',
+  unknown: 'text-unknown',
+};
+
+export function Verdict({ verdict, summary }: Pick<DrillOutcome, 'verdict' | 'summary'>) {
+  return (
+    <p className={cn('font-semibold', verdictTones[verdict])} data-testid="drill-verdict">
+      {summary}
+    </p>
+  );
+}
+
+/** The first cell names its row. */
+export function TextTable({ head, rows }: { head: readonly string[]; rows: readonly (readonly string[])[] }) {
+  return (
+    <table className="w-full border-collapse text-left text-xs">
+      <thead>
+        <tr>
+          {head.map((name) => (
+            <th key={name} className="py-1 pr-3 font-medium text-faint">
+              {name}
+            </th>
+          ))}
+        </tr>
+      </thead>
+      <tbody>
+        {rows.map((row) => (
+          <tr key={row[0]} className="border-t border-line align-top">
+            {head.map((name, at) => (
+              <td key={name} className="py-1 pr-3">
+                {row[at]}
+              </td>
+            ))}
+          </tr>
+        ))}
+      </tbody>
+    </table>
+  );
+}
+
+export function Expectations({ expectations }: { expectations: readonly Expectation[] }) {
+  const rows = expectations.map(({ name, wanted, seen, holds }) => [name, wanted, seen, holdsWord(holds)]);
+  return <TextTable head={['expectation', 'wanted', 'seen', 'holds']} rows={rows} />;
+}
+
+export function Steps({ steps }: Pick<DrillOutcome, 'steps'>) {
+  const rows = steps.map(({ step, startedAtMs, outcome }) => [
+    step,
+    `${(startedAtMs / 1000).toFixed(1)}\u00a0s`,
+    outcome,
+  ]);
+  return <TextTable head={['step', 'at', 'result']} rows={rows} />;
+}
+
+/** The engine draws it, so the console and the saved report show the same picture. */
+export function Picture({ title, svg }: DrillPicture) {
+  return (
+    <figure>
+      <figcaption className="mb-1 text-xs text-dim">{title}</figcaption>
+      <img
+        alt={`Chart: ${title}`}
+        src={`data:image/svg+xml,${encodeURIComponent(svg)}`}
+        className="w-full max-w-[1040px]"
+      />
+    </figure>
+  );
+}

@@ -1,0 +1,78 @@
+/** The report of one run. It can be saved as a page or as JSON. */
+import type { DrillPage, DrillReport } from '../../../../../electron/contract/drills.ts';
+import { useAnswer } from '../../../../live/use-answer.ts';
+import { engine } from '../../../../state/connection.ts';
+import { Button } from '../../../../ui/button.tsx';
+import { Dialog } from '../../../../ui/dialog.tsx';
+import { FailureNote } from '../../../../ui/failure-note.tsx';
+import { saveFile } from '../../../../ui/save-file.ts';
+import { ScrollRegion } from '../../../../ui/scroll-region.tsx';
+import { formatDateTime } from '../../../../words/format.ts';
+import { Expectations, Picture, Steps, TextTable, Verdict } from './parts.tsx';
+
+const load = async (operationId: string) => ({
+  report: await engine().drills.report({ operationId }),
+  page: await engine().drills.page({ operationId }),
+});
+
+export function ReportDialog(props: {
+  operationId: string;
+  onClose: () => void;
+  onRepeat: (report: DrillReport) => void;
+}) {
+  const { value, failure } = useAnswer(props.operationId, load);
+  const report = value?.report;
+  const file = `drill-${report?.drill}-${props.operationId}`;
+  return (
+    <Dialog
+      open
+      size="xl"
+      onClose={props.onClose}
+      title={report ? `${report.drill} on ${report.cluster}` : 'Report'}
+      description={
+        report &&
+        [formatDateTime(report.startedAtUnixMs), report.who, `seed ${report.seed}`, report.why]
+          .filter(Boolean)
+          .join(' · ')
+      }
+      footer={
+        value && (
+          <>
+            <Button className="mr-auto" onClick={() => props.onRepeat(value.report)}>
+              Repeat with this seed…
+            </Button>
+            <Button onClick={() => saveFile(`${file}.json`, JSON.stringify(report, null, 2), 'application/json')}>
+              Save as JSON
+            </Button>
+            <Button look="primary" onClick={() => saveFile(`${file}.html`, value.page.html, 'text/html')}>
+              Save as page
+            </Button>
+          </>
+        )
+      }
+    >
+      {failure !== null && <FailureNote failure={failure} />}
+      {value !== null && <Report {...value} />}
+    </Dialog>
+  );
+}
+
+function Report({ report, page }: { report: DrillReport; page: DrillPage }) {
+  return (
+    <ScrollRegion label="Report" className="grid gap-4">
+      <Verdict {...report} />
+      <div className="grid grid-cols-2 items-start gap-6">
+        <Expectations {...report} />
+        <TextTable {...page.comparison} />
+      </div>
+      {page.pictures.map((picture) => (
+        <Picture key={picture.title} {...picture} />
+      ))}
+      <p className="text-xs text-faint">{page.comparison.notes.join(' ')}</p>
+      <Steps {...report} />
+      <p>
+        <b className="font-semibold">Healing.</b> {report.healing.map(({ text }) => text).join(' ')}
+      </p>
+    </ScrollRegion>
+  );
+}

@@ -1,0 +1,53 @@
+/** Conditions that end a drill early. They are checked for as long as its steps run. */
+import { inWords } from './duration.ts';
+import type { Entries } from './entries.ts';
+import { MAX_LEADER_CHANGES } from './expectations.ts';
+
+/** The share of errors is taken over so many calls, so that a long good stretch cannot hide a bad one. */
+export const RECENT_CALLS = 100;
+const DEFAULT_GAP_MS = 30_000;
+
+export interface Vitals {
+  readonly elapsedMs: number;
+  readonly longestGapMs: number;
+  /** Among the last RECENT_CALLS calls. */
+  readonly recentErrors: number;
+  readonly leaderChanges: number;
+  /** Nodes that do not answer, for whatever reason. */
+  readonly nodesDown: number;
+}
+
+export interface AbortCondition {
+  /** "nothing was written for 30 s". */
+  readonly text: string;
+  isMet(vitals: Vitals): boolean;
+}
+
+const above = (figure: keyof Vitals, limit: number, text: string): AbortCondition => ({
+  text,
+  isMet: (vitals) => vitals[figure] > limit,
+});
+const gapAbove = (ms: number) => above('longestGapMs', ms, `nothing was written for ${inWords(ms)}`);
+
+const abortKinds: Record<string, (given: Entries, key: string) => AbortCondition> = {
+  'write gap': (given, key) => gapAbove(given.time(key).toMs),
+  errors: (given, key) =>
+    above(
+      'recentErrors',
+      given.share(key) * RECENT_CALLS,
+      `more than ${given.text(key)} of the last ${RECENT_CALLS} calls failed`,
+    ),
+  'leader changes': (given, key) =>
+    above('leaderChanges', given.count(key, 0, MAX_LEADER_CHANGES), `leader changes exceeded ${given.text(key)}`),
+  'nodes down': (given, key) =>
+    above('nodesDown', given.count(key, 0, 31), `more than ${given.text(key)} of the nodes did not answer`),
+};
+
+export function readAborts(file: Entries, budgetMs: number): AbortCondition[] {
+  const given = file.map('abort', Object.keys(abortKinds));
+  return [
+    ...(given?.has('write gap') ? [] : [gapAbove(DEFAULT_GAP_MS)]),
+    ...Object.entries(abortKinds).flatMap(([key, read]) => (given?.has(key) ? [read(given, key)] : [])),
+    above('elapsedMs', budgetMs, `the steps took longer than the budget of ${inWords(budgetMs)}`),
+  ];
+}

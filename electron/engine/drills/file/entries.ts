@@ -1,0 +1,117 @@
+/** Reads the entries of a YAML map. A wrong one is refused with its line and with what may stand there. */
+import { isMap, isScalar, isSeq, LineCounter, type Node, type Pair, parseDocument } from 'yaml';
+import { FailureError } from '../../failures/failure.ts';
+import { type Duration, inWords, parseDuration } from './duration.ts';
+
+export const HOUR_MS = 3_600_000;
+
+type Refuse = (at: Node | null, message: string) => never;
+
+/** All methods throw FailureError `drillInvalid`. */
+export class Entries {
+  readonly #node: Node | null;
+  readonly #pairs: ReadonlyMap<string, Pair<Node, Node | null>>;
+  readonly #refuse: Refuse;
+
+  /** `source`: what messages call the file. */
+  static ofFile(text: string, source: string): Entries {
+    const lineCounter = new LineCounter();
+    const { errors, contents } = parseDocument(text, { lineCounter, prettyErrors: false });
+    const refuseAt = (offset: number, message: string): never => {
+      throw new FailureError({
+        kind: 'drillInvalid',
+        message: `${source}, line ${Math.max(1, lineCounter.linePos(offset).line)}: ${message}`,
+        nextStep: 'Correct the file and check it again. Nothing was changed.',
+      });
+    };
+    const [error] = errors;
+    if (error) refuseAt(error.pos[0], error.code === 'MULTIPLE_DOCS' ? 'a file holds one drill.' : `${error.message}.`);
+    const hint = 'a drill has the entries name and steps; this file has none.';
+    return new Entries(contents, hint, (at, message) => refuseAt(at?.range?.[0] ?? 0, message));
+  }
+
+  /** `hint`: the message if `node` is no map. */
+  private constructor(node: Node | null, hint: string, refuse: Refuse) {
+    const pairs = isMap<Node, Node | null>(node) ? node.items : refuse(node, hint);
+    this.#node = node;
+    this.#pairs = new Map(pairs.map((pair) => [textIn(pair.key), pair]));
+    this.#refuse = refuse;
+  }
+
+  get keys(): string[] {
+    return [...this.#pairs.keys()];
+  }
+
+  has(key: string): boolean {
+    return this.#pairs.has(key);
+  }
+
+  refuse(key: string, message: string): never {
+    return this.#refuse(this.#pairs.get(key)?.key ?? this.#node, message);
+  }
+
+  allowOnly(known: readonly string[]): this {
+    const other = this.keys.find((key) => !known.includes(key));
+    return other === undefined ? this : this.refuse(other, notKnown(other, known));
+  }
+
+  /** "" if it is missing or no text. A list of words is joined by commas. */
+  text(key: string): string {
+    const value = this.#value(key);
+    return isSeq<Node>(value) ? value.items.map(textIn).join(', ') : textIn(value);
+  }
+
+  oneOf<T extends string>(key: string, known: readonly T[]): T {
+    const text = this.text(key);
+    return known.find((one) => one === text) ?? this.refuse(key, notKnown(text, known));
+  }
+
+  time(key: string, fromMs = 0, upToMs = HOUR_MS): Duration {
+    const time = parseDuration(this.text(key));
+    if (time === null) return this.#wrong(key, 'a time with its unit, such as "200 ms" or "5 s"');
+    if (time.fromMs < fromMs) return this.#wrong(key, `${inWords(fromMs)} at least`);
+    return time.toMs > upToMs ? this.#wrong(key, `${inWords(upToMs)} at most`) : time;
+  }
+
+  /** Reads a percentage within these bounds, and returns it as a ratio. */
+  share(key: string, from = 0, upTo = 100): number {
+    const percent = Number(/^(\d+(?:\.\d+)?)\s*%$/.exec(this.text(key))?.[1]);
+    return percent >= from && percent <= upTo ? percent / 100 : this.#wrong(key, `a share from ${from} % to ${upTo} %`);
+  }
+
+  count(key: string, from: number, upTo: number): number {
+    const count = Number(/^\d+$/.exec(this.text(key))?.[0]);
+    return count >= from && count <= upTo ? count : this.#wrong(key, `a whole number from ${from} to ${upTo}`);
+  }
+
+  /** null: it is missing. */
+  map(key: string, known: readonly string[]): Entries | null {
+    if (!this.has(key)) return null;
+    const hint = `"${key}" has entries such as "${known[0]}: …".`;
+    return new Entries(this.#value(key), hint, this.#refuse).allowOnly(known);
+  }
+
+  /** `hint`: the message for an item that is no map. */
+  list(key: string, hint: string): Entries[] {
+    const value = this.#value(key);
+    if (!isSeq<Node>(value) || value.items.length === 0) return this.#wrong(key, 'a list whose lines begin with "-"');
+    return value.items.map((item) => new Entries(item, hint, this.#refuse));
+  }
+
+  #value(key: string): Node | null {
+    return this.#pairs.get(key)?.value ?? null;
+  }
+
+  #wrong(key: string, wanted: string): never {
+    return this.refuse(key, this.has(key) ? `"${key}" is ${wanted}.` : `"${key}" is missing: ${wanted}.`);
+  }
+}
+
+function notKnown(word: string, known: readonly string[]): string {
+  return `"${word}" is not known here. Known: ${known.join(', ')}.`;
+}
+
+/** The text as it was written, so that a host called 007 keeps its name. */
+function textIn(node: Node | null): string {
+  return isScalar(node) ? (node.source ?? '').trim() : '';
+}

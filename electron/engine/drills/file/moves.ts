@@ -1,0 +1,84 @@
+/**
+ * A step names roles and ranges of time. When its turn comes it becomes a move, with nodes and milliseconds. The preview,
+ * the real run and the simulator all get their moves here, so they read a file and a seed alike.
+ */
+import type { Action } from '../../../contract/actions.ts';
+import type { NodeView } from '../../../contract/model.ts';
+import { findTargets } from '../../../contract/targets.ts';
+import { Random } from '../../checker/random.ts';
+
+export const drillEvents = ['writes', 'no writes', 'new leader', 'healthy', 'new lock holder'] as const;
+export type DrillEvent = (typeof drillEvents)[number];
+/** `until: no writes` waits for a write gap of this length. */
+export const NO_WRITES_MS = 1000;
+/** A refused step is tried again for this long, because the step before may have caused an election or a restart. */
+export const STEP_PATIENCE_MS = 20_000;
+/** How long a cluster may take to recover after the last step. */
+export const RECOVERY_MS = 60_000;
+
+export type Move =
+  | { readonly kind: 'wait'; readonly ms: number }
+  | { readonly kind: 'until'; readonly event: DrillEvent }
+  | { readonly kind: 'act'; readonly action: Action }
+  | { readonly kind: 'heal' }
+  | { readonly kind: 'pauseClient'; readonly ms: number; readonly isFenced: boolean }
+  /** With both, the node is replaced. `comesOn` is a host's name or id. */
+  | { readonly kind: 'members'; readonly leaves: StageNode | null; readonly comesOn: string | null };
+export type MoveOf<K extends Move['kind']> = Extract<Move, { kind: K }>;
+
+export interface StageNode extends Pick<NodeView, 'nodeId' | 'name' | 'memberSlot' | 'standing' | 'hostId'> {
+  readonly alive: boolean | null;
+}
+
+/** The cluster when a step begins. */
+export interface Stage {
+  readonly clusterId: string;
+  readonly nodes: readonly StageNode[];
+  /** Member slot. null: no leader is known. */
+  readonly leader: number | null;
+}
+
+export interface Moment extends Stage {
+  readonly random: Random;
+  /** Returns a sentence if there are no such nodes. */
+  readonly find: (targets: string) => StageNode[] | string;
+}
+
+/** Returns a sentence if the step is impossible at this moment. */
+export type Plan = (moment: Moment) => Move | string;
+
+export interface DrillStep {
+  readonly verb: string;
+  /** "2. isolate leader for 10 s". */
+  readonly name: string;
+  readonly plan: Plan;
+}
+
+/** Draws the moves of one run. Each step has its own seed, so trying it again changes no other step. */
+export class Moves {
+  readonly #seeds: ReadonlyMap<DrillStep, number>;
+  /** The nodes of the last step that named any. */
+  #same: string | null = null;
+
+  constructor(steps: readonly DrillStep[], seed: number) {
+    const random = new Random(seed);
+    this.#seeds = new Map(steps.map((step) => [step, random.integer(0, 0xffffffff)]));
+  }
+
+  of(step: DrillStep, stage: Stage): Move | string {
+    const random = new Random(this.#seeds.get(step) ?? 0);
+    const picking = random.fork();
+    const find = (targets: string) => {
+      const text = targets === 'same' ? this.#same : targets;
+      if (text === null) return '"same" needs an earlier step that names nodes';
+      const found = findTargets(text, {
+        ...stage,
+        runs: ({ alive }) => alive === true,
+        pick: (all) => picking.pick(all),
+      });
+      if (typeof found !== 'string') this.#same = found.map(({ name }) => name).join(',');
+      return found;
+    };
+    return step.plan({ ...stage, random, find });
+  }
+}

@@ -1,0 +1,41 @@
+/** Decides between the five outcomes of a drill, real or simulated. */
+import { type DrillFigures, type DrillOutcome, type DrillVerdict, verdictWords } from '../../../contract/drills.ts';
+import { inWords } from './duration.ts';
+import { type Expected, judgeAll } from './expectations.ts';
+
+/** Why a drill was not carried out as it is written. */
+export class Ended extends Error {
+  readonly verdict: 'aborted' | 'notInjected' | 'unknown';
+
+  constructor(verdict: Ended['verdict'], why: string) {
+    super(why);
+    this.verdict = verdict;
+  }
+}
+
+interface Findings {
+  readonly figures: DrillFigures;
+  readonly ended: Ended | null;
+  /** What was not seen to be healed, in sentences. */
+  readonly unhealed: readonly string[];
+}
+
+export function verdictOf(
+  expected: readonly Expected[],
+  { figures, ended, unhealed }: Findings,
+): Pick<DrillOutcome, 'verdict' | 'summary' | 'expectations'> {
+  const say = (verdict: DrillVerdict, why: string) => ({
+    verdict,
+    summary: [`${verdictWords[verdict]}: ${why.replace(/\.$/, '')}.`, ...unhealed].join(' '),
+    expectations: judgeAll(expected, figures),
+  });
+  const deciding = judgeAll(ended === null ? expected : expected.filter((one) => one.isGuarantee), figures);
+  const broken = deciding.filter(({ holds }) => holds === false);
+  if (broken.length > 0)
+    return say('fail', broken.map(({ name, seen, wanted }) => `${name} ${seen}, wanted ${wanted}`).join('; '));
+  if (ended !== null) return say(ended.verdict, ended.message);
+  const open = deciding.filter(({ holds }) => holds === null).map(({ name }) => `"${name}"`);
+  if (open.length > 0) return say('unknown', `${open.join(', ')} could not be checked`);
+  if (unhealed.length > 0) return say('unknown', 'the healing is not proven');
+  return say('pass', `${figures.writes} writes, none lost; the longest write gap was ${inWords(figures.writeGapMs)}`);
+}

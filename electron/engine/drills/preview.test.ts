@@ -1,0 +1,46 @@
+import { expect, it } from 'vitest';
+import { pictureOf } from '../picture/picture.ts';
+import { type Example, situationExample } from '../picture/situation-example.ts';
+import { parseDrill } from './file/drill-file.ts';
+import { shippedDrills } from './file/library.ts';
+import { previewOf } from './preview.ts';
+
+const preview = (text: string, example: Example = { voters: 3 }) =>
+  previewOf(parseDrill(text, 'mine.yaml'), {
+    picture: pictureOf(situationExample(example)),
+    seed: 1,
+    flawOf: () => null,
+  });
+const drill = (...steps: string[]) => `name: mine\nsteps: [${steps.map((step) => `{${step}}`).join(', ')}]`;
+const KILL = 'kill: leader, for: 10 s';
+
+it('adds up faults that overlap', () => {
+  expect(preview(drill(KILL, 'wait: 9 s', KILL)).stopsWrites).toMatch(/^Step "3\. .* 1 of 3 voters/);
+  expect(preview(drill('isolate: node-2, for: 5 s', 'restart: node-3')).stopsWrites).toMatch(/^Step "2\. /);
+  expect(preview(drill(KILL, KILL), { voters: 5 }).stopsWrites).toBeNull();
+});
+
+it.each(['wait: 11 s', 'heal: all', 'until: healthy'])('knows that a fault is over after "%s"', (between) => {
+  expect(preview(drill(KILL, between, KILL)).stopsWrites).toBeNull();
+});
+
+it('counts the outages that exist', () => {
+  expect(preview(drill(KILL), { voters: 3, change: { 3: { sample: false } } }).stopsWrites).toContain('stops writes');
+  expect(preview(drill(KILL), { voters: 3, change: { 3: { never: true } } }).stopsWrites).toContain('may stop writes');
+  expect(preview(drill(KILL), { voters: 3, partition: [[1, 2], [3]] }).stopsWrites).toContain('stops writes');
+});
+
+it('refuses what cannot be done', () => {
+  expect(preview(drill('wait: 6 min')).refusals.join()).toContain('the budget is 5 min');
+  expect(preview(drill('kill: same, for: 2 s')).refusals.join()).toContain('"same" needs an earlier step');
+  expect(preview(drill('pause: all, for: 2 s')).refusals.join()).toContain('takes one node');
+});
+
+it.each([3, 5])('lets all shipped drills run on %i nodes, and only two take the quorum', (voters) => {
+  const previews = shippedDrills.map((text) => preview(text, { voters }));
+  expect(previews.flatMap(({ refusals }) => refusals)).toEqual([]);
+  expect(previews.filter(({ stopsWrites }) => stopsWrites).map(({ name }) => name)).toEqual([
+    'full-disks',
+    'power-cut',
+  ]);
+});

@@ -1,0 +1,113 @@
+/** What a drill would do to a cluster as it is now. Each step is checked again when its turn comes. */
+import type { DrillPreview } from '../../contract/drills.ts';
+import { kindOf } from '../actions/registry.ts';
+import { healthOf } from '../picture/health.ts';
+import { type Course, courseNow, outlookAt, quorumOutlook } from '../picture/outlook.ts';
+import type { Picture } from '../picture/picture.ts';
+import { holdingFaults } from '../picture/situation.ts';
+import type { Drill } from './file/drill-file.ts';
+import { inWords } from './file/duration.ts';
+import { type MoveOf, Moves, type Stage } from './file/moves.ts';
+import { stageOf } from './run/running.ts';
+
+interface Setting {
+  readonly picture: Picture;
+  readonly seed: number;
+  /** Why this change of members is impossible. null: no reason is known. */
+  readonly flawOf: (move: MoveOf<'members'>) => string | null;
+}
+
+export function previewOf(drill: Drill, setting: Setting): DrillPreview {
+  const { picture } = setting;
+  const { detail } = healthOf(picture);
+  const hasQuorum = picture.working.length >= picture.quorumSize;
+  const { refusals, warnings } = hasQuorum ? checkSteps(drill, setting) : { refusals: [detail], warnings: [] };
+  const deleting = drill.steps.find(({ verb }) => verb === 'remove' || verb === 'replace');
+  return {
+    name: drill.name,
+    about: drill.about,
+    steps: drill.steps.map(({ name }) => name),
+    expects: drill.expect.map(({ name, wanted }) => `${name}: ${wanted}`),
+    aborts: drill.aborts.map(({ text }) => text),
+    refusals,
+    warnings: [
+      ...(hasQuorum && picture.working.length < picture.voters.length ? [detail] : []),
+      ...holdingFaults(picture.situation.faults).map(({ title }) => `The drill's healing also ends ${title}.`),
+      ...warnings,
+    ],
+    stopsWrites: hasQuorum ? quorumLoss(drill, setting) : null,
+    deletesData: deleting ? `Step "${deleting.name}" deletes a node with its data.` : null,
+  };
+}
+
+/** Tries each step by itself on the present cluster. */
+function checkSteps({ steps, budgetMs }: Drill, { picture, seed, flawOf }: Setting) {
+  const moves = new Moves(steps, seed);
+  const refusals: string[] = [];
+  const warnings: string[] = [];
+  let hasOtherMembers = false;
+  let waitedMs = 0;
+  for (const [at, step] of steps.entries()) {
+    const move = moves.of(step, stageOf(picture));
+    const object = (flaw: string) => (hasOtherMembers ? warnings : refusals).push(`Step ${at + 1}: ${flaw}`);
+    if (typeof move === 'string') object(`${move}.`);
+    else if (move.kind === 'wait') waitedMs += move.ms;
+    else if (move.kind === 'act') kindOf(move.action).consequence(picture, move.action).refusals.forEach(object);
+    else if (move.kind === 'members') {
+      const flaw = flawOf(move);
+      if (flaw !== null) refusals.push(`Step ${at + 1}: ${flaw}.`);
+      hasOtherMembers = true;
+    }
+  }
+  if (waitedMs > budgetMs)
+    refusals.push(
+      `The steps wait for ${inWords(waitedMs)}, but the budget is ${inWords(budgetMs)}: set a longer "budget".`,
+    );
+  return { refusals, warnings };
+}
+
+/**
+ * Says which step first leaves no quorum, together with the outages that exist and the faults of earlier steps. Only `wait`
+ * counts as time, so faults overlap here at least as much as they will. The forecast ends where the number of voters changes.
+ */
+function quorumLoss({ steps }: Drill, { picture, seed }: Setting): string | null {
+  const moves = new Moves(steps, seed);
+  const now = courseNow(picture);
+  let held: { after: Course; untilMs: number }[] = [];
+  let atMs = 0;
+  const course = () =>
+    held.filter(({ untilMs }) => untilMs > atMs).reduce((sum, { after }) => joined(sum, after, now), now);
+  for (const step of steps) {
+    const move = moves.of(step, stageIn(picture, course()));
+    if (typeof move === 'string') continue;
+    if (move.kind === 'members' && (move.leaves === null || move.comesOn === null)) break;
+    if (move.kind === 'wait') atMs += move.ms;
+    if (move.kind === 'heal' || (move.kind === 'until' && move.event === 'healthy')) held = [];
+    if (move.kind !== 'act') continue;
+    const { action } = move;
+    const { after } = kindOf(action).consequence(picture, action);
+    const { writable, working, voters, size } = quorumOutlook(joined(course(), after, now), picture);
+    if (writable !== true)
+      return `Step "${step.name}" ${writable === null ? 'may stop' : 'stops'} writes: ${working} of ${voters} voters would work together, ${size} are needed.`;
+    if ('ttlMs' in action) held.push({ after, untilMs: atMs + action.ttlMs });
+  }
+  return null;
+}
+
+/** Adds to `sum` what an action changes between `now` and `after`. */
+function joined(sum: Course, after: Course, now: Course): Course {
+  return {
+    ...sum,
+    alive: sum.alive.filter((slot) => after.alive.includes(slot)),
+    cut: [...sum.cut, ...after.cut],
+    impairments: [...sum.impairments, ...after.impairments.slice(now.impairments.length)],
+  };
+}
+
+function stageIn(picture: Picture, course: Course): Stage {
+  const { leader, candidates } = outlookAt(course, picture.quorumSize);
+  const nodes = picture.members.map((member) =>
+    Object.assign({}, member, { alive: course.alive.includes(member.memberSlot) }),
+  );
+  return { ...stageOf(picture), nodes, leader: leader ?? candidates[0] ?? null };
+}

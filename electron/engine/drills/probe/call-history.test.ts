@@ -1,0 +1,39 @@
+import { expect, it } from 'vitest';
+import { parseDrill } from '../file/drill-file.ts';
+import { Ended, verdictOf } from '../file/verdict.ts';
+import { receiptOf } from './ask-key.ts';
+import { CallHistory } from './call-history.ts';
+import { ProbeLog } from './probe-log.ts';
+
+/** Writes a, then b. `kept`: the receipts that the final read finds. null: there was no final read. */
+async function figuresWith(kept: readonly string[] | null) {
+  const history = new CallHistory();
+  const client = history.addClient('writer 1');
+  for (const [at, value] of ['a', 'b'].entries()) {
+    const returned = { at: 10 * at + 5, output: { kind: 'put', revision: at + 2 } } as const;
+    history.add({ client, input: { kind: 'put', key: 'k1', value }, calledAt: 10 * at, returned });
+  }
+  const keys = new Map(kept?.map((value) => [receiptOf(value), { value: '', modRevision: 2 }]));
+  keys.set('k1', { value: 'b', modRevision: 3 });
+  const judged = await history.judge(kept && { calledAt: 50, returnedAt: 60, keys });
+  return { ...new ProbeLog(() => 0).figures(), leaderChanges: 0, ...judged };
+}
+
+it('finds a lost write that was overwritten before anybody read it', async () => {
+  expect(await figuresWith(['b'])).toMatchObject({
+    lostWrites: 1,
+    counterexample: [{ client: 'writer 1' }, { client: 'final read', text: 'get receipts/a → nothing' }],
+  });
+});
+
+it.each([
+  ['pass', ['a', 'b'], {}],
+  ['unknown', null, {}],
+  ['unknown', ['a', 'b'], { unhealed: ['A fault may be left.'] }],
+  ['aborted', ['a', 'b'], { ended: new Ended('aborted', 'stopped') }],
+  ['fail', ['b'], { ended: new Ended('aborted', 'stopped') }],
+])('the verdict is %s with the receipts %j and %j', async (verdict, kept, more) => {
+  const drill = parseDrill('{name: mine, steps: [{wait: 1 s}]}', 'mine.yaml');
+  const findings = { figures: await figuresWith(kept), ended: null, unhealed: [], ...more };
+  expect(verdictOf(drill.expect, findings).verdict).toBe(verdict);
+});

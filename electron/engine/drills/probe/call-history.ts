@@ -1,0 +1,86 @@
+/** Records the probe's calls, and judges them at the end. */
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import type { DrillFigures } from '../../../contract/drills.ts';
+import type { Operation } from '../../checker/history.ts';
+import { type KeyState, type KeyValueOutput, keyValueModel } from '../../checker/key-value.ts';
+import { checkLinearizable } from '../../checker/linearizability.ts';
+import type { Random } from '../../checker/random.ts';
+import { type ProbeInput, receiptOf } from './ask-key.ts';
+import { KEYS } from './load.ts';
+
+/** Then the clients move on to new keys. The checker takes one key at a time, and is fast on short histories. */
+const CALLS_PER_KEY = 200;
+/** The checker's limit for each key: about half a second. */
+const MAX_CHECK_STEPS = 5_000_000;
+
+type Call = Operation<ProbeInput, KeyValueOutput>;
+
+/** All keys of the probe, as they were read after the load. */
+export interface FinalRead {
+  readonly calledAt: number;
+  readonly returnedAt: number;
+  readonly keys: ReadonlyMap<string, KeyState | null>;
+}
+
+export const isWrite = ({ kind }: KeyValueOutput): boolean => kind === 'put' || kind === 'swapped';
+
+export class CallHistory {
+  readonly #calls: Call[] = [];
+  readonly #clients = ['final read'];
+
+  /** Returns the client's number. */
+  addClient(name: string): number {
+    return this.#clients.push(name) - 1;
+  }
+
+  add(call: Call): void {
+    this.#calls.push(call);
+  }
+
+  drawKey(random: Random): string {
+    return `k${KEYS * Math.floor(this.#calls.length / (KEYS * CALLS_PER_KEY)) + random.integer(1, KEYS)}`;
+  }
+
+  /** `final` null: the cluster could not be read. */
+  async judge(final: FinalRead | null): Promise<Pick<DrillFigures, 'lostWrites' | 'linearizable' | 'counterexample'>> {
+    const lost = this.#calls.flatMap(({ input, returned }) =>
+      input.kind !== 'get' && returned && isWrite(returned.output) && !final?.keys.has(receiptOf(input.value))
+        ? [input]
+        : [],
+    );
+    const lostWrites = final && lost.length;
+    const byKey = Map.groupBy(this.#calls, ({ input }) => input.key);
+    // A lost write may have been overwritten before anybody read its key. Then only its receipt shows the violation.
+    if (final && lost[0]) byKey.set(receiptOf(lost[0].value), this.#writeOfReceipt(lost[0]));
+    let linearizable: boolean | null = true;
+    for (const [key, calls] of byKey) {
+      await nextTurn();
+      const verdict = checkLinearizable(keyValueModel, final ? [...calls, readOf(key, final)] : calls, MAX_CHECK_STEPS);
+      if (verdict.kind === 'unknown') linearizable = null;
+      if (verdict.kind !== 'violation') continue;
+      const counterexample = verdict.calls.map(({ client, calledAt, returned, text }) => ({
+        client: this.#clients[client] ?? '',
+        calledAtMs: calledAt,
+        returnedAtMs: returned?.at ?? calledAt,
+        text,
+      }));
+      return { lostWrites, linearizable: false, counterexample };
+    }
+    return { lostWrites, linearizable, counterexample: [] };
+  }
+
+  #writeOfReceipt(write: Exclude<ProbeInput, { kind: 'get' }>): Call[] {
+    const call = this.#calls.find(({ input }) => input === write);
+    if (!call?.returned || !('revision' in call.returned.output)) return [];
+    const returned = {
+      at: call.returned.at,
+      output: { kind: 'put', revision: call.returned.output.revision },
+    } as const;
+    return [{ ...call, input: { kind: 'put', key: receiptOf(write.value), value: '""' }, returned }];
+  }
+}
+
+function readOf(key: string, { calledAt, returnedAt, keys }: FinalRead): Call {
+  const output = { kind: 'get', found: keys.get(key) ?? null } as const;
+  return { client: 0, input: { kind: 'get', key }, calledAt, returned: { at: returnedAt, output } };
+}

@@ -1,0 +1,98 @@
+/** Charts of a drill over time, with its faults shaded. */
+import type { DrillFigures, DrillOutcome, DrillPicture } from '../../../contract/drills.ts';
+import { caption, element, picture, WIDTH } from './markup.ts';
+
+const LEFT = 48;
+const RIGHT = WIDTH - 20;
+const TOP = 8;
+const BOTTOM = 88;
+const AXIS_HEIGHT = 20;
+const LANE_HEIGHT = 28;
+const MAX_LANES = 12;
+const MAX_TITLE = 80;
+const TICK_SECONDS = [1, 2, 5, 10, 30, 60, 120, 300];
+const MAX_TICKS = 12;
+
+type Charted = Pick<DrillOutcome, 'figures' | 'faults'>;
+
+export function writesChart(run: Charted, title = 'Acknowledged writes a second'): DrillPicture {
+  return barChart(run, title, 'writes');
+}
+
+export function chartsOf(run: Charted): DrillPicture[] {
+  return [
+    ...(run.faults.length > 0 ? [faultLanes(run)] : []),
+    writesChart(run),
+    barChart(run, 'Slowest answer in each second, ms', 'slowestMs'),
+    ...(run.figures.errors > 0 ? [barChart(run, 'Failed calls a second', 'errors')] : []),
+  ];
+}
+
+function barChart(run: Charted, title: string, figure: keyof DrillFigures['seconds'][number]): DrillPicture {
+  const values = run.figures.seconds.map((second) => second[figure] ?? 0);
+  const most = Math.ceil(Math.max(1, ...values));
+  const x = scaleOf(run);
+  const slot = x(1000) - x(0);
+  const bars = values.flatMap((value, second) => {
+    const height = Math.max(1, (value / most) * (BOTTOM - TOP));
+    const place = { x: x(second * 1000), y: BOTTOM - height, width: slot > 6 ? slot - 2 : slot, height };
+    return value === 0 ? [] : [element('rect', figure === 'errors' ? { ...place, class: 'bad' } : place)];
+  });
+  const shades = run.faults.flatMap(({ fromMs, toMs }) => {
+    const place = { x: x(fromMs), y: 0, width: Math.max(2, x(toMs) - x(fromMs)) };
+    return [
+      element('rect', { ...place, class: 'shade', height: BOTTOM }),
+      element('rect', { ...place, class: 'fault', height: 3 }),
+    ];
+  });
+  const label = (value: number, y: number) => element('text', { x: LEFT - 8, y, 'text-anchor': 'end' }, String(value));
+  return picture(title, BOTTOM + AXIS_HEIGHT, [
+    ...timeAxis(run, BOTTOM),
+    ...shades,
+    ...bars,
+    label(most, TOP + 6),
+    label(0, BOTTOM),
+  ]);
+}
+
+/** One lane for each fault. Repetitions share theirs. */
+function faultLanes(run: Charted): DrillPicture {
+  const x = scaleOf(run);
+  const named = new Set([...new Set(run.faults.map(({ title }) => title))].slice(0, MAX_LANES));
+  const lanes = [...Map.groupBy(run.faults, ({ title }) => (named.has(title) ? title : 'other faults'))];
+  const shapes = lanes.flatMap(([title, spans], lane) => {
+    const y = lane * LANE_HEIGHT + 13;
+    const text = title.length > MAX_TITLE ? `${title.slice(0, MAX_TITLE)}…` : title;
+    return spans
+      .map(({ fromMs, toMs }) =>
+        element('rect', { class: 'fault', x: x(fromMs), y: y + 4, width: Math.max(2, x(toMs) - x(fromMs)), height: 6 }),
+      )
+      .concat(caption(text, { left: x(spans[0]?.fromMs ?? 0), right: x(spans.at(-1)?.toMs ?? 0), y }));
+  });
+  const bottom = lanes.length * LANE_HEIGHT;
+  return picture('Faults, shaded in the charts below', bottom + AXIS_HEIGHT, [...timeAxis(run, bottom), ...shapes]);
+}
+
+/** From milliseconds to a horizontal place. */
+function scaleOf({ figures }: Charted): (ms: number) => number {
+  const lastsMs = 1000 * Math.max(1, figures.seconds.length);
+  return (ms) => LEFT + Math.min(1, ms / lastsMs) * (RIGHT - LEFT);
+}
+
+function timeAxis(run: Charted, bottom: number): string[] {
+  const { length } = run.figures.seconds;
+  const every = TICK_SECONDS.find((seconds) => length / seconds <= MAX_TICKS) ?? 600;
+  const shapes = [element('line', { x1: LEFT, x2: RIGHT, y1: bottom, y2: bottom })];
+  for (let second = 0; second <= length; second += every) {
+    const x = scaleOf(run)(second * 1000);
+    shapes.push(
+      element('line', { x1: x, x2: x, y1: bottom, y2: bottom + 4 }),
+      element(
+        'text',
+        { x, y: bottom + 16, 'text-anchor': 'middle' },
+        every < 60 ? `${second} s` : `${second / 60} min`,
+      ),
+    );
+  }
+  return shapes;
+}

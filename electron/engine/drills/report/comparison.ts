@@ -1,0 +1,38 @@
+/** Sets a run's figures beside the simulator's prediction and beside the last run of the same drill. */
+import { type DrillPage, type DrillReport, verdictWords } from '../../../contract/drills.ts';
+import { inWords } from '../file/duration.ts';
+
+type Compared = Pick<NonNullable<DrillReport['previous']>, 'verdict' | 'figures'>;
+
+const time = (ms: number | null) => (ms === null ? 'unknown' : inWords(ms));
+
+const rows: Record<string, (run: Compared) => string> = {
+  verdict: ({ verdict }) => verdictWords[verdict],
+  'write gap': ({ figures }) => time(figures.writeGapMs),
+  'leader changes': ({ figures }) => String(figures.leaderChanges),
+  'failed calls': ({ figures }) => `${figures.errors} of ${figures.operations}`,
+  'lost writes': ({ figures }) => `${figures.lostWrites ?? 'unknown'} of ${figures.writes}`,
+  'median latency': ({ figures }) => time(figures.p50Ms),
+  'p99 latency': ({ figures }) => time(figures.p99Ms),
+};
+
+export function comparisonOf(report: DrillReport): DrillPage['comparison'] {
+  const { prediction, previous } = report;
+  const columns = new Map<string, Compared>([['this run', report]]);
+  if (typeof prediction !== 'string') columns.set('simulated', prediction);
+  if (previous !== null) columns.set('last run', previous);
+  return {
+    head: ['figure', ...columns.keys()],
+    rows: Object.entries(rows).map(([name, cellOf]) => [name].concat([...columns.values()].map(cellOf))),
+    notes: [
+      previous === null
+        ? 'There is no earlier report of this drill on this cluster.'
+        : `The last run was ${previous.operationId} at ${moment(previous.startedAtUnixMs)}, with seed ${previous.seed}${previous.isSameFile ? '' : ' and another version of the file'}.`,
+      ...(typeof prediction === 'string' ? [`There is no prediction. ${prediction}`] : prediction.limits),
+    ],
+  };
+}
+
+export function moment(unixMs: number): string {
+  return `${new Date(unixMs).toISOString().replace('T', ' ').slice(0, 19)} UTC`;
+}

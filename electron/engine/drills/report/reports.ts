@@ -1,0 +1,42 @@
+/** Keeps the reports of the last drills. */
+import { type DrillReport, type DrillRun, drillReportSchema, drillRunSchema } from '../../../contract/drills.ts';
+import { FailureError } from '../../failures/failure.ts';
+import type { FleetStore } from '../../store/store.ts';
+
+const KIND = 'drillRun';
+const MAX_REPORTS = 100;
+
+export class Reports {
+  readonly #store: FleetStore;
+
+  constructor(store: FleetStore) {
+    this.#store = store;
+  }
+
+  /** Newest first. */
+  list(clusterId: string | null): DrillRun[] {
+    const about = { kind: KIND, schema: drillRunSchema, limit: MAX_REPORTS };
+    return this.#store.findDocuments(about, (run) => clusterId === null || run.clusterId === clusterId);
+  }
+
+  /** Throws FailureError `notFound`. */
+  get(operationId: string): DrillReport {
+    const report = this.#store.getDocument(KIND, operationId, drillReportSchema);
+    if (report !== null) return report;
+    throw new FailureError({
+      kind: 'notFound',
+      message: `There is no report of a drill ${operationId}.`,
+      nextStep: `List the reports. The last ${MAX_REPORTS} are kept; a drill has none while it runs, or if its console was killed.`,
+    });
+  }
+
+  /** Adds the figures of the last run of the same drill, so that the comparison outlives that run's report. */
+  keep(report: Omit<DrillReport, 'previous'>): void {
+    const runs = this.list(null);
+    const last = runs.find(({ drill, clusterId }) => drill === report.drill && clusterId === report.clusterId);
+    const before = last && this.get(last.operationId);
+    const previous = before ? { ...before, isSameFile: before.text === report.text } : null;
+    this.#store.putDocument(KIND, report.operationId, drillReportSchema.parse({ ...report, previous }));
+    for (const { operationId } of runs.slice(MAX_REPORTS - 1)) this.#store.removeDocument(KIND, operationId);
+  }
+}

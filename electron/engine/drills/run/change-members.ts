@@ -1,0 +1,41 @@
+/**
+ * A step that changes members. The change is an operation of its own, with the usual lock and audit entry. If the drill
+ * ends early the change goes on, because half of it would leave the cluster a node short.
+ */
+import type { MembersChange } from '../../../contract/members.ts';
+import { FailureError } from '../../failures/failure.ts';
+import type { FleetStore } from '../../store/store.ts';
+import type { MoveOf } from '../file/moves.ts';
+import { Ended } from '../file/verdict.ts';
+import { type Running, waitUntil } from './running.ts';
+
+/** Returns a sentence if the host is not known. */
+export function changeOf(
+  store: FleetStore,
+  clusterId: string,
+  { leaves, comesOn }: MoveOf<'members'>,
+): MembersChange | string {
+  if (leaves !== null && comesOn === null) return { kind: 'remove', clusterId, nodeId: leaves.nodeId };
+  const host = store.listHosts().find(({ name, hostId }) => name === comesOn || hostId === comesOn);
+  if (host === undefined) return `there is no host "${comesOn}"; add it to the fleet first`;
+  const coming = { clusterId, hostId: host.hostId, dataFolder: null, peerPort: null, clientPort: null };
+  if (leaves === null) return { kind: 'add', ...coming };
+  const dataFolder = leaves.hostId === host.hostId ? (store.getMember(leaves.nodeId)?.dataFolder ?? null) : null;
+  return { kind: 'replace', ...coming, nodeId: leaves.nodeId, dataFolder };
+}
+
+export async function changeMembers(running: Running, move: MoveOf<'members'>, signal: AbortSignal): Promise<string> {
+  const { port, order, drill, probe, watch } = running;
+  const { leaves } = move;
+  const change = changeOf(port.store, order.clusterId, move);
+  if (typeof change === 'string') throw new Ended('notInjected', change);
+  watch.noteLeader();
+  const why = `drill ${drill.name} (${running.operationId})`;
+  const request = { change, confirmName: leaves?.name ?? null, acceptOutage: false, why };
+  const { operationId } = await port.members.begin(request, running.operationId);
+  await waitUntil(() => port.operations.get(operationId).endedAtUnixMs !== null, signal);
+  probe.useNodes(await port.probedNodes(order.clusterId));
+  const { failure, outcome } = port.operations.get(operationId);
+  if (failure !== null) throw new FailureError({ ...failure, kind: 'membersNotChanged' });
+  return outcome ?? '';
+}

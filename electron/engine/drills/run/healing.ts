@@ -1,0 +1,79 @@
+/** Ends all faults of a drill's cluster, and checks that it has recovered. */
+import { setTimeout as delay } from 'node:timers/promises';
+import type { DrillReport } from '../../../contract/drills.ts';
+import { healEverything } from '../../actions/healing.ts';
+import { failureOf } from '../../failures/failure.ts';
+import { listed } from '../../picture/wording.ts';
+import { innerRun, type Running, waitUntil } from './running.ts';
+
+const LAST_PROOFS_MS = 1000;
+
+type Proof = DrillReport['healing'][number];
+
+export function proof(holds: boolean, yes: string, no: string): Proof {
+  return { holds, text: holds ? yes : no };
+}
+
+/** `holds`: every node has answered that it holds no fault. */
+export async function endFaults(running: Running, signal: AbortSignal): Promise<Proof> {
+  running.probe.lock.wake();
+  // A host that does not answer must not delay the healing of the others.
+  await Promise.race([running.watch.seekProofs(), delay(LAST_PROOFS_MS, undefined, { ref: false })]);
+  const outcome = await healEverything(running.port.faults, innerRun(running, signal), running.order);
+  return typeof outcome === 'string' ? { holds: true, text: outcome } : { holds: false, text: outcome.outcome };
+}
+
+/** Waits for the recovery until `signal` aborts, and returns what was seen. */
+export async function healAndCheck(running: Running, signal: AbortSignal): Promise<Proof[]> {
+  const { port, order, probe, watch } = running;
+  const asked = await endFaults(running, signal).catch((error: unknown) => ({
+    holds: false,
+    text: failureOf(error).message,
+  }));
+  const healedAtMs = probe.log.elapsedMs;
+  const unrecovered = watch.followRecovery();
+  const down = listed(watch.downBefore.map(({ name }) => name));
+  const look = (): Proof[] => {
+    const held = watch.heldFaults.map(
+      ({ title, healsAtUnixMs }) => `${title} until ${new Date(healsAtUnixMs).toISOString()}`,
+    );
+    const missing = unrecovered();
+    const changes = port.operations
+      .running()
+      .filter(({ kind, clusterId }) => kind === 'membersChange' && clusterId === order.clusterId);
+    return [
+      proof(
+        held.length === 0,
+        asked.holds ? 'Every node was asked, and none holds a fault.' : 'All known faults have ended.',
+        `Nodes may still hold ${listed(held)}. ${asked.text}`,
+      ),
+      proof(
+        missing.length === 0,
+        `Every node works with the leader and has caught up${down && `, except ${down} (down before the drill)`}.`,
+        `Not seen to work again: ${listed(missing)}.`,
+      ),
+      proof(
+        probe.log.hasWrittenSince(healedAtMs),
+        'A write was acknowledged after the healing.',
+        'No write was acknowledged after the healing.',
+      ),
+      ...probe.lock.answers.map((answer) =>
+        proof(
+          answer !== null,
+          `The paused lock holder woke, and its write was ${answer}.`,
+          'The write of the paused lock holder has no answer.',
+        ),
+      ),
+      ...changes.map(({ title }) => ({ holds: false, text: `"${title}" is still running.` })),
+    ];
+  };
+  let proofs: Proof[] = [];
+  const isHealed = () => {
+    proofs = look();
+    return proofs.every(({ holds }) => holds);
+  };
+  await waitUntil(isHealed, signal).catch((error: unknown) => {
+    if (!signal.aborted) throw error;
+  });
+  return proofs;
+}

@@ -1,0 +1,138 @@
+/**
+ * Runs a drill: the steps happen in order while clients work, everything is healed whatever came of them, and the clients'
+ * calls are judged. Nothing here holds a fault: the nodes do, and end it at its deadline if this console is gone.
+ */
+import type { DrillOutcome, DrillReport } from '../../../contract/drills.ts';
+import { whole } from '../../actions/node-service.ts';
+import { FailureError, failureOf } from '../../failures/failure.ts';
+import type { OperationRun, StepReport, StepResult } from '../../operations/operations.ts';
+import { listed } from '../../picture/wording.ts';
+import { inWords } from '../file/duration.ts';
+import { Moves, RECOVERY_MS } from '../file/moves.ts';
+import { Ended, verdictOf } from '../file/verdict.ts';
+import { healAndCheck, proof } from './healing.ts';
+import { runStep } from './run-step.ts';
+import { type Running, waitUntil } from './running.ts';
+
+const GUARD_EVERY_MS = 250;
+const TELL_EVERY_MS = 1000;
+const FINAL_READ_MS = 30_000;
+const BEGIN = 'Start the clients';
+const HEAL = 'Heal, and check the recovery';
+const JUDGE = 'Judge what the clients saw';
+
+/** A stopped operation is still healed and judged. Only `closed` cuts that short. */
+export async function runDrill(
+  running: Running,
+  run: OperationRun,
+  closed: AbortSignal,
+): Promise<DrillOutcome & Pick<DrillReport, 'healing'>> {
+  const { drill, probe, watch } = running;
+  run.announce([BEGIN, ...drill.steps.map(({ name }) => name), HEAL, JUDGE].map(whole));
+  const always = <R extends StepResult>(name: string, limitMs: number, work: (signal: AbortSignal) => Promise<R>) => {
+    const limit = new AbortController();
+    const timer = setTimeout(() => limit.abort(), limitMs);
+    const limited = () => work(AbortSignal.any([closed, limit.signal])).finally(() => clearTimeout(timer));
+    return run.step({ ...whole(name), runsAfterStop: true }, limited);
+  };
+  const { steps, ended } = await runSteps(running, run);
+  const { proofs } = await always(HEAL, RECOVERY_MS, async (signal) => {
+    const proofs = await healAndCheck(running, signal);
+    const state = proofs.every(({ holds }) => holds) ? 'succeeded' : 'unknown';
+    return { state, detail: proofs.map(({ text }) => text).join(' '), proofs };
+  });
+  const { leaderChanges, unproven } = watch;
+  const faults = [...watch.spans, ...probe.lock.spans];
+  const judged = await always(JUDGE, FINAL_READ_MS, async (signal) => ({
+    state: 'succeeded',
+    detail: null,
+    ...(await probe.finish(signal)),
+  }));
+  const figures = { ...judged.figures, leaderChanges };
+  const healing = [
+    ...proofs,
+    proof(
+      judged.isDeleted,
+      "The clients' keys are deleted.",
+      "The clients' keys stay until the next drill of this console.",
+    ),
+  ];
+  const idle = unproven.length === 0 ? null : new Ended('notInjected', `no effect was seen of ${listed(unproven)}`);
+  const unhealed = healing.filter(({ holds }) => !holds).map(({ text }) => text);
+  return { ...verdictOf(drill.expect, { figures, ended: ended ?? idle, unhealed }), steps, faults, figures, healing };
+}
+
+/** Never rejects. */
+async function runSteps(running: Running, run: OperationRun) {
+  const { drill, order, probe } = running;
+  const { log } = probe;
+  const steps: DrillOutcome['steps'] = [];
+  const moves = new Moves(drill.steps, order.seed);
+  const guard = startGuard(running);
+  const signal = AbortSignal.any([run.signal, guard.signal]);
+  const endedBy = (error: unknown): Ended => {
+    if (run.signal.aborted) return new Ended('aborted', 'the drill was stopped');
+    const cause: unknown = guard.signal.aborted ? guard.signal.reason : error;
+    if (cause instanceof Ended) return cause;
+    const { host, message, nextStep } = failureOf(cause);
+    return new Ended('notInjected', `step ${steps.length}${host ? ` on ${host}` : ''}: ${message} ${nextStep}`);
+  };
+  const record = (step: string, work: () => Promise<string>) =>
+    run.step(whole(step), async (report) => {
+      const startedAtMs = log.elapsedMs;
+      const telling = setInterval(() => tell(running, report, steps.length), TELL_EVERY_MS);
+      const result = await work().catch(endedBy);
+      clearInterval(telling);
+      const outcome = result instanceof Ended ? result.message : result;
+      steps.push({ step, startedAtMs, endedAtMs: log.elapsedMs, outcome });
+      if (result instanceof Ended)
+        throw new FailureError(
+          { kind: 'drillEnded', message: outcome, nextStep: 'Read the report of the drill.' },
+          { cause: result },
+        );
+      return { state: 'succeeded', detail: outcome };
+    });
+  try {
+    await record(BEGIN, () => waitUntil(() => log.hasWrittenSince(0), signal).then(() => 'writes are acknowledged'));
+    for (const step of drill.steps) {
+      guard.check();
+      signal.throwIfAborted();
+      await record(step.name, () => runStep(running, { step, moves }, signal));
+    }
+    return { steps, ended: null };
+  } catch (error) {
+    return { steps, ended: endedBy(rootOf(error)) };
+  } finally {
+    guard.stop();
+  }
+}
+
+function rootOf(error: unknown): unknown {
+  return error instanceof FailureError && error.cause !== undefined ? rootOf(error.cause) : error;
+}
+
+function tell({ drill, probe: { log } }: Running, report: StepReport, doneSteps: number): void {
+  report.progress(
+    doneSteps / (drill.steps.length + 1),
+    `last write ${inWords(log.gapMs)} ago, longest gap ${inWords(log.longestGapMs)}`,
+  );
+}
+
+/** Checks the abort conditions until it is stopped. The signal's reason says which one was met. */
+function startGuard({ drill, probe, watch }: Running) {
+  const abort = new AbortController();
+  const check = () => {
+    try {
+      const nodesDown = watch.picture.members.filter(({ alive }) => alive !== true).length;
+      const vitals = { ...probe.log.vitals, leaderChanges: watch.leaderChanges, nodesDown };
+      const met = drill.aborts.find((condition) => condition.isMet(vitals));
+      if (met) abort.abort(new Ended('aborted', met.text));
+      void watch.seekProofs();
+    } catch (error) {
+      // The cluster may have been destroyed meanwhile.
+      abort.abort(new Ended('aborted', failureOf(error).message));
+    }
+  };
+  const timer = setInterval(check, GUARD_EVERY_MS);
+  return { signal: abort.signal, check, stop: () => clearInterval(timer) };
+}

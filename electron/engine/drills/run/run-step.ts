@@ -1,0 +1,109 @@
+/** Carries out one step on a real cluster, with the refusals that an operator would get. */
+import { setTimeout as delay } from 'node:timers/promises';
+import type { Action } from '../../../contract/actions.ts';
+import { alreadyThere, consequenceOf } from '../../actions/consequence.ts';
+import { PROVE } from '../../actions/prove-cut.ts';
+import { kindOf } from '../../actions/registry.ts';
+import { FailureError, failureOf } from '../../failures/failure.ts';
+import { inWords } from '../file/duration.ts';
+import {
+  type DrillEvent,
+  type DrillStep,
+  type Move,
+  type Moves,
+  NO_WRITES_MS,
+  STEP_PATIENCE_MS,
+} from '../file/moves.ts';
+import { Ended } from '../file/verdict.ts';
+import { LOCK_LEASE_SECONDS } from '../probe/lock-clients.ts';
+import { changeMembers } from './change-members.ts';
+import { endFaults } from './healing.ts';
+import { innerRun, type Running, stageOf, waitUntil } from './running.ts';
+
+const RETRY_MS = 250;
+/** After these failures nothing has changed. */
+const RETRIED = new Set(['refused', 'notLeader', 'transferFailed']);
+
+/** Each entry begins to watch, and returns a function that tells whether the event has happened. */
+const events: Record<DrillEvent, (running: Running) => () => boolean> = {
+  writes: ({ probe: { log } }) => {
+    const sinceMs = log.elapsedMs;
+    return () => log.hasWrittenSince(sinceMs);
+  },
+  'no writes': (running) => () => running.probe.log.gapMs >= NO_WRITES_MS,
+  'new leader': (running) => () => running.watch.hasNewLeader,
+  healthy: ({ watch }) => {
+    const unrecovered = watch.followRecovery();
+    return () => watch.heldFaults.length === 0 && unrecovered().length === 0;
+  },
+  'new lock holder': (running) => () => running.probe.lock.hasNewHolder,
+};
+
+/** Returns what came of the step. Throws Ended or FailureError. */
+export async function runStep(
+  running: Running,
+  { step, moves }: { step: DrillStep; moves: Moves },
+  signal: AbortSignal,
+): Promise<string> {
+  const giveUpAtMs = performance.now() + STEP_PATIENCE_MS;
+  for (;;)
+    try {
+      const move = moves.of(step, stageOf(running.watch.picture));
+      if (typeof move === 'string') throw refused(`${move}.`);
+      return await make(running, move, signal);
+    } catch (error) {
+      if (!RETRIED.has(failureOf(error).kind) || performance.now() > giveUpAtMs) throw error;
+      await delay(RETRY_MS, undefined, { signal });
+    }
+}
+
+async function make(running: Running, move: Move, signal: AbortSignal): Promise<string> {
+  const { log, lock } = running.probe;
+  const beganMs = log.elapsedMs;
+  switch (move.kind) {
+    case 'wait':
+      await delay(move.ms, undefined, { signal });
+      return `waited ${inWords(move.ms)}`;
+    case 'until':
+      await waitUntil(events[move.event](running), signal);
+      return `seen after ${inWords(log.elapsedMs - beganMs)}`;
+    case 'act':
+      return act(running, move.action, signal);
+    case 'heal':
+      return (await endFaults(running, signal)).text;
+    case 'pauseClient':
+      await waitUntil(lock.pauseHolder(move), signal);
+      return `The holder is paused for ${inWords(move.ms)}. Its lease lasts ${LOCK_LEASE_SECONDS} s.`;
+    case 'members':
+      return changeMembers(running, move, signal);
+  }
+}
+
+async function act(running: Running, action: Action, signal: AbortSignal): Promise<string> {
+  const { port, watch, order } = running;
+  // The action may end a process, and with it the evidence of an earlier fault.
+  await watch.seekProofs();
+  const { picture } = watch;
+  const { refusals, after } = consequenceOf(picture.situation, action);
+  if (refusals.length > 0) throw refused(refusals.join(' '));
+  if (!order.mayStopWrites && after.writable !== true)
+    throw refused('it would leave no quorum, and this drill was not allowed to stop writes.');
+  const already = alreadyThere(picture, action);
+  if (already !== null) return already;
+  const { run } = kindOf(action);
+  if (typeof run !== 'function') throw new Error(`${action.kind} is no step of a drill`);
+  watch.noteLeader();
+  const inner = innerRun(running, signal);
+  const outcome = await run(port, inner, action);
+  if (typeof outcome !== 'string') throw new Ended('unknown', outcome.outcome);
+  if (inner.unknown.includes(PROVE)) watch.doubtLastFault();
+  return outcome;
+}
+
+function refused(message: string): FailureError {
+  return new FailureError({
+    kind: 'refused',
+    message,
+    nextStep: 'Look at the status of the cluster, then run the drill again.',
+  });
+}

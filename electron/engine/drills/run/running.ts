@@ -1,0 +1,63 @@
+/** What the parts of a running drill share. */
+import { setTimeout as delay } from 'node:timers/promises';
+import type { DrillOrder } from '../../../contract/drills.ts';
+import type { ActionPort } from '../../actions/action-kind.ts';
+import { FailureError, failureOf, isAbort } from '../../failures/failure.ts';
+import type { OperationRun, Operations, StepName } from '../../operations/operations.ts';
+import type { Picture } from '../../picture/picture.ts';
+import type { Members } from '../../provision/members/members.ts';
+import type { FleetStore } from '../../store/store.ts';
+import type { Drill } from '../file/drill-file.ts';
+import type { Stage } from '../file/moves.ts';
+import type { Probe, ProbedNode } from '../probe/probe.ts';
+import type { ClusterWatch } from './cluster-watch.ts';
+
+const LOOK_EVERY_MS = 100;
+
+export interface DrillPort extends ActionPort {
+  readonly store: FleetStore;
+  readonly operations: Operations;
+  readonly members: Members;
+  readonly probedNodes: (clusterId: string) => Promise<ProbedNode[]>;
+}
+
+export interface Running {
+  readonly port: DrillPort;
+  readonly operationId: string;
+  readonly order: DrillOrder;
+  readonly drill: Drill;
+  readonly probe: Probe;
+  readonly watch: ClusterWatch;
+}
+
+export function stageOf({ situation, members, leader }: Picture): Stage {
+  return { clusterId: situation.cluster.clusterId, nodes: members, leader: leader?.memberSlot ?? null };
+}
+
+/** Rejects when the signal aborts. */
+export async function waitUntil(holds: () => boolean, signal: AbortSignal): Promise<void> {
+  while (!holds()) await delay(LOOK_EVERY_MS, undefined, { signal });
+}
+
+/**
+ * Runs an action inside one step of the drill. Its own steps are not shown, because there would be thousands. `unknown`
+ * collects those that ended as unknown.
+ */
+export function innerRun({ operationId }: Running, signal: AbortSignal): OperationRun & { unknown: StepName[] } {
+  const unknown: StepName[] = [];
+  return {
+    operationId,
+    signal,
+    unknown,
+    concerns: () => undefined,
+    announce: () => undefined,
+    step: async (name, work) => {
+      signal.throwIfAborted();
+      const result = await work({ progress: () => undefined }).catch((cause: unknown) => {
+        throw isAbort(cause) ? cause : new FailureError(failureOf(cause, name), { cause });
+      });
+      if (result.state === 'unknown') unknown.push(name);
+      return result;
+    },
+  };
+}

@@ -1,0 +1,100 @@
+/**
+ * Runs a drill in the simulator. That is a program of its own, because it contains the node's protocol, which the engine
+ * does not link. It reads a request from standard input and prints a prediction, both as JSON.
+ */
+import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
+import * as z from 'zod';
+import { DEFAULT_ELECTION_TIMEOUT_MS, DEFAULT_HEARTBEAT_MS } from '../../../cluster-node/contract/node-config.ts';
+import { MAX_SIMULATED_NODES, type Prediction, predictionSchema } from '../../contract/drills.ts';
+import type { EngineResources } from '../computer/resources.ts';
+import { FailureError, isAbort } from '../failures/failure.ts';
+import type { Picture } from '../picture/picture.ts';
+import { holdingFaults } from '../picture/situation.ts';
+
+const TIMEOUT_MS = 5 * 60_000;
+const MAX_OUTPUT_BYTES = 16 * 1024 * 1024;
+const DEFAULTS = {
+  heartbeatMs: DEFAULT_HEARTBEAT_MS,
+  electionTimeoutMs: DEFAULT_ELECTION_TIMEOUT_MS,
+  syncMs: 2,
+  roundTripMs: 1,
+};
+
+const modelSchema = z.object({
+  voters: z.array(z.object({ name: z.string(), isDown: z.boolean(), leads: z.boolean() })).min(1),
+  heartbeatMs: z.number().positive(),
+  electionTimeoutMs: z.number().positive(),
+  syncMs: z.number().positive(),
+  roundTripMs: z.number().positive(),
+  /** What the real cluster has and the model lacks. */
+  leftOut: z.array(z.string()),
+});
+export type ClusterModel = z.infer<typeof modelSchema>;
+
+export const simulatorRequestSchema = z.object({ text: z.string(), seed: z.number().int(), model: modelSchema });
+export type SimulatorRequest = z.infer<typeof simulatorRequestSchema>;
+
+export function defaultModel(nodes: number): ClusterModel {
+  const voters = Array.from({ length: nodes }, (_, at) => ({ name: `node-${at + 1}`, isDown: false, leads: at === 0 }));
+  return { ...DEFAULTS, voters, leftOut: [] };
+}
+
+export function modelOf({ members, leader, situation }: Picture): ClusterModel {
+  const samples = members.flatMap(({ sample }) => sample ?? []);
+  const roundTrips = samples.flatMap(({ peers }) => peers.map(({ roundTripMs }) => roundTripMs));
+  return {
+    voters: members
+      .filter(({ standing }) => standing === 'voter')
+      .map(({ name, alive, memberSlot }) => ({
+        name,
+        isDown: alive === false,
+        leads: memberSlot === leader?.memberSlot,
+      })),
+    heartbeatMs: situation.cluster.heartbeatMs,
+    electionTimeoutMs: situation.cluster.electionTimeoutMs,
+    syncMs: median(samples.map(({ fsyncLatency }) => fsyncLatency.p50Ms)) ?? DEFAULTS.syncMs,
+    roundTripMs: median(roundTrips) ?? DEFAULTS.roundTripMs,
+    leftOut: [
+      ...members.filter(({ standing }) => standing !== 'voter').map(({ name }) => `${name}, which does not vote`),
+      ...holdingFaults(situation.faults).map(({ title }) => `the existing fault ${title}`),
+    ],
+  };
+}
+
+function median(values: readonly (number | null)[]): number | undefined {
+  const known = values.flatMap((value) => value || []).sort((a, b) => a - b);
+  return known[known.length >> 1];
+}
+
+/** Throws FailureError `notSimulated`. */
+export async function predict(
+  { nodeExecutable, simulatorPath }: EngineResources,
+  request: SimulatorRequest,
+  signal: AbortSignal,
+): Promise<Prediction> {
+  if (request.model.voters.length > MAX_SIMULATED_NODES)
+    throw new FailureError({
+      kind: 'notSimulated',
+      message: `The simulator takes ${MAX_SIMULATED_NODES} voters at most.`,
+      nextStep: 'Simulate the drill with fewer nodes.',
+    });
+  const ran = promisify(execFile)(nodeExecutable, [simulatorPath], {
+    signal,
+    timeout: TIMEOUT_MS,
+    maxBuffer: MAX_OUTPUT_BYTES,
+  });
+  // If the program ends before it reads, its exit says why.
+  ran.child.stdin?.on('error', () => undefined).end(JSON.stringify(request));
+  try {
+    return predictionSchema.parse(JSON.parse((await ran).stdout));
+  } catch (cause) {
+    if (isAbort(cause)) throw cause;
+    const { killed, exitCode } = ran.child;
+    const facts = killed
+      ? { message: `The simulator did not end within ${TIMEOUT_MS / 60_000} min.`, nextStep: 'Shorten the drill.' }
+      : { message: 'The simulator failed.', nextStep: 'Read its output. If a file is missing, install Synod again.' };
+    const command = `${nodeExecutable} ${simulatorPath}`;
+    throw new FailureError({ kind: 'notSimulated', ...facts, command, exitCode, stderr: String(cause) }, { cause });
+  }
+}

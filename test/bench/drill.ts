@@ -1,0 +1,91 @@
+/**
+ * `npm run bench -- drill [--minutes 15] [--report FILE] [--json]`: what a long drill costs the engine. `synod serve` runs it
+ * on five hosts of this computer, with a fault every 20 s. The engine's process is measured from the start of the drill to
+ * its report, and before that while it only watches the cluster. The simulator is a process of its own and is not counted.
+ */
+import { writeFileSync } from 'node:fs';
+import { cpus, loadavg } from 'node:os';
+import { setTimeout as delay } from 'node:timers/promises';
+import { parseArgs } from 'node:util';
+import { connectToEngine } from '../../electron/serve/engine-socket.ts';
+import { startSynod } from '../demo/synod.ts';
+import { type Client, cleanUp, ended, makeStateDir, succeeded } from '../engine/engine-under-test.ts';
+import { followUsage } from './console/engine-usage.ts';
+import { residentBytesOf } from './node/process-usage.ts';
+
+const IDLE_MS = 15_000;
+const MAX_CPU_PERCENT = 5;
+
+const drillOf = (minutes: number) => `name: long
+steps:
+  - repeat: ${minutes}
+    steps:
+      - {isolate: leader, for: 5 s}
+      - wait: 20 s
+      - {kill: any, for: 5 s}
+      - wait: 20 s
+      - {slow disk: follower, delay: 200 ms, for: 10 s}
+      - wait: 20 s
+budget: ${minutes + 2} min
+`;
+
+export async function benchDrill(args: readonly string[]): Promise<void> {
+  const options = {
+    minutes: { type: 'string', default: '15' },
+    report: { type: 'string' },
+    json: { type: 'boolean' },
+  } as const;
+  const { values } = parseArgs({ args: [...args], options });
+  const stateDir = makeStateDir();
+  const serving = startSynod(['--state', stateDir, '--json', 'serve']);
+  try {
+    await serving.firstObject;
+    const engine = await connectToEngine(stateDir);
+    if (engine === null || serving.process.pid === undefined) throw new Error(`no engine runs: ${serving.said()}`);
+    const { figures, html } = await measure(engine.client, serving.process.pid, Number(values.minutes));
+    if (values.report !== undefined) writeFileSync(values.report, html);
+    const lines = Object.entries(figures).map(([name, value]) => `${name.padEnd(24)} ${String(value)}`);
+    process.stdout.write(`${values.json ? JSON.stringify(figures) : lines.join('\n')}\n`);
+    if (figures.verdict !== 'pass' || figures.cpuPercent >= MAX_CPU_PERCENT) process.exitCode = 1;
+  } finally {
+    serving.process.kill();
+    await serving.exited;
+    await cleanUp(stateDir);
+  }
+}
+
+async function measure(client: Client, pid: number, minutes: number) {
+  const { clusterId } = await succeeded(client, (await client.lab.tryIt({ nodes: 5 })).operationId);
+  const watching = followUsage(pid);
+  await delay(IDLE_MS);
+  const idle = watching.end();
+  const megabytes = (bytes: number) => Math.round(bytes / 1e6);
+  const residentMbByMinute = [megabytes(residentBytesOf(pid))];
+  const order = {
+    clusterId: clusterId ?? '',
+    text: drillOf(minutes),
+    source: 'the drill',
+    seed: 1,
+    mayStopWrites: false,
+  };
+  const started = await client.drills.run(order);
+  const drilling = followUsage(pid);
+  const weighing = setInterval(() => residentMbByMinute.push(megabytes(residentBytesOf(pid))), 60_000);
+  await ended(client, started.operationId);
+  clearInterval(weighing);
+  const used = drilling.end();
+  const { verdict, summary } = await client.drills.report(started);
+  const { html } = await client.drills.page(started);
+  const figures = {
+    machine: `${cpus().length} × ${cpus()[0]?.model}, load ${loadavg()[0]}`,
+    minutes,
+    verdict,
+    summary,
+    cpuPercent: Number(used.cpuPercent.toFixed(1)),
+    cpuPercentWithoutDrill: Number(idle.cpuPercent.toFixed(1)),
+    residentMbMost: megabytes(used.residentBytes),
+    residentMbByMinute,
+    reportKb: Math.round(html.length / 1000),
+  };
+  return { figures, html };
+}

@@ -1,0 +1,112 @@
+/** A simulated cluster with the size, timeouts and speed of a real one. */
+import { ballotMemberSlot } from '../../../cluster-node/contract/ballot.ts';
+import type { Configuration } from '../../../cluster-node/contract/configuration.ts';
+import { DEFAULT_UNDECIDED_BYTES } from '../../../cluster-node/paxos/interface.ts';
+import type { Stage } from '../../../electron/engine/drills/file/moves.ts';
+import { KEYS } from '../../../electron/engine/drills/probe/load.ts';
+import type { ClusterModel } from '../../../electron/engine/drills/simulator.ts';
+import { CORRECT } from '../controls.ts';
+import { SimulatedNode } from '../node.ts';
+import type { Mix } from '../swarm.ts';
+import { World } from '../world.ts';
+
+/** Clients, faults and conditions are looked at this often. */
+export const STEP_MS = 10;
+
+export class Cluster {
+  readonly world: World;
+  readonly nodes = new Map<number, SimulatedNode>();
+  /** The highest ballot under which a node has led. */
+  ballot = 0;
+  leaderChanges = 0;
+  readonly #model: ClusterModel;
+
+  constructor(model: ClusterModel, seed: number) {
+    this.#model = model;
+    this.world = new World(seed, mixOf(model), CORRECT);
+    for (const [at, { isDown }] of model.voters.entries()) if (!isDown) this.add(at + 1);
+  }
+
+  get configuration(): Configuration {
+    return this.world.checker.votes.configuration;
+  }
+
+  /** The members, without those that were down from the start. */
+  get members(): SimulatedNode[] {
+    return this.configuration.members.flatMap(({ memberSlot }) => this.nodes.get(memberSlot) ?? []);
+  }
+
+  get leader(): SimulatedNode | undefined {
+    const node = this.nodes.get(ballotMemberSlot(this.ballot));
+    return node?.status()?.role === 'leader' ? node : undefined;
+  }
+
+  add(member: number): SimulatedNode {
+    const node = new SimulatedNode(this.world, member);
+    this.nodes.set(member, node);
+    node.start();
+    return node;
+  }
+
+  nameOf(member: number): string {
+    const { voters } = this.#model;
+    // A real cluster never uses a number twice, so new names continue after the highest.
+    const highest = Math.max(...voters.map(({ name }) => Number(/\d+$/.exec(name)?.[0] ?? voters.length)));
+    return voters[member - 1]?.name ?? `node-${highest + member - voters.length}`;
+  }
+
+  slotOf(nodeId: string): number {
+    return this.configuration.members.find((member) => member.nodeId === nodeId)?.memberSlot ?? 0;
+  }
+
+  stage(isPaused: (member: number) => boolean): Stage {
+    const nodes = this.configuration.members.map(({ nodeId, memberSlot, role }) => ({
+      nodeId,
+      memberSlot,
+      name: this.nameOf(memberSlot),
+      standing: role,
+      hostId: nodeId,
+      alive: this.nodes.get(memberSlot)?.isUp === true && !isPaused(memberSlot),
+    }));
+    return { clusterId: 'c-00000000', nodes, leader: this.leader?.member ?? null };
+  }
+
+  advance(): void {
+    this.world.runUntil(this.world.nowMs + STEP_MS, () => false);
+    for (const node of this.nodes.values()) {
+      const status = node.status();
+      if (status?.role !== 'leader' || status.promised <= this.ballot) continue;
+      this.ballot = status.promised;
+      this.leaderChanges += 1;
+    }
+  }
+}
+
+function mixOf({ voters, heartbeatMs, electionTimeoutMs, roundTripMs, syncMs }: ClusterModel): Mix {
+  return {
+    memberCount: voters.length,
+    timing: { heartbeatMs, electionTimeoutMs },
+    delayMsMean: roundTripMs / 2,
+    syncMsMean: syncMs,
+    keys: KEYS,
+    maxBatchBytes: 1024 * 1024,
+    maxUndecidedSlots: 4096,
+    maxUndecidedBytes: DEFAULT_UNDECIDED_BYTES,
+    memorySlots: 4096,
+    hintsLinks: true,
+    tellsHealth: true,
+    changesMembers: true,
+    hasRealLog: false,
+    driftRatio: 0,
+    leaseReads: null,
+    snapshotSlots: null,
+    lockTtlMs: null,
+    pace: null,
+    // A drill brings its own clients and its own end.
+    proposeGapMs: 0,
+    readGapMs: 0,
+    maxValueBytes: 0,
+    fetchMsMean: 0,
+    safetyMs: 0,
+  };
+}

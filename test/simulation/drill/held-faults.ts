@@ -1,0 +1,154 @@
+/** A drill's faults in the simulated world. Each step of time renews their effects, so ending one needs no undoing. */
+import { endsProcess, faultName } from '../../../cluster-node/contract/fault.ts';
+import type { Action } from '../../../electron/contract/actions.ts';
+import type { DrillOutcome } from '../../../electron/contract/drills.ts';
+import type { Random } from '../../../electron/engine/checker/random.ts';
+import type { SimulatedNode } from '../node.ts';
+import { type Cluster, STEP_MS } from './cluster.ts';
+
+/** From the end of a fault until the node's new process works. */
+export const START_MS = 500;
+const EFFECT_MS = 1.5 * STEP_MS;
+const CPU_PERIOD_MS = 100;
+const NEVER_MS = 1e12;
+const LINK_STREAM = 4;
+
+type FaultAction = Extract<Action, { ttlMs: number }>;
+
+interface Held {
+  readonly action: FaultAction;
+  readonly holders: Set<number>;
+  readonly span: DrillOutcome['faults'][number];
+}
+
+export class HeldFaults {
+  readonly spans: DrillOutcome['faults'] = [];
+  readonly #cluster: Cluster;
+  readonly #random: Random;
+  readonly #startsAtMs = new Map<number, number>();
+  #held: Held[] = [];
+
+  constructor(cluster: Cluster) {
+    this.#cluster = cluster;
+    this.#random = cluster.world.stream(LINK_STREAM);
+    for (const node of cluster.nodes.values()) this.filterLinksTo(node);
+  }
+
+  get isEmpty(): boolean {
+    return this.#held.length === 0;
+  }
+
+  readonly isPaused = (member: number): boolean =>
+    this.#held.some(({ action, holders }) => action.kind === 'pause' && holders.has(member));
+
+  /** Returns the fault's title. */
+  inject(action: FaultAction): string {
+    const { nowMs } = this.#cluster.world;
+    const holders = new Set(this.#holdersOf(action));
+    const names = [...holders].map((member) => this.#cluster.nameOf(member)).join(', ');
+    const title = `${'links' in action ? `${action.links.length} links` : names} (${faultName(action.kind)})`;
+    const span = { title, fromMs: nowMs, toMs: nowMs + action.ttlMs };
+    this.#held.push({ action, holders, span });
+    this.spans.push(span);
+    return title;
+  }
+
+  healAll(): void {
+    for (const { span } of this.#held) span.toMs = Math.min(span.toMs, this.#cluster.world.nowMs);
+  }
+
+  renew(): void {
+    const { world, nodes } = this.#cluster;
+    const ended = this.#held.filter(({ span }) => span.toMs <= world.nowMs);
+    this.#held = this.#held.filter((held) => !ended.includes(held));
+    for (const node of nodes.values()) {
+      if (ended.some(({ holders, action }) => !('links' in action) && holders.has(node.member))) node.calm();
+      const own = this.#held.filter(({ holders }) => holders.has(node.member));
+      if (node.isUp) for (const held of own) this.#strike(node, held);
+      else this.#supervise(node, own);
+    }
+  }
+
+  /** Lets the link faults drop or delay what this node receives. Messages keep their order. */
+  filterLinksTo(node: SimulatedNode): void {
+    const { world } = this.#cluster;
+    const lastArrivalMs = new Map<number, number>();
+    world.receivers.set(node.member, {
+      snapshots: () => node.snapshots(),
+      receive: (from, message) => {
+        const delayMs = this.#delayOn(from, node.member);
+        if (delayMs === null) return;
+        const arrivalMs = Math.max(world.nowMs + delayMs, lastArrivalMs.get(from) ?? 0);
+        lastArrivalMs.set(from, arrivalMs);
+        world.after(arrivalMs - world.nowMs, () => node.receive(from, message));
+      },
+    });
+  }
+
+  /** null: the message is lost. */
+  #delayOn(from: number, to: number): number | null {
+    let delayMs = 0;
+    for (const { action, holders } of this.#held) {
+      if (!('links' in action) || !action.links.some((link) => link.from === from && link.to === to)) continue;
+      if (!holders.has(from) && !(action.kind === 'partition' && holders.has(to))) continue;
+      if (action.kind === 'slowLinks')
+        delayMs += Math.max(0, action.delayMs + action.jitterMs * this.#random.between(-1, 1));
+      else if (action.kind === 'partition' || this.#random.chance(action.lossRatio)) return null;
+    }
+    return delayMs;
+  }
+
+  #holdersOf(action: FaultAction): number[] {
+    if ('links' in action) return action.links.flatMap(({ from, to }) => [from, to]);
+    if (action.kind === 'powerCut') return this.#cluster.members.map(({ member }) => member);
+    return ('nodeIds' in action ? action.nodeIds : [action.nodeId]).map((nodeId) => this.#cluster.slotOf(nodeId));
+  }
+
+  #strike(node: SimulatedNode, { action, span }: Held): void {
+    const { nowMs, mix } = this.#cluster.world;
+    const heldMs = nowMs - span.fromMs;
+    switch (action.kind) {
+      case 'pause':
+        return node.pause(EFFECT_MS);
+      case 'slowDisk':
+        return node.strain.slowDisk(1 + action.delayMs / mix.syncMsMean, EFFECT_MS);
+      case 'stalledDisk':
+        return node.strain.slowDisk(NEVER_MS, EFFECT_MS);
+      case 'fullDisk':
+        return node.strain.fillDisk(EFFECT_MS);
+      case 'failingDisk':
+        return node.failNextSync(NEVER_MS);
+      case 'starvedCpu': {
+        const stillMs = CPU_PERIOD_MS * (1 - action.cpuRatio);
+        if (heldMs % CPU_PERIOD_MS < STEP_MS) node.pause(stillMs);
+        return node.strain.slowLoop(stillMs, EFFECT_MS);
+      }
+      case 'crashLoop':
+        if (heldMs % (START_MS + action.upMs) < STEP_MS) node.crashAfter(0, NEVER_MS);
+        return;
+      case 'stop':
+      case 'kill':
+      case 'powerCut':
+        return node.crashAfter(0, NEVER_MS);
+      default:
+        action satisfies { links: unknown };
+    }
+  }
+
+  /** Starts a dead node again, unless a fault keeps it down. The faults in its memory have died with it. */
+  #supervise(node: SimulatedNode, own: readonly Held[]): void {
+    const { member } = node;
+    const { world, nodes } = this.#cluster;
+    const tellPeers = (isUp: boolean) => nodes.forEach((peer) => peer !== node && peer.hintLink(member, isUp));
+    const startsAtMs = this.#startsAtMs.get(member);
+    for (const { action, holders } of own) if (!endsProcess(action.kind)) holders.delete(member);
+    if (startsAtMs === undefined) tellPeers(false);
+    if (startsAtMs === undefined || own.some(({ action }) => action.kind !== 'crashLoop'))
+      this.#startsAtMs.set(member, world.nowMs + START_MS);
+    else if (world.nowMs >= startsAtMs) {
+      this.#startsAtMs.delete(member);
+      node.start();
+      tellPeers(true);
+    }
+  }
+}

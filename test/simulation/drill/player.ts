@@ -1,0 +1,189 @@
+/** Makes a drill's moves in the simulated world. Virtual time passes only in `waitUntil`. */
+import type { ConfigurationChange } from '../../../cluster-node/contract/configuration.ts';
+import { exampleMember } from '../../../cluster-node/paxos/under-test/member-example.ts';
+import type { Action } from '../../../electron/contract/actions.ts';
+import type { AbortCondition } from '../../../electron/engine/drills/file/aborts.ts';
+import type { Drill } from '../../../electron/engine/drills/file/drill-file.ts';
+import { inWords } from '../../../electron/engine/drills/file/duration.ts';
+import {
+  type DrillEvent,
+  type Move,
+  type MoveOf,
+  NO_WRITES_MS,
+  type Stage,
+  STEP_PATIENCE_MS,
+} from '../../../electron/engine/drills/file/moves.ts';
+import { Ended } from '../../../electron/engine/drills/file/verdict.ts';
+import type { Cluster } from './cluster.ts';
+import { HeldFaults } from './held-faults.ts';
+import { Writers } from './writers.ts';
+
+/** The simulator's checker counts members in the bits of a number. */
+const MAX_MEMBER_SLOT = 30;
+const ASK_AGAIN_MS = 500;
+/** A real step takes at least a round trip over SSH. Here the time lets it take effect before the next one. */
+const ACTING_MS = 100;
+
+export class Player {
+  readonly faults: HeldFaults;
+  readonly writers: Writers;
+  readonly #cluster: Cluster;
+  #aborts: readonly AbortCondition[];
+  #ballotBefore: number;
+
+  constructor(cluster: Cluster, { aborts, budgetMs }: Drill) {
+    this.#cluster = cluster;
+    this.#aborts = aborts;
+    this.#ballotBefore = cluster.ballot;
+    this.faults = new HeldFaults(cluster);
+    this.writers = new Writers(cluster, budgetMs);
+  }
+
+  get stage(): Stage {
+    return this.#cluster.stage(this.faults.isPaused);
+  }
+
+  /** Returns false if the time ran out. Throws Ended when an abort condition is met. */
+  waitUntil(holds: () => boolean, withinMs = Number.POSITIVE_INFINITY): boolean {
+    const cluster = this.#cluster;
+    const endMs = cluster.world.nowMs + withinMs;
+    while (!holds()) {
+      if (cluster.world.nowMs >= endMs) return false;
+      this.faults.renew();
+      this.writers.advance();
+      cluster.advance();
+      const answering = cluster.members.filter(({ isUp, member }) => isUp && !this.faults.isPaused(member));
+      const nodesDown = cluster.configuration.members.length - answering.length;
+      const vitals = { ...this.writers.log.vitals, leaderChanges: cluster.leaderChanges, nodesDown };
+      const met = this.#aborts.find((condition) => condition.isMet(vitals));
+      if (met) throw new Ended('aborted', met.text);
+    }
+    return true;
+  }
+
+  /** Ends all faults. Returns true if the cluster recovers in time. */
+  recover(withinMs: number): boolean {
+    this.#aborts = [];
+    this.faults.healAll();
+    return this.waitUntil(this.#watch('healthy'), withinMs) && this.waitUntil(this.#watch('writes'), withinMs);
+  }
+
+  /** Returns what came of the move. null: the simulator cannot make it. */
+  make(move: Move): string | null {
+    const { world } = this.#cluster;
+    const beganMs = world.nowMs;
+    switch (move.kind) {
+      case 'wait':
+        this.#pass(move.ms);
+        return `waited ${inWords(move.ms)}`;
+      case 'until':
+        if (move.event === 'new lock holder') return null;
+        this.waitUntil(this.#watch(move.event));
+        return `seen after ${inWords(world.nowMs - beganMs)}`;
+      case 'heal':
+        this.faults.healAll();
+        this.#pass(ACTING_MS);
+        return 'healed';
+      case 'act':
+      case 'members':
+        this.#ballotBefore = this.#cluster.ballot;
+        return move.kind === 'act' ? this.#act(move.action) : this.#changeMembers(move);
+      case 'pauseClient':
+        return null;
+    }
+  }
+
+  #pass(ms: number): void {
+    this.waitUntil(() => false, ms);
+  }
+
+  #watch(event: Exclude<DrillEvent, 'new lock holder'>): () => boolean {
+    const cluster = this.#cluster;
+    const { log } = this.writers;
+    const sinceMs = log.elapsedMs;
+    const isLevel = this.#watchCatchUp();
+    const events = {
+      writes: () => log.hasWrittenSince(sinceMs),
+      'no writes': () => log.gapMs >= NO_WRITES_MS,
+      'new leader': () => cluster.ballot > this.#ballotBefore,
+      healthy: () => this.faults.isEmpty && cluster.members.every(({ member }) => isLevel(member)),
+    };
+    return events[event];
+  }
+
+  /** The returned function tells whether a member has decided more than any had at this call. */
+  #watchCatchUp(): (member: number) => boolean {
+    const { members, nodes } = this.#cluster;
+    const head = Math.max(...members.map(({ decidedUpTo }) => decidedUpTo));
+    return (member) => (nodes.get(member)?.status()?.decidedUpTo ?? 0) > head;
+  }
+
+  #act(action: Action): string | null {
+    const cluster = this.#cluster;
+    if ('ttlMs' in action) {
+      const title = this.faults.inject(action);
+      this.#pass(ACTING_MS);
+      return `injected for ${inWords(action.ttlMs)}: ${title}`;
+    }
+    if (action.kind === 'failover') return this.#handOver(cluster.slotOf(action.target));
+    if (action.kind !== 'nodeRestart') return null;
+    const member = cluster.slotOf(action.nodeId);
+    this.#handOverFrom(member);
+    this.#act({ kind: 'stop', clusterId: action.clusterId, nodeIds: [action.nodeId], ttlMs: ACTING_MS });
+    const isLevel = this.#watchCatchUp();
+    this.waitUntil(() => isLevel(member));
+    return `${cluster.nameOf(member)} has restarted`;
+  }
+
+  #handOver(target: number): string {
+    const cluster = this.#cluster;
+    this.#insist(
+      'the handover',
+      () => cluster.leader?.transfer(target),
+      () => cluster.leader?.member === target,
+    );
+    return `${cluster.nameOf(target)} leads`;
+  }
+
+  #handOverFrom(member: number): void {
+    const { leader, members } = this.#cluster;
+    const [heir] = members.filter((one) => one.isUp && one !== leader).sort((a, b) => b.decidedUpTo - a.decidedUpTo);
+    if (leader?.member === member && heir) this.#handOver(heir.member);
+  }
+
+  #changeMembers({ leaves, comesOn }: MoveOf<'members'>): string | null {
+    const cluster = this.#cluster;
+    const { memberSlot, ...member } = exampleMember(cluster.configuration.nextMemberSlot);
+    if (memberSlot > MAX_MEMBER_SLOT) return null;
+    if (leaves !== null) {
+      this.#handOverFrom(leaves.memberSlot);
+      this.#reconfigure({ kind: 'remove', memberSlot: leaves.memberSlot });
+    }
+    if (comesOn !== null) {
+      this.#reconfigure({ kind: 'addLearner', member });
+      this.faults.filterLinksTo(cluster.add(memberSlot));
+      const isLevel = this.#watchCatchUp();
+      this.waitUntil(() => isLevel(memberSlot));
+      this.#reconfigure({ kind: 'promote', memberSlot });
+    }
+    return `the members are ${this.stage.nodes.map(({ name }) => name).join(', ')}`;
+  }
+
+  #reconfigure(change: ConfigurationChange): void {
+    const cluster = this.#cluster;
+    const { configId } = cluster.configuration;
+    this.#insist(
+      'the change of members',
+      () => cluster.leader?.reconfigure(change),
+      () => cluster.configuration.configId > configId,
+    );
+  }
+
+  #insist(what: string, ask: () => void, isDone: () => boolean): void {
+    for (let waitedMs = 0; !isDone(); waitedMs += ASK_AGAIN_MS) {
+      if (waitedMs > STEP_PATIENCE_MS) throw new Ended('notInjected', `no leader carried out ${what}`);
+      ask();
+      this.waitUntil(isDone, ASK_AGAIN_MS);
+    }
+  }
+}

@@ -1,0 +1,72 @@
+import { expect, it } from 'vitest';
+import { parseDrill } from '../../../electron/engine/drills/file/drill-file.ts';
+import { shippedDrills } from '../../../electron/engine/drills/file/library.ts';
+import { type ClusterModel, defaultModel } from '../../../electron/engine/drills/simulator.ts';
+import { simulateDrill } from './simulate-drill.ts';
+
+function simulate(steps: readonly string[], { rest = '', seed = 1, model = {} as Partial<ClusterModel> } = {}) {
+  const text = `name: mine\nsteps: [${steps.map((step) => `{${step}}`).join(', ')}]\n${rest}`;
+  return simulateDrill({ text, seed, model: { ...defaultModel(3), ...model } });
+}
+
+it.each(shippedDrills.map((text) => [parseDrill(text, 'shipped').name, text]))('predicts %s', (name, text) => {
+  const { verdict, summary, limits } = simulateDrill({ text, seed: 1, model: defaultModel(5) });
+  const isWhole = name !== 'paused-lock-holder';
+  expect(verdict, summary).toBe(isWhole ? 'pass' : 'unknown');
+  expect(limits.join().includes('Not simulated: step "1. pause client')).toBe(!isWhole);
+});
+
+it('gives the same prediction for the same seed', () => {
+  const run = (seed: number) => simulate(['kill: any, for: 1 to 2 s', 'until: healthy'], { seed });
+  expect(run(7)).toEqual(run(7));
+  expect(run(7).faults).not.toEqual(run(8).faults);
+});
+
+it.each([
+  'cut: all',
+  'lossy links: all, loss: 99 %',
+  'stalled disk: majority',
+  'full disk: majority',
+  'failing disk: majority',
+  'stop: majority',
+  'kill: majority',
+  'power cut: all',
+])('"%s" stops writes until it ends', (fault) => {
+  const { verdict, figures } = simulate([`${fault}, for: 3 s`, 'until: healthy']);
+  expect(verdict).toBe('pass');
+  expect(figures.writeGapMs).toBeGreaterThan(2800);
+  expect(figures.writeGapMs).toBeLessThan(6000);
+});
+
+it.each(['slow links: all, delay: 40 ms', 'slow disk: all, delay: 100 ms', 'starved cpu: all, cpu: 10 %'])(
+  '"%s" slows calls down',
+  (fault) => {
+    const rest = 'expect: {p99 latency: 50 ms}';
+    expect(simulate(['wait: 2 s'], { rest }).verdict).toBe('pass');
+    expect(simulate([`${fault}, for: 2 s`, 'wait: 2 s'], { rest }).summary).toMatch(/^Failed: p99 latency/);
+  },
+);
+
+it("follows the cluster's election timeout", () => {
+  const gapMs = (electionTimeoutMs: number) =>
+    simulate(['pause: leader, for: 20 s', 'until: writes'], { model: { electionTimeoutMs } }).figures.writeGapMs;
+  expect(gapMs(300)).toBeLessThan(1000);
+  expect(gapMs(3000)).toBeGreaterThan(2900);
+});
+
+it('changes members', () => {
+  const { steps } = simulate(['add: spare', 'remove: leader', 'replace: node-4']);
+  expect(steps.at(-1)?.outcome).toBe('the members are node-2, node-3, node-5');
+});
+
+it.each([
+  ['abort: {nodes down: 1}', 'more than 1 of the nodes did not answer'],
+  ['abort: {errors: 20 %}', 'more than 20 % of the last 100 calls failed'],
+  ['abort: {leader changes: 0}', 'leader changes exceeded 0'],
+  ['abort: {write gap: 2 s}', 'nothing was written for 2 s'],
+  ['budget: 3 s', 'the steps took longer than the budget of 3 s'],
+])('%s', (rest, why) => {
+  const steps = ['kill: leader, for: 60 s', 'until: writes', 'kill: all, for: 60 s', 'until: writes'];
+  expect(simulate(steps, { rest }).summary).toBe(`Aborted: ${why}.`);
+  expect(simulate(['wait: 2 s'], { rest }).verdict).toBe('pass');
+});

@@ -1,0 +1,101 @@
+/** Runs a drill's file on the real Paxos core in virtual time, and judges it like a real run. */
+import type { Prediction } from '../../../electron/contract/drills.ts';
+import { type Drill, parseDrill } from '../../../electron/engine/drills/file/drill-file.ts';
+import { inWords } from '../../../electron/engine/drills/file/duration.ts';
+import { Moves, RECOVERY_MS, STEP_PATIENCE_MS } from '../../../electron/engine/drills/file/moves.ts';
+import { Ended, verdictOf } from '../../../electron/engine/drills/file/verdict.ts';
+import type { ClusterModel, SimulatorRequest } from '../../../electron/engine/drills/simulator.ts';
+import { checkHistory } from '../history.ts';
+import { Violation } from '../violation.ts';
+import { Cluster } from './cluster.ts';
+import { START_MS } from './held-faults.ts';
+import { Player } from './player.ts';
+
+const NOT_SIMULATED = 'not simulated';
+const SETTLING_TIMEOUTS = 5;
+
+export function simulateDrill({ text, seed, model }: SimulatorRequest): Prediction {
+  const drill = parseDrill(text, 'the drill');
+  const cluster = settledCluster(model, seed);
+  const player = new Player(cluster, drill);
+  const { log } = player.writers;
+  const steps: Prediction['steps'] = [];
+  const measured = () => ({ ...log.figures(), leaderChanges: cluster.leaderChanges });
+  const course = () => ({
+    steps,
+    faults: player.faults.spans.map(({ title, fromMs, toMs }) => ({
+      title,
+      fromMs: fromMs - log.startedAtMs,
+      toMs: toMs - log.startedAtMs,
+    })),
+    limits: limitsOf(model, steps),
+  });
+  try {
+    const ended = playSteps(player, { drill, seed }, steps);
+    const unhealed = player.recover(RECOVERY_MS) ? [] : ['The simulated cluster did not recover.'];
+    checkHistory(cluster.world.history);
+    // The world's checker throws as soon as a chosen value is lost, and `checkHistory` unless the calls are linearizable.
+    const figures = { ...measured(), lostWrites: 0, linearizable: true };
+    return { ...verdictOf(drill.expect, { figures, ended, unhealed }), ...course(), figures };
+  } catch (error) {
+    if (!(error instanceof Violation)) throw error;
+    return { verdict: 'fail', summary: `Failed: ${error.message}`, expectations: [], ...course(), figures: measured() };
+  }
+}
+
+/** The same node leads as in the real cluster, so that a seed draws the same targets. */
+function settledCluster(model: ClusterModel, seed: number): Cluster {
+  const cluster = new Cluster(model, seed);
+  const settle = () => {
+    const endMs = cluster.world.nowMs + SETTLING_TIMEOUTS * model.electionTimeoutMs;
+    while (cluster.world.nowMs < endMs) cluster.advance();
+  };
+  const wanted = model.voters.findIndex(({ leads }) => leads) + 1;
+  settle();
+  if (wanted > 0 && cluster.leader?.member !== wanted) cluster.leader?.transfer(wanted);
+  settle();
+  cluster.leaderChanges = 0;
+  return cluster;
+}
+
+/** Adds each step to `done`. Returns null if all were played. */
+function playSteps(
+  player: Player,
+  { drill, seed }: { drill: Drill; seed: number },
+  done: Prediction['steps'],
+): Ended | null {
+  const { log } = player.writers;
+  const moves = new Moves(drill.steps, seed);
+  try {
+    player.make({ kind: 'until', event: 'writes' });
+    for (const step of drill.steps) {
+      const startedAtMs = log.elapsedMs;
+      player.waitUntil(() => typeof moves.of(step, player.stage) !== 'string', STEP_PATIENCE_MS);
+      const move = moves.of(step, player.stage);
+      if (typeof move === 'string') return new Ended('notInjected', `step ${done.length + 1}: ${move}`);
+      const outcome = player.make(move) ?? NOT_SIMULATED;
+      done.push({ step: step.name, startedAtMs, endedAtMs: log.elapsedMs, outcome });
+    }
+  } catch (error) {
+    if (error instanceof Ended) return error;
+    throw error;
+  }
+  const isWhole = done.every(({ outcome }) => outcome !== NOT_SIMULATED);
+  return isWhole ? null : new Ended('unknown', 'the simulator cannot do all steps');
+}
+
+function limitsOf(model: ClusterModel, steps: Prediction['steps']): string[] {
+  const { voters, electionTimeoutMs, roundTripMs, syncMs, leftOut } = model;
+  const skipped = steps.filter(({ outcome }) => outcome === NOT_SIMULATED).map(({ step }) => `step "${step}"`);
+  const lacking = [
+    ...skipped,
+    ...leftOut,
+    'other clients',
+    'busy hosts',
+    'the time for SSH, installing and copying data',
+  ];
+  return [
+    `The simulator assumes: voters ${voters.length}, election timeout ${inWords(electionTimeoutMs)}, round trip ${inWords(roundTripMs)}, sync ${inWords(syncMs)}, start of a node ${inWords(START_MS)}.`,
+    `Not simulated: ${lacking.join('; ')}.`,
+  ];
+}

@@ -1,0 +1,58 @@
+/** The writers of a drill's probe, in the simulated world. A swap is a read followed by a write. */
+import type { Random } from '../../../electron/engine/checker/random.ts';
+import { CALL_TIMEOUT_MS, KEYS, thinkMs, WRITER_CALLS, WRITERS } from '../../../electron/engine/drills/probe/load.ts';
+import { ProbeLog } from '../../../electron/engine/drills/probe/probe-log.ts';
+import type { ClientOperation } from '../clients.ts';
+import type { Cluster } from './cluster.ts';
+
+const WRITER_STREAM = 3;
+
+export class Writers {
+  readonly log: ProbeLog;
+  readonly #cluster: Cluster;
+  /** Each yields when it waits for the next step of time. */
+  readonly #writers: readonly Generator<void>[];
+
+  constructor(cluster: Cluster, budgetMs: number) {
+    this.#cluster = cluster;
+    this.log = new ProbeLog(() => cluster.world.nowMs);
+    const random = cluster.world.stream(WRITER_STREAM);
+    this.#writers = Array.from({ length: WRITERS }, (_, at) => this.#work(at + 1, budgetMs, random.fork()));
+  }
+
+  advance(): void {
+    for (const writer of this.#writers) writer.next();
+  }
+
+  *#work(firstTurn: number, budgetMs: number, random: Random): Generator<void> {
+    const { world } = this.#cluster;
+    for (let turn = firstTurn; ; ) {
+      const kind = random.pick(WRITER_CALLS);
+      const key = random.integer(1, KEYS);
+      const isDone =
+        (yield* this.#call(turn, key, kind === 'put')) && (kind !== 'cas' || (yield* this.#call(turn, key, true)));
+      if (!isDone) turn += 1;
+      const nextAtMs = world.nowMs + thinkMs(budgetMs, random);
+      while (world.nowMs < nextAtMs) yield;
+    }
+  }
+
+  /** Returns true if the call was answered. */
+  *#call(turn: number, key: number, isWrite: boolean): Generator<void, boolean> {
+    const { world, members } = this.#cluster;
+    const node = members[turn % members.length];
+    if (!node?.isUp) {
+      this.log.failed({ kind: 'notSent', message: 'cannot connect' });
+      return false;
+    }
+    if (isWrite) node.write(key, 0);
+    else node.read(key);
+    const call = world.history.at(-1) as ClientOperation;
+    while (call.returned === null && !call.isRefused && node.isUp && world.nowMs < call.calledAtMs + CALL_TIMEOUT_MS)
+      yield;
+    if (call.returned) this.log.answered({ calledAt: call.calledAtMs, returnedAt: call.returned.atMs, isWrite });
+    else if (call.isRefused) this.log.failed({ kind: 'unavailable', message: 'no leader' });
+    else this.log.failed({ kind: 'timeout', message: 'no answer' });
+    return call.returned !== null;
+  }
+}
