@@ -25,6 +25,8 @@ async function main(argv: readonly string[]): Promise<number> {
       return (await import('./supervisor/supervise.ts')).runSupervisor(rest);
     case 'pause':
       return (await import('./supervisor/pause-holder.ts')).holdPause(rest);
+    case 'password-thread':
+      return (await import('./runtime/clients/password-thread.ts')).servePasswords();
     case 'inspect':
       return inspect(rest);
     case 'version':

@@ -137,6 +137,7 @@ export class SynodNode {
       logDisk: this.#logDisk,
       submit,
       onDigest: (from, digest) => this.#state.onPeerDigest(from, digest),
+      needsCurrentRelease: () => this.#state.machine.admin.isUsed,
       serveSnapshot: (from, socket) => snapshots.serve(from, socket),
     });
     this.#state = new StateKeeper(recovered.machine, {
@@ -174,6 +175,7 @@ export class SynodNode {
       loop: this.#loop,
       logDisk: this.#logDisk,
       memory: this.#memory,
+      links: this.#links,
       handover: this.#handover,
     });
     const progressMs = config.watchProgressMs ?? defaultClientBounds.progressMs;

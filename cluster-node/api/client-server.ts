@@ -8,10 +8,13 @@ import tls from 'node:tls';
 import { DEFAULT_WATCH_PROGRESS_MS } from '../contract/cluster-settings.ts';
 import { etcdErrors } from '../machine/errors.ts';
 import { Newcomers } from '../net/newcomers.ts';
+import { alarmMethods } from './alarm-service.ts';
 import { authMethods } from './auth-service.ts';
 import { ByteBudget } from './byte-budget.ts';
+import { callersOn } from './caller.ts';
 import { clusterMethods } from './cluster-service.ts';
 import { type GrpcLimits, serveGrpc } from './grpc-server.ts';
+import { guarded } from './guard.ts';
 import { Http2Connection } from './http2/connection.ts';
 import type { RequestHeaders } from './http2/header-decoder.ts';
 import { readPreface } from './http2/preface.ts';
@@ -23,6 +26,7 @@ import type { NodePort } from './port.ts';
 import { keepAliveMethods, leaseMethods } from './lease-service.ts';
 import { lockMethods } from './lock-service.ts';
 import { snapshotMethods } from './snapshot-service.ts';
+import { Tokens } from './tokens.ts';
 import { TalkTime, Turns } from './turns.ts';
 import { watchMethods } from './watch-service.ts';
 
@@ -84,16 +88,21 @@ export function createClientServer(
 ): ClientServer {
   const openConversations = new OpenConversations();
   const hasLeader = () => port.status().believedLeader !== 0;
-  const service = {
+  const tokens = new Tokens(port, Date.now);
+  const methods = guarded(port, {
     methods: new Map([
       ...kvMethods(port),
       ...leaseMethods(port),
       ...maintenanceMethods(port),
       ...clusterMethods(port, tlsTexts ? 'https' : 'http'),
-      ...authMethods(),
+      ...alarmMethods(port),
+      ...authMethods(port, tokens),
     ]),
     streams: new Map(snapshotMethods(port)),
     conversations: new Map([...watchMethods(port, bounds.progressMs), ...keepAliveMethods(port), ...lockMethods(port)]),
+  });
+  const service = {
+    ...methods,
     openConversations,
     limits,
     refuse: (headers: RequestHeaders) => (needsLeader(headers) && !hasLeader() ? etcdErrors.noLeader : null),
@@ -107,14 +116,15 @@ export function createClientServer(
     const own = new ByteBudget(bounds.keptBytesOfOne, budget);
     return { budget: own, lasting: new ByteBudget(bounds.keptBytesOfOne * LASTING_SHARE, own, lasting) };
   };
+  const partsOf = (socket: Socket) => ({ ...budgetsOfOne(), callerOf: callersOn(socket, { port, tokens }) });
   const plain = new PlainEndpoint({
     metrics: () => port.metrics(),
     hasLeader,
-    gatewayFor: () => ({ service, ...budgetsOfOne() }),
+    gatewayFor: (socket) => ({ service, ...partsOf(socket) }),
     onRequest: (socket) => newcomers.admit(socket),
   });
   const onHttp2 = (socket: Socket): void => {
-    const own = budgetsOfOne();
+    const own = partsOf(socket);
     const ownService = { ...service, ...own, turns: new Turns(turnsOfClients) };
     const connection = new Http2Connection(socket, {
       onReady: () => newcomers.admit(socket),

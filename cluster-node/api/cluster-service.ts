@@ -27,16 +27,6 @@ export function clusterMethods(port: NodePort, clientScheme: 'http' | 'https'): 
       unary({ request: pb.StatusRequest, response: pb.StatusResponse }, () => statusOf(port, headers)),
     ],
     [
-      '/etcdserverpb.Maintenance/Alarm',
-      unary({ request: pb.AlarmRequest, response: pb.AlarmResponse }, ({ action, memberID, alarm }) => {
-        if (action !== pb.AlarmRequest_AlarmAction.GET)
-          throw new GrpcError(grpcCode.unimplemented, 'alarms are raised and ended by the nodes themselves');
-        const isAskedFor = (raised: pb.AlarmMember) =>
-          (memberID === 0n || memberID === raised.memberID) && (alarm === pb.AlarmType.NONE || alarm === raised.alarm);
-        return { header: headers.now(), alarms: alarmsOf(port).filter(isAskedFor) };
-      }),
-    ],
-    [
       '/grpc.health.v1.Health/Check',
       unary({ request: HealthCheckRequest, response: HealthCheckResponse }, ({ service }) => {
         if (service !== '' && service !== 'etcdserverpb.Health')
@@ -57,17 +47,6 @@ function etcdMember(member: NodePort['members'][number], clientScheme: 'http' | 
     clientURLs: [`${clientScheme}://${host}:${member.clientPort}`],
     isLearner: member.role === 'learner',
   };
-}
-
-/** Raised and ended by the nodes themselves, so the same may be asked again. */
-function alarmsOf(port: NodePort): pb.AlarmMember[] {
-  return port.troubles().flatMap(({ nodeId, noSpace, corrupt }) => {
-    const memberID = memberIdOf(nodeId);
-    return [
-      ...(noSpace ? [{ memberID, alarm: pb.AlarmType.NOSPACE }] : []),
-      ...(corrupt ? [{ memberID, alarm: pb.AlarmType.CORRUPT }] : []),
-    ];
-  });
 }
 
 /** etcd's Raft figures in our terms: term = ballot (unique, growing), index = decided slot, applied index = applied slot. */

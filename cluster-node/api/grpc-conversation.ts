@@ -1,6 +1,7 @@
 /** A gRPC call in which both sides send as many messages as they like, for as long as they like. */
 import { grpcCode } from '../machine/errors.ts';
 import type { ByteAccount } from './byte-budget.ts';
+import type { Caller } from './caller.ts';
 import { FrameReader, frame, GrpcError } from './grpc-frame.ts';
 import type { AnswerEnds } from './grpc-stream.ts';
 import type { Http2Stream, StreamListener } from './http2/stream.ts';
@@ -19,6 +20,7 @@ export interface Conversation {
 
 /** The service's side of one call. */
 export interface Speaker {
+  readonly caller: Caller;
   /** False once the call is over, or its end is on the way. */
   readonly isOpen: boolean;
   /** What the client has not taken yet costs so much. */
@@ -39,6 +41,7 @@ export type ConversationMethod = (speaker: Speaker) => Conversation;
 
 export interface ConversationParts {
   readonly method: ConversationMethod;
+  readonly caller: Caller;
   readonly ends: AnswerEnds;
   readonly room: ByteAccount;
   readonly lastingRoom: ByteAccount;
@@ -84,6 +87,10 @@ export class ConversationCall implements StreamListener, Speaker, Talker {
     this.lastingRoom = parts.lastingRoom;
     this.#reader = new FrameReader(parts.maxMessageBytes);
     this.#conversation = parts.method(this);
+  }
+
+  get caller(): Caller {
+    return this.#parts.caller;
   }
 
   get isOpen(): boolean {

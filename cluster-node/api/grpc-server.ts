@@ -5,6 +5,7 @@
  */
 import { type EtcdError, etcdErrors, grpcCode } from '../machine/errors.ts';
 import { ByteAccount, type ByteBudget } from './byte-budget.ts';
+import type { Caller, CallerOf } from './caller.ts';
 import { ConversationCall, type ConversationMethod, noRoom } from './grpc-conversation.ts';
 import {
   encodeGrpcMessage,
@@ -23,6 +24,7 @@ import type { OpenConversations } from './open-conversations.ts';
 import type { Turns } from './turns.ts';
 
 export interface Call {
+  readonly caller: Caller;
   /** Milliseconds left for this call at its start, the caller's deadline bounded by the server's. */
   readonly timeoutMs: number;
   /**
@@ -50,6 +52,7 @@ export interface GrpcService {
   /** Turns of this client's calls. */
   readonly turns: Turns;
   readonly limits: GrpcLimits;
+  readonly callerOf: CallerOf;
   /** Says why a call with these headers is not even looked at, or null. */
   readonly refuse: (headers: RequestHeaders) => EtcdError | null;
   /** Pays for what is kept for a stream until it is closed. */
@@ -98,23 +101,24 @@ export function serveGrpc(stream: Http2Stream, headers: RequestHeaders, service:
   const hasRoom = conversing ? !room.isScarce && room.take(CONVERSATION_BYTES) : room.take(STREAM_BYTES);
   if (!hasRoom) return endWithError(stream, conversing ? noRoom() : tooManyRequests());
   const { maxMessageBytes } = service.limits;
+  const caller = service.callerOf(headers);
   if (conversing) {
     const lastingRoom = new ByteAccount(service.lasting);
     const onClose = () => service.openConversations.delete(call);
     const parts = { method: conversing, ends: answerEnds, room, lastingRoom, maxMessageBytes, onClose };
-    const call = new ConversationCall(stream, { ...parts, turns: service.turns });
+    const call = new ConversationCall(stream, { ...parts, caller, turns: service.turns });
     service.openConversations.add(call, headers);
     return stream.listen(call);
   }
   if (streaming) {
-    const parts = { method: streaming, ends: answerEnds, room, maxMessageBytes: SMALL_REQUEST_BYTES };
+    const parts = { method: streaming, caller, ends: answerEnds, room, maxMessageBytes: SMALL_REQUEST_BYTES };
     return stream.listen(new StreamingCall(stream, parts));
   }
   const timeoutMs = Math.min(
     parseGrpcTimeout(headers.get('grpc-timeout')) ?? Infinity,
     longestMsOf(path, service.limits),
   );
-  if (method) stream.listen(new UnaryCall(stream, { method, room, timeoutMs, maxMessageBytes }));
+  if (method) stream.listen(new UnaryCall(stream, { method, caller, room, timeoutMs, maxMessageBytes }));
 }
 
 const answerEnds: AnswerEnds = {
@@ -137,7 +141,7 @@ class UnaryCall implements StreamListener {
 
   constructor(
     stream: Http2Stream,
-    call: Pick<Call, 'timeoutMs'> & {
+    call: Pick<Call, 'caller' | 'timeoutMs'> & {
       readonly method: UnaryMethod;
       readonly room: ByteAccount;
       readonly maxMessageBytes: number;
@@ -145,7 +149,7 @@ class UnaryCall implements StreamListener {
   ) {
     this.#stream = stream;
     this.#method = call.method;
-    this.#call = { timeoutMs: call.timeoutMs, keepAnswer: (bytes) => this.#keepAnswer(bytes) };
+    this.#call = { caller: call.caller, timeoutMs: call.timeoutMs, keepAnswer: (bytes) => this.#keepAnswer(bytes) };
     this.#room = call.room;
     this.#reader = new FrameReader(call.maxMessageBytes);
   }

@@ -3,6 +3,7 @@
  * of the source while an earlier answer waits, no two in one turn of the event loop, and never so fast that other calls would wait long.
  */
 import type { ByteAccount } from './byte-budget.ts';
+import type { Caller } from './caller.ts';
 import { FrameReader, frame, GrpcError } from './grpc-frame.ts';
 import { grpcCode } from '../machine/errors.ts';
 import type { Http2Stream, StreamListener } from './http2/stream.ts';
@@ -14,7 +15,7 @@ export interface AnswerSource {
 }
 
 /** Throws or rejects with GrpcError. */
-export type StreamingMethod = (request: Uint8Array) => Promise<AnswerSource>;
+export type StreamingMethod = (request: Uint8Array, caller: Caller) => Promise<AnswerSource>;
 
 /** How an answer is begun and ended. */
 export interface AnswerEnds {
@@ -25,6 +26,7 @@ export interface AnswerEnds {
 
 export interface StreamingParts {
   readonly method: StreamingMethod;
+  readonly caller: Caller;
   readonly ends: AnswerEnds;
   readonly room: ByteAccount;
   /** Largest request message. */
@@ -63,10 +65,10 @@ export class StreamingCall implements StreamListener {
   }
 
   onEnd(): void {
-    const { method, ends } = this.#parts;
+    const { method, caller, ends } = this.#parts;
     if (this.#request === null || this.#reader.unreadBytes > 0)
       return ends.fail(this.#stream, new GrpcError(grpcCode.internal, 'the request ended before its message'));
-    method(this.#request).then(
+    method(this.#request, caller).then(
       (source) => {
         if (!this.#stream.isOpen) return source.close();
         this.#source = source;

@@ -3,7 +3,7 @@
  * was acknowledged before them, unless the caller settles for this node's own state (`serializable`).
  */
 import * as pb from '../contract/etcd/rpc.ts';
-import { checkOperation, checkRange, MAX_REQUEST_BYTES } from '../machine/check.ts';
+import { checkOperation, checkRange, checkTxn, MAX_REQUEST_BYTES } from '../machine/check.ts';
 import type { Operation } from '../machine/command.ts';
 import { etcdErrors } from '../machine/errors.ts';
 import type { OperationResult } from '../machine/machine.ts';
@@ -28,7 +28,7 @@ export function kvMethods(port: NodePort): [string, UnaryMethod][] {
     const error = checkOperation(operation);
     if (error) fail(error);
     const startedMs = performance.now();
-    return port.propose(operation, call.timeoutMs).then((result) => {
+    return port.propose(operation, call.timeoutMs, call.caller.user()).then((result) => {
       port.observe('write', performance.now() - startedMs);
       const response = responseIn(result);
       // It has happened, so it must not look refused.
@@ -51,6 +51,7 @@ export function kvMethods(port: NodePort): [string, UnaryMethod][] {
     const error = checkRange(request);
     if (error) fail(error);
     return read({ serializable: request.serializable, timeoutMs: call.timeoutMs }, () => {
+      call.caller.require((rights) => rights.mayRead(request));
       const result = port.machine.range(request, admitting(call));
       return result.kind === 'error' ? fail(result.error) : headers.complete(result.response);
     });
@@ -59,9 +60,11 @@ export function kvMethods(port: NodePort): [string, UnaryMethod][] {
   const txn = (request: pb.TxnRequest, call: ChangeCall) => {
     if (!isReadOnly(request)) return change({ kind: 'txn', request }, call, responseOf('txn'));
     const options = { serializable: isSerializable(request), timeoutMs: call.timeoutMs };
-    return read(options, () =>
-      headers.complete(responseOf('txn')(port.machine.readTransaction(request, admitting(call)))),
-    );
+    return read(options, () => {
+      const denial = call.caller.denial((rights) => rights.mayTransact(request));
+      if (denial) fail(checkTxn(request) ?? denial);
+      return headers.complete(responseOf('txn')(port.machine.readTransaction(request, admitting(call))));
+    });
   };
 
   return [

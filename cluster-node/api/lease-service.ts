@@ -23,10 +23,10 @@ const NO_LEASE_SECONDS = -1n;
 export function leaseMethods(port: NodePort): [string, UnaryMethod][] {
   const headers = new Headers(port);
 
-  async function change(operation: Operation, { timeoutMs }: Call): Promise<OperationResult> {
+  async function change(operation: Operation, { timeoutMs, caller }: Call): Promise<OperationResult> {
     const error = checkOperation(operation);
     if (error) fail(error);
-    const result = await port.propose(operation, timeoutMs).catch(explain);
+    const result = await port.propose(operation, timeoutMs, caller.user()).catch(explain);
     return result.kind === 'error' ? fail(result.error) : result;
   }
 
@@ -50,6 +50,7 @@ export function leaseMethods(port: NodePort): [string, UnaryMethod][] {
   ): Promise<pb.LeaseTimeToLiveResponse> => {
     await port.readBarrier(call.timeoutMs).catch(explain);
     const { leases } = port.machine;
+    call.caller.require((rights) => !keys || rights.mayReadLease(ID));
     const lease = leases.get(ID);
     const header = headers.now();
     if (lease === undefined) return { header, ID, TTL: NO_LEASE_SECONDS, grantedTTL: 0n, keys: [] };
@@ -62,6 +63,7 @@ export function leaseMethods(port: NodePort): [string, UnaryMethod][] {
   const list = async (call: Call): Promise<pb.LeaseLeasesResponse> => {
     await port.readBarrier(call.timeoutMs).catch(explain);
     const { leases } = port.machine;
+    call.caller.require((rights) => [...leases.all()].every(({ id }) => rights.mayReadLease(id)));
     if (!call.keepAnswer(leases.size * 16)) throw tooManyRequests();
     return { header: headers.now(), leases: Array.from(leases.all(), ({ id }) => ({ ID: id })) };
   };
@@ -118,6 +120,7 @@ class KeepAliveStream implements Conversation {
   onMessage(bytes: Uint8Array): void {
     const { speaker, renewals } = this.#parts;
     const { ID } = pb.LeaseKeepAliveRequest.decode(bytes);
+    speaker.caller.require((rights) => rights.mayWriteLease(ID));
     if (!speaker.room.take(RENEWAL_BYTES)) throw noRoom();
     this.#underWay += 1;
     const askedAtMs = performance.now();

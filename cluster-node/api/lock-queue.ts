@@ -7,6 +7,7 @@ import type { KeyValue } from '../contract/etcd/kv.ts';
 import * as pb from '../contract/etcd/rpc.ts';
 import type { KeyRange } from '../machine/store.ts';
 import type { Watcher } from '../machine/watches.ts';
+import type { Caller } from './caller.ts';
 import { explain, fail } from './calls.ts';
 import type { NodePort } from './port.ts';
 
@@ -20,11 +21,15 @@ export interface Place {
   readonly lease: bigint;
 }
 
+/** Acts for one call, with its caller's permissions. */
 export class LockQueue {
   readonly #port: NodePort;
+  readonly #user: string | undefined;
 
-  constructor(port: NodePort) {
+  /** Throws GrpcError for an invalid token. */
+  constructor(port: NodePort, caller: Caller) {
     this.#port = port;
+    this.#user = caller.user();
   }
 
   /** Resolves once the place is the first. Aborted, it is given up. Throws GrpcError. */
@@ -86,7 +91,7 @@ export class LockQueue {
   }
 
   async txn(request: pb.TxnRequest): Promise<pb.TxnResponse> {
-    const result = await this.#port.propose({ kind: 'txn', request }, PROPOSAL_MS).catch(explain);
+    const result = await this.#port.propose({ kind: 'txn', request }, PROPOSAL_MS, this.#user).catch(explain);
     if (result.kind === 'error') fail(result.error);
     if (result.kind !== 'txn') throw new Error(`a transaction was answered with the result of a ${result.kind}`);
     return result.response;
@@ -95,7 +100,7 @@ export class LockQueue {
   async #grant(): Promise<bigint> {
     const ID = BigInt.asUintN(63, randomBytes(8).readBigUInt64BE());
     const request = { ID, TTL: OWN_LEASE_SECONDS };
-    const result = await this.#port.propose({ kind: 'leaseGrant', request }, PROPOSAL_MS).catch(explain);
+    const result = await this.#port.propose({ kind: 'leaseGrant', request }, PROPOSAL_MS, this.#user).catch(explain);
     if (result.kind === 'error') fail(result.error);
     return ID;
   }
@@ -113,7 +118,11 @@ export class LockQueue {
   }
 
   #range(request: Partial<pb.RangeRequest>): readonly KeyValue[] {
-    const result = this.#port.machine.range(pb.RangeRequest.fromPartial(request));
+    const { machine } = this.#port;
+    const whole = pb.RangeRequest.fromPartial(request);
+    const denial = machine.admin.denial(this.#user ?? '', (rights) => rights.mayRead(whole));
+    if (denial) fail(denial);
+    const result = machine.range(whole);
     return result.kind === 'error' ? fail(result.error) : result.response.kvs;
   }
 

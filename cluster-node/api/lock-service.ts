@@ -5,6 +5,7 @@ import type { KeyValue } from '../contract/etcd/kv.ts';
 import * as lock from '../contract/etcd/lock.ts';
 import * as pb from '../contract/etcd/rpc.ts';
 import { grpcCode } from '../machine/errors.ts';
+import type { Caller } from './caller.ts';
 import { fail, Headers } from './calls.ts';
 import type { Conversation, ConversationMethod, Speaker } from './grpc-conversation.ts';
 import { createdAt, LockQueue } from './lock-queue.ts';
@@ -13,37 +14,43 @@ import type { NodePort } from './port.ts';
 
 const NOTHING = new Uint8Array(0);
 
+type QueueOf = (caller: Caller) => LockQueue;
+
 export function lockMethods(port: NodePort): [string, ConversationMethod][] {
   const headers = new Headers(port);
-  const queue = new LockQueue(port);
+  const queueOf: QueueOf = (caller) => new LockQueue(port, caller);
   return [
     [
       '/v3lockpb.Lock/Lock',
-      patient({ request: lock.LockRequest, response: lock.LockResponse }, async ({ name, lease }, signal) => {
-        const { key } = await queue.enter({ name, lease, value: NOTHING }, signal);
+      patient({ request: lock.LockRequest, response: lock.LockResponse }, async ({ name, lease }, caller, signal) => {
+        const { key } = await queueOf(caller).enter({ name, lease, value: NOTHING }, signal);
         return { header: headers.now(), key };
       }),
     ],
     [
       '/v3lockpb.Lock/Unlock',
-      patient({ request: lock.UnlockRequest, response: lock.UnlockResponse }, async ({ key }) => {
+      patient({ request: lock.UnlockRequest, response: lock.UnlockResponse }, async ({ key }, caller) => {
         const value = pb.DeleteRangeRequest.fromPartial({ key });
-        await queue.txn({ compare: [], success: [{ request: { $case: 'requestDeleteRange', value } }], failure: [] });
+        await queueOf(caller).txn({
+          compare: [],
+          success: [{ request: { $case: 'requestDeleteRange', value } }],
+          failure: [],
+        });
         return { header: headers.now() };
       }),
     ],
-    ...electionMethods(headers, queue),
+    ...electionMethods(headers, queueOf),
   ];
 }
 
-function electionMethods(headers: Headers, queue: LockQueue): [string, ConversationMethod][] {
+function electionMethods(headers: Headers, queueOf: QueueOf): [string, ConversationMethod][] {
   return [
     [
       '/v3electionpb.Election/Campaign',
       patient(
         { request: election.CampaignRequest, response: election.CampaignResponse },
-        async ({ name, lease, value }, signal) => {
-          const place = await queue.enter({ name, lease, value }, signal);
+        async ({ name, lease, value }, caller, signal) => {
+          const place = await queueOf(caller).enter({ name, lease, value }, signal);
           const leader = { name, key: place.key, rev: place.createRevision, lease: place.lease };
           return { header: headers.now(), leader };
         },
@@ -51,38 +58,41 @@ function electionMethods(headers: Headers, queue: LockQueue): [string, Conversat
     ],
     [
       '/v3electionpb.Election/Proclaim',
-      patient({ request: election.ProclaimRequest, response: election.ProclaimResponse }, async ({ leader, value }) => {
-        const { key, rev, lease } =
-          leader ?? fail({ code: grpcCode.invalidArgument, message: '"leader" field must be provided' });
-        const put = pb.PutRequest.fromPartial({ key, value, lease });
-        const { succeeded } = await queue.txn({
-          compare: [createdAt(key, rev)],
-          success: [{ request: { $case: 'requestPut', value: put } }],
-          failure: [],
-        });
-        return succeeded
-          ? { header: headers.now() }
-          : fail({ code: grpcCode.unknown, message: 'election: not leader' });
-      }),
+      patient(
+        { request: election.ProclaimRequest, response: election.ProclaimResponse },
+        async ({ leader, value }, caller) => {
+          const { key, rev, lease } =
+            leader ?? fail({ code: grpcCode.invalidArgument, message: '"leader" field must be provided' });
+          const put = pb.PutRequest.fromPartial({ key, value, lease });
+          const { succeeded } = await queueOf(caller).txn({
+            compare: [createdAt(key, rev)],
+            success: [{ request: { $case: 'requestPut', value: put } }],
+            failure: [],
+          });
+          return succeeded
+            ? { header: headers.now() }
+            : fail({ code: grpcCode.unknown, message: 'election: not leader' });
+        },
+      ),
     ],
     [
       '/v3electionpb.Election/Leader',
-      patient({ request: election.LeaderRequest, response: election.LeaderResponse }, async ({ name }) => {
-        await queue.txn({ compare: [], success: [], failure: [] });
-        const kv = queue.first(name) ?? fail({ code: grpcCode.unknown, message: 'election: no leader' });
+      patient({ request: election.LeaderRequest, response: election.LeaderResponse }, async ({ name }, caller) => {
+        await queueOf(caller).txn({ compare: [], success: [], failure: [] });
+        const kv = queueOf(caller).first(name) ?? fail({ code: grpcCode.unknown, message: 'election: no leader' });
         return { header: headers.now(), kv };
       }),
     ],
     [
       '/v3electionpb.Election/Resign',
-      patient({ request: election.ResignRequest, response: election.ResignResponse }, async ({ leader }) => {
+      patient({ request: election.ResignRequest, response: election.ResignResponse }, async ({ leader }, caller) => {
         const { key, rev } =
           leader ?? fail({ code: grpcCode.invalidArgument, message: '"leader" field must be provided' });
-        await queue.leave({ key, createRevision: rev });
+        await queueOf(caller).leave({ key, createRevision: rev });
         return { header: headers.now() };
       }),
     ],
-    ['/v3electionpb.Election/Observe', (speaker) => new Observation(speaker, headers, queue)],
+    ['/v3electionpb.Election/Observe', (speaker) => new Observation(speaker, headers, queueOf)],
   ];
 }
 
@@ -90,21 +100,29 @@ function electionMethods(headers: Headers, queue: LockQueue): [string, Conversat
 class Observation implements Conversation {
   readonly #speaker: Speaker;
   readonly #headers: Headers;
-  readonly #queue: LockQueue;
+  readonly #queueOf: QueueOf;
   #stop: (() => void) | null = null;
   #told: KeyValue | null = null;
 
-  constructor(speaker: Speaker, headers: Headers, queue: LockQueue) {
+  constructor(speaker: Speaker, headers: Headers, queueOf: QueueOf) {
     this.#speaker = speaker;
     this.#headers = headers;
-    this.#queue = queue;
+    this.#queueOf = queueOf;
   }
 
   onMessage(bytes: Uint8Array): void {
     const { name } = election.LeaderRequest.decode(bytes);
     this.#stop?.();
-    this.#stop = this.#queue.watch(name, () => this.#tell(name));
-    this.#tell(name);
+    const queue = this.#queueOf(this.#speaker.caller);
+    const look = () => {
+      try {
+        this.#tell(queue.first(name));
+      } catch (error) {
+        this.#speaker.fail(error);
+      }
+    };
+    this.#stop = queue.watch(name, look);
+    look();
   }
 
   onEnd(): void {}
@@ -113,8 +131,7 @@ class Observation implements Conversation {
     this.#stop?.();
   }
 
-  #tell(name: Uint8Array): void {
-    const kv = this.#queue.first(name);
+  #tell(kv: KeyValue | null): void {
     if (kv === null || !this.#speaker.isOpen || kv.modRevision === this.#told?.modRevision) return;
     this.#told = kv;
     this.#speaker.say(encodeMessage(election.LeaderResponse, { header: this.#headers.now(), kv }));

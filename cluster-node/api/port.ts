@@ -31,6 +31,12 @@ export interface SnapshotSource {
   readonly close: () => void;
 }
 
+/** bcrypt. Both reject with NodeUnavailableError while too many wait. */
+export interface Passwords {
+  hash(password: string): Promise<string>;
+  matches(password: string, hash: string): Promise<boolean>;
+}
+
 export interface NodePort {
   readonly clusterId: string;
   readonly self: MemberAddress;
@@ -38,6 +44,9 @@ export interface NodePort {
   readonly machine: KeyValueMachine;
   /** Watchers of keys. They stay when the machine is replaced. */
   readonly watches: Watches;
+  readonly passwords: Passwords;
+  /** What the member ran when it last spoke to this node; null: it has not. */
+  releaseOf(member: MemberSlot): 'current' | 'older' | null;
   /** Leases last so long at the least. */
   readonly minLeaseSeconds: number;
   /** Whole seconds; null: unknown yet. Where another node leads the lease may be over sooner. */
@@ -49,7 +58,7 @@ export interface NodePort {
    * leader changes meanwhile. Rejects with NodeUnavailableError. Here and below it may wait for a tenth of a second or a tick of the
    * node (a fifth of a heartbeat) longer than it is to.
    */
-  propose(operation: Operation, timeoutMs: number): Promise<OperationResult>;
+  propose(operation: Operation, timeoutMs: number, user?: string): Promise<OperationResult>;
   /** Resolves when this node's machine has applied everything that was acknowledged anywhere before the call. */
   readBarrier(timeoutMs: number): Promise<void>;
   status(): {

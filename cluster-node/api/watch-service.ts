@@ -5,7 +5,8 @@
 import { encodeMessage } from '../basics/encode-message.ts';
 import { type Event, Event_EventType as EventType } from '../contract/etcd/kv.ts';
 import * as pb from '../contract/etcd/rpc.ts';
-import { etcdErrors } from '../machine/errors.ts';
+import type { Need } from '../machine/admin/rights.ts';
+import { etcdErrors, statusText } from '../machine/errors.ts';
 import { eventOf, type KeyChange } from '../machine/key-change.ts';
 import { pairsBytes } from '../machine/range.ts';
 import { isFromKeyOn, type KeyRange } from '../machine/store.ts';
@@ -95,6 +96,7 @@ class WatchStream implements Conversation {
     const watcher = new StreamWatcher(this.#parts, {
       watchId,
       range: { key: new Uint8Array(range.key), rangeEnd: new Uint8Array(range.rangeEnd) },
+      user: speaker.caller.user(),
       prevKv: request.prevKv,
       fragment: request.fragment,
       progressNotify: request.progressNotify,
@@ -119,6 +121,8 @@ class WatchStream implements Conversation {
   /** In etcd's words. */
   #flawOf({ startRevision, watchId }: pb.WatchCreateRequest, { key, rangeEnd }: KeyRange): string | null {
     if (startRevision < 0n) return etcdErrors.compacted.message;
+    const denial = this.#parts.speaker.caller.denial((rights) => rights.mayRead({ key, rangeEnd }));
+    if (denial !== null) return statusText(denial);
     const isEmpty = rangeEnd.length > 0 && !isFromKeyOn(rangeEnd) && Buffer.compare(key, rangeEnd) >= 0;
     if (isEmpty) return 'mvcc: watcher range is empty';
     return this.#watchers.has(watchId) && watchId !== 0n
@@ -191,6 +195,8 @@ const allTypes = [EventType.PUT, EventType.DELETE];
 interface WatcherParts {
   readonly watchId: bigint;
   readonly range: KeyRange;
+  /** Who created it; undefined: the cluster had no users then. */
+  readonly user: string | undefined;
   readonly prevKv: boolean;
   readonly fragment: boolean;
   readonly progressNotify: boolean;
@@ -232,6 +238,7 @@ class StreamWatcher implements Watcher {
   }
 
   tell(changes: readonly KeyChange[], versions: Versions): boolean {
+    if (this.#endIfDenied()) return false;
     const { leavesOut, prevKv, fragment } = this.#parts;
     const { speaker } = this.#stream;
     const bytes = newsBytes(versions, changes, prevKv);
@@ -249,6 +256,20 @@ class StreamWatcher implements Watcher {
     this.#hasHeard = true;
     const parts = fragment ? cut(events) : [events];
     parts.forEach((part, at) => this.#say(last.revision, { events: part, fragment: at < parts.length - 1 }));
+    return true;
+  }
+
+  /** A watcher outlives its token, but not its user's permission. */
+  #endIfDenied(): boolean {
+    const { port, speaker } = this.#stream;
+    const { admin } = port.machine;
+    if (!admin.auth.isEnabled) return false;
+    const { user } = this.#parts;
+    const need: Need = (rights) => rights.mayRead(this.range);
+    const denial = user ? admin.denial(user, need) : speaker.caller.denial(need);
+    if (denial === null) return false;
+    this.#say(0, { canceled: true, cancelReason: statusText(denial) });
+    this.#parts.onLost();
     return true;
   }
 

@@ -45,6 +45,7 @@ export function checkOperation(operation: Operation): EtcdError | null {
     case 'leaseRevoke':
     case 'leaseRenew':
     case 'leaseEnd':
+    case 'admin':
       return null;
   }
 }

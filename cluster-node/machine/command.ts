@@ -2,12 +2,13 @@
  * What a slot of the log carries: one client command, an envelope of 22 bytes and the etcd request in protobuf.
  *
  *   byte 0       format version, 1
- *   byte 1       kind of operation
+ *   byte 1       kind of operation, plus 128 if a user is named
  *   bytes 2-3    origin (member slot)
  *   bytes 4-9    boot of the origin
  *   bytes 10-15  sequence of the request
  *   bytes 16-21  acknowledgedBelow
- *   bytes 22-    the request: etcd's, or for leases that are renewed or over what lease-request.ts says
+ *   then         if a user is named: the length of the name in 4 bytes, and the name in UTF-8
+ *   then         the request: etcd's, or what lease-request.ts or admin/admin-change.ts says
  *
  * Numbers are big-endian and unsigned. The envelope lets every node apply a request once, however often it was proposed.
  */
@@ -21,6 +22,7 @@ import {
   TxnRequest,
 } from '../contract/etcd/rpc.ts';
 import type { RequestId } from '../contract/peer.ts';
+import { type AdminChange, adminChangeSchema } from './admin/admin-change.ts';
 import { decodeLeaseEnds, decodeRenewals, encodeLeaseEnds, encodeRenewals, type LeaseEnd } from './lease-request.ts';
 import { decodePut, encodePut } from './put-request.ts';
 
@@ -34,12 +36,15 @@ export type Operation =
   | { readonly kind: 'leaseRevoke'; readonly request: LeaseRevokeRequest }
   /** Ids of leases that all last their whole time from now on. */
   | { readonly kind: 'leaseRenew'; readonly request: readonly bigint[] }
-  | { readonly kind: 'leaseEnd'; readonly request: readonly LeaseEnd[] };
+  | { readonly kind: 'leaseEnd'; readonly request: readonly LeaseEnd[] }
+  | { readonly kind: 'admin'; readonly request: AdminChange };
 
 export interface Envelope {
   readonly request: RequestId;
   /** Every sequence of this (origin, boot) below it is finished at the origin: integer in [0, 2^48), not above `sequence`. */
   readonly acknowledgedBelow: number;
+  /** Whose permissions apply; empty: nobody has logged in. Absent until the log has had an `admin` operation. */
+  readonly user?: string | undefined;
 }
 
 export interface Command extends Envelope {
@@ -53,13 +58,26 @@ export class CommandFormatError extends Error {
 
 const FORMAT_VERSION = 1;
 const ENVELOPE_BYTES = 22;
-const kinds = ['put', 'deleteRange', 'txn', 'compact', 'leaseGrant', 'leaseRevoke', 'leaseRenew', 'leaseEnd'] as const;
+const NAMES_USER = 128;
+const USER_AT = ENVELOPE_BYTES + 4;
+const kinds = [
+  'put',
+  'deleteRange',
+  'txn',
+  'compact',
+  'leaseGrant',
+  'leaseRevoke',
+  'leaseRenew',
+  'leaseEnd',
+  'admin',
+] as const;
 
 /** The bytes to propose. Never empty: an empty value is the log's no-op. */
 export function encodeCommand(envelope: Envelope, operation: Operation): Uint8Array {
-  const put = operation.kind === 'put' ? encodePut(operation.request, ENVELOPE_BYTES) : null;
+  const headBytes = envelope.user === undefined ? ENVELOPE_BYTES : USER_AT + Buffer.byteLength(envelope.user);
+  const put = operation.kind === 'put' ? encodePut(operation.request, headBytes) : null;
   if (put !== null) return writeEnvelope(put, envelope, operation.kind);
-  const head = writeEnvelope(Buffer.allocUnsafe(ENVELOPE_BYTES), envelope, operation.kind);
+  const head = writeEnvelope(Buffer.allocUnsafe(headBytes), envelope, operation.kind);
   switch (operation.kind) {
     case 'put':
       return encodeMessage(PutRequest, operation.request, head);
@@ -77,12 +95,14 @@ export function encodeCommand(envelope: Envelope, operation: Operation): Uint8Ar
       return Buffer.concat([head, encodeRenewals(operation.request)]);
     case 'leaseEnd':
       return Buffer.concat([head, encodeLeaseEnds(operation.request)]);
+    case 'admin':
+      return Buffer.concat([head, Buffer.from(JSON.stringify(operation.request))]);
   }
 }
 
 function writeEnvelope<Bytes extends Uint8Array>(
   bytes: Bytes,
-  { request, acknowledgedBelow }: Envelope,
+  { request, acknowledgedBelow, user }: Envelope,
   kind: Operation['kind'],
 ): Bytes {
   bytes[0] = FORMAT_VERSION;
@@ -91,6 +111,11 @@ function writeEnvelope<Bytes extends Uint8Array>(
   putNumber(bytes, 4, 10, request.boot);
   putNumber(bytes, 10, 16, request.sequence);
   putNumber(bytes, 16, 22, acknowledgedBelow);
+  if (user === undefined) return bytes;
+  const name = Buffer.from(user);
+  bytes[1] += NAMES_USER;
+  putNumber(bytes, ENVELOPE_BYTES, USER_AT, name.length);
+  bytes.set(name, USER_AT);
   return bytes;
 }
 
@@ -116,18 +141,23 @@ export function decodeCommand(bytes: Uint8Array): Command {
     throw new CommandFormatError(
       `${bytes.length} bytes with format ${bytes[0]} are no command of format ${FORMAT_VERSION}`,
     );
+  const kind = bytes[1] ?? 0;
+  const namesUser = kind >= NAMES_USER;
+  const start = namesUser ? USER_AT + numberAt(bytes, ENVELOPE_BYTES, USER_AT) : ENVELOPE_BYTES;
+  if (!(start <= bytes.length)) throw new CommandFormatError("the command ends inside its user's name");
   return {
     request: { origin: numberAt(bytes, 2, 4), boot: numberAt(bytes, 4, 10), sequence: numberAt(bytes, 10, 16) },
     acknowledgedBelow: numberAt(bytes, 16, 22),
-    operation: decodeRequest(kinds[(bytes[1] ?? 0) - 1], bytes),
+    user: namesUser ? Buffer.from(bytes.subarray(USER_AT, start)).toString() : undefined,
+    operation: decodeRequest(kinds[(kind % NAMES_USER) - 1], bytes, start),
   };
 }
 
-function decodeRequest(kind: Operation['kind'] | undefined, bytes: Uint8Array): Operation {
+function decodeRequest(kind: Operation['kind'] | undefined, bytes: Uint8Array, start: number): Operation {
   try {
     // Most are puts, and a part of the bytes that only this one asks for would be one object more.
-    if (kind === 'put') return { kind, request: decodePut(bytes, ENVELOPE_BYTES) };
-    const body = bytes.subarray(ENVELOPE_BYTES);
+    if (kind === 'put') return { kind, request: decodePut(bytes, start) };
+    const body = bytes.subarray(start);
     switch (kind) {
       case 'deleteRange':
         return { kind, request: DeleteRangeRequest.decode(body) };
@@ -143,6 +173,8 @@ function decodeRequest(kind: Operation['kind'] | undefined, bytes: Uint8Array): 
         return { kind, request: decodeRenewals(body) };
       case 'leaseEnd':
         return { kind, request: decodeLeaseEnds(body) };
+      case 'admin':
+        return { kind, request: adminChangeSchema.parse(JSON.parse(Buffer.from(body).toString())) };
       case undefined:
         throw new CommandFormatError('the command has an unknown kind');
     }

@@ -15,13 +15,22 @@ export const grpcCode = {
   invalidArgument: 3,
   deadlineExceeded: 4,
   notFound: 5,
+  permissionDenied: 7,
   resourceExhausted: 8,
   failedPrecondition: 9,
   outOfRange: 11,
   unimplemented: 12,
   internal: 13,
   unavailable: 14,
+  dataLoss: 15,
+  unauthenticated: 16,
 } as const;
+
+/** The error as Go prints a gRPC status. etcd's clients compare the reason of a cancelled watch with this text. */
+export function statusText({ code, message }: EtcdError): string {
+  const [name = ''] = Object.entries(grpcCode).find(([, one]) => one === code) ?? [];
+  return `rpc error: code = ${name.charAt(0).toUpperCase()}${name.slice(1)} desc = ${message}`;
+}
 
 function failure(code: number, text: string): EtcdError {
   return Object.freeze({ code, message: `etcdserver: ${text}` });
@@ -42,6 +51,7 @@ export const etcdErrors = {
   futureRevision: failure(grpcCode.outOfRange, 'mvcc: required revision is a future revision'),
   requestTooLarge: failure(grpcCode.invalidArgument, 'request is too large'),
   noSpace: failure(grpcCode.resourceExhausted, 'mvcc: database space exceeded'),
+  corrupt: failure(grpcCode.dataLoss, 'corrupt cluster'),
   tooManyRequests: failure(grpcCode.resourceExhausted, 'too many requests'),
   authNotEnabled: failure(grpcCode.failedPrecondition, 'authentication is not enabled'),
   notLeader: failure(grpcCode.failedPrecondition, 'not leader'),
@@ -52,4 +62,31 @@ export const etcdErrors = {
   timeoutLeaderLost: failure(grpcCode.unavailable, 'request timed out, possibly due to previous leader failure'),
   timeoutConnectionLost: failure(grpcCode.unavailable, 'request timed out, possibly due to connection lost'),
   stopped: failure(grpcCode.unavailable, 'server stopped'),
+} as const;
+
+export const authErrors = {
+  noRootUser: failure(grpcCode.failedPrecondition, 'root user does not exist'),
+  noRootRole: failure(grpcCode.failedPrecondition, 'root user does not have root role'),
+  userExists: failure(grpcCode.failedPrecondition, 'user name already exists'),
+  userEmpty: failure(grpcCode.invalidArgument, 'user name is empty'),
+  userNotFound: failure(grpcCode.failedPrecondition, 'user name not found'),
+  roleExists: failure(grpcCode.failedPrecondition, 'role name already exists'),
+  roleEmpty: failure(grpcCode.invalidArgument, 'role name is empty'),
+  roleNotFound: failure(grpcCode.failedPrecondition, 'role name not found'),
+  roleNotGranted: failure(grpcCode.failedPrecondition, 'role is not granted to the user'),
+  permissionNotGiven: failure(grpcCode.invalidArgument, 'permission not given'),
+  permissionNotGranted: failure(grpcCode.failedPrecondition, 'permission is not granted to the role'),
+  permissionDenied: failure(grpcCode.permissionDenied, 'permission denied'),
+  failed: failure(grpcCode.invalidArgument, 'authentication failed, invalid user ID or password'),
+  invalidToken: failure(grpcCode.unauthenticated, 'invalid auth token'),
+  invalidManagement: failure(grpcCode.invalidArgument, 'invalid auth management'),
+  noPasswordUser: {
+    code: grpcCode.unknown,
+    message: 'auth: authentication failed, password was given for no password user',
+  },
+  passwordTooLong: { code: grpcCode.unknown, message: 'bcrypt: password length exceeds 72 bytes' },
+  // etcd does not have the following limits.
+  notAHash: failure(grpcCode.invalidArgument, 'hashedPassword is no bcrypt hash of cost 4 to 15 in base64'),
+  nameTooLong: failure(grpcCode.invalidArgument, 'user name is longer than 1024 bytes'),
+  full: failure(grpcCode.resourceExhausted, 'users and roles take more than 8 MiB; delete some first'),
 } as const;

@@ -20,8 +20,9 @@ import type {
   TxnResponse,
 } from '../contract/etcd/rpc.ts';
 import type { RequestId } from '../contract/peer.ts';
+import { AdminState } from './admin/admin-state.ts';
 import { checkOperation, checkRange } from './check.ts';
-import { decodeCommand, type Operation } from './command.ts';
+import { type Command, decodeCommand, type Operation } from './command.ts';
 import { type EtcdError, etcdErrors } from './errors.ts';
 import { hashKeys } from './key-hash.ts';
 import type { LeaseEnd } from './lease-request.ts';
@@ -45,6 +46,7 @@ export type OperationResult =
   | { readonly kind: 'leaseRevoke'; readonly response: LeaseRevokeResponse }
   | { readonly kind: 'leaseRenew'; readonly response: LeaseRenewals }
   | { readonly kind: 'leaseEnd'; readonly response: { readonly header: ResponseHeader } }
+  | { readonly kind: 'admin'; readonly response: { readonly header: ResponseHeader; readonly hasChanged: boolean } }
   | { readonly kind: 'error'; readonly error: EtcdError };
 
 export interface LeaseRenewals {
@@ -69,6 +71,8 @@ const admitAll: Admit = () => null;
 
 export class KeyValueMachine {
   readonly #store = new Store();
+  /** Users, roles and alarms. Others only read them. */
+  readonly admin = new AdminState(this.#store.leases);
   readonly #sessions = new Sessions();
   readonly #schedule: SnapshotSchedule;
   #appliedUpTo: Slot = 0;
@@ -87,7 +91,12 @@ export class KeyValueMachine {
     rule?: SnapshotRule,
   ): Promise<KeyValueMachine> {
     const machine = new KeyValueMachine(rule);
-    const parts = { store: machine.#store, sessions: machine.#sessions, schedule: machine.#schedule };
+    const parts = {
+      store: machine.#store,
+      sessions: machine.#sessions,
+      schedule: machine.#schedule,
+      admin: machine.admin,
+    };
     machine.#appliedUpTo = await restoreParts(parts, chunks);
     return machine;
   }
@@ -130,7 +139,7 @@ export class KeyValueMachine {
     const command = isCommand ? decodeCommand(value) : null;
     this.#appliedUpTo = slot;
     const isNew = command !== null && this.#sessions.admit(command);
-    const applied = isNew ? { request: command.request, result: this.#execute(command.operation, admitInLog) } : null;
+    const applied = isNew ? { request: command.request, result: this.#obey(command) } : null;
     this.#schedule.applied(slot, value.length, this.#store.storedBytes);
     return applied;
   }
@@ -173,6 +182,7 @@ export class KeyValueMachine {
       sessions: this.#sessions.states(),
       leases: this.#store.leases.states(),
       schedule: this.#schedule.state,
+      admin: this.admin.content(),
     });
   }
 
@@ -183,6 +193,11 @@ export class KeyValueMachine {
    */
   sweep(maxVersions: number): boolean {
     return this.#store.sweep(maxVersions);
+  }
+
+  #obey({ operation, user }: Command): OperationResult {
+    const error = this.admin.refusal(operation, user);
+    return error ? { kind: 'error', error } : this.#execute(operation, admitInLog);
   }
 
   #execute(operation: Operation, admit: Admit): OperationResult {
@@ -220,6 +235,11 @@ export class KeyValueMachine {
       }
       case 'leaseEnd':
         return this.#endLeases(operation.request);
+      case 'admin': {
+        const outcome = this.admin.change(operation.request);
+        if (typeof outcome !== 'boolean') return { kind: 'error', error: outcome };
+        return { kind: 'admin', response: { header: revisionHeader(this.#store.revision), hasChanged: outcome } };
+      }
     }
   }
 

@@ -11,12 +11,15 @@
  *   session    origin u16, boot u64, floor u64; by origin ascending, then as Sessions keeps them
  *   sequences  u64 each, up to 4096 of them, ascending: applied ones of the session before
  *   lease      id i64, seconds u64, the slot that renewed it last u64; in the order in which they were granted
+ *   admin      in format 2 only: a piece of the JSON text of users, roles and alarms (admin/admin-change.ts)
  *   key        its bytes; keys ascend
  *   pair       revision u64, createRevision u64, version u64, lease i64, then the value; the versions of a key, newest first
  *   deletion   revision u64
  *   end        keys u64, versions u64, CRC-32 u32 of all bytes before this record
  */
 export const SNAPSHOT_FORMAT = 1;
+/** Written only by a machine that has executed an `admin` operation. */
+export const ADMIN_SNAPSHOT_FORMAT = 2;
 export const RECORD_HEADER_BYTES = 5;
 export const HEADER_BYTES = 64;
 export const SESSION_BYTES = 18;
@@ -37,6 +40,7 @@ export const recordKind = {
   deletion: 6,
   end: 7,
   lease: 8,
+  admin: 9,
 } as const;
 
 /** The stream is cut short, damaged, or of another version of Synod. */

@@ -2,9 +2,12 @@
 import { crc32 } from 'node:zlib';
 import type { Slot } from '../contract/ballot.ts';
 import { readSafeInteger as u64 } from '../storage/safe-integer.ts';
+import { adminContentSchema } from './admin/admin-change.ts';
+import type { AdminState } from './admin/admin-state.ts';
 import { type KeyText, keyText } from './ordered-map.ts';
 import { MAX_BOOTS_PER_ORIGIN, type Sessions } from './sessions.ts';
 import {
+  ADMIN_SNAPSHOT_FORMAT,
   DELETION_BYTES,
   END_BYTES,
   HEADER_BYTES,
@@ -27,6 +30,7 @@ export interface MachineParts {
   readonly store: Store;
   readonly sessions: Sessions;
   readonly schedule: SnapshotSchedule;
+  readonly admin: AdminState;
 }
 
 /** Fills the parts; gives the slot. Throws SnapshotFormatError, and whatever reading the chunks throws. */
@@ -58,6 +62,8 @@ class Builder {
   #versions = 0;
   #session: { origin: number; boot: number; floor: number; last: number } | null = null;
   #bootsOfOrigin = new Set<number>();
+  /** null: the format has none. */
+  #adminPieces: Buffer[] | null = null;
   #key: Uint8Array | null = null;
   #keyText: KeyText = '';
   #newer: VersionRef = NO_VERSION;
@@ -112,6 +118,10 @@ class Builder {
         return this.#sequences(payload);
       case recordKind.lease:
         return this.#lease(payload);
+      case recordKind.admin:
+        if (this.#adminPieces === null || this.#key !== null) return 'users and roles are out of place';
+        this.#adminPieces.push(Buffer.from(payload));
+        return null;
       case recordKind.key:
         return this.#startKey(payload);
       case recordKind.pair:
@@ -128,8 +138,9 @@ class Builder {
   #header(payload: Buffer): string | null {
     if (payload.length < 4) return 'the header is too short';
     const format = payload.readUInt32LE(0);
-    if (format !== SNAPSHOT_FORMAT)
-      return `it has format ${format}, and this version of Synod reads format ${SNAPSHOT_FORMAT}`;
+    if (format === ADMIN_SNAPSHOT_FORMAT) this.#adminPieces = [];
+    else if (format !== SNAPSHOT_FORMAT)
+      return `it has format ${format}, and this version of Synod reads format ${SNAPSHOT_FORMAT} or ${ADMIN_SNAPSHOT_FORMAT}`;
     if (payload.length !== HEADER_BYTES) return 'the header has a wrong length';
     const slot = u64(payload, 4);
     const revision = u64(payload, 12);
@@ -254,7 +265,16 @@ class Builder {
     if (payload.readUInt32LE(16) !== this.#crc) return 'the checksum of the stream does not match';
     if (u64(payload, 0) !== this.#keys || u64(payload, 8) !== this.#versions) return 'keys or versions are missing';
     this.#isEnded = true;
-    return null;
+    return this.#adminPieces && this.#admin(Buffer.concat(this.#adminPieces));
+  }
+
+  #admin(text: Buffer): string | null {
+    try {
+      this.#parts.admin.restore(adminContentSchema.parse(JSON.parse(text.toString())));
+      return null;
+    } catch {
+      return 'its users and roles cannot be read';
+    }
   }
 
   #refuse(what: string, at: number): never {

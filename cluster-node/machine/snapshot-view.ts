@@ -5,10 +5,12 @@
 import { crc32 } from 'node:zlib';
 import type { Slot } from '../contract/ballot.ts';
 import { writeSafeInteger } from '../storage/safe-integer.ts';
+import type { AdminContent } from './admin/admin-change.ts';
 import type { Lease } from './leases.ts';
 import type { KeyText } from './ordered-map.ts';
 import type { SessionState } from './sessions.ts';
 import {
+  ADMIN_SNAPSHOT_FORMAT,
   DELETION_BYTES,
   END_BYTES,
   HEADER_BYTES,
@@ -36,6 +38,7 @@ export class MachineSnapshot {
   readonly #sessions: readonly SessionState[];
   readonly #leases: readonly Lease[];
   readonly #schedule: SnapshotScheduleState;
+  readonly #admin: AdminContent | null;
 
   constructor(parts: {
     slot: Slot;
@@ -43,12 +46,14 @@ export class MachineSnapshot {
     sessions: SessionState[];
     leases: Lease[];
     schedule: SnapshotScheduleState;
+    admin: AdminContent | null;
   }) {
     this.slot = parts.slot;
     this.#view = parts.view;
     this.#sessions = parts.sessions;
     this.#leases = parts.leases;
     this.#schedule = parts.schedule;
+    this.#admin = parts.admin;
   }
 
   /**
@@ -69,6 +74,7 @@ export class MachineSnapshot {
         out.record(recordKind.lease, LEASE_BYTES).i64(id).u64(ttl).u64(renewedAt);
         if (out.hasFull) yield* out.full();
       }
+      if (this.#admin !== null) writeAdmin(out, this.#admin);
       yield* this.#keys(out);
       yield* out.rest();
     } finally {
@@ -89,7 +95,8 @@ export class MachineSnapshot {
   #writeHeader(out: ChunkWriter): void {
     const { revision, compactedUpTo, hash, storedBytes } = this.#view;
     const { lastDueSlot, bytesThen, bytesSince } = this.#schedule;
-    out.record(recordKind.header, HEADER_BYTES).u32(SNAPSHOT_FORMAT).u64(this.slot).u64(revision);
+    const format = this.#admin === null ? SNAPSHOT_FORMAT : ADMIN_SNAPSHOT_FORMAT;
+    out.record(recordKind.header, HEADER_BYTES).u32(format).u64(this.slot).u64(revision);
     out
       .u64(compactedUpTo + 1)
       .u32(hash)
@@ -132,6 +139,14 @@ function writeSession(out: ChunkWriter, { origin, boot, floor, applied }: Sessio
     const part = applied.subarray(at, at + MAX_SEQUENCES_PER_RECORD);
     out.record(recordKind.sequences, part.length * 8);
     for (const sequence of part) out.u64(sequence);
+  }
+}
+
+export function writeAdmin(out: ChunkWriter, content: AdminContent): void {
+  const text = Buffer.from(JSON.stringify(content));
+  for (let at = 0; at < text.length; at += MAX_CHUNK_BYTES) {
+    const piece = text.subarray(at, at + MAX_CHUNK_BYTES);
+    out.record(recordKind.admin, piece.length).bytes(piece);
   }
 }
 

@@ -316,9 +316,9 @@ describe('damage', () => {
 
   test('another format is refused by name', async () => {
     const bytes = await sample();
-    bytes.writeUInt32LE(2, 5);
+    bytes.writeUInt32LE(3, 5);
     await expect(KeyValueMachine.restore([bytes])).rejects.toThrow(
-      /format 2, and this version of Synod reads format 1/,
+      /format 3, and this version of Synod reads format 1/,
     );
   });
 });

@@ -14,6 +14,7 @@ import { decodeFrame, type DigestFrame, encodeFrame, type Frame, type Hello } fr
 import { FrameSplitter } from './frame-splitter.ts';
 import { type PeerTls, peerNodeIds } from './identity.ts';
 import { helloMismatch } from './outbound-link.ts';
+import { type PeerRelease, releaseAt, releaseOffer } from './release.ts';
 
 /** Handshake and hello together. */
 const HELLO_TIMEOUT_MS = 4000;
@@ -29,7 +30,7 @@ export interface InboundServerOptions {
   /** Whom this hello is from; a string when it must be turned away, and why. Its certificate has been checked. */
   readonly knownAs: (hello: Hello) => MemberAddress | string;
   /** Why this node may not speak here although it is who it says; null when it may. */
-  readonly flawOf: (hello: Hello) => string | null;
+  readonly flawOf: (hello: Hello, release: PeerRelease) => string | null;
   /** Why a member with so many records on its disk may not go on speaking; null when it may. Asked in the order in which it says so. */
   readonly flawOfLog: (from: MemberSlot, syncedUpTo: number) => string | null;
   readonly tls: PeerTls;
@@ -52,6 +53,7 @@ export class InboundServer {
     this.#server = tls.createServer(
       {
         ...options.tls,
+        ...releaseOffer,
         requestCert: true,
         // Whoever is not authorized is turned away in #accept, where the reason can be told and logged; node:tls would drop
         // the connection without a word.
@@ -136,7 +138,7 @@ export class InboundServer {
     if (mismatch !== null) throw new Refusal(mismatch);
     const peer = knownAs(frame);
     if (typeof peer === 'string') throw new Refusal(peer);
-    const other = helloMismatch(frame, { ...frame, memberSlot: peer.memberSlot }) ?? flawOf(frame);
+    const other = helloMismatch(frame, { ...frame, memberSlot: peer.memberSlot }) ?? flawOf(frame, releaseAt(socket));
     if (other !== null) throw new Refusal(other);
     if (frame.purpose === 'messages') {
       this.#checkLog(peer.memberSlot, frame);

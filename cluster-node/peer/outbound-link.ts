@@ -9,6 +9,7 @@ import { decodeFrame, encodeFrame, type Frame, type Hello } from './codec.ts';
 import { FrameSplitter } from './frame-splitter.ts';
 import { checkNodeIdentity, type PeerTls } from './identity.ts';
 import { OutboundQueue } from './outbound-queue.ts';
+import { type PeerRelease, releaseAt, releaseOffer } from './release.ts';
 
 const FIRST_RETRY_MS = 20;
 const LAST_RETRY_MS = 1000;
@@ -27,7 +28,7 @@ export interface OutboundLinkOptions {
   readonly peer: PeerAddress;
   readonly hello: Hello;
   /** Why nobody may speak with whoever answers this; null when all is well. */
-  readonly flawOf: (hello: Hello) => string | null;
+  readonly flawOf: (hello: Hello, release: PeerRelease) => string | null;
   readonly tls: PeerTls;
   readonly onUp: () => void;
   /** Only after `onUp`. */
@@ -100,6 +101,7 @@ export class OutboundLink {
     const { address, peerPort } = this.#isAtBefore ? (peer.before ?? peer) : peer;
     const socket = tls.connect({
       ...keys,
+      ...releaseOffer,
       host: address,
       port: peerPort,
       minVersion: 'TLSv1.3',
@@ -126,7 +128,7 @@ export class OutboundLink {
       heardAtMs = performance.now();
       try {
         for (const body of splitter.push(chunk)) {
-          const refusal = this.#onFrame(decodeFrame(body));
+          const refusal = this.#onFrame(decodeFrame(body), socket);
           if (refusal !== null) throw new Error(refusal);
           clearTimeout(guard);
         }
@@ -145,12 +147,13 @@ export class OutboundLink {
   }
 
   /** Why the connection must end, or null. */
-  #onFrame(frame: Frame): string | null {
+  #onFrame(frame: Frame, socket: tls.TLSSocket): string | null {
     if (frame.kind === 'pong' && this.#isUp) return null;
     if (frame.kind === 'refused') return `refused by the peer: ${frame.reason}`;
     if (frame.kind !== 'hello' || this.#isUp) return `an unexpected ${frame.kind}`;
     const mismatch =
-      helloMismatch(frame, { ...this.#options.hello, ...pick(this.#options.peer) }) ?? this.#options.flawOf(frame);
+      helloMismatch(frame, { ...this.#options.hello, ...pick(this.#options.peer) }) ??
+      this.#options.flawOf(frame, releaseAt(socket));
     if (mismatch !== null) return mismatch;
     this.#isUp = true;
     this.#failures = 0;

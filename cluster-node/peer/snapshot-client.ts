@@ -5,6 +5,7 @@ import type { MemberAddress } from '../contract/node-config.ts';
 import { decodeFrame, encodeFrame, type Hello } from './codec.ts';
 import { FrameSplitter } from './frame-splitter.ts';
 import { checkNodeIdentity, type PeerTls } from './identity.ts';
+import { releaseOffer } from './release.ts';
 import { helloMismatch } from './outbound-link.ts';
 import { decodeSnapshotFrame, encodeSnapshotFrame, type SnapshotOffer } from './snapshot-frames.ts';
 
@@ -45,6 +46,7 @@ export async function fetchSnapshot(options: {
     ...options.tls,
     host: peer.address,
     port: peer.peerPort,
+    ...releaseOffer,
     minVersion: 'TLSv1.3',
     checkServerIdentity: checkNodeIdentity(peer.nodeId),
   });

@@ -17,6 +17,7 @@ import type { PeerTls } from './identity.ts';
 import { InboundServer } from './inbound-server.ts';
 import type { LinkFilter } from './link-filter.ts';
 import { OutboundLink, type PeerAddress } from './outbound-link.ts';
+import type { PeerRelease } from './release.ts';
 
 const REFUSAL_LINES = { atMost: 20, perMs: 10_000 };
 /** Nodes of the cluster that this one has not learned of yet. */
@@ -31,7 +32,7 @@ export interface TransportOptions {
   readonly filter: LinkFilter;
   readonly logger: Logger;
   /** Why nobody may speak with whoever says this, although its certificate is right; null when all is well. */
-  readonly flawOf: (hello: Hello) => string | null;
+  readonly flawOf: (hello: Hello, release: PeerRelease) => string | null;
   /** Likewise for a member that has so many records on its disk now. */
   readonly flawOfLog: (from: MemberSlot, syncedUpTo: number) => string | null;
   readonly onMessage: (from: MemberSlot, message: PeerMessage) => void;

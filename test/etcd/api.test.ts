@@ -72,7 +72,7 @@ const status = { path: '/etcdserverpb.Maintenance/Status', request: pb.StatusReq
 const alarm = { path: '/etcdserverpb.Maintenance/Alarm', request: pb.AlarmRequest, response: pb.AlarmResponse };
 const health = { path: '/grpc.health.v1.Health/Check', request: HealthCheckRequest, response: HealthCheckResponse };
 const enableUsers = {
-  path: '/etcdserverpb.Auth/AuthEnable',
+  path: '/etcdserverpb.Auth/OfALaterVersion',
   request: pb.AuthEnableRequest,
   response: pb.AuthEnableResponse,
 };

@@ -1,4 +1,5 @@
 /** A node of its own for tests of the API: one machine, every proposal decided at once. */
+import { compare, hash } from 'bcryptjs';
 import type { NodePort, NodeUnavailableError } from '../../cluster-node/api/port.ts';
 import { firstConfiguration } from '../../cluster-node/contract/configuration.ts';
 import { encodeCommand, type Operation } from '../../cluster-node/machine/command.ts';
@@ -21,6 +22,11 @@ export class SingleMachinePort implements NodePort {
     nowMs: () => performance.now(),
     later: (delayMs, run) => void setTimeout(run, delayMs),
   });
+  /** At bcrypt's lowest cost. */
+  readonly passwords = {
+    hash: (password: string) => hash(password, 4),
+    matches: (password: string, to: string) => compare(password, to),
+  };
   readonly minLeaseSeconds = 2;
   readonly #leases = new LeaseWarden(this);
   readonly leaderBallot = 1025;
@@ -32,10 +38,14 @@ export class SingleMachinePort implements NodePort {
   trouble: { noSpace: boolean; corrupt: boolean } | null = null;
   readonly observed = { write: 0, read: 0 };
 
-  propose(operation: Operation): Promise<OperationResult> {
+  releaseOf(): 'current' {
+    return 'current';
+  }
+
+  propose(operation: Operation, _timeoutMs?: number, user?: string): Promise<OperationResult> {
     if (this.failure) return Promise.reject(this.failure);
     const slot = this.machine.appliedUpTo + 1;
-    const envelope = { request: { origin: 1, boot: 7, sequence: slot }, acknowledgedBelow: slot };
+    const envelope = { request: { origin: 1, boot: 7, sequence: slot }, acknowledgedBelow: slot, user };
     const applied = this.machine.apply(slot, encodeCommand(envelope, operation));
     if (!applied) throw new Error('a fresh command was not applied');
     this.watches.onApplied();

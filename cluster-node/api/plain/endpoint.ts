@@ -14,8 +14,8 @@ const IDLE_MS = 90_000;
 const MAX_HEADER_BYTES = 8192;
 
 export interface PlainEndpointOptions extends StatusPagesOptions {
-  /** What pays for the requests of one connection. */
-  readonly gatewayFor: () => GatewayParts;
+  /** Who makes and what pays for the requests of one connection. */
+  readonly gatewayFor: (socket: Socket) => GatewayParts;
   /** A connection of HTTP/1.1 has brought a whole request. */
   readonly onRequest: (socket: Socket) => void;
 }
@@ -25,7 +25,7 @@ export class PlainEndpoint {
   readonly #pages: StatusPages;
   readonly #sockets = new Map<Socket, GatewayParts>();
   readonly #http1 = createServer({ maxHeaderSize: MAX_HEADER_BYTES }, (request, response) => {
-    const gateway = this.#sockets.get(request.socket) ?? this.#options.gatewayFor();
+    const gateway = this.#sockets.get(request.socket) ?? this.#options.gatewayFor(request.socket);
     const handle = this.#handlerFor(gateway);
     answerHttp1(
       { request, response },
@@ -65,7 +65,7 @@ export class PlainEndpoint {
 
   /** Takes over a connection that speaks something else than HTTP/2; what is no HTTP/1.1 ends it. */
   serveSocket(socket: Socket): void {
-    this.#sockets.set(socket, this.#options.gatewayFor());
+    this.#sockets.set(socket, this.#options.gatewayFor(socket));
     socket.on('close', () => this.#sockets.delete(socket));
     this.#http1.emit('connection', socket);
   }

@@ -12,6 +12,7 @@ export interface PlainRequest {
   readonly method: string;
   /** Without what follows a "?". */
   readonly path: string;
+  readonly headers: RequestHeaders;
   readonly body: Buffer;
 }
 
@@ -83,7 +84,8 @@ export function answerHttp1(
   });
   request.on('end', () => {
     if (!answer.isOpen) return;
-    serving.handle({ method: request.method ?? '', path: pathOf(request.url), body: body.take() }, answer);
+    const headers = new Map(Object.entries(request.headers).map(([name, value]) => [name, String(value)]));
+    serving.handle({ headers, method: request.method ?? '', path: pathOf(request.url), body: body.take() }, answer);
   });
 }
 
@@ -146,7 +148,7 @@ export function answerHttp2(
     },
     onEnd: () => {
       const method = headers.get(':method') ?? '';
-      serving.handle({ method, path: pathOf(headers.get(':path')), body: body.take() }, answer);
+      serving.handle({ headers, method, path: pathOf(headers.get(':path')), body: body.take() }, answer);
     },
     onDrained: () => answer.onDrained(),
     onClose: () => {

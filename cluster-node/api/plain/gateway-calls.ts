@@ -3,11 +3,14 @@ import type { BinaryWriter } from '@bufbuild/protobuf/wire';
 import * as election from '../../contract/etcd/election.ts';
 import * as lock from '../../contract/etcd/lock.ts';
 import * as pb from '../../contract/etcd/rpc.ts';
+import { namedAsInProtocol } from './gateway-json.ts';
 
 export interface GatewayCall {
   readonly rpc: string;
   /** It has one answer, though it may take long. */
   readonly hasOneAnswer: boolean;
+  /** The body may hold several requests. */
+  readonly takesMany: boolean;
   /** JSON to protobuf. Throws an error that says what is wrong. */
   write(json: unknown): Uint8Array;
   /** Protobuf to JSON. */
@@ -25,6 +28,7 @@ function call<Request, Response>(rpc: string, request: Codec<Request>, response:
   return {
     rpc: rpc.includes('.') ? `/${rpc}` : `/etcdserverpb.${rpc}`,
     hasOneAnswer: rpc.includes('.') && !rpc.endsWith('/Observe'),
+    takesMany: rpc === 'Watch/Watch' || rpc === 'Lease/LeaseKeepAlive',
     write: (json) => {
       if (typeof json !== 'object' || json === null || Array.isArray(json))
         throw new TypeError('a JSON object is expected');
@@ -34,6 +38,7 @@ function call<Request, Response>(rpc: string, request: Codec<Request>, response:
   };
 }
 
+/** Older clients use the prefix /v3beta/. */
 export const gatewayCalls: ReadonlyMap<string, GatewayCall> = new Map(
   Object.entries({
     '/v3/kv/range': call('KV/Range', pb.RangeRequest, pb.RangeResponse),
@@ -55,6 +60,8 @@ export const gatewayCalls: ReadonlyMap<string, GatewayCall> = new Map(
     '/v3/maintenance/alarm': call('Maintenance/Alarm', pb.AlarmRequest, pb.AlarmResponse),
     '/v3/maintenance/defragment': call('Maintenance/Defragment', pb.DefragmentRequest, pb.DefragmentResponse),
     '/v3/maintenance/hash': call('Maintenance/HashKV', pb.HashKVRequest, pb.HashKVResponse),
+    '/v3/maintenance/hashkv': call('Maintenance/HashKV', pb.HashKVRequest, pb.HashKVResponse),
+    '/v3/maintenance/snapshot': call('Maintenance/Snapshot', pb.SnapshotRequest, pb.SnapshotResponse),
     '/v3/maintenance/transfer-leadership': call('Maintenance/MoveLeader', pb.MoveLeaderRequest, pb.MoveLeaderResponse),
     '/v3/lock/lock': call('v3lockpb.Lock/Lock', lock.LockRequest, lock.LockResponse),
     '/v3/lock/unlock': call('v3lockpb.Lock/Unlock', lock.UnlockRequest, lock.UnlockResponse),
@@ -72,47 +79,36 @@ export const gatewayCalls: ReadonlyMap<string, GatewayCall> = new Map(
     '/v3/election/observe': call('v3electionpb.Election/Observe', election.LeaderRequest, election.LeaderResponse),
     '/v3/election/resign': call('v3electionpb.Election/Resign', election.ResignRequest, election.ResignResponse),
     '/v3/auth/authenticate': call('Auth/Authenticate', pb.AuthenticateRequest, pb.AuthenticateResponse),
-  }),
+    '/v3/auth/enable': call('Auth/AuthEnable', pb.AuthEnableRequest, pb.AuthEnableResponse),
+    '/v3/auth/disable': call('Auth/AuthDisable', pb.AuthDisableRequest, pb.AuthDisableResponse),
+    '/v3/auth/status': call('Auth/AuthStatus', pb.AuthStatusRequest, pb.AuthStatusResponse),
+    '/v3/auth/user/add': call('Auth/UserAdd', pb.AuthUserAddRequest, pb.AuthUserAddResponse),
+    '/v3/auth/user/get': call('Auth/UserGet', pb.AuthUserGetRequest, pb.AuthUserGetResponse),
+    '/v3/auth/user/list': call('Auth/UserList', pb.AuthUserListRequest, pb.AuthUserListResponse),
+    '/v3/auth/user/delete': call('Auth/UserDelete', pb.AuthUserDeleteRequest, pb.AuthUserDeleteResponse),
+    '/v3/auth/user/changepw': call(
+      'Auth/UserChangePassword',
+      pb.AuthUserChangePasswordRequest,
+      pb.AuthUserChangePasswordResponse,
+    ),
+    '/v3/auth/user/grant': call('Auth/UserGrantRole', pb.AuthUserGrantRoleRequest, pb.AuthUserGrantRoleResponse),
+    '/v3/auth/user/revoke': call('Auth/UserRevokeRole', pb.AuthUserRevokeRoleRequest, pb.AuthUserRevokeRoleResponse),
+    '/v3/auth/role/add': call('Auth/RoleAdd', pb.AuthRoleAddRequest, pb.AuthRoleAddResponse),
+    '/v3/auth/role/get': call('Auth/RoleGet', pb.AuthRoleGetRequest, pb.AuthRoleGetResponse),
+    '/v3/auth/role/list': call('Auth/RoleList', pb.AuthRoleListRequest, pb.AuthRoleListResponse),
+    '/v3/auth/role/delete': call('Auth/RoleDelete', pb.AuthRoleDeleteRequest, pb.AuthRoleDeleteResponse),
+    '/v3/auth/role/grant': call(
+      'Auth/RoleGrantPermission',
+      pb.AuthRoleGrantPermissionRequest,
+      pb.AuthRoleGrantPermissionResponse,
+    ),
+    '/v3/auth/role/revoke': call(
+      'Auth/RoleRevokePermission',
+      pb.AuthRoleRevokePermissionRequest,
+      pb.AuthRoleRevokePermissionResponse,
+    ),
+  }).flatMap(([path, one]) => [
+    [path, one],
+    [path.replace('/v3/', '/v3beta/'), one],
+  ]),
 );
-
-/** Fields whose names in the protocol files are no small letters. */
-const AS_THEY_ARE = new Set(['ID', 'TTL', 'memberID', 'targetID', 'peerURLs', 'isLearner']);
-
-const BYTES = new Set(['key', 'range_end', 'value']);
-const BASE64 = /^[A-Za-z0-9+/_-]*={0,2}$/;
-const FLAGS = new Set([
-  'serializable',
-  'keys_only',
-  'count_only',
-  'prev_kv',
-  'ignore_value',
-  'ignore_lease',
-  'physical',
-  'progress_notify',
-  'fragment',
-  'keys',
-  'linearizable',
-]);
-
-/** What the codecs would take for something else than was meant. */
-function flawOf(name: string, value: unknown): string | null {
-  if (value === null) return null;
-  if (FLAGS.has(name) && typeof value !== 'boolean') return `"${name}" must be true or false`;
-  if (!BYTES.has(name)) return null;
-  const isBase64 = typeof value === 'string' && BASE64.test(value) && value.replaceAll('=', '').length % 4 !== 1;
-  return isBase64 ? null : `"${name}" must be base64 in a string`;
-}
-
-/** Clients may write "rangeEnd" for "range_end". Throws an error that names the field that cannot be read. */
-function namedAsInProtocol(json: unknown): unknown {
-  if (Array.isArray(json)) return json.map(namedAsInProtocol);
-  if (typeof json !== 'object' || json === null) return json;
-  return Object.fromEntries(
-    Object.entries(json).map(([given, value]) => {
-      const name = AS_THEY_ARE.has(given) ? given : given.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
-      const flaw = flawOf(name, value);
-      if (flaw !== null) throw new TypeError(flaw);
-      return [name, namedAsInProtocol(value)];
-    }),
-  );
-}

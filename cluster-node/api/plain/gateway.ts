@@ -4,22 +4,30 @@
  */
 import { grpcCode } from '../../machine/errors.ts';
 import { ByteAccount, type ByteBudget } from '../byte-budget.ts';
+import type { CallerOf } from '../caller.ts';
 import type { ConversationMethod, Speaker } from '../grpc-conversation.ts';
 import { noRoom } from '../grpc-conversation.ts';
 import { GrpcError, tooManyRequests } from '../grpc-frame.ts';
 import { type GrpcService, longestMsOf, type UnaryMethod } from '../grpc-server.ts';
+import type { RequestHeaders } from '../http2/header-decoder.ts';
 import type { PlainAnswer, PlainRequest } from './exchange.ts';
 import { type GatewayCall, gatewayCalls } from './gateway-calls.ts';
+import { parseJson, splitObjects } from './gateway-json.ts';
+import { asConversation } from './gateway-stream.ts';
 
 const TYPE = 'application/json';
 /** An answer is there as protobuf, as an object and as text. */
 const COPIES = 4;
 const UNSENT_BYTES = 256;
-/** Plain HTTP has no way to say that it wants a leader. */
-const NO_HEADERS: ReadonlyMap<string, string> = new Map();
+/** A header with this prefix stands for gRPC's metadata of the remaining name. */
+const METADATA = /^grpc-metadata-/;
 
 export interface GatewayParts {
-  readonly service: Pick<GrpcService, 'methods' | 'conversations' | 'openConversations' | 'limits'>;
+  readonly service: Pick<
+    GrpcService,
+    'methods' | 'streams' | 'refuse' | 'conversations' | 'openConversations' | 'limits'
+  >;
+  readonly callerOf: CallerOf;
   readonly budget: ByteBudget;
   readonly lasting: ByteBudget;
 }
@@ -35,11 +43,16 @@ export function answerGateway(parts: GatewayParts, request: PlainRequest, answer
   const { room } = answer;
   try {
     if (!room.take(COPIES * request.body.length)) throw tooManyRequests();
-    const message = messageIn(call, request.body);
-    const method = parts.service.methods.get(call.rpc);
-    const conversing = parts.service.conversations.get(call.rpc);
-    if (method !== undefined) answerOnce({ call, method, message, answer, room, parts });
-    else if (conversing !== undefined) converse({ call, method: conversing, message, answer, room, parts });
+    const { service } = parts;
+    const headers = new Map([...request.headers].map(([name, value]) => [name.replace(METADATA, ''), value]));
+    const refusal = service.refuse(headers);
+    if (refusal) throw new GrpcError(refusal.code, refusal.message);
+    const asked = { call, messages: messagesIn(call, request.body), headers, answer, room, parts };
+    const method = service.methods.get(call.rpc);
+    const streaming = service.streams.get(call.rpc);
+    const conversing = streaming ? asConversation(streaming) : service.conversations.get(call.rpc);
+    if (method !== undefined) answerOnce({ ...asked, method });
+    else if (conversing !== undefined) converse({ ...asked, method: conversing });
     else throw new GrpcError(grpcCode.unimplemented, `unknown method ${call.rpc}`);
   } catch (error) {
     fail(answer, error);
@@ -47,28 +60,31 @@ export function answerGateway(parts: GatewayParts, request: PlainRequest, answer
   return true;
 }
 
+type Messages = readonly [Uint8Array, ...Uint8Array[]];
+
 interface Answering<Method> {
   readonly call: GatewayCall;
   readonly method: Method;
-  readonly message: Uint8Array;
+  readonly messages: Messages;
+  readonly headers: RequestHeaders;
   readonly answer: PlainAnswer;
   readonly room: ByteAccount;
   readonly parts: GatewayParts;
 }
 
-function answerOnce({ call, method, message, answer, room, parts }: Answering<UnaryMethod>): void {
+function answerOnce({ call, method, messages, headers, answer, room, parts }: Answering<UnaryMethod>): void {
   const timeoutMs = longestMsOf(call.rpc, parts.service.limits);
   const keepAnswer = (bytes: number) => room.take(COPIES * bytes);
   const send = (response: Uint8Array) => {
     if (answer.isOpen) answer.whole(200, TYPE, Buffer.from(JSON.stringify(call.read(response))));
   };
-  const response = method(message, { timeoutMs, keepAnswer });
+  const response = method(messages[0], { caller: parts.callerOf(headers), timeoutMs, keepAnswer });
   if (response instanceof Promise) response.then(send).catch((error: unknown) => fail(answer, error));
   else send(response);
 }
 
-/** The client says one thing and is told `{"result": …}`, one a line, until either ends it. */
-function converse({ call, method, message, answer, room, parts }: Answering<ConversationMethod>): void {
+/** The client says everything at once and is told `{"result": …}`, one a line, until either ends it. */
+function converse({ call, method, messages, headers, answer, room, parts }: Answering<ConversationMethod>): void {
   const lastingRoom = new ByteAccount(parts.lasting);
   const { openConversations } = parts.service;
   let hasBegun = false;
@@ -81,6 +97,7 @@ function converse({ call, method, message, answer, room, parts }: Answering<Conv
     get isOpen() {
       return answer.isOpen && !isEnded;
     },
+    caller: parts.callerOf(headers),
     unsentBytes: 0,
     room,
     lastingRoom,
@@ -122,20 +139,22 @@ function converse({ call, method, message, answer, room, parts }: Answering<Conv
     conversation.onClose();
     lastingRoom.close();
   };
-  openConversations.add(speaker, NO_HEADERS);
-  if (!call.hasOneAnswer) begin();
+  openConversations.add(speaker, headers);
+  if (!call.hasOneAnswer && !parts.service.streams.has(call.rpc)) begin();
   try {
-    conversation.onMessage(message);
+    for (const message of messages) if (speaker.isOpen) conversation.onMessage(message);
     conversation.onEnd();
   } catch (error) {
     speaker.fail(error);
   }
 }
 
-function messageIn(call: GatewayCall, body: Buffer): Uint8Array {
+function messagesIn(call: GatewayCall, body: Buffer): Messages {
   try {
-    const text = body.toString().trim();
-    return call.write(text === '' ? {} : (JSON.parse(text) as unknown));
+    const text = body.toString().trim() || '{}';
+    const [first = text, ...more] = call.takesMany ? splitObjects(text) : [];
+    const write = (json: string) => call.write(parseJson(json));
+    return [write(first), ...more.map(write)];
   } catch (cause) {
     throw new GrpcError(grpcCode.invalidArgument, (cause as Error).message, { cause });
   }
@@ -159,6 +178,8 @@ function httpStatusOf(code: number): number {
     [grpcCode.cancelled]: 408,
     [grpcCode.invalidArgument]: 400,
     [grpcCode.deadlineExceeded]: 504,
+    [grpcCode.unauthenticated]: 401,
+    [grpcCode.permissionDenied]: 403,
     [grpcCode.notFound]: 404,
     [grpcCode.resourceExhausted]: 429,
     [grpcCode.failedPrecondition]: 400,

@@ -13,6 +13,7 @@ import {
   type TxnRequest,
 } from '../../contract/etcd/rpc.ts';
 import { kindOfValue, type ShownBytes, type ShownOperation, type ShownValue } from '../../contract/held-slots.ts';
+import type { AdminChange } from '../../machine/admin/admin-change.ts';
 import { decodeCommand, type Operation } from '../../machine/command.ts';
 
 const TEXT_BYTES = 4096;
@@ -104,6 +105,8 @@ function shownOperation(operation: Exclude<Operation, { kind: 'txn' }>): ShownOp
       return { kind: 'other', name: `revoke lease ${leaseName(operation.request.ID)}` };
     case 'leaseRenew':
       return { kind: 'other', name: `renew ${leaseNames(operation.request)}` };
+    case 'admin':
+      return { kind: 'other', name: changeInWords(operation.request) };
     case 'leaseEnd': {
       const { request: ends } = operation;
       const [first] = ends;
@@ -111,6 +114,12 @@ function shownOperation(operation: Exclude<Operation, { kind: 'txn' }>): ShownOp
       return { kind: 'other', name: `end ${leaseNames(ends.map(({ id }) => id))} if not renewed since${since}` };
     }
   }
+}
+
+/** Shows only the verb and the names, never a password's hash. */
+function changeInWords(change: AdminChange): string {
+  const names = [...('user' in change ? [change.user] : []), ...('role' in change ? [change.role] : [])];
+  return [change.verb, ...names.map((name) => JSON.stringify(brief(Buffer.from(name))))].join(' ');
 }
 
 /** The notation of etcdctl. */

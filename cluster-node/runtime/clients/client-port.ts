@@ -11,11 +11,13 @@ import { Watches } from '../../machine/watches.ts';
 import type { Storage } from '../../storage/storage.ts';
 import type { CoreLoop } from '../loop/core-loop.ts';
 import type { LogDisk } from '../loop/log-disk.ts';
+import type { PeerLinks } from '../loop/peer-links.ts';
 import type { Handover } from '../members/handover.ts';
 import type { Membership } from '../members/membership.ts';
 import { AutoCompactor } from './auto-compactor.ts';
 import { LeaseWarden } from './lease-warden.ts';
 import { nodeMetrics } from '../telemetry/node-metrics.ts';
+import { ThreadedPasswords } from './passwords.ts';
 import type { PendingCalls } from './pending.ts';
 import type { MemoryWatch } from '../telemetry/memory-watch.ts';
 import type { NodeMeters } from '../telemetry/sample.ts';
@@ -41,10 +43,12 @@ export interface ClientPortSurroundings {
   readonly logDisk: LogDisk;
   readonly memory: Pick<MemoryWatch, 'isShort' | 'quotaBytes'>;
   readonly handover: Handover;
+  readonly links: Pick<PeerLinks, 'releaseOf'>;
 }
 
 export class ClientPort implements NodePort {
   readonly watches: Watches;
+  readonly passwords = new ThreadedPasswords();
   isStopping = false;
   readonly #around: ClientPortSurroundings;
   readonly #leases: LeaseWarden;
@@ -105,7 +109,11 @@ export class ClientPort implements NodePort {
     return this.#around.loop.leaderBallot;
   }
 
-  propose(operation: Operation, timeoutMs: number): Promise<OperationResult> {
+  releaseOf(member: MemberSlot) {
+    return this.#around.links.releaseOf(member);
+  }
+
+  propose(operation: Operation, timeoutMs: number, user?: string): Promise<OperationResult> {
     const { pending, loop, meters } = this.#around;
     const refusal = this.#refusal() ?? this.#refusalOfChange(operation);
     if (refusal) {
@@ -114,7 +122,7 @@ export class ClientPort implements NodePort {
     }
     const { sequence, acknowledgedBelow } = pending.next();
     const request = this.requestId(sequence);
-    const value = encodeCommand({ request, acknowledgedBelow }, operation);
+    const value = encodeCommand({ request, acknowledgedBelow, user }, operation);
     meters.tally.counts.requestBytes += value.length;
     const result = pending.proposal(sequence, timeoutMs);
     loop.submit({ kind: 'propose', request, value });

@@ -8,6 +8,7 @@ import type { Input } from '../../paxos/interface.ts';
 import type { Hello } from '../../peer/codec.ts';
 import type { PeerTls } from '../../peer/identity.ts';
 import type { LinkFilter } from '../../peer/link-filter.ts';
+import type { PeerRelease } from '../../peer/release.ts';
 import { Transport } from '../../peer/transport.ts';
 import type { Alarms } from '../events/alarms.ts';
 import type { EventLog } from '../events/event-log.ts';
@@ -40,12 +41,15 @@ export interface PeerLinksParts {
   readonly submit: (input: Input) => void;
   /** A member told the digest of its state. */
   readonly onDigest: (from: MemberSlot, digest: StateDigest) => void;
+  /** True once the log holds entries that an older release cannot execute. */
+  readonly needsCurrentRelease: () => boolean;
   readonly serveSnapshot: (from: string, socket: Socket) => void;
 }
 
 export class PeerLinks {
   readonly transport: Transport;
   readonly #parts: PeerLinksParts;
+  readonly #releases = new Map<MemberSlot, PeerRelease>();
   #reachedAtMs = 0;
 
   constructor(parts: PeerLinksParts) {
@@ -54,9 +58,11 @@ export class PeerLinks {
     const nameOf = (member: MemberSlot) => membership.nameOf(member);
     const isBacklogged = () => logDisk.isBacklogged;
     const door = new Door({ promised: parts.promised, nameOf, eventLog, alarms, isBacklogged });
+    const checks = diskChecks(parts);
     this.transport = new Transport({
       ...parts,
-      ...diskChecks(parts),
+      ...checks,
+      flawOf: (hello, release) => checks.flawOf(hello, release) ?? this.#meet(hello.memberSlot, release),
       peers: membership.reachable(performance.now()),
       onMessage: (from, message) => {
         if (message.kind === 'heartbeat') parts.meters.tally.onHeartbeat(from, message);
@@ -71,6 +77,11 @@ export class PeerLinks {
     });
   }
 
+  /** What the member ran when it last connected; null: it has not. */
+  releaseOf(member: MemberSlot): PeerRelease | null {
+    return member === this.#parts.self.memberSlot ? 'current' : (this.#releases.get(member) ?? null);
+  }
+
   broadcast(digest: StateDigest): void {
     for (const member of this.#parts.membership.slots) this.transport.send(member, digestFrame(digest));
   }
@@ -81,7 +92,7 @@ export class PeerLinks {
     const nowMs = performance.now();
     membership.change({ configuration, fromSlot }, nowMs);
     for (const member of disks.keep(membership.slots))
-      for (const trouble of ['disk', 'log'])
+      for (const trouble of ['disk', 'log', 'release'])
         alarms.clear(`${trouble}-${member}`, `${membership.nameOf(member)} is a member no more`);
     this.#reach(nowMs);
   }
@@ -89,6 +100,18 @@ export class PeerLinks {
   /** Call this often; `nowMs` is monotonic. */
   tick(nowMs: number): void {
     if (nowMs - this.#reachedAtMs > REACH_AGAIN_MS) this.#reach(nowMs);
+  }
+
+  /** Notes the member's release. Returns why it must be turned away, or null. */
+  #meet(member: MemberSlot, release: PeerRelease): string | null {
+    const { membership, alarms, needsCurrentRelease } = this.#parts;
+    const name = membership.nameOf(member);
+    this.#releases.set(member, release);
+    if (release === 'current') alarms.clear(`release-${member}`, `${name} is upgraded`);
+    if (release === 'current' || !needsCurrentRelease()) return null;
+    const flaw = `${name} runs an older release of Synod, which cannot read this cluster's users, roles and alarms: upgrade it`;
+    if (membership.slots.includes(member)) alarms.raise(`release-${member}`, flaw);
+    return flaw;
   }
 
   #reach(nowMs: number): void {

@@ -1,0 +1,92 @@
+/** Who makes a call: the user of its token or, without a token, the user named by the common name of the client's certificate. */
+import type { Socket } from 'node:net';
+import { TLSSocket } from 'node:tls';
+import { CONSOLE_USER } from '../contract/console-user.ts';
+import type { Need } from '../machine/admin/rights.ts';
+import { authErrors, type EtcdError } from '../machine/errors.ts';
+import { GrpcError } from './grpc-frame.ts';
+import type { RequestHeaders } from './http2/header-decoder.ts';
+import type { NodePort } from './port.ts';
+import { type Login, slotOf, type Tokens } from './tokens.ts';
+
+interface Connection {
+  readonly port: Pick<NodePort, 'machine'>;
+  readonly tokens: Tokens;
+  readonly commonName: () => string;
+}
+
+export type CallerOf = (headers: RequestHeaders) => Caller;
+
+/** For the requests of one connection. */
+export function callersOn(socket: Socket, node: Omit<Connection, 'commonName'>): CallerOf {
+  let commonName: string | undefined;
+  const connection = { ...node, commonName: () => (commonName ??= commonNameOf(socket)) };
+  const withoutToken = new Caller(connection, null);
+  return (headers) => {
+    const token = headers.get('token') ?? headers.get('authorization');
+    // Some clients send the header twice. As in etcd, the first counts.
+    return token ? new Caller(connection, token.replace(/^Bearer |,.*/g, '')) : withoutToken;
+  };
+}
+
+function commonNameOf(socket: Socket): string {
+  const name = socket instanceof TLSSocket ? socket.getPeerCertificate()?.subject?.CN : undefined;
+  return typeof name === 'string' ? name : '';
+}
+
+export class Caller {
+  readonly #connection: Connection;
+  readonly #token: string | null;
+  /** Kept, so that the token of an open stream does not expire. */
+  #login: Login | null = null;
+
+  constructor(connection: Connection, token: string | null) {
+    this.#connection = connection;
+    this.#token = token;
+  }
+
+  /** The token comes from a node that had applied more of the log than this one has. */
+  get isAhead(): boolean {
+    return this.#token !== null && slotOf(this.#token) > this.#connection.port.machine.appliedUpTo;
+  }
+
+  /**
+   * The user in whose name changes are proposed; empty: nobody. Authentication may be enabled before a change is decided, so the name is
+   * left out only in a cluster that has never had users. Throws GrpcError for an invalid token.
+   */
+  user(): string | undefined {
+    if (!this.#connection.port.machine.admin.isUsed) return undefined;
+    return this.#name() ?? refuse(authErrors.invalidToken);
+  }
+
+  /** Judges by what this node has applied; null: permitted. */
+  denial(need: Need): EtcdError | null {
+    const { admin } = this.#connection.port.machine;
+    if (!admin.auth.isEnabled) return null;
+    const name = this.#name();
+    return name === null ? authErrors.invalidToken : admin.denial(name, need);
+  }
+
+  /** Throws the denial as a GrpcError. */
+  require(need: Need): void {
+    const denial = this.denial(need);
+    if (denial !== null) refuse(denial);
+  }
+
+  /** null: the token is invalid. */
+  #name(): string | null {
+    const { port, tokens, commonName } = this.#connection;
+    const { auth } = port.machine.admin;
+    if (this.#token !== null && auth.isEnabled) {
+      this.#login ??= tokens.read(this.#token);
+      return this.#login !== null && tokens.holds(this.#login) ? this.#login.user : null;
+    }
+    // Every client has a certificate. If it names no user, the answer is "user name is empty", on which libraries log in.
+    const name = commonName();
+    return name === CONSOLE_USER || auth.users.get(name) !== undefined ? name : '';
+  }
+}
+
+function refuse({ code, message }: EtcdError): never {
+  throw new GrpcError(code, message);
+}

@@ -1,0 +1,63 @@
+/**
+ * What administrators change through the log besides keys, and how a snapshot holds the result. Both are JSON: these entries are rare.
+ * Neither contains a password or anything that a token can be made from.
+ */
+import * as z from 'zod';
+
+const name = z.string();
+/** bcrypt's text. Empty: no password matches. */
+const passwordHash = z.string();
+/** One character a byte, as `KeyText`. */
+const range = { key: z.string(), rangeEnd: z.string() };
+/** The public key with which one node's tokens are verified. */
+const signer = z.string();
+
+/** `type` is etcd's number: read, write, or both. */
+const permissionSchema = z.object({ type: z.literal([0, 1, 2]), ...range });
+export type Permission = z.infer<typeof permissionSchema>;
+
+/** A user whose `passwordHash` is null logs in by certificate only, for good. */
+const userSchema = z.object({ name, passwordHash: passwordHash.nullable(), roles: z.array(name) });
+export type User = z.infer<typeof userSchema>;
+
+const roleSchema = z.object({ name, permissions: z.array(permissionSchema) });
+export type Role = z.infer<typeof roleSchema>;
+
+/** `type` is etcd's number: no space, or corrupt. */
+const alarmSchema = z.object({ memberId: z.string().regex(/^\d{1,20}$/), type: z.literal([1, 2]) });
+export type Alarm = z.infer<typeof alarmSchema>;
+
+const authChangeSchema = z.discriminatedUnion('verb', [
+  z.object({ verb: z.literal('auth enable') }),
+  z.object({ verb: z.literal('auth disable') }),
+  z.object({ verb: z.literal('signer add'), signer }),
+  z.object({ verb: z.literal('user add'), user: name, passwordHash: passwordHash.nullable() }),
+  z.object({ verb: z.literal('user delete'), user: name }),
+  z.object({ verb: z.literal('user passwd'), user: name, passwordHash }),
+  z.object({ verb: z.literal('user grant-role'), user: name, role: name }),
+  z.object({ verb: z.literal('user revoke-role'), user: name, role: name }),
+  z.object({ verb: z.literal('role add'), role: name }),
+  z.object({ verb: z.literal('role delete'), role: name }),
+  z.object({ verb: z.literal('role grant-permission'), role: name, permission: permissionSchema }),
+  z.object({ verb: z.literal('role revoke-permission'), role: name, ...range }),
+]);
+export type AuthChange = z.infer<typeof authChangeSchema>;
+
+export const adminChangeSchema = z.discriminatedUnion('verb', [
+  ...authChangeSchema.options,
+  z.object({ verb: z.literal('alarm activate'), alarm: alarmSchema }),
+  z.object({ verb: z.literal('alarm disarm'), alarm: alarmSchema }),
+]);
+export type AdminChange = z.infer<typeof adminChangeSchema>;
+
+const authContentSchema = z.object({
+  isEnabled: z.boolean(),
+  revision: z.number().int().min(1),
+  users: z.array(userSchema),
+  roles: z.array(roleSchema),
+  signers: z.array(signer),
+});
+export type AuthContent = z.infer<typeof authContentSchema>;
+
+export const adminContentSchema = z.object({ auth: authContentSchema, alarms: z.array(alarmSchema) });
+export type AdminContent = z.infer<typeof adminContentSchema>;

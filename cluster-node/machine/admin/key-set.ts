@@ -1,0 +1,39 @@
+/** The union of key ranges. A request is permitted if the union covers it, even if no single permission does. */
+import type { KeyText } from '../ordered-map.ts';
+
+/** As in etcd's requests: an empty end means the key alone, and "\0" all keys from it on. */
+interface TextRange {
+  readonly key: KeyText;
+  readonly rangeEnd: KeyText;
+}
+
+/** Sorts after every key, because a key's characters are bytes. */
+const AFTER_ALL = '\u0100';
+
+export function endOf({ key, rangeEnd }: TextRange): KeyText {
+  if (rangeEnd === '') return `${key}\0`;
+  return rangeEnd === '\0' ? AFTER_ALL : rangeEnd;
+}
+
+export function byKey(left: TextRange, right: TextRange): number {
+  return Number(left.key > right.key) - Number(left.key < right.key);
+}
+
+export class KeySet {
+  /** Ascending, with a gap between any two. */
+  readonly #spans: { readonly from: KeyText; end: KeyText }[] = [];
+
+  constructor(ranges: readonly TextRange[]) {
+    for (const range of ranges.toSorted(byKey)) {
+      const last = this.#spans.at(-1);
+      const end = endOf(range);
+      if (last === undefined || range.key > last.end) this.#spans.push({ from: range.key, end });
+      else if (end > last.end) last.end = end;
+    }
+  }
+
+  covers(range: TextRange): boolean {
+    const span = this.#spans.findLast(({ from }) => from <= range.key);
+    return span !== undefined && range.key < span.end && endOf(range) <= span.end;
+  }
+}
