@@ -70,6 +70,11 @@ const configureRequestSchema = z
   });
 export type ConfigureRequest = z.infer<typeof configureRequestSchema>;
 
+/** It names files, too. It cannot be the console's name, which has a colon. */
+const certificateUserSchema = z
+  .string()
+  .regex(/^\w[\w.@-]{0,63}$/, 'up to 64 letters, digits and _ . @ -, beginning with a letter or digit');
+
 export const clusterCalls = {
   /** Plans a new cluster or changes to an existing one. Changes nothing on any host. */
   plan: call.input(z.union([clusterRequestSchema, z.object({ clusterId: clusterIdSchema })])).output(clusterPlanSchema),
@@ -133,8 +138,8 @@ export const clusterCalls = {
       settings: clusterSettingsSchema.optional(),
     }),
   ),
-  /** Endpoints and certificate files for etcd clients. The files are on the engine's computer. */
-  access: call.input(z.object({ clusterId: clusterIdSchema })).output(
+  /** Endpoints and certificate files for etcd clients. The files are on the engine's computer. With `user`, issues a certificate in that name. */
+  access: call.input(z.object({ clusterId: clusterIdSchema, user: certificateUserSchema.optional() })).output(
     z.object({
       endpoints: z.array(z.string()),
       tls: z.object({ ca: z.string(), cert: z.string(), key: z.string() }).nullable(),

@@ -26,10 +26,7 @@ async function oneNode(): Promise<{ cluster: TestCluster; node: TestNode }> {
 
 async function accessTo(cluster: TestCluster) {
   const operator = await issue(cluster.authority, operatorLeaf(), Date.now());
-  const files = { ca: cluster.authority.certificate, cert: operator.certificate, key: operator.key };
-  const at = (name: string) => join(cluster.root, `operator-${name}`);
-  for (const [name, text] of Object.entries(files)) writeFileSync(at(name), text);
-  return { files, paths: { ca: at('ca'), cert: at('cert'), key: at('key') } };
+  return { ca: cluster.authority.certificate, cert: operator.certificate, key: operator.key };
 }
 
 /** A running node with so many values of 64 KiB, its client, and how to back it up. */
@@ -37,8 +34,8 @@ async function loaded(values: number) {
   const { cluster, node } = await oneNode();
   node.start();
   await cluster.leader();
-  const { files, paths } = await accessTo(cluster);
-  const client = new EtcdClient({ endpoint: endpointOf(node.member), tls: files });
+  const tls = await accessTo(cluster);
+  const client = new EtcdClient({ endpoint: endpointOf(node.member), tls });
   for (let key = 0; key < values; key++) await client.put(`k/${key}`, Buffer.alloc(64 * 1024, key));
   const path = join(cluster.root, 'a.backup');
   const backup = (onProgress: () => void = () => undefined) =>
@@ -46,7 +43,7 @@ async function loaded(values: number) {
       {
         cluster: { clusterId: 'c-test0001', name: 'test', releaseVersion: 'test' },
         members: [{ ...node.member, clusterId: 'c-test0001', hostId: 'h-test0001', dataFolder: null, ...asFounder }],
-        access: paths,
+        tls,
         path,
         force: false,
         nowUnixMs: Date.now(),
@@ -108,8 +105,8 @@ test('a new cluster begins with the snapshot of a backup, and with no other', { 
 
   const { cluster, node, path: seedPath } = await seeded(seed, snapshot);
   await cluster.leader();
-  const { files } = await accessTo(cluster);
-  const restored = new EtcdClient({ endpoint: endpointOf(node.member), tls: files });
+  const tls = await accessTo(cluster);
+  const restored = new EtcdClient({ endpoint: endpointOf(node.member), tls });
   const { kvs, header } = await restored.range({ key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) });
   expect(kvs.map((pair) => [Buffer.from(pair.key).toString(), pair.modRevision])).toEqual([
     ['k/0', 2n],

@@ -68,11 +68,12 @@ export function addClusterCommands(program: Command): void {
     .command('access')
     .argument('[cluster]')
     .description('show endpoints and certificate files for etcd clients')
-    .action(async (name: string | undefined) => {
+    .option('--user <name>', 'issue a certificate that acts as this user once authentication is enabled')
+    .action(async (name: string | undefined, { user }: { user?: string }) => {
       const options = program.opts<GlobalOptions>();
       await withEngine(stateDir(), async (client) => {
         const { clusterId } = findCluster(await client.fleet.get(), name);
-        const access = await client.clusters.access({ clusterId });
+        const access = await client.clusters.access({ clusterId, user });
         printResult(options, { ok: true, ...access }, () => etcdctlCall(access));
         if (!options.json)
           note('For other commands, replace "endpoint status -w table". "snapshot save FILE" needs a single endpoint.');

@@ -59,7 +59,7 @@ export class Backups {
           const request = {
             cluster,
             members: this.#inOrder(clusterId).filter(({ nodeId }) => asKnownBy === null || nodeId === asKnownBy),
-            access: keysOf(clusterId).access(),
+            tls: await keysOf(clusterId).consoleTls(),
             isKnownOnly: asKnownBy !== null,
             lastResort: () => wayAnew(nodes.picture(clusterId)),
           };

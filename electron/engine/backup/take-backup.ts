@@ -4,10 +4,10 @@
  * and everything is on disk. If the transfer fails, the temporary file is removed.
  */
 import { createHash, randomBytes } from 'node:crypto';
-import { open, readFile, rm } from 'node:fs/promises';
+import { open, rm } from 'node:fs/promises';
 import { snapshotSizeIn, snapshotSlotIn } from '../../../cluster-node/contract/snapshot-preamble.ts';
 import type { BackupManifest } from '../../contract/backup.ts';
-import type { AccessFiles } from '../certificates/cluster-keys.ts';
+import type { ConsoleTls } from '../certificates/cluster-keys.ts';
 import { EtcdClient } from '../etcd/client.ts';
 import { FailureError, failureOf } from '../failures/failure.ts';
 import type { StepReport } from '../operations/operations.ts';
@@ -20,7 +20,7 @@ export interface BackupRequest {
   readonly cluster: Pick<StoredCluster, 'clusterId' | 'name' | 'releaseVersion'>;
   /** Members in the order in which they are asked, until one can send a backup. */
   readonly members: readonly StoredMember[];
-  readonly access: AccessFiles;
+  readonly tls: ConsoleTls;
   readonly path: string;
   /** Replace an existing file. */
   readonly force: boolean;
@@ -69,14 +69,12 @@ async function takeFrom(
   request: BackupRequest,
   at: { signal: AbortSignal; report: StepReport },
 ): Promise<BackupManifest> {
-  const { access, path, force } = request;
-  const [ca, cert, key] = await Promise.all([access.ca, access.cert, access.key].map((file) => readFile(file, 'utf8')));
-  if (ca === undefined || cert === undefined || key === undefined) throw new Error('three files were read');
+  const { tls, path, force } = request;
   const aside = `${path}.${randomBytes(4).toString('hex')}.part`;
   const file = await open(aside, 'wx', 0o600).catch((cause: Error) => {
     throw notWritten(path, cause);
   });
-  const client = new EtcdClient({ endpoint: endpointOf(member), tls: { ca, cert, key } }, TIMEOUTS);
+  const client = new EtcdClient({ endpoint: endpointOf(member), tls }, TIMEOUTS);
   const stop = () => client.close();
   at.signal.addEventListener('abort', stop);
   try {

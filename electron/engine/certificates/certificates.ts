@@ -64,9 +64,14 @@ export function clientApiLeaf(nodeId: string, address: string): LeafRequest {
   return { commonName: nodeId, hosts, uris: [], usages: ['server'] };
 }
 
-/** For etcdctl and the console itself. */
+/** For a client that acts as this user once authentication is enabled. */
+export function userLeaf(user: string): LeafRequest {
+  return { commonName: user, hosts: [], uris: [], usages: ['client'] };
+}
+
+/** For etcdctl and other clients. It gives no rights once authentication is enabled. */
 export function operatorLeaf(): LeafRequest {
-  return { commonName: 'operator', hosts: [], uris: [], usages: ['client'] };
+  return userLeaf('operator');
 }
 
 /** Issues a certificate with a new key. Throws if `authority` cannot be read. */

@@ -4,8 +4,9 @@
  * (`key-rotation.ts`), the phase decides which files are used. Without this folder, no node can be added and no
  * client can get access. So destroying a cluster deletes it last.
  */
-import { rm } from 'node:fs/promises';
+import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { CONSOLE_USER } from '../../../cluster-node/contract/console-user.ts';
 import { FailureError } from '../failures/failure.ts';
 import type { StoredMember } from '../store/records.ts';
 import {
@@ -19,6 +20,7 @@ import {
   type LeafRequest,
   operatorLeaf,
   peerLeaf,
+  userLeaf,
 } from './certificates.ts';
 import { loadCertificate, loadKey, loadPair, savePair } from './key-files.ts';
 import { KeyRotation, type Rotation } from './key-rotation.ts';
@@ -40,6 +42,13 @@ export interface AuthorityHere {
 
 /** Paths of the files for etcd clients. */
 export interface AccessFiles {
+  readonly ca: string;
+  readonly cert: string;
+  readonly key: string;
+}
+
+/** PEM texts with which the console calls the client API. */
+export interface ConsoleTls {
   readonly ca: string;
   readonly cert: string;
   readonly key: string;
@@ -113,6 +122,23 @@ export class ClusterKeys {
 
   access(): AccessFiles {
     return { ca: this.#file('ca.pem'), cert: this.#file('operator.pem'), key: this.#file('operator.key') };
+  }
+
+  /**
+   * The console's certificate, which has root's rights. It is issued for each use and never stored, so nobody hands it
+   * to a client by mistake. Throws FailureError `noAuthorityKey`.
+   */
+  async consoleTls(): Promise<ConsoleTls> {
+    const ca = await readFile(this.access().ca, 'utf8');
+    const { certificate, key } = await issue(await this.#authority(), userLeaf(CONSOLE_USER), this.#clock());
+    return { ca, cert: certificate, key };
+  }
+
+  /** Issues a new certificate for a user, in place of the user's last one. Throws FailureError `noAuthorityKey`. */
+  async issueFor(user: string): Promise<AccessFiles> {
+    const folder = this.#file('users');
+    await savePair(folder, user, await issue(await this.#authority(), userLeaf(user), this.#clock()));
+    return { ...this.access(), cert: join(folder, `${user}.pem`), key: join(folder, `${user}.key`) };
   }
 
   async remove(): Promise<void> {

@@ -1,5 +1,4 @@
 /** The drills of a console: checks, runs and simulates them. Methods throw FailureError `drillInvalid` and `notFound`. */
-import { readFile } from 'node:fs/promises';
 import type {
   DrillOrder,
   DrillPreview,
@@ -185,13 +184,9 @@ export class Drills {
 
   async #probedNodes(clusterId: string): Promise<ProbedNode[]> {
     const { clusters, store } = this.#options;
-    const { endpoints, tls: files } = await clusters.access(clusterId);
+    const { endpoints } = await clusters.access(clusterId);
     const members = store.listMembers(clusterId);
-    const tls = {
-      ca: await readFile(files.ca, 'utf8'),
-      cert: await readFile(files.cert, 'utf8'),
-      key: await readFile(files.key, 'utf8'),
-    };
+    const tls = await clusters.keysOf(clusterId).consoleTls();
     return endpoints.map((endpoint, at) => ({ name: members[at]?.name ?? endpoint, endpoint, tls }));
   }
 }

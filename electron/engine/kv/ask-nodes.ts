@@ -2,8 +2,7 @@
  * Sends a request to a cluster's client API, to one node after the other until one answers. A request may be executed
  * twice, so it must be a read, or a change that is only made if nothing has changed since.
  */
-import { readFile } from 'node:fs/promises';
-import type { AccessFiles } from '../certificates/cluster-keys.ts';
+import type { ConsoleTls } from '../certificates/cluster-keys.ts';
 import { EtcdCallError } from '../etcd/call-error.ts';
 import { EtcdClient } from '../etcd/client.ts';
 import { FailureError } from '../failures/failure.ts';
@@ -17,7 +16,7 @@ export interface NodesToAsk {
   readonly cluster: string;
   /** Nodes in the order in which they are asked. */
   readonly members: readonly StoredMember[];
-  readonly tls: AccessFiles;
+  readonly tls: ConsoleTls;
   /** The request changes something. */
   readonly mayChange?: boolean;
 }
@@ -37,16 +36,13 @@ export async function askNodes<T>(
   { cluster, members, tls, mayChange = false }: NodesToAsk,
   question: (client: EtcdClient, member: StoredMember) => Promise<T>,
 ): Promise<Answered<T>> {
-  const [ca = '', cert = '', key = ''] = await Promise.all(
-    [tls.ca, tls.cert, tls.key].map((file) => readFile(file, 'utf8')),
-  );
   const startedAtMs = performance.now();
   const reasons: string[] = [];
   let isRepeated = false;
   let refused: FailureError | null = null;
   for (const member of members) {
     if (performance.now() - startedAtMs > PATIENCE_MS) break;
-    const client = new EtcdClient({ endpoint: endpointOf(member), tls: { ca, cert, key } }, TIMEOUTS);
+    const client = new EtcdClient({ endpoint: endpointOf(member), tls }, TIMEOUTS);
     try {
       return { value: await question(client, member), member, isRepeated };
     } catch (error) {

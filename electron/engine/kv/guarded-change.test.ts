@@ -1,7 +1,4 @@
 /** Tests a change whose first answer was lost. Two nodes share one store, and the first one gives no clear answer. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createClientServer } from '../../../cluster-node/api/client-server.ts';
 import { NodeUnavailableError } from '../../../cluster-node/api/port.ts';
@@ -22,7 +19,6 @@ class LosingPort extends SingleMachinePort {
   }
 }
 
-const dir = mkdtempSync(join(tmpdir(), 'sy-kv-'));
 const store = new SingleMachinePort();
 const losing = new LosingPort();
 const servers: ReturnType<typeof createClientServer>[] = [];
@@ -32,10 +28,7 @@ beforeAll(async () => {
   const authority = await createAuthority('c-aaaaaaaa', Date.now());
   const leaf = await issue(authority, clientApiLeaf('n-aaaaaaaa', '127.0.0.1'), Date.now());
   const operator = await issue(authority, operatorLeaf(), Date.now());
-  const tls = { ca: join(dir, 'ca'), cert: join(dir, 'cert'), key: join(dir, 'key') };
-  writeFileSync(tls.ca, authority.certificate);
-  writeFileSync(tls.cert, operator.certificate);
-  writeFileSync(tls.key, operator.key);
+  const tls = { ca: authority.certificate, cert: operator.certificate, key: operator.key };
   const members: StoredMember[] = [];
   for (const [at, port] of [losing, store].entries()) {
     const server = createClientServer(port, { ca: authority.certificate, cert: leaf.certificate, key: leaf.key });
@@ -59,7 +52,6 @@ beforeAll(async () => {
 });
 afterAll(async () => {
   for (const server of servers) await server.close(10);
-  rmSync(dir, { recursive: true });
 });
 
 const bytes = (text: string) => Buffer.from(text);

@@ -16,7 +16,7 @@ import { listKeys } from './list-keys.ts';
 export interface KeyValuesOptions {
   readonly store: FleetStore;
   readonly audit: Audit;
-  readonly clusters: Pick<Clusters, 'get' | 'access'>;
+  readonly clusters: Pick<Clusters, 'get' | 'access' | 'keysOf'>;
   readonly nodes: Pick<NodePort, 'picture'>;
 }
 
@@ -97,7 +97,9 @@ export class KeyValues {
   async #nodesFor({ clusterId, asKnownBy }: Omit<Reading, 'revision'>): Promise<NodesToAsk> {
     const { clusters, nodes, store } = this.#options;
     const { name: cluster } = clusters.get(clusterId);
-    const { tls } = await clusters.access(clusterId);
+    // Refuses by the cluster's name if this console lacks its key.
+    await clusters.access(clusterId);
+    const tls = await clusters.keysOf(clusterId).consoleTls();
     const { working, leader } = nodes.picture(clusterId);
     const rank = ({ memberSlot }: StoredMember) =>
       leader?.memberSlot === memberSlot ? 0 : working.includes(memberSlot) ? 1 : 2;

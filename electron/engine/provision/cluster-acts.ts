@@ -28,6 +28,14 @@ export class ClusterActs {
     return { heartbeatMs: stored.heartbeatMs, electionTimeoutMs: stored.electionTimeoutMs, settings: stored.settings };
   }
 
+  async access({ clusterId, user }: { clusterId: string; user?: string | undefined }) {
+    const access = await this.#clusters.access(clusterId);
+    if (user === undefined) return access;
+    const { name: cluster } = this.#clusters.get(clusterId);
+    const act = { kind: 'certificateIssue', title: `Issue a certificate for the user ${user} of ${cluster}`, cluster };
+    return { ...access, tls: await this.#audit.act(act, () => this.#clusters.keysOf(clusterId).issueFor(user)) };
+  }
+
   adopt(request: AdoptionRequest & { digest: string }): Promise<Adoption> {
     const act = { kind: 'clusterAdopt', title: 'Take over a cluster from its hosts' };
     const say = ({ name, sequence, authority }: Adoption) => `${name}, record ${sequence}, authority ${authority}`;

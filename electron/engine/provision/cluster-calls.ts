@@ -30,7 +30,7 @@ export function clusterHandlers(parts: ClusterCallParts) {
     changeMembers: os.changeMembers.handler(({ input }) => clusters.members.begin(input)),
     rotateCertificates: os.rotateCertificates.handler(({ input }) => clusters.rotateCertificates(input)),
     configure: os.configure.handler(({ input }) => acts.configure(input)),
-    access: os.access.handler(({ input }) => clusters.access(input.clusterId)),
+    access: os.access.handler(({ input }) => acts.access(input)),
     shared: os.shared.handler(({ input }) => clusters.shared(input.clusterId)),
     lookToAdopt: os.lookToAdopt.handler(({ input }) => clusters.sharing.look(input)),
     adopt: os.adopt.handler(({ input }) => acts.adopt(input)),

@@ -3,9 +3,8 @@
  * be readable through all of them.
  */
 import { randomBytes } from 'node:crypto';
-import { readFile } from 'node:fs/promises';
 import type { ServicePort } from '../../actions/node-port.ts';
-import type { AccessFiles } from '../../certificates/cluster-keys.ts';
+import type { ConsoleTls } from '../../certificates/cluster-keys.ts';
 import { EtcdClient } from '../../etcd/client.ts';
 import { FailureError } from '../../failures/failure.ts';
 import type { StepResult } from '../../operations/operations.ts';
@@ -62,14 +61,12 @@ function noQuorum({ members }: Picture): FailureError {
  */
 export async function verifyServing(
   members: readonly StoredMember[],
-  access: AccessFiles,
+  tls: ConsoleTls,
   signal: AbortSignal,
 ): Promise<StepResult> {
-  const [ca, cert, key] = await Promise.all([access.ca, access.cert, access.key].map((path) => readFile(path, 'utf8')));
-  if (ca === undefined || cert === undefined || key === undefined) throw new Error('three files were read');
   const clients = members.map((member) => ({
     member,
-    client: new EtcdClient({ endpoint: endpointOf(member), tls: { ca, cert, key } }),
+    client: new EtcdClient({ endpoint: endpointOf(member), tls }),
   }));
   const probe = { key: `${KEY_PREFIX}${randomBytes(6).toString('hex')}`, value: randomBytes(12).toString('hex') };
   const deadline = performance.now() + VERIFIED_WITHIN_MS;

@@ -50,10 +50,10 @@ export async function seeItServe(
   const { clusterId } = cluster;
   const wanted = including === undefined ? { clusterId } : { clusterId, including };
   await run.step({ ...WHOLE, step: 'Quorum' }, () => waitForQuorum(parts.nodes, wanted, run.signal));
-  await run.step({ ...WHOLE, step: 'Write and read' }, () => {
+  await run.step({ ...WHOLE, step: 'Write and read' }, async () => {
     const { working } = parts.nodes.picture(clusterId);
     const members = parts.store.listMembers(clusterId).filter((member) => working.includes(member.memberSlot));
-    return verifyServing(members, parts.keysOf(clusterId).access(), run.signal);
+    return verifyServing(members, await parts.keysOf(clusterId).consoleTls(), run.signal);
   });
 }
 

@@ -89,7 +89,9 @@ export async function provisionHosts(
   if (!isMajority(serving.length, members.length) && away.length === 0)
     return { changes: planned, state: `is ready and has no quorum${staying}` };
   await run.step({ ...WHOLE, step: 'Quorum' }, () => waitForQuorum(nodes, { clusterId }, run.signal));
-  await run.step({ ...WHOLE, step: 'Write and read' }, () => verifyServing(serving, keys.access(), run.signal));
+  await run.step({ ...WHOLE, step: 'Write and read' }, async () =>
+    verifyServing(serving, await keys.consoleTls(), run.signal),
+  );
   if (away.length > 0) throw hostsLeft(cluster, { away, stopped, held: null });
   return { changes: planned, state: `serves on ${counted(serving.length, 'node')}${staying}` };
 }

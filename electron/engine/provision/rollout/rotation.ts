@@ -99,8 +99,8 @@ async function inPhase(work: Work, rotation: Rotation, { isFresh }: { isFresh: b
     else await restartAll(work, hosts, run);
     await allHosts(hosts, (one) => one.verify());
     await run.step({ ...WHOLE, step: 'Quorum' }, () => waitForQuorum(parts.nodes, { clusterId }, run.signal));
-    const access = work.keys.access();
-    await run.step({ ...WHOLE, step: 'Write and read' }, () => verifyServing(members, access, run.signal));
+    const tls = await work.keys.consoleTls();
+    await run.step({ ...WHOLE, step: 'Write and read' }, () => verifyServing(members, tls, run.signal));
   } catch (error) {
     throw stopped(work, name, error);
   }
