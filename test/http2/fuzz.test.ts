@@ -5,6 +5,7 @@
 import { connect } from 'node:net';
 import { expect, test } from 'vitest';
 import { ByteBudget } from '../../cluster-node/api/byte-budget.ts';
+import { Caller } from '../../cluster-node/api/caller.ts';
 import type { Conversation, Speaker } from '../../cluster-node/api/grpc-conversation.ts';
 import { frame as grpcFrame } from '../../cluster-node/api/grpc-frame.ts';
 import { type GrpcService, serveGrpc } from '../../cluster-node/api/grpc-server.ts';
@@ -12,6 +13,8 @@ import { headerBlock } from '../../cluster-node/api/http2/header-block.ts';
 import { frameType, MAX_FRAME_BYTES, PREFACE } from '../../cluster-node/api/http2/wire.ts';
 import { OpenConversations } from '../../cluster-node/api/open-conversations.ts';
 import { TalkTime, Turns } from '../../cluster-node/api/turns.ts';
+import { Tokens } from '../../cluster-node/api/tokens.ts';
+import { SingleMachinePort } from '../etcd/single-machine-port.ts';
 import { Random } from '../etcd/random-requests.ts';
 import { until } from '../fixtures/until.ts';
 import { EchoServer } from './echo-server.ts';
@@ -140,6 +143,7 @@ class Talk implements Conversation {
 
 test('damaged conversations do no harm', async () => {
   const budget = new ByteBudget(BUDGET_BYTES);
+  const port = new SingleMachinePort();
   let answers = 0;
   const service: GrpcService = {
     streams: new Map(),
@@ -157,6 +161,7 @@ test('damaged conversations do no harm', async () => {
     ]),
     limits: { maxMessageBytes: 2000, maxTimeoutMs: 1000 },
     refuse: () => null,
+    callerOf: () => new Caller({ port, tokens: new Tokens(port, Date.now), commonName: () => '' }, null),
     budget,
     lasting: budget,
     turns: new Turns(new TalkTime()),
