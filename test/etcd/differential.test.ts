@@ -4,12 +4,15 @@ import { createClientServer } from '../../cluster-node/api/client-server.ts';
 import { issue, operatorLeaf } from '../../electron/engine/certificates/certificates.ts';
 import { type EtcdEndpoint, GrpcChannel } from '../../electron/engine/etcd/grpc-channel.ts';
 import { createTestCluster } from '../fixtures/test-cluster.ts';
+import { AnyClient, type Json, type Way } from './any-call.ts';
 import { ask, print } from './ask.ts';
+import { type RandomCall, randomAlarmCall, randomCall, USERS } from './random-calls.ts';
 import { linearizable, Random, randomRequest } from './random-requests.ts';
 import { hasEtcd, startEtcd } from './real-etcd.ts';
 import { SingleMachinePort } from './single-machine-port.ts';
 
 const seed = Number(process.env['SEED'] ?? 20_240_501);
+const requests = Number(process.env['SYNOD_DIFFERENTIAL_REQUESTS'] ?? 3000);
 const closing: (() => unknown)[] = [];
 afterEach(async () => {
   for (const close of closing.splice(0).reverse()) await close();
@@ -64,4 +67,57 @@ test.skipIf(!hasEtcd)(
     await expectEqualAnswers(nodes, 600);
   },
   60_000,
+);
+
+/** One server, with the tokens that it has given to the users. */
+class Side {
+  readonly #client: AnyClient;
+  readonly #tokens = new Map<string, string>();
+
+  constructor(endpoint: string) {
+    this.#client = new AnyClient({ endpoint, tls: null });
+    closing.push(() => this.#client.close());
+  }
+
+  /** Logs in first if the user has no token, and forgets a token that was refused, as client libraries do. */
+  async ask({ path, request, by }: RandomCall, way: Way): Promise<Json> {
+    if (USERS.includes(by) && !this.#tokens.has(by)) {
+      const { token } = await this.#client.call('auth/authenticate', { name: by, password: by }, { way });
+      if (typeof token === 'string') this.#tokens.set(by, token);
+    }
+    const { header, ...answer } = await this.#client.call(path, request, { way, token: this.#tokens.get(by) });
+    if (answer['code'] === 16) this.#tokens.delete(by);
+    // Unlike 3.5, etcd 3.4 refuses tokens while authentication is off, and asks for none in some of root's calls.
+    if (header && path === 'auth/disable') this.#tokens.clear();
+    if (header && path === 'auth/user/changepw') this.#tokens.delete('root');
+    return { ...answer, revision: (header as Json | undefined)?.['revision'] };
+  }
+}
+
+test.skipIf(!hasEtcd).for([
+  { about: 'users, roles and permissions', draw: randomCall, share: 0.9, reached: 'etcdserver: permission denied' },
+  { about: 'alarms', draw: randomAlarmCall, share: 0.1, reached: 'etcdserver: mvcc: database space exceeded' },
+])(
+  '$about, by gRPC and as JSON (skipped: no etcd where it is not installed)',
+  { timeout: 60 * requests },
+  async ({ draw, share, reached }) => {
+    const real = await startEtcd();
+    const server = createClientServer(new SingleMachinePort(), null);
+    closing.push(
+      () => real.stop(),
+      () => server.close(10),
+    );
+    const theirs = new Side(real.endpoint);
+    const ours = new Side(`http://127.0.0.1:${await server.listen({ host: '127.0.0.1', port: 0 })}`);
+    const random = new Random(seed);
+    let refusals = 0;
+    for (let step = 0; step < share * requests; step++) {
+      const call = draw(random);
+      const way = random.pick(['grpc', 'json'] as const);
+      const [expected, actual] = await Promise.all([theirs.ask(call, way), ours.ask(call, way)]);
+      expect(actual, `seed ${seed}, step ${step}, ${way}: ${JSON.stringify(call)}`).toEqual(expected);
+      if (expected['message'] === reached) refusals++;
+    }
+    expect(refusals).toBeGreaterThan((share * requests) / 50);
+  },
 );

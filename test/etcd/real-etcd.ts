@@ -20,7 +20,7 @@ export async function startEtcd(): Promise<RealEtcd> {
   const dir = mkdtempSync(path.join(tmpdir(), 'synod-etcd-'));
   const client = `http://127.0.0.1:${await freePort()}`;
   const peer = `http://127.0.0.1:${await freePort()}`;
-  const args = ['--name=one', `--data-dir=${dir}/data`, '--log-level=error', '--unsafe-no-fsync'];
+  const args = ['--name=one', `--data-dir=${dir}/data`, '--log-level=error', '--unsafe-no-fsync', '--bcrypt-cost=4'];
   args.push(`--listen-client-urls=${client}`, `--advertise-client-urls=${client}`, `--listen-peer-urls=${peer}`);
   args.push(`--initial-advertise-peer-urls=${peer}`, `--initial-cluster=one=${peer}`);
   const child = spawn(ETCD, args, { stdio: ['ignore', 'ignore', 'pipe'] });

@@ -143,7 +143,7 @@ class Talk implements Conversation {
 
 test('damaged conversations do no harm', async () => {
   const budget = new ByteBudget(BUDGET_BYTES);
-  const port = new SingleMachinePort();
+  const node = new SingleMachinePort();
   let answers = 0;
   const service: GrpcService = {
     streams: new Map(),
@@ -161,7 +161,7 @@ test('damaged conversations do no harm', async () => {
     ]),
     limits: { maxMessageBytes: 2000, maxTimeoutMs: 1000 },
     refuse: () => null,
-    callerOf: () => new Caller({ port, tokens: new Tokens(port, Date.now), commonName: () => '' }, null),
+    callerOf: () => new Caller({ port: node, tokens: new Tokens(node, Date.now), commonName: () => '' }, null),
     budget,
     lasting: budget,
     turns: new Turns(new TalkTime()),
