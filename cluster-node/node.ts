@@ -39,6 +39,7 @@ import { LogDisk } from './runtime/loop/log-disk.ts';
 import { PeerLinks } from './runtime/loop/peer-links.ts';
 import { bestSuccessor, Handover } from './runtime/members/handover.ts';
 import type { KnownDisks } from './runtime/members/known-disks.ts';
+import { MemberChanges } from './runtime/members/member-changes.ts';
 import type { Membership } from './runtime/members/membership.ts';
 import { Reconfiguring } from './runtime/members/reconfiguring.ts';
 import { fetchState } from './runtime/state/fetch-state.ts';
@@ -137,6 +138,7 @@ export class SynodNode {
       logDisk: this.#logDisk,
       submit,
       onDigest: (from, digest) => this.#state.onPeerDigest(from, digest),
+      onMemberCall: (from, call) => memberChanges.onCall(from, call),
       needsCurrentRelease: () => this.#state.machine.admin.isUsed,
       serveSnapshot: (from, socket) => snapshots.serve(from, socket),
     });
@@ -165,6 +167,12 @@ export class SynodNode {
     };
     this.#handover = new Handover(following);
     this.#reconfiguring = new Reconfiguring(following);
+    const memberChanges: MemberChanges = new MemberChanges({
+      ...following,
+      reconfiguring: this.#reconfiguring,
+      links: this.#links,
+      stepDown: () => this.#handOverToBest(config.electionTimeoutMs + HANDOVER_ON_STOP_MS),
+    });
     this.#port = new ClientPort({
       ...parts,
       config,
@@ -176,6 +184,7 @@ export class SynodNode {
       logDisk: this.#logDisk,
       memory: this.#memory,
       links: this.#links,
+      memberChanges,
       handover: this.#handover,
     });
     const progressMs = config.watchProgressMs ?? defaultClientBounds.progressMs;
@@ -192,6 +201,7 @@ export class SynodNode {
   async open(): Promise<void> {
     const { recovered, storage, snapshots, eventLog, admin, logger } = this.#parts;
     const { address: host, clientPort, peerPort } = this.#self;
+    this.#links.expectAt(this.#state.machine.admin.places);
     await explainListen({ purpose: 'peer', host, port: peerPort }, this.#links.transport.open());
     await explainListen(
       { purpose: 'client', host, port: clientPort },

@@ -26,9 +26,10 @@ export async function administer(port: NodePort, change: AdminChange, { caller, 
 }
 
 function refuseWhileUpgrading(port: NodePort): void {
-  const reasons = port.members.flatMap(({ memberSlot, name }) => {
+  const reasons = port.members.flatMap(({ memberSlot, name, role }) => {
     const release = port.releaseOf(memberSlot);
-    if (release === 'current') return [];
+    // A learner may not have been started yet. If it comes with an older release it is turned away, and no quorum misses it.
+    if (release === 'current' || (release === null && role === 'learner')) return [];
     return release === 'older'
       ? `${name} runs an older release of Synod`
       : `the release of ${name} is unknown, because it has not answered`;

@@ -13,6 +13,7 @@ import { authMethods } from './auth-service.ts';
 import { ByteBudget } from './byte-budget.ts';
 import { callersOn } from './caller.ts';
 import { clusterMethods } from './cluster-service.ts';
+import { downgradeMethods } from './downgrade-service.ts';
 import { type GrpcLimits, serveGrpc } from './grpc-server.ts';
 import { guarded } from './guard.ts';
 import { Http2Connection } from './http2/connection.ts';
@@ -20,6 +21,7 @@ import type { RequestHeaders } from './http2/header-decoder.ts';
 import { readPreface } from './http2/preface.ts';
 import { kvMethods } from './kv-service.ts';
 import { maintenanceMethods } from './maintenance-service.ts';
+import { memberMethods } from './member-service.ts';
 import { needsLeader, OpenConversations } from './open-conversations.ts';
 import { PlainEndpoint } from './plain/endpoint.ts';
 import type { NodePort } from './port.ts';
@@ -94,7 +96,9 @@ export function createClientServer(
       ...kvMethods(port),
       ...leaseMethods(port),
       ...maintenanceMethods(port),
-      ...clusterMethods(port, tlsTexts ? 'https' : 'http'),
+      ...downgradeMethods(),
+      ...clusterMethods(port),
+      ...memberMethods(port, tlsTexts ? 'https' : 'http'),
       ...alarmMethods(port),
       ...authMethods(port, tokens),
     ]),

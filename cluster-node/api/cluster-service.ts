@@ -1,27 +1,17 @@
-/** etcdserverpb.Cluster, etcdserverpb.Maintenance and grpc.health.v1: who is in the cluster and how this node is. */
+/** etcdserverpb.Maintenance/Status and grpc.health.v1: how this node is. */
 import { HealthCheckRequest, HealthCheckResponse, HealthCheckResponse_ServingStatus } from '../contract/etcd/health.ts';
 import * as pb from '../contract/etcd/rpc.ts';
 import { grpcCode } from '../machine/errors.ts';
 import { ETCD_VERSION } from './etcd-version.ts';
-import { explain, Headers, unary } from './calls.ts';
+import { Headers, unary } from './calls.ts';
 import { GrpcError } from './grpc-frame.ts';
 import type { UnaryMethod } from './grpc-server.ts';
 import { memberIdOf } from './identity.ts';
 import type { NodePort } from './port.ts';
 
-export function clusterMethods(port: NodePort, clientScheme: 'http' | 'https'): [string, UnaryMethod][] {
+export function clusterMethods(port: NodePort): [string, UnaryMethod][] {
   const headers = new Headers(port);
-  const memberList = async (request: pb.MemberListRequest, timeoutMs: number): Promise<pb.MemberListResponse> => {
-    if (request.linearizable) await port.readBarrier(timeoutMs).catch(explain);
-    return { header: headers.now(), members: port.members.map((member) => etcdMember(member, clientScheme)) };
-  };
   return [
-    [
-      '/etcdserverpb.Cluster/MemberList',
-      unary({ request: pb.MemberListRequest, response: pb.MemberListResponse }, (request, { timeoutMs }) =>
-        memberList(request, timeoutMs),
-      ),
-    ],
     [
       '/etcdserverpb.Maintenance/Status',
       unary({ request: pb.StatusRequest, response: pb.StatusResponse }, () => statusOf(port, headers)),
@@ -36,17 +26,6 @@ export function clusterMethods(port: NodePort, clientScheme: 'http' | 'https'): 
       }),
     ],
   ];
-}
-
-function etcdMember(member: NodePort['members'][number], clientScheme: 'http' | 'https'): pb.Member {
-  const host = member.address.includes(':') ? `[${member.address}]` : member.address;
-  return {
-    ID: memberIdOf(member.nodeId),
-    name: member.name,
-    peerURLs: [`https://${host}:${member.peerPort}`],
-    clientURLs: [`${clientScheme}://${host}:${member.clientPort}`],
-    isLearner: member.role === 'learner',
-  };
 }
 
 /** etcd's Raft figures in our terms: term = ballot (unique, growing), index = decided slot, applied index = applied slot. */

@@ -3,7 +3,8 @@
  * tests of the API may implement it over a single machine.
  */
 import type { Ballot, MemberSlot, Slot } from '../contract/ballot.ts';
-import type { Member } from '../contract/configuration.ts';
+import type { ConfigurationChange, Member } from '../contract/configuration.ts';
+import type { ChangeOutcome } from '../contract/member-call.ts';
 import type { MemberAddress } from '../contract/node-config.ts';
 import type { Operation } from '../machine/command.ts';
 import type { KeyValueMachine, OperationResult } from '../machine/machine.ts';
@@ -41,6 +42,11 @@ export interface NodePort {
   readonly clusterId: string;
   readonly self: MemberAddress;
   readonly members: readonly Member[];
+  readonly nextMemberSlot: MemberSlot;
+  /** True for this node itself. */
+  isConnected(member: MemberSlot): boolean;
+  /** Asks the leader, wherever it is. */
+  changeMembers(change: ConfigurationChange, timeoutMs: number): Promise<ChangeOutcome>;
   readonly machine: KeyValueMachine;
   /** Watchers of keys. They stay when the machine is replaced. */
   readonly watches: Watches;

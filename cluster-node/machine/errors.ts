@@ -90,3 +90,20 @@ export const authErrors = {
   nameTooLong: failure(grpcCode.invalidArgument, 'user name is longer than 1024 bytes'),
   full: failure(grpcCode.resourceExhausted, 'users and roles take more than 8 MiB; delete some first'),
 } as const;
+
+export const memberErrors = {
+  notFound: failure(grpcCode.notFound, 'member not found'),
+  badUrls: failure(grpcCode.invalidArgument, 'given member URLs are invalid'),
+  urlExists: failure(grpcCode.failedPrecondition, 'Peer URLs already exists'),
+  notLearner: failure(grpcCode.failedPrecondition, 'can only promote a learner member'),
+  learnerNotReady: failure(
+    grpcCode.failedPrecondition,
+    'can only promote a learner member which is in sync with leader',
+  ),
+} as const;
+
+export const downgradeErrors = {
+  wrongFormat: failure(grpcCode.invalidArgument, 'wrong downgrade target version format'),
+  invalidTarget: failure(grpcCode.invalidArgument, 'invalid downgrade target version'),
+  noneRunning: failure(grpcCode.failedPrecondition, 'no inflight downgrade job'),
+} as const;

@@ -3,6 +3,7 @@
  * the order of contract/peer.ts, little-endian; ballots, slots and sequences take eight bytes. Written by hand, because it is
  * the hottest code on the wire and each field's bound is a decision.
  */
+import type { MemberCallFrame } from '../contract/member-call.ts';
 import type { MemberAddress } from '../contract/node-config.ts';
 import type { Entry, FaultySlot, NodeHealth, PeerMessage, RequestId } from '../contract/peer.ts';
 import { allocateValue } from '../basics/value-memory.ts';
@@ -78,7 +79,7 @@ export interface Ping {
 export interface Pong {
   readonly kind: 'pong';
 }
-export type Frame = Hello | Refused | Ping | Pong | DigestFrame | PeerMessage;
+export type Frame = Hello | Refused | Ping | Pong | DigestFrame | MemberCallFrame | PeerMessage;
 
 const types = [
   'hello',
@@ -100,6 +101,7 @@ const types = [
   'readIndexReply',
   'transferLeadership',
   'stateDigest',
+  'memberCall',
 ] as const satisfies readonly Frame['kind'][];
 const typeOf = new Map<Frame['kind'], number>(types.map((kind, index) => [kind, index]));
 const refusals = ['notLeader', 'busy'] as const;
@@ -139,6 +141,9 @@ function writeFields(writer: ByteWriter, frame: Frame): void {
       return;
     case 'stateDigest':
       writer.u8(digestKinds.indexOf(frame.of)).integer(frame.slot).text(frame.digest);
+      return;
+    case 'memberCall':
+      writer.text(frame.json);
       return;
     case 'refused':
       writer.text(frame.reason);
@@ -219,6 +224,8 @@ function readFields(reader: ByteReader, kind: Frame['kind']): Frame {
         incarnation: text(reader, { maxBytes: 16, form: INCARNATION }),
         syncedUpTo: reader.integer(),
       };
+    case 'memberCall':
+      return { kind, json: reader.text(65_536) };
     case 'stateDigest':
       return { kind, of: oneOf(digestKinds, reader.u8()), slot: reader.integer(), digest: reader.text(64) };
     case 'refused':

@@ -6,6 +6,7 @@
 import type { Socket } from 'node:net';
 import tls from 'node:tls';
 import type { MemberSlot } from '../contract/ballot.ts';
+import type { MemberCallFrame } from '../contract/member-call.ts';
 import type { MemberAddress } from '../contract/node-config.ts';
 import type { PeerMessage } from '../contract/peer.ts';
 import { listenOn } from '../net/listen.ts';
@@ -36,7 +37,7 @@ export interface InboundServerOptions {
   readonly tls: PeerTls;
   /** This member calls, and may speak. */
   readonly onWelcome: (from: MemberAddress, hello: Hello) => void;
-  readonly onMessage: (from: MemberSlot, message: PeerMessage | DigestFrame) => void;
+  readonly onMessage: (from: MemberSlot, message: PeerMessage | DigestFrame | MemberCallFrame) => void;
   readonly onSnapshotConnection: (from: MemberSlot, socket: Socket) => void;
   readonly onRefused: (remote: string, reason: string) => void;
 }

@@ -9,6 +9,7 @@
 import type { Socket } from 'node:net';
 import type { Logger } from 'pino';
 import type { MemberSlot } from '../contract/ballot.ts';
+import type { MemberCallFrame } from '../contract/member-call.ts';
 import type { MemberAddress } from '../contract/node-config.ts';
 import type { PeerMessage } from '../contract/peer.ts';
 import { LineLimit } from '../net/line-limit.ts';
@@ -37,6 +38,7 @@ export interface TransportOptions {
   readonly flawOfLog: (from: MemberSlot, syncedUpTo: number) => string | null;
   readonly onMessage: (from: MemberSlot, message: PeerMessage) => void;
   readonly onDigest: (from: MemberSlot, digest: DigestFrame) => void;
+  readonly onMemberCall: (from: MemberSlot, frame: MemberCallFrame) => void;
   readonly onLink: (member: MemberSlot, isUp: boolean) => void;
   /** A member calls and says where it is: answered with `reach` where that is news. */
   readonly onPlace: (nodeId: string, place: Pick<Hello, 'address' | 'peerPort'>) => unknown;
@@ -50,7 +52,7 @@ export class Transport {
   readonly #links = new Map<MemberSlot, { readonly peer: PeerAddress; readonly link: OutboundLink }>();
   readonly #strangers = new Map<MemberSlot, MemberAddress>();
   readonly #server: InboundServer;
-  #encoded: { readonly message: PeerMessage | DigestFrame; readonly frame: Buffer } | null = null;
+  #encoded: { readonly message: PeerMessage | DigestFrame | MemberCallFrame; readonly frame: Buffer } | null = null;
   #wanted: readonly PeerAddress[];
   #isOpen = false;
 
@@ -73,6 +75,7 @@ export class Transport {
       onMessage: (from, message) => {
         if (filter.dropsFrom(from)) return;
         if (message.kind === 'stateDigest') options.onDigest(from, message);
+        else if (message.kind === 'memberCall') options.onMemberCall(from, message);
         else options.onMessage(from, message);
       },
       onSnapshotConnection: (from, socket) => {
@@ -103,7 +106,7 @@ export class Transport {
     this.#connect();
   }
 
-  send(to: MemberSlot, message: PeerMessage | DigestFrame): void {
+  send(to: MemberSlot, message: PeerMessage | DigestFrame | MemberCallFrame): void {
     const link = this.#links.get(to)?.link;
     if (!link?.isUp || this.#options.filter.dropsTo(to)) return;
     const isEssential = message.kind !== 'heartbeat' && message.kind !== 'heartbeatReply';
@@ -122,7 +125,7 @@ export class Transport {
   }
 
   /** A message for several members comes several times running, and is put into bytes once. */
-  #frameOf(message: PeerMessage | DigestFrame): Buffer {
+  #frameOf(message: PeerMessage | DigestFrame | MemberCallFrame): Buffer {
     if (this.#encoded?.message !== message) this.#encoded = { message, frame: encodeFrame(message) };
     return this.#encoded.frame;
   }

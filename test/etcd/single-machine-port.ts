@@ -27,6 +27,7 @@ export class SingleMachinePort implements NodePort {
     hash: (password: string) => hash(password, 4),
     matches: (password: string, to: string) => compare(password, to),
   };
+  readonly nextMemberSlot = 3;
   readonly minLeaseSeconds = 2;
   readonly #leases = new LeaseWarden(this);
   readonly leaderBallot = 1025;
@@ -37,6 +38,14 @@ export class SingleMachinePort implements NodePort {
   scrapes = 0;
   trouble: { noSpace: boolean; corrupt: boolean } | null = null;
   readonly observed = { write: 0, read: 0 };
+
+  isConnected(): boolean {
+    return true;
+  }
+
+  changeMembers() {
+    return Promise.resolve({ kind: 'refused', reason: 'a single machine has fixed members' } as const);
+  }
 
   releaseOf(): 'current' {
     return 'current';

@@ -3,6 +3,7 @@
  * Neither contains a password or anything that a token can be made from.
  */
 import * as z from 'zod';
+import { memberAddressSchema } from '../../contract/node-config.ts';
 
 const name = z.string();
 /** bcrypt's text. Empty: no password matches. */
@@ -27,6 +28,10 @@ export type Role = z.infer<typeof roleSchema>;
 const alarmSchema = z.object({ memberId: z.string().regex(/^\d{1,20}$/), type: z.literal([1, 2]) });
 export type Alarm = z.infer<typeof alarmSchema>;
 
+/** Where a member that does not run is expected. */
+const placeSchema = memberAddressSchema.pick({ nodeId: true, address: true, peerPort: true });
+export type MemberPlace = z.infer<typeof placeSchema>;
+
 const authChangeSchema = z.discriminatedUnion('verb', [
   z.object({ verb: z.literal('auth enable') }),
   z.object({ verb: z.literal('auth disable') }),
@@ -47,6 +52,7 @@ export const adminChangeSchema = z.discriminatedUnion('verb', [
   ...authChangeSchema.options,
   z.object({ verb: z.literal('alarm activate'), alarm: alarmSchema }),
   z.object({ verb: z.literal('alarm disarm'), alarm: alarmSchema }),
+  z.object({ verb: z.literal('member update'), place: placeSchema }),
 ]);
 export type AdminChange = z.infer<typeof adminChangeSchema>;
 
@@ -59,5 +65,9 @@ const authContentSchema = z.object({
 });
 export type AuthContent = z.infer<typeof authContentSchema>;
 
-export const adminContentSchema = z.object({ auth: authContentSchema, alarms: z.array(alarmSchema) });
+export const adminContentSchema = z.object({
+  auth: authContentSchema,
+  alarms: z.array(alarmSchema),
+  places: z.array(placeSchema),
+});
 export type AdminContent = z.infer<typeof adminContentSchema>;

@@ -5,7 +5,7 @@ import type { Operation } from '../command.ts';
 import { authErrors, type EtcdError, etcdErrors } from '../errors.ts';
 import type { Leases } from '../leases.ts';
 import { hasPut } from '../transaction.ts';
-import type { AdminChange, AdminContent, Alarm } from './admin-change.ts';
+import type { AdminChange, AdminContent, Alarm, MemberPlace } from './admin-change.ts';
 import { AuthStore, type Outcome, ROOT } from './auth-store.ts';
 import { type Need, Rights } from './rights.ts';
 
@@ -17,6 +17,7 @@ export class AdminState {
   /** Computed when a user first needs them after a change. */
   readonly #rights = new Map<string, Rights>();
   #alarms: Alarm[] = [];
+  #places: MemberPlace[] = [];
   #isUsed = false;
 
   constructor(leases: Pick<Leases, 'get'>) {
@@ -31,10 +32,14 @@ export class AdminState {
   get alarms(): readonly Alarm[] {
     return this.#alarms;
   }
+  /** Addresses that clients have given to members. Each change makes a new list. */
+  get places(): readonly MemberPlace[] {
+    return this.#places;
+  }
 
   /** null: unused. Later changes leave the result as it is. */
   content(): AdminContent | null {
-    return this.#isUsed ? { auth: this.auth.content(), alarms: this.#alarms } : null;
+    return this.#isUsed ? { auth: this.auth.content(), alarms: this.#alarms, places: this.#places } : null;
   }
 
   /** The state must be unused. */
@@ -43,6 +48,7 @@ export class AdminState {
     this.#isUsed = true;
     this.auth.restore(content.auth);
     this.#alarms = content.alarms;
+    this.#places = content.places;
   }
 
   change(change: AdminChange): Outcome {
@@ -52,6 +58,9 @@ export class AdminState {
         return this.#setAlarms([...this.#otherAlarms(change.alarm), change.alarm]);
       case 'alarm disarm':
         return this.#setAlarms(this.#otherAlarms(change.alarm));
+      case 'member update':
+        this.#places = [...this.#places.filter(({ nodeId }) => nodeId !== change.place.nodeId), change.place];
+        return true;
       default:
         this.#rights.clear();
         return this.auth.change(change);

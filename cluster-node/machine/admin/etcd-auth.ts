@@ -44,7 +44,7 @@ export function adminContentOf({ isEnabled, revision, users, roles }: EtcdAuth):
     roles: roles.map(({ name, keyPermission }) => ({ name: text(name), permissions: keyPermission.map(permissionOf) })),
     signers: [],
   };
-  return adminContentSchema.parse({ auth, alarms: [] } satisfies AdminContent);
+  return adminContentSchema.parse({ auth, alarms: [], places: [] } satisfies AdminContent);
 }
 
 export function etcdPermission({ type, key, rangeEnd }: Permission): authpb.Permission {

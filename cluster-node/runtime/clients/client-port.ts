@@ -1,7 +1,7 @@
 /** The node as the client API (api/) sees it. Requests wait here until they are answered. */
 import { type NodePort, NodeUnavailableError, type SnapshotSource } from '../../api/port.ts';
 import type { Ballot, MemberSlot, Slot } from '../../contract/ballot.ts';
-import type { Member } from '../../contract/configuration.ts';
+import type { ConfigurationChange, Member } from '../../contract/configuration.ts';
 import type { MemberAddress, NodeConfig } from '../../contract/node-config.ts';
 import type { RequestId } from '../../contract/peer.ts';
 import { encodeCommand, type Operation } from '../../machine/command.ts';
@@ -9,10 +9,12 @@ import type { KeyValueMachine, OperationResult } from '../../machine/machine.ts'
 import { hasPut } from '../../machine/transaction.ts';
 import { Watches } from '../../machine/watches.ts';
 import type { Storage } from '../../storage/storage.ts';
+import type { Alarms } from '../events/alarms.ts';
 import type { CoreLoop } from '../loop/core-loop.ts';
 import type { LogDisk } from '../loop/log-disk.ts';
 import type { PeerLinks } from '../loop/peer-links.ts';
 import type { Handover } from '../members/handover.ts';
+import type { MemberChanges } from '../members/member-changes.ts';
 import type { Membership } from '../members/membership.ts';
 import { AutoCompactor } from './auto-compactor.ts';
 import { LeaseWarden } from './lease-warden.ts';
@@ -43,7 +45,9 @@ export interface ClientPortSurroundings {
   readonly logDisk: LogDisk;
   readonly memory: Pick<MemoryWatch, 'isShort' | 'quotaBytes'>;
   readonly handover: Handover;
-  readonly links: Pick<PeerLinks, 'releaseOf'>;
+  readonly links: Pick<PeerLinks, 'releaseOf' | 'isConnected' | 'expectAt'>;
+  readonly alarms: Alarms;
+  readonly memberChanges: MemberChanges;
 }
 
 export class ClientPort implements NodePort {
@@ -70,6 +74,7 @@ export class ClientPort implements NodePort {
   onApplied(slot: Slot): void {
     this.#around.pending.appliedUpTo(slot);
     this.watches.onApplied();
+    this.#around.links.expectAt(this.machine.admin.places);
   }
 
   /** Call this often; `nowMs` is monotonic. */
@@ -78,6 +83,13 @@ export class ClientPort implements NodePort {
     const leads = () => this.#around.loop.status().role === 'leader';
     this.#leases.tick(nowMs, leads);
     this.#compactor?.tick(nowMs, leads);
+    const { alarms } = this.#around;
+    if (this.machine.admin.alarms.length === 0) alarms.clear('activated', "a client's alarm was disarmed");
+    else
+      alarms.raise(
+        'activated',
+        'puts are refused because a client has activated an alarm; etcdctl alarm disarm ends it',
+      );
   }
 
   get clusterId(): string {
@@ -107,6 +119,18 @@ export class ClientPort implements NodePort {
 
   get leaderBallot(): Ballot {
     return this.#around.loop.leaderBallot;
+  }
+
+  get nextMemberSlot(): MemberSlot {
+    return this.#around.membership.configuration.nextMemberSlot;
+  }
+
+  changeMembers(change: ConfigurationChange, timeoutMs: number) {
+    return this.#around.memberChanges.request(change, timeoutMs);
+  }
+
+  isConnected(member: MemberSlot): boolean {
+    return this.#around.links.isConnected(member);
   }
 
   releaseOf(member: MemberSlot) {

@@ -3,7 +3,9 @@ import type { Socket } from 'node:net';
 import type { Logger } from 'pino';
 import type { Ballot, MemberSlot, Slot } from '../../contract/ballot.ts';
 import type { Configuration } from '../../contract/configuration.ts';
+import { type MemberCall, memberCallIn } from '../../contract/member-call.ts';
 import type { MemberAddress } from '../../contract/node-config.ts';
+import type { MemberPlace } from '../../machine/admin/admin-change.ts';
 import type { Input } from '../../paxos/interface.ts';
 import type { Hello } from '../../peer/codec.ts';
 import type { PeerTls } from '../../peer/identity.ts';
@@ -41,6 +43,7 @@ export interface PeerLinksParts {
   readonly submit: (input: Input) => void;
   /** A member told the digest of its state. */
   readonly onDigest: (from: MemberSlot, digest: StateDigest) => void;
+  readonly onMemberCall: (from: MemberSlot, call: MemberCall) => void;
   /** True once the log holds entries that an older release cannot execute. */
   readonly needsCurrentRelease: () => boolean;
   readonly serveSnapshot: (from: string, socket: Socket) => void;
@@ -50,6 +53,7 @@ export class PeerLinks {
   readonly transport: Transport;
   readonly #parts: PeerLinksParts;
   readonly #releases = new Map<MemberSlot, PeerRelease>();
+  #places: readonly MemberPlace[] = [];
   #reachedAtMs = 0;
 
   constructor(parts: PeerLinksParts) {
@@ -71,6 +75,10 @@ export class PeerLinks {
       onDigest: (from, { of, slot, digest }) => {
         if (membership.slots.includes(from)) parts.onDigest(from, { kind: of, slot, digest });
       },
+      onMemberCall: (from, frame) => {
+        const call = memberCallIn(frame);
+        if (call !== null && membership.slots.includes(from)) parts.onMemberCall(from, call);
+      },
       onSnapshotConnection: (from, socket) => parts.serveSnapshot(nameOf(from), socket),
       onPlace: (nodeId, place) => membership.isAt(nodeId, place) && this.#reach(performance.now()),
       onLink: (member, isUp) => this.#onLink(member, isUp),
@@ -80,6 +88,26 @@ export class PeerLinks {
   /** What the member ran when it last connected; null: it has not. */
   releaseOf(member: MemberSlot): PeerRelease | null {
     return member === this.#parts.self.memberSlot ? 'current' : (this.#releases.get(member) ?? null);
+  }
+
+  isConnected(member: MemberSlot): boolean {
+    return member === this.#parts.self.memberSlot || this.transport.isConnected(member);
+  }
+
+  sendCall(to: MemberSlot, call: MemberCall): void {
+    if (this.releaseOf(to) === 'current') this.transport.send(to, { kind: 'memberCall', json: JSON.stringify(call) });
+  }
+
+  /** Looks for absent members at the addresses that clients have given. What a running member says of itself wins. */
+  expectAt(places: readonly MemberPlace[]): void {
+    if (places === this.#places) return;
+    const { membership } = this.#parts;
+    for (const place of places.filter((one) => !this.#places.includes(one))) {
+      const member = membership.members.find(({ nodeId }) => nodeId === place.nodeId);
+      const isAbsent = member !== undefined && !this.isConnected(member.memberSlot);
+      if (isAbsent && membership.isAt(place.nodeId, place)) this.#reach(performance.now());
+    }
+    this.#places = places;
   }
 
   broadcast(digest: StateDigest): void {

@@ -1,0 +1,33 @@
+/** How a node asks the leader for a change of the members, and the answer. These are no messages of Paxos. */
+import * as z from 'zod';
+import { configurationChangeSchema, memberSchema } from './configuration.ts';
+
+const changeOutcomeSchema = z.discriminatedUnion('kind', [
+  z.object({ kind: z.literal('changed'), members: z.array(memberSchema) }),
+  z.object({ kind: z.literal('refused'), reason: z.string() }),
+  z.object({ kind: z.literal('notLeader') }),
+  /** The change may still be decided. */
+  z.object({ kind: z.literal('unknown') }),
+]);
+export type ChangeOutcome = z.infer<typeof changeOutcomeSchema>;
+
+const memberCallSchema = z.union([
+  z.object({ id: z.number(), change: configurationChangeSchema }),
+  z.object({ id: z.number(), outcome: changeOutcomeSchema }),
+]);
+export type MemberCall = z.infer<typeof memberCallSchema>;
+
+/** A `MemberCall` on a connection between nodes. Only for peers of the current release (peer/release.ts). */
+export interface MemberCallFrame {
+  readonly kind: 'memberCall';
+  readonly json: string;
+}
+
+/** null: the frame holds no call. */
+export function memberCallIn({ json }: MemberCallFrame): MemberCall | null {
+  try {
+    return memberCallSchema.parse(JSON.parse(json));
+  } catch {
+    return null;
+  }
+}
