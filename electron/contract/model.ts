@@ -258,6 +258,8 @@ export const clusterViewSchema = z.object({
   certificatesExpireAtUnixMs: z.number().nullable(),
   /** Unfinished changes of members, one sentence each. */
   unfinished: z.array(z.string()),
+  /** Members were changed elsewhere, so an apply has the record to write even if its plan is empty. */
+  hasUnrecordedMembers: z.boolean().optional(),
   /** Nodes that the cluster has removed, but that are still on their hosts. */
   leaving: z.array(z.object({ nodeId: nodeIdSchema, name: nameSchema, hostId: hostIdSchema })),
 });

@@ -145,11 +145,12 @@ async function apply(
   if (existing !== undefined && given.plan === undefined) {
     const plan = await client.clusters.plan({ clusterId: existing.clusterId });
     if (plan.refusals.length > 0) throw refused(plan);
-    if (plan.changes === 0 && existing.lifecycle === 'provisioned') {
+    const isApplied = plan.changes === 0 && existing.lifecycle === 'provisioned';
+    if (isApplied && !existing.hasUnrecordedMembers) {
       printResult(options, { ok: true, changes: 0, plan }, () => `Nothing to do: ${name} needs no changes.`);
       return;
     }
-    if (!given.yes) {
+    if (!given.yes && !isApplied) {
       printResult(options, { ok: true, changes: plan.changes, plan }, () => describePlan(plan));
       note('Nothing was changed.');
       process.exitCode = planExitCodes.pending;

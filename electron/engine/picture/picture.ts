@@ -84,7 +84,7 @@ export function pictureOf(situation: Situation): Picture {
 type Configuration = NodeSample['configuration'];
 
 /** Also uses old observations, because configuration numbers only increase. */
-function newestConfiguration({ members, observations }: Situation): Configuration | null {
+export function newestConfiguration({ members, observations }: Situation): Configuration | null {
   const heard = members.flatMap(({ nodeId }) => observations.get(nodeId)?.sample?.configuration ?? []);
   return heard.reduce<Configuration | null>(
     (newest, one) => (one.configId > (newest?.configId ?? 0) ? one : newest),
@@ -198,9 +198,10 @@ function slotOf(member: MemberPicture): number {
 }
 
 /** True if a quorum works with the leader. null: it depends on voters whose state is unknown. */
-export function isServing({ leader, working, members, quorumSize }: Picture): boolean | null {
+export function isServing({ leader, working, members, voters, quorumSize }: Picture): boolean | null {
   const following = leader === null ? 0 : working.length;
-  const unheard = members.filter(({ standing, alive }) => standing === 'voter' && alive === null).length;
+  const unheard =
+    voters.length - members.filter(({ standing, alive }) => standing === 'voter' && alive !== null).length;
   if (following >= quorumSize) return true;
   return following + unheard >= quorumSize ? null : false;
 }

@@ -3,6 +3,7 @@
  * health, views and consequences are pure functions of it. Observations older than `FRESH_MS` do not count as
  * current, so that state is unknown.
  */
+import type { MemberAddress } from '../../../cluster-node/contract/node-config.ts';
 import type { NodeSample, ServiceState } from '../../../cluster-node/contract/sample.ts';
 import type { ClusterView, Failure, FaultView } from '../../contract/model.ts';
 
@@ -33,6 +34,7 @@ export interface ClusterDesired {
   readonly heartbeatMs: number;
   readonly electionTimeoutMs: number;
   readonly settings?: ClusterView['settings'];
+  readonly unmanaged?: MemberAddress[] | undefined;
 }
 
 /** The last observation of a node, even if it is old. */

@@ -16,6 +16,7 @@ import {
   writesPerSecondOf,
 } from './picture.ts';
 import { FRESH_MS, isObstacle, type MemberDesired, type Situation } from './situation.ts';
+import { hasUnrecordedMembers, sayUnmanaged } from './unmanaged.ts';
 
 export interface HostObservation {
   readonly sample: HostSample;
@@ -114,7 +115,8 @@ export function clusterView(situation: Situation): ClusterView {
     nodes: picture.members.map((member) => nodeView(member, picture)),
     faults: [...situation.faults],
     certificatesExpireAtUnixMs: situation.certificatesExpireAtUnixMs,
-    unfinished: unfinishedOf(picture),
+    unfinished: [...unfinishedOf(picture), ...sayUnmanaged(picture)],
+    ...(hasUnrecordedMembers(picture) && { hasUnrecordedMembers: true }),
     leaving: situation.leaving.map(({ nodeId, name, hostId }) => ({ nodeId, name, hostId })),
   };
 }

@@ -324,7 +324,7 @@ export class Clusters {
         work: async (claim, log) => {
           const work = provisionHosts(this.#parts, { cluster, agreed, follows, claim }, log);
           const { changes, state } = await work.finally(() => (isBegun ||= claim.isTaken));
-          store.putCluster({ ...cluster, lifecycle: 'provisioned' });
+          store.putCluster({ ...this.get(clusterId), lifecycle: 'provisioned' });
           await this.#options.seeds.planted(clusterId);
           if (changes === 0) return `Nothing to do: ${cluster.name} ${state}.`;
           return `${cluster.name} ${state} after ${((clock() - startedAtUnixMs) / 1000).toFixed(1)} s.`;

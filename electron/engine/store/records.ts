@@ -54,6 +54,8 @@ export const storedClusterSchema = z.object({
    * The cluster's first voters, which every node's configuration file names. Empty: the members have not changed since.
    */
   founders: z.array(memberAddressSchema).default([]),
+  /** Members that an etcd client has added and that no console has installed. */
+  unmanaged: z.array(memberAddressSchema).optional(),
 });
 export type StoredCluster = z.infer<typeof storedClusterSchema>;
 

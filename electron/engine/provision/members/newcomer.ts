@@ -14,7 +14,7 @@ import type { MembersWork } from './work.ts';
 
 export type Coming = Extract<MembersChange, { hostId: string }>;
 
-/** The node of an interrupted change, or a new one. */
+/** The node of an interrupted change, the learner that an etcd client has registered at this address, or a new one. */
 export async function newcomerOf({ parts, cluster, claim }: MembersWork, change: Coming): Promise<StoredMember> {
   const { clusterId } = cluster;
   const at = { clusterId, signal: claim.run.signal };
@@ -26,12 +26,22 @@ export async function newcomerOf({ parts, cluster, claim }: MembersWork, change:
     return present;
   }
   const planned = await hostFor(parts, change);
-  const memberSlot = configuration.nextMemberSlot;
-  const contacts = configuration.members.map((member) => memberAddressSchema.parse(member));
+  const registered = configuration.members.find(
+    ({ nodeId, role, address, peerPort, clientPort }) =>
+      role === 'learner' &&
+      parts.store.getMember(nodeId) === null &&
+      address === planned.view.address &&
+      peerPort === planned.peerPort &&
+      clientPort === planned.clientPort,
+  );
+  const memberSlot = registered?.memberSlot ?? configuration.nextMemberSlot;
+  const contacts = configuration.members
+    .filter((member) => member !== registered)
+    .map((member) => memberAddressSchema.parse(member));
   return {
     clusterId,
     hostId: change.hostId,
-    nodeId: newId('n'),
+    nodeId: registered?.nodeId ?? newId('n'),
     memberSlot,
     name: `node-${memberSlot}`,
     address: planned.view.address,

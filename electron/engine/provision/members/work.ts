@@ -31,6 +31,8 @@ export function putMember({ parts: { store }, cluster }: MembersWork, member: St
     if (now !== null && now.founders.length === 0)
       store.putCluster({ ...now, founders: store.listMembers(clusterId).map(loggedOf) });
     store.putMember(member);
+    const unmanaged = now?.unmanaged?.filter(({ nodeId }) => nodeId !== member.nodeId);
+    if (unmanaged) store.putCluster({ ...store.cluster(clusterId), unmanaged });
   });
 }
 

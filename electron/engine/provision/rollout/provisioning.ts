@@ -22,6 +22,7 @@ import { allHosts } from './all-hosts.ts';
 import type { Planning } from './planning.ts';
 import { restartInTurn, type Turn } from './rolling.ts';
 import { hasLostQuorum, isMajority, stoppedOnPurpose } from './some-hosts.ts';
+import { recordUnmanaged } from './unmanaged-members.ts';
 
 export const WHOLE = { hostId: null, host: null };
 
@@ -93,7 +94,8 @@ export async function provisionHosts(
     verifyServing(serving, await keys.consoleTls(), run.signal),
   );
   if (away.length > 0) throw hostsLeft(cluster, { away, stopped, held: null });
-  return { changes: planned, state: `serves on ${counted(serving.length, 'node')}${staying}` };
+  const recorded = (await recordUnmanaged(parts, clusterId, claim)) ? 1 : 0;
+  return { changes: planned + recorded, state: `serves on ${counted(serving.length, 'node')}${staying}` };
 }
 
 /**

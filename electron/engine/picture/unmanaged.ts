@@ -1,0 +1,33 @@
+/** Members of the cluster for which this console has no node: an etcd client or another console has added them. */
+import { newestConfiguration, type Picture } from './picture.ts';
+
+/** Ascending. null: no configuration is known. */
+function unmanagedSlots({ situation }: Picture): number[] | null {
+  const configuration = newestConfiguration(situation);
+  if (configuration === null || situation.cluster.lifecycle === 'destroying') return null;
+  const managed = [...situation.members, ...situation.leaving].map(({ memberSlot }) => memberSlot);
+  return [...configuration.voters, ...configuration.learners]
+    .filter((slot) => !managed.includes(slot))
+    .sort((a, b) => a - b);
+}
+
+/** True if the cluster's record names other such members than the nodes do. */
+export function hasUnrecordedMembers(picture: Picture): boolean {
+  const slots = unmanagedSlots(picture);
+  const recorded = picture.situation.cluster.unmanaged ?? [];
+  return slots !== null && slots.join() !== recorded.map(({ memberSlot }) => memberSlot).join();
+}
+
+/** One sentence for each, with the `synod cluster` command that goes on. */
+export function sayUnmanaged(picture: Picture): string[] {
+  return (unmanagedSlots(picture) ?? []).map((slot) => {
+    const member = picture.situation.cluster.unmanaged?.find(({ memberSlot }) => memberSlot === slot);
+    if (member === undefined)
+      return `Member ${slot} was added elsewhere: apply records an etcd client's change, adopt takes over another console's.`;
+    const { name, nodeId, address, peerPort, clientPort } = member;
+    const way = picture.voters.includes(slot)
+      ? ''
+      : ' If it has never run, add-node on that host with these ports installs it.';
+    return `${name} (${nodeId}) at ${address}, ports ${peerPort} and ${clientPort}, was added by an etcd client and is not watched here.${way}`;
+  });
+}

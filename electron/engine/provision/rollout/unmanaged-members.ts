@@ -1,0 +1,17 @@
+/** Learns of members that an etcd client has added. Nodes cannot put them into the cluster's record, because only a console can sign it. */
+import { hasUnrecordedMembers } from '../../picture/unmanaged.ts';
+import { addressOf } from '../../store/records.ts';
+import type { ApplyParts } from '../apply/host-apply.ts';
+import type { Claim } from '../record/claim.ts';
+
+/** Takes the claim if there is news, so that the end of the operation writes the record. Returns whether there was. */
+export async function recordUnmanaged({ store, nodes }: ApplyParts, clusterId: string, claim: Claim): Promise<boolean> {
+  const picture = nodes.picture(clusterId);
+  const witness = picture.members.find(({ sample }) => sample?.configuration.configId === picture.configId);
+  if (witness === undefined || !hasUnrecordedMembers(picture)) return false;
+  await claim.take();
+  const { configuration } = await nodes.agents.call(witness.hostId, 'configuration', { nodeId: witness.nodeId });
+  const unmanaged = configuration.members.filter(({ nodeId }) => store.getMember(nodeId) === null).map(addressOf);
+  store.putCluster({ ...store.cluster(clusterId), unmanaged });
+  return true;
+}
