@@ -90,7 +90,8 @@ class Side {
     // Unlike 3.5, etcd 3.4 refuses tokens while authentication is off, and asks for none in some of root's calls.
     if (header && path === 'auth/disable') this.#tokens.clear();
     if (header && path === 'auth/user/changepw') this.#tokens.delete('root');
-    return { ...answer, revision: (header as Json | undefined)?.['revision'] };
+    // etcd 3.4 answers about alarms without a header.
+    return path === 'maintenance/alarm' ? answer : { ...answer, revision: (header as Json | undefined)?.['revision'] };
   }
 }
 
