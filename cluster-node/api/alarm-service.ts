@@ -46,14 +46,12 @@ async function change(
 
 /** The nodes' own alarms and the activated ones, each once. */
 export function alarmsOf(port: NodePort): pb.AlarmMember[] {
-  const own = port
-    .troubles()
-    .flatMap(({ nodeId, noSpace, corrupt }) =>
-      [...(noSpace ? [NOSPACE] : []), ...(corrupt ? [CORRUPT] : [])].map((alarm) => ({
-        memberID: memberIdOf(nodeId),
-        alarm,
-      })),
-    );
+  const own = port.troubles().flatMap(({ nodeId, noSpace, corrupt }) =>
+    [...(noSpace ? [NOSPACE] : []), ...(corrupt ? [CORRUPT] : [])].map((alarm) => ({
+      memberID: memberIdOf(nodeId),
+      alarm,
+    })),
+  );
   const activated = port.machine.admin.alarms.map(({ memberId, type }) => ({
     memberID: BigInt(memberId),
     alarm: type,
