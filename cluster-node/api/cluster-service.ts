@@ -2,6 +2,7 @@
 import { HealthCheckRequest, HealthCheckResponse, HealthCheckResponse_ServingStatus } from '../contract/etcd/health.ts';
 import * as pb from '../contract/etcd/rpc.ts';
 import { grpcCode } from '../machine/errors.ts';
+import { alarmsOf } from './alarm-service.ts';
 import { ETCD_VERSION } from './etcd-version.ts';
 import { Headers, unary } from './calls.ts';
 import { GrpcError } from './grpc-frame.ts';

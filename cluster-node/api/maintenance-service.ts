@@ -1,5 +1,6 @@
 /** What of etcdserverpb.Maintenance does something: it hands leadership over, gives memory back, and compares nodes. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { crc32 } from 'node:zlib';
 import * as pb from '../contract/etcd/rpc.ts';
 import { etcdErrors } from '../machine/errors.ts';
 import { fail, Headers, unary } from './calls.ts';
@@ -59,10 +60,18 @@ export function maintenanceMethods(port: NodePort): [string, UnaryMethod][] {
     return { header, hash: await inSteps(call, hashing), compactRevision };
   };
 
+  /** Covers users, roles and alarms besides the keys. */
+  const hashAll = async (_: pb.HashRequest, call: Call): Promise<pb.HashResponse> => {
+    const admin = JSON.stringify(port.machine.admin.content());
+    const { header, hash } = await hashKeys({ revision: 0n }, call);
+    return { header, hash: crc32(admin, hash) };
+  };
+
   const service = '/etcdserverpb.Maintenance';
   return [
     [`${service}/MoveLeader`, unary({ request: pb.MoveLeaderRequest, response: pb.MoveLeaderResponse }, moveLeader)],
     [`${service}/Defragment`, unary({ request: pb.DefragmentRequest, response: pb.DefragmentResponse }, defragment)],
+    [`${service}/Hash`, unary({ request: pb.HashRequest, response: pb.HashResponse }, hashAll)],
     [`${service}/HashKV`, unary({ request: pb.HashKVRequest, response: pb.HashKVResponse }, hashKeys)],
   ];
 }

@@ -1,15 +1,19 @@
 /** Permissions on every way in, and the life of tokens. differential.test.ts compares the rest with etcd. */
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { type ClientServer, createClientServer } from '../../cluster-node/api/client-server.ts';
 import { gatewayCalls } from '../../cluster-node/api/plain/gateway-calls.ts';
 import { Tokens } from '../../cluster-node/api/tokens.ts';
 import { CONSOLE_USER } from '../../cluster-node/contract/console-user.ts';
+import { HashResponse } from '../../cluster-node/contract/etcd/rpc.ts';
 import { adminContentOf, etcdAuthOf } from '../../cluster-node/machine/admin/etcd-auth.ts';
 import { encodeCommand } from '../../cluster-node/machine/command.ts';
 import { KeyValueMachine } from '../../cluster-node/machine/machine.ts';
 import { shownValue } from '../../cluster-node/runtime/admin/shown-value.ts';
+import { GrpcChannel } from '../../electron/engine/etcd/grpc-channel.ts';
 import { AnyClient, base64, enableAuth, type Json } from './any-call.ts';
 import { SingleMachinePort } from './single-machine-port.ts';
+
+vi.setConfig({ testTimeout: 60_000 });
 
 const denied = { code: 7, message: 'etcdserver: permission denied' };
 const invalid = { code: 16, message: 'etcdserver: invalid auth token' };
@@ -198,4 +202,22 @@ test("the gateway gives HTTP's status, quotes no password, and takes several req
     await post('/v3beta/lease/keepalive', '{"ID": 1, "x": "\\"}"}\n{"ID": 9007199254740993}')
   ).text();
   expect(renewals.match(/(?<="ID":")\d+/g)).toEqual(['1', '9007199254740993']);
+});
+
+test('Hash covers keys and roles and needs root; Status names an activated alarm; Downgrade is answered', async () => {
+  const channel = new GrpcChannel({ endpoint, tls: null }, { callMs: 30_000, connectMs: 30_000 });
+  onTestFinished(() => channel.close());
+  const hash = async () =>
+    HashResponse.decode(await channel.unary('/etcdserverpb.Maintenance/Hash', Buffer.alloc(0))).hash;
+  const hashes = new Set([await hash(), await hash()]);
+  for (const path of ['kv/put', 'auth/role/add']) hashes.add(await client.must(path, { ...own, name: 'r' }).then(hash));
+  expect(hashes.size).toBe(3);
+  await client.must('maintenance/alarm', { action: 'ACTIVATE', memberID: '7', alarm: 'NOSPACE' });
+  expect(await client.call('maintenance/status')).toMatchObject({ errors: ['memberID:7 alarm:NOSPACE '] });
+  expect(await client.call('maintenance/downgrade', { version: '3.4' })).toEqual({
+    code: 3,
+    message: 'etcdserver: invalid downgrade target version',
+  });
+  await enableAuth(client);
+  await expect(hash()).rejects.toThrow('user name is empty');
 });
