@@ -156,8 +156,6 @@ export class Hosts {
     await this.#refuseOthersAt(moved, host);
     if (secret === null) await this.#options.secrets.delete(hostId);
     else if (secret !== undefined) await this.#options.secrets.set(hostId, secret);
-    this.#live.get(hostId)?.unsubscribe();
-    this.#pool.remove(hostId);
     if (!isAtOneAddress(moved, host) || moved.alias !== host.alias) {
       const others = this.#othersThan(host).filter((other) => isAtOneAddress(moved, other));
       for (const one of [host, ...others]) await this.targets.keepKeys(one);
@@ -166,6 +164,9 @@ export class Hosts {
       this.#options.store.putHost(moved);
       also?.();
     });
+    // No wait between the store's change and this: a caller could put the old address into the pool again.
+    this.#live.get(hostId)?.unsubscribe();
+    this.#pool.remove(hostId);
     this.#observe(moved);
     await this.#tryGather(hostId);
   }
@@ -222,11 +223,13 @@ export class Hosts {
   /** Connects if necessary. Throws SshError. */
   async connection(hostId: string, signal?: AbortSignal): Promise<HostConnection> {
     const host = this.get(hostId);
+    const live = this.#live.get(hostId);
     const target = await this.targets.of(host).catch((error: unknown) => {
       if (error instanceof SshError) this.#sees(host, { kind: 'lost', error, retryAtUnixMs: null });
       throw error;
     });
-    return this.#pool.connection(target, { signal, key: hostId });
+    const hasMoved = this.#live.get(hostId) !== live;
+    return hasMoved ? this.connection(hostId, signal) : this.#pool.connection(target, { signal, key: hostId });
   }
 
   /**
@@ -266,7 +269,7 @@ export class Hosts {
       // The script reads the clock at its end, so that time is closer to the answer than to the question.
       live.clockOffsetMs = gathered.hostUnixMs === null ? null : offset(gathered.hostUnixMs, askedAt, answeredAt);
     }
-    this.#options.store.putHost({ ...host, facts: gathered.facts, place: gathered.place });
+    this.#options.store.putHost({ ...this.get(hostId), facts: gathered.facts, place: gathered.place });
     this.#changed(hostId);
     return gathered;
   }
@@ -284,8 +287,8 @@ export class Hosts {
     this.#live.get(hostId)?.unsubscribe();
     this.#live.delete(hostId);
     this.#pool.remove(hostId);
-    await this.#options.secrets.delete(hostId);
     this.#options.store.removeHost(hostId);
+    await this.#options.secrets.delete(hostId);
   }
 
   close(): void {
