@@ -125,7 +125,7 @@ const table: [string, Example, string, string, string][] = [
     { voters: 5, change: { 2: spoke, 3: spoke, 4: spoke, 5: spoke } },
     'ok',
     'Writes are going on.',
-    '5 of 5 nodes work, writes need 3; tolerates 2.',
+    '5 of 5 nodes work, writes need 3; tolerates 2. Writes stop if node-1 fails: the others reach no quorum without it.',
   ],
   [
     'two of five follow the leader, whose host is not heard',

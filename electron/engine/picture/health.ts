@@ -5,6 +5,7 @@
  */
 import { faultName } from '../../../cluster-node/contract/fault.ts';
 import type { ClusterView, Failure } from '../../contract/model.ts';
+import { quorumConnected } from './links.ts';
 import {
   conditionOf,
   isServing,
@@ -24,7 +25,7 @@ export function healthOf(picture: Picture): Health {
   const heard = members.filter((member) => member.fresh).length;
   if (heard === 0) return nothingHeard(picture);
   const alarms = alarmsOf(picture);
-  const detail = [margin(picture), ...losses(picture), ...alarms].join(' ');
+  const detail = [margin(picture), ...indispensable(picture), ...losses(picture), ...alarms].join(' ');
   const serving = isServing(picture);
   if (serving === true) {
     const whole = picture.working.length === picture.voters.length && holdingFaults(situation.faults).length === 0;
@@ -68,6 +69,20 @@ function margin({ working, voters, quorumSize }: Picture): string {
   return `${working.length} ${nodes} ${verb}, ${need}; tolerates ${spare}${working.length < voters.length ? ' more' : ''}.`;
 }
 
+/** In a partial partition the count of nodes promises too much: every quorum may depend on one of them. */
+function indispensable({ members, working, voters, cut, quorumSize }: Picture): string[] {
+  if (working.length <= quorumSize) return [];
+  const voting = members.filter((member) => voters.includes(member.memberSlot) && votes(member));
+  const goesOnWithout = (lost: MemberPicture | null) => {
+    const others = voting.filter((member) => member !== lost);
+    const slots = others.map(({ memberSlot }) => memberSlot);
+    const couldLead = quorumConnected(slots, cut, quorumSize);
+    return others.some(({ memberSlot, sample }) => couldLead.includes(memberSlot) && sample?.quorumConnected);
+  };
+  const needed = goesOnWithout(null) ? voting.filter((member) => !goesOnWithout(member)) : [];
+  return needed.map(({ name }) => `Writes stop if ${name} fails: the others reach no quorum without it.`);
+}
+
 /** One sentence for each reason why members do not work. */
 export function losses(picture: Picture): string[] {
   const groups = new Map<string, { reason: Reason; names: string[] }>();
@@ -89,7 +104,9 @@ export function losses(picture: Picture): string[] {
 
 /** Alarms of the nodes, in their own words. If many nodes have the same kind of alarm, only their common part. */
 function alarmsOf({ members }: Picture): string[] {
-  return members.flatMap(({ name, sample }) => {
+  return members.flatMap(({ name, sample, disabledBy }) => {
+    // The node takes an injected fault for a real one, so its advice would mislead.
+    if (disabledBy.length > 0) return [];
     const kinds = Map.groupBy(sample?.alarms ?? [], (alarm) => alarm.split(': ', 1)[0] ?? alarm);
     return [...kinds].map(([kind, alarms]) =>
       alarms.length === 1 ? `${name}: ${sentenceOf(alarms[0] ?? kind)}` : `${name}: ${kind}, ${alarms.length} times.`,
