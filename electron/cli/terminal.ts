@@ -131,7 +131,9 @@ export async function confirm(question: string): Promise<boolean> {
 /** Asks the person to type `name`. true: the answer matches. */
 export async function confirmName(what: string, name: string): Promise<boolean> {
   const answer = await inTurn(() => ask({ text: `${what}\nType ${name} to confirm: `, echo: true }));
-  return answer?.trim() === name;
+  const typed = answer?.trim() ?? '';
+  if (typed !== '' && typed !== name) process.stderr.write(`That is not "${name}".\n`);
+  return typed === name;
 }
 
 /** Ends this process by a signal, so that shells and scripts see that it was interrupted. */

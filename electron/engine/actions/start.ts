@@ -53,7 +53,8 @@ export const nodesStart: ActionKind<ActionOf<'nodesStart'>> = {
 /** With a reason it runs, but not as it should: without its supervisor, say. */
 function runsAlready({ members }: Picture, nodeId: string): string | null {
   const member = members.find((one) => one.nodeId === nodeId);
-  return member?.service?.state === 'running' && member.service.reason === null ? `${member.name} runs` : null;
+  if (member?.service?.state !== 'running' || member.service.reason !== null) return null;
+  return member.pausedBy === null ? `${member.name} runs` : null;
 }
 
 function consequence(picture: Picture, nodeIds: readonly string[]): Draft {
@@ -62,11 +63,17 @@ function consequence(picture: Picture, nodeIds: readonly string[]): Draft {
   return missing === undefined ? start(picture, members) : refused(picture, noSuchNode(picture, missing));
 }
 
+function paused({ name, pausedBy }: MemberPicture): string[] {
+  return pausedBy === null
+    ? []
+    : [`${name} is paused, not stopped. Heal that fault to let it go on (synod fault heal).`];
+}
+
 function start(picture: Picture, members: readonly MemberPicture[]): Draft {
   const now = courseNow(picture);
   const started = members.map((member) => member.memberSlot);
   return {
-    refusals: members.flatMap((member) => unaskable(picture, member)),
+    refusals: members.flatMap((member) => [...unaskable(picture, member), ...paused(member)]),
     warnings: [],
     runs: members.map((member) => runsOn(picture, member, `start ${member.name} under its supervisor`)),
     after: {

@@ -156,7 +156,7 @@ function smartItem({ drives, rights, data }: HostProbe): CheckItem {
     const needsRoot = rights === 'none' || rights === 'password';
     const why = needsRoot
       ? 'not readable without root'
-      : 'the drive or its controller tells none, or smartctl is missing';
+      : 'the drive or its controller reports no SMART data, or smartctl is missing';
     return unknown(
       check,
       why,

@@ -171,7 +171,7 @@ export class HostApply {
     const shipped = desired.find((resource) => resource.phase === phase && resource.kind === 'shipped');
     if (shipped?.kind === 'shipped')
       return `${shownPath(shipped.path, gathered.facts.home)}, ${Math.round(shipped.bytes / 2 ** 20)} MiB`;
-    return changed === 0 ? 'nothing to do' : `${changed} of ${all}`;
+    return changed === 0 ? 'nothing to do' : `${changed} changed, ${all} checked`;
   }
 
   /** Executes the steps of a phase. If the connection breaks, looks again and continues with the remaining steps. */

@@ -127,7 +127,9 @@ export class Claim {
       return {
         state: said.length === 0 ? 'skipped' : 'succeeded',
         detail: [
-          said.length === 0 ? 'no host can be locked' : `on ${said.length} of ${hosts.length} hosts`,
+          said.length === 0
+            ? 'no host can be locked'
+            : `on ${new Set(said.map(({ host }) => host)).size} of ${new Set(hosts.map(({ host }) => host.name)).size} hosts`,
           ...away,
           ...over,
         ].join('; '),
