@@ -24,7 +24,7 @@ export interface Stamp {
 let bootId: string | undefined;
 
 export function stampNow(): Stamp {
-  bootId ??= readProc('sys/kernel/random/boot_id').slice(0, 8);
+  bootId ??= (process.env['SYNOD_BOOT_ID'] ?? readProc('sys/kernel/random/boot_id')).slice(0, 8);
   return { unixMs: Date.now(), bootId, uptimeMs: Math.round(uptime() * 1000) };
 }
 

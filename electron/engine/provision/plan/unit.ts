@@ -45,6 +45,8 @@ function systemUnit(node: UnitInput): string {
       // The node notifies systemd through a child process.
       ['NotifyAccess', 'all'],
       ['ExecStart', `${programOf(place)} run --config ${inCommand(place.config)}`],
+      // For the flight recorder. In a container, the node's own /proc shows the boot id of the machine around it.
+      ['Environment', 'SYNOD_BOOT_ID=%b'],
       ['User', SYSTEM_USER],
       ['Group', SYSTEM_USER],
       ['UMask', '0077'],
