@@ -17,7 +17,10 @@ interface SamplerParts {
   readonly tally: Tally;
   readonly logger: Logger;
   readonly look: () => {
-    readonly core: CoreStatus;
+    readonly core: Pick<
+      CoreStatus,
+      'believedLeader' | 'leaderBallot' | 'quorumConnected' | 'decidedUpTo' | 'appliedUpTo' | 'undecidedSlots' | 'peers'
+    >;
     readonly pendingRequests: number;
     readonly dataBytes: number;
     readonly isDiskFull: boolean;

@@ -202,3 +202,8 @@ test('a node without a record is not known, and a time without any rules nothing
     ruledOut: [],
   });
 });
+
+test('a disk that is far slower than the waits for a CPU is a cause of its own', () => {
+  suffer([2], { lateMs: 600, cpuWaitMs: 700, longestPauseMs: 60, fsyncP50Ms: 1100 });
+  expect(named()).toEqual(['slowDisk 2', 'cpuStarved 2']);
+});

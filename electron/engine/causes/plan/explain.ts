@@ -41,7 +41,7 @@ export function explain(facts: Facts, timeZone?: string): Explanation {
     clusterId: facts.clusterId,
     ...spanOf(facts),
     verdict: isOpen ? 'unknown' : found.length > 0 ? 'explained' : 'quiet',
-    sentence: isOpen ? admission(scene, effect, found) : sentenceOf(scene, effect, effect ? reasons : found),
+    sentence: isOpen ? admission(scene, effect, found) : sentenceOf(scene, effect, { found, reasons }),
     effect: effect && { ...effect, text: `${effect.text}.` },
     causes: found.map(findingOf),
     ruledOut: others.flatMap(({ text, ...other }) => (text === null ? [] : { ...other, text: text + reserve })),
@@ -100,12 +100,19 @@ function gapsOf(scene: Scene): string[] {
 
 type Effect = (Span & { readonly text: string }) | null;
 
-function sentenceOf(scene: Scene, effect: Effect, found: readonly Named[]): string {
+/** `reasons`: those of `found` that account for the effect. */
+function sentenceOf(
+  scene: Scene,
+  effect: Effect,
+  { found, reasons }: Record<'found' | 'reasons', readonly Named[]>,
+): string {
   if (found.length === 0) return `The records show nothing unusual ${scene.when(scene)}.`;
   if (effect === null) return `No node recorded slow or failed writes, but ${clausesOf(found)}.`;
-  const troubled = new Set(found.flatMap(({ nodes }) => (nodes.length === 1 ? nodes : [])));
+  const troubled = new Set(reasons.flatMap(({ nodes }) => (nodes.length === 1 ? nodes : [])));
   const led = leadership(scene, effect, troubled);
-  return `${effect.text}: ${clausesOf(found)}${led === null ? '' : `; ${led}`}.`;
+  const rest = found.filter((one) => !reasons.includes(one));
+  const clauses = [clausesOf(reasons), led ?? [], rest.length > 0 ? `also, ${clausesOf(rest)}` : []];
+  return `${effect.text}: ${clauses.flat().join('; ')}.`;
 }
 
 function admission(scene: Scene, effect: Effect, found: readonly Named[]): string {

@@ -5,7 +5,7 @@ import { atWorst, type Sample } from '../scene.ts';
 import { during, episodesOf, lengthOf, spanOf } from '../spans.ts';
 import { type Figure, highest, limitOver, median, total, usual } from '../statistics.ts';
 
-const REQUESTS_PER_SECOND = { atLeast: 300, atMost: 20_000 };
+const REQUESTS_PER_SECOND = { atLeast: 100, atMost: 20_000 };
 const BYTES_PER_SECOND = { atLeast: 2e6, atMost: 50e6 };
 const SLOWER_RATIO = 2;
 const LASTING_MS = 1500;

@@ -11,6 +11,8 @@ const STALL_MS = 500;
 const LASTING_MS = 1500;
 /** A sync is a few requests to the device. */
 const REQUESTS_PER_SYNC = 4;
+/** In a starved process, a sync waits for a CPU a few times at most. */
+const PAUSES_PER_SYNC = 4;
 const SATURATED_RATIO = 0.9;
 
 const typicalMs = (sample: Sample) => sample.fsyncP50Ms;
@@ -64,7 +66,7 @@ function measured(scene: Scene, node: SceneNode, episode: Episode<Sample>): Foun
       inChart(episode, hostSeries(node, 'ioPressureRatio'), device.proof),
     ],
     symptomOf: [
-      'cpuStarved',
+      ...(medianMs > longestPauseMs(node, episode) * PAUSES_PER_SYNC ? [] : ['cpuStarved']),
       'diskFull',
       ...(isSteady && standsOut(scene, episode, typicalMs) ? [] : ['snapshot', 'clientsLoad']),
     ],
@@ -85,7 +87,7 @@ function deviceVerdict(samples: readonly Sample[], syncMs: number): { remark: st
 
 /** A disk that hangs holds the node's own record back. */
 function toldToPeers(scene: Scene, node: SceneNode): Found[] {
-  const reports = hearsay(node).filter(({ syncMs, isDiskFull }) => (syncMs ?? 0) >= SLOW_MS.atMost && !isDiskFull);
+  const reports = hearsay(node).filter(({ syncMs, isDiskFull }) => (syncMs ?? 0) >= STALL_MS && !isDiskFull);
   return episodesOf(reports).map((episode) => ({
     ...spanOf(episode),
     nodes: [node],
