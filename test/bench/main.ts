@@ -6,6 +6,8 @@
  *   recovery   five nodes beside five of etcd, after all went at once or had full disks
  *   memory     resident memory of one node beside one of etcd, for millions of versions
  *   hosts      provisioning on five hosts of the lab, and plans over a hundred
+ *   incidents  how many incidents on real hosts are explained with the right cause
+ *   recorder   what the flight recorder costs a node
  *   console    the whole console with 100 hosts and 50 nodes, from the hosts to the screen
  *   drill      what a long drill costs the engine
  *   telemetry  what watching 100 hosts and 50 nodes costs the engine
@@ -18,8 +20,10 @@ import { benchConsole } from './console/suite.ts';
 import { benchDemo } from './demo.ts';
 import { benchDrill } from './drill.ts';
 import { benchHosts } from './hosts/suite.ts';
+import { benchIncidents } from './incidents/suite.ts';
 import { benchMemory } from './memory/suite.ts';
 import { benchNode } from './node/suite.ts';
+import { benchRecorder } from './recorder.ts';
 import { benchRecovery } from './recovery/suite.ts';
 import { benchTelemetry } from './telemetry/suite.ts';
 
@@ -35,6 +39,8 @@ const suites: Readonly<Record<string, Suite>> = {
   recovery: { run: benchRecovery, file: 'recovery/suite.ts' },
   memory: { run: benchMemory, file: 'memory/suite.ts' },
   hosts: { run: benchHosts, file: 'hosts/suite.ts' },
+  incidents: { run: benchIncidents, file: 'incidents/suite.ts' },
+  recorder: { run: benchRecorder, file: 'recorder.ts' },
   console: { run: benchConsole, file: 'console/suite.ts' },
   drill: { run: benchDrill, file: 'drill.ts' },
   telemetry: { run: benchTelemetry, file: 'telemetry/suite.ts' },

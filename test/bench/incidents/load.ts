@@ -1,0 +1,28 @@
+/** Clients that write to one node. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { StageNode } from './stage.ts';
+
+interface Load {
+  readonly writers: number;
+  /** Between a writer's answer and its next request. */
+  readonly restMs: number;
+  readonly valueBytes: number;
+}
+
+/** Returns the function that ends the load. */
+export function startLoad(node: StageNode, { writers, restMs, valueBytes }: Load): () => Promise<void> {
+  const client = node.connect();
+  const value = Buffer.alloc(valueBytes, 'v');
+  let isOver = false;
+  const running = Array.from({ length: writers }, async (_, writer) => {
+    while (!isOver) {
+      await client.put(`load/${writer}`, value).catch(() => sleep(100));
+      if (restMs > 0) await sleep(restMs);
+    }
+  });
+  return async () => {
+    isOver = true;
+    client.close();
+    await Promise.all(running);
+  };
+}
