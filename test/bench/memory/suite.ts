@@ -33,7 +33,7 @@ const PUTS = 50;
 const CALLERS = 16;
 /** Free memory that a run must find for each version. */
 const NEEDED_BYTES = 600;
-const IDLE_CPU_MS_A_SECOND = 50;
+const IDLE_CPU_MS_A_SECOND = 30;
 const DEADLINE_MS = 600_000;
 const MIB = 2 ** 20;
 
@@ -81,7 +81,9 @@ async function measure(cluster: BenchCluster, { versions, keys }: Options): Prom
     const revision = await until('an answer', () => revisionAt(node), DEADLINE_MS);
     if (revision !== 1 + written / PUTS)
       throw new Error(`${node.name} is at revision ${revision} after ${written} puts`);
-    for (const [figure, value] of Object.entries(await figuresOf(node)))
+    const figures = await figuresOf(node);
+    process.stderr.write(`${cluster.name}, ${written} versions${when}: ${figures['resident MiB']?.toFixed()} MiB\n`);
+    for (const [figure, value] of Object.entries(figures))
       samples.push({ scenario: `${written} versions${when}`, figure, cluster: cluster.name, value });
   };
   for (const end of [0, ...versions.toSorted((a, b) => a - b)]) {
