@@ -58,8 +58,8 @@ const CLIENT_GRACE_MS = 500;
 const LAST_WORD_MS = 100;
 /** The core needs at least five ticks in each heartbeat interval. */
 const TICKS_PER_HEARTBEAT = 5;
-/** Takes well under a millisecond, so removing compacted versions delays nothing noticeably. */
-const SWEPT_VERSIONS_PER_TICK = 1000;
+/** Takes a few percent of the time, so removing compacted versions delays nothing noticeably. */
+const SWEPT_VERSIONS_PER_MS = 100;
 const BOOT_BITS = 48;
 
 export interface NodeParts {
@@ -269,7 +269,7 @@ export class SynodNode {
     this.#loop.submit({ kind: 'tick' });
     this.#port.tick(nowMs);
     this.#links.tick(nowMs);
-    this.#state.machine.sweep(SWEPT_VERSIONS_PER_TICK);
+    this.#state.machine.sweep(SWEPT_VERSIONS_PER_MS * this.#tickMs);
     this.#memory.look(this.#state.machine.held, nowMs);
   }
 
