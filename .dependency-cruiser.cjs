@@ -87,6 +87,7 @@ const nodeOrder = [
   'api',
   'net',
   'metrics',
+  'etcd-database',
   'machine',
   'storage',
   'paxos',

@@ -3,6 +3,7 @@
  * message (grpc-stream.ts: with many) and the status in the trailers. Methods come from a table by path ("/etcdserverpb.KV/Put"); what is not in it is
  * Unimplemented. Compression is not offered. Tried against etcd's Go client and grpc-js.
  */
+import { ETCD_SNAPSHOT, OWN_SNAPSHOT } from '../contract/snapshot-preamble.ts';
 import { type EtcdError, etcdErrors, grpcCode } from '../machine/errors.ts';
 import { ByteAccount, type ByteBudget } from './byte-budget.ts';
 import type { Caller, CallerOf } from './caller.ts';
@@ -86,10 +87,16 @@ export function longestMsOf(path: string, limits: GrpcLimits): number {
   return longCalls.has(path) ? Infinity : limits.maxTimeoutMs;
 }
 
+/** Consoles ask for Synod's snapshot by etcd's method, which nodes of every release know. Unlike gRPC libraries, they send no user-agent. */
+function methodOf(headers: RequestHeaders): string {
+  const path = headers.get(':path') ?? '';
+  return path === ETCD_SNAPSHOT && !headers.has('user-agent') ? OWN_SNAPSHOT : path;
+}
+
 /** Serves one stream. The stream must be fresh: nothing read, nothing answered. */
 export function serveGrpc(stream: Http2Stream, headers: RequestHeaders, service: GrpcService): void {
   if (!headers.get('content-type')?.startsWith('application/grpc')) return stream.end(notGrpcBlock);
-  const path = headers.get(':path') ?? '';
+  const path = methodOf(headers);
   const method = service.methods.get(path);
   const streaming = service.streams.get(path);
   const conversing = service.conversations.get(path);

@@ -1,12 +1,12 @@
 /**
- * etcdserverpb.Maintenance/Snapshot: everything that was acknowledged before the call, as one of this node's snapshot files
- * (storage/snapshot-file.ts), and behind it what etcd's clients look for: zeros up to a multiple of 512 and the SHA-256 of all before.
- * It is no database of etcd's: `etcdctl snapshot save` takes it, `etcdctl snapshot restore` does not.
+ * etcdserverpb.Maintenance/Snapshot: everything that was acknowledged before the call. etcd's clients get etcd's database; Synod's consoles
+ * get a snapshot file (storage/snapshot-file.ts). Behind either stand zeros up to a multiple of 512, and the SHA-256 of all before.
  */
 import { createHash } from 'node:crypto';
 import { encodeMessage } from '../basics/encode-message.ts';
 import * as pb from '../contract/etcd/rpc.ts';
-import { KNOWN_SNAPSHOT } from '../contract/snapshot-preamble.ts';
+import { ETCD_SNAPSHOT, KNOWN_SNAPSHOT, OWN_SNAPSHOT } from '../contract/snapshot-preamble.ts';
+import { exportDatabase } from '../etcd-database/export.ts';
 import { etcdErrors } from '../machine/errors.ts';
 import { explain, fail, Headers } from './calls.ts';
 import type { AnswerSource, StreamingMethod } from './grpc-stream.ts';
@@ -20,12 +20,12 @@ const ALIGNED_BYTES = 512;
 export function snapshotMethods(port: NodePort): [string, StreamingMethod][] {
   const headers = new Headers(port);
   let open = 0;
-  const snapshotAfter = (barrier: () => Promise<void>) => async (): Promise<AnswerSource> => {
+  const send = async (barrier: () => Promise<void>, sourceOf: () => SnapshotSource): Promise<AnswerSource> => {
     if (open >= AT_ONCE) fail(etcdErrors.tooManyRequests);
     open++;
     try {
       await barrier();
-      const source = port.snapshot();
+      const source = sourceOf();
       const header = headers.at(BigInt(source.revision));
       return answersOf(source, { header, onClose: () => open-- });
     } catch (error) {
@@ -33,11 +33,20 @@ export function snapshotMethods(port: NodePort): [string, StreamingMethod][] {
       throw error;
     }
   };
+  const acknowledged = () => port.readBarrier(READ_BARRIER_MS).catch(explain);
+  const own = () => port.snapshot();
   return [
-    ['/etcdserverpb.Maintenance/Snapshot', snapshotAfter(() => port.readBarrier(READ_BARRIER_MS).catch(explain))],
+    [ETCD_SNAPSHOT, () => send(acknowledged, () => databaseOf(port))],
+    [OWN_SNAPSHOT, () => send(acknowledged, own)],
     // For a cluster that has lost its majority for good.
-    [KNOWN_SNAPSHOT, snapshotAfter(() => Promise.resolve())],
+    [KNOWN_SNAPSHOT, () => send(() => Promise.resolve(), own)],
   ];
+}
+
+function databaseOf({ machine }: NodePort): SnapshotSource {
+  const content = machine.openContent();
+  const { appliedUpTo: slot, revision } = machine;
+  return { slot, revision, bytes: exportDatabase(content), close: () => content.view.close() };
 }
 
 function answersOf(

@@ -51,10 +51,16 @@ export const nodeConfigSchema = z
     adminSocket: filePath,
     /**
      * A node of a cluster that begins with the content of a backup: the snapshot file of that slot, which must be there with this
-     * SHA-256 (hex) at the first start. All first members have the same.
+     * SHA-256 (hex) at the first start. All first members have the same. It may be etcd's database instead.
      */
     seed: z
-      .object({ file: filePath, slot: z.number().int().min(0), sha256: z.string().regex(/^[0-9a-f]{64}$/) })
+      .object({
+        file: filePath,
+        slot: z.number().int().min(0),
+        sha256: z.string().regex(/^[0-9a-f]{64}$/),
+        /** Raises the seed's revision by so much and marks all earlier ones as compacted. */
+        revisionBump: z.number().int().min(0).default(0),
+      })
       .optional(),
     /** PEM files. The peer certificate is for mutual TLS between nodes, the client one for the client API. */
     tls: z.object({

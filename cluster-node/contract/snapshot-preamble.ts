@@ -4,7 +4,10 @@
  */
 import type { Slot } from './ballot.ts';
 
-/** Method of the client API: as etcd's Maintenance/Snapshot, of what the node knows without asking a majority. */
+/** Methods of the client API. The first sends etcd's database, the second Synod's snapshot. */
+export const ETCD_SNAPSHOT = '/etcdserverpb.Maintenance/Snapshot';
+export const OWN_SNAPSHOT = '/synod.Maintenance/Snapshot';
+/** Sends Synod's snapshot of what the node knows without asking a majority. */
 export const KNOWN_SNAPSHOT = '/synod.Maintenance/KnownSnapshot';
 
 export const SNAPSHOT_MAGIC = 'SYNODSNP';
@@ -23,16 +26,36 @@ export function snapshotSlotIn(bytes: Uint8Array): Slot | null {
   return isOne && Number.isSafeInteger(slot) ? slot : null;
 }
 
-/** Header of a piece of the machine's stream; header of a record; offset in the payload at which the stored bytes are counted. */
+/** Header of a piece of the machine's stream; header of a record; the file's trailer. */
 const CHUNK_HEADER_BYTES = 8;
 const RECORD_HEADER_BYTES = 5;
+const TRAILER_BYTES = 48;
+/** Offsets in the first record. */
+const REVISION_AT = 12;
 const STORED_BYTES_AT = 32;
 
 /** About how long a snapshot is, by its first bytes; null when they do not tell. */
 export function snapshotSizeIn(bytes: Uint8Array): number | null {
+  return headerNumberIn(bytes, STORED_BYTES_AT);
+}
+
+/** The revision of a snapshot by its first bytes; null when they do not tell. */
+export function snapshotRevisionIn(bytes: Uint8Array): number | null {
+  return headerNumberIn(bytes, REVISION_AT);
+}
+
+/** The exact length of a snapshot that other bytes follow. Throws RangeError if it is cut off. */
+export function snapshotLength(read: (position: number, length: number) => Uint8Array): number {
+  const u32 = (position: number) => new DataView(Uint8Array.from(read(position, 4)).buffer).getUint32(0, true);
+  let at = SNAPSHOT_PREAMBLE_BYTES + u32(12);
+  for (let length = u32(at); length > 0; length = u32(at)) at += CHUNK_HEADER_BYTES + length;
+  return at + TRAILER_BYTES;
+}
+
+function headerNumberIn(bytes: Uint8Array, offset: number): number | null {
   if (snapshotSlotIn(bytes) === null) return null;
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   const machineAt = SNAPSHOT_PREAMBLE_BYTES + view.getUint32(12, true) + CHUNK_HEADER_BYTES;
-  const at = machineAt + RECORD_HEADER_BYTES + STORED_BYTES_AT;
+  const at = machineAt + RECORD_HEADER_BYTES + offset;
   return at + 8 > bytes.length ? null : Number(view.getBigUint64(at, true));
 }

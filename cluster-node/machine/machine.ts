@@ -19,8 +19,10 @@ import type {
   TxnRequest,
   TxnResponse,
 } from '../contract/etcd/rpc.ts';
+import type { DatabaseState } from '../contract/etcd-database/buckets.ts';
 import type { RequestId } from '../contract/peer.ts';
 import { AdminState } from './admin/admin-state.ts';
+import { etcdAuthOf } from './admin/etcd-auth.ts';
 import { checkOperation, checkRange } from './check.ts';
 import { type Command, decodeCommand, type Operation } from './command.ts';
 import { type EtcdError, etcdErrors } from './errors.ts';
@@ -32,7 +34,7 @@ import { Sessions } from './sessions.ts';
 import { restoreParts } from './snapshot-restore.ts';
 import { defaultSnapshotRule, type SnapshotRule, SnapshotSchedule } from './snapshot-schedule.ts';
 import { MachineSnapshot } from './snapshot-view.ts';
-import { type Held, Store } from './store.ts';
+import { type Held, Store, type StoreView } from './store.ts';
 import type { KeyHistory } from './watches.ts';
 import { deleteRange, deletionBytes, isReadOnly, put, putError, transact } from './transaction.ts';
 
@@ -53,6 +55,10 @@ export interface LeaseRenewals {
   readonly header: ResponseHeader;
   /** Time to live of each lease that was to be renewed; null: there is no such lease. */
   readonly seconds: readonly (number | null)[];
+}
+
+export interface MachineContent extends Pick<DatabaseState, 'leases' | 'auth'> {
+  readonly view: StoreView;
 }
 
 export interface Applied {
@@ -184,6 +190,20 @@ export class KeyValueMachine {
       schedule: this.#schedule.state,
       admin: this.admin.content(),
     });
+  }
+
+  /** What clients have stored, to be read out while the machine goes on. Holds memory until the view is closed. */
+  openContent(): MachineContent {
+    return {
+      view: this.#store.openView(),
+      leases: this.#store.leases.states(),
+      auth: etcdAuthOf(this.admin.content()),
+    };
+  }
+
+  /** Only for the seed of a restored cluster, on all first members alike: see `Store.raiseRevision`. */
+  raiseRevision(by: number): void {
+    this.#store.raiseRevision(by);
   }
 
   /**

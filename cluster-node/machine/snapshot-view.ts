@@ -169,7 +169,7 @@ function writeVersion(out: ChunkWriter, versions: Versions, ref: VersionRef): vo
   out.bytes(versions.value(ref));
 }
 
-class ChunkWriter {
+export class ChunkWriter {
   #buffer: Buffer = Buffer.allocUnsafeSlow(MAX_CHUNK_BYTES);
   #length = 0;
   #full: Buffer[] = [];

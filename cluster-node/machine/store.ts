@@ -65,7 +65,7 @@ export interface StoreView extends StoreState {
 /** Heap that a key needs besides its own bytes (measured, Node 24). */
 const KEY_OVERHEAD_BYTES = 45;
 /** What `storedBytes` counts for a version besides key and value. Snapshots contain the sum, so it must never change. */
-const VERSION_OVERHEAD_BYTES = 48;
+export const VERSION_OVERHEAD_BYTES = 48;
 
 export class Store {
   /** To read what `latest`, `existing` and `deleteRange` give; good until the next `sweep`. */
@@ -222,6 +222,12 @@ export class Store {
     const share = (this.#revision - revision) / (this.#revision - Math.max(this.#compactedUpTo, 0));
     this.#storedBytes = this.#liveBytes + Math.floor((this.#storedBytes - this.#liveBytes) * share);
     this.#compactedUpTo = revision;
+  }
+
+  /** Skips revisions and compacts everything before the new one. */
+  raiseRevision(by: number): void {
+    this.#revision += by;
+    this.compact(this.#revision);
   }
 
   /** Looks at up to `maxVersions` versions for what compactions dropped; true while there is more to do. */

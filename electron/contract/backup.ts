@@ -24,6 +24,24 @@ export const backupManifestSchema = z.object({
 });
 export type BackupManifest = z.infer<typeof backupManifestSchema>;
 
+/** A file of `etcdctl snapshot save`. It names no cluster and no time. */
+const savedSnapshotSchema = backupManifestSchema
+  .pick({ slot: true, revision: true, snapshotBytes: true, snapshotSha256: true })
+  .extend({
+    /** `synod`: a node of an earlier release sent it, and etcd cannot read it. */
+    format: z.enum(['etcd', 'synod']),
+    /** Numbers of users and roles. null: not read. */
+    auth: z.object({ isEnabled: z.boolean(), users: z.number(), roles: z.number() }).nullable(),
+  });
+export type SavedSnapshot = z.infer<typeof savedSnapshotSchema>;
+
+const backupContentSchema = z.union([backupManifestSchema, savedSnapshotSchema]);
+export type BackupContent = z.infer<typeof backupContentSchema>;
+
+/** What the console and the command line raise the revision by: more than 11 days of 1,000 writes a second. */
+export const USUAL_REVISION_BUMP = 1_000_000_000;
+export const revisionBumpSchema = z.number().int().min(0).max(1e15);
+
 /** A folder on the engine's computer, for choosing a backup file. */
 export const localFolderSchema = z.object({
   folder: z.string(),
@@ -31,7 +49,7 @@ export const localFolderSchema = z.object({
   parent: z.string().nullable(),
   /** Names, without hidden folders. */
   folders: z.array(z.string()),
-  /** Files whose name ends in ".backup", newest first. */
+  /** Files whose name ends in ".backup" or ".db" or contains "snapshot", newest first. */
   backups: z.array(z.object({ name: z.string(), bytes: z.number(), modifiedAtUnixMs: z.number() })),
 });
 export type LocalFolder = z.infer<typeof localFolderSchema>;
@@ -39,7 +57,11 @@ export type LocalFolder = z.infer<typeof localFolderSchema>;
 /** An absolute path on the engine's computer. */
 export const localPathSchema = z.string().startsWith('/', 'give an absolute path').max(4096);
 
-const restoreRequestSchema = clusterRequestSchema.extend({ path: localPathSchema });
+const restoreRequestSchema = clusterRequestSchema.extend({
+  path: localPathSchema,
+  /** Raises the revision by so much and marks all earlier ones as compacted. 0 keeps revision and history. */
+  revisionBump: revisionBumpSchema.default(0),
+});
 export type RestoreRequest = z.infer<typeof restoreRequestSchema>;
 
 export const backupCalls = {
@@ -60,9 +82,9 @@ export const backupCalls = {
   /** Lists a folder on the engine's computer. null: the home folder of the user who runs the engine. */
   browse: call.input(z.object({ folder: localPathSchema.nullable() })).output(localFolderSchema),
   /** Reads the whole file and fails if it is damaged or incomplete. */
-  verify: call.input(z.object({ path: localPathSchema })).output(backupManifestSchema),
+  verify: call.input(z.object({ path: localPathSchema })).output(backupContentSchema),
   /** Creates a new cluster with the data in the file. Verifies the file before it touches any host. */
   restore: call
     .input(restoreRequestSchema)
-    .output(startedSchema.extend({ clusterId: clusterIdSchema, manifest: backupManifestSchema })),
+    .output(startedSchema.extend({ clusterId: clusterIdSchema, manifest: backupContentSchema })),
 };

@@ -1,12 +1,15 @@
 /** A cluster that is written to is backed up into a file, and a new one begins with it: the same keys with the same revisions. */
+import { execFile } from 'node:child_process';
 import { copyFileSync, existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { DemoCluster } from '../../electron/cli/demo/endpoints.ts';
 import { Writer } from '../../electron/cli/demo/writer.ts';
-import type { BackupManifest } from '../../electron/contract/backup.ts';
+import type { BackupContent } from '../../electron/contract/backup.ts';
 import type { EngineResources } from '../../electron/engine/engine.ts';
 import { EtcdClient } from '../../electron/engine/etcd/client.ts';
+import { ETCDCTL, hasEtcdctl } from '../etcd/real-etcd.ts';
 import {
   buildResources,
   cleanUp,
@@ -29,7 +32,7 @@ describe.skipIf(process.platform !== 'linux')('backup and restore', { timeout: 2
   let under: EngineUnderTest;
   let clusterId = '';
   let hostIds: string[] = [];
-  let manifest: BackupManifest;
+  let manifest: BackupContent;
 
   beforeAll(async () => {
     const dist = join(stateDir, 'dist');
@@ -156,6 +159,24 @@ describe.skipIf(process.platform !== 'linux')('backup and restore', { timeout: 2
     );
     expect(again.state).toBe('succeeded');
     expect(await pairsAt(restored[1] as EtcdClient, manifest.revision)).toEqual(wanted);
+  });
+
+  it.skipIf(!hasEtcdctl)('restores what etcdctl saved, with a raised revision (needs etcdctl)', async () => {
+    const { endpoints, tls } = await under.client.clusters.access({ clusterId });
+    const path = join(stateDir, 'nightly.db');
+    const access = [`--endpoints=${endpoints[0]}`, `--cacert=${tls?.ca}`, `--cert=${tls?.cert}`, `--key=${tls?.key}`];
+    await promisify(execFile)(ETCDCTL, [...access, 'snapshot', 'save', path]);
+    const place = { name: 'raised', hostIds, peerPort: null, clientPort: null };
+    const started = await under.client.backups.restore({ ...place, path, revisionBump: 5e9 });
+    expect(started.manifest).toMatchObject({ format: 'etcd' });
+    await succeeded(under.client, started.operationId);
+    const { revision } = started.manifest;
+    const [from] = await clientsOf(clusterId);
+    for (const to of await clientsOf(started.clusterId)) {
+      expect(await pairsAt(to, revision + 5e9)).toEqual(await pairsAt(from as EtcdClient, revision));
+      await expect(pairsAt(to, revision)).rejects.toThrow('compacted');
+    }
+    expect(await under.client.clusters.plan({ clusterId: started.clusterId })).toMatchObject({ changes: 0 });
   });
 
   it('goes on without the file where an engine was killed on the way', async () => {

@@ -1,5 +1,5 @@
 /** A real etcd of one member on free loopback ports, for comparison; null where the binary is not installed. */
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import net from 'node:net';
 import { tmpdir } from 'node:os';
@@ -16,13 +16,20 @@ export interface RealEtcd {
   stop(): Promise<void>;
 }
 
-export async function startEtcd(): Promise<RealEtcd> {
+/** `snapshot`: a file that etcd is restored from. */
+export async function startEtcd(snapshot?: string): Promise<RealEtcd> {
   const dir = mkdtempSync(path.join(tmpdir(), 'synod-etcd-'));
   const client = `http://127.0.0.1:${await freePort()}`;
   const peer = `http://127.0.0.1:${await freePort()}`;
-  const args = ['--name=one', `--data-dir=${dir}/data`, '--log-level=error', '--unsafe-no-fsync', '--bcrypt-cost=4'];
+  const member = [
+    '--name=one',
+    `--data-dir=${dir}/data`,
+    `--initial-advertise-peer-urls=${peer}`,
+    `--initial-cluster=one=${peer}`,
+  ];
+  if (snapshot !== undefined) execFileSync(ETCDCTL, ['snapshot', 'restore', snapshot, ...member], { stdio: 'pipe' });
+  const args = [...member, '--log-level=error', '--unsafe-no-fsync', '--bcrypt-cost=4'];
   args.push(`--listen-client-urls=${client}`, `--advertise-client-urls=${client}`, `--listen-peer-urls=${peer}`);
-  args.push(`--initial-advertise-peer-urls=${peer}`, `--initial-cluster=one=${peer}`);
   const child = spawn(ETCD, args, { stdio: ['ignore', 'ignore', 'pipe'] });
   let stderr = '';
   child.stderr.on('data', (chunk: Buffer) => (stderr = (stderr + chunk.toString()).slice(-4000)));
@@ -44,7 +51,10 @@ async function answers(endpoint: string, deadlineMs: number): Promise<boolean> {
     while (Date.now() < endAtMs) {
       const reply = await etcd.get('ready').then(
         () => true,
-        () => new Promise<false>((resolve) => setTimeout(() => resolve(false), 50)),
+        // With authentication enabled, it answers by refusing.
+        (error: Error) =>
+          error.message.includes('user name is empty') ||
+          new Promise<false>((resolve) => setTimeout(() => resolve(false), 50)),
       );
       if (reply) return true;
     }

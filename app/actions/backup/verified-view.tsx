@@ -1,31 +1,49 @@
 /** Verifies a backup by reading the whole file, and shows its manifest. */
 import { CircleCheck } from 'lucide-react';
-import type { BackupManifest } from '../../../electron/contract/backup.ts';
+import type { BackupContent } from '../../../electron/contract/backup.ts';
 import { type Answer, useAnswer } from '../../live/use-answer.ts';
 import { engine } from '../../state/connection.ts';
 import { Busy } from '../../ui/busy.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
-import { formatBytes, formatCount, formatDateTime } from '../../words/format.ts';
+import { formatBytes, formatCount, formatDateTime, plural } from '../../words/format.ts';
 
 /** `path` null: no file is selected. */
-export function useVerified(path: string | null): Answer<BackupManifest> {
+export function useVerified(path: string | null): Answer<BackupContent> {
   return useAnswer(path === null ? null : { path }, verify);
 }
 
-function verify(at: { path: string }): Promise<BackupManifest> {
+function verify(at: { path: string }): Promise<BackupContent> {
   return engine().backups.verify(at);
 }
 
-export function VerifiedView({ verified }: { verified: Answer<BackupManifest> }) {
+type Line = readonly [term: string, value: string];
+
+function originOf(content: BackupContent): Line[] {
+  if ('format' in content) {
+    const { format, revision, auth } = content;
+    const lines: Line[] = [
+      ['format', `${format === 'etcd' ? "etcd's" : "Synod's"} snapshot, which names no cluster and no time`],
+      ['up to', `revision ${formatCount(revision)}`],
+    ];
+    if (auth === null) return lines;
+    const counts = `${plural(auth.users, 'user')}, ${plural(auth.roles, 'role')}`;
+    return [...lines, ['authentication', `${auth.isEnabled ? 'on' : 'off'}; ${counts}`]];
+  }
+  const { clusterName, clusterId, nodeName, nodeVersion, createdAtUnixMs, revision, slot } = content;
+  return [
+    ['cluster', `${clusterName} (${clusterId})`],
+    ['taken', `${formatDateTime(createdAtUnixMs)} from ${nodeName}, version ${nodeVersion}`],
+    ['up to', `revision ${formatCount(revision)}, slot ${formatCount(slot)}`],
+  ];
+}
+
+export function VerifiedView({ verified }: { verified: Answer<BackupContent> }) {
   const { value: manifest, failure, isAsking } = verified;
   if (failure !== null) return <FailureNote failure={failure} />;
   if (isAsking) return <Busy>Verifying the backup…</Busy>;
   if (manifest === null) return null;
-  const { clusterName, clusterId, nodeName, nodeVersion, createdAtUnixMs, revision, slot } = manifest;
-  const lines: readonly (readonly [string, string])[] = [
-    ['cluster', `${clusterName} (${clusterId})`],
-    ['taken', `${formatDateTime(createdAtUnixMs)} from ${nodeName}, version ${nodeVersion}`],
-    ['up to', `revision ${formatCount(revision)}, slot ${formatCount(slot)}`],
+  const lines: Line[] = [
+    ...originOf(manifest),
     ['size', formatBytes(manifest.snapshotBytes)],
     ['SHA-256', manifest.snapshotSha256],
   ];

@@ -1,14 +1,10 @@
 /** Users and roles as etcd stores them, so that they move in and out with their passwords. */
 import type * as authpb from '../../contract/etcd/auth.ts';
+import type { DatabaseState } from '../../contract/etcd-database/buckets.ts';
 import { type AdminContent, adminContentSchema, type Permission } from './admin-change.ts';
 import { textOf } from './rights.ts';
 
-export interface EtcdAuth {
-  readonly isEnabled: boolean;
-  readonly revision: number;
-  readonly users: readonly authpb.User[];
-  readonly roles: readonly authpb.Role[];
-}
+type EtcdAuth = DatabaseState['auth'];
 
 export function etcdAuthOf(content: AdminContent | null): EtcdAuth {
   if (content === null) return { isEnabled: false, revision: 1, users: [], roles: [] };

@@ -18,6 +18,7 @@ export interface Seed {
   readonly path: string;
   readonly slot: number;
   readonly sha256: string;
+  readonly revisionBump: number;
 }
 
 export interface LoadedConfig {

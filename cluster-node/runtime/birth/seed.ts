@@ -1,7 +1,7 @@
 /**
  * The snapshot that a cluster begins with when it is restored from a backup. Each first member has the same snapshot
  * file before its first start, and the file's digest in its configuration. So no member can start empty, and no
- * majority can decide slots that the snapshot already covers for the others. The machine is taken over byte for byte,
+ * majority can decide slots that the snapshot already covers for the others. The machine is taken over,
  * but not the identity of the cluster that it came from.
  */
 import { createHash } from 'node:crypto';
@@ -9,11 +9,12 @@ import { createReadStream } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { pipeline } from 'node:stream/promises';
 import { encodeConfiguration, firstConfiguration } from '../../contract/configuration.ts';
+import type { KeyValueMachine } from '../../machine/machine.ts';
 import { DataDamagedError, WHEN_REPLACED } from '../../storage/errors.ts';
-import { readSnapshotFile, verifySnapshotFile } from '../../storage/snapshot-file.ts';
 import type { SnapshotStore } from '../../storage/snapshot-store.ts';
 import type { Storage } from '../../storage/storage.ts';
 import type { LoadedConfig, Seed } from './load-config.ts';
+import { machineOfSeed } from './seed-content.ts';
 
 /** Call this before the state is read. It makes the seed the first snapshot of a node that has no data yet. Throws DataDamagedError. */
 export async function plantSeed({
@@ -34,14 +35,14 @@ export async function plantSeed({
   const isBlank = storage.firstSlot === 1 && decidedUpTo === 0 && accepted.length === 0;
   if (isBlank && (await store.latest()).snapshot === null) {
     onProgress('it reads the snapshot that the cluster begins with');
-    await check(seed);
+    const machine = await read(seed);
     const configuration = encodeConfiguration(firstConfiguration(config.members));
-    await store.write({ slot: seed.slot, configuration, chunks: readSnapshotFile(seed.path) });
+    await store.write({ slot: seed.slot, configuration, chunks: machine.snapshot().chunks() });
   }
   await rm(seed.path, { force: true });
 }
 
-async function check({ path, slot, sha256 }: Seed): Promise<void> {
+async function read({ path, slot, sha256, revisionBump }: Seed): Promise<KeyValueMachine> {
   const hash = createHash('sha256');
   try {
     await pipeline(createReadStream(path, { highWaterMark: 1 << 20 }), hash);
@@ -49,8 +50,11 @@ async function check({ path, slot, sha256 }: Seed): Promise<void> {
     throw unusable(path, `it cannot be read: ${(cause as Error).message}`, cause as Error);
   }
   if (hash.digest('hex') !== sha256) throw unusable(path, 'its SHA-256 is not the one of the configuration');
-  const found = await verifySnapshotFile(path);
-  if (found.slot !== slot) throw unusable(path, `it is of slot ${found.slot}, not ${slot}`);
+  const machine = await machineOfSeed(path, revisionBump).catch((cause: Error) => {
+    throw unusable(path, `its content is refused: ${cause.message}`, cause);
+  });
+  if (machine.appliedUpTo !== slot) throw unusable(path, `it is of slot ${machine.appliedUpTo}, not ${slot}`);
+  return machine;
 }
 
 function unusable(path: string, what: string, cause?: Error): DataDamagedError {

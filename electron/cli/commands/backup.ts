@@ -1,8 +1,8 @@
 /** `synod cluster backup|restore` and `synod backup verify`. The files are on this computer. */
 import type { Command } from 'commander';
-import type { BackupManifest } from '../../contract/backup.ts';
+import { type BackupContent, revisionBumpSchema, USUAL_REVISION_BUMP } from '../../contract/backup.ts';
 import { commandLine } from '../again.ts';
-import { type GlobalOptions, note, printResult, withEngine } from '../context.ts';
+import { type GlobalOptions, note, printResult, UsageError, withEngine } from '../context.ts';
 import { findCluster, findNode, parseName } from '../find.ts';
 import { follow, waitingFor } from '../follow.ts';
 import { localPath } from '../local-path.ts';
@@ -11,8 +11,11 @@ import { resolveStateDir } from '../state-dir.ts';
 import { addPlaceOptions, newCluster, type PlaceOptions } from './plan.ts';
 
 const KEPT = `
-The new cluster gets all keys with values, versions, revisions and lease ids, and
-the history that is not compacted. It has a new id, new nodes and new certificates.
+The file comes from \`synod cluster backup\` or from \`etcdctl snapshot save\`.
+The new cluster gets all keys with their values, versions and revisions, and all
+leases, users and roles. It has a new id, new nodes and new certificates.
+Its revision is raised and its history compacted, so that clients which have seen
+later revisions read again. With --bump-revision 0, both stay as in the backup.
 A damaged file is refused before any host is changed. If a restore is interrupted,
 \`synod cluster create NAME --hosts …\` continues it.`;
 
@@ -55,18 +58,22 @@ export function addBackupCommands(program: Command, cluster: Command): void {
       .argument('<file>')
       .description('create a new cluster with the content of a backup')
       .requiredOption('--name <name>', 'name of the new cluster')
-      .requiredOption('--hosts <hosts>', 'host names, separated by commas', joinByComma),
+      .requiredOption('--hosts <hosts>', 'host names, separated by commas', joinByComma)
+      .option('--bump-revision <number>', 'raise the revision by so much', String(USUAL_REVISION_BUMP)),
   )
     .addHelpText('after', KEPT)
-    .action(async (file: string, given: PlaceOptions & { name: string }) => {
+    .action(async (file: string, given: PlaceOptions & { name: string; bumpRevision: string }) => {
       const name = parseName(given.name);
+      const revisionBump = parseBump(given.bumpRevision);
       await withEngine(stateDir(), async (client) => {
         const request = await newCluster(client, name, given);
         const started = await waitingFor(
           `reading ${file}`,
-          client.backups.restore({ ...request, path: localPath(file) }),
+          client.backups.restore({ ...request, path: localPath(file), revisionBump }),
         );
         note(describe(started.manifest));
+        if (revisionBump > 0)
+          note(`${name} begins at revision ${started.manifest.revision + revisionBump}; earlier ones are compacted.`);
         const goOn = commandLine(['cluster', 'create', name, '--hosts', given.hosts ?? '']);
         const operation = await follow(client, started.operationId, goOn);
         const { clusterId, manifest } = started;
@@ -88,7 +95,20 @@ export function addBackupCommands(program: Command, cluster: Command): void {
     });
 }
 
-function describe(manifest: BackupManifest): string {
+function parseBump(text: string): number {
+  if (/^\d+$/.test(text) && revisionBumpSchema.safeParse(Number(text)).success) return Number(text);
+  throw new UsageError(`--bump-revision takes a whole number from 0 to ${revisionBumpSchema.maxValue}, not "${text}"`);
+}
+
+function describe(manifest: BackupContent): string {
+  if ('format' in manifest) {
+    const { format, revision, auth, snapshotBytes, snapshotSha256 } = manifest;
+    return [
+      `The backup is complete: a snapshot in ${format === 'etcd' ? "etcd's" : "Synod's"} format up to revision ${revision}`,
+      ...(auth ? [`users: ${auth.users}, roles: ${auth.roles}, authentication ${auth.isEnabled ? 'on' : 'off'}`] : []),
+      `${snapshotBytes} bytes, SHA-256 ${snapshotSha256}`,
+    ].join('; ');
+  }
   const { clusterName, clusterId, revision, slot, nodeName, nodeVersion, createdAtUnixMs, snapshotBytes } = manifest;
   return [
     `The backup is complete: ${clusterName} (${clusterId}) up to revision ${revision} and slot ${slot},`,

@@ -1,5 +1,5 @@
 import { implement } from '@orpc/server';
-import { type BackupManifest, backupCalls, type RestoreRequest } from '../../contract/backup.ts';
+import { type BackupContent, backupCalls, type RestoreRequest } from '../../contract/backup.ts';
 import type { Operation } from '../../contract/model.ts';
 import { readBackup } from './backup-file.ts';
 import type { Backups } from './backups.ts';
@@ -12,7 +12,7 @@ export interface BackupCallParts {
   /** Creates the new cluster. This folder may not import `provision`, which does it. */
   readonly restore: (
     request: RestoreRequest,
-  ) => Promise<{ readonly operation: Operation; readonly clusterId: string; readonly manifest: BackupManifest }>;
+  ) => Promise<{ readonly operation: Operation; readonly clusterId: string; readonly manifest: BackupContent }>;
 }
 
 export function backupHandlers({ backups, restore }: BackupCallParts) {

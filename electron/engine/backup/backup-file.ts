@@ -8,11 +8,12 @@
  *
  * The manifest is at the end, because its content is only known then. A file without a valid end is not a backup.
  */
-import { createHash, type Hash } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import { type FileHandle, open, stat } from 'node:fs/promises';
 import { z } from 'zod';
-import { type BackupManifest, backupManifestSchema } from '../../contract/backup.ts';
-import { FailureError } from '../failures/failure.ts';
+import { type BackupContent, type BackupManifest, backupManifestSchema } from '../../contract/backup.ts';
+import { bad, bytesAt, eachPiece, type TakePiece } from './file-pieces.ts';
+import { isSavedSnapshot, readSavedSnapshot } from './saved-snapshot.ts';
 
 /** The first bytes of a backup. */
 export const MAGIC = Buffer.from('SYNODBK1');
@@ -21,7 +22,6 @@ const DIGEST_BYTES = 32;
 const LENGTH_BYTES = 4;
 const TRAILER_BYTES = LENGTH_BYTES + DIGEST_BYTES + END.length;
 const MAX_MANIFEST_BYTES = 64 * 1024;
-const READ_BYTES = 1 << 20;
 
 /** Writes a backup to an open, empty file. */
 export class BackupWriter {
@@ -71,12 +71,12 @@ export class BackupWriter {
 
 /**
  * Reads and verifies the whole file. `onSnapshot` gets the snapshot in pieces, which are only verified at the end.
- * Throws FailureError `badBackup`.
+ * It also reads files of `etcdctl snapshot save`. Throws FailureError `badBackup`.
  */
 export async function readBackup(
   path: string,
-  onSnapshot: (bytes: Uint8Array) => Promise<void> = () => Promise.resolve(),
-): Promise<BackupManifest> {
+  onSnapshot: TakePiece = () => Promise.resolve(),
+): Promise<BackupContent> {
   const cannotBeRead = (cause: Error): never => {
     throw bad(path, `it cannot be read: ${cause.message}`, cause);
   };
@@ -84,6 +84,7 @@ export async function readBackup(
   if (!(await stat(path).catch(cannotBeRead)).isFile()) throw bad(path, 'it is no file');
   const file = await open(path, 'r').catch(cannotBeRead);
   try {
+    if (await isSavedSnapshot(file)) return await readSavedSnapshot(file, path, onSnapshot);
     const { manifest, snapshotEnd, size } = await manifestOf(file, path);
     const whole = createHash('sha256');
     await eachPiece(file, { from: 0, to: MAGIC.length }, whole, () => Promise.resolve());
@@ -109,7 +110,8 @@ async function manifestOf(
   path: string,
 ): Promise<{ manifest: BackupManifest; snapshotEnd: number; size: number }> {
   const { size } = await file.stat();
-  if (!(await bytesAt(file, 0, MAGIC.length)).equals(MAGIC)) throw bad(path, 'it does not begin as a backup of Synod');
+  if (!(await bytesAt(file, 0, MAGIC.length)).equals(MAGIC))
+    throw bad(path, 'it does not begin as a backup of Synod or a snapshot of etcd (unpack a compressed file first)');
   const trailer = await bytesAt(file, Math.max(0, size - TRAILER_BYTES), TRAILER_BYTES);
   if (trailer.length < TRAILER_BYTES || !trailer.subarray(-END.length).equals(END))
     throw bad(path, 'it does not end as a backup: it was cut off, or something stands behind it');
@@ -137,36 +139,3 @@ const manifestTextSchema = z
     }
   })
   .pipe(backupManifestSchema);
-
-async function eachPiece(
-  file: FileHandle,
-  { from, to }: { from: number; to: number },
-  hash: Hash,
-  take: (bytes: Uint8Array) => Promise<void>,
-): Promise<void> {
-  for (let at = from; at < to; ) {
-    const bytes = await bytesAt(file, at, Math.min(READ_BYTES, to - at));
-    if (bytes.length === 0) return;
-    hash.update(bytes);
-    await take(bytes);
-    at += bytes.length;
-  }
-}
-
-/** Returns fewer bytes at the end of the file. */
-async function bytesAt(file: FileHandle, position: number, length: number): Promise<Buffer> {
-  const bytes = Buffer.alloc(length);
-  const { bytesRead } = await file.read(bytes, 0, length, position);
-  return bytes.subarray(0, bytesRead);
-}
-
-function bad(path: string, what: string, cause?: Error): FailureError {
-  return new FailureError(
-    {
-      kind: 'badBackup',
-      message: `${path} cannot be used as a backup: ${what}.`,
-      nextStep: 'Use another copy of it, or another backup. Nothing was changed.',
-    },
-    cause && { cause },
-  );
-}

@@ -6,6 +6,7 @@ import type { LocalFolder } from '../../contract/backup.ts';
 import { FailureError } from '../failures/failure.ts';
 
 const MOST_SHOWN = 1000;
+const BACKUP_NAME = /\.(backup|db)$|snapshot/i;
 
 /** `wanted` null: the home folder. Throws FailureError `folderNotRead`. */
 export async function browseFolder(wanted: string | null): Promise<LocalFolder> {
@@ -21,7 +22,7 @@ export async function browseFolder(wanted: string | null): Promise<LocalFolder> 
     );
   });
   const shown = entries.filter(({ name }) => !name.startsWith('.')).slice(0, MOST_SHOWN);
-  const files = shown.filter((entry) => entry.isFile() && entry.name.endsWith('.backup'));
+  const files = shown.filter((entry) => entry.isFile() && BACKUP_NAME.test(entry.name));
   const backups = await Promise.all(files.map(({ name }) => backupAt(folder, name)));
   return {
     folder,

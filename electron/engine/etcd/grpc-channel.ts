@@ -100,6 +100,7 @@ export class GrpcChannel {
   }
 
   #open({ session }: Connection, path: string, headers: Record<string, string>): http2.ClientHttp2Stream {
+    // Without a user-agent: a node would answer a request for a snapshot with etcd's database.
     return session.request({
       ':method': 'POST',
       ':path': path,

@@ -4,7 +4,7 @@
  */
 import type { Logger } from 'pino';
 import type { SharedRecord as SharedRecordView } from '../../contract/adoption.ts';
-import type { BackupManifest } from '../../contract/backup.ts';
+import type { BackupContent, RestoreRequest } from '../../contract/backup.ts';
 import type { ClusterPlan, ConfigureRequest } from '../../contract/clusters.ts';
 import type { Operation } from '../../contract/model.ts';
 import { changedSettings } from '../../contract/settings.ts';
@@ -151,13 +151,13 @@ export class Clusters {
 
   /** Creates a new cluster from a backup. Throws FailureError `badBackup`, `refused`, before any host is changed. */
   async restore(
-    request: ClusterRequest & { path: string },
-  ): Promise<{ operation: Operation; clusterId: string; manifest: BackupManifest }> {
+    request: RestoreRequest,
+  ): Promise<{ operation: Operation; clusterId: string; manifest: BackupContent }> {
     const { seeds } = this.#options;
     const manifest = await readBackup(request.path);
     const record = await this.#planned(request);
     const clusterId = record.draft?.clusterId ?? '';
-    const seed = await seeds.take(clusterId, request.path);
+    const seed = await seeds.take(clusterId, request);
     const cluster = this.#store(record, () => seeds.put(clusterId, seed));
     return { operation: this.#begin(cluster, `Restore ${cluster.name}`), clusterId, manifest };
   }

@@ -2,6 +2,7 @@
  * Creates a new cluster with the content of a backup: select and verify the file, then continue as for any new cluster.
  */
 import { useState } from 'react';
+import { USUAL_REVISION_BUMP } from '../../../../electron/contract/backup.ts';
 import type { ClusterPlan, ClusterRequest } from '../../../../electron/contract/clusters.ts';
 import { FolderView, useFolder } from '../../../actions/backup/folder-view.tsx';
 import { useVerified, VerifiedView } from '../../../actions/backup/verified-view.tsx';
@@ -13,6 +14,7 @@ import { useAnswer } from '../../../live/use-answer.ts';
 import { engine } from '../../../state/connection.ts';
 import { Busy } from '../../../ui/busy.tsx';
 import { Button } from '../../../ui/button.tsx';
+import { CheckField } from '../../../ui/check-field.tsx';
 import { Dialog } from '../../../ui/dialog.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { plural } from '../../../words/format.ts';
@@ -32,6 +34,7 @@ const after: Partial<Record<Stage, Stage>> = { file: 'form', form: 'plan' };
 export function RestoreDialog({ onClose }: { onClose: () => void }) {
   const [chosen, setChosen] = useState<Stage>('file');
   const [path, setPath] = useState<string | null>(null);
+  const [raises, setRaises] = useState(true);
   const folder = useFolder();
   const verified = useVerified(path);
   const hosts = useHosts();
@@ -41,7 +44,9 @@ export function RestoreDialog({ onClose }: { onClose: () => void }) {
   const planned = useAnswer(stage === 'plan' ? form.request : null, planOf);
   const restore = async () => {
     const { request } = form;
-    if (request !== null && path !== null) await started.start(() => engine().backups.restore({ ...request, path }));
+    const revisionBump = raises ? USUAL_REVISION_BUMP : 0;
+    if (request !== null && path !== null)
+      await started.start(() => engine().backups.restore({ ...request, path, revisionBump }));
   };
   const isReady = {
     file: verified.value !== null,
@@ -56,7 +61,7 @@ export function RestoreDialog({ onClose }: { onClose: () => void }) {
       onClose={onClose}
       size={stage === 'plan' ? 'xl' : 'lg'}
       title={titles[stage]}
-      description="The new cluster gets the keys, revisions and history of the backup. The old cluster is not changed."
+      description="The new cluster gets the keys, leases and users of a backup, or of a snapshot of etcd. The old cluster is not changed."
       footer={
         <>
           {back !== undefined && (
@@ -96,6 +101,12 @@ export function RestoreDialog({ onClose }: { onClose: () => void }) {
           <>
             <FolderView folder={folder} picked={path} onPick={setPath} />
             <VerifiedView verified={verified} />
+            <CheckField
+              label="Raise the revision and compact the history"
+              hint="Clients that have seen later revisions then read again. Without this, their watches miss changes."
+              checked={raises}
+              onChange={setRaises}
+            />
           </>
         )}
         {stage === 'form' && <ClusterFormView form={form} hosts={hosts} />}

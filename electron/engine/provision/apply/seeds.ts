@@ -5,7 +5,7 @@
 import { mkdir, open, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { z } from 'zod';
-import type { BackupManifest } from '../../../contract/backup.ts';
+import type { BackupContent, RestoreRequest } from '../../../contract/backup.ts';
 import { readBackup } from '../../backup/backup-file.ts';
 import { syncFolder } from '../../certificates/key-files.ts';
 import type { FleetStore } from '../../store/store.ts';
@@ -16,6 +16,7 @@ const seedSchema = z.object({
   slot: z.number().int(),
   sha256: z.string(),
   bytes: z.number().int(),
+  revisionBump: z.number().int().default(0),
   isPlanted: z.boolean(),
 });
 
@@ -38,12 +39,12 @@ export class Seeds {
   }
 
   /** Extracts the snapshot from a backup for a new cluster. Throws FailureError `badBackup`. */
-  async take(clusterId: string, backupPath: string): Promise<SeedFile> {
+  async take(clusterId: string, { path: backupPath, revisionBump }: RestoreRequest): Promise<SeedFile> {
     const path = this.pathOf(clusterId);
     const aside = `${path}.part`;
     await mkdir(dirname(path), { recursive: true, mode: 0o700 });
     const file = await open(aside, 'w', 0o600);
-    let manifest: BackupManifest;
+    let manifest: BackupContent;
     try {
       manifest = await readBackup(backupPath, (bytes) => file.writeFile(bytes));
       await file.sync();
@@ -53,7 +54,7 @@ export class Seeds {
     await rename(aside, path);
     await syncFolder(dirname(path));
     const { slot, snapshotSha256: sha256, snapshotBytes: bytes } = manifest;
-    return { slot, sha256, bytes, isPlanted: false };
+    return { slot, sha256, bytes, revisionBump, isPlanted: false };
   }
 
   /** Call it in the transaction that creates the cluster. Without its snapshot, the cluster would start empty. */

@@ -53,6 +53,8 @@ export interface SeedFile {
   /** SHA-256 as lower-case hex. */
   readonly sha256: string;
   readonly bytes: number;
+  /** The nodes raise the revision by so much. */
+  readonly revisionBump: number;
   /** All first members have started with it. */
   readonly isPlanted: boolean;
 }
@@ -225,7 +227,12 @@ function nodeConfigOf(input: DesiredInput): NodeConfig {
     birthFile: below(node.birth),
     adminSocket: below(node.adminSocket),
     ...(input.seed && {
-      seed: { file: below(seedPath(place, member.nodeId)), slot: input.seed.slot, sha256: input.seed.sha256 },
+      seed: {
+        file: below(seedPath(place, member.nodeId)),
+        slot: input.seed.slot,
+        sha256: input.seed.sha256,
+        ...(input.seed.revisionBump > 0 && { revisionBump: input.seed.revisionBump }),
+      },
     }),
     tls: {
       ca: tls('ca.pem'),

@@ -1,0 +1,112 @@
+/** Reads the buckets of a bbolt file, one page at a time. Every function throws an error that says what is damaged. */
+import {
+  BOLT_VERSION,
+  BUCKET_BYTES,
+  beginsAsBolt,
+  ELEMENT_BYTES,
+  metaAt,
+  metaChecksum,
+  PAGE_HEADER_BYTES,
+  pageAt,
+  pageKind,
+} from './bolt-format.ts';
+
+export interface ReadableFile {
+  readonly bytes: number;
+  readonly read: (position: number, length: number) => Buffer;
+}
+
+export interface FoundEntry {
+  readonly key: Buffer;
+  readonly value: Buffer;
+  /** Position of the value in the file. */
+  readonly valueAt: number;
+}
+
+interface Page {
+  readonly bytes: Buffer;
+  readonly position: number;
+}
+
+export class BoltReader {
+  readonly #file: ReadableFile;
+  readonly #pageBytes: number;
+  readonly #buckets = new Map<string, FoundEntry>();
+
+  constructor(file: ReadableFile) {
+    this.#file = file;
+    this.#pageBytes = this.#read(0, metaAt.end).readUInt32LE(metaAt.pageBytes);
+    const [meta] = [0, this.#pageBytes]
+      .map((position) => this.#read(position, metaAt.end))
+      .filter(isSoundMeta)
+      .toSorted((a, b) => u64(b, metaAt.transaction) - u64(a, metaAt.transaction));
+    if (meta === undefined) throw new Error('both meta pages are damaged, or of an unknown version of bbolt');
+    for (const entry of this.#walk(this.#page(u64(meta, metaAt.root)))) this.#buckets.set(entry.key.toString(), entry);
+  }
+
+  has(bucket: string): boolean {
+    return this.#buckets.has(bucket);
+  }
+
+  /** By key ascending. A missing bucket has no entries. */
+  entries(bucket: string): Iterable<FoundEntry> {
+    const found = this.#buckets.get(bucket);
+    if (found === undefined) return [];
+    const root = u64(found.value, 0);
+    if (root !== 0) return this.#walk(this.#page(root));
+    return this.#walk({ bytes: found.value.subarray(BUCKET_BYTES), position: found.valueAt + BUCKET_BYTES });
+  }
+
+  /** Searches the whole bucket, so it is for small ones. */
+  get(bucket: string, key: string): Buffer | null {
+    for (const entry of this.entries(bucket)) if (entry.key.toString() === key) return entry.value;
+    return null;
+  }
+
+  *#walk(page: Page, seen = new Set<number>()): Generator<FoundEntry, void, void> {
+    const { bytes, position } = page;
+    const kind = bytes.readUInt16LE(pageAt.kind);
+    if (seen.has(position) || (kind !== pageKind.leaf && kind !== pageKind.branch)) throw damaged(position);
+    seen.add(position);
+    const end = PAGE_HEADER_BYTES + bytes.readUInt16LE(pageAt.count) * ELEMENT_BYTES;
+    if (end > bytes.length) throw damaged(position);
+    for (let at = PAGE_HEADER_BYTES; at < end; at += ELEMENT_BYTES) {
+      if (kind === pageKind.leaf) yield entryAt(page, at);
+      else yield* this.#walk(this.#page(u64(bytes, at + 8)), seen);
+    }
+  }
+
+  #page(id: number): Page {
+    const position = id * this.#pageBytes;
+    const first = this.#read(position, this.#pageBytes);
+    if (u64(first, 0) !== id) throw damaged(position);
+    const overflow = first.readUInt32LE(pageAt.overflow);
+    return { position, bytes: overflow === 0 ? first : this.#read(position, (1 + overflow) * this.#pageBytes) };
+  }
+
+  #read(position: number, length: number): Buffer {
+    if (position + length > this.#file.bytes) throw new Error(`the page at byte ${position} ends behind the file`);
+    return this.#file.read(position, length);
+  }
+}
+
+function entryAt({ bytes, position }: Page, at: number): FoundEntry {
+  const keyAt = at + bytes.readUInt32LE(at + 4);
+  const valueAt = keyAt + bytes.readUInt32LE(at + 8);
+  const end = valueAt + bytes.readUInt32LE(at + 12);
+  if (end > bytes.length) throw damaged(position);
+  return { key: bytes.subarray(keyAt, valueAt), value: bytes.subarray(valueAt, end), valueAt: position + valueAt };
+}
+
+function isSoundMeta(page: Buffer): boolean {
+  const isKnown = beginsAsBolt(page) && page.readUInt32LE(metaAt.version) === BOLT_VERSION;
+  return isKnown && page.readBigUInt64LE(metaAt.checksum) === metaChecksum(page);
+}
+
+function u64(bytes: Buffer, at: number): number {
+  return Number(bytes.readBigUInt64LE(at));
+}
+
+function damaged(position: number): Error {
+  return new Error(`the page at byte ${position} is damaged`);
+}
