@@ -8,6 +8,7 @@ import { existsSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { condaFolder, condaPackages, GO_CLIENT, goSettings } from './clients/programs.js';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const binaries = join(root, 'node_modules/.bin');
@@ -43,6 +44,18 @@ const labPackages = {
   zstd: '/usr/bin/zstd',
 };
 
+/** The same for the clients of test/clients. */
+const clientPackages = {
+  patroni: '/usr/bin/patroni',
+  postgresql: '/usr/share/doc/postgresql',
+  'python3-etcd': '/usr/lib/python3/dist-packages/etcd',
+  'python3-idna': '/usr/lib/python3/dist-packages/idna',
+  'python3-psycopg2': '/usr/lib/python3/dist-packages/psycopg2',
+  'python3-etcd3': '/usr/lib/python3/dist-packages/etcd3',
+  'golang-go': '/usr/bin/go',
+  'golang-etcd-server-dev': GO_CLIENT,
+};
+
 function run(command, args) {
   process.stdout.write(`\n> ${command} ${args.join(' ')}\n`);
   const env = { ...process.env, PATH: `${binaries}:${process.env.PATH}` };
@@ -68,16 +81,27 @@ function install(names) {
 
 function installDebianPackages() {
   const missing = missingOf(debianPackages);
-  const missingForLab = missingOf(labPackages);
-  if (missing.length + missingForLab.length === 0) return;
+  const optional = [labPackages, clientPackages].map(missingOf);
+  if (missing.length + optional.flat().length === 0) return;
   if (process.getuid?.() !== 0 || !existsSync('/usr/bin/apt-get')) {
-    const names = [...missing, ...missingForLab].join(', ');
+    const names = [...missing, ...optional.flat()].join(', ');
     process.stdout.write(`Some tests are skipped, because only root can install, from Debian's packages: ${names}\n`);
     return;
   }
   must('apt-get', ['update', '-qq']);
   if (install(missing) !== 0) process.exit(1);
-  install(missingForLab);
+  for (const names of optional) install(names);
+}
+
+/** Installs what Debian lacks, and fills Go's build cache. If that fails, the tests that need it say so. */
+function prepareClients() {
+  if (existsSync(GO_CLIENT)) run('env', [...goSettings, '/usr/bin/go', 'build', 'go.etcd.io/etcd/clientv3']);
+  if (Object.keys(condaPackages).every((program) => existsSync(join(condaFolder, 'bin', program)))) return;
+  const packages = Object.values(condaPackages);
+  if (run('micromamba', ['create', '-y', '-q', '-p', condaFolder, '-c', 'conda-forge', ...packages]) !== 0)
+    process.stdout.write(
+      `Some tests are skipped, because micromamba is missing or could not install: ${packages.join(', ')}\n`,
+    );
 }
 
 /** Built before the tests, whose time is limited. Where it cannot be, the tests that stand on it are skipped with that reason. */
@@ -102,10 +126,12 @@ if (!hasLoginShell())
 must(process.execPath, ['electron/cli/launch.js', '--prepare-only']);
 if (chosen.length > 0) {
   if (chosen.some((file) => /lab|hosts/.test(file))) prepareLab();
+  if (chosen.some((file) => file.includes('clients'))) prepareClients();
   must('vitest', ['run', ...chosen]);
 } else {
   must('node', ['test/check.ts']);
   prepareLab();
+  prepareClients();
   // What measures how long writes stand still has the machine to itself.
   const alone = ['rolling', 'rotation', 'members', 'moved-host'].map((name) => `test/engine/${name}.test.ts`);
   const others = run('vitest', ['run', ...alone.flatMap((file) => ['--exclude', file])]);

@@ -10,10 +10,12 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { parse } from 'yaml';
 import { issue, operatorLeaf } from '../../electron/engine/certificates/certificates.ts';
 import { freePorts } from '../fixtures/free-ports.ts';
 import { createTestCluster, type TestCluster } from '../fixtures/test-cluster.ts';
 import { until } from '../fixtures/until.ts';
+import { documented } from './client-site.ts';
 
 const run = promisify(execFile);
 const POSTGRES = '/usr/lib/postgresql';
@@ -25,8 +27,8 @@ const asUser =
 
 function whyNot(): string | null {
   if (spawnSync('patroni', ['--version']).status !== 0) return 'patroni is not installed (Debian: patroni)';
-  if (spawnSync('/usr/bin/python3', ['-c', 'import idna, psycopg2']).status !== 0)
-    return 'Patroni lacks modules (Debian: python3-idna, python3-psycopg2)';
+  if (spawnSync('/usr/bin/python3', ['-c', 'import etcd, idna, psycopg2']).status !== 0)
+    return 'Patroni lacks modules (Debian: python3-etcd, python3-idna, python3-psycopg2)';
   if (!existsSync(POSTGRES)) return 'PostgreSQL is not installed (Debian: postgresql)';
   if (process.getuid?.() === 0 && spawnSync('id', ['postgres']).status !== 0) return 'there is no user "postgres"';
   return null;
@@ -45,7 +47,7 @@ describe.runIf(missing === null)('Patroni', { timeout: 180_000 }, () => {
 
   beforeAll(async () => {
     chmodSync(dir, 0o755);
-    cluster = await createTestCluster(3);
+    cluster = await createTestCluster(3, { electionTimeoutMs: 1000 });
     await cluster.begin(60_000);
     const ports = await freePorts(4);
     const { certificate, key } = await issue(cluster.authority, operatorLeaf(), Date.now());
@@ -63,7 +65,7 @@ describe.runIf(missing === null)('Patroni', { timeout: 180_000 }, () => {
     for (const name of ['pg1', 'pg2']) {
       const words = [...asUser, 'env', `HOME=${dir}`, 'patroni', join(dir, `${name}.json`)];
       const log = openSync(join(dir, `${name}.log`), 'w');
-      processes.push(spawn('env', words, { stdio: ['ignore', log, log] }));
+      processes.push(spawn('env', words, { cwd: dir, stdio: ['ignore', log, log] }));
     }
   }, 120_000);
 
@@ -83,15 +85,10 @@ describe.runIf(missing === null)('Patroni', { timeout: 180_000 }, () => {
       scope: 'orders',
       name,
       restapi: { listen: rest, connect_address: rest },
-      etcd3: {
-        hosts: cluster.nodes.map(({ member }) => `${member.address}:${member.clientPort}`),
-        protocol: 'https',
-        cacert: join(dir, 'ca.pem'),
-        cert: join(dir, 'client.pem'),
-        key: join(dir, 'client.key'),
-      },
+      ...(parse(documented('Patroni', cluster.nodes)) as object),
       bootstrap: {
-        dcs: { ttl: 20, loop_wait: 2, retry_timeout: 5 },
+        dcs: { ttl: 20, loop_wait: 1, retry_timeout: 9 },
+        initdb: ['no-sync'],
         pg_hba: ['host replication replicator 127.0.0.1/32 md5', 'host all all 127.0.0.1/32 md5'],
       },
       postgresql: {
@@ -109,7 +106,8 @@ describe.runIf(missing === null)('Patroni', { timeout: 180_000 }, () => {
     };
   }
 
-  const ctl = async (...args: string[]) => (await run('patronictl', ['-c', join(dir, 'pg1.json'), ...args])).stdout;
+  const ctl = async (...args: string[]) =>
+    (await run('patronictl', ['-c', join(dir, 'pg1.json'), ...args], { cwd: dir })).stdout;
   const shown = async () => JSON.parse(await ctl('list', '-f', 'json')) as Shown[];
   const leaderOf = (members: readonly Shown[]) => members.find(({ Role }) => Role === 'Leader')?.Member;
 
@@ -130,7 +128,7 @@ describe.runIf(missing === null)('Patroni', { timeout: 180_000 }, () => {
     const killed = await cluster.leader();
     await killed.kill();
     // Longer than the lease of Patroni's leader.
-    for (let second = 0; second < 22; second++) {
+    for (const endMs = performance.now() + 22_000; performance.now() < endMs; ) {
       await pause(1000);
       expect(leaderOf(await shown())).toBe(before);
     }

@@ -1,0 +1,95 @@
+/** kube-apiserver keeps its objects in a cluster: lists in pages, guarded updates, and a watch that misses nothing when the leader is killed. */
+import { generateKeyPairSync } from 'node:crypto';
+import type { IncomingMessage } from 'node:http';
+import { request } from 'node:https';
+import { createInterface } from 'node:readline';
+import { text } from 'node:stream/consumers';
+import { setTimeout as pause } from 'node:timers/promises';
+import { expect, test } from 'vitest';
+import { freePorts } from '../fixtures/free-ports.ts';
+import { until } from '../fixtures/until.ts';
+import { openSite, skipWithout, WAIT_MS } from './client-site.ts';
+
+const MAPS = '/api/v1/namespaces/default/configmaps';
+const TOKEN = 'only-here';
+const POLL_MS = 200;
+/** Besides the documented lines: loopback only, with a node's certificate as its own. */
+const OPTIONS = [
+  '--bind-address=127.0.0.1 --advertise-address=127.0.0.1 --endpoint-reconciler-type=none',
+  '--tls-cert-file=node-1/tls/client.pem --tls-private-key-file=node-1/tls/client.key --token-auth-file=tokens',
+  '--service-account-issuer=https://kube.test --service-account-key-file=sa.key --service-account-signing-key-file=sa.key',
+  '--service-cluster-ip-range=10.0.0.0/24 -v=2',
+].join(' ');
+
+interface Resource {
+  readonly metadata: { readonly name: string; readonly resourceVersion: string; readonly continue: string };
+  readonly items: readonly Resource[];
+}
+
+function apiAt(server: { port: number | undefined; ca: string }) {
+  const headers = { authorization: `Bearer ${TOKEN}`, 'content-type': 'application/json' };
+  const open = (method: string, path: string, body?: object) =>
+    new Promise<IncomingMessage>((resolve, reject) => {
+      request({ ...server, host: '127.0.0.1', method, path, headers }, resolve)
+        .on('error', reject)
+        .end(JSON.stringify(body));
+    });
+  /** Repeats a call until it ends with one of these statuses, as controllers do. */
+  const call = (line: string, statuses: number[], body?: object) => {
+    const [method = '', path = ''] = line.split(' ');
+    const attempt = async () => {
+      const response = await open(method, path, body);
+      const answer = await text(response);
+      if (statuses.includes(response.statusCode ?? 0)) return answer;
+      await pause(POLL_MS);
+      throw new Error(answer);
+    };
+    return until(line, attempt, WAIT_MS);
+  };
+  const get = async (path: string) => JSON.parse(await call(`GET ${path}`, [200])) as Resource;
+  // 409: an attempt without an answer has created it.
+  const create = (name: string) => call(`POST ${MAPS}`, [201, 409], { metadata: { name } });
+  return { open, call, get, create };
+}
+
+const namesIn = ({ items }: Resource) => items.map(({ metadata }) => metadata.name);
+const numbered = (prefix: string) => Array.from({ length: 40 }, (_, at) => `${prefix}${at + 10}`);
+
+test('kube-apiserver stores, lists and watches objects through a killed leader', {
+  timeout: 400_000,
+}, async (context) => {
+  skipWithout('kube-apiserver', context);
+  const site = await openSite(context, { watchProgressMs: 5000 });
+  const [port] = await freePorts(1);
+  const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
+  site.write('sa.key', privateKey.export({ type: 'pkcs1', format: 'pem' }).toString());
+  site.write('tokens', `${TOKEN},admin,1,system:masters\n`);
+  site.start(`${site.lines('Kubernetes')} ${OPTIONS} --secure-port=${port}`);
+  const api = apiAt({ port, ca: site.cluster.authority.certificate });
+  await api.call('GET /readyz', [200]);
+
+  const [before, during] = [numbered('a'), numbered('b')];
+  for (const name of before) await api.create(name);
+  const firstPage = await api.get(`${MAPS}?limit=30`);
+  const added: string[] = [];
+  const input = await api.open('GET', `${MAPS}?watch=1&resourceVersion=${firstPage.metadata.resourceVersion}`);
+  createInterface({ input })
+    .on('line', (line) => added.push((JSON.parse(line) as { object: Resource }).object.metadata.name))
+    .on('error', () => {});
+
+  const killed = until('the first writes', () => added.length >= 5, WAIT_MS).then(site.killLeader);
+  for (const [at, name] of during.entries()) {
+    if (at === 30) await killed;
+    await api.create(name);
+  }
+  await until('all events', () => added.length >= during.length, WAIT_MS);
+  expect(added).toEqual(during);
+  expect(namesIn(await api.get(MAPS))).toEqual([...before, ...during]);
+  expect(namesIn(await api.get(`${MAPS}?limit=30&continue=${firstPage.metadata.continue}`))).toEqual(before.slice(30));
+
+  const seen = await api.get(`${MAPS}/a10`);
+  await api.call(`PUT ${MAPS}/a10`, [200, 409], { ...seen, data: { by: 'first' } });
+  await api.call(`PUT ${MAPS}/a10`, [409], { ...seen, data: { by: 'second' } });
+  expect(await api.get(`${MAPS}/a10`)).toMatchObject({ data: { by: 'first' } });
+  expect(site.output()).not.toContain('RequestWatchProgress feature is not supported');
+});
