@@ -24,6 +24,8 @@ const debianPackages = {
   'libsecret-tools': '/usr/bin/secret-tool',
   'dbus-daemon': '/usr/bin/dbus-run-session',
   prometheus: '/usr/bin/prometheus',
+  zsh: '/usr/bin/zsh',
+  fish: '/usr/bin/fish',
   // For the desktop application: what Electron is linked to, a display, a window manager, and a person's keys.
   'libgtk-3-0': '/usr/share/doc/libgtk-3-0',
   libnss3: '/usr/share/doc/libnss3',
