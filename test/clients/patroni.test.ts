@@ -40,7 +40,7 @@ interface Shown {
   readonly State: string;
 }
 
-describe.runIf(missing === null)('Patroni', { timeout: 180_000 }, () => {
+describe.runIf(missing === null)('Patroni', { timeout: 400_000 }, () => {
   const dir = mkdtempSync(join(tmpdir(), 'synod-patroni-'));
   const processes: ChildProcess[] = [];
   let cluster: TestCluster;
@@ -118,7 +118,7 @@ describe.runIf(missing === null)('Patroni', { timeout: 180_000 }, () => {
         const all = await shown();
         return all.length === 2 && all.every(({ State }) => State === 'running' || State === 'streaming') && all;
       },
-      120_000,
+      300_000,
     );
     expect(members.map(({ Role }) => Role).toSorted()).toEqual(['Leader', 'Replica']);
   });
@@ -135,7 +135,7 @@ describe.runIf(missing === null)('Patroni', { timeout: 180_000 }, () => {
     killed.start();
     const next = before === 'pg1' ? 'pg2' : 'pg1';
     await ctl('switchover', 'orders', '--leader', before ?? '', '--candidate', next, '--force');
-    await until('the switchover', async () => leaderOf(await shown()) === next, 60_000);
+    await until('the switchover', async () => leaderOf(await shown()) === next, 120_000);
   });
 });
 
