@@ -74,6 +74,13 @@ describe.skipIf(!isBuilt)('synod, one command after another', () => {
     expect((await status()).nodes.every((node) => ['leader', 'follower'].includes(node.condition))).toBe(true);
   }, 90_000);
 
+  it('slows the links of a named partition', async () => {
+    await succeeds('fault', 'inject', 'slow-links', '--partition', 'chain', '--delay', '5', '--yes');
+    const [slow] = (await succeeds('fault', 'list'))['faults'] as unknown[];
+    expect(slow).toMatchObject({ title: 'node-1 → node-3, node-3 → node-1 (slow links, 5 ms)' });
+    await succeeds('fault', 'heal');
+  }, 90_000);
+
   it('waits for hosts that are slow, and says for which', async () => {
     const { serverPid } = await labStatus(labRootFor(stateDir));
     process.kill(serverPid as number, 'SIGSTOP');
@@ -218,6 +225,8 @@ describe.skipIf(!isBuilt)('synod, one command after another', () => {
       ['cluster', 'status', 'payments'],
       ['fault', 'inject'],
       ['fault', 'inject', '--cut', 'node-1|node-1'],
+      ['fault', 'inject', 'kill'],
+      ['fault', 'inject', 'kill', 'follower', '--loss', '5'],
       ['host', 'add'],
       ['lab', 'up', '--hosts', '0'],
       ['cluster', 'create', 'Orders_2', '--hosts', 'host-1'],

@@ -10,7 +10,7 @@ const program = fileURLToPath(new URL('killed-engine.ts', import.meta.url));
 export interface KilledEngine {
   readonly stateDir: string;
   readonly resources: EngineResources;
-  /** `tryIt`, `apply NAME`, `restart NAME`, `destroy NAME`, `rotate NAME`, `restore NAME FILE`, `members NAME CHANGE` or `move HOST PLACE`. */
+  /** `tryIt`, `apply NAME`, `restart NAME`, `destroy NAME`, `rotate NAME`, `drill NAME TEXT`, `restore NAME FILE`, `members NAME CHANGE` or `move HOST PLACE`. */
   readonly work: readonly string[];
 }
 
@@ -30,6 +30,18 @@ export async function killAfter(engine: KilledEngine, milliseconds: number): Pro
     if (line === 'begun') setTimeout(kill, milliseconds);
   });
   return last;
+}
+
+/** When `moment` resolves, which is called once the work has begun. Throws what it throws. */
+export async function killWhen(engine: KilledEngine, moment: () => Promise<void>): Promise<void> {
+  let reached: Promise<void> | undefined;
+  await run(engine, (line, kill) => {
+    if (line !== 'begun') return;
+    reached = moment();
+    reached.then(kill, kill);
+  });
+  if (reached === undefined) throw new Error('the engine ended before it began its work');
+  await reached;
 }
 
 export interface PausedEngine {

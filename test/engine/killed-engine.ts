@@ -1,10 +1,11 @@
 /**
  * An engine that is meant to be killed: works on the cluster of its state folder and tells each step on stdout as it begins.
  * Arguments: state folder, resources as JSON, and what to do: `tryIt`, `apply NAME`, `restart NAME`, `destroy NAME`, `rotate NAME`,
- * `restore NAME FILE`, `members NAME CHANGE` with the change as JSON, or `move HOST PLACE` with address and port as JSON.
+ * `drill NAME TEXT`, `restore NAME FILE`, `members NAME CHANGE` with the change as JSON, or `move HOST PLACE` with address and port as JSON.
  */
 import { membersChangeSchema } from '../../electron/contract/members.ts';
 import type { EngineResources } from '../../electron/engine/engine.ts';
+import { until } from '../fixtures/until.ts';
 import { type Client, confirmNameOf, startEngine } from './engine-under-test.ts';
 
 async function begin(client: Client, [what = '', name = '', path = '']: string[]): Promise<string> {
@@ -21,6 +22,11 @@ async function begin(client: Client, [what = '', name = '', path = '']: string[]
   }
   const cluster = (await client.fleet.get()).clusters.find((one) => one.name === name);
   const clusterId = cluster?.clusterId ?? '';
+  if (what === 'drill') {
+    const order = { clusterId, text: path, source: 'killed.yaml', seed: 1, mayStopWrites: true };
+    const isWhole = async () => (await client.fleet.get()).clusters[0]?.health.level === 'ok';
+    return (await until('the drill', async () => (await isWhole()) && client.drills.run(order), 120_000)).operationId;
+  }
   if (what === 'members') {
     const change = membersChangeSchema.parse(JSON.parse(path));
     const confirmName = await confirmNameOf(client, change);
