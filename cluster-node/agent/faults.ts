@@ -3,7 +3,7 @@ import { rm } from 'node:fs/promises';
 import type { AgentResult } from '../contract/agent.ts';
 import { type ActiveFault, endsProcess, type NodeLease } from '../contract/fault.ts';
 import { readDowntime, remainingMsOf } from '../supervisor/downtime-note.ts';
-import { isAlive } from '../supervisor/process-identity.ts';
+import { identify } from '../supervisor/process-identity.ts';
 import { findRecorded } from '../supervisor/run-records.ts';
 import { CallFailedError, failCall } from '../supervisor/socket-call.ts';
 import { askNode } from './ask-node.ts';
@@ -53,7 +53,8 @@ export async function downtimeOf(folder: NodeFolder): Promise<ActiveFault[]> {
   const note = await readDowntime(folder.downtimePath);
   if (note === null) return [];
   const { faultId, fault, node } = note;
-  return [{ faultId, fault, remainingMs: remainingMsOf(note), droppedMessages: 0, hasBitten: !isAlive(node) }];
+  const hasBitten = identify(node.pid)?.startTime !== node.startTime;
+  return [{ faultId, fault, remainingMs: remainingMsOf(note), droppedMessages: 0, hasBitten }];
 }
 
 /** False when there is no downtime, or not the one that is named. */

@@ -1,6 +1,9 @@
 /**
  * The lease of a fault that ends the node's process, as a file beside the node's note of birth. Only the node writes
  * it. It counts until its deadline or the host's next boot, and removing it heals the fault.
+ *
+ * Only the node compares the boot id. In a container, a hardened unit has a /proc of its own, with another boot id than
+ * the agent sees.
  */
 import { readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
@@ -8,18 +11,23 @@ import { dirname, join } from 'node:path';
 import * as z from 'zod';
 import { nodeFaultSchema } from '../contract/fault.ts';
 import { nodeLayout } from '../contract/host-layout.ts';
-import { uptimeMs } from './pause-note.ts';
-import { currentBootId, processIdentitySchema } from './process-identity.ts';
+import { processIdentitySchema } from './process-identity.ts';
 
 const noteSchema = z.object({
   faultId: z.string(),
   fault: nodeFaultSchema,
   /** The process that took the fault. */
   node: processIdentitySchema,
-  /** On the host's boot clock, which no change of the date moves. */
-  untilUptimeMs: z.number(),
+  /** Both by `hostClockMs`. */
+  fromMs: z.number(),
+  untilMs: z.number(),
 });
 export type DowntimeNote = z.infer<typeof noteSchema>;
+
+/** The monotonic clock that all processes of a host share. */
+export function hostClockMs(): number {
+  return Number(process.hrtime.bigint() / 1_000_000n);
+}
 
 export function downtimePathOf(birthPath: string): string {
   return join(dirname(birthPath), nodeLayout.downtime);
@@ -40,11 +48,11 @@ export function readDowntimeSync(path: string): DowntimeNote | null {
   }
 }
 
-export function remainingMsOf({ untilUptimeMs }: DowntimeNote): number {
-  return Math.max(0, untilUptimeMs - uptimeMs());
+export function remainingMsOf({ untilMs }: DowntimeNote): number {
+  return Math.max(0, untilMs - hostClockMs());
 }
 
 function inForce(text: string): DowntimeNote | null {
   const note = noteSchema.parse(JSON.parse(text));
-  return note.node.bootId === currentBootId() && remainingMsOf(note) > 0 ? note : null;
+  return note.fromMs <= hostClockMs() && remainingMsOf(note) > 0 ? note : null;
 }

@@ -10,9 +10,8 @@ import { AdminCallError } from '../api/admin.ts';
 import { faultName, type NodeLease } from '../contract/fault.ts';
 import type { DowntimePort } from '../runtime/faults/effects.ts';
 import { askSupervisor } from './control.ts';
-import { type DowntimeNote, readDowntimeSync, remainingMsOf } from './downtime-note.ts';
-import { uptimeMs } from './pause-note.ts';
-import { identify } from './process-identity.ts';
+import { type DowntimeNote, hostClockMs, readDowntimeSync, remainingMsOf } from './downtime-note.ts';
+import { currentBootId, identify } from './process-identity.ts';
 import { replaceJson } from './run-records.ts';
 
 const LOOK_EVERY_MS = 50;
@@ -44,7 +43,8 @@ export class Downtime implements DowntimePort {
       faultId,
       fault,
       node: identify(process.pid),
-      untilUptimeMs: uptimeMs() + ttlMs,
+      fromMs: hostClockMs(),
+      untilMs: hostClockMs() + ttlMs,
     });
   }
 
@@ -89,8 +89,9 @@ export class Downtime implements DowntimePort {
   /** Removes a note that counts no longer. */
   #note(): DowntimeNote | null {
     const note = readDowntimeSync(this.#options.notePath);
-    if (note === null) this.#removeNote();
-    return note;
+    if (note?.node.bootId === currentBootId()) return note;
+    this.#removeNote();
+    return null;
   }
 
   #removeNote(): void {

@@ -36,7 +36,7 @@ export function checkOrder(order: FaultOrder): void {
     ...(Object.keys(faultSettings) as FaultSetting[]).filter((name) => !settings.includes(name)),
     ...(on === 'links' ? [] : (['partition', 'isolate', 'cut', 'link'] as const)),
   ].find((name) => order[name] !== undefined);
-  if (foreign) throw new UsageError(`--${foreign} does not apply to ${word}. For the kinds: synod fault inject --help`);
+  if (foreign) throw new UsageError(`--${foreign} does not apply to ${word}`);
   if (order.targets === undefined) {
     if (on === 'node' || on === 'nodes')
       throw new UsageError(`name the nodes, such as: synod fault inject ${word} follower`);

@@ -2,7 +2,7 @@
  * Kills the engine and all agents at random moments of drills, and watches the hosts directly: every fault must end by
  * itself and leave nothing. `SYNOD_KILL_MOMENTS=100` is the long form; `SYNOD_CRASH_SEED` draws other drills and moments.
  */
-import { globSync, readdirSync, readFileSync } from 'node:fs';
+import { globSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
@@ -63,8 +63,9 @@ afterAll(() => cleanUp(cluster.stateDir), 60_000);
 function processesOf(command: string) {
   return readdirSync('/proc').flatMap((pid) => {
     try {
-      const [, release, first] = readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0');
-      return release?.startsWith(`${labRoot}/`) && first === command ? (identify(Number(pid)) ?? []) : [];
+      const words = readFileSync(`/proc/${pid}/cmdline`, 'utf8');
+      const isOurs = words.includes(`${labRoot}/`) || readlinkSync(`/proc/${pid}/cwd`).startsWith(`${labRoot}/`);
+      return isOurs && words.includes(`synod-node.cjs\0${command}\0`) ? (identify(Number(pid)) ?? []) : [];
     } catch {
       return [];
     }

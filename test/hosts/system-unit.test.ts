@@ -145,7 +145,7 @@ describe.skipIf(obstacle !== null)(`the place 'system' (skipped: ${obstacle})`, 
     const waits = async () =>
       (await agent.call('logTail', { nodeId, lines: 3 })).lines.join().includes('keeps it down');
     await until('the process that waits', waits, PATIENCE_MS);
-    await until('the fault in a sample', () => agent.latest(nodeId)?.service.reason?.includes(faultId), PATIENCE_MS);
+    await until('the fault in a sample', () => agent.latest(nodeId)?.hostFaults[0]?.faultId === faultId, PATIENCE_MS);
     expect(await agent.call('listFaults', { nodeId })).toMatchObject({ faults: [{ faultId, hasBitten: true }] });
     expect(await agent.call('healFault', { nodeId, faultId })).toEqual({ healed: true });
     await until('figures', () => agent.latest(nodeId)?.node, PATIENCE_MS);

@@ -112,7 +112,7 @@ function consequence(spec: Spec, picture: Picture, order: Order): Draft {
         `${member.name} arms its cure in ${seconds(ttlMs)}, then ${spec.does} (${spec.figures(order)})`,
       ),
     ),
-    after,
+    after: mayLoseLeader ? { ...after, leader: null } : after,
     interruptionMs: mayLoseLeader ? electionMs(picture) : 0,
     quorumBackMs: outlookAt(now, quorumSize).candidates.length > 0 ? ttlMs + electionMs(picture) : null,
     undo: undoOf(ttlMs),
