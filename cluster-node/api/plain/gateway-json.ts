@@ -6,6 +6,8 @@ const MAX_OBJECTS = 1024;
 /** Keeps all digits of 64-bit numbers, such as a lease's id. Its error does not quote the text, which may hold a password. */
 export function parseJson(text: string): unknown {
   try {
+    // A reviver makes parsing several times slower.
+    if (!/:\s*-?\d{16}/.test(text)) return JSON.parse(text);
     return JSON.parse(text, (_, value: unknown, context?: { source?: string }) =>
       Number.isInteger(value) && !Number.isSafeInteger(value) ? context?.source : value,
     );
