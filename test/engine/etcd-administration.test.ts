@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { clusterRecordSchema } from '../../electron/engine/provision/record/cluster-record.ts';
 import { AnyClient, base64, enableAuth } from '../etcd/any-call.ts';
 import { until } from '../fixtures/until.ts';
-import { buildResources, succeeded, withSmallRuntime } from './engine-under-test.ts';
+import { buildResources, ended, succeeded, withSmallRuntime } from './engine-under-test.ts';
 import { type Console, Consoles } from './two-consoles.ts';
 
 const ports = { peerPort: 17_946, clientPort: 17_945 };
@@ -45,7 +45,21 @@ describe.skipIf(process.platform !== 'linux')('a cluster with authentication', {
     await at.client.kv.put({ clusterId, key: 'a/1', value: base64('one'), seenRevision: 0, why: null });
     expect(await plain.call('kv/range', own)).toMatchObject({ code: 3 });
     expect(await (await connect({ clusterId, user: 'alice' })).call('kv/range', own)).toMatchObject({ count: '1' });
-    for (const user of ['synod:console', '../ca']) await expect(connect({ clusterId, user })).rejects.toThrow();
+    for (const user of ['synod:console', '../ca'])
+      await expect(connect({ clusterId, user })).rejects.toThrow(/validation|up to 64/);
+  });
+
+  it('is drilled by clients that may write', async () => {
+    const order = {
+      clusterId,
+      text: 'name: mine\nsteps:\n  - until: writes\n',
+      source: 'mine.yaml',
+      seed: 1,
+      mayStopWrites: false,
+    };
+    const { operationId } = await until('the drill to start', () => at.client.drills.run(order), 60_000);
+    await ended(at.client, operationId);
+    expect((await at.client.drills.report({ operationId })).figures?.writes).toBeGreaterThan(0);
   });
 
   it('is restored with its users and without its tokens', async () => {

@@ -5,9 +5,9 @@ import { newestConfiguration, type Picture } from './picture.ts';
 function unmanagedSlots({ situation }: Picture): number[] | null {
   const configuration = newestConfiguration(situation);
   if (configuration === null || situation.cluster.lifecycle === 'destroying') return null;
-  const managed = [...situation.members, ...situation.leaving].map(({ memberSlot }) => memberSlot);
+  const managed = new Set([...situation.members, ...situation.leaving].map(({ memberSlot }) => memberSlot));
   return [...configuration.voters, ...configuration.learners]
-    .filter((slot) => !managed.includes(slot))
+    .filter((slot) => !managed.has(slot))
     .sort((a, b) => a - b);
 }
 
