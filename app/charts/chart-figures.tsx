@@ -40,7 +40,7 @@ export function ChartFigures(props: { lines: readonly ChartLine[]; format: (valu
             <dd className={cn('whitespace-nowrap', main.length === 1 && 'text-sm font-semibold')}>
               {figureOf(line, row, format)}
               {earlier !== null && (
-                <span className="ml-1 text-2xs font-normal text-faint">was {figureOf(line, earlierRow, format)}</span>
+                <span className="ml-1 text-2xs font-normal text-faint">(was {figureOf(line, earlierRow, format)})</span>
               )}
               {earlier === null && minor !== undefined && figureAt(row, minor.series) !== null && (
                 <span className="ml-1 text-faint">

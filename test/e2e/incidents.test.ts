@@ -57,9 +57,10 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
   /** The lines of a chart. Their points do not depend on the size of the window. */
   async function linesOf(page: Page): Promise<string[]> {
     const chart = page.getByRole('figure', { name: /^CPU/ });
-    await chart.scrollIntoViewIfNeeded();
+    // The cause moves the charts when it arrives.
+    await page.getByTestId('cause-sentence').waitFor(PATIENCE);
     const lines = chart.locator('path.recharts-curve');
-    await expect.poll(() => lines.count(), PATIENCE).toBe(3);
+    await expect.poll(() => chart.scrollIntoViewIfNeeded().then(() => lines.count()), PATIENCE).toBe(3);
     return Promise.all((await lines.all()).map(async (line) => (await line.getAttribute('d')) ?? ''));
   }
 
@@ -126,12 +127,20 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
     const link = (name: string | RegExp) => page.getByRole('link', { name, exact: true });
     const setting = (name: string) => new URLSearchParams(page.url().split('?')[1]).get(name);
     await link('Incidents').click();
-    await screen.at('incident-list').getByRole('link', { name: outage.title }).first().click();
-    await screen.shown(screen.at('cause'), /node-[23]/);
+    await screen.at('incident-list').getByRole('link', { name: outage.title }).last().click();
+    const named = async () => {
+      // The cause of the stretch before may still be shown, so its list may have to be opened twice.
+      await page.evaluate(`document.querySelector('[data-testid=cause] [aria-expanded=false]')?.click()`);
+      return page.getByLabel('Evidence', { exact: true }).allInnerTexts();
+    };
+    await expect.poll(named, PATIENCE).toContainEqual(expect.stringMatching(/node-[23]/));
     await screen.at('cause').locator('a[href*="series="]').first().click();
     await screen.at('evidence-chart').first().waitFor(PATIENCE);
-    await page.getByLabel('Scrubber').press('Home');
-    await expect.poll(() => setting('at'), PATIENCE).toBe(setting('from'));
+    const scrubbed = async () => {
+      await page.getByLabel('Scrubber').press('Home');
+      return setting('at');
+    };
+    await expect.poll(scrubbed, PATIENCE).toBe(setting('from'));
 
     const [from, to, at] = [cluster.createdAtUnixMs, outage.seenAtUnixMs, outage.beganAtUnixMs].map((unixMs) =>
       new Date(unixMs).toISOString(),

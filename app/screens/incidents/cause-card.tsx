@@ -23,45 +23,38 @@ export function CauseCard(props: { explanation: Explanation | null; failure: Fai
   );
 }
 
+/** The first evidence of this many causes is shown at once, so that the charts stay in sight. */
+const MAIN_CAUSES = 3;
 const icons = { chart: ChartLine, journal: ScrollText, audit: Hand };
 
 function Explained({ sentence, effect, causes, ruledOut, notKnown }: Explanation) {
-  const { range } = useSelection();
-  const evidence = [...(effect ? [effect] : []), ...causes.flatMap((cause) => cause.evidence)];
+  const main = [
+    ...(effect ? [effect] : []),
+    ...causes.slice(0, MAIN_CAUSES).flatMap((cause) => cause.evidence[0] ?? []),
+  ];
   return (
     <div className="grid gap-1.5 [overflow-wrap:anywhere]">
       <p className="text-base font-medium" data-testid="cause-sentence">
         {sentence}
       </p>
-      {causes
-        .filter(({ text }) => !sentence.toLowerCase().includes(text.toLowerCase()))
-        .map(({ title, text }) => (
-          <p key={text} className="text-dim">
-            {title}: {text}
-          </p>
-        ))}
-      <ul aria-label="Evidence" className="grid gap-1 empty:hidden">
-        {evidence.map((one) => {
-          const Icon = icons[one.link.kind];
-          return (
-            <li key={JSON.stringify(one)}>
-              <a
-                className="inline-flex gap-1.5 text-accent hover:underline"
-                href={addressOf(one, range)}
-                onClick={showCharts}
-              >
-                <Icon aria-hidden className="mt-0.5 size-3.5 shrink-0" />
-                {one.text}
-              </a>
-            </li>
-          );
-        })}
-      </ul>
+      <EvidenceLinks evidence={main} />
       {notKnown.map((text) => (
         <p key={text} className="text-xs text-dim">
           <b className="font-medium text-warn">Not known:</b> {text}
         </p>
       ))}
+      {causes.length > 0 && (
+        <Fold title={`All causes with their evidence (${causes.length})`}>
+          {causes.map(({ title, text, evidence }) => (
+            <div key={text} className="mb-2">
+              <p className="text-dim">
+                <b className="font-medium text-text">{title}:</b> {text}
+              </p>
+              <EvidenceLinks evidence={evidence} />
+            </div>
+          ))}
+        </Fold>
+      )}
       {ruledOut.length > 0 && (
         <Fold title={`Considered and ruled out (${ruledOut.length})`}>
           <dl className="grid grid-cols-[max-content_1fr] gap-x-3 gap-y-0.5 text-xs">
@@ -75,6 +68,29 @@ function Explained({ sentence, effect, causes, ruledOut, notKnown }: Explanation
         </Fold>
       )}
     </div>
+  );
+}
+
+function EvidenceLinks({ evidence }: { evidence: readonly Evidence[] }) {
+  const { range } = useSelection();
+  return (
+    <ul aria-label="Evidence" className="grid gap-1 empty:hidden">
+      {evidence.map((one) => {
+        const Icon = icons[one.link.kind];
+        return (
+          <li key={JSON.stringify(one)}>
+            <a
+              className="inline-flex gap-1.5 text-accent hover:underline"
+              href={addressOf(one, range)}
+              onClick={showCharts}
+            >
+              <Icon aria-hidden className="mt-0.5 size-3.5 shrink-0" />
+              {one.text}
+            </a>
+          </li>
+        );
+      })}
+    </ul>
   );
 }
 

@@ -128,17 +128,14 @@ function chronicle({ events, actions, notes }: Pick<Happenings, 'events' | 'acti
     .map(([atUnixMs, text]) => `${localTime(atUnixMs)}  ${text}`);
 }
 
-function describe({ sentence, effect, causes, ruledOut, notKnown }: Explanation): string {
-  const evidence = [...(effect ? [effect] : []), ...causes.flatMap((cause) => cause.evidence)];
+function describe({ sentence, causes, ruledOut, notKnown }: Explanation): string {
   return [
     sentence,
     ...section(
       'Causes',
-      causes.map(({ title, text }) => `${title}: ${text}`),
-    ),
-    ...section(
-      'Evidence',
-      evidence.map(({ text }) => text),
+      causes.flatMap(({ title, text, evidence }) =>
+        [`${title}: ${text}`].concat(evidence.map((one) => `  ${one.text}`)),
+      ),
     ),
     ...section(
       'Ruled out',
