@@ -83,7 +83,7 @@ const askJournal = (stretch: ClusterStretch) => engine().incidents.journal(stret
 function Inquiry({ stretch }: { stretch: ClusterStretch }) {
   const { listing } = useSelection();
   const asked = useStore(connection, ({ client }) => client !== null) ? stretch : null;
-  const zone = useStore(timeZone.store) === 'utc' ? 'UTC' : Intl.DateTimeFormat().resolvedOptions().timeZone;
+  const zone = useStore(timeZone.store) === 'utc' ? 'UTC' : new Intl.DateTimeFormat().resolvedOptions().timeZone;
   const cause = useAnswer(asked && { ...asked, timeZone: zone }, askCause);
   const { last: happenings, failure, again } = useAnswer(asked, askHappenings);
   const journal = useAnswer(listing === 'journal' ? asked : null, askJournal);
