@@ -16,6 +16,7 @@ import { residentBytesOf } from './node/process-usage.ts';
 const IDLE_MS = 15_000;
 const MAX_CPU_PERCENT = 5;
 
+/** The budget sets the clients' pace, so a shorter trial keeps that of 15 minutes. */
 const drillOf = (minutes: number) => `name: long
 steps:
   - repeat: ${minutes}
@@ -26,7 +27,7 @@ steps:
       - wait: 20 s
       - {slow disk: follower, delay: 200 ms, for: 10 s}
       - wait: 20 s
-budget: ${minutes + 2} min
+budget: ${Math.max(minutes, 15) + 2} min
 `;
 
 export async function benchDrill(args: readonly string[]): Promise<void> {

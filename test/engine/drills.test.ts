@@ -41,7 +41,7 @@ describe('a drill', { timeout: 240_000 }, () => {
     const report = await cluster.run(drill, { mayStopWrites: true, why: 'ticket 7' });
     expect(report).toMatchObject({
       verdict: 'aborted',
-      summary: 'Aborted: nothing was written for 2 s.',
+      summary: expect.stringMatching(/^Aborted: nothing was written for 2 s\./),
       why: 'ticket 7',
     });
     expect(report.prediction).toMatchObject({ verdict: 'aborted' });
@@ -60,6 +60,7 @@ describe('a drill', { timeout: 240_000 }, () => {
     skip(!hasChromium || !isBuilt, 'needs Chromium and a build');
     const browser = await launchBrowser();
     const screen = await ConsoleInBrowser.open(browser, cluster.under);
+    screen.page.setDefaultTimeout(120_000);
     onTestFinished(() => screen.close().finally(() => browser.close()), 60_000);
     await screen.page
       .getByRole('link', { name: (await cluster.view()).name })
@@ -71,9 +72,10 @@ describe('a drill', { timeout: 240_000 }, () => {
     expect(await screen.at('drill-run').isDisabled()).toBe(true);
     await cluster.start(LONG);
     await faultHolds();
+    await screen.at('drill-live').waitFor();
     await screen.shown(screen.at('drill-live'), /Longest write gap\s+\d/);
     await screen.at('drills').getByRole('button', { name: 'Stop' }).click();
-    await screen.button('Open the report').click({ timeout: 120_000 });
+    await screen.button('Open the report').click();
     await screen.shown(
       screen.dialog,
       /Aborted: the drill was stopped\.\n.*A write was acknowledged after the healing/s,

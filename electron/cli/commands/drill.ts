@@ -23,7 +23,6 @@ const DRILL = 'a file, "-" for standard input, a drill that comes with Synod, or
 const FORMAT = `
 A drill is a YAML file. \`synod drill show leader-alone\` prints an example. The exit code is 0 only if the drill passes.`;
 const SIMULATED_NODES = 5;
-const EXIT_INTERRUPTED = 130;
 
 interface Options extends GlobalOptions {
   readonly cluster?: string;
@@ -124,10 +123,8 @@ async function repeated<T extends { ok: boolean }>(
     const seed = (firstSeed + done) % (MAX_SEED + 1);
     if (repeat > 1) note(`Run ${done + 1} of ${repeat}, seed ${seed}`);
     const result = await once(seed);
-    if (wasInterrupted()) process.exitCode = EXIT_INTERRUPTED;
-    else if (!result.ok) process.exitCode = 1;
-    else if (done + 1 < repeat) continue;
-    return result;
+    if (!result.ok) process.exitCode = 1;
+    if (!result.ok || done + 1 === repeat || wasInterrupted()) return result;
   }
 }
 

@@ -151,6 +151,7 @@ expect:
   `name: power-cut
 about: All nodes die at once, with writes that have not reached their disks. No acknowledged write may be missing.
 steps:
+  - wait: 1 s
   # What waits for a stalled disk dies with the process, as a cache does without power.
   - stalled disk: all
     for: 60 s

@@ -9,7 +9,7 @@ export const WRITER_CALLS = ['get', 'put', 'put', 'cas'] as const;
 
 const THINK_MS = 120;
 /** Drills with a longer budget call less often, because all calls stay in memory until the end. */
-const MAX_ROUNDS = 5000;
+const MAX_ROUNDS = 4000;
 
 /** A writer's pause between two calls. */
 export function thinkMs(budgetMs: number, random: Random): number {

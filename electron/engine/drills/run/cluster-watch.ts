@@ -12,7 +12,8 @@ export class ClusterWatch {
   readonly downBefore: readonly MemberPicture[];
   readonly #port: ActionPort;
   readonly #clusterId: string;
-  readonly #unproven = new Set<FaultView>();
+  /** Each with its nodes as they were before it was injected. */
+  readonly #unproven = new Map<FaultView, readonly MemberPicture[]>();
   #ballotBefore = 0;
 
   constructor(port: ActionPort, clusterId: string) {
@@ -48,7 +49,14 @@ export class ClusterWatch {
 
   /** Titles of the faults that were not seen to have an effect. */
   get unproven(): string[] {
-    return [...this.#unproven].map(({ title }) => title);
+    // A short fault may be over before its process has exited. Then the node's next process is the proof.
+    const hasRestarted = (before: MemberPicture) =>
+      this.picture.members.some(
+        ({ nodeId, sample }) => nodeId === before.nodeId && sample && sample.pid !== before.sample?.pid,
+      );
+    return [...this.#unproven]
+      .filter(([{ disables }, holders]) => !(disables === 'process' && holders.some(hasRestarted)))
+      .map(([{ title }]) => title);
   }
 
   /** True if a quorum follows a leader that was elected after `noteLeader`. */
@@ -78,20 +86,25 @@ export class ClusterWatch {
   }
 
   /** The fault that was injected last has had no effect yet. A disk fault, for example, waits for a write. */
-  doubtLastFault(): void {
+  doubtLastFault(before: Picture): void {
     const [fault] = this.#port.faults.ledger.list(this.#clusterId);
-    if (fault) this.#unproven.add(fault);
+    if (fault)
+      this.#unproven.set(
+        fault,
+        before.members.filter(({ nodeId }) => fault.nodes.some((node) => node.nodeId === nodeId)),
+      );
   }
 
   /** Asks the holders of unproven faults again. Never rejects. */
   async seekProofs(): Promise<void> {
     const ask = async (fault: FaultView, { hostId, nodeId }: MemberPicture) => {
-      if (!fault.nodes.some((node) => node.nodeId === nodeId)) return;
       const { faults } = await this.#port.faults.agents.call(hostId, 'listFaults', { nodeId });
       const active = faults.find(({ faultId }) => faultId === fault.faultId);
       if (active && (active.hasBitten || active.droppedMessages > 0)) this.#unproven.delete(fault);
     };
-    const open = [...this.#unproven].filter(({ faultId }) => this.heldFaults.some((held) => held.faultId === faultId));
-    await Promise.allSettled(open.flatMap((fault) => this.picture.members.map((member) => ask(fault, member))));
+    const open = [...this.#unproven].filter(([{ faultId }]) =>
+      this.heldFaults.some((held) => held.faultId === faultId),
+    );
+    await Promise.allSettled(open.flatMap(([fault, holders]) => holders.map((member) => ask(fault, member))));
   }
 }

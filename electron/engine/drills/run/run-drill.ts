@@ -31,7 +31,8 @@ export async function runDrill(
   run.announce([BEGIN, ...drill.steps.map(({ name }) => name), HEAL, JUDGE].map(whole));
   const always = <R extends StepResult>(name: string, limitMs: number, work: (signal: AbortSignal) => Promise<R>) => {
     const limit = new AbortController();
-    const timer = setTimeout(() => limit.abort(), limitMs);
+    // If the clients never reached the cluster, no step was done and waiting would not help.
+    const timer = setTimeout(() => limit.abort(), probe.log.hasWrittenSince(0) ? limitMs : 0);
     const limited = () => work(AbortSignal.any([closed, limit.signal])).finally(() => clearTimeout(timer));
     return run.step({ ...whole(name), runsAfterStop: true }, limited);
   };
@@ -73,6 +74,12 @@ async function runSteps(running: Running, run: OperationRun) {
   const endedBy = (error: unknown): Ended => {
     if (run.signal.aborted) return new Ended('aborted', 'the drill was stopped');
     const cause: unknown = guard.signal.aborted ? guard.signal.reason : error;
+    const [commonest] = log.hasWrittenSince(0) ? [] : log.figures().errorKinds;
+    if (cause instanceof Ended && commonest)
+      return new Ended(
+        'aborted',
+        `${cause.message}. No step was done. Check that this computer reaches the nodes' client ports: ${commonest.text}`,
+      );
     if (cause instanceof Ended) return cause;
     const { host, message, nextStep } = failureOf(cause);
     return new Ended('notInjected', `step ${steps.length}${host ? ` on ${host}` : ''}: ${message} ${nextStep}`);

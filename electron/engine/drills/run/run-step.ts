@@ -96,7 +96,7 @@ async function act(running: Running, action: Action, signal: AbortSignal): Promi
   const inner = innerRun(running, signal);
   const outcome = await run(port, inner, action);
   if (typeof outcome !== 'string') throw new Ended('unknown', outcome.outcome);
-  if (inner.unknown.includes(PROVE)) watch.doubtLastFault();
+  if (inner.unknown.includes(PROVE)) watch.doubtLastFault(picture);
   return outcome;
 }
 

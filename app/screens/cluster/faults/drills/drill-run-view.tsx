@@ -72,7 +72,10 @@ function LiveFigures({ operationId }: { operationId: string }) {
           {exceeded.length === 0 ? 'within limits' : <span className="text-bad">over the limit</span>}
         </KeyFigure>
       </KeyFigureRow>
-      <Picture {...live.chart} />
+      {/* A fixed height keeps the Stop button in place while the next picture loads. */}
+      <div className="h-36">
+        <Picture {...live.chart} />
+      </div>
     </div>
   );
 }
