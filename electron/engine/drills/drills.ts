@@ -26,6 +26,7 @@ import { writesChart } from './report/charts.ts';
 import { Reports } from './report/reports.ts';
 import { changeOf } from './run/change-members.ts';
 import { ClusterWatch } from './run/cluster-watch.ts';
+import { Doubts } from './run/doubts.ts';
 import { runDrill } from './run/run-drill.ts';
 import type { DrillPort, Running } from './run/running.ts';
 import { defaultModel, modelOf, predict, type SimulatorRequest } from './simulator.ts';
@@ -139,7 +140,7 @@ export class Drills {
     const watch = new ClusterWatch(port, order.clusterId);
     const prefix = `synod-drill/${holderOf(port.store)}/`;
     const probe = new Probe({ ...drill, nodes, prefix, runId: operationId, seed: order.seed });
-    return { port, operationId, order, drill, watch, probe };
+    return { port, operationId, order, drill, watch, probe, doubts: new Doubts(port.faults) };
   }
 
   async #carryOut(running: Running, run: OperationRun): Promise<Outcome> {

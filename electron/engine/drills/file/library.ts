@@ -41,22 +41,24 @@ expect:
 about: The leader stands still until another one has taken writes. When it wakes, it must not answer with old values.
 steps:
   - pause: leader
-    for: 10 s
+    for: 15 s
+  - until: new leader
   - until: writes
   - wait: 2 to 3 s
   - heal: all
 expect:
-  write gap: 20 s
+  # Shorter than the pause, so a cluster that only waits for its leader fails.
+  write gap: 14 s
 `,
   `name: half-dead-switch
 about: The leader's links flap between lossy, dead and sound.
 steps:
-  - lossy links: leader
-    loss: 30 %
-    for: 60 s
-  - wait: 500 to 1000 ms
-  - repeat: 3
+  - repeat: 2
     steps:
+      - lossy links: leader
+        loss: 30 %
+        for: 60 s
+      - wait: 500 to 1000 ms
       - isolate: same
         for: 60 s
       - until: writes
@@ -118,10 +120,10 @@ abort:
   write gap: 60 s
 `,
   `name: slow-leader-disk
-about: Each write to the leader's disk takes 300 ms. The followers' disks keep the cluster fast.
+about: Each write to the leader's disk takes longer than clients wait. Writes must go on without that disk.
 steps:
   - slow disk: leader
-    delay: 300 ms
+    delay: 2 s
     for: 60 s
   - wait: 2 to 3 s
   - until: writes
@@ -137,7 +139,8 @@ steps:
     jitter: 20 ms
     for: 60 s
   - slow disk: same
-    delay: 200 ms
+    # Longer than clients wait, so no write succeeds if the others wait for this disk.
+    delay: 2 s
     for: 60 s
   - starved cpu: same
     cpu: 30 %

@@ -96,7 +96,11 @@ export class LockClients {
       const next = this.#tenures.find(({ revision }) => revision > tenure.revision && revision < write.revision);
       return next ? [[tenure.call, next.call, write.call]] : [];
     });
-    const isKnown = stale.length > 0 || (this.#pauses.length > 0 && !this.answers.includes(null));
+    // A pause tests nothing unless another client takes the lock meanwhile.
+    const wasTakenOver = this.#pauses.some(({ tenure, toMs }) =>
+      this.#tenures.some(({ revision, call }) => revision > tenure.revision && call.returnedAtMs <= toMs),
+    );
+    const isKnown = stale.length > 0 || (wasTakenOver && !this.answers.includes(null));
     return { staleLockWrites: isKnown ? stale.length : null, counterexample: stale[0] ?? [] };
   }
 

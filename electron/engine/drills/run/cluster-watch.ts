@@ -1,4 +1,4 @@
-/** What a drill sees of the cluster while it runs: its leaders, its health, and whether its faults have an effect. */
+/** What a drill sees of the cluster while it runs: its leaders, its health and its faults. */
 import type { DrillOutcome } from '../../../contract/drills.ts';
 import type { FaultView } from '../../../contract/model.ts';
 import type { ActionPort } from '../../actions/action-kind.ts';
@@ -12,8 +12,6 @@ export class ClusterWatch {
   readonly downBefore: readonly MemberPicture[];
   readonly #port: ActionPort;
   readonly #clusterId: string;
-  /** Each with its nodes as they were before it was injected. */
-  readonly #unproven = new Map<FaultView, readonly MemberPicture[]>();
   #ballotBefore = 0;
 
   constructor(port: ActionPort, clusterId: string) {
@@ -47,18 +45,6 @@ export class ClusterWatch {
     }));
   }
 
-  /** Titles of the faults that were not seen to have an effect. */
-  get unproven(): string[] {
-    // A short fault may be over before its process has exited. Then the node's next process is the proof.
-    const hasRestarted = (before: MemberPicture) =>
-      this.picture.members.some(
-        ({ nodeId, sample }) => nodeId === before.nodeId && sample && sample.pid !== before.sample?.pid,
-      );
-    return [...this.#unproven]
-      .filter(([{ disables }, holders]) => !(disables === 'process' && holders.some(hasRestarted)))
-      .map(([{ title }]) => title);
-  }
-
   /** True if a quorum follows a leader that was elected after `noteLeader`. */
   get hasNewLeader(): boolean {
     const { picture } = this;
@@ -83,28 +69,5 @@ export class ClusterWatch {
       const wasDown = ({ nodeId }: MemberPicture) => this.downBefore.some((one) => one.nodeId === nodeId);
       return members.filter((member) => !wasDown(member) && !works(member)).map(({ name }) => name);
     };
-  }
-
-  /** The fault that was injected last has had no effect yet. A disk fault, for example, waits for a write. */
-  doubtLastFault(before: Picture): void {
-    const [fault] = this.#port.faults.ledger.list(this.#clusterId);
-    if (fault)
-      this.#unproven.set(
-        fault,
-        before.members.filter(({ nodeId }) => fault.nodes.some((node) => node.nodeId === nodeId)),
-      );
-  }
-
-  /** Asks the holders of unproven faults again. Never rejects. */
-  async seekProofs(): Promise<void> {
-    const ask = async (fault: FaultView, { hostId, nodeId }: MemberPicture) => {
-      const { faults } = await this.#port.faults.agents.call(hostId, 'listFaults', { nodeId });
-      const active = faults.find(({ faultId }) => faultId === fault.faultId);
-      if (active && (active.hasBitten || active.droppedMessages > 0)) this.#unproven.delete(fault);
-    };
-    const open = [...this.#unproven].filter(([{ faultId }]) =>
-      this.heldFaults.some((held) => held.faultId === faultId),
-    );
-    await Promise.allSettled(open.flatMap(([fault, holders]) => holders.map((member) => ask(fault, member))));
   }
 }

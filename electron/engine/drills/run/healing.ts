@@ -1,12 +1,9 @@
 /** Ends all faults of a drill's cluster, and checks that it has recovered. */
-import { setTimeout as delay } from 'node:timers/promises';
 import type { DrillReport } from '../../../contract/drills.ts';
 import { healEverything } from '../../actions/healing.ts';
 import { failureOf } from '../../failures/failure.ts';
 import { listed } from '../../picture/wording.ts';
 import { innerRun, type Running, waitUntil } from './running.ts';
-
-const LAST_PROOFS_MS = 1000;
 
 type Proof = DrillReport['healing'][number];
 
@@ -17,8 +14,7 @@ export function proof(holds: boolean, yes: string, no: string): Proof {
 /** `holds`: every node has answered that it holds no fault. */
 export async function endFaults(running: Running, signal: AbortSignal): Promise<Proof> {
   running.probe.lock.wake();
-  // A host that does not answer must not delay the healing of the others.
-  await Promise.race([running.watch.seekProofs(), delay(LAST_PROOFS_MS, undefined, { ref: false })]);
+  await running.doubts.seekProofs();
   const outcome = await healEverything(running.port.faults, innerRun(running, signal), running.order);
   return typeof outcome === 'string' ? { holds: true, text: outcome } : { holds: false, text: outcome.outcome };
 }

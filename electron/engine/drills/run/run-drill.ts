@@ -42,7 +42,8 @@ export async function runDrill(
     const state = proofs.every(({ holds }) => holds) ? 'succeeded' : 'unknown';
     return { state, detail: proofs.map(({ text }) => text).join(' '), proofs };
   });
-  const { leaderChanges, unproven } = watch;
+  const { leaderChanges } = watch;
+  const unproven = running.doubts.unproven(watch.picture);
   const faults = [...watch.spans, ...probe.lock.spans];
   const judged = await always(JUDGE, FINAL_READ_MS, async (signal) => ({
     state: 'succeeded',
@@ -58,9 +59,13 @@ export async function runDrill(
       "The clients' keys stay until the next drill of this console.",
     ),
   ];
-  const idle = unproven.length === 0 ? null : new Ended('notInjected', `no effect was seen of ${listed(unproven)}`);
+  const inVain = unproven.filter(({ isWhole }) => isWhole).map(({ title }) => title);
+  const idle = inVain.length === 0 ? null : new Ended('notInjected', `no effect was seen of ${listed(inVain)}`);
   const unhealed = healing.filter(({ holds }) => !holds).map(({ text }) => text);
-  return { ...verdictOf(drill.expect, { figures, ended: ended ?? idle, unhealed }), steps, faults, figures, healing };
+  const verdict = verdictOf(drill.expect, { figures, ended: ended ?? idle, unhealed });
+  for (const { title, names, isWhole } of unproven)
+    if (!isWhole) verdict.summary += ` On ${listed(names)}, no effect was seen of ${title}.`;
+  return { ...verdict, steps, faults, figures, healing };
 }
 
 /** Never rejects. */
@@ -126,7 +131,7 @@ function tell({ drill, probe: { log } }: Running, report: StepReport, doneSteps:
 }
 
 /** Checks the abort conditions until it is stopped. The signal's reason says which one was met. */
-function startGuard({ drill, probe, watch }: Running) {
+function startGuard({ drill, probe, watch, doubts }: Running) {
   const abort = new AbortController();
   const check = () => {
     try {
@@ -134,7 +139,7 @@ function startGuard({ drill, probe, watch }: Running) {
       const vitals = { ...probe.log.vitals, leaderChanges: watch.leaderChanges, nodesDown };
       const met = drill.aborts.find((condition) => condition.isMet(vitals));
       if (met) abort.abort(new Ended('aborted', met.text));
-      void watch.seekProofs();
+      void doubts.seekProofs();
     } catch (error) {
       // The cluster may have been destroyed meanwhile.
       abort.abort(new Ended('aborted', failureOf(error).message));

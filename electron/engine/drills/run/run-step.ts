@@ -80,9 +80,10 @@ async function make(running: Running, move: Move, signal: AbortSignal): Promise<
 }
 
 async function act(running: Running, action: Action, signal: AbortSignal): Promise<string> {
-  const { port, watch, order } = running;
+  const { port, watch, doubts, order } = running;
   // The action may end a process, and with it the evidence of an earlier fault.
-  await watch.seekProofs();
+  await doubts.seekProofs();
+  signal.throwIfAborted();
   const { picture } = watch;
   const { refusals, after } = consequenceOf(picture.situation, action);
   if (refusals.length > 0) throw refused(refusals.join(' '));
@@ -96,7 +97,7 @@ async function act(running: Running, action: Action, signal: AbortSignal): Promi
   const inner = innerRun(running, signal);
   const outcome = await run(port, inner, action);
   if (typeof outcome !== 'string') throw new Ended('unknown', outcome.outcome);
-  if (inner.unknown.includes(PROVE)) watch.doubtLastFault(picture);
+  if (inner.unknown.includes(PROVE)) doubts.addLastFault(picture);
   return outcome;
 }
 

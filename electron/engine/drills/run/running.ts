@@ -11,6 +11,7 @@ import type { Drill } from '../file/drill-file.ts';
 import type { Stage } from '../file/moves.ts';
 import type { Probe, ProbedNode } from '../probe/probe.ts';
 import type { ClusterWatch } from './cluster-watch.ts';
+import type { Doubts } from './doubts.ts';
 
 const LOOK_EVERY_MS = 100;
 
@@ -28,6 +29,7 @@ export interface Running {
   readonly drill: Drill;
   readonly probe: Probe;
   readonly watch: ClusterWatch;
+  readonly doubts: Doubts;
 }
 
 export function stageOf({ situation, members, leader }: Picture): Stage {

@@ -1,0 +1,59 @@
+/** Follows the faults that had no effect yet when they were injected. A disk fault, for example, waits for a write. */
+import { setTimeout as delay } from 'node:timers/promises';
+import type { FaultView } from '../../../contract/model.ts';
+import type { FaultPort } from '../../actions/fault-port.ts';
+import type { MemberPicture, Picture } from '../../picture/picture.ts';
+
+/** A host that hangs must not hold up the next step or the healing. */
+const ANSWER_WITHIN_MS = 1000;
+
+interface Doubt {
+  readonly fault: FaultView;
+  /** As it was before the fault. */
+  readonly holder: MemberPicture;
+  asking: Promise<void> | null;
+}
+
+export class Doubts {
+  readonly #port: FaultPort;
+  readonly #open = new Set<Doubt>();
+
+  constructor(port: FaultPort) {
+    this.#port = port;
+  }
+
+  addLastFault(before: Picture): void {
+    const [fault] = this.#port.ledger.list(before.situation.cluster.clusterId);
+    for (const holder of before.members)
+      if (fault?.nodes.some(({ nodeId }) => nodeId === holder.nodeId)) this.#open.add({ fault, holder, asking: null });
+  }
+
+  /** Asks each holder again, unless its last answer is still awaited. Never rejects. */
+  async seekProofs(): Promise<void> {
+    const held = [...this.#open].filter(({ fault }) => this.#port.ledger.get(fault.faultId)?.endedAtUnixMs === null);
+    if (held.length === 0) return;
+    const answers = held.map((doubt) => (doubt.asking ??= this.#ask(doubt).finally(() => (doubt.asking = null))));
+    await Promise.race([Promise.allSettled(answers), delay(ANSWER_WITHIN_MS, undefined, { ref: false })]);
+  }
+
+  /** Each fault with the nodes on which no effect was seen. `isWhole`: these are all its nodes. */
+  unproven({ members }: Picture): { title: string; names: string[]; isWhole: boolean }[] {
+    // A short fault may be over before its process has exited. Then the node's next process is the proof.
+    const hasRestarted = ({ fault, holder }: Doubt) =>
+      fault.disables === 'process' &&
+      members.some(({ nodeId, sample }) => nodeId === holder.nodeId && sample && sample.pid !== holder.sample?.pid);
+    const open = [...this.#open].filter((doubt) => !hasRestarted(doubt));
+    return [...Map.groupBy(open, ({ fault }) => fault)].map(([{ title, nodes }, doubts]) => ({
+      title,
+      names: doubts.map(({ holder }) => holder.name),
+      isWhole: doubts.length === nodes.length,
+    }));
+  }
+
+  async #ask(doubt: Doubt): Promise<void> {
+    const { hostId, nodeId } = doubt.holder;
+    const { faults } = await this.#port.agents.call(hostId, 'listFaults', { nodeId });
+    const active = faults.find(({ faultId }) => faultId === doubt.fault.faultId);
+    if (active && (active.hasBitten || active.droppedMessages > 0)) this.#open.delete(doubt);
+  }
+}
