@@ -6,7 +6,7 @@ import type { Sabotage } from '../fixtures/node-bundle.ts';
 import { until } from '../fixtures/until.ts';
 import { DrilledCluster } from './drilled-cluster.ts';
 
-const STOP_WRITES = ['full-disks', 'power-cut'];
+const STOP_WRITES = new Set(['full-disks', 'power-cut']);
 
 const ANSWERS_BEFORE_SYNC: Sabotage = {
   file: 'cluster-node/runtime/loop/core-loop.ts',
@@ -28,7 +28,7 @@ describe('on five hosts', { timeout: 300_000 }, () => {
 
   it.each(shippedDrills.map((text) => parseDrill(text, 'shipped').name))('%s passes', async (name) => {
     const confirmName = name === 'replace-in-partition' ? (await cluster.view()).name : null;
-    const report = await cluster.run(name, { mayStopWrites: STOP_WRITES.includes(name), confirmName });
+    const report = await cluster.run(name, { mayStopWrites: STOP_WRITES.has(name), confirmName });
     expect(report.verdict, JSON.stringify([report.summary, report.steps], null, 1)).toBe('pass');
     expect(report.figures).toMatchObject({ lostWrites: 0, linearizable: true });
     expect(report.faults.length > 0).toBe(name !== 'maintenance');

@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
 import { parseDrill } from '../../../electron/engine/drills/file/drill-file.ts';
 import { shippedDrills } from '../../../electron/engine/drills/file/library.ts';
-import { type ClusterModel, defaultModel } from '../../../electron/engine/drills/simulator.ts';
+import { defaultModel } from '../../../electron/engine/drills/simulator.ts';
 import { simulateDrill } from './simulate-drill.ts';
 
-function simulate(steps: readonly string[], { rest = '', seed = 1, model = {} as Partial<ClusterModel> } = {}) {
+function simulate(steps: readonly string[], { rest = '', seed = 1, model = {} } = {}) {
   const text = `name: mine\nsteps: [${steps.map((step) => `{${step}}`).join(', ')}]\n${rest}`;
   return simulateDrill({ text, seed, model: { ...defaultModel(3), ...model } });
 }
