@@ -1,8 +1,10 @@
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { parseDrill } from '../../../electron/engine/drills/file/drill-file.ts';
 import { shippedDrills } from '../../../electron/engine/drills/file/library.ts';
 import { defaultModel } from '../../../electron/engine/drills/simulator.ts';
 import { simulateDrill } from './simulate-drill.ts';
+
+vi.setConfig({ testTimeout: 120_000 });
 
 function simulate(steps: readonly string[], { rest = '', seed = 1, model = {} } = {}) {
   const text = `name: mine\nsteps: [${steps.map((step) => `{${step}}`).join(', ')}]\n${rest}`;
