@@ -87,6 +87,7 @@ describe.skipIf(!runs)('charts on one time axis', { timeout: 60_000 }, () => {
         resolve(seen);
       }).observe(document.querySelector('[data-testid="charts"]'), { attributeFilter: ['d'], subtree: true });
     })`);
+    await devTools.send('Emulation.setCPUThrottlingRate', { rate: 1 });
     for (const titles of changes as string[][]) expect(titles).toEqual(expect.arrayContaining(moving));
   });
 
