@@ -10,7 +10,7 @@ const OOM_WITHIN_MS = 60_000;
 const FULL_HEAP_RATIO = 0.9;
 const LAST_LINES = 20;
 
-/** Call it only when no process of the node runs. null: there is no record. Throws the system's error. */
+/** The answer holds only if the process of that run is gone. null: there is no record. Throws the system's error. */
 export async function readLastRun(
   dataDir: string,
   { now, oomKills }: { now: Stamp; oomKills: number | null } = { now: stampNow(), oomKills: oomKillsNow() },
