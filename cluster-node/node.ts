@@ -329,7 +329,9 @@ export class SynodNode {
 
   #startRecording(): RecorderSampler {
     const { recorder, eventLog, meters, storage, logger } = this.#parts;
-    eventLog.follow(({ atUnixMs: _, ...event }) => recorder.event({ ...event, boot: this.#boot }));
+    eventLog.follow(({ kind, text, sequence, ballot, memberSlot }) =>
+      recorder.event({ kind, text, sequence, ballot, memberSlot, boot: this.#boot }),
+    );
     const look = () => ({
       core: this.#loop.status(),
       pendingRequests: this.#pending.size,

@@ -56,7 +56,6 @@ export const nodeFigures = {
   deviceFlushMs: 'mean',
   deviceBusyRatio: 'mean',
 } as const satisfies Record<string, Combination>;
-export type NodeFigure = keyof typeof nodeFigures;
 
 /** What a node measures of each other member. */
 export const peerFigures = {
@@ -70,7 +69,6 @@ export const peerFigures = {
   syncMs: 'max',
   isDiskFull: 'max',
 } as const satisfies Record<string, Combination>;
-export type PeerFigure = keyof typeof peerFigures;
 
 const figure = z.number().nullable().default(null);
 const namesOf = <Name extends string>(figures: Record<Name, Combination>) => Object.keys(figures) as Name[];

@@ -47,6 +47,15 @@ export class Audit {
     return found.sort((a, b) => b.startedAtUnixMs - a.startedAtUnixMs);
   }
 
+  /** The entries of a cluster, by its name, that were under way in a stretch of time. Newest first. */
+  during(asked: { cluster: string; fromUnixMs: number; toUnixMs: number; limit: number }): AuditEntry[] {
+    const isWanted = ({ cluster, startedAtUnixMs, endedAtUnixMs }: AuditEntry) =>
+      cluster === asked.cluster &&
+      startedAtUnixMs <= asked.toUnixMs &&
+      (endedAtUnixMs ?? asked.toUnixMs) >= asked.fromUnixMs;
+    return this.#store.findDocuments({ kind: AUDIT, schema: auditEntrySchema, limit: asked.limit }, isWanted);
+  }
+
   /** Records every operation from now on. */
   follow(operations: Operations): void {
     const begun = new Set<string>();

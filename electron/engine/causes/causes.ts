@@ -10,7 +10,7 @@ import { explain } from './plan/explain.ts';
 const BEFORE_MS = 5 * 60_000;
 /** A snapshot is recorded at its end, and a short stretch may hold too little of a trouble to recognise it. */
 const AFTER_MS = 30_000;
-const MOST_ACTS = 500;
+const MOST_ACTS = 10_000;
 
 interface CausesParts {
   readonly store: FleetStore;
@@ -41,7 +41,7 @@ export class Causes {
     const since = nodes
       .flatMap((node) => [...node.events, { atUnixMs: node.readAtUnixMs, lastRun: node.lastRun }])
       .reduce((first, { atUnixMs, lastRun }) => Math.min(first, atUnixMs - (lastRun?.agoMs ?? 0)), fromUnixMs);
-    const acts = this.#acts(clusterId, wider.toUnixMs).filter((act) => act.toUnixMs >= since - BEFORE_MS);
+    const acts = this.#acts(clusterId, since - BEFORE_MS, wider.toUnixMs);
     return {
       clusterId,
       fromUnixMs,
@@ -55,13 +55,13 @@ export class Causes {
   }
 
   /** The audit log knows who and why; the operation knows the node. */
-  #acts(clusterId: string, untilUnixMs: number): Facts['acts'] {
+  #acts(clusterId: string, fromUnixMs: number, untilUnixMs: number): Facts['acts'] {
     const { store, audit } = this.#parts;
     return audit
-      .list({ limit: MOST_ACTS, cluster: store.cluster(clusterId).name })
+      .during({ fromUnixMs, toUnixMs: untilUnixMs, limit: MOST_ACTS, cluster: store.cluster(clusterId).name })
       .flatMap(({ operationId, who, why }) => {
         const operation = store.getOperation(operationId);
-        if (operation?.clusterId !== clusterId || operation.startedAtUnixMs > untilUnixMs) return [];
+        if (operation?.clusterId !== clusterId) return [];
         const { kind, title, nodeId, startedAtUnixMs, endedAtUnixMs } = operation;
         return { kind, title, nodeId, who, why, fromUnixMs: startedAtUnixMs, toUnixMs: endedAtUnixMs ?? untilUnixMs };
       });

@@ -12,8 +12,8 @@ export interface Truth {
  * exactly its node. `unknown`: one is missing.
  */
 export function judge({ causes }: Explanation, truths: readonly Truth[]): 'explained' | 'wrongBlame' | 'unknown' {
-  const troubled = truths.flatMap(({ nodeIds }) => nodeIds);
-  if (causes.some(({ nodeIds }) => nodeIds.some((nodeId) => !troubled.includes(nodeId)))) return 'wrongBlame';
+  const troubled = new Set(truths.flatMap(({ nodeIds }) => nodeIds));
+  if (causes.some(({ nodeIds }) => nodeIds.some((nodeId) => !troubled.has(nodeId)))) return 'wrongBlame';
   const isNamed = (truth: Truth) =>
     causes.some(({ cause, nodeIds }) => cause === truth.cause && nodeIds.join() === truth.nodeIds.join());
   return truths.every(isNamed) ? 'explained' : 'unknown';

@@ -13,15 +13,15 @@ interface Load {
 export function startLoad(node: StageNode, { writers, restMs, valueBytes }: Load): () => Promise<void> {
   const client = node.connect();
   const value = Buffer.alloc(valueBytes, 'v');
-  let isOver = false;
+  const over = new AbortController();
   const running = Array.from({ length: writers }, async (_, writer) => {
-    while (!isOver) {
+    while (!over.signal.aborted) {
       await client.put(`load/${writer}`, value).catch(() => sleep(100));
       if (restMs > 0) await sleep(restMs);
     }
   });
   return async () => {
-    isOver = true;
+    over.abort();
     client.close();
     await Promise.all(running);
   };

@@ -19,8 +19,8 @@ export function timeTeller(stretch: Span, timeZone: string | undefined): (span: 
   const time = new Intl.DateTimeFormat('en-GB', { timeStyle: 'medium', timeZone });
   const dated = new Intl.DateTimeFormat('en-GB', { dateStyle: 'medium', timeStyle: 'medium', timeZone });
   return (span) => {
-    const { format } = Math.max(lengthOf(stretch), lengthOf(span)) > HALF_DAY_MS ? dated : time;
-    const [from, to] = [format(span.fromUnixMs), format(span.toUnixMs)];
+    const style = Math.max(lengthOf(stretch), lengthOf(span)) > HALF_DAY_MS ? dated : time;
+    const [from, to] = [style.format(span.fromUnixMs), style.format(span.toUnixMs)];
     return from === to ? `at ${from}` : `from ${from} to ${to}`;
   };
 }

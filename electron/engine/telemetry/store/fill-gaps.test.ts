@@ -29,7 +29,7 @@ test('the file takes past seconds only where it knows nothing, in every tier', (
     rmSync(folder, { recursive: true });
   });
   for (const one of seen) file.append(one);
-  file.fill({ seconds: recorded, news: [] });
+  file.addPast({ seconds: recorded, news: [] });
   expect(file.reader.seconds([KEY], { from: NOW, to: NOW + 3 }).get(KEY)).toEqual(Float64Array.of(1, 9, 9, 1));
   for (const tier of ROLLED_UP) {
     const question = { from: NOW - 7200, to: NOW - 7200, tier, mean: false, open: () => null };

@@ -89,7 +89,7 @@ export class HistoryFile {
   }
 
   /** Adds past seconds where nothing is known. Throws SQLite's error. */
-  fill({ seconds, news }: { seconds: readonly PastSecond[]; news: readonly Subject[] }): void {
+  addPast({ seconds, news }: { seconds: readonly PastSecond[]; news: readonly Subject[] }): void {
     this.#writeWith(news, () => fillGaps({ database: this.#database, kinds: this.#kinds }, seconds));
   }
 

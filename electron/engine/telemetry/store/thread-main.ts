@@ -80,7 +80,7 @@ function find(opened: HistoryFile, question: Question): unknown {
       return downsample({ atUnixMs, series }, maxPoints);
     }
     case 'gaps':
-      return opened.fill(question);
+      return opened.addPast(question);
     case 'file':
       return {
         bytes: reader.bytes(),
