@@ -42,6 +42,7 @@ const screens = [
   'fleet',
   ...clusterTabs.map((tab) => `cluster/c-orders01/${tab}` as const),
   ...hostTabs.map((tab) => `host/h-host0001/${tab}` as const),
+  'incidents',
   'audit',
   'settings',
   'gallery',

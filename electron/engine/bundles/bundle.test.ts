@@ -80,6 +80,7 @@ describe('what leaves the computer', () => {
     expect(replace('[2001:db8::1]:22 ::1 2001:db8:0:0:0:0:0:2 ::ffff:192.0.2.1')).toMatch(
       /^\[address-5\]:22 address-6 address-7 [^.]*address-1$/,
     );
+    expect(replace('db1.corp.example is db1. Then')).toMatch(/^address-\d+ is address-4\. Then$/);
     expect(replace('2026-01-31T14:02:11.500Z 24.21.0')).toBe('2026-01-31T14:02:11.500Z 24.21.0');
   });
 });

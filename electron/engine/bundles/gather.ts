@@ -123,7 +123,7 @@ function machineNames({ store }: BundleParts, { outline, actions, notes }: Bundl
     ...[...actions, ...notes].map(({ who }) => who.split('@').at(-1)),
     ...store
       .listHosts()
-      .flatMap(({ address, alias, via, facts }) => [address, alias, facts?.hostname, ...jumpHosts(via)]),
+      .flatMap(({ name, address, alias, via, facts }) => [name, address, alias, facts?.hostname, ...jumpHosts(via)]),
     ...store.listMembers(clusterId).flatMap(({ address, loggedAddress }) => [address, loggedAddress]),
     ...store.cluster(clusterId).founders.map(({ address }) => address),
   ].flatMap((name) => name ?? []);

@@ -5,12 +5,15 @@ const IPV4 = /(?<!\d\.?)\d{1,3}(?:\.\d{1,3}){3}(?!\.?\d)/;
 const IPV6 =
   /(?<![\w])(?:(?:[\da-f]{1,4}:){5,}[\da-f:]+(?<!:)|(?:[\da-f]{1,4}:){1,5}(?::[\da-f]{1,4}){1,6}|:(?::[\da-f]{1,4}){1,7})(?!\w|\.\d)/;
 
+/** A known name may appear with a domain that the fleet does not know. */
+const DOMAIN = /(?:\.[a-z][\w-]*)*/;
+
 /** `names`: names of machines, which no pattern can tell from other words. */
 export function addressReplacer(names: readonly string[]): (text: string) => string {
   const words = names
     .filter((name) => name !== '')
     .toSorted((a, b) => b.length - a.length)
-    .map((name) => String.raw`(?<![\w-])${name.replaceAll(/[^\w-]/g, '\\$&')}(?![\w-])`);
+    .map((name) => String.raw`(?<![\w-])${name.replaceAll(/[^\w-]/g, '\\$&')}${DOMAIN.source}(?![\w-])`);
   const pattern = new RegExp([...words, IPV4.source, IPV6.source].join('|'), 'gi');
   const given = new Map<string, string>();
   return (text) =>

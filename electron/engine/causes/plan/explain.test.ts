@@ -207,3 +207,11 @@ test('a disk that is far slower than the waits for a CPU is a cause of its own',
   suffer([2], { lateMs: 600, cpuWaitMs: 700, longestPauseMs: 60, fsyncP50Ms: 1100 });
   expect(named()).toEqual(['slowDisk 2', 'cpuStarved 2']);
 });
+
+test('a member that was removed since is not known, so the stretch is not called quiet', () => {
+  facts.nodes.pop();
+  expect(explain(facts)).toMatchObject({
+    verdict: 'unknown',
+    notKnown: expect.arrayContaining(['Member 3 was removed since, and its record with it.']) as string[],
+  });
+});

@@ -30,7 +30,7 @@ export function explain(facts: Facts, timeZone?: string): Explanation {
   const found = withoutRepeats(withSymptomsFolded(all), explains).sort(
     (a, b) => Number(explains(b)) - Number(explains(a)),
   );
-  const gaps = gapsOf(scene);
+  const gaps = [...gapsOf(scene), ...departed(scene)];
   const others = Object.entries(causes)
     .filter(([name]) => scene.samples.length > 0 && !all.some((one) => one.name === name))
     .map(([cause, rule]) => ({ cause, title: rule.title, text: rule.against(scene) }));
@@ -80,6 +80,13 @@ function withoutRepeats(all: readonly Named[], explains: (one: Named) => boolean
     const evidence = [...first.evidence, ...rest.flatMap((one) => one.evidence.slice(0, 1))];
     return { ...first, text: `${first.text} (and ${rest.length} more like it)`, evidence };
   });
+}
+
+/** The records of the others still name a member that was removed since. */
+function departed({ nodes, samples }: Scene): string[] {
+  const named = new Set(samples.flatMap(({ peers }) => peers.map(({ memberSlot }) => memberSlot)));
+  for (const { memberSlot } of nodes) named.delete(memberSlot);
+  return [...named].map((slot) => `Member ${slot} was removed since, and its record with it.`);
 }
 
 function gapsOf(scene: Scene): string[] {
