@@ -1,6 +1,7 @@
 /** Proposes an administrator's change. The first one waits for the end of an upgrade: older nodes cannot execute it. */
 import { type AdminChange, adminChangeSchema } from '../machine/admin/admin-change.ts';
 import { AdminState } from '../machine/admin/admin-state.ts';
+import { rootOnly } from '../machine/admin/rights.ts';
 import { MAX_REQUEST_BYTES } from '../machine/check.ts';
 import { authErrors, etcdErrors, grpcCode } from '../machine/errors.ts';
 import { explain, fail } from './calls.ts';
@@ -13,6 +14,7 @@ export async function administer(port: NodePort, change: AdminChange, { caller, 
   if (!adminChangeSchema.safeParse(change).success) fail(authErrors.invalidManagement);
   if (Buffer.byteLength(JSON.stringify(change)) > MAX_REQUEST_BYTES) fail(etcdErrors.requestTooLarge);
   await port.readBarrier(timeoutMs).catch(explain);
+  caller.require(rootOnly);
   if (!port.machine.admin.isUsed) {
     // A request that changes nothing stays out of the log, so that the cluster keeps its older formats.
     const outcome = new AdminState(port.machine.leases).change(change);

@@ -20,7 +20,11 @@ const SELF_CHECKING = [
   '/v3electionpb.Election/',
 ];
 /** Clients call these to find a node before they log in. */
-const OPEN = ['/etcdserverpb.Cluster/MemberList', '/etcdserverpb.Maintenance/Status', '/grpc.health.v1.Health/Check'];
+const OPEN = new Set([
+  '/etcdserverpb.Cluster/MemberList',
+  '/etcdserverpb.Maintenance/Status',
+  '/grpc.health.v1.Health/Check',
+]);
 
 const CATCH_UP_MS = 7000;
 /** What a waiting message costs besides its bytes. */
@@ -61,9 +65,7 @@ function wrap<Method>(
   guard: (method: Method, needsRoot: boolean) => Method,
 ): Map<string, Method> {
   const needsRoot = (path: string) => !SELF_CHECKING.some((prefix) => path.startsWith(prefix));
-  return new Map(
-    [...table].map(([path, method]) => [path, OPEN.includes(path) ? method : guard(method, needsRoot(path))]),
-  );
+  return new Map([...table].map(([path, method]) => [path, OPEN.has(path) ? method : guard(method, needsRoot(path))]));
 }
 
 /** Holds back what the client says, in order, until `ready` resolves. */

@@ -12,6 +12,7 @@ import { type AnyResponse, isReadOnly, isSerializable, responseBytes } from '../
 import { explain, fail, Headers, unary } from './calls.ts';
 import type { Call, UnaryMethod } from './grpc-server.ts';
 import type { NodePort } from './port.ts';
+import { proposePermitted } from './propose-permitted.ts';
 
 type ChangeCall = Call & { readonly requestBytes: number };
 type ResponseOf<K> = Extract<OperationResult, { kind: K; response: unknown }>['response'];
@@ -28,7 +29,7 @@ export function kvMethods(port: NodePort): [string, UnaryMethod][] {
     const error = checkOperation(operation);
     if (error) fail(error);
     const startedMs = performance.now();
-    return port.propose(operation, call.timeoutMs, call.caller.user()).then((result) => {
+    return proposePermitted(port, operation, call).then((result) => {
       port.observe('write', performance.now() - startedMs);
       const response = responseIn(result);
       // It has happened, so it must not look refused.

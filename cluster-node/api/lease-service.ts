@@ -14,6 +14,7 @@ import { tooManyRequests } from './grpc-frame.ts';
 import type { Call, UnaryMethod } from './grpc-server.ts';
 import { LeaseRenewals } from './lease-renewals.ts';
 import type { NodePort } from './port.ts';
+import { proposePermitted } from './propose-permitted.ts';
 
 /** What a key comes to in an answer besides its bytes, and what it takes to make that, about. */
 const KEY_OVERHEAD_BYTES = 128;
@@ -23,10 +24,10 @@ const NO_LEASE_SECONDS = -1n;
 export function leaseMethods(port: NodePort): [string, UnaryMethod][] {
   const headers = new Headers(port);
 
-  async function change(operation: Operation, { timeoutMs, caller }: Call): Promise<OperationResult> {
+  async function change(operation: Operation, call: Call): Promise<OperationResult> {
     const error = checkOperation(operation);
     if (error) fail(error);
-    const result = await port.propose(operation, timeoutMs, caller.user()).catch(explain);
+    const result = await proposePermitted(port, operation, call).catch(explain);
     return result.kind === 'error' ? fail(result.error) : result;
   }
 

@@ -5,11 +5,13 @@
 import { randomBytes } from 'node:crypto';
 import type { KeyValue } from '../contract/etcd/kv.ts';
 import * as pb from '../contract/etcd/rpc.ts';
+import type { Operation } from '../machine/command.ts';
 import type { KeyRange } from '../machine/store.ts';
 import type { Watcher } from '../machine/watches.ts';
 import type { Caller } from './caller.ts';
 import { explain, fail } from './calls.ts';
 import type { NodePort } from './port.ts';
+import { proposePermitted } from './propose-permitted.ts';
 
 const PROPOSAL_MS = 7000;
 /** Length of the lease for a client that brought none. Nobody renews it. */
@@ -91,16 +93,21 @@ export class LockQueue {
   }
 
   async txn(request: pb.TxnRequest): Promise<pb.TxnResponse> {
-    const result = await this.#port.propose({ kind: 'txn', request }, PROPOSAL_MS, this.#user).catch(explain);
+    const result = await this.#propose({ kind: 'txn', request }).catch(explain);
     if (result.kind === 'error') fail(result.error);
     if (result.kind !== 'txn') throw new Error(`a transaction was answered with the result of a ${result.kind}`);
     return result.response;
   }
 
+  #propose(operation: Operation) {
+    const caller = { user: () => this.#user };
+    return proposePermitted(this.#port, operation, { caller, timeoutMs: PROPOSAL_MS });
+  }
+
   async #grant(): Promise<bigint> {
     const ID = BigInt.asUintN(63, randomBytes(8).readBigUInt64BE());
     const request = { ID, TTL: OWN_LEASE_SECONDS };
-    const result = await this.#port.propose({ kind: 'leaseGrant', request }, PROPOSAL_MS, this.#user).catch(explain);
+    const result = await this.#propose({ kind: 'leaseGrant', request }).catch(explain);
     if (result.kind === 'error') fail(result.error);
     return ID;
   }

@@ -67,9 +67,11 @@ describe.each(['grpc', 'json'] as const)('by %s', (way) => {
     await client.must('kv/put', { ...foreign, lease: '5' });
     await enableAuth(client);
     const { token } = await login('alice');
+    const { appliedUpTo } = port.machine;
     const open = ['auth/authenticate', 'cluster/member/list', 'maintenance/status'];
     expect(await notRefused('user name is empty')).toEqual(open);
     expect(await notRefused(invalid.message, token.replace('YWxpY2U', 'cm9vdA'))).toEqual(open);
+    expect(port.machine.appliedUpTo).toBe(appliedUpTo);
     expect(await notRefused(denied.message, token)).toEqual([...open, 'lease/grant'].sort());
     expect(port.machine.revision).toBe(2);
   });
@@ -220,4 +222,19 @@ test('Hash covers keys and roles and needs root; Status names an activated alarm
   });
   await enableAuth(client);
   await expect(hash()).rejects.toThrow('user name is empty');
+});
+
+test('a node that has not heard of users yet lets nobody write or compact', async () => {
+  await enableAuth(client);
+  const level = port.machine;
+  const propose = port.propose.bind(port);
+  port.readBarrier = () => Promise.resolve(void (port.machine = level));
+  port.propose = (...asked) => port.readBarrier().then(() => propose(...asked));
+  for (const path of ['kv/put', 'kv/compaction']) {
+    port.machine = new KeyValueMachine();
+    expect(await client.call(path, { ...own, revision: '1' })).toEqual({
+      code: 3,
+      message: 'etcdserver: user name is empty',
+    });
+  }
 });

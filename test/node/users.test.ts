@@ -55,7 +55,7 @@ test('a token outlives the node that issued it, certificates name users, and no 
   const stored = Buffer.concat([
     Buffer.from(leader.log),
     ...files.map(({ parentPath, name }) => readFileSync(join(parentPath, name))),
-  ]);
+  ]).toString('latin1');
   expect(['$2b$10$', 'secret of', alice.token].map((text) => stored.includes(text))).toEqual([true, false, false]);
 });
 

@@ -14,7 +14,7 @@ const MAX_SIGNERS = 256;
 const MAX_NAME_BYTES = 1024;
 /** Users and roles go into a snapshot in one step. */
 const MAX_BYTES = 8 * 1024 * 1024;
-const growing: readonly AuthChange['verb'][] = ['user add', 'user grant-role', 'role add', 'role grant-permission'];
+const growing = new Set<AuthChange['verb']>(['user add', 'user grant-role', 'role add', 'role grant-permission']);
 
 /** True: the state has changed. False: it was as asked already. */
 export type Outcome = EtcdError | boolean;
@@ -53,7 +53,7 @@ export class AuthStore {
   }
 
   change(change: AuthChange): Outcome {
-    if (growing.includes(change.verb) && this.users.bytes + this.roles.bytes > MAX_BYTES) return authErrors.full;
+    if (growing.has(change.verb) && this.users.bytes + this.roles.bytes > MAX_BYTES) return authErrors.full;
     switch (change.verb) {
       case 'auth enable':
         return this.#enable();
