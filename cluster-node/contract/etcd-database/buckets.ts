@@ -91,7 +91,7 @@ export function readState(bolt: BoltReader): DatabaseState {
 }
 
 /** All buckets but "key", each by key ascending. etcd's restore expects the empty ones, too. */
-export function stateBuckets({ compactedUpTo, leases, auth }: DatabaseState): Record<string, BoltEntry[]> {
+export function stateBuckets({ compactedUpTo, leases, auth }: DatabaseState): Record<string, Iterable<BoltEntry>> {
   const named = (name: string, value: Uint8Array) => ({ key: Buffer.from(name), value });
   const sorted = (entries: BoltEntry[]) => entries.sort((a, b) => Buffer.compare(a.key, b.key));
   return {
@@ -103,11 +103,18 @@ export function stateBuckets({ compactedUpTo, leases, auth }: DatabaseState): Re
     authRoles: sorted(auth.roles.map((role) => ({ key: role.name, value: Role.encode(role).finish() }))),
     authUsers: sorted(auth.users.map((user) => ({ key: user.name, value: User.encode(user).finish() }))),
     cluster: [],
-    lease: sorted(leases.map((lease) => ({ key: i64(lease.id), value: encodeLease(lease) }))),
+    lease: { [Symbol.iterator]: () => leaseEntries(leases) },
     members: [],
     members_removed: [],
     meta: compactedUpTo < 0 ? [] : COMPACTION_KEYS.map((name) => named(name, revisionKey(compactedUpTo))),
   };
+}
+
+/** Encodes one at a time: there may be so many that the node would stand still. Keys ascend as unsigned numbers. */
+function* leaseEntries(leases: readonly StoredLease[]): Generator<BoltEntry, void, void> {
+  const byId = leases.toSorted((a, b) => (a.id < b.id ? -1 : 1));
+  for (const isNegative of [false, true])
+    for (const lease of byId) if (isNegative === lease.id < 0n) yield { key: i64(lease.id), value: encodeLease(lease) };
 }
 
 function revisionIn(key: Buffer): number {
