@@ -41,12 +41,12 @@ const MAX_ENDED = 1024;
 /** A connection that was told to go may read why for so long. */
 const LINGER_MS = 1000;
 /** Resets with these codes are our own decision, not a client's breach of the protocol. */
-const BLAMELESS: readonly number[] = [
+const BLAMELESS = new Set<number>([
   errorCode.noError,
   errorCode.cancel,
   errorCode.refusedStream,
   errorCode.internalError,
-];
+]);
 const NOTHING = Buffer.alloc(0);
 
 export interface ConnectionOptions {
@@ -295,7 +295,7 @@ export class Http2Connection implements StreamHost {
   /** Takes from the client's allowance if it broke the protocol. */
   #resetStream(streamId: number, code: number): void {
     this.#sendReset(streamId, code);
-    if (!BLAMELESS.includes(code)) this.#resets.take();
+    if (!BLAMELESS.has(code)) this.#resets.take();
   }
 
   #sendReset(streamId: number, code: number): void {
