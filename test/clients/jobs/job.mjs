@@ -7,7 +7,7 @@ async function retried(call) {
     try {
       return await call();
     } catch (error) {
-      process.stderr.write(`${error}\n`);
+      process.stderr.write(`${String(error)}\n`);
       await pause(200);
     }
   }
