@@ -3,7 +3,7 @@ import { nodeConfigSchema } from '../../../../cluster-node/contract/node-config.
 import { desiredOfHost, type SeedFile } from './desired.ts';
 import { desiredInput, placeOf } from './host-under-test.ts';
 
-const seed: SeedFile = { slot: 12, sha256: 'c'.repeat(64), bytes: 1000, isPlanted: false };
+const seed: SeedFile = { slot: 12, sha256: 'c'.repeat(64), bytes: 1000, revisionBump: 0, isPlanted: false };
 
 describe.each(['home', 'system'] as const)('a restored cluster in the %s place', (name) => {
   const place = placeOf(name);
