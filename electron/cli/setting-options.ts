@@ -47,9 +47,9 @@ export function settingsChangeOf(given: SettingOptions): SettingsChange {
 /** For commands that use the options only for a new cluster. Throws UsageError rather than ignore them. */
 export function assertSameSettings({ name, settings = {} }: ClusterView, given: SettingOptions): void {
   const wanted = changedSettings(settings, settingsChangeOf(given));
-  const words = settingNames
-    .filter((one) => !isDeepStrictEqual(wanted[one], settings[one]))
-    .flatMap((one) => [options[one].flag, settingTexts[one].show(wanted)]);
+  const words = settingNames.flatMap((one) =>
+    isDeepStrictEqual(wanted[one], settings[one]) ? [] : [options[one].flag, settingTexts[one].show(wanted)],
+  );
   if (words.length === 0) return;
   const configure = commandLine(['cluster', 'configure', name, ...words]);
   throw new UsageError(`the cluster "${name}" exists with other settings. Change them first: ${configure}`);

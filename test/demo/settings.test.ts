@@ -56,5 +56,5 @@ test('settings are created, checked, changed and removed', { timeout: 240_000 },
   await run('cluster apply orders --yes');
   expect(onHost('clusters/*.json').cluster.settings).toEqual({ watchProgressMs: 5000 });
   expect(Object.keys(onHost('nodes/*/config.json')).filter((name) => name in settings)).toEqual(['watchProgressMs']);
-  await expect(metrics()).rejects.toThrow();
+  await expect(metrics()).rejects.toThrow('fetch failed');
 });

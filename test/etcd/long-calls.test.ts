@@ -15,7 +15,7 @@ async function slowStore(store: { steps: number; readonly stepMs: number }) {
     return --store.steps > 0;
   };
   node.machine.hashAt = function* (revision) {
-    while (revision === 0n && node.machine.sweep(1)) yield;
+    if (revision === 0n) while (node.machine.sweep(1)) yield;
     return 0;
   };
   const server = createClientServer(node, null);
