@@ -247,7 +247,7 @@ describe.skipIf(!runs)('the frame of the console', { timeout: 120_000 }, () => {
     expect(await page.title()).toMatch(/^\([1-9]\) Settings/);
     await tabTo(bell);
     await press('Enter');
-    await shown(list, /orders-eu has no quorum\s+0 of 5 nodes work, 3 are needed/);
+    await shown(list, /orders-eu has no quorum\s+Fewer than 3 of 5 nodes work together/);
     const began = /\d\d:\d\d:\d\d/.exec(await list.innerText())?.[0];
     await closePopup();
     await page.reload();

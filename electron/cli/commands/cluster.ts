@@ -76,7 +76,9 @@ export function addClusterCommands(program: Command): void {
         const access = await client.clusters.access({ clusterId, user });
         printResult(options, { ok: true, ...access }, () => etcdctlCall(access));
         if (!options.json)
-          note('For other commands, replace "endpoint status -w table". "snapshot save FILE" needs a single endpoint.');
+          note(
+            'For other commands, replace "endpoint status -w table". "snapshot save FILE" needs a single endpoint. If authentication is enabled, add --user NAME.',
+          );
       });
     });
 

@@ -195,7 +195,7 @@ test('a node without a record is not known, and a time without any rules nothing
   expect(named()).toEqual(['unheard 3']);
   expect(explain(facts)).toMatchObject({
     verdict: 'unknown',
-    notKnown: [expect.stringContaining('db3 does not answer')],
+    notKnown: [expect.stringContaining('db3 does not answer'), expect.stringContaining('ruled out only')],
   });
   expect(explain({ ...facts, fromUnixMs: at(-900), toUnixMs: at(-800) })).toMatchObject({
     verdict: 'unknown',

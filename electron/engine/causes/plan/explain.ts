@@ -36,7 +36,7 @@ export function explain(facts: Facts, timeZone?: string): Explanation {
     .map(([cause, rule]) => ({ cause, title: rule.title, text: rule.against(scene) }));
   const reasons = found.filter(explains);
   const isOpen = reasons.length === 0 && (effect !== null || gaps.length > 0 || scene.samples.length === 0);
-  const reserve = gaps.length > 0 ? ' This holds only for the records that could be read.' : '';
+  const reserve = gaps.length > 0 ? ['Causes are ruled out only for the records that could be read.'] : [];
   return {
     clusterId: facts.clusterId,
     ...spanOf(facts),
@@ -44,9 +44,10 @@ export function explain(facts: Facts, timeZone?: string): Explanation {
     sentence: isOpen ? admission(scene, effect, found) : sentenceOf(scene, effect, { found, reasons }),
     effect: effect && { ...effect, text: `${effect.text}.` },
     causes: found.map(findingOf),
-    ruledOut: others.flatMap(({ text, ...other }) => (text === null ? [] : { ...other, text: text + reserve })),
+    ruledOut: others.flatMap(({ text, ...other }) => (text === null ? [] : { ...other, text })),
     notKnown: [
       ...gaps,
+      ...reserve,
       ...others.flatMap(({ title, text }) =>
         text === null ? `${title}: the records have no figure to judge it by.` : [],
       ),
@@ -117,7 +118,7 @@ function sentenceOf(
   if (effect === null) return `No node recorded slow or failed writes, but ${clausesOf(found)}.`;
   const troubled = new Set(reasons.flatMap(({ nodes }) => (nodes.length === 1 ? nodes : [])));
   const led = leadership(scene, effect, troubled);
-  const rest = found.filter((one) => !reasons.includes(one));
+  const rest = found.filter((one) => !reasons.includes(one) && overlap(widened(one, NEAR_MS), effect));
   const clauses = [clausesOf(reasons), led ?? [], rest.length > 0 ? `also, ${clausesOf(rest)}` : []];
   return `${effect.text}: ${clauses.flat().join('; ')}.`;
 }

@@ -46,7 +46,13 @@ export class ClusterJudge {
       return [this.#trouble('silence', 'does not answer', 'Whether it accepts writes is unknown.')];
     const count = `${working} of ${voters} nodes work`;
     if (tolerates < 0)
-      return [this.#trouble('writesStopped', 'has no quorum', `${count}, ${size} are needed. It accepts no writes.`)];
+      return [
+        this.#trouble(
+          'writesStopped',
+          'has no quorum',
+          `Fewer than ${size} of ${voters} nodes work together. It accepts no writes.`,
+        ),
+      ];
     if (!vitals.hasLeader) return [this.#trouble('writesStopped', 'has no leader', `${count}. Writes wait.`)];
     const troubles = this.#slowCommits(vitals, thresholds);
     if (isStalled) troubles.push(this.#trouble('writesStopped', 'decides no writes', `${count}, but writes wait.`));
