@@ -99,6 +99,7 @@ function joined(sum: Course, after: Course, now: Course): Course {
   return {
     ...sum,
     alive: sum.alive.filter((slot) => after.alive.includes(slot)),
+    unheard: [...sum.unheard, ...after.unheard.filter((slot) => sum.alive.includes(slot))],
     cut: [...sum.cut, ...after.cut],
     impairments: [...sum.impairments, ...after.impairments.slice(now.impairments.length)],
   };

@@ -74,3 +74,9 @@ it('leaves a stopped node out of a power cut, and says what is not lost', () => 
   expect([runs.map(({ host }) => host), refusals]).toEqual([['host-1', 'host-2'], []]);
   expect(warnings.join()).toContain('without root');
 });
+
+it('doubts the quorum where it needs a disk that takes seconds', () => {
+  const slow = { kind: 'slowDisk', delayMs: 10_000 };
+  expect(told(whole, slow).after.writable).toBe(true);
+  expect(told(oneStopped, slow).after.writable).toBe(null);
+});

@@ -54,7 +54,7 @@ export function faultOnLinks<K extends Kind>(spec: LinkFaultSpec<FaultOf<K>>): A
         nature,
         ttlMs,
         holders,
-        step: 'Arm the cure and impair the links',
+        step: 'Set the deadline and impair the links',
         proofs: [PROVE],
         proven: async (faultId) => {
           const { sentence } = await proveBite(faults, run, { faultId, holders, proof: spec.proof });

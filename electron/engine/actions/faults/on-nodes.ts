@@ -38,10 +38,12 @@ interface NodeFaultSpec<F> {
   readonly verb: string;
   /** Its settings, for its title: "200 ms a write". */
   figures?(fault: F): string;
-  /** What a node does after it has armed the cure: "delays each write of its log". */
+  /** What a node does after it has set the deadline: "delays each write of its log". */
   readonly does: string;
   /** The nodes run, but cannot write their votes. */
   readonly stopsVotes?: true;
+  /** The nodes vote, but perhaps too late for clients. */
+  votesTooLate?(fault: F): boolean;
   /** How long writes stop if the leader is disabled. Default: one election. */
   leaderGapMs?(picture: Picture): number;
   /** `isInEveryQuorum`: the other nodes cannot decide without these. */
@@ -106,6 +108,10 @@ function consequence(spec: Spec, picture: Picture, order: Order): Draft {
   if (targets.length === 0) return course.refused(picture, 'No node runs.');
   const now = courseNow(picture);
   const without = targets.reduce((left, { memberSlot }) => course.goneFrom(left, memberSlot), now);
+  const doubtful = {
+    ...without,
+    unheard: [...now.unheard, ...now.alive.filter((slot) => !without.alive.includes(slot))],
+  };
   const isInEveryQuorum = outlookAt(without, picture.quorumSize).candidates.length === 0;
   const leader = targets.find(({ memberSlot }) => memberSlot === now.leader);
   const disables = disablesOf(spec, order);
@@ -120,9 +126,9 @@ function consequence(spec: Spec, picture: Picture, order: Order): Draft {
       ...spec.warnings(order, { hitsLeader: leader !== undefined, isInEveryQuorum }),
     ],
     runs: targets.map((member) =>
-      course.runsOn(picture, member, `${member.name} arms its cure in ${seconds(order.ttlMs)}, then ${spec.does}`),
+      course.runsOn(picture, member, `${member.name} sets a deadline in ${seconds(order.ttlMs)}, then ${spec.does}`),
     ),
-    after: disables ? without : now,
+    after: disables ? without : spec.votesTooLate?.(order) ? doubtful : now,
     interruptionMs: gapMs,
     quorumBackMs: hasQuorum ? order.ttlMs + course.backMs(picture) : null,
     undo: undoOf(order.ttlMs),
@@ -151,7 +157,7 @@ function inject({ nodes, faults }: ActionPort, run: OperationRun, { spec, order 
     nature,
     ttlMs,
     holders,
-    step: `Arm the cure and inject the ${faultName(fault.kind)}`,
+    step: `Set the deadline and inject the ${faultName(fault.kind)}`,
     proofs: [PROVE],
     proven: async (faultId) => {
       for (const began of ending) markEnd(nodes, began);
