@@ -63,7 +63,7 @@ export async function runNode(configPath: string): Promise<number> {
     supervisorSocket: process.env['NOTIFY_SOCKET'] ? null : join(dirname(configPath), nodeLayout.supervisorSocket),
     logger: nodeLogger,
   });
-  const surroundings = {
+  const hooks = {
     downtime,
     logger: nodeLogger,
     onProgress: (text: string) => {
@@ -77,8 +77,8 @@ export async function runNode(configPath: string): Promise<number> {
       end(nodeExitCodes.entryDamaged, error, `${error.message}; starting again repairs it from the peers`),
   };
   const starting = downtime
-    .waitOut(surroundings.onProgress)
-    .then(() => startNode(loaded, surroundings))
+    .waitOut(hooks.onProgress)
+    .then(() => startNode(loaded, hooks))
     .catch((error: unknown) => {
       if ((error as NodeJS.ErrnoException).code === 'EIO') return endForDisk(loaded.dataDir, error, end);
       const hint = isNoSpace(error) ? `; free some space for ${loaded.dataDir} and start the node again` : '';

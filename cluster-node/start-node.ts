@@ -33,7 +33,7 @@ const FETCH_AGAIN_MS = 1000;
 /** Log entries kept below a snapshot, so that a peer slightly behind need not fetch it; never more than lie between two snapshots. */
 const RETAINED_SLOTS = 8192;
 
-export interface NodeSurroundings {
+export interface ProcessHooks {
   readonly logger: Logger;
   /** The process must end now: the disk failed. */
   readonly onDiskFailed: (error: unknown) => void;
@@ -49,18 +49,18 @@ export interface NodeSurroundings {
 }
 
 /** Starts a node. Throws ListenError, the errors of storage/errors.ts, or the system's; then nothing is left open. */
-export async function startNode(loaded: LoadedConfig, surroundings: NodeSurroundings): Promise<SynodNode> {
+export async function startNode(loaded: LoadedConfig, hooks: ProcessHooks): Promise<SynodNode> {
   try {
-    return await start(loaded, surroundings);
+    return await start(loaded, hooks);
   } catch (error) {
     if (isNoSpace(error)) await dropFetched(loaded.dataDir).catch(() => undefined);
     throw error;
   }
 }
 
-async function start(loaded: LoadedConfig, surroundings: NodeSurroundings): Promise<SynodNode> {
+async function start(loaded: LoadedConfig, hooks: ProcessHooks): Promise<SynodNode> {
   const { config, self, dataDir, birthPath } = loaded;
-  const { logger, onDiskFailed } = surroundings;
+  const { logger, onDiskFailed } = hooks;
   const { clusterId, nodeId } = config;
   const meters = new NodeMeters();
   const membership = new Membership(firstConfiguration(config.members), {
@@ -89,7 +89,7 @@ async function start(loaded: LoadedConfig, surroundings: NodeSurroundings): Prom
   let doing = '';
   const progress = (text: string) => {
     doing = text;
-    surroundings.onProgress(text);
+    hooks.onProgress(text);
   };
   progress('it reads its data folder');
   const admin = createAdminServer({
@@ -101,7 +101,7 @@ async function start(loaded: LoadedConfig, surroundings: NodeSurroundings): Prom
   let node: SynodNode;
   try {
     await admin.listen();
-    node = new SynodNode(await prepare(first, surroundings, progress));
+    node = new SynodNode(await prepare(first, hooks, progress));
   } catch (error) {
     await Promise.all([storage.close(), admin.close()]);
     throw error;
@@ -131,14 +131,10 @@ type FirstParts = Pick<
 >;
 
 /** Reads the node's state and builds everything that the running node consists of. */
-async function prepare(
-  first: FirstParts,
-  surroundings: NodeSurroundings,
-  progress: (doing: string) => void,
-): Promise<NodeParts> {
+async function prepare(first: FirstParts, hooks: ProcessHooks, progress: (doing: string) => void): Promise<NodeParts> {
   const { loaded, storage, diskEvents, membership, alarms, logger } = first;
   const { config, self, dataDir } = loaded;
-  const { onEntryDamaged, onTicked, downtime } = surroundings;
+  const { onEntryDamaged, onTicked, downtime } = hooks;
   const { clusterId } = config;
   const store = await openSnapshotStore({ dataDir, clusterId });
   diskEvents.on('stalled', (isStalled) => {
@@ -187,7 +183,7 @@ async function prepare(
   );
   const onStateDiverged = (reason: string, trustedUpTo: Slot) => {
     // Without the note the next start rebuilds the state all the same, but trusts more of what is on this disk.
-    const end = () => surroundings.onStateDiverged(reason);
+    const end = () => hooks.onStateDiverged(reason);
     void enterQuarantine(dataDir, { reason, trustedUpTo }).then(end, end);
   };
   return { ...first, recovered, snapshots, audit, disks, hello, onStateDiverged, onEntryDamaged, onTicked, downtime };

@@ -26,7 +26,7 @@ export interface Watcher {
   onLost(compactedUpTo: number | null): void;
 }
 
-export interface WatchSurroundings {
+export interface WatchParts {
   /** History of the current machine, which may be replaced. */
   readonly history: () => KeyHistory;
   /** Monotonic milliseconds. */
@@ -56,7 +56,7 @@ const REST = 4;
 const PAUSE_MS = 100;
 
 export class Watches {
-  readonly #around: WatchSurroundings;
+  readonly #parts: WatchParts;
   readonly #places = new Map<Watcher, Place>();
   /** In step, by the one key that they watch. */
   readonly #ofKey = new Map<KeyText, Set<Place>>();
@@ -69,8 +69,8 @@ export class Watches {
   #toldUpTo = 0;
   #isTurnDue = false;
 
-  constructor(around: WatchSurroundings) {
-    this.#around = around;
+  constructor(parts: WatchParts) {
+    this.#parts = parts;
   }
 
   get size(): number {
@@ -85,7 +85,7 @@ export class Watches {
     const end = rangeEnd.length === 0 ? text : isFromKeyOn(rangeEnd) ? null : keyText(rangeEnd);
     const place = { watcher, from: text, end, next: from };
     this.#places.set(watcher, place);
-    if (this.#history === null) this.#follow(this.#around.history());
+    if (this.#history === null) this.#follow(this.#parts.history());
     if (from > this.#toldUpTo) this.#putInStep(place);
     else this.#putBehind(place);
   }
@@ -117,7 +117,7 @@ export class Watches {
   onApplied(): void {
     const before = this.#history;
     if (before === null) return;
-    const history = this.#around.history();
+    const history = this.#parts.history();
     if (history === before && history.revision === this.#toldUpTo) return;
     if (history !== before || history.recentChanges > CHANGES_AT_ONCE) return this.#startOver(history);
     const heard = this.#whoHears(history);
@@ -203,7 +203,7 @@ export class Watches {
   #turn(delayMs: number): void {
     if (this.#isTurnDue) return;
     this.#isTurnDue = true;
-    this.#around.later(delayMs, () => {
+    this.#parts.later(delayMs, () => {
       // Whoever takes more meanwhile has its turn after the pause.
       const pauseMs = this.#catchUpNext();
       this.#isTurnDue = false;
@@ -216,13 +216,13 @@ export class Watches {
     this.onApplied();
     const place = this.#firstWithRoom();
     if (place === null || this.#history === null) return null;
-    const beganMs = this.#around.nowMs();
+    const beganMs = this.#parts.nowMs();
     const { next } = place;
     this.#behind.delete(place);
     this.#behind.add(place);
     this.#catchUp(place, this.#history);
     const hasMoved = place.next > next || !this.#places.has(place.watcher);
-    return Math.max((this.#around.nowMs() - beganMs) * REST, hasMoved ? 0 : PAUSE_MS);
+    return Math.max((this.#parts.nowMs() - beganMs) * REST, hasMoved ? 0 : PAUSE_MS);
   }
 
   #firstWithRoom(): Place | null {

@@ -6,19 +6,19 @@ import {
   votersOf,
 } from '../contract/configuration.ts';
 import { exampleMember } from './under-test/member-example.ts';
-import { MAX_PROMOTION_LAG_SLOTS, type Plan, planChange, type Surroundings } from './reconfiguration.ts';
+import { MAX_PROMOTION_LAG_SLOTS, type Plan, planChange, type LeaderView } from './reconfiguration.ts';
 
 const THREE = firstConfiguration([1, 2, 3].map(exampleMember));
 const { memberSlot: _, ...NEW_MEMBER } = exampleMember(4);
-const FINE: Surroundings = { leader: 1, isPresent: () => true, decidedUpTo: 1000, durableUpTo: () => 1000 };
+const FINE: LeaderView = { leader: 1, isPresent: () => true, decidedUpTo: 1000, durableUpTo: () => 1000 };
 
-function next(now: Configuration, change: ConfigurationChange, around: Partial<Surroundings> = {}): Configuration {
+function next(now: Configuration, change: ConfigurationChange, around: Partial<LeaderView> = {}): Configuration {
   const plan = planChange(now, change, { ...FINE, ...around });
   if (plan.kind === 'refused') throw new Error(plan.reason);
   return plan.configuration;
 }
 
-function refusal(now: Configuration, change: ConfigurationChange, around: Partial<Surroundings> = {}): string {
+function refusal(now: Configuration, change: ConfigurationChange, around: Partial<LeaderView> = {}): string {
   const plan: Plan = planChange(now, change, { ...FINE, ...around });
   return plan.kind === 'refused' ? plan.reason : 'not refused';
 }

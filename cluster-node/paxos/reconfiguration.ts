@@ -18,7 +18,7 @@ import {
 export const MAX_PROMOTION_LAG_SLOTS = 512;
 const MAX_MEMBERS = 63;
 
-export interface Surroundings {
+export interface LeaderView {
   readonly leader: MemberSlot;
   /** The leader itself, or a member that it is connected with both ways. */
   isPresent(member: MemberSlot): boolean;
@@ -32,7 +32,7 @@ export type Plan =
   | { readonly kind: 'refused'; readonly reason: string };
 
 /** The configuration that this change leads to, or the reason why it must not be made now. */
-export function planChange(now: Configuration, change: ConfigurationChange, around: Surroundings): Plan {
+export function planChange(now: Configuration, change: ConfigurationChange, around: LeaderView): Plan {
   const obstacle = obstacleTo(now, change, around);
   if (obstacle !== null) return { kind: 'refused', reason: obstacle };
   const members = membersAfter(now, change);
@@ -46,7 +46,7 @@ export function planChange(now: Configuration, change: ConfigurationChange, arou
   return flaw === null ? { kind: 'next', configuration } : { kind: 'refused', reason: flaw };
 }
 
-function obstacleTo(now: Configuration, change: ConfigurationChange, around: Surroundings): string | null {
+function obstacleTo(now: Configuration, change: ConfigurationChange, around: LeaderView): string | null {
   switch (change.kind) {
     case 'addLearner':
       return obstacleToAdding(now, change.member);
@@ -69,7 +69,7 @@ function obstacleToAdding({ members, nextMemberSlot }: Configuration, added: Omi
   return null;
 }
 
-function obstacleToPromoting(now: Configuration, memberSlot: MemberSlot, around: Surroundings): string | null {
+function obstacleToPromoting(now: Configuration, memberSlot: MemberSlot, around: LeaderView): string | null {
   const member = now.members.find((candidate) => candidate.memberSlot === memberSlot);
   if (member === undefined) return `there is no member ${memberSlot} in configuration ${now.configId}`;
   if (member.role === 'voter') return `${nameOf(member)} is a voter already`;
@@ -79,7 +79,7 @@ function obstacleToPromoting(now: Configuration, memberSlot: MemberSlot, around:
   return `${nameOf(member)} has not caught up: it lacks ${lag} decided slots, at most ${MAX_PROMOTION_LAG_SLOTS} are allowed`;
 }
 
-function obstacleToRemoving(now: Configuration, memberSlot: MemberSlot, around: Surroundings): string | null {
+function obstacleToRemoving(now: Configuration, memberSlot: MemberSlot, around: LeaderView): string | null {
   const member = now.members.find((candidate) => candidate.memberSlot === memberSlot);
   if (member === undefined) return `there is no member ${memberSlot} in configuration ${now.configId}`;
   if (member.role === 'voter' && votersOf(now).length === 1) return `${nameOf(member)} is the last voter`;
@@ -122,7 +122,7 @@ function flawOfSizes(now: Configuration, next: Configuration): string | null {
   return `${named} need not intersect those in force, of ${from.phase1} and ${from.phase2}: set quorums of ${first} first`;
 }
 
-function absenceIn(next: Configuration, around: Surroundings): string | null {
+function absenceIn(next: Configuration, around: LeaderView): string | null {
   const voters = next.members.filter(({ role }) => role === 'voter');
   const absent = voters.filter(({ memberSlot }) => !around.isPresent(memberSlot));
   const { phase1, phase2 } = quorumSizesOf(next);

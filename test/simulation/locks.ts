@@ -43,7 +43,7 @@ interface Sent {
   readonly atMs: number;
 }
 
-export interface LockClientSurroundings {
+export interface LockClientParts {
   readonly world: World;
   readonly member: MemberSlot;
   readonly random: Random;
@@ -58,15 +58,15 @@ const GIVE_UP_MS = 3000;
 
 /** One client of a node that wants a lock now and then, and the clock of that node. */
 export class LockClient {
-  readonly #around: LockClientSurroundings;
+  readonly #parts: LockClientParts;
   #clock = new LeaseClock(CLOCK_PASS_MS);
   /** Under way, by sequence. */
   readonly #sent = new Map<number, Sent>();
   #held: { readonly lock: number; readonly lease: number; renewalsLeft: number } | null = null;
   #renewsAtMs = 0;
 
-  constructor(around: LockClientSurroundings) {
-    this.#around = around;
+  constructor(parts: LockClientParts) {
+    this.#parts = parts;
   }
 
   /** A life of the node begins. Its client may still believe that it has the lock, but renews it no more. */
@@ -78,7 +78,7 @@ export class LockClient {
 
   /** Often. `localMs`: the node's clock. */
   tick(machine: RegisterMachine, leads: () => boolean, localMs: number): void {
-    const { world } = this.#around;
+    const { world } = this.#parts;
     const { lockTtlMs } = world.mix;
     if (lockTtlMs === null) return;
     this.#endLeases(machine, leads, localMs * world.control.leaseClockRate);
@@ -87,7 +87,7 @@ export class LockClient {
 
   /** Requests that waited too long. */
   giveUp(): RequestId[] {
-    const old = [...this.#sent.values()].filter(({ atMs }) => this.#around.world.nowMs > atMs + GIVE_UP_MS);
+    const old = [...this.#sent.values()].filter(({ atMs }) => this.#parts.world.nowMs > atMs + GIVE_UP_MS);
     for (const { request } of old) this.#sent.delete(request.sequence);
     return old.map(({ request }) => request);
   }
@@ -99,7 +99,7 @@ export class LockClient {
 
   /** The machine has just carried it out. */
   onApplied(request: RequestId, machine: RegisterMachine): void {
-    const { world, member, random } = this.#around;
+    const { world, member, random } = this.#parts;
     const { ended } = machine.locks;
     if (ended !== null) world.locks.onEnded(ended, world.nowMs);
     const sent = request.origin === member ? this.#sent.get(request.sequence) : undefined;
@@ -122,7 +122,7 @@ export class LockClient {
 
   /** Takes a lock now and then, renews it a few times, and lets it go by renewing it no more. */
   #want(ttlMs: number): void {
-    const { world, random } = this.#around;
+    const { world, random } = this.#parts;
     const held = this.#held;
     if (held === null) {
       if (this.#sent.size === 0 && random.chance(0.3))
@@ -136,12 +136,12 @@ export class LockClient {
 
   /** Often in the last moment, when a clock may propose the end already. */
   #setRenewal(lastMs: number, ttlMs: number): void {
-    this.#renewsAtMs = lastMs + ttlMs * this.#around.random.between(0.3, 1.1);
+    this.#renewsAtMs = lastMs + ttlMs * this.#parts.random.between(0.3, 1.1);
   }
 
   /** It has the lock for the lease's time since it asked, less what clocks may differ by. */
   #believe(machine: RegisterMachine, askedAtMs: number): void {
-    const { world } = this.#around;
+    const { world } = this.#parts;
     const { lockTtlMs, driftRatio } = world.mix;
     const held = this.#held;
     const holder = held === null ? null : machine.locks.holder(held.lock);
@@ -156,7 +156,7 @@ export class LockClient {
   }
 
   #send(action: LockAction): void {
-    const { world, nextRequest, propose } = this.#around;
+    const { world, nextRequest, propose } = this.#parts;
     const request = nextRequest();
     this.#sent.set(request.sequence, { request, action, atMs: world.nowMs });
     propose(request, encodeCommand({ request, action }, 0));

@@ -19,7 +19,7 @@ import type { World } from './world.ts';
 
 const CALM_FETCH_MS = 5;
 
-export interface ReplicaSurroundings {
+export interface ReplicaParts {
   readonly world: World;
   readonly member: MemberSlot;
   readonly disk: () => SimulatedDisk;
@@ -39,22 +39,22 @@ export class Replica {
   #fetched: Snapshot | null = null;
   /** Slot of the partly fetched snapshot; 0: none. */
   #begunSlot: Slot = 0;
-  readonly #around: ReplicaSurroundings;
+  readonly #parts: ReplicaParts;
 
-  constructor(around: ReplicaSurroundings) {
-    this.#around = around;
-    this.machine = new RegisterMachine(around.world.control);
-    this.#configuration = around.world.firstConfiguration;
+  constructor(parts: ReplicaParts) {
+    this.#parts = parts;
+    this.machine = new RegisterMachine(parts.world.control);
+    this.#configuration = parts.world.firstConfiguration;
   }
 
   /** The log begins later than the snapshots reach: all of them were lost. */
   get hasGap(): boolean {
-    return this.#around.disk().firstSlot > (this.snapshots.newest?.slot ?? 0) + 1;
+    return this.#parts.disk().firstSlot > (this.snapshots.newest?.slot ?? 0) + 1;
   }
 
   /** With what the disk has; what the core is to know, and the configuration after it. Not while there is a gap. */
   restart(recovered: RecoveredState): { readonly recovered: RecoveredState; readonly configuration: Configuration } {
-    const { world, member, disk } = this.#around;
+    const { world, member, disk } = this.#parts;
     this.#isTaking = false;
     this.#fetched = null;
     this.machine = new RegisterMachine(world.control);
@@ -76,7 +76,7 @@ export class Replica {
 
   /** Executes the next decided entry; the request that it carried out, if any. */
   apply(entry: Entry): RequestId | null {
-    const { world, member } = this.#around;
+    const { world, member } = this.#parts;
     const request = this.#carryOut(entry);
     world.checker.onApplied(member, entry.slot, this.machine.hash);
     const { snapshotSlots } = world.mix;
@@ -86,7 +86,7 @@ export class Replica {
 
   /** A snapshot of this slot or a later one from that peer, or the one that was begun before from anybody, and then `snapshotInstalled` or `snapshotFailed`. */
   fetch(from: MemberSlot, slot: Slot): void {
-    const { world, member, later, diskMs, give } = this.#around;
+    const { world, member, later, diskMs, give } = this.#parts;
     const meanMs = world.isCalm ? Math.min(world.mix.fetchMsMean, CALM_FETCH_MS) : world.mix.fetchMsMean;
     world.tell(() => `${member} asks ${from} for a snapshot of slot ${slot} or later`);
     const begun = this.#begunSlot;
@@ -109,7 +109,7 @@ export class Replica {
 
   /** The core is about to be told. `decidedUpTo`: of this node until now. */
   install(decidedUpTo: Slot): void {
-    const { world, member } = this.#around;
+    const { world, member } = this.#parts;
     const snapshot = this.#fetched;
     this.#fetched = null;
     if (snapshot === null || snapshot.slot <= decidedUpTo) return;
@@ -119,7 +119,7 @@ export class Replica {
 
   /** Closes a gap before a start, by any peer that can; whether that worked. */
   closeGap(): boolean {
-    const { world, member, disk } = this.#around;
+    const { world, member, disk } = this.#parts;
     if (!this.snapshots.isDamaged)
       throw new Violation('no gap between snapshot and log', `member ${member}, slot ${disk().firstSlot - 1}`);
     for (const from of world.receivers.keys()) {
@@ -140,7 +140,7 @@ export class Replica {
 
   /** Finishes what was cut off, if that still brings news. */
   #resume(begun: Slot): Snapshot | null {
-    const { world } = this.#around;
+    const { world } = this.#parts;
     if (begun <= this.machine.appliedUpTo) return null;
     const found = [...world.receivers.keys()]
       .flatMap((peer) => this.#offeredBy(peer))
@@ -155,20 +155,20 @@ export class Replica {
   }
 
   #offeredBy(peer: MemberSlot): readonly Snapshot[] {
-    const { world, member } = this.#around;
+    const { world, member } = this.#parts;
     const isReachable = world.network.reaches(peer, member) && world.network.reaches(member, peer);
     return isReachable && peer !== member ? (world.receivers.get(peer)?.snapshots() ?? []) : [];
   }
 
   #keep(snapshot: Snapshot): void {
-    const { world, member, disk } = this.#around;
+    const { world, member, disk } = this.#parts;
     this.snapshots.add(snapshot);
     disk().installSnapshot(snapshot.slot);
     world.checker.onSnapshot(member, snapshot.slot);
   }
 
   #takeSnapshot(): void {
-    const { world, member, later, diskMs, disk } = this.#around;
+    const { world, member, later, diskMs, disk } = this.#parts;
     if (this.#isTaking) return;
     this.#isTaking = true;
     const machine = this.machine.snapshot();
@@ -184,7 +184,7 @@ export class Replica {
   }
 
   #restore(snapshot: Snapshot): void {
-    this.machine = new RegisterMachine(this.#around.world.control);
+    this.machine = new RegisterMachine(this.#parts.world.control);
     this.machine.restore(snapshot.machine);
     this.#configuration = snapshot.configuration;
   }

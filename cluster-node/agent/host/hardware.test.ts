@@ -8,7 +8,7 @@ import { parseMdstat } from './mdstat.ts';
 import { SlowReader } from './slow-reader.ts';
 import { parseDrive } from '../../contract/smartctl.ts';
 import { controllersIn, typesBehind } from './controllers.ts';
-import { disksIn, readDrives, type SmartSurroundings } from './smart-reader.ts';
+import { disksIn, readDrives, type SmartParts } from './smart-reader.ts';
 
 /** See captures/README.md for where they come from. */
 const capture = (name: string) => readFileSync(new URL(`captures/${name}`, import.meta.url), 'utf8');
@@ -72,7 +72,7 @@ describe('looking for drives', () => {
     disks: { name: string; vendor: string; model: string }[],
   ) => {
     const asked: string[] = [];
-    const around: SmartSurroundings = {
+    const parts: SmartParts = {
       run: async (args) => {
         const key = args.filter((word) => !/^--(json|nocheck|info|health|attributes|log|device)/.test(word)).join(' ');
         asked.push(key);
@@ -82,7 +82,7 @@ describe('looking for drives', () => {
       controllers: async () => [],
       nowMs: () => 0,
     };
-    return { around, asked };
+    return { parts, asked };
   };
 
   it('asks what smartctl finds by itself, and not the volume of its controller', async () => {
@@ -90,8 +90,8 @@ describe('looking for drives', () => {
       '--scan-open': capture('smart-scan-megaraid.json'),
       'megaraid,0 /dev/bus/0': capture('smart-megaraid.json'),
     };
-    const { around, asked } = answers(scan, [{ name: 'sda', vendor: 'DELL', model: 'PERC H730' }]);
-    const drives = drivesSchema.parse(await readDrives(around));
+    const { parts, asked } = answers(scan, [{ name: 'sda', vendor: 'DELL', model: 'PERC H730' }]);
+    const drives = drivesSchema.parse(await readDrives(parts));
     expect(drives.found.map(({ type, unknown }) => [type, unknown === null])).toEqual([
       ['megaraid,0', true],
       ['megaraid,1', false],
@@ -101,17 +101,17 @@ describe('looking for drives', () => {
 
   it('tries the types of the controller where smartctl finds nothing', async () => {
     const table = { 'megaraid,2 /dev/sda': capture('smart-megaraid.json') };
-    const { around, asked } = answers(table, [{ name: 'sda', vendor: 'AVAGO', model: 'MR9361' }]);
-    const { found } = await readDrives(around);
+    const { parts, asked } = answers(table, [{ name: 'sda', vendor: 'AVAGO', model: 'MR9361' }]);
+    const { found } = await readDrives(parts);
     expect(found).toMatchObject([{ device: '/dev/sda', passed: true }]);
     expect(asked.at(-1)).toBe('megaraid,6 /dev/sda');
   });
 
   it('says of a disk that tells nothing why, and that smartctl is missing', async () => {
-    const { around } = answers({}, [{ name: 'vda', vendor: '', model: '' }]);
+    const { parts } = answers({}, [{ name: 'vda', vendor: '', model: '' }]);
     const why = expect.stringContaining('Unable to detect') as string;
-    expect((await readDrives(around)).found).toMatchObject([{ device: '/dev/vda', passed: null, unknown: why }]);
-    expect(await readDrives({ ...around, run: async () => null })).toEqual({
+    expect((await readDrives(parts)).found).toMatchObject([{ device: '/dev/vda', passed: null, unknown: why }]);
+    expect(await readDrives({ ...parts, run: async () => null })).toEqual({
       found: [],
       unknown: 'smartctl is not installed there (package smartmontools)',
     });
@@ -120,7 +120,7 @@ describe('looking for drives', () => {
   it('tells an NVMe drive once, and one that is reached by two paths', async () => {
     const scan = { '--scan-open': written('smart-scan-nvme.json'), 'nvme /dev/nvme0': capture('smart-nvme.json') };
     const nvme = answers(scan, [{ name: 'nvme0n1', vendor: '', model: '' }]);
-    expect((await readDrives(nvme.around)).found).toMatchObject([{ device: '/dev/nvme0', passed: true }]);
+    expect((await readDrives(nvme.parts)).found).toMatchObject([{ device: '/dev/nvme0', passed: true }]);
     expect(nvme.asked).toEqual(['--scan-open', 'nvme /dev/nvme0']);
     const [one, other] = [written('smart-sas-ssd-7.3.json'), written('smart-sas-ssd-7.3.json')];
     const disk = { vendor: 'SAMSUNG', model: 'MZILT960HBHQ' };
@@ -128,14 +128,14 @@ describe('looking for drives', () => {
       { name: 'sda', ...disk },
       { name: 'sdb', ...disk },
     ]);
-    expect((await readDrives(paths.around)).found.map(({ device }) => device)).toEqual(['/dev/sda']);
+    expect((await readDrives(paths.parts)).found.map(({ device }) => device)).toEqual(['/dev/sda']);
   });
 
   it('asks 3ware and Areca controllers under devices of their own', async () => {
     const volumes = [{ name: 'sda', vendor: 'Areca', model: 'ARC-1882' }];
-    const { around, asked } = answers({ 'areca,2 /dev/sg3': capture('smart-ata.json') }, volumes);
+    const { parts, asked } = answers({ 'areca,2 /dev/sg3': capture('smart-ata.json') }, volumes);
     const drives = await readDrives({
-      ...around,
+      ...parts,
       controllers: async () => [{ device: '/dev/sg3', types: [['areca,1', 'areca,2', 'areca,3']] }],
     });
     expect(drives.found).toMatchObject([{ device: '/dev/sg3', model: 'ST3200820AS' }]);

@@ -24,7 +24,7 @@ interface Disk {
   readonly model: string;
 }
 
-export interface SmartSurroundings {
+export interface SmartParts {
   readonly run: RunSmartctl;
   /** Disks as the kernel has them: name, maker, model. */
   readonly disks: () => Promise<readonly Disk[]>;
@@ -32,36 +32,36 @@ export interface SmartSurroundings {
   readonly nowMs: () => number;
 }
 
-export const realSurroundings: SmartSurroundings = {
+export const realParts: SmartParts = {
   run: runSmartctl,
   disks: () => disksIn('/sys'),
   controllers: () => controllersIn('/sys'),
   nowMs: () => performance.now(),
 };
 
-export async function readDrives(around: SmartSurroundings = realSurroundings): Promise<Drives> {
-  const endMs = around.nowMs() + ALL_MS;
-  const scan = await around.run(['--json', '--scan-open']);
+export async function readDrives(parts: SmartParts = realParts): Promise<Drives> {
+  const endMs = parts.nowMs() + ALL_MS;
+  const scan = await parts.run(['--json', '--scan-open']);
   if (scan === null) return { found: [], unknown: 'smartctl is not installed there (package smartmontools)' };
   const found: Drive[] = [];
-  const isOver = () => found.length >= MOST_DRIVES || around.nowMs() >= endMs;
-  const [disks, controllers] = await Promise.all([around.disks(), around.controllers()]);
+  const isOver = () => found.length >= MOST_DRIVES || parts.nowMs() >= endMs;
+  const [disks, controllers] = await Promise.all([parts.disks(), parts.controllers()]);
   // Volumes of these controllers tell nothing: their drives are asked under the controller.
   const elsewhere = new Set(disks.filter(isAskedElsewhere).map(({ name }) => `/dev/${name}`));
   const scanned = parseScan(scan).filter(({ device }) => !elsewhere.has(device));
-  for (const address of scanned) if (!isOver()) found.push(await ask(around, address));
+  for (const address of scanned) if (!isOver()) found.push(await ask(parts, address));
   for (const { device, types } of controllers)
-    for (const numbered of types) found.push(...(await askBehind(around, { device, types: numbered }, isOver)));
+    for (const numbered of types) found.push(...(await askBehind(parts, { device, types: numbered }, isOver)));
   const known = new Set(scanned.map(({ device }) => device));
   const hasNumbered = scanned.some(({ type }) => /,\d/.test(type));
   for (const disk of disks) {
     const device = `/dev/${disk.name}`;
     // A controller that was scanned has shown its drives; its volume is none.
     const isShown = known.has(device) || known.has(controllerOf(device)) || (isVolume(disk) && hasNumbered);
-    if (!isShown && !elsewhere.has(device) && !isOver()) found.push(...(await askHidden(around, disk, isOver)));
+    if (!isShown && !elsewhere.has(device) && !isOver()) found.push(...(await askHidden(parts, disk, isOver)));
   }
   const drives = onceEach(found);
-  const late = around.nowMs() >= endMs ? 'not all drives answered in time' : null;
+  const late = parts.nowMs() >= endMs ? 'not all drives answered in time' : null;
   return {
     found: drives,
     unknown: late ?? (drives.length === 0 ? 'no drive was found that smartctl could ask' : null),
@@ -80,22 +80,22 @@ function onceEach(drives: readonly Drive[]): Drive[] {
   return drives.filter((drive, at) => !drives.slice(0, at).some((before) => isSame(before, drive)));
 }
 
-async function ask({ run }: SmartSurroundings, address: DriveAddress): Promise<Drive> {
+async function ask({ run }: SmartParts, address: DriveAddress): Promise<Drive> {
   const type = address.type === 'auto' ? [] : ['--device', address.type];
   return parseDrive((await run([...smartctlQuestion, ...type, address.device])) ?? '', address);
 }
 
 /** A disk that smartctl did not find by itself: as it is, else by the types that may be behind it. */
-async function askHidden(around: SmartSurroundings, disk: Disk, isOver: () => boolean): Promise<Drive[]> {
+async function askHidden(parts: SmartParts, disk: Disk, isOver: () => boolean): Promise<Drive[]> {
   const device = `/dev/${disk.name}`;
-  const plain = await ask(around, { device, type: 'auto' });
+  const plain = await ask(parts, { device, type: 'auto' });
   if (plain.unknown === null || /root only|sleeps/.test(plain.unknown)) return [plain];
-  const behind = await askBehind(around, { device, types: typesBehind(disk.vendor, disk.model) }, isOver);
+  const behind = await askBehind(parts, { device, types: typesBehind(disk.vendor, disk.model) }, isOver);
   return behind.length > 0 ? behind : [plain];
 }
 
 async function askBehind(
-  around: SmartSurroundings,
+  parts: SmartParts,
   { device, types }: { readonly device: string; readonly types: readonly string[] },
   isOver: () => boolean,
 ): Promise<Drive[]> {
@@ -103,7 +103,7 @@ async function askBehind(
   let empty = 0;
   for (const type of types) {
     if (empty >= EMPTY_IN_A_ROW || isOver()) break;
-    const drive = await ask(around, { device, type });
+    const drive = await ask(parts, { device, type });
     if (drive.unknown === null) behind.push(drive);
     empty = drive.unknown === null ? 0 : empty + 1;
     if (behind.length > 0 && !type.includes(',')) break;

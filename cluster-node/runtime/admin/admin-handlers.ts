@@ -9,7 +9,7 @@ import type { EventLog } from '../events/event-log.ts';
 import type { LoadedConfig } from '../birth/load-config.ts';
 import type { Reconfiguring } from '../members/reconfiguring.ts';
 
-export interface AdminSurroundings extends AcceptorSources {
+export interface AdminParts extends AcceptorSources {
   readonly loaded: Pick<LoadedConfig, 'config'>;
   readonly boot: number;
   readonly eventLog: EventLog;
@@ -19,15 +19,15 @@ export interface AdminSurroundings extends AcceptorSources {
   readonly sample: () => NodeSample;
 }
 
-export function adminHandlers(around: AdminSurroundings): AdminHandlers {
-  const { boot, eventLog, faults, handover, membership, reconfiguring } = around;
+export function adminHandlers(parts: AdminParts): AdminHandlers {
+  const { boot, eventLog, faults, handover, membership, reconfiguring } = parts;
   return {
-    sample: () => around.sample(),
+    sample: () => parts.sample(),
     events: (asked) => ({ boot, events: eventLog.after(asked.boot === boot ? asked.afterSequence : 0) }),
     transferLeadership: ({ target, timeoutMs }) => {
       const member = membership.members.find(({ memberSlot }) => memberSlot === target);
       if (member === undefined) {
-        const message = `there is no member ${target} in ${around.loaded.config.clusterName}`;
+        const message = `there is no member ${target} in ${parts.loaded.config.clusterName}`;
         throw new AdminCallError({ kind: 'notFound', message });
       }
       return handover.to(target, timeoutMs);
@@ -45,13 +45,13 @@ export function adminHandlers(around: AdminSurroundings): AdminHandlers {
     listFaults: () => ({ faults: faults.list() }),
     heldSlots: async ({ fromSlot, count }) => {
       // Read before the slots, so that every slot called decided is among them, unless this disk lags behind.
-      const frontiers = frontiersOf(around);
+      const frontiers = frontiersOf(parts);
       const first = fromSlot ?? Math.max(1, frontiers.acceptedUpTo - count + 1);
-      const slots = await around.storage.held.window({ fromSlot: first, upToSlot: first + count - 1 });
+      const slots = await parts.storage.held.window({ fromSlot: first, upToSlot: first + count - 1 });
       // Read after the slots: slots that were trimmed meanwhile must not look like holes.
-      return { frontiers: { ...frontiers, firstSlot: around.storage.firstSlot }, slots };
+      return { frontiers: { ...frontiers, firstSlot: parts.storage.firstSlot }, slots };
     },
-    heldValue: async ({ slot }) => heldValueOf(await around.storage.held.entry(slot)),
+    heldValue: async ({ slot }) => heldValueOf(await parts.storage.held.entry(slot)),
   };
 }
 

@@ -30,7 +30,7 @@ import type { StateKeeper } from '../state/state-keeper.ts';
 /** Most client requests that may wait at this node; further ones are told to try later. */
 const MAX_PENDING_CALLS = 20_000;
 
-export interface ClientPortSurroundings {
+export interface ClientPortParts {
   readonly config: Pick<NodeConfig, 'clusterId' | 'electionTimeoutMs' | 'autoCompaction'>;
   readonly self: MemberAddress;
   readonly boot: number;
@@ -54,14 +54,14 @@ export class ClientPort implements NodePort {
   readonly watches: Watches;
   readonly passwords = new ThreadedPasswords();
   isStopping = false;
-  readonly #around: ClientPortSurroundings;
+  readonly #parts: ClientPortParts;
   readonly #leases: LeaseWarden;
   readonly #compactor: AutoCompactor | undefined;
 
-  constructor(around: ClientPortSurroundings) {
-    this.#around = around;
+  constructor(parts: ClientPortParts) {
+    this.#parts = parts;
     this.#leases = new LeaseWarden(this);
-    const { autoCompaction } = around.config;
+    const { autoCompaction } = parts.config;
     this.#compactor = autoCompaction && new AutoCompactor(this, autoCompaction);
     this.watches = new Watches({
       history: () => this.machine.history,
@@ -72,18 +72,18 @@ export class ClientPort implements NodePort {
 
   /** The machine has applied everything up to this slot. */
   onApplied(slot: Slot): void {
-    this.#around.pending.appliedUpTo(slot);
+    this.#parts.pending.appliedUpTo(slot);
     this.watches.onApplied();
-    this.#around.links.expectAt(this.machine.admin.places);
+    this.#parts.links.expectAt(this.machine.admin.places);
   }
 
   /** Call this often; `nowMs` is monotonic. */
   tick(nowMs: number): void {
-    this.#around.pending.expire();
-    const leads = () => this.#around.loop.status().role === 'leader';
+    this.#parts.pending.expire();
+    const leads = () => this.#parts.loop.status().role === 'leader';
     this.#leases.tick(nowMs, leads);
     this.#compactor?.tick(nowMs, leads);
-    const { alarms } = this.#around;
+    const { alarms } = this.#parts;
     if (this.machine.admin.alarms.length === 0) alarms.clear('activated', "a client's alarm was disarmed");
     else
       alarms.raise(
@@ -93,24 +93,24 @@ export class ClientPort implements NodePort {
   }
 
   get clusterId(): string {
-    return this.#around.config.clusterId;
+    return this.#parts.config.clusterId;
   }
 
   get self(): MemberAddress {
-    return this.#around.self;
+    return this.#parts.self;
   }
 
   get members(): readonly Member[] {
-    return this.#around.membership.members;
+    return this.#parts.membership.members;
   }
 
   get machine(): KeyValueMachine {
-    return this.#around.state.machine;
+    return this.#parts.state.machine;
   }
 
   /** As in etcd: no lease may expire just because of a failover. */
   get minLeaseSeconds(): number {
-    return Math.ceil((1.5 * this.#around.config.electionTimeoutMs) / 1000);
+    return Math.ceil((1.5 * this.#parts.config.electionTimeoutMs) / 1000);
   }
 
   leaseSecondsLeft(id: bigint): number | null {
@@ -118,27 +118,27 @@ export class ClientPort implements NodePort {
   }
 
   get leaderBallot(): Ballot {
-    return this.#around.loop.leaderBallot;
+    return this.#parts.loop.leaderBallot;
   }
 
   get nextMemberSlot(): MemberSlot {
-    return this.#around.membership.configuration.nextMemberSlot;
+    return this.#parts.membership.configuration.nextMemberSlot;
   }
 
   changeMembers(change: ConfigurationChange, timeoutMs: number) {
-    return this.#around.memberChanges.request(change, timeoutMs);
+    return this.#parts.memberChanges.request(change, timeoutMs);
   }
 
   isConnected(member: MemberSlot): boolean {
-    return this.#around.links.isConnected(member);
+    return this.#parts.links.isConnected(member);
   }
 
   releaseOf(member: MemberSlot) {
-    return this.#around.links.releaseOf(member);
+    return this.#parts.links.releaseOf(member);
   }
 
   propose(operation: Operation, timeoutMs: number, user?: string): Promise<OperationResult> {
-    const { pending, loop, meters } = this.#around;
+    const { pending, loop, meters } = this.#parts;
     const refusal = this.#refusal() ?? this.#refusalOfChange(operation);
     if (refusal) {
       meters.tally.onWriteFailed(refusal.reason);
@@ -155,20 +155,20 @@ export class ClientPort implements NodePort {
 
   readBarrier(timeoutMs: number): Promise<void> {
     const refusal = this.#refusal();
-    return refusal ? Promise.reject(refusal) : this.#around.pending.read(timeoutMs);
+    return refusal ? Promise.reject(refusal) : this.#parts.pending.read(timeoutMs);
   }
 
   status() {
-    const { believedLeader, decidedUpTo, appliedUpTo } = this.#around.loop.status();
+    const { believedLeader, decidedUpTo, appliedUpTo } = this.#parts.loop.status();
     return { believedLeader, decidedUpTo, appliedUpTo };
   }
 
   async handOver(to: MemberSlot, timeoutMs: number) {
-    return (await this.#around.handover.to(to, timeoutMs)).outcome;
+    return (await this.#parts.handover.to(to, timeoutMs)).outcome;
   }
 
   troubles() {
-    const { loop, logDisk, memory, audit } = this.#around;
+    const { loop, logDisk, memory, audit } = this.#parts;
     const { peers } = loop.status();
     return this.members.map(({ nodeId, memberSlot }) => {
       const isFull = peers.some((peer) => peer.member === memberSlot && peer.isDiskFull);
@@ -178,13 +178,13 @@ export class ClientPort implements NodePort {
   }
 
   snapshot(): SnapshotSource {
-    const { membership, state } = this.#around;
+    const { membership, state } = this.#parts;
     const { configuration } = membership;
     return snapshotSource(state.machine, { clusterId: this.clusterId, configuration });
   }
 
   metrics(): string {
-    const { self, state, meters, pending, loop, storage, logDisk } = this.#around;
+    const { self, state, meters, pending, loop, storage, logDisk } = this.#parts;
     return nodeMetrics({
       clusterId: this.clusterId,
       self,
@@ -194,34 +194,34 @@ export class ClientPort implements NodePort {
       pendingCalls: pending.size,
       watchers: this.watches.size,
       dataBytes: storage.dataBytes,
-      quotaBytes: this.#around.memory.quotaBytes,
+      quotaBytes: this.#parts.memory.quotaBytes,
       isDiskFull: logDisk.isFull,
     });
   }
 
   observe(kind: 'write' | 'read', latencyMs: number): void {
-    this.#around.meters.observe(kind, latencyMs);
+    this.#parts.meters.observe(kind, latencyMs);
   }
 
   requestId(sequence: number): RequestId {
-    const { self, boot } = this.#around;
+    const { self, boot } = this.#parts;
     return { origin: self.memberSlot, boot, sequence };
   }
 
   #refusal(): NodeUnavailableError | null {
     // A removed member could still forward requests for a while, but its clients should move to the remaining members.
     if (this.isStopping || !this.#isMember()) return new NodeUnavailableError('stopping', false);
-    const isBusy = this.#around.pending.size >= MAX_PENDING_CALLS || this.#around.logDisk.isBacklogged;
+    const isBusy = this.#parts.pending.size >= MAX_PENDING_CALLS || this.#parts.logDisk.isBacklogged;
     return isBusy ? new NodeUnavailableError('busy', false) : null;
   }
 
   #isMember(): boolean {
-    const { self, membership } = this.#around;
+    const { self, membership } = this.#parts;
     return membership.slots.includes(self.memberSlot);
   }
 
   #refusalOfChange({ kind, request }: Operation): NodeUnavailableError | null {
-    const { logDisk, memory, state, loop } = this.#around;
+    const { logDisk, memory, state, loop } = this.#parts;
     const isPut = kind === 'put' || (kind === 'txn' && hasPut(request));
     // Requests that free space are admitted. So is one put after a full compaction: the next compaction needs a newer revision.
     const isTooMuch = memory.isShort && (kind === 'leaseGrant' || (isPut && !state.machine.isCompactedWhole));

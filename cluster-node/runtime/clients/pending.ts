@@ -102,7 +102,7 @@ interface SharedRead {
   readonly deadlineMs: number;
 }
 
-export interface PendingSurroundings {
+export interface PendingParts {
   /** Monotonic milliseconds. */
   nowMs(): number;
   /** The core may stop trying. */
@@ -112,7 +112,7 @@ export interface PendingSurroundings {
 }
 
 export class PendingCalls {
-  readonly #around: PendingSurroundings;
+  readonly #parts: PendingParts;
   readonly #proposals = new WaitingCalls<OperationResult>();
   readonly #reads = new WaitingCalls<void>();
   #nextSequence = 1;
@@ -123,8 +123,8 @@ export class PendingCalls {
   /** The request that new reads join until the core takes it, because only then is the decided slot determined. */
   #sharedRead: number | null = null;
 
-  constructor(around: PendingSurroundings) {
-    this.#around = around;
+  constructor(parts: PendingParts) {
+    this.#parts = parts;
   }
 
   get size(): number {
@@ -138,28 +138,28 @@ export class PendingCalls {
   }
 
   proposal(sequence: number, timeoutMs: number): Promise<OperationResult> {
-    return this.#proposals.add(sequence, this.#around.nowMs() + timeoutMs);
+    return this.#proposals.add(sequence, this.#parts.nowMs() + timeoutMs);
   }
 
   /** One request to the leader serves every read that starts before the core takes it (`readTaken`). */
   read(timeoutMs: number): Promise<void> {
     const sequence = this.#nextSequence++;
     this.#joinRead(sequence);
-    return this.#reads.add(sequence, this.#around.nowMs() + timeoutMs);
+    return this.#reads.add(sequence, this.#parts.nowMs() + timeoutMs);
   }
 
   /** Ends overdue calls. The interval between calls to this is the precision of the deadlines. */
   expire(): void {
-    const nowMs = this.#around.nowMs();
+    const nowMs = this.#parts.nowMs();
     for (const sequence of this.#proposals.overdue(nowMs)) {
       this.#proposals.reject(sequence, 'timeout', true);
-      this.#around.onWriteFailed('timeout');
-      this.#around.abandon(sequence);
+      this.#parts.onWriteFailed('timeout');
+      this.#parts.abandon(sequence);
     }
     for (const sequence of this.#reads.overdue(nowMs)) this.#reads.reject(sequence, 'timeout', false);
     for (const sequence of this.#sharedReads.overdue(nowMs)) {
       this.#takeReaders(sequence);
-      this.#around.abandon(sequence);
+      this.#parts.abandon(sequence);
     }
   }
 
@@ -180,7 +180,7 @@ export class PendingCalls {
   }
 
   refused(sequence: number, reason: 'busy' | 'noLeader'): void {
-    if (this.#proposals.has(sequence)) this.#around.onWriteFailed(reason);
+    if (this.#proposals.has(sequence)) this.#parts.onWriteFailed(reason);
     this.#proposals.reject(sequence, reason, false);
     for (const reader of this.#takeReaders(sequence)) this.#reads.reject(reader, reason, false);
   }
@@ -212,8 +212,8 @@ export class PendingCalls {
       return;
     }
     this.#sharedRead = sequence;
-    this.#sharedReads.set(sequence, { readers: [sequence], deadlineMs: this.#around.nowMs() + READ_LIFE_MS });
-    this.#around.startRead(sequence);
+    this.#sharedReads.set(sequence, { readers: [sequence], deadlineMs: this.#parts.nowMs() + READ_LIFE_MS });
+    this.#parts.startRead(sequence);
   }
 
   #takeReaders(sequence: number): readonly number[] {

@@ -5,12 +5,12 @@ import type { Entry, PeerMessage } from '../../contract/peer.ts';
 import type { Effect, Input } from '../../paxos/interface.ts';
 import type { AppendedRecord } from '../../storage/log/planner.ts';
 import { EntryDamagedError } from '../../storage/errors.ts';
-import { CoreLoop, type CoreSurroundings } from './core-loop.ts';
+import { CoreLoop, type CoreParts } from './core-loop.ts';
 
 const log = { append: () => {}, flush: () => {}, attend: () => {}, readEntries: () => Promise.resolve([] as Entry[]) };
 
 /** A core that answers each input with the next of the given lists of effects. */
-function scripted(script: Effect[][], around: Partial<CoreSurroundings> = {}) {
+function scripted(script: Effect[][], parts: Partial<CoreParts> = {}) {
   const inputs: Input[] = [];
   const done: string[] = [];
   const records: AppendedRecord[] = [];
@@ -46,7 +46,7 @@ function scripted(script: Effect[][], around: Partial<CoreSurroundings> = {}) {
     onTicked: () => {},
     onLogUnreadable: (error) => done.push(`unreadable: ${error.message}`),
     onEntryDamaged: (error) => done.push(`damaged: slot ${error.slot}`),
-    ...around,
+    ...parts,
   });
   return { loop, inputs, done, records };
 }

@@ -18,7 +18,7 @@ export interface Core {
   readonly leaderBallot: Ballot;
 }
 
-export interface CoreSurroundings {
+export interface CoreParts {
   /** Monotonic milliseconds. */
   readonly nowMs: () => number;
   readonly log: {
@@ -64,7 +64,7 @@ const LAZY_FLUSH_MS = 200;
 
 export class CoreLoop {
   readonly #core: Core;
-  readonly #around: CoreSurroundings;
+  readonly #parts: CoreParts;
   #inputs: Input[] = [];
   /** Decided entries that are not applied yet. */
   #decided: Entry[] = [];
@@ -77,9 +77,9 @@ export class CoreLoop {
   #lazyFlush: NodeJS.Timeout | null = null;
   #isStopped = false;
 
-  constructor(core: Core, surroundings: CoreSurroundings) {
+  constructor(core: Core, parts: CoreParts) {
     this.#core = core;
-    this.#around = surroundings;
+    this.#parts = parts;
   }
 
   /**
@@ -92,7 +92,7 @@ export class CoreLoop {
     else this.#inputs.push(input);
     if (this.#isDrainDue) return;
     this.#isDrainDue = true;
-    this.#around.log.attend();
+    this.#parts.log.attend();
     setImmediate(() => {
       this.#isDrainDue = false;
       this.#drain();
@@ -100,7 +100,7 @@ export class CoreLoop {
   }
 
   status(): CoreStatus {
-    return this.#core.status(this.#around.nowMs());
+    return this.#core.status(this.#parts.nowMs());
   }
 
   /** The same value as in `status`, without computing the rest. */
@@ -110,7 +110,7 @@ export class CoreLoop {
 
   /** Takes no more inputs; messages that wait for the disk are not sent. */
   stop(): void {
-    if (!this.#isStopped && !this.#mustFlush) this.#around.log.append(this.#records);
+    if (!this.#isStopped && !this.#mustFlush) this.#parts.log.append(this.#records);
     this.#isStopped = true;
     this.#inputs = [];
     this.#held.clear();
@@ -121,13 +121,13 @@ export class CoreLoop {
     this.#takeInputs();
     if (this.#isTickDue && !this.#isStopped) {
       this.#isTickDue = false;
-      this.#obeyAll(this.#core.step({ kind: 'tick' }, this.#around.nowMs()));
+      this.#obeyAll(this.#core.step({ kind: 'tick' }, this.#parts.nowMs()));
       this.#takeInputs();
-      this.#around.onTicked();
+      this.#parts.onTicked();
     }
     while (!this.#isStopped) {
       // Messages leave first, so that the other nodes' disks work in parallel. Waking the disk thread may take the CPU from this one.
-      this.#around.peers.flush();
+      this.#parts.peers.flush();
       this.#write();
       if (this.#decided.length === 0) return;
       // Entries are applied last, while the other nodes and the disks work on the next ones.
@@ -148,7 +148,7 @@ export class CoreLoop {
     const upTo = decided.at(-1)?.slot;
     if (upTo === undefined) return;
     this.#inputs.push({ kind: 'applied', upTo });
-    this.#around.onAppliedUpTo(upTo);
+    this.#parts.onAppliedUpTo(upTo);
   }
 
   #takeInputs(): void {
@@ -156,13 +156,13 @@ export class CoreLoop {
     for (let at = 0; at < this.#inputs.length && !this.#isStopped; at++) {
       const input = this.#inputs[at] as Input;
       if (input.kind === 'durable') this.#release(input.upTo);
-      if (input.kind === 'read') this.#around.onReadTaken();
+      if (input.kind === 'read') this.#parts.onReadTaken();
       if (input.kind === 'snapshotInstalled') {
         this.#execute();
         if (this.#isStopped) return;
-        this.#around.onInstall(input.slot);
+        this.#parts.onInstall(input.slot);
       }
-      this.#obeyAll(this.#core.step(input, this.#around.nowMs()));
+      this.#obeyAll(this.#core.step(input, this.#parts.nowMs()));
     }
     this.#inputs = [];
   }
@@ -177,7 +177,7 @@ export class CoreLoop {
         this.#decided.push(effect.entry);
         return;
       case 'send':
-        if (effect.afterDurable <= this.#durableUpTo) return this.#around.peers.send(effect.to, effect.message);
+        if (effect.afterDurable <= this.#durableUpTo) return this.#parts.peers.send(effect.to, effect.message);
         this.#mustFlush = true;
         return this.#held.hold(effect);
       case 'persist':
@@ -185,19 +185,19 @@ export class CoreLoop {
         if (effect.record.kind !== 'decided') this.#mustFlush = true;
         return;
       case 'readReady':
-        return this.#around.onReadReady(effect.request, effect.readSlot);
+        return this.#parts.onReadReady(effect.request, effect.readSlot);
       case 'refuse':
-        return this.#around.onRefused(effect.request, effect.reason);
+        return this.#parts.onRefused(effect.request, effect.reason);
       case 'lost':
-        return this.#around.onLost(effect.request);
+        return this.#parts.onLost(effect.request);
       case 'readLog':
         return this.#readLog(effect);
       case 'fetchSnapshot':
-        return this.#around.onFetchSnapshot(effect.from, effect.slot);
+        return this.#parts.onFetchSnapshot(effect.from, effect.slot);
       case 'event':
         // Apply first, so that a new configuration is in force when listeners hear of it.
         this.#execute();
-        return this.#around.onEvent(effect.event);
+        return this.#parts.onEvent(effect.event);
     }
   }
 
@@ -205,13 +205,13 @@ export class CoreLoop {
   #apply({ slot, value, digest }: Entry): void {
     if (crc32(value) !== digest)
       throw new Error(`the value of slot ${slot} does not match its digest; memory is damaged`);
-    const applied = this.#around.apply(slot, value);
-    if (applied) this.#around.onApplied(applied);
+    const applied = this.#parts.apply(slot, value);
+    if (applied) this.#parts.onApplied(applied);
   }
 
   #release(durableUpTo: number): void {
     this.#durableUpTo = Math.max(this.#durableUpTo, durableUpTo);
-    for (const { to, message } of this.#held.release(this.#durableUpTo)) this.#around.peers.send(to, message);
+    for (const { to, message } of this.#held.release(this.#durableUpTo)) this.#parts.peers.send(to, message);
   }
 
   #write(): void {
@@ -223,25 +223,25 @@ export class CoreLoop {
     if (this.#lazyFlush) clearTimeout(this.#lazyFlush);
     this.#lazyFlush = null;
     this.#mustFlush = false;
-    if (this.#records.length > 0) this.#around.log.append(this.#records);
+    if (this.#records.length > 0) this.#parts.log.append(this.#records);
     this.#records = [];
     // A leader's proposals also need answers from the other nodes. The event loop turns for those, which is soon enough to learn of the own disk.
-    this.#around.log.flush(this.#held.count > 0 || this.#around.decidesAlone());
+    this.#parts.log.flush(this.#held.count > 0 || this.#parts.decidesAlone());
   }
 
   #readLog({ to, fromSlot, maxBytes }: Extract<Effect, { kind: 'readLog' }>): void {
     const answer = (entries: readonly Entry[], snapshotSlot: Slot) =>
       this.submit({ kind: 'logRead', to, fromSlot, entries, snapshotSlot });
-    this.#around.log.readEntries(fromSlot, maxBytes).then(
+    this.#parts.log.readEntries(fromSlot, maxBytes).then(
       // No entries: after a restart a snapshot may cover slots that the log does not know to be decided.
-      (entries) => answer(entries, entries.length > 0 ? 0 : this.#around.snapshotSlot()),
+      (entries) => answer(entries, entries.length > 0 ? 0 : this.#parts.snapshotSlot()),
       (error: Error) => {
-        const newest = this.#around.snapshotSlot();
+        const newest = this.#parts.snapshotSlot();
         // The peers may hold the value without knowing that it is chosen, and no other node may be able to tell them.
-        if (error instanceof EntryDamagedError && error.slot > newest) return this.#around.onEntryDamaged(error);
+        if (error instanceof EntryDamagedError && error.slot > newest) return this.#parts.onEntryDamaged(error);
         // These entries are only in a snapshot.
         answer([], newest);
-        if (!(error instanceof LogTrimmedError)) this.#around.onLogUnreadable(error);
+        if (!(error instanceof LogTrimmedError)) this.#parts.onLogUnreadable(error);
       },
     );
   }

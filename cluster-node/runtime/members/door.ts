@@ -6,7 +6,7 @@ import { BallotGuard } from './ballot-guard.ts';
 import { flawOf } from './forwarded.ts';
 import type { EventLog } from '../events/event-log.ts';
 
-export interface DoorSurroundings {
+export interface DoorParts {
   /** The highest ballot that the node had promised when it started. */
   readonly promised: Ballot;
   readonly nameOf: (member: MemberSlot) => string;
@@ -17,16 +17,16 @@ export interface DoorSurroundings {
 }
 
 export class Door {
-  readonly #around: DoorSurroundings;
+  readonly #parts: DoorParts;
   readonly #ballots: BallotGuard;
 
-  constructor(around: DoorSurroundings) {
-    this.#around = around;
-    this.#ballots = new BallotGuard(around.promised);
+  constructor(parts: DoorParts) {
+    this.#parts = parts;
+    this.#ballots = new BallotGuard(parts.promised);
   }
 
   admits(from: MemberSlot, message: PeerMessage): boolean {
-    const { nameOf, eventLog, alarms, isBacklogged } = this.#around;
+    const { nameOf, eventLog, alarms, isBacklogged } = this.#parts;
     const { kind } = message;
     const flaw = kind === 'forward' ? flawOf(message) : null;
     if (flaw !== null) {

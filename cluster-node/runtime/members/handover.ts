@@ -6,7 +6,7 @@ import type { CoreEvent, CoreStatus, Input } from '../../paxos/interface.ts';
 
 type Outcome = AdminResult<'transferLeadership'>;
 
-export interface HandoverSurroundings {
+export interface HandoverParts {
   readonly self: MemberSlot;
   readonly status: () => CoreStatus;
   readonly submit: (input: Input) => void;
@@ -16,11 +16,11 @@ export interface HandoverSurroundings {
 }
 
 export class Handover {
-  readonly #around: HandoverSurroundings;
+  readonly #parts: HandoverParts;
   #underWay: { readonly target: MemberSlot; readonly outcome: Promise<Outcome> } | null = null;
 
-  constructor(around: HandoverSurroundings) {
-    this.#around = around;
+  constructor(parts: HandoverParts) {
+    this.#parts = parts;
   }
 
   /** Outcome of the current hand-over; null when there is none. */
@@ -33,7 +33,7 @@ export class Handover {
    * During a hand-over a second one is refused as `failed`, and the first continues.
    */
   async to(target: MemberSlot, timeoutMs: number): Promise<Outcome> {
-    const { self, status, nameOf } = this.#around;
+    const { self, status, nameOf } = this.#parts;
     const { role, believedLeader, transferTarget } = status();
     if (role !== 'leader') {
       const reason = believedLeader === 0 ? 'no leader is known here' : `${nameOf(believedLeader)} leads`;
@@ -54,7 +54,7 @@ export class Handover {
   }
 
   #follow(target: MemberSlot, timeoutMs: number): Promise<Outcome> {
-    const { self, status, nameOf, onEvent, submit } = this.#around;
+    const { self, status, nameOf, onEvent, submit } = this.#parts;
     return new Promise((resolve) => {
       const finish = (outcome: Outcome['outcome'], reason: string) => {
         clearTimeout(timer);

@@ -14,7 +14,7 @@ import type { Reconfiguring } from './reconfiguring.ts';
 const DECIDED_WITHIN_MS = 5000;
 const ASK_AGAIN_MS = 50;
 
-export interface MemberChangesSurroundings {
+export interface MemberChangesParts {
   readonly self: MemberSlot;
   readonly status: () => Pick<CoreStatus, 'role' | 'believedLeader'>;
   readonly nameOf: (member: MemberSlot) => string;
@@ -27,11 +27,11 @@ export interface MemberChangesSurroundings {
 }
 
 export class MemberChanges {
-  readonly #around: MemberChangesSurroundings;
+  readonly #parts: MemberChangesParts;
   readonly #waiting = new Map<number, (outcome: ChangeOutcome) => void>();
 
-  constructor(around: MemberChangesSurroundings) {
-    this.#around = around;
+  constructor(parts: MemberChangesParts) {
+    this.#parts = parts;
   }
 
   /** Asks again only after `notLeader`, which means that nothing was proposed. */
@@ -48,11 +48,11 @@ export class MemberChanges {
   onCall(from: MemberSlot, call: MemberCall): void {
     const { id } = call;
     if ('outcome' in call) this.#waiting.get(id)?.(call.outcome);
-    else void this.#lead(call.change).then((outcome) => this.#around.links.sendCall(from, { id, outcome }));
+    else void this.#lead(call.change).then((outcome) => this.#parts.links.sendCall(from, { id, outcome }));
   }
 
   async #askLeader(change: ConfigurationChange, timeoutMs: number): Promise<ChangeOutcome> {
-    const { self, status, links, nameOf } = this.#around;
+    const { self, status, links, nameOf } = this.#parts;
     const leader = status().believedLeader;
     if (leader === self) return this.#lead(change);
     const release = links.releaseOf(leader);
@@ -74,7 +74,7 @@ export class MemberChanges {
   }
 
   async #lead(change: ConfigurationChange): Promise<ChangeOutcome> {
-    const { self, status, stepDown, reconfiguring } = this.#around;
+    const { self, status, stepDown, reconfiguring } = this.#parts;
     if (change.kind === 'remove' && change.memberSlot === self) await stepDown();
     if (status().role !== 'leader') return { kind: 'notLeader' };
     const { outcome, reason, configuration } = await reconfiguring.change(change, DECIDED_WITHIN_MS);

@@ -10,7 +10,7 @@ import type { CoreEvent, CoreStatus, Input } from '../../paxos/interface.ts';
 
 type Outcome = AdminResult<'reconfigure'>;
 
-export interface ReconfiguringSurroundings {
+export interface ReconfiguringParts {
   readonly status: () => Pick<CoreStatus, 'believedLeader'>;
   readonly configuration: () => Configuration;
   readonly submit: (input: Input) => void;
@@ -20,11 +20,11 @@ export interface ReconfiguringSurroundings {
 }
 
 export class Reconfiguring {
-  readonly #around: ReconfiguringSurroundings;
+  readonly #parts: ReconfiguringParts;
   #isUnderWay = false;
 
-  constructor(around: ReconfiguringSurroundings) {
-    this.#around = around;
+  constructor(parts: ReconfiguringParts) {
+    this.#parts = parts;
   }
 
   async change(change: ConfigurationChange, timeoutMs: number): Promise<Outcome> {
@@ -38,7 +38,7 @@ export class Reconfiguring {
   }
 
   #follow(change: ConfigurationChange, timeoutMs: number): Promise<Outcome> {
-    const { submit, onEvent, configuration } = this.#around;
+    const { submit, onEvent, configuration } = this.#parts;
     const before = configuration().configId;
     return new Promise((resolve) => {
       const finish = (outcome: Outcome['outcome'], reason: string) => {
@@ -59,7 +59,7 @@ export class Reconfiguring {
   }
 
   #outcome(outcome: Outcome['outcome'], reason: string): Outcome {
-    const { status, configuration } = this.#around;
+    const { status, configuration } = this.#parts;
     return { outcome, reason, believedLeader: status().believedLeader, configuration: configuration() };
   }
 }

@@ -7,7 +7,7 @@ import type { Alarms } from '../events/alarms.ts';
 import type { Snapshots } from './snapshots.ts';
 import type { StateKeeper } from './state-keeper.ts';
 
-export interface FetchSurroundings {
+export interface FetchParts {
   readonly snapshots: Pick<Snapshots, 'fetch'>;
   readonly storage: Pick<Storage, 'installSnapshot'>;
   readonly state: Pick<StateKeeper, 'prepare' | 'machine'>;
@@ -18,7 +18,7 @@ export interface FetchSurroundings {
 /** Reports the outcome to the core. If the node stops meanwhile, nothing is reported and the next start finds the snapshot. */
 export async function fetchState(
   { from, minSlot }: { readonly from: MemberSlot; readonly minSlot: Slot },
-  { snapshots, storage, state, alarms, submit }: FetchSurroundings,
+  { snapshots, storage, state, alarms, submit }: FetchParts,
 ): Promise<void> {
   const fetched = await snapshots.fetch({
     first: from,

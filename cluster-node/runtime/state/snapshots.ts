@@ -45,7 +45,7 @@ interface SlotRange {
   readonly maxSlot: Slot | null;
 }
 
-export interface SnapshotsSurroundings {
+export interface SnapshotsParts {
   readonly store: SnapshotStore;
   readonly hello: Hello;
   readonly tls: PeerTls;
@@ -63,15 +63,15 @@ export interface SnapshotsSurroundings {
 }
 
 export class Snapshots {
-  readonly #around: SnapshotsSurroundings;
+  readonly #parts: SnapshotsParts;
   readonly #stop = new AbortController();
   #taking: Promise<void> | null = null;
   #fetching: Promise<InstalledState | null> | null = null;
   #served = 0;
   #newest: SnapshotInfo | null = null;
 
-  constructor(around: SnapshotsSurroundings) {
-    this.#around = around;
+  constructor(parts: SnapshotsParts) {
+    this.#parts = parts;
   }
 
   /** The newest undamaged snapshot; null: there is none, or none was read yet. */
@@ -97,7 +97,7 @@ export class Snapshots {
     configuration: Configuration,
     onTaken: (snapshot: SnapshotInfo) => void,
   ): Promise<void> {
-    const { store, logger, alarms } = this.#around;
+    const { store, logger, alarms } = this.#parts;
     const before = this.newestSlot;
     const startedMs = performance.now();
     try {
@@ -110,10 +110,10 @@ export class Snapshots {
       const tookMs = Math.round(performance.now() - startedMs);
       logger.info({ slot, bytes: snapshot.fileBytes, tookMs }, 'took a snapshot');
       const text = `took a snapshot of ${snapshot.fileBytes} bytes at slot ${slot}`;
-      this.#around.recorder.event({ kind: 'snapshotTaken', ms: tookMs, text });
+      this.#parts.recorder.event({ kind: 'snapshotTaken', ms: tookMs, text });
       alarms.clear('snapshot', 'a snapshot could be taken again');
       onTaken(snapshot);
-      if (before > 0) this.#around.trim(before);
+      if (before > 0) this.#parts.trim(before);
     } catch (error) {
       view.close();
       if (this.#stop.signal.aborted) return;
@@ -129,7 +129,7 @@ export class Snapshots {
    * down. Writing one after the other leaves a fast quorum.
    */
   #placeAmong({ members }: Configuration): number {
-    return members.filter(({ memberSlot }) => memberSlot < this.#around.hello.memberSlot).length;
+    return members.filter(({ memberSlot }) => memberSlot < this.#parts.hello.memberSlot).length;
   }
 
   /** Answers a peer's connection for a snapshot. */
@@ -139,7 +139,7 @@ export class Snapshots {
       return;
     }
     this.#served += 1;
-    const { store, logger } = this.#around;
+    const { store, logger } = this.#parts;
     const onEnd = (how: string) => logger.info({ peer: from, how }, 'a peer asked for a snapshot');
     const open = (maxSlot: Slot | null) => this.#openUndisputed(store, maxSlot);
     void serveSnapshot(socket, open, onEnd).finally(() => {
@@ -151,7 +151,7 @@ export class Snapshots {
   async #openUndisputed(store: SnapshotStore, maxSlot: Slot | null): Promise<SnapshotReader | null> {
     for (const slot of await store.slots()) {
       if (slot > (maxSlot ?? slot)) continue;
-      const file = this.#around.audit.isDisputed(slot) ? null : await store.openForReading(slot);
+      const file = this.#parts.audit.isDisputed(slot) ? null : await store.openForReading(slot);
       if (file !== null) return file;
     }
     return null;
@@ -175,7 +175,7 @@ export class Snapshots {
 
   /** Finishes a partly fetched snapshot if a peer still has it, because a newer one would have to be fetched from its beginning. */
   async #fetch({ first, minSlot, begunFrom, onTrouble }: WantedSnapshot): Promise<InstalledState | null> {
-    const begun = await this.#around.store.begunSlot().catch(() => 0);
+    const begun = await this.#parts.store.begunSlot().catch(() => 0);
     if (begun >= begunFrom) {
       const state = await this.#ask(first, { minSlot: begun, maxSlot: begun }, () => undefined);
       if (state !== null) return state;
@@ -191,7 +191,7 @@ export class Snapshots {
     range: SlotRange,
     onTrouble: WantedSnapshot['onTrouble'],
   ): Promise<InstalledState | null> {
-    const { hello, tls, store, logger, peers, audit, alarms } = this.#around;
+    const { hello, tls, store, logger, peers, audit, alarms } = this.#parts;
     const inOrder = peers()
       .filter(({ nodeId, memberSlot }) => nodeId !== hello.nodeId && !audit.isOdd(memberSlot))
       .sort((left, right) => Number(right.memberSlot === first) - Number(left.memberSlot === first));
@@ -206,7 +206,7 @@ export class Snapshots {
         logger.info({ slot, peer: peer.name }, 'got a snapshot');
         const state = await this.loadNewest();
         const text = `fetched the snapshot of slot ${slot} from ${peer.name}`;
-        this.#around.recorder.event({ kind: 'snapshotFetched', ms: Math.round(performance.now() - startedMs), text });
+        this.#parts.recorder.event({ kind: 'snapshotFetched', ms: Math.round(performance.now() - startedMs), text });
         alarms.clear('fetch', 'a snapshot came from a peer');
         return state;
       } catch (error) {
@@ -219,7 +219,7 @@ export class Snapshots {
 
   /** The state of the newest snapshot that can be read; null when there is none. */
   async loadNewest(): Promise<InstalledState | null> {
-    const { store, rule, logger } = this.#around;
+    const { store, rule, logger } = this.#parts;
     const onDamaged = (error: Error) =>
       logger.error({ err: error }, 'a snapshot is damaged; going on with an older one');
     return store.load(async (stream, whole) => {

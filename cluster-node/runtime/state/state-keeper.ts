@@ -12,7 +12,7 @@ import { configurationAfter, type Membership } from '../members/membership.ts';
 import type { InstalledState, Snapshots } from './snapshots.ts';
 import { type AuditFinding, findingText, type StateAudit, type StateDigest } from './state-audit.ts';
 
-export interface StateSurroundings {
+export interface StateParts {
   readonly self: MemberSlot;
   readonly membership: Membership;
   readonly snapshots: Pick<Snapshots, 'take'>;
@@ -30,14 +30,14 @@ export interface StateSurroundings {
 export class StateKeeper {
   #machine: KeyValueMachine;
   readonly #audit: StateAudit;
-  readonly #around: StateSurroundings;
+  readonly #parts: StateParts;
   /** States built from peers' snapshots, by slot. */
   readonly #prepared = new Map<Slot, InstalledState>();
 
-  constructor(machine: KeyValueMachine, around: StateSurroundings) {
+  constructor(machine: KeyValueMachine, parts: StateParts) {
     this.#machine = machine;
-    this.#around = around;
-    this.#audit = around.audit;
+    this.#parts = parts;
+    this.#audit = parts.audit;
   }
 
   get machine(): KeyValueMachine {
@@ -46,7 +46,7 @@ export class StateKeeper {
 
   /** Executes the next slot. */
   apply(slot: Slot, value: Uint8Array): Applied | null {
-    const { membership, onConfiguration, snapshots, alarms } = this.#around;
+    const { membership, onConfiguration, snapshots, alarms } = this.#parts;
     const applied = this.#machine.apply(slot, value);
     // The alarm is raised when no peer gives a snapshot. A peer whose log reaches back far enough also solves the problem.
     alarms.clear('fetch', 'a peer’s log reached back far enough');
@@ -71,7 +71,7 @@ export class StateKeeper {
     if (slot <= this.#machine.appliedUpTo) return;
     if (state === undefined) throw new Error(`no state was built for slot ${slot}`);
     this.#machine = state.machine;
-    this.#around.onConfiguration(state.configuration, slot + 1);
+    this.#parts.onConfiguration(state.configuration, slot + 1);
   }
 
   /** Notes a snapshot of this node's state: taken here, found at the start, or fetched from a peer. */
@@ -81,11 +81,11 @@ export class StateKeeper {
 
   onPeerDigest(from: MemberSlot, digest: StateDigest): void {
     if (digest.slot % AGREED_SLOT_INTERVAL !== 0) return;
-    this.#report(this.#audit.note(from, digest, this.#around.membership.voters));
+    this.#report(this.#audit.note(from, digest, this.#parts.membership.voters));
   }
 
   #noteOwn(digest: StateDigest): void {
-    const { self, membership, broadcast } = this.#around;
+    const { self, membership, broadcast } = this.#parts;
     const findings = this.#audit.note(self, digest, membership.voters);
     broadcast(digest);
     this.#report(findings);
@@ -96,7 +96,7 @@ export class StateKeeper {
   }
 
   #act(finding: AuditFinding): void {
-    const { alarms, membership, onDiverged } = this.#around;
+    const { alarms, membership, onDiverged } = this.#parts;
     const text = findingText(finding, (member) => membership.nameOf(member));
     switch (finding.kind) {
       case 'split':
