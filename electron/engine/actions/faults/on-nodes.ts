@@ -45,7 +45,7 @@ interface NodeFaultSpec<F> {
   /** The nodes vote, but perhaps too late for clients. */
   votesTooLate?(fault: F): boolean;
   /** How long writes stop if the leader is disabled. Default: one election. */
-  leaderGapMs?(picture: Picture): number;
+  readonly leaderGapMs?: (picture: Picture) => number;
   /** `isInEveryQuorum`: the other nodes cannot decide without these. */
   warnings(fault: F, at: { hitsLeader: boolean; isInEveryQuorum: boolean }): string[];
   readonly proof: Proof;
