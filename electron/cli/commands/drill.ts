@@ -194,7 +194,8 @@ async function printReport(client: EngineClient, result: Reported, options: Opti
 
 function writePage(path: string, html: string, { operationId, summary }: DrillReport): void {
   try {
-    writeFileSync(path, html);
+    // An earlier page is replaced; any other file is not.
+    writeFileSync(path, html, { flag: /\.html?$/i.test(path) ? 'w' : 'wx' });
   } catch (error) {
     throw new CommandFailure({
       kind: 'cannotWrite',

@@ -72,3 +72,8 @@ it.each([
   expect(simulate(steps, { rest }).summary).toBe(`Aborted: ${why}.`);
   expect(simulate(['wait: 2 s'], { rest }).verdict).toBe('pass');
 });
+
+it('lets the fault of the last step last', () => {
+  const rest = 'expect: {write gap: 5 s}';
+  expect(simulate(['stalled disk: all, for: 10 s'], { rest }).summary).toMatch(/^Failed: write gap/);
+});

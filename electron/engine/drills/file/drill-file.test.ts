@@ -35,7 +35,11 @@ describe('the file of a drill', () => {
 
   it('writes repetitions out', () => {
     const { steps } = parseDrill(drill('  - {repeat: 2, steps: [{kill: [leader, any], for: 2s}]}'), 'mine.yaml');
-    expect(steps.map(({ name }) => name)).toEqual(['1. kill leader, any for 2s', '2. kill leader, any for 2s']);
+    expect(steps.map(({ name }) => name)).toEqual([
+      '1. kill leader, any for 2s',
+      '2. kill leader, any for 2s',
+      '3. wait 2 s',
+    ]);
   });
 
   it('may have been saved by Windows, with a mark in front', () => {

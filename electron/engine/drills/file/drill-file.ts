@@ -1,5 +1,6 @@
 /** The file of a drill (docs/drills.md). It is YAML, because people write it by hand and put comments into it. */
 import { type AbortCondition, readAborts } from './aborts.ts';
+import { inWords } from './duration.ts';
 import { Entries } from './entries.ts';
 import { type Expected, readExpectations } from './expectations.ts';
 import type { DrillStep } from './moves.ts';
@@ -28,15 +29,24 @@ export function parseDrill(text: string, source: string): Drill {
   const name = file.text('name');
   if (!NAME.test(name))
     file.refuse('name', 'a drill needs a "name" of small letters, digits and "-", such as leader-alone.');
-  const steps = readSteps(file).map((step, at) => Object.assign({}, step, { name: `${at + 1}. ${step.name}` }));
+  const written = readSteps(file);
+  // The end of a drill heals everything, so a fault in the last step would hardly be felt.
+  const steps = written
+    .concat(written.at(-1)?.waitForEnd ?? [])
+    .map((step, at) => Object.assign({}, step, { name: `${at + 1}. ${step.name}` }));
   const budgetMs = file.has('budget') ? file.time('budget', 1000).toMs : DEFAULT_BUDGET_MS;
   const usesLock = steps.some(({ verb }) => verb === 'pause client');
   const expect = readExpectations(file, usesLock);
   return { name, about: file.text('about'), steps, expect, aborts: readAborts(file, budgetMs), budgetMs, usesLock };
 }
 
-function readSteps(within: Entries): DrillStep[] {
-  const steps: DrillStep[] = [];
+interface WrittenStep extends DrillStep {
+  /** A step that waits as long as this step's fault lasts. null: it injects none. */
+  readonly waitForEnd: DrillStep | null;
+}
+
+function readSteps(within: Entries): WrittenStep[] {
+  const steps: WrittenStep[] = [];
   for (const given of within.list('steps', 'a step has entries such as "wait: 2 s".')) {
     const repeats = given.has('repeat');
     const once = repeats ? readSteps(given.allowOnly(['repeat', 'steps'])) : [readStep(given)];
@@ -46,7 +56,7 @@ function readSteps(within: Entries): DrillStep[] {
   return steps;
 }
 
-function readStep(given: Entries): DrillStep {
+function readStep(given: Entries): WrittenStep {
   const [found, second] = Object.entries(stepKinds).filter(([verb]) => given.has(verb));
   if (found === undefined) return given.allowOnly([...Object.keys(stepKinds), 'repeat']).refuse('', 'a step is empty.');
   const [verb, kind] = found;
@@ -54,5 +64,16 @@ function readStep(given: Entries): DrillStep {
   given.allowOnly([verb, ...kind.settings]);
   const settings = kind.settings.filter((key) => given.has(key));
   const words = settings.map((key) => `${key === 'for' ? '' : ','} ${key} ${given.text(key)}`);
-  return { verb, name: `${verb} ${given.text(verb)}${words.join('')}`, plan: kind.read(given, verb) };
+  return {
+    verb,
+    name: `${verb} ${given.text(verb)}${words.join('')}`,
+    plan: kind.read(given, verb),
+    waitForEnd: waitForEnd(given),
+  };
+}
+
+function waitForEnd(given: Entries): DrillStep | null {
+  if (!given.has('for')) return null;
+  const ms = given.time('for', 0).toMs;
+  return { verb: 'wait', name: `wait ${inWords(ms)}`, plan: () => ({ kind: 'wait', ms }) };
 }
