@@ -1,4 +1,4 @@
-/** The table of causes. An explanation names them in this order: what takes a node away comes before what slows it. */
+/** The table of causes. An explanation names them in this order: injected faults, what takes a node away, what slows it. */
 import type { Cause } from './cause.ts';
 import { catchUp } from './rules/catch-up.ts';
 import { clientsLoad } from './rules/clients-load.ts';
@@ -22,6 +22,7 @@ import { stopped } from './rules/stopped.ts';
 import { unheard } from './rules/unheard.ts';
 
 export const causes: Readonly<Record<string, Cause>> = {
+  faultInjected,
   hostRestarted,
   outOfMemory,
   killed,
@@ -38,7 +39,6 @@ export const causes: Readonly<Record<string, Cause>> = {
   snapshot,
   catchUp,
   failover,
-  faultInjected,
   majorityGone,
   unheard,
   clockStepped,
