@@ -2,6 +2,8 @@ import { Option } from 'commander';
 import { UsageError } from './context.ts';
 
 const units: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3600, d: 86_400 };
+const TIME_OF_DAY = /^([01]?\d|2[0-3]):([0-5]\d)(?::([0-5]\d))?$/;
+const DAY_MS = 86_400_000;
 
 /**
  * Parses "now", "15m" (15 minutes ago; units s, m, h, d), "14:02" (the last time the clock showed that), or an ISO 8601
@@ -10,16 +12,23 @@ const units: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3600, d: 86_40
 function parseMoment(text: string, nowUnixMs: number): number {
   if (text === 'now') return nowUnixMs;
   const [, count, unit = ''] = /^-?(\d+)([smhd])$/.exec(text) ?? [];
-  if (count !== undefined) return nowUnixMs - Number(count) * (units[unit] ?? 0) * 1000;
-  const [, hour, minute, second = '0'] = /^([01]?\d|2[0-3]):([0-5]\d)(?::([0-5]\d))?$/.exec(text) ?? [];
+  if (count !== undefined) return Math.max(0, nowUnixMs - Number(count) * (units[unit] ?? 0) * 1000);
+  const [, hour, minute, second = '0'] = TIME_OF_DAY.exec(text) ?? [];
   if (hour !== undefined) {
     const day = new Date(nowUnixMs);
     day.setHours(Number(hour), Number(minute), Number(second), 0);
     return day.getTime() > nowUnixMs ? day.setDate(day.getDate() - 1) : day.getTime();
   }
   const at = Date.parse(text);
-  if (Number.isNaN(at)) throw new UsageError(`"${text}" is not a time. Use now, 15m, 2h, 3d, or 2026-01-31T12:00:00Z`);
+  if (Number.isNaN(at) || isGuessed(text))
+    throw new UsageError(`"${text}" is not a time. Use now, 15m, 2h, 3d, or 2026-01-31T12:00:00Z`);
   return at;
+}
+
+/** `Date.parse` takes a date without a year for one of 2001, and 30 February for a day in March. */
+function isGuessed(text: string): boolean {
+  const [day] = /^\d{4}-\d\d-\d\d/.exec(text) ?? [];
+  return day === undefined ? !/\d{4}/.test(text) : new Date(day).getUTCDate() !== Number(day.slice(-2));
 }
 
 export interface Span {
@@ -31,9 +40,11 @@ export const since = (text: string) =>
   new Option('--from <time>', 'start: how long ago (15m, 2h, 3d), a time (14:02), or a date and time').default(text);
 export const upTo = () => new Option('--to <time>', 'end, in the same form').default('now');
 
-export function stretchOf({ from, to }: Span): { fromUnixMs: number; toUnixMs: number } {
-  const now = Date.now();
+export function stretchOf({ from, to }: Span, now = Date.now()): { fromUnixMs: number; toUnixMs: number } {
   const stretch = { fromUnixMs: parseMoment(from, now), toUnixMs: parseMoment(to, now) };
+  // At 14:05, "from 14:00 to 14:30" ends now, not yesterday.
+  const endsLaterToday = TIME_OF_DAY.test(to) && stretch.toUnixMs + DAY_MS - now < DAY_MS / 2;
+  if (stretch.fromUnixMs > stretch.toUnixMs && endsLaterToday) stretch.toUnixMs = now;
   if (stretch.fromUnixMs > stretch.toUnixMs) throw new UsageError('--from must not be later than --to');
   return stretch;
 }

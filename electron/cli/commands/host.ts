@@ -164,6 +164,8 @@ function addImportCommand(host: Command, program: Command): void {
           return;
         }
         const missing = aliases.filter((alias) => !configured.some((one) => one.alias === alias));
+        // The list leaves out hosts whose entry is wrong. This throws what is wrong with one.
+        for (const alias of missing) await client.hosts.resolve({ alias });
         if (missing.length > 0) throw new UsageError(`~/.ssh/config has no host ${missing.join(', ')}`);
         const wanted = configured.filter(({ alias, inFleetAs }) =>
           aliases.length > 0 ? aliases.includes(alias) : inFleetAs === null,
