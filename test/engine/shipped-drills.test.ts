@@ -17,8 +17,8 @@ const ANSWERS_BEFORE_SYNC: Sabotage = {
 /** A node that believes that it leads reads without asking a quorum. That is wrong only once it was replaced. */
 const LEADER_TRUSTS_ITSELF: Sabotage = {
   file: 'cluster-node/runtime/clients/client-port.ts',
-  instead: 'this.#around.pending.read(timeoutMs)',
-  put: "this.#around.loop.status().role === 'leader' ? Promise.resolve() : this.#around.pending.read(timeoutMs)",
+  instead: 'this.#parts.pending.read(timeoutMs)',
+  put: "this.#parts.loop.status().role === 'leader' ? Promise.resolve() : this.#parts.pending.read(timeoutMs)",
 };
 
 describe('on five hosts', { timeout: 300_000 }, () => {
