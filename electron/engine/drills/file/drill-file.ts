@@ -31,8 +31,8 @@ export function parseDrill(text: string, source: string): Drill {
     file.refuse('name', 'a drill needs a "name" of small letters, digits and "-", such as leader-alone.');
   const written = readSteps(file);
   // The end of a drill heals everything, so a fault in the last step would hardly be felt.
-  const steps = written
-    .concat(written.at(-1)?.waitForEnd ?? [])
+  const steps = [written, written.at(-1)?.waitForEnd ?? []]
+    .flat()
     .map((step, at) => Object.assign({}, step, { name: `${at + 1}. ${step.name}` }));
   const budgetMs = file.has('budget') ? file.time('budget', 1000).toMs : DEFAULT_BUDGET_MS;
   const usesLock = steps.some(({ verb }) => verb === 'pause client');
