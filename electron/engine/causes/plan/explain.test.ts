@@ -134,6 +134,14 @@ test('a starved node measures slow syncs and round trips, and neither is blamed'
   expect(explain(facts).sentence).toContain('the hypervisor took 60 %');
 });
 
+test('a short silence that a starved node hears does not blame the other end', () => {
+  suffer([2], { lateMs: 900, cpuWaitMs: 900, longestPauseMs: 95 });
+  hear(3, (second) => (second < 2 ? nothing(second) : {}), [2]);
+  expect(named()).toEqual(['cpuStarved 2']);
+  hear(3, nothing, [2]);
+  expect(named().join()).toContain('linkCut');
+});
+
 test('a pause is found when it is over, and while it lasts', () => {
   hear(1, nothing);
   suffer([1], { spanMs: 10_000, lateMs: 9900, longestPauseMs: 9900, longestSyncMs: 9900 });

@@ -32,7 +32,7 @@ export const cpuStarved: Cause = {
 };
 
 function starvation(scene: Scene, node: SceneNode, episode: Episode<Sample>): Found {
-  const share = (figure: Figure<Sample>) => percent(total(episode.parts, figure) / lengthOf(episode));
+  const share = (figure: Figure<Sample>) => percent(Math.min(1, total(episode.parts, figure) / lengthOf(episode)));
   const stolen = median(episode.parts, ({ stolenRatio }) => stolenRatio);
   const busy = median(episode.parts, ({ cpuRatio }) => cpuRatio);
   const why = (stolen ?? 0) >= STOLEN_RATIO ? `, as the hypervisor took ${percent(stolen)} of the CPUs` : '';

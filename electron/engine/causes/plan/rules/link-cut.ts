@@ -1,8 +1,10 @@
 /** Both nodes ran, and one of them heard nothing of the other. */
 import { type Cause, inJournal } from '../cause.ts';
 import { interruptions, longestSilenceMs, placeOf, reportsIn } from '../links.ts';
-import { spanOf } from '../spans.ts';
+import { lengthOf, spanOf } from '../spans.ts';
 import { duration, listed } from '../words.ts';
+
+const UNREAD_MS = 4000;
 
 export const linkCut: Cause = {
   title: 'Link cut or one-way',
@@ -26,6 +28,8 @@ export const linkCut: Cause = {
               `${link.receiver.name} heard nothing of ${link.sender.name} for ${duration(longestSilenceMs(link))} while both ran.`,
             ),
           ),
+          // A starved node can leave one of its connections unread for a second or two.
+          symptomOf: lengthOf(span) <= UNREAD_MS ? ['cpuStarved'] : [],
         };
       }),
   against: (scene) => (reportsIn(scene).length === 0 ? null : 'No link stayed silent while both of its ends ran.'),
