@@ -216,6 +216,18 @@ describe.skipIf(process.platform !== 'linux')('a host with a new address', { tim
       return ended(under.client, operationId);
     };
     await addresses.cutPower('host-3');
+    await snapshotWhere(under.client, ({ clusters: [cluster] }) => {
+      const lost = cluster?.nodes.find((node) => node.hostId === down.hostId);
+      return lost?.condition === 'unknown' && cluster?.quorum.working === 2 && cluster.leader !== null;
+    });
+    const { operationId } = await under.client.clusters.restart({ clusterId, why: null });
+    expect(await ended(under.client, operationId)).toMatchObject({
+      failure: {
+        kind: 'wouldLoseQuorum',
+        nextStep: expect.stringContaining(`If host-3 is gone for good, take its node out first`),
+      },
+    });
+
     const to = await addresses.answersAt('host-2', '127.66.2.2');
     // Its old address is still there, and with it a quorum that has no node to spare.
     const { operationIds, waiting } = await under.client.hosts.change({ hostId, ...to });
@@ -240,13 +252,6 @@ describe.skipIf(process.platform !== 'linux')('a host with a new address', { tim
       failure: { kind: 'hostsLeft', message: expect.stringContaining('host-3 does not answer') },
     });
     expect(await membersByEachNode(['127.66.1.1', '127.66.2.2'])).toHaveLength(2);
-    const { operationId } = await under.client.clusters.restart({ clusterId, why: null });
-    expect(await ended(under.client, operationId)).toMatchObject({
-      failure: {
-        kind: 'wouldLoseQuorum',
-        nextStep: expect.stringContaining(`If host-3 is gone for good, take its node out first`),
-      },
-    });
 
     await addresses.answersAt('host-3', down.address, { port: down.port });
     expect(await apply()).toMatchObject({ state: 'succeeded' });

@@ -18,6 +18,7 @@ import {
   type EngineUnderTest,
   ended,
   makeStateDir,
+  snapshotWhere,
   startEngine,
   succeeded,
   withSmallRuntime,
@@ -156,7 +157,11 @@ describe.skipIf(process.platform !== 'linux')('replacing certificates', { timeou
   });
 
   it('stops at the first node that does not come up, while the others serve, and goes on once it does', async () => {
-    const { clusters } = await under.client.fleet.get();
+    // The engine has just been started again.
+    const { clusters } = await snapshotWhere(
+      under.client,
+      ({ clusters: [one] }) => one?.quorum.working === 3 && one.leader !== null,
+    );
     const follower = clusters[0]?.nodes.find((node) => node.condition === 'follower')?.nodeId ?? '';
     const homes = (await under.client.lab.status()).hosts.map(({ home }) => join(home, '.synod/nodes', follower));
     const superblock = join(homes.find((folder) => existsSync(folder)) ?? '', 'data/superblock');
