@@ -3,14 +3,27 @@ import { pictureOf } from '../picture/picture.ts';
 import { type Change, NOW, situationExample } from '../picture/situation-example.ts';
 import { isHeardSince } from './follow.ts';
 
+const OLD = { ageMs: 500 };
+const NEW = { ageMs: 50 };
+const pictureWith = (change: Record<number, Change>) => pictureOf(situationExample({ voters: 3, change }));
+const isHeard = (change: Record<number, Change>) => isHeardSince(pictureWith(change), NOW - 100);
+
 test('a node that did not work when it was last seen is looked at once more, one that works or is silent is not waited for', () => {
-  const isHeard = (change: Change) =>
-    isHeardSince(pictureOf(situationExample({ voters: 3, change: { 3: { ageMs: 500, ...change } } })), NOW - 100);
+  const withThird = (change: Change) => isHeard({ 1: NEW, 2: NEW, 3: { ...OLD, ...change } });
   const justStarted = { believedLeader: 0, quorumConnected: false };
-  expect(isHeard({})).toBe(true);
-  expect(isHeard({ sample: justStarted })).toBe(false);
-  expect(isHeard({ sample: justStarted, ageMs: 50 })).toBe(true);
-  expect(isHeard({ sample: false })).toBe(false);
-  expect(isHeard({ ageMs: 60_000 })).toBe(true);
-  expect(isHeard({ never: true })).toBe(false);
+  expect(withThird({})).toBe(true);
+  expect(withThird({ sample: justStarted })).toBe(false);
+  expect(withThird({ sample: justStarted, ...NEW })).toBe(true);
+  expect(withThird({ sample: false })).toBe(false);
+  expect(withThird({ ageMs: 60_000 })).toBe(true);
+  expect(withThird({ never: true })).toBe(false);
+});
+
+test('a leader whose last sample had not heard a follower yet is looked at once more', () => {
+  const peers = pictureWith({}).members[0]?.sample?.peers ?? [];
+  const sample = { peers: peers.map((peer) => (peer.memberSlot === 3 ? { ...peer, heardMsAgo: null } : peer)) };
+  const stale = { 1: { sample, ...OLD }, 2: NEW, 3: NEW };
+  expect(pictureWith(stale).working).toEqual([1, 2]);
+  expect(isHeard(stale)).toBe(false);
+  expect(isHeard({ ...stale, 1: { sample, ...NEW } })).toBe(true);
 });

@@ -34,13 +34,16 @@ export function isLevel(member: MemberPicture, at: { head: number; exceptPid: nu
 }
 
 /**
- * Every node was heard of, and those that did not work then once more since `sinceUnixMs`: a cluster that was set up a moment ago may
- * serve with all its nodes before the news of it is here.
+ * True if the picture is recent enough to say that a node does not work. A cluster that has just started may serve with
+ * all its nodes before the samples show it. Whether a node works also depends on the leader's sample, so all nodes that
+ * report must have done so after `sinceUnixMs`, unless all of them work.
  */
 export function isHeardSince({ members, working }: Picture, sinceUnixMs: number): boolean {
-  return members.every(
-    ({ observation, fresh, memberSlot }) =>
-      observation !== null && (!fresh || working.includes(memberSlot) || observation.observedAtUnixMs > sinceUnixMs),
+  if (members.some(({ observation }) => observation === null)) return false;
+  const reporting = members.filter(({ fresh }) => fresh);
+  return (
+    reporting.every(({ memberSlot }) => working.includes(memberSlot)) ||
+    reporting.every(({ observation }) => (observation?.observedAtUnixMs ?? 0) > sinceUnixMs)
   );
 }
 
