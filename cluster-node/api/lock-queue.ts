@@ -50,12 +50,10 @@ export class LockQueue {
     const known = found?.$case === 'responseRange' ? found.value.kvs[0]?.createRevision : undefined;
     const createRevision = succeeded ? (header?.revision ?? 0n) : (known ?? 0n);
     try {
-      for (;;) {
-        signal.throwIfAborted();
-        const before = this.#before(name, createRevision);
-        if (before === null) break;
-        await this.#deletion(before.key, signal);
-      }
+      const hasWaited = await this.#waitForTurn(name, createRevision, signal);
+      // A node that catches up sees the turn come, though the lease may have ended since and another client has the lock.
+      if (hasWaited) await this.catchUp();
+      signal.throwIfAborted();
     } catch (error) {
       await this.leave({ key, createRevision }).catch(() => undefined);
       throw error;
@@ -74,6 +72,11 @@ export class LockQueue {
       failure: [],
     });
     return succeeded;
+  }
+
+  /** Resolves once this node has applied all that was acknowledged before. Throws GrpcError. */
+  catchUp(): Promise<void> {
+    return this.#port.readBarrier(PROPOSAL_MS).catch(explain);
   }
 
   /** Who has it, as this node knows it; null: nobody. */
@@ -110,6 +113,16 @@ export class LockQueue {
     const result = await this.#propose({ kind: 'leaseGrant', request }).catch(explain);
     if (result.kind === 'error') fail(result.error);
     return ID;
+  }
+
+  /** False: nobody was ahead. */
+  async #waitForTurn(name: Uint8Array, createRevision: bigint, signal: AbortSignal): Promise<boolean> {
+    for (let hasWaited = false; ; hasWaited = true) {
+      signal.throwIfAborted();
+      const before = this.#before(name, createRevision);
+      if (before === null) return hasWaited;
+      await this.#deletion(before.key, signal);
+    }
   }
 
   /** The last of those that came earlier. */

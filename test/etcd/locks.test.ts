@@ -55,6 +55,18 @@ it('gives a lock to one after the other, and passes over who has gone', async ()
   expect(got).toEqual(['first', 'third']);
 });
 
+it('gives no lock to a waiter whose lease has ended on the nodes that are ahead', async () => {
+  const { port, node } = await serve();
+  const name = base64('jobs');
+  const { key } = await ask<{ key: string }>(port, 'lock/lock', { name });
+  await ask(port, 'lease/grant', { ID: 7, TTL: 60 });
+  const waiter = ask(port, 'lock/lock', { name, lease: 7 });
+  await until('the waiter', () => Promise.resolve(node.machine.keyCount === 2), 5000);
+  node.readBarrier = async () => void (await node.propose({ kind: 'leaseRevoke', request: { ID: 7n } }));
+  await ask(port, 'lock/unlock', { key });
+  expect(await waiter).toMatchObject({ message: 'mutex: session is expired' });
+});
+
 it('elects whoever campaigned first, and tells who observes', async () => {
   const { port } = await serve();
   const name = base64('leader');
