@@ -78,7 +78,7 @@ function electionMethods(headers: Headers, queueOf: QueueOf): [string, Conversat
     [
       '/v3electionpb.Election/Leader',
       patient({ request: election.LeaderRequest, response: election.LeaderResponse }, async ({ name }, caller) => {
-        await queueOf(caller).txn({ compare: [], success: [], failure: [] });
+        await queueOf(caller).catchUp();
         const kv = queueOf(caller).first(name) ?? fail({ code: grpcCode.unknown, message: 'election: no leader' });
         return { header: headers.now(), kv };
       }),

@@ -68,9 +68,10 @@ it('gives no lock to a waiter whose lease has ended on the nodes that are ahead'
 });
 
 it('elects whoever campaigned first, and tells who observes', async () => {
-  const { port } = await serve();
+  const { port, node } = await serve();
   const name = base64('leader');
   expect(await ask(port, 'election/leader', { name })).toMatchObject({ message: 'election: no leader' });
+  expect({ reads: node.barriers, writes: node.machine.appliedUpTo }).toEqual({ reads: 1, writes: 0 });
   const { leader } = await ask<{ leader: object }>(port, 'election/campaign', { name, value: base64('a') });
   const stop = new AbortController();
   const observing = await fetch(`http://127.0.0.1:${port}/v3/election/observe`, {
