@@ -3,9 +3,12 @@
  * puts a key below the lock's name under a lease, and whose key was created first has the lock. Who waits watches the key before its own.
  */
 import { randomBytes } from 'node:crypto';
+import { encodeMessage } from '../basics/encode-message.ts';
 import type { KeyValue } from '../contract/etcd/kv.ts';
 import * as pb from '../contract/etcd/rpc.ts';
+import { MAX_REQUEST_BYTES } from '../machine/check.ts';
 import type { Operation } from '../machine/command.ts';
+import { etcdErrors } from '../machine/errors.ts';
 import type { KeyRange } from '../machine/store.ts';
 import type { Watcher } from '../machine/watches.ts';
 import type { Caller } from './caller.ts';
@@ -96,6 +99,7 @@ export class LockQueue {
   }
 
   async txn(request: pb.TxnRequest): Promise<pb.TxnResponse> {
+    if (encodeMessage(pb.TxnRequest, request).length > MAX_REQUEST_BYTES) fail(etcdErrors.requestTooLarge);
     const result = await this.#propose({ kind: 'txn', request }).catch(explain);
     if (result.kind === 'error') fail(result.error);
     if (result.kind !== 'txn') throw new Error(`a transaction was answered with the result of a ${result.kind}`);

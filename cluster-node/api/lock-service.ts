@@ -9,7 +9,7 @@ import type { Caller } from './caller.ts';
 import { fail, Headers } from './calls.ts';
 import type { Conversation, ConversationMethod, Speaker } from './grpc-conversation.ts';
 import { createdAt, LockQueue } from './lock-queue.ts';
-import { patient } from './patient-call.ts';
+import { oneRequest, patient } from './patient-call.ts';
 import type { NodePort } from './port.ts';
 
 const NOTHING = new Uint8Array(0);
@@ -92,48 +92,31 @@ function electionMethods(headers: Headers, queueOf: QueueOf): [string, Conversat
         return { header: headers.now() };
       }),
     ],
-    ['/v3electionpb.Election/Observe', (speaker) => new Observation(speaker, headers, queueOf)],
+    ['/v3electionpb.Election/Observe', (speaker) => observation(speaker, headers, queueOf)],
   ];
 }
 
 /** Tells who leads, now and whenever that or what it proclaims changes. */
-class Observation implements Conversation {
-  readonly #speaker: Speaker;
-  readonly #headers: Headers;
-  readonly #queueOf: QueueOf;
-  #stop: (() => void) | null = null;
-  #told: KeyValue | null = null;
-
-  constructor(speaker: Speaker, headers: Headers, queueOf: QueueOf) {
-    this.#speaker = speaker;
-    this.#headers = headers;
-    this.#queueOf = queueOf;
-  }
-
-  onMessage(bytes: Uint8Array): void {
+function observation(speaker: Speaker, headers: Headers, queueOf: QueueOf): Conversation {
+  let stop = (): void => {};
+  let toldRevision = 0n;
+  const tell = (kv: KeyValue | null) => {
+    if (kv === null || !speaker.isOpen || kv.modRevision === toldRevision) return;
+    toldRevision = kv.modRevision;
+    speaker.say(encodeMessage(election.LeaderResponse, { header: headers.now(), kv }));
+  };
+  const begin = (bytes: Uint8Array) => {
     const { name } = election.LeaderRequest.decode(bytes);
-    this.#stop?.();
-    const queue = this.#queueOf(this.#speaker.caller);
+    const queue = queueOf(speaker.caller);
     const look = () => {
       try {
-        this.#tell(queue.first(name));
+        tell(queue.first(name));
       } catch (error) {
-        this.#speaker.fail(error);
+        speaker.fail(error);
       }
     };
-    this.#stop = queue.watch(name, look);
+    stop = queue.watch(name, look);
     look();
-  }
-
-  onEnd(): void {}
-
-  onClose(): void {
-    this.#stop?.();
-  }
-
-  #tell(kv: KeyValue | null): void {
-    if (kv === null || !this.#speaker.isOpen || kv.modRevision === this.#told?.modRevision) return;
-    this.#told = kv;
-    this.#speaker.say(encodeMessage(election.LeaderResponse, { header: this.#headers.now(), kv }));
-  }
+  };
+  return { ...oneRequest(speaker, begin), onClose: () => stop() };
 }

@@ -1,8 +1,13 @@
 /** A call with one answer that may take as long as the client waits for it. */
 import type { BinaryWriter } from '@bufbuild/protobuf/wire';
 import { encodeMessage } from '../basics/encode-message.ts';
+import { grpcCode } from '../machine/errors.ts';
 import type { Caller } from './caller.ts';
-import type { Conversation, ConversationMethod } from './grpc-conversation.ts';
+import { type Conversation, type ConversationMethod, noRoom, type Speaker } from './grpc-conversation.ts';
+import { GrpcError } from './grpc-frame.ts';
+
+/** A waiting call keeps its request, and the keys and ranges that are made from it. */
+const COPIES = 4;
 
 /** `signal` aborts when the client is gone. */
 export function patient<Request, Response>(
@@ -15,7 +20,7 @@ export function patient<Request, Response>(
   return (speaker): Conversation => {
     const gone = new AbortController();
     return {
-      onMessage: (bytes) => {
+      ...oneRequest(speaker, (bytes) => {
         answer(codecs.request.decode(bytes), speaker.caller, gone.signal).then(
           (response) => {
             speaker.say(encodeMessage(codecs.response, response));
@@ -23,9 +28,28 @@ export function patient<Request, Response>(
           },
           (error: unknown) => speaker.fail(error),
         );
-      },
-      onEnd: () => undefined,
+      }),
       onClose: () => gone.abort(),
     };
+  };
+}
+
+/** For a conversation in which the client says one thing. The request is paid for until the call is over. */
+export function oneRequest(
+  speaker: Speaker,
+  hear: (request: Uint8Array) => void,
+): Pick<Conversation, 'onMessage' | 'onEnd'> {
+  let hasRequest = false;
+  return {
+    onMessage: (bytes) => {
+      if (hasRequest) throw new GrpcError(grpcCode.internal, 'this call carries one message');
+      hasRequest = true;
+      if (!speaker.room.take(COPIES * bytes.length)) throw noRoom();
+      // The bytes may be part of a larger block.
+      hear(new Uint8Array(bytes));
+    },
+    onEnd: () => {
+      if (!hasRequest) throw new GrpcError(grpcCode.internal, 'the request ended before its message');
+    },
   };
 }

@@ -3,8 +3,9 @@ import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { setTimeout as pause } from 'node:timers/promises';
 import { afterEach, expect, it } from 'vitest';
-import { createClientServer } from '../../cluster-node/api/client-server.ts';
+import { createClientServer, defaultClientBounds } from '../../cluster-node/api/client-server.ts';
 import { until } from '../fixtures/until.ts';
+import { AnyClient } from './any-call.ts';
 import { SingleMachinePort } from './single-machine-port.ts';
 
 const closing: (() => unknown)[] = [];
@@ -14,9 +15,9 @@ afterEach(async () => {
 
 const base64 = (text: string) => Buffer.from(text).toString('base64');
 
-async function serve(): Promise<{ port: number; node: SingleMachinePort }> {
+async function serve(bounds = defaultClientBounds): Promise<{ port: number; node: SingleMachinePort }> {
   const node = new SingleMachinePort();
-  const server = createClientServer(node, null);
+  const server = createClientServer(node, null, bounds);
   closing.push(() => server.close(10));
   return { port: await server.listen({ host: '127.0.0.1', port: 0 }), node };
 }
@@ -100,6 +101,23 @@ it('elects whoever campaigned first, and tells who observes', async () => {
   });
   stop.abort();
   await reading;
+});
+
+it('keeps a transaction out of the log that is larger than a client may send', async () => {
+  const { port, node } = await serve();
+  const tooLarge = { message: 'etcdserver: request is too large' };
+  // The transaction names the key three times.
+  expect(await ask(port, 'lock/lock', { name: base64('x'.repeat(600_000)) })).toMatchObject(tooLarge);
+  const campaign = { name: base64('leader'), value: base64('x'.repeat(2_000_000)) };
+  expect(await ask(port, 'election/campaign', campaign)).toMatchObject(tooLarge);
+  expect(node.machine.keyCount).toBe(0);
+});
+
+it.for(['lock/lock', 'election/observe'])('counts the request of %s against the room of its client', async (path) => {
+  const { port } = await serve({ ...defaultClientBounds, keptBytesOfOne: 1 << 20 });
+  const client = new AnyClient({ endpoint: `http://127.0.0.1:${port}`, tls: null });
+  closing.push(() => client.close());
+  expect(await client.call(path, { name: base64('x'.repeat(300_000)) })).toMatchObject({ code: 14 });
 });
 
 const hasEtcdctl = spawnSync('etcdctl', ['version']).status === 0;
