@@ -20,13 +20,13 @@ import { Http2Connection } from './http2/connection.ts';
 import type { RequestHeaders } from './http2/header-decoder.ts';
 import { readPreface } from './http2/preface.ts';
 import { kvMethods } from './kv-service.ts';
+import { keepAliveMethods, leaseMethods } from './lease-service.ts';
+import { lockMethods } from './lock-service.ts';
 import { maintenanceMethods } from './maintenance-service.ts';
 import { memberMethods } from './member-service.ts';
 import { needsLeader, OpenConversations } from './open-conversations.ts';
 import { PlainEndpoint } from './plain/endpoint.ts';
 import type { NodePort } from './port.ts';
-import { keepAliveMethods, leaseMethods } from './lease-service.ts';
-import { lockMethods } from './lock-service.ts';
 import { snapshotMethods } from './snapshot-service.ts';
 import { Tokens } from './tokens.ts';
 import { TalkTime, Turns } from './turns.ts';
@@ -126,6 +126,7 @@ export function createClientServer(
     hasLeader,
     gatewayFor: (socket) => ({ service, ...partsOf(socket) }),
     onRequest: (socket) => newcomers.admit(socket),
+    stalledMs: bounds.stalledMs,
   });
   const onHttp2 = (socket: Socket): void => {
     const own = partsOf(socket);

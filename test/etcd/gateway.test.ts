@@ -1,8 +1,11 @@
 /** The etcd API as JSON over plain HTTP, asked for as curl and Patroni do: over HTTP/1.1 and HTTP/2, with the names of the protocol files. */
 import http from 'node:http';
 import http2 from 'node:http2';
+import net from 'node:net';
 import { afterEach, expect, test } from 'vitest';
 import { createClientServer, defaultClientBounds } from '../../cluster-node/api/client-server.ts';
+import { PutRequest } from '../../cluster-node/contract/etcd/rpc.ts';
+import { until } from '../fixtures/until.ts';
 import { SingleMachinePort } from './single-machine-port.ts';
 
 const closing: (() => unknown)[] = [];
@@ -10,8 +13,8 @@ afterEach(async () => {
   for (const close of closing.splice(0).reverse()) await close();
 });
 
-async function serve(port = new SingleMachinePort()): Promise<number> {
-  const server = createClientServer(port, null, defaultClientBounds);
+async function serve(port = new SingleMachinePort(), bounds = defaultClientBounds): Promise<number> {
+  const server = createClientServer(port, null, bounds);
   closing.push(() => server.close(10));
   return server.listen({ host: '127.0.0.1', port: 0 });
 }
@@ -118,6 +121,53 @@ test('answers over HTTP/2 as well, which curl chooses by itself', async () => {
   let text = '';
   for await (const chunk of stream) text += String(chunk);
   expect(JSON.parse(text)).toMatchObject({ header: { revision: '2' } });
+});
+
+const impatient = { ...defaultClientBounds, stalledMs: 100 };
+
+/** Each sends a request and reads nothing of the answer. */
+const deafClients = {
+  'HTTP/1.1': (port: number, path: string, body: string) => {
+    const socket = net.connect(port, '127.0.0.1').on('error', () => {});
+    closing.push(() => socket.destroy());
+    socket.write(`POST ${path} HTTP/1.1\r\nhost: x\r\ncontent-length: ${body.length}\r\n\r\n${body}`);
+  },
+  'HTTP/2': (port: number, path: string, body: string) => {
+    const session = http2.connect(`http://127.0.0.1:${port}`).on('error', () => {});
+    closing.push(() => session.destroy());
+    session
+      .request({ ':method': 'POST', ':path': path })
+      .on('error', () => {})
+      .end(body);
+  },
+};
+
+test.for(['HTTP/1.1', 'HTTP/2'] as const)(
+  'ends a snapshot that is not read over %s, and lets a watcher wait',
+  { timeout: 60_000 },
+  async (protocol) => {
+    const node = new SingleMachinePort();
+    const port = await serve(node, impatient);
+    deafClients[protocol](port, '/v3/watch', JSON.stringify({ create_request: { key: base64('a') } }));
+    await until('the watcher', () => Promise.resolve(node.watches.size === 1), 20_000);
+    // More than the sockets' buffers hold.
+    const request = PutRequest.fromPartial({ key: Buffer.from('a'), value: Buffer.alloc(1 << 20) });
+    for (let count = 0; count < 16; count++) await node.propose({ kind: 'put', request });
+    const content = node.machine.openContent();
+    const { promise: isEnded, resolve: close } = Promise.withResolvers<void>();
+    node.machine.openContent = () => ({ ...content, view: { ...content.view, close } });
+    deafClients[protocol](port, '/v3/maintenance/snapshot', '{}');
+    await isEnded;
+    expect(node.watches.size).toBe(1);
+  },
+);
+
+test('ends a request of HTTP/1.1 whose body does not come', async () => {
+  const port = await serve(new SingleMachinePort(), { ...impatient, newcomerMs: 600_000 });
+  const socket = net.connect(port, '127.0.0.1').on('error', () => {});
+  closing.push(() => socket.destroy());
+  socket.resume().write('POST /v3/kv/put HTTP/1.1\r\nhost: x\r\ncontent-length: 100\r\n\r\n{');
+  await new Promise((resolve) => socket.on('close', resolve));
 });
 
 test('answers paths that are names of JavaScript as any other that is unknown', async () => {

@@ -18,6 +18,8 @@ export interface PlainEndpointOptions extends StatusPagesOptions {
   readonly gatewayFor: (socket: Socket) => GatewayParts;
   /** A connection of HTTP/1.1 has brought a whole request. */
   readonly onRequest: (socket: Socket) => void;
+  /** After so long, and at most as long again, a request of HTTP/1.1 is ended whose client neither sends nor takes anything. */
+  readonly stalledMs: number;
 }
 
 export class PlainEndpoint {
@@ -32,6 +34,7 @@ export class PlainEndpoint {
       {
         maxBytes: maxBodyBytes(gateway),
         room: new ByteAccount(gateway.budget),
+        stalledMs: this.#options.stalledMs,
         handle: (asked, answer) => {
           this.#options.onRequest(request.socket);
           handle(asked, answer);

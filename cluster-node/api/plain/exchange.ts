@@ -20,6 +20,8 @@ export interface PlainAnswer {
   /** Pays for what is kept until the answer is over. */
   readonly room: ByteAccount;
   readonly isOpen: boolean;
+  /** Set it for an answer that may wait for its client without a time limit, as that of a watch. */
+  isLasting: boolean;
   /** Begins an answer of unknown length. */
   begin(status: number, type: string): void;
   write(text: Buffer): void;
@@ -74,10 +76,16 @@ const NOTHING = (): void => {};
 
 export function answerHttp1(
   { request, response }: { request: IncomingMessage; response: ServerResponse },
-  serving: Serving,
+  serving: Serving & { readonly stalledMs: number },
 ): void {
   const body = new Body(serving);
   const answer = new Http1Answer(response, serving.room);
+  // The rule of HTTP/2's streams. The timer runs out only if the client has neither sent nor taken anything.
+  response.setTimeout(serving.stalledMs, () => {
+    const mayWait = answer.isLasting && !serving.room.isScarce;
+    if (!request.complete || (response.writableLength > 0 && !mayWait)) response.destroy();
+    else response.setTimeout(serving.stalledMs);
+  });
   request.on('data', (chunk: Buffer) => {
     const refusal = answer.isOpen ? body.add(chunk) : null;
     if (refusal !== null) response.writeHead(refusal, { connection: 'close' }).end();
@@ -90,6 +98,7 @@ export function answerHttp1(
 }
 
 class Http1Answer implements PlainAnswer {
+  isLasting = false;
   onDrained = NOTHING;
   onClose = NOTHING;
   readonly room: ByteAccount;
@@ -159,7 +168,6 @@ export function answerHttp2(
 }
 
 class Http2Answer implements PlainAnswer {
-  /** The answer has no known length, as that of a watch. */
   isLasting = false;
   onDrained = NOTHING;
   onClose = NOTHING;
@@ -176,7 +184,6 @@ class Http2Answer implements PlainAnswer {
   }
 
   begin(status: number, type: string): void {
-    this.isLasting = true;
     this.#stream.respond(headerBlock({ ':status': String(status), 'content-type': type }));
   }
 

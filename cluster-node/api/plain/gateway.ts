@@ -140,7 +140,9 @@ function converse({ call, method, messages, headers, answer, room, parts }: Answ
     lastingRoom.close();
   };
   openConversations.add(speaker, headers);
-  if (!call.hasOneAnswer && !parts.service.streams.has(call.rpc)) begin();
+  // An unread snapshot must not last: it keeps old versions in memory, and other backups out.
+  answer.isLasting = !call.hasOneAnswer && !parts.service.streams.has(call.rpc);
+  if (answer.isLasting) begin();
   try {
     for (const message of messages) if (speaker.isOpen) conversation.onMessage(message);
     conversation.onEnd();
