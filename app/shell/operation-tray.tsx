@@ -17,6 +17,7 @@ import { useStore } from '../state/store.ts';
 import { Button } from '../ui/button.tsx';
 import { cn } from '../ui/class-names.ts';
 import { formatClock, formatSpan } from '../words/format.ts';
+import { withoutCommands } from '../words/next-step.ts';
 import { endedBefore, resultsIn, storeDismissed, storedDismissed } from './results.ts';
 
 export function OperationTray() {
@@ -97,5 +98,5 @@ function Running({ operation }: { operation: Operation }) {
 
 function sayHow({ state, steps, outcome, failure }: Operation): string {
   const what = outcome ?? failure?.message ?? steps.find((step) => step.state === 'running')?.step;
-  return what === undefined ? state : `${state}: ${what}`;
+  return what === undefined ? state : `${state}: ${withoutCommands(what)}`;
 }

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { nextStepOf } from './next-step.ts';
+import { nextStepOf, withoutCommands } from './next-step.ts';
 
 it('replaces advice for the command line', () => {
-  expect(nextStepOf({ kind: 'pendingChanges', nextStep: 'See them with `synod cluster plan orders`.' })).toMatch(
+  expect(nextStepOf({ kind: 'pendingChanges', nextStep: 'See them (synod cluster plan orders).' })).toMatch(
     /tab "Changes"/,
   );
 });
@@ -16,6 +16,11 @@ it('leaves out commands that end a sentence', () => {
   const nextStep =
     'Take it away first: synod cluster remove-node orders node-1. Then add one.\nOr forget it: synod host remove db1 --gone';
   expect(nextStepOf({ kind: 'unreachable', nextStep })).toBe('Take it away first. Then add one.\nOr forget it.');
+});
+
+it('keeps what a host says about the user synod', () => {
+  const said = 'sudo: synod is not in the sudoers file.';
+  expect(withoutCommands(said)).toBe(said);
 });
 
 it("keeps the engine's advice for other failures", () => {

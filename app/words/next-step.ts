@@ -1,6 +1,6 @@
 import type { Failure } from '../../electron/contract/model.ts';
 
-/** Kinds of failures for which the engine's own advice names commands or options of the command line. */
+/** Kinds of failures whose advice names a place in this window, instead of the engine's command. */
 const inThisWindow: Readonly<Record<string, string>> = {
   backupFailed:
     'Check that a majority of the nodes works and that this computer reaches their client ports. Then try again. If the other nodes are gone for good, save what one of them knows: synod cluster backup with --as-known-by.',
@@ -25,9 +25,11 @@ const inThisWindow: Readonly<Record<string, string>> = {
   wasRemoved: 'Remove the node, which deletes its files. Then add a new one.',
 };
 
+/** Synod's user and folders on a host are also called "synod", so the command's first word must follow. */
+const COMMAND = 'synod (?:cluster|drill|fault|history|host|lab|node) ';
 /** The two ways in which the engine adds a command to a sentence that is whole without it. */
-const COMMAND_BESIDE = / \(synod [^()]*\)/g;
-const COMMAND_AT_END = /: synod [a-z].*?(\.(?= )|\.?$)/gm;
+const COMMAND_BESIDE = new RegExp(String.raw` \(${COMMAND}[^()]*\)`, 'g');
+const COMMAND_AT_END = new RegExp(String.raw`: ${COMMAND}.*?(\.(?= )|\.?$)`, 'gm');
 
 /** A text of the engine for this window, which has buttons instead of commands. */
 export function withoutCommands(text: string): string {

@@ -168,7 +168,9 @@ describe.skipIf(process.platform !== 'linux')('the members of a cluster', { time
         await killAtStep(killed(change), step);
       at = await consoles.again(at, resources);
       const { unfinished } = await cluster();
-      expect(unfinished.join(' ')).toMatch(/was removed, and its host not cleaned: remove-node goes on/);
+      expect(unfinished.join(' ')).toMatch(
+        /was removed, but its host was not cleaned.*synod cluster remove-node orders /,
+      );
       await done(change);
     });
     expect(await standings()).toMatchObject({ voters: 3 });
@@ -230,7 +232,7 @@ describe.skipIf(process.platform !== 'linux')('the members of a cluster', { time
       const killed = { stateDir: at.stateDir, resources, work: ['members', 'orders', JSON.stringify(change)] };
       for (const step of ['Remove data', 'Catch up']) await killAtStep(killed, step);
       at = await consoles.again(at, resources);
-      const goesOn = /is to replace .* there: replace-node goes on/;
+      const goesOn = /is to replace .* there\. Replace it again .*synod cluster replace-node orders /;
       await snapshotWhere(
         at.client,
         ({ clusters: [one] }) => one?.unfinished.some((text) => goesOn.test(text)) ?? false,

@@ -18,6 +18,7 @@ import { Unknown } from '../../ui/figures.tsx';
 import { Swatch } from '../../ui/swatch.tsx';
 import { formatCount } from '../../words/format.ts';
 import { marginInWords } from '../../words/margin.ts';
+import { withoutCommands } from '../../words/next-step.ts';
 
 const notHeard = { leader: null, writesPerSecond: null };
 
@@ -73,7 +74,7 @@ export const ClusterCard = memo(function ClusterCard({ cluster }: { cluster: Clu
       )}
       {cluster.unfinished.map((sentence) => (
         <p key={sentence} className="mt-1 text-warn">
-          {sentence}
+          {withoutCommands(sentence)}
         </p>
       ))}
       <dl className="mt-3 grid grid-cols-3 gap-3">

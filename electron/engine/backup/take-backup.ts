@@ -56,7 +56,7 @@ export async function takeBackup(
     kind: 'backupFailed',
     message: `No node of ${request.cluster.name} gave a whole snapshot: ${failures.join('; ')}. No file was written.`,
     nextStep: [
-      'Check with `synod cluster status` that a majority works and that this computer reaches the client ports, then run this again.',
+      `Check that a majority works (synod cluster status ${request.cluster.name}) and that this computer reaches the client ports, then run this again.`,
       request.lastResort?.() ?? '',
     ]
       .join('\n')

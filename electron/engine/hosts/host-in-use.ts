@@ -43,6 +43,6 @@ export function hostInUse(store: FleetStore, { name }: StoredHost, member: Store
     message: `${name} carries ${member.name}, ${isOnly ? 'the only node' : 'a node'} of ${clusterName}.`,
     nextStep: isOnly
       ? `To keep its data, let another host take the node over: synod cluster replace-node ${clusterName} ${member.name} HOST. Else destroy the cluster: synod cluster destroy ${clusterName}. ${forget}`
-      : `Take the node out of the cluster, which goes on: synod cluster remove-node ${clusterName} ${member.name}, or replace-node with another host. ${forget}`,
+      : `Take the node out of the cluster, which goes on: synod cluster remove-node ${clusterName} ${member.name}. Or replace the node on another host (synod cluster replace-node ${clusterName} ${member.name} HOST). ${forget}`,
   });
 }

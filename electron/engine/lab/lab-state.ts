@@ -120,7 +120,7 @@ function parseState(path: string, text: string): LabState {
       {
         kind: 'labUnreadable',
         message: `${path}, which says what belongs to the lab, cannot be read: it is damaged. Nothing was changed.`,
-        nextStep: 'Take the lab down (`synod lab down`), which does not need that file, and bring it up again.',
+        nextStep: 'Take the lab down (synod lab down), which does not need that file, and bring it up again.',
       },
       { cause: error },
     );

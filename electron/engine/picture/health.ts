@@ -157,7 +157,7 @@ function reasonOf(member: MemberPicture, picture: Picture): Reason {
 
 function notHeardFor(failure: Failure | null, { observation }: MemberPicture): Reason {
   if (failure?.kind === 'notStarted')
-    return be('not heard of, because programs are missing on the host: cluster apply puts them there');
+    return be('not heard of, because programs are missing on the host: applying the plan puts them there');
   if (failure !== null && isObstacle(failure)) return be(`not heard of: ${withoutLog(failure.message)}`);
   return observation === null
     ? { one: 'has not been heard of yet', many: 'have not been heard of yet' }

@@ -18,16 +18,17 @@ export function hasUnrecordedMembers(picture: Picture): boolean {
   return slots !== null && slots.join() !== recorded.map(({ memberSlot }) => memberSlot).join();
 }
 
-/** One sentence for each, with the `synod cluster` command that goes on. */
+/** Describes each unmanaged member, with what to do about it. */
 export function sayUnmanaged(picture: Picture): string[] {
+  const cluster = picture.situation.cluster.name;
   return (unmanagedSlots(picture) ?? []).map((slot) => {
     const member = picture.situation.cluster.unmanaged?.find(({ memberSlot }) => memberSlot === slot);
     if (member === undefined)
-      return `Member ${slot} was added elsewhere: apply records an etcd client's change, adopt takes over another console's.`;
+      return `Member ${slot} was added elsewhere. If an etcd client added it, apply the plan (synod cluster apply ${cluster}). If another console did, take over the record (synod cluster adopt --host HOST).`;
     const { name, nodeId, address, peerPort, clientPort } = member;
     const way = picture.voters.includes(slot)
       ? ''
-      : ' If it has never run, add-node on that host with these ports installs it.';
+      : ` If it has never run, add a node on that host with these ports to install it (synod cluster add-node ${cluster} HOST).`;
     return `${name} (${nodeId}) at ${address}, ports ${peerPort} and ${clientPort}, was added by an etcd client and is not watched here.${way}`;
   });
 }

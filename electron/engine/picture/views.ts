@@ -121,32 +121,44 @@ export function clusterView(situation: Situation): ClusterView {
   };
 }
 
-/** The `synod cluster` commands that continue unfinished changes. */
+/** One sentence for each unfinished change, with the way to finish it. */
 function unfinishedOf({ members, situation }: Picture): string[] {
   const { cluster, leaving, hosts } = situation;
-  const on = ({ name, hostId }: MemberDesired) => `${name} on ${hosts.get(hostId)?.name ?? hostId}`;
+  const hostOf = ({ hostId }: MemberDesired) => hosts.get(hostId)?.name ?? hostId;
+  const on = (member: MemberDesired) => `${member.name} on ${hostOf(member)}`;
+  const { name } = cluster;
   const isSettled = cluster.lifecycle === 'provisioned';
   const comesFor = ({ nodeId, hostId }: MemberDesired) =>
     [...members, ...leaving].find((one) => one.hostId === hostId && one.nodeId !== nodeId);
   const unsettled = isSettled ? members.filter(({ standing }) => standing !== 'voter') : [];
   const [inPlace, notVoting] = [unsettled.filter(comesFor), unsettled.filter((member) => !comesFor(member))];
   return [
-    ...(cluster.lifecycle === 'incomplete' ? ['What was begun last did not come to its end: apply goes on.'] : []),
-    ...(cluster.lifecycle === 'destroying' ? ['It is being taken off its hosts: destroy goes on.'] : []),
-    ...inPlace.map((member) => `${on(member)} is to replace ${comesFor(member)?.name} there: replace-node goes on.`),
+    ...(cluster.lifecycle === 'incomplete'
+      ? [`The last change did not finish. Apply the plan to continue (synod cluster apply ${name}).`]
+      : []),
+    ...(cluster.lifecycle === 'destroying'
+      ? [`It is partly removed from its hosts. Destroy it again to continue (synod cluster destroy ${name}).`]
+      : []),
+    ...inPlace.map((member) => {
+      const old = comesFor(member)?.name;
+      return `${on(member)} is to replace ${old} there. Replace it again to continue (synod cluster replace-node ${name} ${old} ${hostOf(member)}).`;
+    }),
     ...notVoting.map((member) =>
       member.standing === 'learner'
-        ? `${on(member)} learns and does not vote: add-node goes on with it, remove-node takes it away.`
-        : `${on(member)} is not in the cluster: add-node goes on with a new one, remove-node takes away what is left.`,
+        ? `${on(member)} learns and does not vote. Add it again to continue (synod cluster add-node ${name} ${hostOf(member)}), or remove it (synod cluster remove-node ${name} ${member.name}).`
+        : `${on(member)} is not in the cluster. Add a new node there (synod cluster add-node ${name} ${hostOf(member)}), or remove what is left (synod cluster remove-node ${name} ${member.name}).`,
     ),
     ...members
       .filter((member) => member.moving)
-      .map((member) => `The data of ${on(member)} are half moved: move-node goes on.`),
+      .map(
+        (member) =>
+          `The data of ${on(member)} are half moved. Move the node again with the same folder (synod cluster move-node ${name} ${hostOf(member)}).`,
+      ),
     ...leaving
       .filter(({ hostId }) => !inPlace.some((member) => member.hostId === hostId))
       .map(
         (member) =>
-          `${on(member)} was removed, and its host not cleaned: remove-node goes on; if the host is gone for good, remove it as gone.`,
+          `${on(member)} was removed, but its host was not cleaned. Remove the node again (synod cluster remove-node ${name} ${member.name}). If the host is gone for good, forget it (synod host remove ${hostOf(member)} --gone).`,
       ),
   ];
 }

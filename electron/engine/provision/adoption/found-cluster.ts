@@ -110,7 +110,8 @@ function refuseDuringRotation(found: readonly FoundOnHost[], clusterId: string):
     kind: 'rotationUnderWay',
     host: at.host.name,
     message: `The authority of ${clusterId} is being replaced: its node on ${at.host.name} trusts two. Nothing was taken over.`,
-    nextStep: "On the console that began it, run 'synod cluster rotate-certificates' to its end, then adopt.",
+    nextStep:
+      'Finish the replacement on the console that began it (synod cluster rotate-certificates CLUSTER). Then take the cluster over.',
   });
 }
 

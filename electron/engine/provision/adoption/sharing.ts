@@ -59,7 +59,7 @@ export class Sharing {
       throw new FailureError({
         kind: 'otherAuthority',
         message: `This file has the authority ${authority} of ${name}, and this console knows ${before.join(', ')} as that of ${clusterId}. Nothing was changed.`,
-        nextStep: `Find out which one is right. If the authority was renewed: synod cluster adopt --authority ${authority} with its hosts first.`,
+        nextStep: `Find out which one is right. If the authority was renewed, take the cluster over from its hosts first (synod cluster adopt --host HOST --authority ${authority}).`,
       });
     const dir = join(clustersDir, clusterId);
     await mkdir(dir, { recursive: true, mode: 0o700 });

@@ -55,7 +55,7 @@ export async function join(work: MembersWork, member: StoredMember): Promise<Sto
   } catch (error) {
     throw stopped(error, {
       done: `${member.name} does not vote, so the cluster is as safe as before.`,
-      goOn: 'Run this again: it goes on there; or take the node away with remove-node.',
+      goOn: `Run this again to continue, or remove the node (synod cluster remove-node ${work.cluster.name} ${member.name}).`,
     });
   }
 }

@@ -102,7 +102,7 @@ export async function takeOff(work: MembersWork, member: StoredMember): Promise<
     if (claim.run.signal.aborted) throw error;
     const failure = failureOf(error);
     const { hostId, name } = wish.host;
-    const goOn = `Then run \`synod cluster remove-node ${cluster.name} ${member.name}\`: it goes on with the host.`;
+    const goOn = `Then remove the node again, which cleans the host (synod cluster remove-node ${cluster.name} ${member.name}).`;
     const ways = parts.hosts.isReachable(hostId) ? [goOn] : [goOn, wayToForget(name)];
     throw new FailureError(
       {

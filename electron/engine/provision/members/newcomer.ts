@@ -62,7 +62,9 @@ export async function unfitFor(parts: ProvisioningParts, cluster: StoredCluster,
   const host = hosts.get(change.hostId);
   const present = carriedBeside(store, change);
   if (present?.isLeaving)
-    return [`${host.name} still carries ${present.name}, which was removed: take it away first with remove-node.`];
+    return [
+      `${host.name} still carries ${present.name}, which was removed. Remove the node again first, which deletes its files (synod cluster remove-node ${cluster.name} ${present.name}).`,
+    ];
   if (change.kind === 'add' && present?.joined === null)
     return [`${host.name} carries ${present.name} already: one failure would take both nodes. Name another host.`];
   // This continues an interrupted change.

@@ -158,7 +158,7 @@ function hostsLeft(
       held === null
         ? `${name} serves, and the hosts that answer have all that is new.${missing}`
         : `The hosts that answer have all that is new, but not all nodes were restarted on it. ${held}${missing}`,
-    nextStep: `To do the rest, ${before.join(' and ')}, then run synod cluster apply ${name}.${held === null ? '' : ' Should writes stop before, run it at once.'}`,
+    nextStep: `To do the rest, ${before.join(' and ')}, then apply the plan again (synod cluster apply ${name}).${held === null ? '' : ' If writes stop before that, apply it at once.'}`,
   });
 }
 
@@ -249,7 +249,7 @@ export async function restartHosts(
     throw new FailureError({
       kind: 'pendingChanges',
       message: `Changes are pending on ${pending.join(', ')}: a restart would not leave what runs now. Nothing was restarted.`,
-      nextStep: `See them with \`synod cluster plan ${cluster.name}\`, and apply them: that restarts what it must.`,
+      nextStep: `See them in the plan (synod cluster plan ${cluster.name}), and apply them: that restarts what it must.`,
     });
   await claim.take();
   const turns = work.map((one) => turnOf(one, () => one.restart()));

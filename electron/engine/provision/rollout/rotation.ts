@@ -150,7 +150,7 @@ function pendingChanges({ name }: StoredCluster, hosts: readonly string[]): Fail
   return new FailureError({
     kind: 'pendingChanges',
     message: `Other changes are pending on ${hosts.join(', ')}, and replacing certificates makes none of them. No certificate was changed.`,
-    nextStep: `See them with \`synod cluster plan ${name}\`, apply them, then run this again.`,
+    nextStep: `See them in the plan (synod cluster plan ${name}), apply them, then run this again.`,
   });
 }
 
