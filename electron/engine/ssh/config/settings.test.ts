@@ -320,6 +320,10 @@ describe('ssh_config', () => {
     expect(await resolveSettings('db1', { proxyJump: 'none' }, world)).toMatchObject({ proxyCommand: null });
   });
 
+  it('takes ConnectTimeout 0 for no limit of its own, not for no time', async () => {
+    expect(await resolved('ConnectTimeout 0', 'db1')).toMatchObject({ connectTimeoutS: null });
+  });
+
   it('names file and line of what is wrong', async () => {
     for (const [line, what] of [
       ['User', 'user has no value'],

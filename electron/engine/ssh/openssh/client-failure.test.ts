@@ -15,6 +15,14 @@ const targetWith = (auth: AuthChoice): SshTarget => ({
   openSsh: { alias: 'db1', configPaths: [], auth, secrets },
 });
 
+it('takes a warning about the configuration for no cause', () => {
+  const warning = '/etc/ssh/ssh_config line 53: Unsupported option "gssapiauthentication"\n';
+  const kindOf = (said: string) => clientFailure(targetWith({ kind: 'default' }), said).kind;
+  expect(kindOf(`${warning}ssh: connect to host 192.0.2.11 port 22: Connection refused\n`)).toBe('refused');
+  expect(kindOf(warning)).not.toBe('badConfiguration');
+  expect(kindOf('/etc/ssh/ssh_config line 3: Bad port number.\n')).toBe('badConfiguration');
+});
+
 it('a refused login is put right where it was wrong: the password, or the key', () => {
   const said = 'ops@192.0.2.11: Permission denied (publickey,password).\n';
   const nextStep = (auth: AuthChoice) => clientFailure(targetWith(auth), said).nextStep;
