@@ -104,7 +104,7 @@ async function waitWhile(ask: () => boolean): Promise<void> {
   while (ask() && performance.now() < deadline) await delay(POLL_MS);
 }
 
-/** Of a node that systemd keeps, its watchdog ends such a pause. */
+/** Ends a pause whose holder has died. If systemd keeps the node, its watchdog does that instead. */
 async function endAbandoned(folder: NodeFolder): Promise<HeldPause | null> {
   const pause = folder.keeper === 'supervisor' ? await endAbandonedPause(folder.nodeDir) : null;
   if (pause) await waitWhile(() => isStopped(pause.node));

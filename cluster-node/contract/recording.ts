@@ -146,12 +146,12 @@ export const recordedEventSchema = z.object({
   text: z.string(),
   /** How long it took; for `clockStepped` the step, which is negative when the clock was set back. */
   ms: z.number().optional(),
-  /** Of `runBegan`: how the run before ended, and the figure `oomKills`. */
+  /** Only `runBegan` has these: how the run before ended, and the figure `oomKills`. */
   lastRun: runEndSchema.optional(),
   oomKills: z.number().nullable().optional(),
-  /** Of `runEnded`. */
+  /** Only `runEnded` has this. */
   exitCode: z.number().optional(),
-  /** Of a `NodeEvent`, as the admin socket gives them. */
+  /** Fields of a `NodeEvent`, as the admin socket gives them. */
   boot: z.number().optional(),
   sequence: z.number().optional(),
   ballot: z.number().nullable().optional(),

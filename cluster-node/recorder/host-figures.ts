@@ -52,7 +52,7 @@ export class HostFigures {
   /** Counters that only grow. NaN: the kernel does not tell. */
   #totals() {
     const cpus = readProc('stat');
-    // Of the main thread: Documentation/scheduler/sched-stats.rst.
+    // This file covers only the main thread: Documentation/scheduler/sched-stats.rst.
     const scheduled = /^([1-9]\d*) (\d+)/.exec(readProc('self/schedstat'));
     return {
       cpu: proc.parseCpuTimes(cpus),

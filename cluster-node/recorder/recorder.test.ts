@@ -27,7 +27,7 @@ afterEach(() => rmSync(dataDir, { recursive: true }));
 const later = (ms: number): Stamp => ({ ...now, unixMs: now.unixMs + ms, uptimeMs: now.uptimeMs + ms });
 const read = (stretch = always) => readRecording(dataDir, stretch, { now });
 
-/** Of a cluster of nine, with long figures. */
+/** Records a node in a cluster of nine, with long figures. */
 async function record(seconds: number, figures: Partial<Measurement> = {}): Promise<void> {
   const peers = Array.from({ length: 8 }, (_, at) => ({ memberSlot: at + 2, ...mapFigures(peerFigures, () => 20.5) }));
   for (let second = 0; second < seconds; second++) {

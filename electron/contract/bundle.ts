@@ -40,7 +40,7 @@ const bundleSchema = happeningsSchema
     history: historySchema,
     faults: z.array(faultSpanSchema).max(10_000),
     journal: stretchJournalSchema.shape.entries,
-    /** Of the whole stretch, then of its incidents. */
+    /** The first explains the whole stretch, the others its incidents. */
     explanations: z.array(explanationSchema).min(1).max(MOST_EXPLANATIONS),
     /** Versions, plan, and each node's configuration, data folder and recording. They are only shown as text. */
     attachments: z.array(z.object({ name: z.string(), content: z.unknown() })).max(300),

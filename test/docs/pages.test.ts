@@ -68,6 +68,12 @@ it('decisions are headed by the number of their file', () => {
   for (const path of decisions) expect(textOf(path)).toMatch(new RegExp(`^# ${Number(path.slice(9, 13))}\\. `));
 });
 
+it('no comment begins with "Of" or "By", which leaves out its subject', () => {
+  const sources = tree.filter((path) => /\.[jt]sx?$/.test(path) && !path.includes('/contract/etcd/'));
+  const clipped = sources.filter((path) => /(?:\/\*\*(?:\n +\*)?|\/\/) (?:Of|By) (?!default)/.test(textOf(path)));
+  expect(clipped).toEqual([]);
+});
+
 it('comments name pages that are there', () => {
   const sources = tree.filter((path) => /\.[jt]sx?$/.test(path));
   const named = sources.flatMap((path) => [...textOf(path).matchAll(/\bdocs\/[\w/-]+\.md\b/g)].map(([page]) => page));

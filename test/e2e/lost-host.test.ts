@@ -1,4 +1,4 @@
-/** By clicking: a host that carries a node gets a new address, and later it is lost for good. Each step says first what it means. */
+/** In the console, a host that carries a node gets a new address, and later it is lost for good. Each step says first what it means. */
 import { join } from 'node:path';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';

@@ -3,7 +3,7 @@ import type { Stretch } from '../../live/time-range.ts';
 import type { EventLevel } from '../../ui/event-icon.tsx';
 
 interface Happening {
-  /** Of a note: its id. */
+  /** A note's key is its id. */
   readonly key: string;
   readonly atUnixMs: number;
   readonly level: EventLevel;

@@ -48,7 +48,7 @@ export class BoltReader {
     return this.#buckets.has(bucket);
   }
 
-  /** By key ascending. A missing bucket has no entries. */
+  /** Entries come in ascending order of keys. A missing bucket has no entries. */
   entries(bucket: string): Iterable<FoundEntry> {
     const found = this.#buckets.get(bucket);
     if (found === undefined) return [];

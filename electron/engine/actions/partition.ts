@@ -1,9 +1,9 @@
 /** Cutting links between nodes for a while. */
 import type { Link, PartitionFault } from '../../../cluster-node/contract/fault.ts';
+import { isolate } from '../../contract/partitions.ts';
 import { type FaultNature, mustBite } from '../faults/plan/fault-state.ts';
 import { partitionTitle } from '../faults/plan/fault-title.ts';
 import type { OperationRun } from '../operations/operations.ts';
-import { isolate } from '../../contract/partitions.ts';
 import { type Course, courseNow, outlookAt } from '../picture/outlook.ts';
 import { type MemberPicture, type Picture, pictureOf } from '../picture/picture.ts';
 import { counted, listed } from '../picture/wording.ts';
@@ -35,7 +35,7 @@ export const partition: ActionKind<ActionOf<'partition'>> & FaultKind<'partition
   offers: (picture) => {
     const { clusterId } = picture.situation.cluster;
     const slots = picture.members.map(({ memberSlot }) => memberSlot);
-    // Of two nodes, either is isolated by the same links.
+    // With two nodes, isolating either cuts the same links.
     const nodes = slots.length > 2 ? nodesNotDown(picture) : picture.members.slice(1);
     return nodes
       .map(({ memberSlot }) => isolate(memberSlot, slots))

@@ -24,7 +24,7 @@ export interface IncidentWatchParts {
   readonly clock: () => number;
 }
 
-/** By cluster: up to when it was searched for incidents, and its usual latency then. */
+/** Stored for each cluster: up to when it was searched for incidents, and its usual latency then. */
 const SEARCHED = 'incidentsSearched';
 const searchedSchema = z.object({ upToUnixMs: z.number(), usualMs: z.number().nullable() });
 

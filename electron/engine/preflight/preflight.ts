@@ -79,8 +79,8 @@ interface Machine {
 }
 
 /**
- * By machine, disk and rights. Logins on the same disk would disturb each other's measurement, so only the first one
- * measures. null: it found nothing.
+ * Keyed by machine, disk and rights. Logins on the same disk would disturb each other's measurement, so only the first
+ * one measures. null: it found nothing.
  */
 type Machines = Map<string, Promise<Machine | null>>;
 

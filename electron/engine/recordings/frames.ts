@@ -78,7 +78,7 @@ function nodeFigures(sample: RecordedSample) {
   return {
     ...Object.fromEntries(SAME_IN_HISTORY.map((name) => [name, sample[name]])),
     writesPerSecond: writesPerSecond(sample),
-    // Of a hundred ticks, the latest is the 99th percentile.
+    // A sample has a hundred ticks, so the longest delay is the 99th percentile.
     eventLoopLagMs: sample.longestPauseMs,
     slowestPeerMs: roundTrips.length === 0 ? null : Math.max(...roundTrips),
   };

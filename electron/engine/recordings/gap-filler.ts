@@ -34,7 +34,7 @@ interface GapFillerParts {
 
 export class GapFiller {
   readonly #parts: GapFillerParts;
-  /** By host id: the latest time in which its samples came without a gap. */
+  /** For each host id, the latest period in which its samples came without a gap. */
   readonly #watched = new Map<string, { readonly fromUnixMs: number; toUnixMs: number }>();
   readonly #due = new Map<string, NodeJS.Timeout>();
   readonly #tidying = setInterval(() => this.#tidy(), TIDY_MS).unref();

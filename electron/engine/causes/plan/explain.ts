@@ -70,7 +70,7 @@ function withSymptomsFolded(all: readonly Named[]): Named[] {
   }));
 }
 
-/** Of one cause at one place, the occurrence that matters most stands for all. */
+/** If a cause repeats on the same nodes, keeps only the occurrence that matters most. */
 function withoutRepeats(all: readonly Named[], explains: (one: Named) => boolean): Named[] {
   const groups = Map.groupBy(all, ({ name, nodes }) => [name, ...nodes.map(({ nodeId }) => nodeId)].join());
   return [...groups.values()].flatMap((group) => {

@@ -16,7 +16,7 @@ const bytes = ({ requestBytes, spanMs }: Sample) => ((requestBytes ?? 0) * 1000)
 export const clientsLoad: Cause = {
   title: "Clients' own load",
   find: (scene) => {
-    // Of the whole cluster: clients that move from one node to another are no new load.
+    // Summed over the cluster: clients that move from one node to another are no new load.
     const usually = (figure: Figure<Sample>) => total(scene.nodes, ({ samples }) => usual(samples, figure));
     const usualRequests = usually(requests);
     const mostRequests = limitOver(usualRequests, REQUESTS_PER_SECOND);
