@@ -1,7 +1,7 @@
 import { ArrowLeft, ArrowRight } from 'lucide-react';
 import { useSyncExternalStore } from 'react';
 import { IconAction } from '../ui/icon-action.tsx';
-import { canGo, followHistory } from './history.ts';
+import { canGo, followHistory } from './back-forward.ts';
 
 /** Back and forward. The desktop application's window has no browser buttons. */
 export function BackButtons() {

@@ -6,7 +6,7 @@ import { fleet } from '../live/fleet.ts';
 import { type ClusterTab, clusterTabs, parseRoute, type Route } from '../route/route.ts';
 import { goTo } from '../route/router.ts';
 import { createStore } from '../state/store.ts';
-import { canGo } from './history.ts';
+import { canGo } from './back-forward.ts';
 
 export const keyHelpOpen = createStore(false);
 export const paletteOpen = createStore(false);

@@ -6,7 +6,7 @@ import https from 'node:https';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { issue, operatorLeaf } from '../../electron/engine/certificates/certificates.ts';
-import { prometheusHistory } from '../../electron/engine/telemetry/prometheus/history.ts';
+import { prometheusHistory } from '../../electron/engine/telemetry/prometheus/prometheus-history.ts';
 import { PrometheusServer } from '../../electron/engine/telemetry/prometheus/server.ts';
 import { freePorts } from '../fixtures/free-ports.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../fixtures/test-cluster.ts';

@@ -1,6 +1,7 @@
 /** Every kind of action. A new one is its schema in the contract, its file here, and a line below. */
-import type { Action } from '../../contract/actions.ts';
+
 import type { Fault } from '../../../cluster-node/contract/fault.ts';
+import type { Action } from '../../contract/actions.ts';
 import type { FoundAt } from '../faults/ledger.ts';
 import type { FaultNature } from '../faults/plan/fault-state.ts';
 import type { ActionKind, ActionOf, FaultKind } from './action-kind.ts';
@@ -18,12 +19,12 @@ import { stalledDisk } from './faults/stalled-disk.ts';
 import { starvedCpu } from './faults/starved-cpu.ts';
 import { stop } from './faults/stop.ts';
 import { heal, healAll } from './heal.ts';
-import { nodeKill } from './kill.ts';
+import { nodeKill } from './node-kill.ts';
+import { nodeStop } from './node-stop.ts';
 import { partition } from './partition.ts';
 import { pause } from './pause.ts';
 import { nodeRestart } from './restart.ts';
 import { nodeStart, nodesStart } from './start.ts';
-import { nodeStop } from './stop.ts';
 
 /** In the order in which they are offered. */
 export const actionKinds: {

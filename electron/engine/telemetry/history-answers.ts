@@ -6,7 +6,7 @@ import { FailureError } from '../failures/failure.ts';
 import type { FleetStore } from '../store/store.ts';
 import type { History } from './history.ts';
 import { openMetrics } from './open-metrics.ts';
-import { prometheusHistory } from './prometheus/history.ts';
+import { prometheusHistory } from './prometheus/prometheus-history.ts';
 import { PrometheusServer } from './prometheus/server.ts';
 import { queryHistory } from './query.ts';
 import { ROLLED_UP, SECONDS } from './store/tiers.ts';
