@@ -1,11 +1,11 @@
 /**
  * npm's `prepare`, `prepack` and `postpack`: builds what is packed. npm runs `prepare` after an installation in a checkout, and in its
- * own clone when somebody packs a git URL. Plain JavaScript, because it may run before anything is installed.
+ * own clone when somebody installs or packs a git URL. Plain JavaScript, because it may run before anything is installed.
  *
  * The packed package.json has no `prepare`: npm would warn of it at each installation, and advise what replaces Synod by a link.
  */
 import { spawnSync } from 'node:child_process';
-import { readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, realpathSync, renameSync, unlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
@@ -29,15 +29,35 @@ const withoutPrepare = (/** @type {string} */ text) => text.replace(/^ *"prepare
 const withPrepare = (/** @type {string} */ text) =>
   withoutPrepare(text).replace(/^( *)"prepack"(: .*\n)/m, '$1"prepare"$2$&');
 
-if (event === 'postpack') changePackageJson(withPrepare);
-else if (isClone && process.env['npm_config_global'] === 'true') {
-  // With `-g` npm installs the clone itself as a link, and then removes it (npm/cli#3692).
-  process.stderr.write(
-    'synod: npm cannot install this from a git URL in one step. Run: file=$(npm pack --loglevel error GIT_URL) && npm install -g "$file"\n',
-  );
-  process.exitCode = 1;
-} else {
+/** A package file leaves the runtime out, so that npm fetches the one for the computer that installs it. */
+const withoutBundle = (/** @type {string} */ text) => text.replace('"bundleDependencies"', '"//bundleDependencies"');
+const withBundle = (/** @type {string} */ text) => text.replace('"//bundleDependencies"', '"bundleDependencies"');
+
+/**
+ * For `npm install -g GIT_URL`, npm starts a second npm in its clone, which inherits `-g` (npm/cli#3692). That one replaces
+ * the package's global folder by a link to the clone. The first npm would unpack Synod through that link and then remove
+ * the clone. The runtime is bundled for the same reason: npm would be unpacking it into the folder that is replaced.
+ */
+function replaceLinkToClone() {
+  const installed = join(process.env['npm_config_global_prefix'] ?? '', 'lib/node_modules/synod');
+  if (!existsSync(installed) || realpathSync(installed) !== realpathSync(root)) return;
+  unlinkSync(installed);
+  mkdirSync(installed);
+}
+
+function build() {
   const launcher = join(root, 'electron/cli/launch.js');
-  process.exitCode = spawnSync(process.execPath, [launcher, '--prepare-only'], { stdio: 'inherit' }).status ?? 1;
-  if (process.exitCode === 0 && (event === 'prepack' || isClone)) changePackageJson(withoutPrepare);
+  const { status } = spawnSync(process.execPath, [launcher, '--prepare-only'], { stdio: 'inherit' });
+  if (status !== 0) process.exit(status ?? 1);
+}
+
+/** True in the second npm. The first one runs `prepare` again before it packs the clone. */
+const isSecondNpm = isClone && process.env['_PACOTE_NO_PREPARE_'] !== undefined;
+
+if (event === 'postpack') changePackageJson((text) => withPrepare(withBundle(text)));
+else if (!isSecondNpm) {
+  build();
+  if (event === 'prepack' || isClone) changePackageJson(withoutPrepare);
+  if (event === 'prepack') changePackageJson(withoutBundle);
+  if (isClone) replaceLinkToClone();
 }

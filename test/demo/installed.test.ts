@@ -1,6 +1,6 @@
 /** Synod installed outside its checkout, by the README's lines, and used there without a network by an ordinary user. */
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, lstatSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -87,13 +87,10 @@ describe.runIf(obstacle === '')('installed with npm', () => {
     git('commit', '--message', 'as it is');
     await timed(
       'from a git URL',
-      async () => {
-        const file = await place.npm(['pack', '--loglevel', 'error', `git+file://${repository}`]);
-        expect(scriptsIn(join(place.home, file))).not.toHaveProperty('prepare');
-        await place.npm(['install', '-g', join(place.home, file)]);
-      },
+      async () => void (await place.npm(['install', '-g', `git+file://${repository}`])),
       place.home,
     );
-    expect(await place.shell('synod --help')).toMatchObject({ code: 0 });
+    expect(lstatSync(join(place.home, 'npm/lib/node_modules/synod')).isDirectory()).toBe(true);
+    await works();
   }, 900_000);
 });
