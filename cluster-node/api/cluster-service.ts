@@ -3,8 +3,8 @@ import { HealthCheckRequest, HealthCheckResponse, HealthCheckResponse_ServingSta
 import * as pb from '../contract/etcd/rpc.ts';
 import { grpcCode } from '../machine/errors.ts';
 import { alarmsOf } from './alarm-service.ts';
-import { ETCD_VERSION } from './etcd-version.ts';
 import { Headers, unary } from './calls.ts';
+import { ETCD_VERSION } from './etcd-version.ts';
 import { GrpcError } from './grpc-frame.ts';
 import type { UnaryMethod } from './grpc-server.ts';
 import { memberIdOf } from './identity.ts';

@@ -2,10 +2,11 @@
  * A gRPC call with one request and a stream of answers, taken from its source only as fast as the client takes them: nothing is asked
  * of the source while an earlier answer waits, no two in one turn of the event loop, and never so fast that other calls would wait long.
  */
+
+import { grpcCode } from '../machine/errors.ts';
 import type { ByteAccount } from './byte-budget.ts';
 import type { Caller } from './caller.ts';
 import { FrameReader, frame, GrpcError } from './grpc-frame.ts';
-import { grpcCode } from '../machine/errors.ts';
 import type { Http2Stream, StreamListener } from './http2/stream.ts';
 
 /** Answers one after the other, until `next` gives null. `close` is called once, whatever the end. */

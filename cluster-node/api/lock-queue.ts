@@ -8,7 +8,7 @@ import type { KeyValue } from '../contract/etcd/kv.ts';
 import * as pb from '../contract/etcd/rpc.ts';
 import { MAX_REQUEST_BYTES } from '../machine/check.ts';
 import type { Operation } from '../machine/command.ts';
-import { etcdErrors } from '../machine/errors.ts';
+import { etcdErrors, grpcCode } from '../machine/errors.ts';
 import type { KeyRange } from '../machine/store.ts';
 import type { Watcher } from '../machine/watches.ts';
 import type { Caller } from './caller.ts';
@@ -37,9 +37,12 @@ export class LockQueue {
     this.#user = caller.user();
   }
 
-  /** Resolves once the place is the first. Aborted, it is given up. Throws GrpcError. */
+  /**
+   * Resolves once the place is the first. Aborted, it is given up. A lease that has a place already keeps it, with the new
+   * `value` if there is one. Throws GrpcError.
+   */
   async enter(
-    { name, lease, value }: { name: Uint8Array; lease: bigint; value: Uint8Array },
+    { name, lease, value }: { name: Uint8Array; lease: bigint; value?: Uint8Array },
     signal: AbortSignal,
   ): Promise<Place> {
     const under = lease === 0n ? await this.#grant() : lease;
@@ -50,20 +53,32 @@ export class LockQueue {
       failure: [{ request: { $case: 'requestRange', value: pb.RangeRequest.fromPartial({ key }) } }],
     });
     const found = responses[0]?.response;
-    const known = found?.$case === 'responseRange' ? found.value.kvs[0]?.createRevision : undefined;
-    const createRevision = succeeded ? (header?.revision ?? 0n) : (known ?? 0n);
+    const known = found?.$case === 'responseRange' ? found.value.kvs[0] : undefined;
+    const createRevision = succeeded ? (header?.revision ?? 0n) : (known?.createRevision ?? 0n);
+    const place = { key, createRevision, lease: under };
     try {
+      if (known && value && Buffer.compare(known.value, value) !== 0) await this.proclaim(place, value);
       const hasWaited = await this.#waitForTurn(name, createRevision, signal);
       // A node that catches up sees the turn come, though the lease may have ended since and another client has the lock.
       if (hasWaited) await this.catchUp();
       signal.throwIfAborted();
     } catch (error) {
-      await this.leave({ key, createRevision }).catch(() => undefined);
+      await this.leave(place).catch(() => undefined);
       throw error;
     }
     if (this.#range({ key }).every((one) => one.createRevision !== createRevision))
       fail({ code: 2, message: 'mutex: session is expired' });
-    return { key, createRevision, lease: under };
+    return place;
+  }
+
+  /** Changes the value of a place that is still held. Throws GrpcError. */
+  async proclaim({ key, createRevision, lease }: Place, value: Uint8Array): Promise<void> {
+    const { succeeded } = await this.txn({
+      compare: [createdAt(key, createRevision)],
+      success: [{ request: { $case: 'requestPut', value: pb.PutRequest.fromPartial({ key, value, lease }) } }],
+      failure: [],
+    });
+    if (!succeeded) fail({ code: grpcCode.unknown, message: 'election: not leader' });
   }
 
   /** Whether the place was still held. */
@@ -101,7 +116,8 @@ export class LockQueue {
   async txn(request: pb.TxnRequest): Promise<pb.TxnResponse> {
     if (encodeMessage(pb.TxnRequest, request).length > MAX_REQUEST_BYTES) fail(etcdErrors.requestTooLarge);
     const result = await this.#propose({ kind: 'txn', request }).catch(explain);
-    if (result.kind === 'error') fail(result.error);
+    // etcd passes on only the message of what its store refuses.
+    if (result.kind === 'error') fail({ ...result.error, code: grpcCode.unknown });
     if (result.kind !== 'txn') throw new Error(`a transaction was answered with the result of a ${result.kind}`);
     return result.response;
   }
@@ -183,7 +199,7 @@ export class LockQueue {
   }
 }
 
-export function createdAt(key: Uint8Array, createRevision: bigint): pb.Compare {
+function createdAt(key: Uint8Array, createRevision: bigint): pb.Compare {
   return pb.Compare.fromPartial({
     key,
     result: pb.Compare_CompareResult.EQUAL,

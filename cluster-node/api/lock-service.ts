@@ -8,11 +8,11 @@ import { grpcCode } from '../machine/errors.ts';
 import type { Caller } from './caller.ts';
 import { fail, Headers } from './calls.ts';
 import type { Conversation, ConversationMethod, Speaker } from './grpc-conversation.ts';
-import { createdAt, LockQueue } from './lock-queue.ts';
+import { LockQueue } from './lock-queue.ts';
 import { oneRequest, patient } from './patient-call.ts';
 import type { NodePort } from './port.ts';
 
-const NOTHING = new Uint8Array(0);
+const LEADER_MISSING = { code: grpcCode.unknown, message: '"leader" field must be provided' };
 
 type QueueOf = (caller: Caller) => LockQueue;
 
@@ -23,7 +23,7 @@ export function lockMethods(port: NodePort): [string, ConversationMethod][] {
     [
       '/v3lockpb.Lock/Lock',
       patient({ request: lock.LockRequest, response: lock.LockResponse }, async ({ name, lease }, caller, signal) => {
-        const { key } = await queueOf(caller).enter({ name, lease, value: NOTHING }, signal);
+        const { key } = await queueOf(caller).enter({ name, lease }, signal);
         return { header: headers.now(), key };
       }),
     ],
@@ -61,17 +61,9 @@ function electionMethods(headers: Headers, queueOf: QueueOf): [string, Conversat
       patient(
         { request: election.ProclaimRequest, response: election.ProclaimResponse },
         async ({ leader, value }, caller) => {
-          const { key, rev, lease } =
-            leader ?? fail({ code: grpcCode.invalidArgument, message: '"leader" field must be provided' });
-          const put = pb.PutRequest.fromPartial({ key, value, lease });
-          const { succeeded } = await queueOf(caller).txn({
-            compare: [createdAt(key, rev)],
-            success: [{ request: { $case: 'requestPut', value: put } }],
-            failure: [],
-          });
-          return succeeded
-            ? { header: headers.now() }
-            : fail({ code: grpcCode.unknown, message: 'election: not leader' });
+          const { key, rev, lease } = leader ?? fail(LEADER_MISSING);
+          await queueOf(caller).proclaim({ key, createRevision: rev, lease }, value);
+          return { header: headers.now() };
         },
       ),
     ],
@@ -86,8 +78,7 @@ function electionMethods(headers: Headers, queueOf: QueueOf): [string, Conversat
     [
       '/v3electionpb.Election/Resign',
       patient({ request: election.ResignRequest, response: election.ResignResponse }, async ({ leader }, caller) => {
-        const { key, rev } =
-          leader ?? fail({ code: grpcCode.invalidArgument, message: '"leader" field must be provided' });
+        const { key, rev } = leader ?? fail(LEADER_MISSING);
         await queueOf(caller).leave({ key, createRevision: rev });
         return { header: headers.now() };
       }),

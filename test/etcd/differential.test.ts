@@ -6,7 +6,7 @@ import { type EtcdEndpoint, GrpcChannel } from '../../electron/engine/etcd/grpc-
 import { createTestCluster } from '../fixtures/test-cluster.ts';
 import { AnyClient, type Json, type Way } from './any-call.ts';
 import { ask, print } from './ask.ts';
-import { type RandomCall, randomAlarmCall, randomCall, USERS } from './random-calls.ts';
+import { type RandomCall, randomAlarmCall, randomCall, randomLockCall, USERS } from './random-calls.ts';
 import { linearizable, Random, randomRequest } from './random-requests.ts';
 import { hasEtcd, startEtcd } from './real-etcd.ts';
 import { SingleMachinePort } from './single-machine-port.ts';
@@ -90,14 +90,17 @@ class Side {
     // Unlike 3.5, etcd 3.4 refuses tokens while authentication is off, and asks for none in some of root's calls.
     if (header && path === 'auth/disable') this.#tokens.clear();
     if (header && path === 'auth/user/changepw') this.#tokens.delete('root');
-    // etcd 3.4 answers about alarms without a header.
-    return path === 'maintenance/alarm' ? answer : { ...answer, revision: (header as Json | undefined)?.['revision'] };
+    // etcd 3.4 answers about alarms without a header, and a repeated campaign with the header from before its change.
+    return ['maintenance/alarm', 'election/campaign'].includes(path)
+      ? answer
+      : { ...answer, revision: (header as Json | undefined)?.['revision'] };
   }
 }
 
 test.skipIf(!hasEtcd).for([
-  { about: 'users, roles and permissions', draw: randomCall, share: 0.9, reached: 'etcdserver: permission denied' },
+  { about: 'users, roles and permissions', draw: randomCall, share: 0.8, reached: 'etcdserver: permission denied' },
   { about: 'alarms', draw: randomAlarmCall, share: 0.1, reached: 'etcdserver: mvcc: database space exceeded' },
+  { about: 'locks and elections', draw: randomLockCall, share: 0.1, reached: 'election: not leader' },
 ])(
   '$about, by gRPC and as JSON (skipped: no etcd where it is not installed)',
   { timeout: 60 * requests },
@@ -112,12 +115,14 @@ test.skipIf(!hasEtcd).for([
     const ours = new Side(`http://127.0.0.1:${await server.listen({ host: '127.0.0.1', port: 0 })}`);
     const random = new Random(seed);
     let refusals = 0;
+    let leader: Json | undefined;
     for (let step = 0; step < share * requests; step++) {
-      const call = draw(random);
+      const call = draw(random, leader);
       const way = random.pick(['grpc', 'json'] as const);
       const [expected, actual] = await Promise.all([theirs.ask(call, way), ours.ask(call, way)]);
       expect(actual, `seed ${seed}, step ${step}, ${way}: ${JSON.stringify(call)}`).toEqual(expected);
       if (expected['message'] === reached) refusals++;
+      leader = (expected['leader'] as Json | undefined) ?? leader;
     }
     expect(refusals).toBeGreaterThan((share * requests) / 50);
   },

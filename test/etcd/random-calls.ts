@@ -111,3 +111,26 @@ export function randomAlarmCall(random: Random): RandomCall {
   ]);
   return { path, request, by: 'nobody' };
 }
+
+/**
+ * Locks and elections. Each lease has names of its own, so no call waits; locks.test.ts covers waiting. `leader` is what the
+ * last campaign was answered, which may be out of date by now.
+ */
+export function randomLockCall(random: Random, leader: Json | undefined): RandomCall {
+  const lease = String(1 + random.below(2));
+  const name = random.pick([`jobs${lease}`, `\xff${lease}`]);
+  const value = base64(random.pick(['', 'v1', 'v2']));
+  const [path, request] = random.pick<Choices[number]>([
+    ['lease/grant', { ID: lease, TTL: '100000' }],
+    ['lease/grant', { ID: lease, TTL: '100000' }],
+    ['lease/revoke', { ID: lease }],
+    ['lock/lock', { name: base64(name), lease }],
+    ['lock/unlock', { key: base64(`${name}/${lease}`) }],
+    ['election/campaign', { name: base64(name), lease, value }],
+    ['election/proclaim', { leader: random.chance(0.9) ? leader : undefined, value }],
+    ['election/resign', { leader: random.chance(0.9) ? leader : undefined }],
+    ['election/leader', { name: base64(name) }],
+    ['kv/range', { key: base64('\0'), range_end: base64('\0') }],
+  ]);
+  return { path, request, by: 'nobody' };
+}
