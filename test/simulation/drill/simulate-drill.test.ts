@@ -49,6 +49,13 @@ it.each(['slow links: all, delay: 40 ms', 'slow disk: all, delay: 100 ms', 'star
   },
 );
 
+it('counts calls that were given up as slow', () => {
+  const rest = 'expect: {p99 latency: 1 s}';
+  expect(
+    simulate(['wait: 2 s', 'stalled disk: all, for: 4 s', 'wait: 4 s', 'power cut: all, for: 1 s'], { rest }).summary,
+  ).toMatch(/^Failed: p99 latency/);
+});
+
 it("follows the cluster's election timeout", () => {
   const gapMs = (electionTimeoutMs: number) =>
     simulate(['pause: leader, for: 20 s', 'until: writes'], { model: { electionTimeoutMs } }).figures.writeGapMs;

@@ -42,7 +42,7 @@ export class Writers {
     const { world, members } = this.#cluster;
     const node = members[turn % members.length];
     if (!node?.isUp) {
-      this.log.failed({ kind: 'notSent', message: 'cannot connect' });
+      this.log.failed({ kind: 'notSent', message: 'cannot connect' }, world.nowMs);
       return false;
     }
     if (isWrite) node.write(key, 0);
@@ -51,8 +51,8 @@ export class Writers {
     while (call.returned === null && !call.isRefused && node.isUp && world.nowMs < call.calledAtMs + CALL_TIMEOUT_MS)
       yield;
     if (call.returned) this.log.answered({ calledAt: call.calledAtMs, returnedAt: call.returned.atMs, isWrite });
-    else if (call.isRefused) this.log.failed({ kind: 'unavailable', message: 'no leader' });
-    else this.log.failed({ kind: 'timeout', message: 'no answer' });
+    else if (call.isRefused) this.log.failed({ kind: 'unavailable', message: 'no leader' }, call.calledAtMs);
+    else this.log.failed({ kind: 'timeout', message: 'no answer' }, call.calledAtMs);
     return call.returned !== null;
   }
 }

@@ -60,6 +60,7 @@ describe('the file of a drill', () => {
     [drill('  - {lossy links: all, loss: 0.3, for: 3 s}'), '"loss" is a share from 1 % to 99 %'],
     [drill('  - {repeat: 300, steps: [{repeat: 300, steps: [{wait: 1 s}]}]}'), '300 steps at most'],
     [drill('  - wait: 1 s', 'expect: {lost writes: 3}'), '"lost writes" can only be 0'],
+    [drill('  - wait: 1 s', 'expect: {p99 latency: 2 s}'), '"p99 latency" is 1.4 s at most'],
     [drill('  - wait: soon'), 'line 3: "wait" is a time'],
     [drill('  - wait: 100000 h'), 'line 3: "wait" is 60 min at most'],
     [drill('  - cut: pieces\n    for: 3 s'), 'line 3: "pieces" is not known here. Known: halves'],

@@ -5,6 +5,8 @@ import type { Entries } from './entries.ts';
 
 /** The engine remembers 200 changes of leader, so it could not see a higher limit exceeded. */
 export const MAX_LEADER_CHANGES = 199;
+/** The writers give up after 1.5 s, so they could not see a higher limit exceeded. */
+const MAX_LATENCY_MS = 1400;
 
 type Judge = (figures: DrillFigures) => Pick<Expectation, 'seen' | 'holds'>;
 
@@ -16,7 +18,7 @@ export interface Expected extends Pick<Expectation, 'name' | 'wanted'> {
 
 const limitKinds: Record<string, (given: Entries, key: string) => Judge> = {
   'write gap': (given, key) => atMost(given.time(key).toMs, ({ writeGapMs }) => writeGapMs, inWords),
-  'p99 latency': (given, key) => atMost(given.time(key).toMs, ({ p99Ms }) => p99Ms, inWords),
+  'p99 latency': (given, key) => atMost(given.time(key, 0, MAX_LATENCY_MS).toMs, ({ p99Ms }) => p99Ms, inWords),
   errors: (given, key) =>
     atMost(
       given.share(key),

@@ -10,7 +10,7 @@ it('tells the longest time without a write, the one that goes on included', () =
   log.answered({ calledAt: 2000, returnedAt: (now = 2040), isWrite: false });
   expect(log.longestGapMs).toBe(800);
   now = 3500;
-  log.failed({ kind: 'timeout', message: 'no answer' });
+  log.failed({ kind: 'timeout', message: 'no answer' }, 2000);
   expect([log.gapMs, log.longestGapMs]).toEqual([1600, 1600]);
   log.end();
   now = 90_000;
@@ -19,8 +19,8 @@ it('tells the longest time without a write, the one that goes on included', () =
     writes: 2,
     errors: 1,
     writeGapMs: 1600,
-    p50Ms: 5,
-    p99Ms: 40,
+    p50Ms: 40,
+    p99Ms: 1500,
     errorKinds: [{ text: 'timeout: no answer', count: 1 }],
     seconds: [
       { second: 0, writes: 2, errors: 0, slowestMs: 5 },

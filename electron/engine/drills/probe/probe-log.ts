@@ -20,6 +20,7 @@ export class ProbeLog {
   readonly #errors = new Map<string, number>();
   /** For each of the last calls, whether it failed. */
   readonly #recent: boolean[] = [];
+  #answers = 0;
   #writes = 0;
   #lastWriteCalledMs = Number.NEGATIVE_INFINITY;
   #lastWriteMs: number;
@@ -59,6 +60,7 @@ export class ProbeLog {
   answered({ calledAt, returnedAt, isWrite }: { calledAt: number; returnedAt: number; isWrite: boolean }): void {
     const latencyMs = returnedAt - calledAt;
     this.#latenciesMs.push(latencyMs);
+    this.#answers += 1;
     const second = this.#second(returnedAt);
     second.slowestMs = Math.max(second.slowestMs ?? 0, latencyMs);
     this.#remember(false);
@@ -70,7 +72,9 @@ export class ProbeLog {
     this.#lastWriteMs = returnedAt;
   }
 
-  failed({ kind, message }: Pick<EtcdCallError, 'kind' | 'message'>): void {
+  failed({ kind, message }: Pick<EtcdCallError, 'kind' | 'message'>, calledAt: number): void {
+    // Without the calls that were given up, the latency would look better the slower the cluster gets.
+    if (kind === 'timeout') this.#latenciesMs.push(this.#clock() - calledAt);
     this.#second(this.#clock()).errors += 1;
     this.#remember(true);
     const text = `${kind}: ${message}`;
@@ -91,7 +95,7 @@ export class ProbeLog {
     const sorted = this.#latenciesMs.toSorted((a, b) => a - b);
     const at = (share: number) => (sorted.length === 0 ? null : rounded(sorted[Math.floor(sorted.length * share)]));
     return {
-      operations: this.#latenciesMs.length + errors,
+      operations: this.#answers + errors,
       writes: this.#writes,
       errors,
       errorKinds: [...this.#errors]

@@ -116,7 +116,7 @@ export class Probe {
       const calledAt = performance.now();
       const output = await this.#ask(this.#nodeAt(turn).writing, client, input);
       if (output instanceof EtcdCallError) {
-        this.log.failed(output);
+        this.log.failed(output, calledAt);
         turn += 1;
       } else this.log.answered({ calledAt, returnedAt: performance.now(), isWrite: isWrite(output) });
       return output;
