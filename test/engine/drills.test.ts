@@ -5,6 +5,7 @@ import { hasChromium, launchBrowser } from '../e2e/browser.ts';
 import { ConsoleInBrowser } from '../e2e/consoles-in-browser.ts';
 import { until } from '../fixtures/until.ts';
 import { DrilledCluster, drillOf } from './drilled-cluster.ts';
+import { ended } from './engine-under-test.ts';
 
 describe('a drill', { timeout: 240_000 }, () => {
   const cluster = new DrilledCluster();
@@ -54,6 +55,15 @@ describe('a drill', { timeout: 240_000 }, () => {
     const { summary } = await cluster.run(drill, { mayStopWrites: true });
     expect(summary).toMatch(/^Not injected: no effect was seen of /);
     expect(await cluster.heldFaults()).toEqual([]);
+  });
+
+  it('is aborted if an operator heals its fault', async () => {
+    const operationId = await cluster.start(LONG);
+    await faultHolds();
+    const heal = await cluster.client.actions.run({ kind: 'healAll', clusterId: (await cluster.view()).clusterId });
+    await ended(cluster.client, heal.operationId);
+    const { outcome } = await ended(cluster.client, operationId);
+    expect(outcome).toMatch(/^Aborted: an operator ran "Heal everything" meanwhile\./);
   });
 
   it('shows its write gap in the console, is stopped there, healed and reported', async ({ skip }) => {

@@ -3,6 +3,7 @@
  * calls are judged. Nothing here holds a fault: the nodes do, and end it at its deadline if this console is gone.
  */
 import type { DrillOutcome, DrillReport } from '../../../contract/drills.ts';
+import type { Operation } from '../../../contract/model.ts';
 import { whole } from '../../actions/node-service.ts';
 import { FailureError, failureOf } from '../../failures/failure.ts';
 import type { OperationRun, StepReport, StepResult } from '../../operations/operations.ts';
@@ -17,6 +18,8 @@ import { type Running, waitUntil } from './running.ts';
 const GUARD_EVERY_MS = 250;
 const TELL_EVERY_MS = 1000;
 const FINAL_READ_MS = 30_000;
+/** A new process of a node holds no fault. */
+const RENEWING = new Set<Operation['kind']>(['nodeStart', 'nodeStop', 'nodeRestart', 'nodeKill', 'clusterRestart']);
 const BEGIN = 'Start the clients';
 const HEAL = 'Heal, and check the recovery';
 const JUDGE = 'Judge what the clients saw';
@@ -131,7 +134,7 @@ function tell({ drill, probe: { log } }: Running, report: StepReport, doneSteps:
 }
 
 /** Checks the abort conditions until it is stopped. The signal's reason says which one was met. */
-function startGuard({ drill, probe, watch, doubts }: Running) {
+function startGuard({ port, order, drill, probe, watch, doubts }: Running) {
   const abort = new AbortController();
   const check = () => {
     try {
@@ -146,5 +149,15 @@ function startGuard({ drill, probe, watch, doubts }: Running) {
     }
   };
   const timer = setInterval(check, GUARD_EVERY_MS);
-  return { signal: abort.signal, check, stop: () => clearInterval(timer) };
+  // The drill would pass on faults that were cut short, and go on to inject more against the operator's will.
+  const unsubscribe = port.operations.onChange(({ kind, title, clusterId }) => {
+    if (clusterId !== order.clusterId) return;
+    if (kind === 'faultHeal' || (RENEWING.has(kind) && watch.heldFaults.length > 0))
+      abort.abort(new Ended('aborted', `an operator ran "${title}" meanwhile`));
+  });
+  const stop = () => {
+    clearInterval(timer);
+    unsubscribe();
+  };
+  return { signal: abort.signal, check, stop };
 }
