@@ -233,14 +233,14 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
   return {
     router,
     close: async () => {
-      drills.close();
       // This aborts running operations. Some wait for calls on connections, which end when those are closed below.
       const ended = operations.close();
       fleet.stop();
       gaps.stop();
       watch.stop();
       prompts.close();
-      // Enough time to heal the faults of a drill and to release locks on hosts. Closing the connections ends the rest.
+      await drills.close();
+      // Enough time to delete the keys of a drill and to release locks on hosts. Closing the connections ends the rest.
       await Promise.race([ended, new Promise((resolve) => setTimeout(resolve, PARTING_MS).unref())]);
       await agents.close();
       hosts.close();

@@ -28,11 +28,13 @@ import { changeOf } from './run/change-members.ts';
 import { ClusterWatch } from './run/cluster-watch.ts';
 import { Doubts } from './run/doubts.ts';
 import { runDrill } from './run/run-drill.ts';
-import type { DrillPort, Running } from './run/running.ts';
+import { type DrillPort, type Running, waitUntil } from './run/running.ts';
 import { defaultModel, modelOf, predict, type SimulatorRequest } from './simulator.ts';
 
 /** A closing engine keeps its connections a little longer than this. */
 const PARTING_MS = 1500;
+/** A host that does not answer holds up a closing engine for this long. */
+const HEALING_MS = 10_000;
 const FAILURE_KINDS = { fail: 'drillFailed', aborted: 'drillAborted', notInjected: 'drillNotInjected' };
 
 interface DrillsOptions extends Pick<DrillPort, 'nodes' | 'faults' | 'store' | 'operations'> {
@@ -61,8 +63,10 @@ export class Drills {
     };
   }
 
-  /** The engine closes. Running drills get time to heal, but not to wait for the recovery. */
-  close(): void {
+  /** The engine closes, and has stopped the operations. Waits for their healing, but not for the recovery. */
+  async close(): Promise<void> {
+    const isHealed = () => [...this.#running.values()].every(({ watch }) => watch.heldFaults.length === 0);
+    await waitUntil(isHealed, AbortSignal.timeout(HEALING_MS)).catch(() => undefined);
     setTimeout(() => this.#closed.abort(), PARTING_MS).unref();
   }
 
