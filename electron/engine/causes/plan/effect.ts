@@ -50,7 +50,11 @@ export const usualCommitMs = (scene: Scene) =>
 function stalledSamples({ samples }: SceneNode): Sample[] {
   return samples.filter((sample, at) => {
     const before = samples[at - 1];
-    const isWanted = sample.failedWrites || (sample.pendingRequests && before?.pendingRequests && !sample.reads);
+    const isWanted =
+      sample.failedWrites ||
+      (sample.pendingRequests && before?.pendingRequests && !sample.reads) ||
+      // Pending requests may be reads that go on. The leader's proposals are writes.
+      (sample.undecidedSlots && before?.undecidedSlots);
     return isWanted && sample.decidedUpTo === before?.decidedUpTo;
   });
 }

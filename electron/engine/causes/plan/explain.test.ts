@@ -127,6 +127,12 @@ test('two nodes down take the majority', () => {
   expect(explain(facts, 'Asia/Tokyo').effect?.text).toBe('Writes stopped from 23:02:20 to 23:02:30.');
 });
 
+test('writes have stopped if proposals wait, even while reads are answered', () => {
+  suffer(slots, { decidedUpTo: 600, pendingRequests: 2, reads: 5, longestSyncMs: 5000 });
+  suffer([1], { undecidedSlots: 3 });
+  expect(explain(facts, 'UTC').effect?.text).toBe('Writes stopped from 14:02:21 to 14:02:30.');
+});
+
 test('a starved node measures slow syncs and round trips, and neither is blamed', () => {
   suffer([2], { lateMs: 900, cpuWaitMs: 900, longestPauseMs: 95, fsyncP50Ms: 190, stolenRatio: 0.6 });
   hear(2, () => ({ roundTripMs: 180 }));
