@@ -103,10 +103,20 @@ export type StretchJournal = z.infer<typeof stretchJournalSchema>;
 
 const MARGIN_MS = 30_000;
 
-/** The stretch in which an incident is shown and explained: itself, and half a minute on either side. */
-export function stretchAround({ beganAtUnixMs, endedAtUnixMs }: Incident, nowUnixMs: number) {
-  const toUnixMs = Math.max(beganAtUnixMs, Math.min(nowUnixMs, (endedAtUnixMs ?? nowUnixMs) + MARGIN_MS));
-  return { fromUnixMs: Math.floor(beganAtUnixMs - MARGIN_MS), toUnixMs: Math.ceil(toUnixMs) };
+/**
+ * The stretch in which an incident is shown and explained: itself, and half a minute on either side. A margin ends halfway
+ * to the cluster's next incident, because an explanation is about the worst thing in its stretch.
+ */
+export function stretchAround(incident: Incident, nowUnixMs: number, known: readonly Incident[]) {
+  const { beganAtUnixMs, clusterId } = incident;
+  const endOf = ({ endedAtUnixMs }: Incident) => endedAtUnixMs ?? nowUnixMs;
+  const others = known.filter((one) => one.clusterId === clusterId);
+  const marginMs = (gapMs: (other: Incident) => number) =>
+    Math.min(MARGIN_MS, ...others.map(gapMs).flatMap((ms) => (ms > 0 ? ms / 2 : [])));
+  const beforeMs = marginMs((other) => beganAtUnixMs - endOf(other));
+  const afterMs = marginMs((other) => other.beganAtUnixMs - endOf(incident));
+  const toUnixMs = Math.max(beganAtUnixMs, Math.min(nowUnixMs, endOf(incident) + afterMs));
+  return { fromUnixMs: Math.floor(beganAtUnixMs - beforeMs), toUnixMs: Math.ceil(toUnixMs) };
 }
 
 /** Whether an incident is about this cluster or one of its hosts. */

@@ -33,7 +33,8 @@ export function markIncidentsRead(): void {
 /** The screen on which an open incident can be ended, or the one that explains a closed one. */
 export function addressOf(incident: Incident): string {
   const { clusterId, hostId, endedAtUnixMs } = incident;
-  const range = endedAtUnixMs === null ? '' : `?${formatRange(fixedRange(stretchAround(incident, engineNow())))}`;
+  const stretch = stretchAround(incident, engineNow(), incidents.get());
+  const range = endedAtUnixMs === null ? '' : `?${formatRange(fixedRange(stretch))}`;
   if (clusterId === null) return formatRoute({ screen: 'host', hostId: hostId ?? '', tab: 'overview' }) + range;
   if (endedAtUnixMs === null) return formatRoute({ screen: 'cluster', clusterId, tab: 'overview' });
   return formatRoute({ screen: 'incidents', clusterId }) + range;

@@ -8,12 +8,14 @@ import { cn } from '../../ui/class-names.ts';
 import { addressOfStretch } from './address.ts';
 
 interface Shown {
+  readonly incidents: readonly Incident[];
   readonly stretch: Stretch;
   readonly bundle: Bundle | null;
 }
 
 /** Each incident links to its stretch. Those in the shown stretch are marked. */
-export function IncidentList({ incidents, ...shown }: Shown & { incidents: readonly Incident[] }) {
+export function IncidentList(shown: Shown) {
+  const { incidents } = shown;
   return (
     <Card title="Incidents" aside="newest first" testId="incident-list">
       {incidents.length === 0 && <p className="text-dim">None is known.</p>}
@@ -26,10 +28,10 @@ export function IncidentList({ incidents, ...shown }: Shown & { incidents: reado
   );
 }
 
-function Entry({ incident, stretch, bundle }: Shown & { incident: Incident }) {
+function Entry({ incident, incidents, stretch, bundle }: Shown & { incident: Incident }) {
   const { beganAtUnixMs, endedAtUnixMs } = incident;
   const href = useAtNow((now) =>
-    addressOfStretch(stretchAround(incident, bundle?.toUnixMs ?? now - 1000), beganAtUnixMs),
+    addressOfStretch(stretchAround(incident, bundle?.toUnixMs ?? now - 1000, incidents), beganAtUnixMs),
   );
   const isShown = beganAtUnixMs <= stretch.toUnixMs && (endedAtUnixMs ?? stretch.toUnixMs) >= stretch.fromUnixMs;
   return (

@@ -87,10 +87,11 @@ const timeZone = () => Intl.DateTimeFormat().resolvedOptions().timeZone;
 
 async function show(client: EngineClient, id: string, options: GlobalOptions): Promise<void> {
   const { clusters, atUnixMs } = await observedFleet(client);
-  const incident = (await client.incidents.list()).find(({ incidentId }) => String(incidentId) === id);
+  const known = await client.incidents.list();
+  const incident = known.find(({ incidentId }) => String(incidentId) === id);
   if (incident === undefined) throw new UsageError(`there is no incident "${id}". For a list: \`synod incident list\``);
   const cluster = clusters.find(({ clusterId, nodes }) => concerns(incident, clusterId, nodes));
-  const stretch = cluster && { clusterId: cluster.clusterId, ...stretchAround(incident, atUnixMs) };
+  const stretch = cluster && { clusterId: cluster.clusterId, ...stretchAround(incident, atUnixMs, known) };
   const explanation = stretch ? await client.causes.explain({ ...stretch, timeZone: timeZone() }) : null;
   const { events = [], actions = [], notes = [] } = stretch ? await client.incidents.happenings(stretch) : {};
   printResult(options, { ok: true, incident, explanation, events, actions, notes }, () =>

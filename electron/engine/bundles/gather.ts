@@ -39,7 +39,8 @@ export async function gatherBundle(parts: BundleParts, request: BundleRequest): 
     stretchJournal(parts, stretch),
     presentState(parts, clusterId),
   ]);
-  const explained = [stretch, ...happenings.incidents.map((incident) => stretchAround(incident, toUnixMs))];
+  const { incidents } = happenings;
+  const explained = [stretch, ...incidents.map((incident) => stretchAround(incident, toUnixMs, incidents))];
   const bundle: Bundle = {
     ...BUNDLE_FORMAT,
     madeAtUnixMs: parts.clock(),
