@@ -36,6 +36,13 @@ describe('on five hosts', { timeout: 300_000 }, () => {
     expect(await cluster.heldFaults()).toEqual([]);
   });
 
+  it('the explanation of that time knows the failover of a drill', async () => {
+    const { clusterId, createdAtUnixMs: fromUnixMs } = await cluster.view();
+    const { causes } = await cluster.client.causes.explain({ clusterId, fromUnixMs, toUnixMs: Date.now() });
+    const failover = causes.find(({ cause }) => cause === 'failover');
+    expect(failover?.evidence[0]?.text).toContain('"Drill maintenance"');
+  });
+
   it('no key is left', async () => {
     const { clusterId } = await cluster.view();
     const all = { prefix: 'synod-drill/', delimiter: null, from: null, limit: 10, asKnownBy: null, revision: null };

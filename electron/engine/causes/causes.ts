@@ -4,6 +4,7 @@ import type { Audit } from '../audit/audit.ts';
 import type { FaultLedger } from '../faults/ledger.ts';
 import type { Recordings } from '../recordings/recordings.ts';
 import type { FleetStore } from '../store/store.ts';
+import { actsWithin } from './plan/acts.ts';
 import { explain } from './plan/explain.ts';
 
 /** The time before a stretch shows what is usual. */
@@ -57,13 +58,16 @@ export class Causes {
   /** The audit log knows who and why; the operation knows the node. */
   #acts(clusterId: string, fromUnixMs: number, untilUnixMs: number): Facts['acts'] {
     const { store, audit } = this.#parts;
+    const faults = store.listFaults(clusterId);
     return audit
       .during({ fromUnixMs, toUnixMs: untilUnixMs, limit: MOST_ACTS, cluster: store.cluster(clusterId).name })
       .flatMap(({ operationId, who, why }) => {
         const operation = store.getOperation(operationId);
         if (operation?.clusterId !== clusterId) return [];
-        const { kind, title, nodeId, startedAtUnixMs, endedAtUnixMs } = operation;
-        return { kind, title, nodeId, who, why, fromUnixMs: startedAtUnixMs, toUnixMs: endedAtUnixMs ?? untilUnixMs };
+        const { kind, title, nodeId, steps, startedAtUnixMs, endedAtUnixMs } = operation;
+        const span = { fromUnixMs: startedAtUnixMs, toUnixMs: endedAtUnixMs ?? untilUnixMs };
+        const act: Facts['acts'][number] = { kind, title, nodeId, who, why, ...span };
+        return [act].concat(actsWithin(act, steps, faults));
       });
   }
 }

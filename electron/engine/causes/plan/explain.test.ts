@@ -2,6 +2,8 @@ import { beforeEach, expect, test } from 'vitest';
 import { type RecordedSample, type RunEnd, recordedSampleSchema } from '../../../../cluster-node/contract/recording.ts';
 import { explanationSchema, type Facts, type NodeRecording } from '../../../contract/causes.ts';
 import { isSeriesKey } from '../../../contract/metrics.ts';
+import type { FaultView } from '../../../contract/model.ts';
+import { actsWithin } from './acts.ts';
 import { explain } from './explain.ts';
 import { causes } from './registry.ts';
 
@@ -103,6 +105,24 @@ test('the slow disk is named, not the leader that waited for it', () => {
     'Commits took up to 2 s from 14:02:20 to 14:02:30: node-3 on db3 was stopped by ann@desk at 14:02:20 and was back after 10 s; ' +
       "node-2's disk on db2 took 1.9 s a sync from 14:02:20 to 14:02:30 (the device was slow); " +
       'node-1 led and had to wait, since it has no majority without node-3 and node-2.',
+  );
+});
+
+test('a drill is named for the node that its fault killed and for its failover, and for no other node', () => {
+  end(2, 'killed');
+  end(3, 'killed');
+  const span = { fromUnixMs: at(10), toUnixMs: at(50) };
+  const drill = { kind: 'drillRun', title: 'Drill mine', nodeId: null, who: 'ann@desk', why: null, ...span };
+  const steps = [{ step: '2. failover follower', startedAtUnixMs: at(35), endedAtUnixMs: at(36) }];
+  const nodes = [{ nodeId: node(2).nodeId, state: 'healed' }];
+  const fault = { kind: 'kill', nodes, injectedAtUnixMs: at(20), endedAtUnixMs: at(29) } as FaultView;
+  facts.acts = actsWithin(drill, steps, [fault]);
+  expect(explain(facts, 'UTC').causes.map(({ text }) => text)).toEqual(
+    expect.arrayContaining([
+      expect.stringContaining('node-2 on db2 was killed by ann@desk at'),
+      expect.stringContaining('node-3 on db3 was killed at'),
+      'ann@desk asked for another leader at 14:02:35',
+    ]),
   );
 });
 
