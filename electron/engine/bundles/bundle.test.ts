@@ -2,7 +2,7 @@ import { gzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
 import type { AuditEntry } from '../../contract/audit.ts';
 import { BUNDLE_FORMAT, type Bundle, MAX_PACKED_BYTES, readBundle } from '../../contract/bundle.ts';
-import { addressReplacer } from './plan/addresses.ts';
+import { addressReplacer, machinesIn } from './plan/addresses.ts';
 import { scrubbed } from './plan/scrub.ts';
 
 const stretch = { fromUnixMs: 1000, toUnixMs: 2000 };
@@ -71,6 +71,13 @@ describe('what leaves the computer', () => {
     ];
     expect(clean({ actions }).actions).toEqual([{ kind: 'keyPut', title: 'Write a key', outcome: null, why: null }]);
     expect(clean({ actions, keyNames: true }).actions).toMatchObject([{ title: 'Write a b', outcome: null }]);
+  });
+
+  it('has no name of a host that has left the fleet', () => {
+    const entry: Partial<AuditEntry> = { kind: 'hostAdd', host: 'db3', who: 'ann@desk', steps: [], commands: [] };
+    const added = { ...entry, outcome: 'ops@rack7.example.org, port 22' } as AuditEntry;
+    const replace = addressReplacer(machinesIn(added));
+    expect(replace('db3 is rack7.example.org, says ann@desk')).toBe('address-1 is address-2, says ann@address-3');
   });
 
   it('has one name for each address, and keeps times and versions', () => {

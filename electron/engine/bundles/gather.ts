@@ -8,13 +8,13 @@ import { explain } from '../causes/plan/explain.ts';
 import { failureOf } from '../failures/failure.ts';
 import type { Hosts } from '../hosts/hosts.ts';
 import type { Privileges } from '../hosts/privileges.ts';
-import { happeningsIn } from '../incidents/happenings.ts';
+import { happeningsIn, SEARCHED_ACTIONS } from '../incidents/happenings.ts';
 import type { IncidentCallParts } from '../incidents/incident-calls.ts';
 import { stretchJournal } from '../incidents/stretch-journal.ts';
 import type { Clusters } from '../provision/clusters.ts';
 import type { HistoryAnswers } from '../telemetry/history-answers.ts';
 import { nodeFiles } from './node-files.ts';
-import { addressReplacer } from './plan/addresses.ts';
+import { addressReplacer, machinesIn } from './plan/addresses.ts';
 import { scrubbed } from './plan/scrub.ts';
 import { wholeHistory } from './whole-history.ts';
 
@@ -112,8 +112,8 @@ function versionsIn({ engineVersion, clusters, hosts }: FleetSnapshot, clusterId
   return { engineVersion, nodes };
 }
 
-/** All names by which the fleet's machines and the operators' computers are known. */
-function machineNames({ store }: BundleParts, { outline, actions, notes }: Bundle): string[] {
+/** All names by which the fleet's machines and the operators' computers are or were known. */
+function machineNames({ store, audit }: BundleParts, { outline, notes }: Bundle): string[] {
   const { clusterId } = outline;
   const jumpHosts = (via: string | null) =>
     via === null || via === 'none'
@@ -121,7 +121,8 @@ function machineNames({ store }: BundleParts, { outline, actions, notes }: Bundl
       : via.split(',').map((jump) => jump.replace(/^(ssh:\/\/)?(.*@)?|:\d+\/?$/g, ''));
   return [
     hostname(),
-    ...[...actions, ...notes].map(({ who }) => who.split('@').at(-1)),
+    ...audit.list({ limit: SEARCHED_ACTIONS }).flatMap(machinesIn),
+    ...notes.map(({ who }) => who.split('@').at(-1)),
     ...store
       .listHosts()
       .flatMap(({ name, address, alias, via, facts }) => [name, address, alias, facts?.hostname, ...jumpHosts(via)]),

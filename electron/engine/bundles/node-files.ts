@@ -1,6 +1,7 @@
 /** Reads a node's configuration and inspects its data folder, over SSH alone: the node need not run. */
-import { dataDirOn, hostPlace } from '../../../cluster-node/contract/host-layout.ts';
+
 import { nodeExitCodes } from '../../../cluster-node/contract/exit-codes.ts';
+import { dataDirOn, hostPlace } from '../../../cluster-node/contract/host-layout.ts';
 import type { Hosts } from '../hosts/hosts.ts';
 import type { Privileges } from '../hosts/privileges.ts';
 import { sh } from '../ssh/basics/shell-command.ts';

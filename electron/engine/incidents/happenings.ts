@@ -19,7 +19,7 @@ export interface HappeningsParts {
   readonly observations: Observations;
 }
 
-const SEARCHED_ACTIONS = 10_000;
+export const SEARCHED_ACTIONS = 10_000;
 
 /** Throws FailureError `notFound`. */
 export function happeningsIn(parts: HappeningsParts, stretch: ClusterStretch): Happenings {

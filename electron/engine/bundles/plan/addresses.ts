@@ -1,4 +1,5 @@
 /** Replaces addresses in texts by "address-1", "address-2" and so on. The same address always gets the same name. */
+import type { AuditEntry } from '../../../contract/audit.ts';
 
 const IPV4 = /(?<!\d\.?)\d{1,3}(?:\.\d{1,3}){3}(?!\.?\d)/;
 /** With "::", or with six groups or more, which includes MAC addresses. A time of day has neither. */
@@ -10,7 +11,7 @@ const DOMAIN = /(?:\.[a-z][\w-]*)*/;
 
 /** `names`: names of machines, which no pattern can tell from other words. */
 export function addressReplacer(names: readonly string[]): (text: string) => string {
-  const words = names
+  const words = [...new Set(names)]
     .filter((name) => name !== '')
     .toSorted((a, b) => b.length - a.length)
     .map((name) => String.raw`(?<![\w-])${name.replaceAll(/[^\w-]/g, '\\$&')}${DOMAIN.source}(?![\w-])`);
@@ -22,4 +23,11 @@ export function addressReplacer(names: readonly string[]): (text: string) => str
       given.set(found.toLowerCase(), name);
       return name;
     });
+}
+
+/** The machines that an audit entry names. Only the audit log still knows a host that has left the fleet. */
+export function machinesIn({ kind, who, host, steps, commands, outcome }: AuditEntry): string[] {
+  const address = kind === 'hostAdd' ? /@([^@]+), port \d+$/.exec(outcome ?? '')?.[1] : null;
+  const hosts = [...steps, ...commands].map((part) => part.host);
+  return [who.split('@').at(-1), host, address, ...hosts].flatMap((name) => name ?? []);
 }
