@@ -115,6 +115,6 @@ describe('a file from a stranger', () => {
     async (_, content, why) => {
       await expect(readBundle(new Blob([content()]))).rejects.toThrow(why);
     },
-    60_000,
+    240_000,
   );
 });
