@@ -237,6 +237,12 @@ test('a node without a record is not known, and a time without any rules nothing
   });
 });
 
+test('without any record, a known fault is not called harmless', () => {
+  for (const one of facts.nodes) Object.assign(one, { samples: [], problem: 'It does not answer.' });
+  facts.faults.push({ faultId: 'f-00000001', title: 'node-1 (kill)', fromUnixMs: at(20), toUnixMs: at(30) });
+  expect(explain(facts).sentence).toMatch(/^Whether writes suffered is not known, but an operator had injected/);
+});
+
 test('a disk that is far slower than the waits for a CPU is a cause of its own', () => {
   suffer([2], { lateMs: 600, cpuWaitMs: 700, longestPauseMs: 60, fsyncP50Ms: 1100 });
   expect(named()).toEqual(['slowDisk 2', 'cpuStarved 2']);

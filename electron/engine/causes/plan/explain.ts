@@ -115,6 +115,8 @@ function sentenceOf(
   { found, reasons }: Record<'found' | 'reasons', readonly Named[]>,
 ): string {
   if (found.length === 0) return `The records show nothing unusual ${scene.when(scene)}.`;
+  if (effect === null && scene.samples.length === 0)
+    return `Whether writes suffered is not known, but ${clausesOf(found)}.`;
   if (effect === null) return `No node recorded slow or failed writes, but ${clausesOf(found)}.`;
   const troubled = new Set(reasons.flatMap(({ nodes }) => (nodes.length === 1 ? nodes : [])));
   const led = leadership(scene, effect, troubled);
