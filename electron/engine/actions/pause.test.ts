@@ -39,6 +39,11 @@ describe('pausing a node', () => {
     expect(told).toMatchObject({ after: { writable: false }, expectedUnavailabilityMs: 10_350 });
   });
 
+  it('counts a confirmed pause, though the last sample is from before it began', () => {
+    const at = { ...situation({ voters: 3 }), faults: paused().faults };
+    expect(consequenceOf(at, pause(3))).toMatchObject({ before: { working: 2 }, after: { writable: false } });
+  });
+
   it.each<[string, ReturnType<typeof situation>, Action, RegExp]>([
     [
       'a node that does not answer',

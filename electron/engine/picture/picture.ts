@@ -105,8 +105,9 @@ function memberPicture(member: MemberDesired, situation: Situation, standing: St
   const faults = faultsHeldBy(member.nodeId, situation);
   const disabledBy = faults.filter(({ disables }) => disables !== undefined);
   const pause = faults.find(({ pausesNodes }) => pausesNodes) ?? null;
-  const isOlder = (observation?.observedAtUnixMs ?? 0) <= (pause?.injectedAtUnixMs ?? 0) + PAUSING_MS;
-  const pausedBy = heard === null || isOlder ? pause : null;
+  // The last sample may be older than a pause that the host has confirmed. A later one ends the fault in the ledger.
+  const isConfirmed = pause?.nodes.some(({ nodeId, state }) => nodeId === member.nodeId && state === 'active');
+  const pausedBy = heard === null || isConfirmed ? pause : null;
   const sample = pausedBy === null ? heard : null;
   return {
     ...member,
@@ -120,9 +121,6 @@ function memberPicture(member: MemberDesired, situation: Situation, standing: St
     disabledBy,
   };
 }
-
-/** For this long after a pause was requested, the node may still have answered. */
-const PAUSING_MS = 1000;
 
 function faultsHeldBy(nodeId: string, { faults }: Situation): FaultView[] {
   return holdingFaults(faults).filter(({ nodes }) =>
