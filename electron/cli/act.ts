@@ -1,4 +1,4 @@
-import type { Action } from '../contract/actions.ts';
+import type { Action, Consequence } from '../contract/actions.ts';
 import type { Operation } from '../contract/model.ts';
 import type { EngineClient } from '../serve/engine-socket.ts';
 import { agree, type Consent } from './consent.ts';
@@ -12,10 +12,38 @@ import { follow } from './follow.ts';
 export async function act(client: EngineClient, action: Action, given: Consent): Promise<Operation> {
   const consequence = await client.actions.preview(action);
   for (const warning of consequence.warnings) note(`  note: ${warning}`);
-  if (consequence.refusals.length > 0)
+  checkRefusals(consequence);
+  await agreeIfWritesStop(given, consequence, consequence.words.tone !== 'fault' || action.kind === 'partition');
+  const { operationId } = await client.actions.run(action);
+  return follow(client, operationId);
+}
+
+/**
+ * Runs actions one after the other. Pauses of several nodes are checked and confirmed together first, so that a refusal
+ * leaves no node paused.
+ */
+export async function actAll(client: EngineClient, actions: readonly Action[], given: Consent): Promise<Operation[]> {
+  const pauses = actions.filter((action) => action.kind === 'pause');
+  const [first, second] = pauses;
+  let consent = given;
+  if (first && second) {
+    for (const pause of pauses) checkRefusals(await client.actions.preview(pause));
+    // A pause takes one node. A kill takes several, and leaves the same quorum.
+    const { clusterId, ttlMs } = first;
+    const nodeIds = pauses.map(({ nodeId }) => nodeId);
+    const together = await client.actions.preview({ kind: 'kill', clusterId, nodeIds, ttlMs });
+    if (await agreeIfWritesStop(given, together, false)) consent = { yes: true };
+  }
+  const operations: Operation[] = [];
+  for (const action of actions) operations.push(await act(client, action, consent));
+  return operations;
+}
+
+function checkRefusals({ refusals }: Consequence): void {
+  if (refusals.length > 0)
     throw new CommandFailure({
       kind: 'refused',
-      message: consequence.refusals.join(' '),
+      message: refusals.join(' '),
       host: null,
       step: null,
       command: null,
@@ -23,12 +51,15 @@ export async function act(client: EngineClient, action: Action, given: Consent):
       stderr: null,
       nextStep: 'Nothing was changed. Resolve the reason, then run the command again.',
     });
-  const { before, after } = consequence;
-  if (before.writable !== false && after.writable !== true)
-    await agree(given, {
-      what: `Writes ${after.writable === null ? 'may stop' : 'stop'}.`,
-      scriptsMay: consequence.words.tone !== 'fault' || action.kind === 'partition',
-    });
-  const { operationId } = await client.actions.run(action);
-  return follow(client, operationId);
+}
+
+/** Returns whether there was something to confirm. */
+async function agreeIfWritesStop(
+  given: Consent,
+  { before, after }: Consequence,
+  scriptsMay: boolean,
+): Promise<boolean> {
+  if (before.writable === false || after.writable === true) return false;
+  await agree(given, { what: `Writes ${after.writable === null ? 'may stop' : 'stop'}.`, scriptsMay });
+  return true;
 }

@@ -1,9 +1,8 @@
 import { Argument, type Command, Option } from 'commander';
 import { faultForms, faultKinds, faultSettings } from '../../contract/fault-forms.ts';
-import type { Operation } from '../../contract/model.ts';
 import { partitionNames } from '../../contract/partitions.ts';
 import { targetRoles } from '../../contract/targets.ts';
-import { act } from '../act.ts';
+import { act, actAll } from '../act.ts';
 import { addConsentOption, type Consent } from '../consent.ts';
 import { type GlobalOptions, printResult, UsageError, withEngine } from '../context.ts';
 import { actionsOf, checkOrder, type FaultOrder, wordOf } from '../fault-order.ts';
@@ -26,8 +25,7 @@ export function addFaultCommands(program: Command): void {
     checkOrder(order);
     await withEngine(stateDir(), async (client) => {
       const cluster = await observedCluster(client, order.cluster);
-      const operations: Operation[] = [];
-      for (const action of actionsOf(cluster, order)) operations.push(await act(client, action, order));
+      const operations = await actAll(client, actionsOf(cluster, order), order);
       const result = { ok: true, operation: operations.at(-1), ...(operations.length > 1 && { operations }) };
       printResult(program.opts<GlobalOptions>(), result, () =>
         operations.map(({ outcome, title }) => outcome ?? title).join('\n'),
