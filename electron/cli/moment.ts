@@ -3,6 +3,8 @@ import { UsageError } from './context.ts';
 
 const units: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3600, d: 86_400 };
 const TIME_OF_DAY = /^([01]?\d|2[0-3]):([0-5]\d)(?::([0-5]\d))?$/;
+const AGE = /^-?(\d+)([smhd])$/;
+const YEAR = /\d{4}/;
 const DAY_MS = 86_400_000;
 
 /**
@@ -11,7 +13,7 @@ const DAY_MS = 86_400_000;
  */
 function parseMoment(text: string, nowUnixMs: number): number {
   if (text === 'now') return nowUnixMs;
-  const [, count, unit = ''] = /^-?(\d+)([smhd])$/.exec(text) ?? [];
+  const [, count, unit = ''] = AGE.exec(text) ?? [];
   if (count !== undefined) return Math.max(0, nowUnixMs - Number(count) * (units[unit] ?? 0) * 1000);
   const [, hour, minute, second = '0'] = TIME_OF_DAY.exec(text) ?? [];
   if (hour !== undefined) {
@@ -21,14 +23,20 @@ function parseMoment(text: string, nowUnixMs: number): number {
   }
   const at = Date.parse(text);
   if (Number.isNaN(at) || isGuessed(text))
-    throw new UsageError(`"${text}" is not a time. Use now, 15m, 2h, 3d, or 2026-01-31T12:00:00Z`);
-  return at;
+    throw new UsageError(`"${text}" is not a time. Use now, 15m, 2h, 3d, 14:02, or 2026-01-31T12:00:00Z`);
+  return Math.max(0, at);
 }
 
-/** `Date.parse` takes a date without a year for one of 2001, and 30 February for a day in March. */
+/**
+ * `Date.parse` takes "1402" for a year, a date without a year for one of 2001, 30 February for a day in March, and
+ * "03.12.2026" for 12 March.
+ */
 function isGuessed(text: string): boolean {
   const [day] = /^\d{4}-\d\d-\d\d/.exec(text) ?? [];
-  return day === undefined ? !/\d{4}/.test(text) : new Date(day).getUTCDate() !== Number(day.slice(-2));
+  if (day !== undefined) return new Date(day).getUTCDate() !== Number(day.slice(-2));
+  const [, one, other] = /(?<!\d)(\d\d?)[./-] ?(\d\d?)[./-] ?\d{4}/.exec(text) ?? [];
+  const isAmbiguous = Number(other) <= 12 && Number(one) !== Number(other);
+  return isAmbiguous || !YEAR.test(text) || !/\d/.test(text.replace(YEAR, ''));
 }
 
 export interface Span {
@@ -42,6 +50,11 @@ export const upTo = () => new Option('--to <time>', 'end, in the same form').def
 
 export function stretchOf({ from, to }: Span, now = Date.now()): { fromUnixMs: number; toUnixMs: number } {
   const stretch = { fromUnixMs: parseMoment(from, now), toUnixMs: parseMoment(to, now) };
+  // After a start with a date, "14:05" is the next time that the clock showed that, however long ago.
+  if (TIME_OF_DAY.test(to) && YEAR.test(from) && !AGE.test(from)) {
+    const end = new Date(parseMoment(to, stretch.fromUnixMs - 1));
+    stretch.toUnixMs = Math.min(now, end.setDate(end.getDate() + 1));
+  }
   // At 14:05, "from 14:00 to 14:30" ends now, not yesterday.
   const endsLaterToday = TIME_OF_DAY.test(to) && stretch.toUnixMs + DAY_MS - now < DAY_MS / 2;
   if (stretch.fromUnixMs > stretch.toUnixMs && endsLaterToday) stretch.toUnixMs = now;
