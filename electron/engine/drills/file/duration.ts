@@ -1,9 +1,14 @@
 /** Durations as people write them in a drill: "500 ms", "3s", "2 min", and "2 to 5 s", of which the seed draws one. */
 import type { Random } from '../../checker/random.ts';
 
-const UNITS_MS = { ms: 1, s: 1000, sec: 1000, min: 60_000, m: 60_000, h: 3_600_000 } as const;
-const ONE = String.raw`(\d+(?:\.\d+)?)`;
-const PATTERN = new RegExp(`^${ONE}(?:\\s*(?:to|-|–)\\s*${ONE})?\\s*(${Object.keys(UNITS_MS).join('|')})$`);
+const UNITS_MS = [
+  [/^(ms|milliseconds?)$/, 1],
+  [/^(s|secs?|seconds?)$/, 1000],
+  [/^(m|mins?|minutes?)$/, 60_000],
+  [/^(h|hours?)$/, 3_600_000],
+] as const;
+const ONE = String.raw`(\d+(?:\.\d+)?)\s*([a-z]+)??`;
+const PATTERN = new RegExp(String.raw`^${ONE}(?:\s*(?:to|-|–)\s*${ONE})?$`);
 
 export interface Duration {
   readonly fromMs: number;
@@ -12,11 +17,15 @@ export interface Duration {
 
 /** null: the text is no duration. */
 export function parseDuration(value: string): Duration | null {
-  const [, from, to = from, unit] = PATTERN.exec(value) ?? [];
-  if (from === undefined || unit === undefined) return null;
-  const ms = UNITS_MS[unit as keyof typeof UNITS_MS];
-  const [fromMs, toMs] = [Number(from) * ms, Number(to) * ms];
+  const [, from, fromUnit, to, toUnit] = PATTERN.exec(value) ?? [];
+  const fromMs = msOf(from, fromUnit ?? toUnit);
+  const toMs = to === undefined ? fromMs : msOf(to, toUnit);
   return fromMs <= toMs ? { fromMs, toMs } : null;
+}
+
+/** NaN without a number or a known unit. */
+function msOf(count: string | undefined, unit = ''): number {
+  return Number(count) * (UNITS_MS.find(([names]) => names.test(unit))?.[1] ?? Number.NaN);
 }
 
 export function drawMs({ fromMs, toMs }: Duration, random: Random): number {

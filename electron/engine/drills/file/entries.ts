@@ -1,5 +1,5 @@
 /** Reads the entries of a YAML map. A wrong one is refused with its line and with what may stand there. */
-import { isMap, isScalar, isSeq, LineCounter, type Node, type Pair, parseDocument } from 'yaml';
+import { isAlias, isMap, isScalar, isSeq, LineCounter, type Node, type Pair, parseDocument } from 'yaml';
 import { FailureError } from '../../failures/failure.ts';
 import { type Duration, inWords, parseDuration } from './duration.ts';
 
@@ -16,7 +16,8 @@ export class Entries {
   /** `source`: what messages call the file. */
   static ofFile(text: string, source: string): Entries {
     const lineCounter = new LineCounter();
-    const { errors, contents } = parseDocument(text, { lineCounter, prettyErrors: false });
+    // Text that was copied from a web page or a chat is indented with no-break spaces.
+    const { errors, contents } = parseDocument(text.replaceAll('\u00a0', ' '), { lineCounter, prettyErrors: false });
     const refuseAt = (offset: number, message: string): never => {
       throw new FailureError({
         kind: 'drillInvalid',
@@ -84,11 +85,12 @@ export class Entries {
     return count >= from && count <= upTo ? count : this.#wrong(key, `a whole number from ${from} to ${upTo}`);
   }
 
-  /** null: it is missing. */
+  /** null: it is missing, or nothing stands below it. */
   map(key: string, known: readonly string[]): Entries | null {
-    if (!this.has(key)) return null;
+    const value = this.#value(key);
+    if (value === null || (isScalar(value) && value.value === null)) return null;
     const hint = `"${key}" has entries such as "${known[0]}: …".`;
-    return new Entries(this.#value(key), hint, this.#refuse).allowOnly(known);
+    return new Entries(value, hint, this.#refuse).allowOnly(known);
   }
 
   /** `hint`: the message for an item that is no map. */
@@ -103,7 +105,8 @@ export class Entries {
   }
 
   #wrong(key: string, wanted: string): never {
-    return this.refuse(key, this.has(key) ? `"${key}" is ${wanted}.` : `"${key}" is missing: ${wanted}.`);
+    const alias = isAlias(this.#value(key)) ? ' Write it out: aliases are not read.' : '';
+    return this.refuse(key, this.has(key) ? `"${key}" is ${wanted}.${alias}` : `"${key}" is missing: ${wanted}.`);
   }
 }
 

@@ -91,6 +91,7 @@ function readAddition(given: Entries, verb: string): Plan {
 
 function readReplacement(given: Entries, verb: string): Plan {
   const host = given.text('on');
+  if (given.has('on') && host === '') given.refuse('on', 'say which host gets the new node, or leave "on" out.');
   return refined(oneNode, (leaves): Move => ({ kind: 'members', leaves, comesOn: host || leaves.hostId }))(given, verb);
 }
 
