@@ -9,13 +9,13 @@ import ssh2 from 'ssh2';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { labDown, labStatus, labUp } from '../../electron/engine/lab/lab.ts';
 import type { LabState } from '../../electron/engine/lab/lab-state.ts';
+import { sh } from '../../electron/engine/ssh/basics/shell-command.ts';
+import type { SshError } from '../../electron/engine/ssh/basics/ssh-error.ts';
+import type { SshTarget } from '../../electron/engine/ssh/basics/target.ts';
 import type { HostConnectionState } from '../../electron/engine/ssh/connection.ts';
 import { trustHostKey } from '../../electron/engine/ssh/keys/host-keys.ts';
 import { newKeyPair } from '../../electron/engine/ssh/keys/key-pair.ts';
 import { SshPool } from '../../electron/engine/ssh/pool.ts';
-import { sh } from '../../electron/engine/ssh/basics/shell-command.ts';
-import type { SshError } from '../../electron/engine/ssh/basics/ssh-error.ts';
-import type { SshTarget } from '../../electron/engine/ssh/basics/target.ts';
 import { eventually, freePort, hasSshd, labServer, makeFolder, startOpenSsh, startSilent, targetOf } from './places.ts';
 
 let folder: string;
@@ -168,15 +168,20 @@ describe('logging in', () => {
   it('looks at the only key before it contacts the host', async () => {
     const noKey = join(folder, 'no-key');
     await writeFile(noKey, 'hello');
+    const publicKey = join(folder, 'key.pub');
+    await writeFile(publicKey, execFileSync('ssh-keygen', ['-y', '-f', lab.clientKeyPath]));
     const at = { ...target, address: 'no-such-host.invalid' };
     for (const [path, why] of [
       [join(folder, 'none'), 'there is no such file'],
       [folder, 'it is a folder'],
       [noKey, 'it is no private key that is understood'],
+      [publicKey, 'it is a public key'],
     ] as const)
       expect(await failure({ ...at, auth: [{ kind: 'key', path }] })).toMatchObject({
         kind: 'keyFileUnreadable',
         problem: `the key file ${path} on this computer cannot be used: ${why}; the host was not contacted`,
+        // Only a key that is there can be converted.
+        nextStep: expect.stringMatching(path === noKey ? /ssh-keygen -p/ : /--key FILE\)\.$/) as string,
       });
   });
 

@@ -13,6 +13,9 @@ const reasons: Readonly<Record<string, string>> = {
   EISDIR: 'it is a folder',
 };
 
+const PUBLIC_KEY = /^\s*((ssh|ecdsa|sk)-\S+ AAAA|-+ ?BEGIN [A-Z\d ]*PUBLIC KEY)/;
+const NOT_UNDERSTOOD = 'it is no private key that is understood';
+
 /** Checks the key file if it is the only way to log in. Throws SshError `keyFileUnreadable`. */
 export async function assertKeyFile(target: SshTarget): Promise<void> {
   const [only, ...others] = target.auth;
@@ -23,8 +26,9 @@ export async function assertKeyFile(target: SshTarget): Promise<void> {
   // OpenSSH supports more formats than Synod's own SSH.
   if (target.openSsh !== undefined) return;
   const opened = openKey(text);
-  if (opened.kind === 'unusable')
-    throw unreadable(target, only.path, { why: 'it is no private key that is understood', cause: opened.cause });
+  if (opened.kind !== 'unusable') return;
+  const why = PUBLIC_KEY.test(text.toString()) ? 'it is a public key' : NOT_UNDERSTOOD;
+  throw unreadable(target, only.path, { why, cause: opened.cause });
 }
 
 /** Advice for a key that ssh can read, but not Synod's own SSH. */
@@ -33,13 +37,14 @@ export function waysWithKey(path: string): string {
 }
 
 function unreadable(target: SshTarget, path: string, at: { why: string; cause: Error }): SshError {
+  const otherwise = at.why === NOT_UNDERSTOOD ? `; ${waysWithKey(path)}` : '';
   return new SshError({
     kind: 'keyFileUnreadable',
     host: hostLabel(target),
     problem: `the key file ${path} on this computer cannot be used: ${at.why}; the host was not contacted`,
     nextStep:
       target.onlyOpenSsh === undefined
-        ? `Put the private key there or correct its path, make sure that you may read it, then check the host again; ${waysWithKey(path)}.`
+        ? `Put a private key there that you may read and check the host again, or name the right file (synod host change HOST --key FILE)${otherwise}.`
         : `Reach the host with the system's ssh (synod host way HOST --transport openssh): only that can use ${target.onlyOpenSsh}.`,
     cause: at.cause,
   });
