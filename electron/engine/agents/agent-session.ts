@@ -7,9 +7,9 @@ import type { Logger } from 'pino';
 import type { NodeEvent } from '../../../cluster-node/contract/admin.ts';
 import type { AgentCall, AgentParams, AgentResult } from '../../../cluster-node/contract/agent.ts';
 import type { Sample } from '../../../cluster-node/contract/sample.ts';
+import { failureOf } from '../failures/failure.ts';
 import type { ShellCommand } from '../ssh/basics/shell-command.ts';
 import { needsOperator, SshError } from '../ssh/basics/ssh-error.ts';
-import { failureOf } from '../failures/failure.ts';
 import { AgentError } from './agent-error.ts';
 import { type AgentChannel, AgentLink, type Hello, type NodeEventsPush } from './agent-link.ts';
 import { ClockOffset } from './clock-offset.ts';
@@ -242,7 +242,7 @@ export class AgentSession {
 }
 
 export function notConnected(host: string, call: AgentCall, state: AgentState | null): AgentError {
-  const why = state?.kind === 'lost' && state.reason instanceof Error ? ` (${state.reason.message})` : '';
+  const why = state?.kind === 'lost' && state.reason instanceof Error ? ` (${failureOf(state.reason).message})` : '';
   return new AgentError(
     {
       kind: 'notConnected',

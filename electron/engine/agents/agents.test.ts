@@ -214,6 +214,10 @@ describe('a session with an agent', () => {
     expect(states[0]).toMatchObject({ kind: 'lost', reason: { kind: 'authFailed' } });
     for (let turn = 0; turn < 20; turn++) await new Promise(setImmediate);
     expect([states.length, waits]).toEqual([1, []]);
+    await expect(agents.call(hostId, 'nodes', {})).rejects.toMatchObject({
+      message: 'alpha: the agent cannot be asked now (no key fits)',
+      nextStep: 'Give one.',
+    });
     fake.say(hello);
     agents.attach(target);
     await until(() => states.at(-1)?.kind === 'ready');
