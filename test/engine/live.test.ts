@@ -9,9 +9,9 @@ import { hostPlace } from '../../cluster-node/contract/host-layout.ts';
 import type { Action } from '../../electron/contract/actions.ts';
 import type { JournalBatch } from '../../electron/contract/journal.ts';
 import type { ClusterView, Operation, TimelineEvent } from '../../electron/contract/model.ts';
+import { isolate } from '../../electron/contract/partitions.ts';
 import { type SeriesBatch, seriesKey } from '../../electron/contract/series.ts';
 import type { EngineResources } from '../../electron/engine/engine.ts';
-import { isolate } from '../../electron/contract/partitions.ts';
 import { until } from '../fixtures/until.ts';
 import {
   buildResources,
@@ -212,6 +212,13 @@ describe('a running cluster', { timeout: 120_000 }, () => {
     });
     expect(expired.nodes.map((node) => node.state)).toEqual(['healed', 'healed']);
     expect(view.clusterId).toBe(clusterId);
+    // Until a sample shows it, previews count the link as silent.
+    await until('the link is heard again', async () => {
+      const peers = (await cluster()).nodes.flatMap(({ sample }) => sample?.peers ?? []);
+      return peers.length === 6 && peers.every(({ heardMsAgo }) => heardMsAgo !== null && heardMsAgo < 1000)
+        ? peers
+        : null;
+    });
   });
 
   it('goes on without its paused leader, says until when it is paused, and hears it again once it is healed', async () => {
