@@ -255,3 +255,9 @@ test('a member that was removed since is not known, so the stretch is not called
     notKnown: expect.arrayContaining(['Member 3 was removed since, and its record with it.']) as string[],
   });
 });
+
+test('a fault that still holds is not said to hold in the future', () => {
+  facts.faults = [{ faultId: 'f-00000001', title: 'a partition', fromUnixMs: at(20), toUnixMs: null }];
+  expect(explain({ ...facts, toUnixMs: at(900) }).causes).toMatchObject([{ toUnixMs: at(60) }]);
+  expect(explain({ ...facts, fromUnixMs: at(600), toUnixMs: at(900) }).causes).toEqual([]);
+});

@@ -10,9 +10,14 @@ export const faultInjected: Cause = {
   against: () => 'Neither this console nor a node recorded an injected fault.',
 };
 
+/** A fault that still holds says nothing about the part of a stretch that lies in the future. */
+function knownUntil({ toUnixMs, nodes }: Scene): number {
+  return Math.min(toUnixMs, Math.max(...nodes.map(({ readAtUnixMs }) => readAtUnixMs)));
+}
+
 function ofThisConsole(scene: Scene): Found[] {
   return scene.faults.map(({ faultId, title, fromUnixMs, toUnixMs }) => {
-    const span = { fromUnixMs, toUnixMs: toUnixMs ?? Math.max(fromUnixMs, scene.toUnixMs) };
+    const span = { fromUnixMs, toUnixMs: toUnixMs ?? Math.max(fromUnixMs, knownUntil(scene)) };
     const act = scene.acts.find(
       (one) => ['faultInject', 'drillRun'].includes(one.kind) && overlap(one, endingAt(fromUnixMs, 0)),
     );
@@ -44,7 +49,7 @@ function ofOtherConsoles(scene: Scene, node: SceneNode): Found[] {
       ].filter(({ toUnixMs }) => toUnixMs >= atUnixMs);
       const span = {
         fromUnixMs: atUnixMs,
-        toUnixMs: Math.max(atUnixMs, lowest(ends, ({ fromUnixMs }) => fromUnixMs) ?? scene.toUnixMs),
+        toUnixMs: Math.max(atUnixMs, lowest(ends, ({ fromUnixMs }) => fromUnixMs) ?? knownUntil(scene)),
       };
       return {
         ...span,
