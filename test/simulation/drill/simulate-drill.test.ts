@@ -84,3 +84,8 @@ it('lets the fault of the last step last', () => {
   const rest = 'expect: {write gap: 5 s}';
   expect(simulate(['stalled disk: all, for: 10 s'], { rest }).summary).toMatch(/^Failed: write gap/);
 });
+
+it('names the nodes that are down from the start', () => {
+  const voters = defaultModel(3).voters.map((voter, at) => ({ ...voter, isDown: at === 2 }));
+  expect(simulate(['wait: 1 s'], { model: { voters } }).limits[0]).toMatch(/^Down in the cluster.*: node-3\.$/);
+});

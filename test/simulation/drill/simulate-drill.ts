@@ -94,7 +94,9 @@ function limitsOf(model: ClusterModel, steps: Prediction['steps']): string[] {
     'busy hosts',
     'the time for SSH, installing and copying data',
   ];
+  const down = voters.filter(({ isDown }) => isDown).map(({ name }) => name);
   return [
+    ...(down.length > 0 ? [`Down in the cluster, and so in the simulator: ${down.join(', ')}.`] : []),
     `The simulator assumes: voters ${voters.length}, election timeout ${inWords(electionTimeoutMs)}, round trip ${inWords(roundTripMs)}, sync ${inWords(syncMs)}, start of a node ${inWords(START_MS)}.`,
     `Not simulated: ${lacking.join('; ')}.`,
   ];
