@@ -86,7 +86,10 @@ async function unpacked(file: Blob): Promise<unknown> {
     },
   });
   try {
-    return await new Response(file.stream().pipeThrough(new DecompressionStream('gzip')).pipeThrough(limited)).json();
+    // Some programs unpack a file that they download, and people do it to read it.
+    const isUnpacked = (await file.slice(0, 1).text()) === '{';
+    const json = isUnpacked ? file.stream() : file.stream().pipeThrough(new DecompressionStream('gzip'));
+    return await new Response(json.pipeThrough(limited)).json();
   } catch (cause) {
     const tooLarge = `The file unpacks to more than a bundle can hold, ${MAX_UNPACKED_BYTES >> 20} MiB.`;
     throw new Error(bytes > MAX_UNPACKED_BYTES ? tooLarge : NO_BUNDLE, { cause });

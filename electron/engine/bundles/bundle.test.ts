@@ -97,6 +97,10 @@ describe('a file from a stranger', () => {
 
   it('is read if it is a bundle', async () => expect(await readBundle(new Blob([packed({})]))).toEqual(bundle));
 
+  it('is read if it was unpacked', async () => {
+    expect(await readBundle(new Blob([JSON.stringify(bundle, null, 2)]))).toEqual(bundle);
+  });
+
   it.each([
     ['is empty', () => Buffer.alloc(0), /not an incident bundle/],
     ['is cut short', () => packed({}).subarray(0, -9), /damaged or incomplete/],
