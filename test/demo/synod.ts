@@ -17,10 +17,14 @@ export interface RunningCommand {
   readonly said: () => string;
 }
 
-export function startSynod(args: readonly string[], env: NodeJS.ProcessEnv = {}): RunningCommand {
+export function startSynod(
+  args: readonly string[],
+  env: NodeJS.ProcessEnv = {},
+  script = join(root, 'dist/cli/synod.js'),
+): RunningCommand {
   const child = spawn(
     process.execPath,
-    ['--disable-warning=ExperimentalWarning', '--max-semi-space-size=16', join(root, 'dist/cli/synod.js'), ...args],
+    ['--disable-warning=ExperimentalWarning', '--max-semi-space-size=16', script, ...args],
     {
       cwd: root,
       env: { ...process.env, ...env },
