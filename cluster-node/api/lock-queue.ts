@@ -47,9 +47,10 @@ export class LockQueue {
   ): Promise<Place> {
     const under = lease === 0n ? await this.#grant() : lease;
     const key = Buffer.concat([prefixOf(name), Buffer.from(under.toString(16))]);
+    const put = pb.PutRequest.fromPartial({ key, lease: under, ...(value && { value }) });
     const { succeeded, header, responses } = await this.txn({
       compare: [createdAt(key, 0n)],
-      success: [{ request: { $case: 'requestPut', value: pb.PutRequest.fromPartial({ key, value, lease: under }) } }],
+      success: [{ request: { $case: 'requestPut', value: put } }],
       failure: [{ request: { $case: 'requestRange', value: pb.RangeRequest.fromPartial({ key }) } }],
     });
     const found = responses[0]?.response;
