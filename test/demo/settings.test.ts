@@ -1,12 +1,13 @@
-/** A cluster's settings go from the command line to real nodes and to the record on their hosts. */
+/** A cluster's settings, and members that a client has added, go from the command line to the record on the hosts. */
 import { globSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, expect, test } from 'vitest';
+import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { listenOn } from '../../cluster-node/net/listen.ts';
 import { labRootFor } from '../../electron/engine/lab/lab-place.ts';
 import { readLabState } from '../../electron/engine/lab/lab-state.ts';
+import { AnyClient } from '../etcd/any-call.ts';
 import { freePorts } from '../fixtures/free-ports.ts';
 import { until } from '../fixtures/until.ts';
 import { startSynod } from './synod.ts';
@@ -57,4 +58,20 @@ test('settings are created, checked, changed and removed', { timeout: 240_000 },
   expect(onHost('clusters/*.json').cluster.settings).toEqual({ watchProgressMs: 5000 });
   expect(Object.keys(onHost('nodes/*/config.json')).filter((name) => name in settings)).toEqual(['watchProgressMs']);
   await expect(metrics()).rejects.toThrow('fetch failed');
+});
+
+test('apply records a member that an etcd client has added', { timeout: 120_000 }, async () => {
+  const { endpoints, tls } = JSON.parse(await run('cluster access orders'));
+  const read = (path: string) => readFileSync(path, 'utf8');
+  const client = new AnyClient({
+    endpoint: endpoints[0],
+    tls: { ca: read(tls.ca), cert: read(tls.cert), key: read(tls.key) },
+  });
+  onTestFinished(() => client.close());
+  const { address, home } = (await readLabState(labRootFor(state)))!.hosts[0]!;
+  const [peerPort] = await freePorts(1);
+  await client.must('cluster/member/add', { peerURLs: [`https://${address}:${peerPort}`] });
+  await run('cluster apply orders');
+  const record = JSON.parse(read(globSync(join(home, '.synod/clusters/*.json'))[0]!));
+  expect(record.cluster.unmanaged).toMatchObject([{ name: 'node-2', peerPort }]);
 });

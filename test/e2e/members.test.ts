@@ -3,13 +3,14 @@
  * another node moves to another folder and a third goes with its data.
  */
 import { execFileSync } from 'node:child_process';
-import { copyFileSync, mkdirSync, readdirSync } from 'node:fs';
+import { copyFileSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Browser } from 'playwright-core';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { isBuilt } from '../demo/synod.ts';
 import { buildResources, succeeded, withSmallRuntime } from '../engine/engine-under-test.ts';
 import { type Console, Consoles } from '../engine/two-consoles.ts';
+import { AnyClient } from '../etcd/any-call.ts';
 import { hasSsh } from '../ssh/places.ts';
 import { hasChromium, launchBrowser } from './browser.ts';
 import { ConsoleInBrowser } from './consoles-in-browser.ts';
@@ -164,6 +165,21 @@ describe.skipIf(!runs)('hosts that ask, members that change', { timeout: 120_000
     await here.shown(here.at('members-card'), /3 voters, quorum 2/);
     expect((await clusterNow())?.nodes.map(({ nodeId }) => nodeId)).not.toContain(node?.nodeId);
     expect(here.complaints).toEqual([]);
+  });
+
+  it('records a member that an etcd client has added', async () => {
+    const { endpoints, tls } = await console.client.clusters.access({ clusterId });
+    const read = (path = '') => readFileSync(path, 'utf8');
+    const client = new AnyClient({
+      endpoint: endpoints[0] ?? '',
+      tls: { ca: read(tls?.ca), cert: read(tls?.cert), key: read(tls?.key) },
+    });
+    onTestFinished(() => client.close());
+    await client.must('cluster/member/add', { peerURLs: [`https://${consoles.lab.hosts[0]?.address}:17882`] });
+    await here.shown(here.at('plan-card'), /members were changed elsewhere/);
+    await here.at('apply-run').click();
+    await here.succeeds(here.at('plan-card'));
+    expect((await clusterNow())?.unfinished).toEqual([expect.stringContaining('was added by an etcd client')]);
   });
 });
 

@@ -19,6 +19,7 @@ import {
 } from '../context.ts';
 import { findHost, parseName } from '../find.ts';
 import { follow } from '../follow.ts';
+import { observedCluster } from '../observed.ts';
 import { collect, joinByComma } from '../options.ts';
 import { addSettingOptions, assertSameSettings, type SettingOptions, settingsChangeOf } from '../setting-options.ts';
 import { resolveStateDir } from '../state-dir.ts';
@@ -146,7 +147,8 @@ async function apply(
     const plan = await client.clusters.plan({ clusterId: existing.clusterId });
     if (plan.refusals.length > 0) throw refused(plan);
     const isApplied = plan.changes === 0 && existing.lifecycle === 'provisioned';
-    if (isApplied && !existing.hasUnrecordedMembers) {
+    // Only the nodes know of members that an etcd client has added, and a new engine has not heard them yet.
+    if (isApplied && !(await observedCluster(client, existing.clusterId)).hasUnrecordedMembers) {
       printResult(options, { ok: true, changes: 0, plan }, () => `Nothing to do: ${name} needs no changes.`);
       return;
     }

@@ -18,6 +18,7 @@ export function PlanCard({ cluster }: { cluster: ClusterView }) {
   const apply = useApply(isFree ? { clusterId } : null, { occasion });
   const { started, planned } = apply;
   const isBegun = started.operationId !== null;
+  const lacksMembers = cluster.hasUnrecordedMembers === true;
   return (
     <Card title="Plan" aside="changes that bring the hosts to the desired state" testId="plan-card">
       <div className="grid gap-3">
@@ -25,13 +26,16 @@ export function PlanCard({ cluster }: { cluster: ClusterView }) {
           <p className="text-dim">“{others.title}” is running. The plan is updated when it ends.</p>
         )}
         <ApplyView apply={apply} hostCount={cluster.nodes.length} />
+        {!isBegun && lacksMembers && (
+          <p>The members were changed elsewhere. If an etcd client did that, apply this plan to record the change.</p>
+        )}
         <div className="flex gap-2">
           {!isBegun && (
             <Button needsEngine disabled={planned.isAsking || !isFree} onClick={planned.again}>
               {planned.isAsking ? 'Checking…' : 'Check again'}
             </Button>
           )}
-          {!isBegun && planned.value !== null && planned.value.changes > 0 && (
+          {!isBegun && planned.value !== null && (planned.value.changes > 0 || lacksMembers) && (
             <Button
               needsEngine
               look="primary"
