@@ -87,6 +87,9 @@ function refusal({ name }: StoredMember, error: EtcdCallError): FailureError {
     const message = `${name} does not have this revision: ${why}.`;
     return new FailureError({ kind: 'noSuchRevision', message, nextStep: 'Read another revision.' }, { cause: error });
   }
-  const nextStep = 'Nothing was changed. Put right what the node says.';
+  const way = error.message.includes('database space exceeded')
+    ? 'The health of the cluster says which limit was reached and what to do (synod cluster status).'
+    : 'Put right what the node says.';
+  const nextStep = `Nothing was changed. ${way}`;
   return new FailureError({ kind: 'refused', message: error.message, nextStep }, { cause: error });
 }

@@ -114,7 +114,9 @@ it('does not say that nothing was changed where one node refuses what another ma
     losing.meanwhile = () => Promise.resolve();
     await expect(change()).rejects.toMatchObject({ failure: { kind: 'changeUnknown' } });
     losing.meanwhile = () => Promise.reject(new NodeUnavailableError('noSpace', false));
-    await expect(change()).rejects.toMatchObject({ failure: { kind: 'refused' } });
+    await expect(change()).rejects.toMatchObject({
+      failure: { kind: 'refused', nextStep: expect.stringContaining('synod cluster status') },
+    });
   } finally {
     store.failure = null;
   }

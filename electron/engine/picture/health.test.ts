@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { healthOf } from './health.ts';
 import { isolate } from '../../contract/partitions.ts';
+import { healthOf } from './health.ts';
 import { pictureOf } from './picture.ts';
 import { type Change, type Example, situationExample } from './situation-example.ts';
 
@@ -13,6 +13,7 @@ const stray: Change = { sample: { believedLeader: 0, leaderBallot: 0, role: 'fol
 const spoke: Change = { sample: { quorumConnected: false } };
 const ofThree: Change = { sample: { configuration: { configId: 2, voters: [1, 2, 3], learners: [] } } };
 const diskFull: Change = { sample: { votes: false, alarms: ['no space left for the log'] } };
+const aboveQuota: Change = { sample: { alarms: ['memory is short: puts are refused'] } };
 /** Each node only hears its neighbours. */
 const chain = [1, 2, 3, 4, 5].flatMap((from) =>
   [1, 2, 3, 4, 5].filter((to) => Math.abs(from - to) > 1).map((to) => ({ from, to })),
@@ -49,6 +50,20 @@ const table: [string, Example, string, string, string][] = [
     'warn',
     'Writes are going on.',
     '3 of 3 nodes work, writes need 2; tolerates 1. node-2: the disk is full; free some space.',
+  ],
+  [
+    'two above their quota, and one that takes puts',
+    { voters: 3, change: { 1: aboveQuota, 2: aboveQuota } },
+    'warn',
+    'Writes are going on.',
+    '3 of 3 nodes work, writes need 2; tolerates 1. node-1 and node-2: memory is short: puts are refused.',
+  ],
+  [
+    'all that work are above their quota',
+    { voters: 3, change: { 1: aboveQuota, 2: aboveQuota, 3: stopped } },
+    'bad',
+    'Puts are refused.',
+    '2 of 3 nodes work, writes need 2; tolerates 0 more. node-3 is stopped. node-1 and node-2: memory is short: puts are refused.',
   ],
   [
     'one stopped',
@@ -111,7 +126,7 @@ const table: [string, Example, string, string, string][] = [
     { voters: 3, change: { 2: diskFull, 3: diskFull } },
     'bad',
     'Writes have stopped.',
-    'Only 1 of 3 nodes works, writes need 2. node-2 and node-3 vote for nothing. node-2: no space left for the log. node-3: no space left for the log.',
+    'Only 1 of 3 nodes works, writes need 2. node-2 and node-3 vote for nothing. node-2 and node-3: no space left for the log.',
   ],
   [
     'a full disk of an earlier release',

@@ -28,6 +28,7 @@ export function healthOf(picture: Picture): Health {
   const detail = [margin(picture), ...indispensable(picture), ...losses(picture), ...alarms].join(' ');
   const serving = isServing(picture);
   if (serving === true) {
+    if (isEveryPutRefused(picture)) return { level: 'bad', headline: 'Puts are refused.', detail };
     const whole = picture.working.length === picture.voters.length && holdingFaults(situation.faults).length === 0;
     return { level: whole && alarms.length === 0 ? 'ok' : 'warn', headline: writesHeadline(picture), detail };
   }
@@ -52,6 +53,13 @@ function nothingHeard({ situation, members }: Picture): Health {
     headline: headline ?? 'Nothing is known at this moment.',
     detail: `${hosts === 1 ? 'Its host has not' : `None of its ${hosts} hosts has`} reported within the last seconds.${[...new Set(obstacles)].join('')}`,
   };
+}
+
+/** A node above its quota, or under a client's alarm, still votes, but takes no puts. Nodes report that only as an alarm. */
+function isEveryPutRefused({ members, working }: Picture): boolean {
+  const serving = members.filter(({ memberSlot }) => working.includes(memberSlot));
+  const refuses = ({ sample }: MemberPicture) => sample?.alarms.some((alarm) => alarm.includes('puts are refused'));
+  return serving.length > 0 && serving.every(refuses);
 }
 
 function writesHeadline(picture: Picture): string {
@@ -102,16 +110,23 @@ export function losses(picture: Picture): string[] {
   return isUnseen ? ['An injected fault is active.'] : sentences;
 }
 
-/** Alarms of the nodes, in their own words. If many nodes have the same kind of alarm, only their common part. */
+/**
+ * Alarms of the nodes, in their own words. If a node has many of one kind, only their common part. Nodes that say the same
+ * share a sentence.
+ */
 function alarmsOf({ members }: Picture): string[] {
-  return members.flatMap(({ name, sample, disabledBy }) => {
+  const said = members.flatMap(({ name, sample, disabledBy }) => {
     // The node takes an injected fault for a real one, so its advice would mislead.
     if (disabledBy.length > 0) return [];
     const kinds = Map.groupBy(sample?.alarms ?? [], (alarm) => alarm.split(': ', 1)[0] ?? alarm);
-    return [...kinds].map(([kind, alarms]) =>
-      alarms.length === 1 ? `${name}: ${sentenceOf(alarms[0] ?? kind)}` : `${name}: ${kind}, ${alarms.length} times.`,
-    );
+    return [...kinds].map(([kind, alarms]) => ({
+      name,
+      sentence: alarms.length === 1 ? sentenceOf(alarms[0] ?? kind) : `${kind}, ${alarms.length} times.`,
+    }));
   });
+  return [...Map.groupBy(said, ({ sentence }) => sentence)].map(
+    ([sentence, nodes]) => `${listed(nodes.map(({ name }) => name))}: ${sentence}`,
+  );
 }
 
 function sentenceOf(text: string): string {
