@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { ClusterView, FaultView, NodeView } from '../../../electron/contract/model.ts';
 import { wayOutOf } from './way-out.ts';
 
-type Condition = NodeView['condition'] | 'frozen';
+type Condition = NodeView['condition'] | 'frozen' | 'diskFull';
 
 const node = (condition: Condition, at: number) =>
   ({
@@ -12,7 +12,8 @@ const node = (condition: Condition, at: number) =>
     hostId: `h-${at + 1}`,
     standing: 'voter',
     peerPort: 2380,
-    condition: condition === 'frozen' ? 'unknown' : condition,
+    condition: condition === 'frozen' ? 'unknown' : condition === 'diskFull' ? 'follower' : condition,
+    sample: condition === 'diskFull' ? { votes: false } : null,
     service: condition === 'unknown' ? null : { state: 'running' },
   }) as NodeView;
 
@@ -63,6 +64,15 @@ describe('the way out of an outage', () => {
     expect(silent.advice).toMatch(/^Bring db-2 and db-3 back: .* restore a backup/);
     expect(wayOut(['minority', 'minority', 'minority']).advice).toMatch(/firewalls between their hosts, port 2380\.$/);
     expect(wayOut(['candidate', 'follower', 'stopped']).advice).toMatch(/elect a leader by themselves/);
+  });
+
+  it('does not count on nodes that vote for nothing', () => {
+    expect(wayOut(['follower', 'diskFull', 'diskFull']).advice).toMatch(/^Check the data disk on db-2 and db-3/);
+    expect(wayOut(['follower', 'diskFull', 'stopped'])).toMatchObject({ labels: ['Start node-3'], advice: null });
+  });
+
+  it('promises no election where a leader refuses puts', () => {
+    expect(wayOut(['leader', 'follower', 'follower'])).toMatchObject({ labels: [], advice: null });
   });
 
   it('offers actions that help even if they are not enough', () => {

@@ -7,7 +7,7 @@ import { listed } from '../../words/format.ts';
 export interface WayOut {
   /** All of these actions are needed. */
   readonly actions: readonly { readonly label: string; readonly action: Action }[];
-  /** What the operator must do outside the console. null: the actions are enough. */
+  /** What the operator must do outside the console. null: the actions, or the sentence on health, say it all. */
   readonly advice: string | null;
 }
 
@@ -40,7 +40,9 @@ export function wayOutOf(cluster: Cluster, hosts: readonly Pick<HostView, 'hostI
     .filter(({ condition }) => condition === 'stopped' || condition === 'failed');
   const unheard = voters.filter(({ condition, service }) => condition === 'unknown' && service === null);
   const frozen = voters.filter(({ condition, service }) => condition === 'unknown' && service !== null);
-  const running = voters.filter((node) => ![stopped, unheard, frozen, held].some((group) => group.includes(node)));
+  const live = voters.filter((node) => ![stopped, unheard, frozen, held].some((group) => group.includes(node)));
+  const abstaining = live.filter(({ sample }) => sample?.votes === false);
+  const running = live.filter((node) => !abstaining.includes(node));
   const cuts = holding.flatMap(({ links, impairs }) => impairs?.links ?? links);
   const hasFaults = cuts.length > 0 || held.length > 0;
   const isEnough = (course: readonly Remedy[]) => {
@@ -58,13 +60,16 @@ export function wayOutOf(cluster: Cluster, hosts: readonly Pick<HostView, 'hostI
   if (isEnough([])) return { actions: [], advice: adviceForRunning(running) };
   const enough = courses.find(isEnough);
   if (enough !== undefined) return { actions: actionsOf(enough), advice: null };
-  const silent = unheard.map(({ hostId }) => hosts.find((host) => host.hostId === hostId)?.name ?? hostId);
-  return {
-    actions: actionsOf(['start', 'restart', 'heal']),
-    advice:
-      `Bring ${listed(silent)} back: check power, network and SSH there. Synod reconnects by itself. ` +
-      'If most of the disks are lost, restore a backup into a new cluster.',
-  };
+  const hostsOf = (nodes: readonly NodeView[]) =>
+    listed(nodes.map(({ hostId }) => hosts.find((host) => host.hostId === hostId)?.name ?? hostId));
+  const advice = [
+    unheard.length > 0 &&
+      `Bring ${hostsOf(unheard)} back: check power, network and SSH there. Synod reconnects by itself.`,
+    abstaining.length > 0 &&
+      `Check the data disk on ${hostsOf(abstaining)}, and free space if it is full: a node votes again by itself.`,
+    'If most of the disks are lost, restore a backup into a new cluster.',
+  ];
+  return { actions: actionsOf(['start', 'restart', 'heal']), advice: advice.filter(Boolean).join(' ') };
 }
 
 function actionsFor(
@@ -84,7 +89,9 @@ function actionsFor(
 }
 
 /** Advice for a cluster with enough running nodes and no injected fault between them. */
-function adviceForRunning(running: readonly NodeView[]): string {
+function adviceForRunning(running: readonly NodeView[]): string | null {
+  // The cluster has a leader and refuses puts. The nodes' alarms say why, and what to do.
+  if (running.some(({ condition }) => condition === 'leader')) return null;
   const apart = running.filter(({ condition }) => condition === 'minority');
   if (apart.length === 0) return 'Enough nodes are running. They elect a leader by themselves within seconds.';
   const ports = [...new Set(apart.map(({ peerPort }) => String(peerPort)))];
