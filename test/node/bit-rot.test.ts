@@ -106,6 +106,7 @@ test('two disks lose values in different slots, and in one slot both: all are re
     expect(await node.ready()).toMatchObject({ faultySlots: 0, alarms: [] });
     const { events } = await node.admin('events', { boot: null, afterSequence: 0 });
     expect(events.filter(({ kind }) => kind === 'alarm')).toEqual([]);
+    await until('the log to say so', () => node.log.includes('nothing to repair, no data is missing'));
   }
   await cluster.level();
   for (const node of [second, third]) expect(await missingWrites(cluster, node, acknowledged)).toEqual([]);

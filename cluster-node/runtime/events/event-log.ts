@@ -5,9 +5,9 @@ import type { MemberSlot } from '../../contract/ballot.ts';
 import { LineLimit } from '../../net/line-limit.ts';
 import type { CoreEvent } from '../../paxos/interface.ts';
 import { type Damage, damagesInWords } from '../../storage/log/damage.ts';
+import type { NodeMeters } from '../telemetry/sample.ts';
 import { EventRing } from './event-ring.ts';
 import { nodeEventOf } from './event-text.ts';
-import type { NodeMeters } from '../telemetry/sample.ts';
 
 /** Limit for events that other nodes can cause with every message. */
 const COMPLAINTS = { atMost: 20, perMs: 10_000 };
@@ -57,7 +57,7 @@ export class EventLog {
   onDamages(damages: readonly Damage[], isDataMissing: boolean): void {
     for (const text of damagesInWords(damages))
       if (isDataMissing) this.record({ kind: 'alarm', text });
-      else this.#logger.warn(text);
+      else this.#logger.warn(`nothing to repair, no data is missing; ${text}`);
   }
 
   /** A protocol event. */
