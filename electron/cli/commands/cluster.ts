@@ -75,9 +75,13 @@ export function addClusterCommands(program: Command): void {
         const { clusterId } = findCluster(await client.fleet.get(), name);
         const access = await client.clusters.access({ clusterId, user });
         printResult(options, { ok: true, ...access }, () => etcdctlCall(access));
+        const who =
+          user === undefined
+            ? 'If authentication is enabled, add --user NAME.'
+            : `If authentication is enabled and the user ${user} exists, this certificate acts as that user, without a password.`;
         if (!options.json)
           note(
-            'For other commands, replace "endpoint status -w table". "snapshot save FILE" needs a single endpoint. If authentication is enabled, add --user NAME.',
+            `For other commands, replace "endpoint status -w table". "snapshot save FILE" needs a single endpoint. ${who}`,
           );
       });
     });
