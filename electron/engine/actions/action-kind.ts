@@ -2,13 +2,14 @@
  * Everything there is to say and to do about one kind of action. Each kind is a file of this folder and a line in registry.ts;
  * whatever treats all of them alike (previewing, refusing, recording, showing) asks here.
  */
-import type { Action, Consequence } from '../../contract/actions.ts';
+
 import type { Fault } from '../../../cluster-node/contract/fault.ts';
+import type { Action, Consequence } from '../../contract/actions.ts';
 import type { Operation } from '../../contract/model.ts';
-import type { Picture } from '../picture/picture.ts';
-import type { OperationBody, OperationRun } from '../operations/operations.ts';
 import type { FoundAt } from '../faults/ledger.ts';
 import type { FaultNature } from '../faults/plan/fault-state.ts';
+import type { OperationBody, OperationRun } from '../operations/operations.ts';
+import type { Picture } from '../picture/picture.ts';
 import type { Draft } from './draft.ts';
 import type { FaultPort } from './fault-port.ts';
 import type { NodePort } from './node-port.ts';

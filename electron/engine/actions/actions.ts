@@ -4,10 +4,10 @@
  */
 import type { Action, Consequence, Offer } from '../../contract/actions.ts';
 import type { Operation } from '../../contract/model.ts';
-import { pictureOf } from '../picture/picture.ts';
-import type { Situation } from '../picture/situation.ts';
 import { FailureError } from '../failures/failure.ts';
 import type { OperationBody, Operations } from '../operations/operations.ts';
+import { pictureOf } from '../picture/picture.ts';
+import type { Situation } from '../picture/situation.ts';
 import type { ActionPort } from './action-kind.ts';
 import { alreadyThere, consequenceOf } from './consequence.ts';
 import { offersOf } from './offers.ts';

@@ -1,6 +1,7 @@
 /** Following a node that was started until it is level with the others. */
-import type { MemberPicture, Picture } from '../picture/picture.ts';
+
 import type { OperationRun } from '../operations/operations.ts';
+import type { MemberPicture, Picture } from '../picture/picture.ts';
 import type { Outcome } from './action-kind.ts';
 import { follow, headNow, isLevel, memberOf } from './follow.ts';
 import { newLeader } from './next-leader.ts';

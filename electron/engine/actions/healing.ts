@@ -5,14 +5,14 @@
  */
 import type { ActiveFault, Link } from '../../../cluster-node/contract/fault.ts';
 import type { FaultView } from '../../contract/model.ts';
-import { AgentError } from '../agents/agent-error.ts';
-import { CutLinks } from '../picture/links.ts';
 import { isolate } from '../../contract/partitions.ts';
+import { AgentError } from '../agents/agent-error.ts';
+import { FailureError, failureOf } from '../failures/failure.ts';
+import type { OperationBody, OperationRun } from '../operations/operations.ts';
+import { CutLinks } from '../picture/links.ts';
 import { pictureOf } from '../picture/picture.ts';
 import { holdingFaults, type MemberDesired, type Situation } from '../picture/situation.ts';
 import { counted, listed } from '../picture/wording.ts';
-import { FailureError, failureOf } from '../failures/failure.ts';
-import type { OperationBody, OperationRun } from '../operations/operations.ts';
 import { type FaultPort, hostName } from './fault-port.ts';
 import { whyIdle } from './holders.ts';
 

@@ -6,13 +6,13 @@ import type { AgentCall, AgentParams, AgentResult } from '../../../cluster-node/
 import type { ServiceState } from '../../../cluster-node/contract/sample.ts';
 import type { Operation } from '../../contract/model.ts';
 import { AgentError, isOutcomeUnknown } from '../agents/agent-error.ts';
-import type { MemberPicture } from '../picture/picture.ts';
-import { logOf } from '../picture/wording.ts';
 import { FailureError, failureOf } from '../failures/failure.ts';
 import type { OperationRun, StepName } from '../operations/operations.ts';
+import type { MemberPicture } from '../picture/picture.ts';
+import { refusesData, wayOut } from '../picture/refused-data.ts';
+import { logOf } from '../picture/wording.ts';
 import { headNow, memberOf } from './follow.ts';
 import type { NodePort, ServicePort } from './node-port.ts';
-import { refusesData, wayOut } from './refused-data.ts';
 
 /** How long a service is asked again after a call without an answer. */
 const READ_BACK_MS = 30_000;

@@ -1,8 +1,9 @@
 /** Starting stopped nodes: one, or several at once, where a lost quorum needs all of them before any can catch up. */
+
+import type { OperationRun } from '../operations/operations.ts';
 import { courseNow } from '../picture/outlook.ts';
 import type { MemberPicture, Picture } from '../picture/picture.ts';
 import { listed } from '../picture/wording.ts';
-import type { OperationRun } from '../operations/operations.ts';
 import type { ActionKind, ActionOf, Outcome } from './action-kind.ts';
 import { catchUp, HEARD_WITHIN_MS } from './catch-up.ts';
 import type { Draft } from './draft.ts';

@@ -2,8 +2,8 @@
 import type { Agents } from '../../agents/agents.ts';
 import { FailureError } from '../../failures/failure.ts';
 import { commandToClean, hostInUse, isGivenUp } from '../../hosts/host-in-use.ts';
-import type { StoredHost, StoredMember } from '../../store/records.ts';
 import { listed } from '../../picture/wording.ts';
+import type { StoredHost, StoredMember } from '../../store/records.ts';
 import type { FleetStore } from '../../store/store.ts';
 import { rememberLeft } from './returned-host.ts';
 

@@ -6,9 +6,9 @@
 import type { MembersChange, MembersPreview } from '../../../contract/members.ts';
 import type { Operation } from '../../../contract/model.ts';
 import { follow, isHeardSince } from '../../actions/follow.ts';
-import { refusesData, wayOut } from '../../actions/refused-data.ts';
 import { FailureError, failureOf } from '../../failures/failure.ts';
 import type { Operations } from '../../operations/operations.ts';
+import { refusesData, wayOut } from '../../picture/refused-data.ts';
 import type { StoredCluster, StoredMember } from '../../store/records.ts';
 import type { ClusterChanges } from '../record/cluster-changes.ts';
 import { refusedBy } from '../rollout/planning.ts';

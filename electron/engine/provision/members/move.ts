@@ -7,8 +7,8 @@
 import type { HostPlace } from '../../../../cluster-node/contract/host-layout.ts';
 import { follow, headNow, isLevel, memberOf } from '../../actions/follow.ts';
 import { askService, sayService } from '../../actions/node-service.ts';
-import { refusesData } from '../../actions/refused-data.ts';
 import { FailureError } from '../../failures/failure.ts';
+import { refusesData } from '../../picture/refused-data.ts';
 import { logOf } from '../../picture/wording.ts';
 import { scriptFromStdin } from '../../ssh/basics/shell-command.ts';
 import { SshError } from '../../ssh/basics/ssh-error.ts';

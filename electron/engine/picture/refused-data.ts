@@ -1,6 +1,6 @@
 /** What helps where a node does not start because it must not go on with the data that it has. */
 import { nodeExitCodes } from '../../../cluster-node/contract/exit-codes.ts';
-import { logOf } from '../picture/wording.ts';
+import { logOf } from './wording.ts';
 
 /** As the node's agent says it in the reason of a service. */
 const SAID = `code ${nodeExitCodes.dataRefused} (`;
