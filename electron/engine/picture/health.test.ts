@@ -181,6 +181,18 @@ const table: [string, Example, string, string, string][] = [
     '2 of 3 nodes work, writes need 2; tolerates 0 more. node-2 has failed: the disk is full.',
   ],
   [
+    'failed because of its data, with the way out',
+    {
+      voters: 3,
+      change: {
+        2: { service: { state: 'failed', pid: null, reason: 'it exited with code 5 (dataRefused)' }, sample: false },
+      },
+    },
+    'warn',
+    'Writes are going on.',
+    '2 of 3 nodes work, writes need 2; tolerates 0 more. node-2 refuses to start with its data; its log says why. If that cannot be repaired, replace the node.',
+  ],
+  [
     'failed, with the last lines of its log',
     {
       voters: 3,

@@ -15,6 +15,7 @@ import {
   votes,
   writesPerSecondOf,
 } from './picture.ts';
+import { refusesData } from './refused-data.ts';
 import { holdingFaults, isObstacle } from './situation.ts';
 import { listed } from './wording.ts';
 
@@ -185,6 +186,11 @@ function timeOf(unixMs: number): string {
 }
 
 function failedFor(reason: string | null): Reason {
+  if (refusesData(reason))
+    return {
+      one: 'refuses to start with its data; its log says why. If that cannot be repaired, replace the node',
+      many: 'refuse to start with their data; their logs say why. If that cannot be repaired, replace the nodes',
+    };
   const why = reason ? `: ${withoutLog(reason)}` : '';
   return { one: `has failed${why}`, many: `have failed${why}` };
 }
