@@ -8,6 +8,9 @@ import { activeNodeFaultSchema, nodeLeaseSchema } from './fault.ts';
 import { heldSlotsSchema, heldValueSchema, slotWindowSchema } from './held-slots.ts';
 import { nodeSampleSchema } from './sample.ts';
 
+/** The text of an `alarm` event begins with this if the alarm has ended. */
+export const ALARM_OVER = 'over: ';
+
 const nothing = z.object({});
 export const nodeEventSchema = z.object({
   /** From 1, by one, over one life of the node. */

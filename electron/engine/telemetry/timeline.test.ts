@@ -129,6 +129,12 @@ describe('the timeline', () => {
     expect(told()).toEqual(sentences);
   });
 
+  it('marks an alarm as bad, and its end as information', () => {
+    from(1, [event('alarm', { text: 'no space' }), event('alarm', { text: 'over: there is room' })]);
+    const newestFirst = store.listEvents({ clusterId, beforeEventId: null, limit: 50 });
+    expect(newestFirst.map(({ level }) => level)).toEqual(['info', 'bad']);
+  });
+
   it('takes an event that is repeated only once, over a restart of the engine too', () => {
     const started = event('started');
     from(1, [started]);
