@@ -3,7 +3,7 @@ import type { BinaryWriter } from '@bufbuild/protobuf/wire';
 import * as election from '../../contract/etcd/election.ts';
 import * as lock from '../../contract/etcd/lock.ts';
 import * as pb from '../../contract/etcd/rpc.ts';
-import { namedAsInProtocol } from './gateway-json.ts';
+import { fieldsIn, isObject, namedAsInProtocol } from './gateway-json.ts';
 
 export interface GatewayCall {
   readonly rpc: string;
@@ -25,14 +25,14 @@ interface Codec<T> {
 }
 
 function call<Request, Response>(rpc: string, request: Codec<Request>, response: Codec<Response>): GatewayCall {
+  const fields = fieldsIn(rpc);
   return {
     rpc: rpc.includes('.') ? `/${rpc}` : `/etcdserverpb.${rpc}`,
     hasOneAnswer: rpc.includes('.') && !rpc.endsWith('/Observe'),
     takesMany: rpc === 'Watch/Watch' || rpc === 'Lease/LeaseKeepAlive',
     write: (json) => {
-      if (typeof json !== 'object' || json === null || Array.isArray(json))
-        throw new TypeError('a JSON object is expected');
-      return request.encode(request.fromJSON(namedAsInProtocol(json))).finish();
+      if (!isObject(json)) throw new TypeError('a JSON object is expected');
+      return request.encode(request.fromJSON(namedAsInProtocol(json, fields))).finish();
     },
     read: (bytes) => response.toJSON(response.decode(bytes)),
   };

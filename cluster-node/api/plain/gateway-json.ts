@@ -52,42 +52,64 @@ const AS_THEY_ARE = new Set([
   'hashedPassword',
 ]);
 
-const BYTES = new Set(['key', 'range_end', 'value']);
-const BASE64 = /^[A-Za-z0-9+/_-]*={0,2}$/;
-const FLAGS = new Set([
-  'serializable',
-  'keys_only',
-  'count_only',
-  'prev_kv',
-  'ignore_value',
-  'ignore_lease',
-  'physical',
-  'progress_notify',
-  'fragment',
-  'keys',
-  'linearizable',
-  'no_password',
-]);
+/** Line breaks are allowed, because the program `base64` writes them. */
+const BASE64 = /^[A-Za-z0-9+/_\r\n-]*(=[\r\n]*){0,2}$/;
 
-/** What the codecs would take for something else than was meant. */
-function flawOf(name: string, value: unknown): string | null {
-  if (value === null) return null;
-  if (FLAGS.has(name) && typeof value !== 'boolean') return `"${name}" must be true or false`;
-  if (!BYTES.has(name)) return null;
-  const isBase64 = typeof value === 'string' && BASE64.test(value) && value.replaceAll('=', '').length % 4 !== 1;
-  return isBase64 ? null : `"${name}" must be base64 in a string`;
+const isText = (value: unknown) => typeof value === 'string';
+
+export const isObject = (value: unknown): value is object =>
+  typeof value === 'object' && value !== null && !Array.isArray(value);
+
+/** The codecs convert whatever they are given: "" to the lease 0, and one comparison outside a list to none at all. */
+const kinds = {
+  'base64 in a string': (value) =>
+    isText(value) && BASE64.test(value) && value.replace(/[=\r\n]/g, '').length % 4 !== 1,
+  'true or false': (value) => typeof value === 'boolean',
+  'a whole number': (value) => Number.isInteger(value) || (isText(value) && /^-?\d+$/.test(value)),
+  'a string': isText,
+  'an object': isObject,
+  'a list': Array.isArray,
+  'a list of objects': (value) => Array.isArray(value) && value.every(isObject),
+} satisfies Record<string, (value: unknown) => boolean>;
+type Kind = keyof typeof kinds;
+
+/** The fields of all requests, except enums, which the codecs check. */
+const fieldsOf: Readonly<Record<Kind, string>> = {
+  'base64 in a string': 'key range_end value',
+  'true or false': `serializable keys_only count_only prev_kv ignore_value ignore_lease physical progress_notify fragment keys
+    linearizable no_password isLearner`,
+  'a whole number': `ID TTL memberID targetID lease limit rev revision version create_revision mod_revision start_revision watch_id
+    min_create_revision max_create_revision min_mod_revision max_mod_revision`,
+  'a string': 'name user role password hashedPassword',
+  'an object': `request_range request_put request_delete_range request_txn create_request cancel_request progress_request leader perm
+    options`,
+  'a list': 'filters peerURLs',
+  'a list of objects': 'compare success failure',
+};
+
+export type Fields = ReadonlyMap<string, Kind>;
+
+/** What each field must be in the requests of a gRPC call. */
+export function fieldsIn(rpc: string): Fields {
+  const fields = new Map<string, Kind>();
+  for (const kind of Object.keys(kinds) as Kind[])
+    for (const name of fieldsOf[kind].split(/\s+/)) fields.set(name, kind);
+  if (/Lock\/|Election\//.test(rpc)) fields.set('name', 'base64 in a string');
+  if (rpc.endsWith('/Downgrade')) fields.set('version', 'a string');
+  return fields;
 }
 
 /** Clients may write "rangeEnd" for "range_end". Throws an error that names the field that cannot be read. */
-export function namedAsInProtocol(json: unknown): unknown {
-  if (Array.isArray(json)) return json.map(namedAsInProtocol);
-  if (typeof json !== 'object' || json === null) return json;
+export function namedAsInProtocol(json: unknown, fields: Fields): unknown {
+  if (Array.isArray(json)) return json.map((one) => namedAsInProtocol(one, fields));
+  if (!isObject(json)) return json;
   return Object.fromEntries(
     Object.entries(json).map(([given, value]) => {
       const name = AS_THEY_ARE.has(given) ? given : given.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
-      const flaw = flawOf(name, value);
-      if (flaw !== null) throw new TypeError(flaw);
-      return [name, namedAsInProtocol(value)];
+      const kind = fields.get(name);
+      if (kind === undefined || value == null) return [name, value];
+      if (!kinds[kind](value)) throw new TypeError(`"${name}" must be ${kind}`);
+      return [name, namedAsInProtocol(value, fields)];
     }),
   );
 }
