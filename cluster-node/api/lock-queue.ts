@@ -32,14 +32,14 @@ export class LockQueue {
   readonly #user: string | undefined;
 
   /** Throws GrpcError for an invalid token. */
-  constructor(port: NodePort, caller: Caller) {
+  constructor(port: NodePort, caller: Pick<Caller, 'user'>) {
     this.#port = port;
     this.#user = caller.user();
   }
 
   /**
-   * Resolves once the place is the first. Aborted, it is given up. A lease that has a place already keeps it, with the new
-   * `value` if there is one. Throws GrpcError.
+   * Resolves once the place is the first. Aborted, it is given up if it still waits. A lease that has a place already keeps it, with
+   * the new `value` if there is one. Throws GrpcError.
    */
   async enter(
     { name, lease, value }: { name: Uint8Array; lease: bigint; value?: Uint8Array },
@@ -64,7 +64,8 @@ export class LockQueue {
       if (hasWaited) await this.catchUp();
       signal.throwIfAborted();
     } catch (error) {
-      await this.leave(place).catch(() => undefined);
+      // Nobody can repeat a call whose lease was granted here.
+      await (lease === 0n ? this.leave(place) : this.#stopWaiting(name, place)).catch(() => undefined);
       throw error;
     }
     if (this.#range({ key }).every((one) => one.createRevision !== createRevision))
@@ -84,12 +85,7 @@ export class LockQueue {
 
   /** Whether the place was still held. */
   async leave({ key, createRevision }: Pick<Place, 'key' | 'createRevision'>): Promise<boolean> {
-    const value = pb.DeleteRangeRequest.fromPartial({ key });
-    const { succeeded } = await this.txn({
-      compare: [createdAt(key, createRevision)],
-      success: [{ request: { $case: 'requestDeleteRange', value } }],
-      failure: [],
-    });
+    const { succeeded } = await this.txn(deletionOf(key, createRevision));
     return succeeded;
   }
 
@@ -121,6 +117,21 @@ export class LockQueue {
     if (result.kind === 'error') fail({ ...result.error, code: grpcCode.unknown });
     if (result.kind !== 'txn') throw new Error(`a transaction was answered with the result of a ${result.kind}`);
     return result.response;
+  }
+
+  /** A place that is the first stays: the client may have repeated its call at another node, and hold the lock by now. */
+  async #stopWaiting(name: Uint8Array, { key, createRevision }: Place): Promise<void> {
+    const noneIsEarlier = pb.Compare.fromPartial({
+      ...rangeBelow(name),
+      result: pb.Compare_CompareResult.GREATER,
+      target: pb.Compare_CompareTarget.CREATE,
+      targetUnion: { $case: 'createRevision', value: createRevision - 1n },
+    });
+    await this.txn({
+      compare: [noneIsEarlier],
+      success: [],
+      failure: [{ request: { $case: 'requestTxn', value: deletionOf(key, createRevision) } }],
+    });
   }
 
   #propose(operation: Operation) {
@@ -207,6 +218,14 @@ function createdAt(key: Uint8Array, createRevision: bigint): pb.Compare {
     target: pb.Compare_CompareTarget.CREATE,
     targetUnion: { $case: 'createRevision', value: createRevision },
   });
+}
+
+function deletionOf(key: Uint8Array, createRevision: bigint): pb.TxnRequest {
+  return {
+    compare: [createdAt(key, createRevision)],
+    success: [{ request: { $case: 'requestDeleteRange', value: pb.DeleteRangeRequest.fromPartial({ key }) } }],
+    failure: [],
+  };
 }
 
 function prefixOf(name: Uint8Array): Buffer {

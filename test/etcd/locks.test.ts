@@ -1,9 +1,11 @@
 /** Locks and elections as calls, asked for over the gateway, beside etcdctl, which does the same by itself with the same keys. */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { setTimeout as pause } from 'node:timers/promises';
+import { setImmediate as nextTurn, setTimeout as pause } from 'node:timers/promises';
 import { afterEach, expect, it } from 'vitest';
 import { createClientServer, defaultClientBounds } from '../../cluster-node/api/client-server.ts';
+import { LockQueue } from '../../cluster-node/api/lock-queue.ts';
+import type { Operation } from '../../cluster-node/machine/command.ts';
 import { until } from '../fixtures/until.ts';
 import { AnyClient } from './any-call.ts';
 import { SingleMachinePort } from './single-machine-port.ts';
@@ -13,6 +15,7 @@ afterEach(async () => {
   for (const close of closing.splice(0).reverse()) await close();
 });
 
+const nobody = { user: () => undefined };
 const base64 = (text: string) => Buffer.from(text).toString('base64');
 
 async function serve(bounds = defaultClientBounds): Promise<{ port: number; node: SingleMachinePort }> {
@@ -67,6 +70,42 @@ it('gives no lock to a waiter whose lease has ended on the nodes that are ahead'
   await ask(port, 'lock/unlock', { key });
   expect(await waiter).toMatchObject({ message: 'mutex: session is expired' });
 });
+
+it('passes over a waiter with a lease of its own who has gone', async () => {
+  const node = new SingleMachinePort();
+  const queue = new LockQueue(node, nobody);
+  const name = Buffer.from('jobs');
+  await node.propose({ kind: 'leaseGrant', request: { ID: 2n, TTL: 60n } });
+  await queue.enter({ name, lease: 0n }, new AbortController().signal);
+  await expect(queue.enter({ name, lease: 2n }, AbortSignal.abort())).rejects.toThrow('aborted');
+  expect(node.machine.keyCount).toBe(1);
+});
+
+it.for(['entering', 'giving up'])(
+  'keeps the lock of a repeated call when the first call is late with %s',
+  async (step) => {
+    const node = new SingleMachinePort();
+    const enter = (port: SingleMachinePort, lease: bigint, signal = new AbortController().signal) =>
+      new LockQueue(port, nobody).enter({ name: Buffer.from('jobs'), lease }, signal);
+    for (const ID of [1n, 2n]) await node.propose({ kind: 'leaseGrant', request: { ID, TTL: 60n } });
+    const holder = await enter(node, 1n);
+    const healed = Promise.withResolvers<void>();
+    let inTime = step === 'entering' ? 0 : 1;
+    const cutOff: SingleMachinePort = Object.assign(Object.create(node), {
+      propose: (operation: Operation) =>
+        inTime-- > 0 ? node.propose(operation) : healed.promise.then(() => node.propose(operation)),
+    });
+    const gone = new AbortController();
+    const first = enter(cutOff, 2n, gone.signal).catch(() => 'gone');
+    await nextTurn();
+    gone.abort();
+    await new LockQueue(node, nobody).leave(holder);
+    await enter(node, 2n);
+    healed.resolve();
+    expect(await first).toBe('gone');
+    expect(node.machine.keyCount).toBe(1);
+  },
+);
 
 it('elects whoever campaigned first, and tells who observes', async () => {
   const { port, node } = await serve();
