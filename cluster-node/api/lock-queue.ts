@@ -194,7 +194,10 @@ export class LockQueue {
   }
 
   #watch(range: KeyRange, onChange: () => void): () => void {
-    const { watches, machine } = this.#port;
+    const { watches } = this.#port;
+    let isStopped = false;
+    // The machine may have been replaced since the last time.
+    const begin = () => watches.add(watcher, this.#port.machine.revision + 1);
     const watcher: Watcher = {
       range,
       hasRoom: true,
@@ -204,10 +207,18 @@ export class LockQueue {
         return true;
       },
       onInStep: () => undefined,
-      onLost: () => queueMicrotask(onChange),
+      onLost: () =>
+        queueMicrotask(() => {
+          if (isStopped) return;
+          begin();
+          onChange();
+        }),
     };
-    watches.add(watcher, machine.revision + 1);
-    return () => watches.remove(watcher);
+    begin();
+    return () => {
+      isStopped = true;
+      watches.remove(watcher);
+    };
   }
 }
 

@@ -5,6 +5,7 @@ import { setImmediate as nextTurn, setTimeout as pause } from 'node:timers/promi
 import { afterEach, expect, it } from 'vitest';
 import { createClientServer, defaultClientBounds } from '../../cluster-node/api/client-server.ts';
 import { LockQueue } from '../../cluster-node/api/lock-queue.ts';
+import { PutRequest } from '../../cluster-node/contract/etcd/rpc.ts';
 import type { Operation } from '../../cluster-node/machine/command.ts';
 import { until } from '../fixtures/until.ts';
 import { AnyClient } from './any-call.ts';
@@ -140,6 +141,23 @@ it('elects whoever campaigned first, and tells who observes', async () => {
   });
   stop.abort();
   await reading;
+});
+
+it('goes on observing after the node has caught up past a compaction', async () => {
+  const [node, peer] = [new SingleMachinePort(), new SingleMachinePort()];
+  let looks = 0;
+  const stop = new LockQueue(node, nobody).watch(Buffer.from('leader'), () => looks++);
+  const request = PutRequest.fromPartial({ key: Buffer.from('other') });
+  for (let count = 0; count < 3; count++) await peer.propose({ kind: 'put', request });
+  await peer.propose({ kind: 'compact', request: { revision: 4n, physical: false } });
+  node.machine = peer.machine;
+  node.watches.onApplied();
+  await until('a look at the new state', () => Promise.resolve(looks === 1), 5000);
+  await node.propose({ kind: 'put', request: { ...request, key: Buffer.from('leader/1') } });
+  await nextTurn();
+  expect(looks).toBe(2);
+  stop();
+  expect(node.watches.size).toBe(0);
 });
 
 it('keeps a transaction out of the log that is larger than a client may send', async () => {
