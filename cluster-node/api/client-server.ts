@@ -122,8 +122,7 @@ export function createClientServer(
   };
   const partsOf = (socket: Socket) => ({ ...budgetsOfOne(), callerOf: callersOn(socket, { port, tokens }) });
   const plain = new PlainEndpoint({
-    metrics: () => port.metrics(),
-    hasLeader,
+    node: port,
     gatewayFor: (socket) => ({ service, ...partsOf(socket) }),
     onRequest: (socket) => newcomers.admit(socket),
     stalledMs: bounds.stalledMs,

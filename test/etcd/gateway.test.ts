@@ -183,6 +183,26 @@ test('answers paths that are names of JavaScript as any other that is unknown', 
   expect((await ask(port, '/health')).status).toBe(200);
 });
 
+test('is unhealthy while an alarm hinders its clients, unless the probe excludes it', async () => {
+  const node = new SingleMachinePort();
+  const port = await serve(node);
+  const reasonOf = async (query = '') => ((await ask(port, `/health${query}`)).body as { reason: string }).reason;
+  const other = { nodeId: 'n-bbbbbbbb', noSpace: false, corrupt: true };
+  node.troubles = () => [other];
+  expect(await reasonOf()).toBe('');
+  // One of two voters is no quorum.
+  other.noSpace = true;
+  expect(await ask(port, '/health')).toEqual({ status: 503, body: { health: 'false', reason: 'ALARM NOSPACE' } });
+  node.troubles = () => [{ ...other, nodeId: node.self.nodeId }];
+  expect(await reasonOf('?exclude=NOSPACE')).toBe('ALARM CORRUPT');
+  node.troubles = () => [];
+  await ask(port, '/v3/maintenance/alarm', { action: 'ACTIVATE', memberID: 1, alarm: 'NOSPACE' });
+  expect(await reasonOf()).toBe('ALARM NOSPACE');
+  node.hasLeader = false;
+  expect(await reasonOf('?exclude=NOSPACE')).toBe('RAFT NO LEADER');
+  expect(await reasonOf('?exclude=NOSPACE&serializable=true')).toBe('');
+});
+
 test('tells balancers whether there is a leader, and clients which etcd it behaves like', async () => {
   const port = await serve();
   expect(await ask(port, '/version')).toEqual({ status: 200, body: { etcdserver: '3.5.21', etcdcluster: '3.5.21' } });

@@ -7,13 +7,14 @@ import type { Http2Stream } from '../http2/stream.ts';
 import { answerHttp1, answerHttp2, type PlainHandler, pathOf } from './exchange.ts';
 import { answerGateway, type GatewayParts } from './gateway.ts';
 import { gatewayCalls } from './gateway-calls.ts';
-import { STATUS_PATHS, StatusPages, type StatusPagesOptions } from './status-pages.ts';
+import { type ObservedNode, STATUS_PATHS, StatusPages } from './status-pages.ts';
 
 /** Longer than the usual interval of scraping, so that a connection serves many. */
 const IDLE_MS = 90_000;
 const MAX_HEADER_BYTES = 8192;
 
-export interface PlainEndpointOptions extends StatusPagesOptions {
+export interface PlainEndpointOptions {
+  readonly node: ObservedNode;
   /** Who makes and what pays for the requests of one connection. */
   readonly gatewayFor: (socket: Socket) => GatewayParts;
   /** A connection of HTTP/1.1 has brought a whole request. */
@@ -45,7 +46,7 @@ export class PlainEndpoint {
 
   constructor(options: PlainEndpointOptions) {
     this.#options = options;
-    this.#pages = new StatusPages(options);
+    this.#pages = new StatusPages(options.node);
     this.#http1.keepAliveTimeout = IDLE_MS;
   }
 

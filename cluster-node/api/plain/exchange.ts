@@ -12,6 +12,8 @@ export interface PlainRequest {
   readonly method: string;
   /** Without what follows a "?". */
   readonly path: string;
+  /** What follows the "?". */
+  readonly query: string;
   readonly headers: RequestHeaders;
   readonly body: Buffer;
 }
@@ -93,7 +95,7 @@ export function answerHttp1(
   request.on('end', () => {
     if (!answer.isOpen) return;
     const headers = new Map(Object.entries(request.headers).map(([name, value]) => [name, String(value)]));
-    serving.handle({ headers, method: request.method ?? '', path: pathOf(request.url), body: body.take() }, answer);
+    serving.handle({ headers, method: request.method ?? '', ...targetOf(request.url), body: body.take() }, answer);
   });
 }
 
@@ -157,7 +159,7 @@ export function answerHttp2(
     },
     onEnd: () => {
       const method = headers.get(':method') ?? '';
-      serving.handle({ headers, method, path: pathOf(headers.get(':path')), body: body.take() }, answer);
+      serving.handle({ headers, method, ...targetOf(headers.get(':path')), body: body.take() }, answer);
     },
     onDrained: () => answer.onDrained(),
     onClose: () => {
@@ -208,4 +210,9 @@ class Http2Answer implements PlainAnswer {
 
 export function pathOf(url: string | undefined): string {
   return url?.split('?')[0] ?? '';
+}
+
+export function targetOf(url = ''): Pick<PlainRequest, 'path' | 'query'> {
+  const path = pathOf(url);
+  return { path, query: url.slice(path.length + 1) };
 }

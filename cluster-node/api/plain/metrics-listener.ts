@@ -5,25 +5,24 @@
 import { createServer } from 'node:http';
 import { explainListen, listenOn } from '../../net/listen.ts';
 import { Newcomers } from '../../net/newcomers.ts';
-import type { NodePort } from '../port.ts';
-import { pathOf } from './exchange.ts';
-import { StatusPages } from './status-pages.ts';
+import { targetOf } from './exchange.ts';
+import { type ObservedNode, StatusPages } from './status-pages.ts';
 
 const CONNECTIONS = { atMost: 128, deadlineMs: 10_000 };
 const MAX_HEADER_BYTES = 8192;
 
 /** Resolves with the function that closes the listener. Rejects with ListenError. */
 export async function listenForMetrics(
-  node: Pick<NodePort, 'metrics' | 'status'>,
+  node: ObservedNode,
   { address: host, port }: { readonly address: string; readonly port: number },
 ): Promise<() => void> {
-  const pages = new StatusPages({ metrics: () => node.metrics(), hasLeader: () => node.status().believedLeader !== 0 });
+  const pages = new StatusPages(node);
   const server = createServer({ maxHeaderSize: MAX_HEADER_BYTES }, ({ method = '', url }, response) => {
     const whole = (status: number, type: string, text: Buffer) =>
       response
         .writeHead(status, { 'content-type': type, 'content-length': text.length, connection: 'close' })
         .end(text);
-    if (!pages.answer({ method, path: pathOf(url) }, { whole }))
+    if (!pages.answer({ method, ...targetOf(url) }, { whole }))
       whole(404, 'text/plain; charset=utf-8', Buffer.from('404 page not found\n'));
   });
   server.maxRequestsPerSocket = 1;

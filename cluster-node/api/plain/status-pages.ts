@@ -1,5 +1,7 @@
 /** What load balancers, Prometheus and etcd's clients read with a GET: /metrics, /version, /health, /livez and /readyz, as etcd answers them. */
+import { AlarmType } from '../../contract/etcd/rpc.ts';
 import { ETCD_VERSION } from '../etcd-version.ts';
+import type { NodePort } from '../port.ts';
 import type { PlainAnswer, PlainRequest } from './exchange.ts';
 
 /** Prometheus' text is made at most so often, whoever asks, so that scraping costs the node next to nothing. */
@@ -14,55 +16,76 @@ interface Page {
   readonly text: Buffer;
 }
 
-export interface StatusPagesOptions {
-  readonly metrics: () => string;
-  readonly hasLeader: () => boolean;
-}
+export type ObservedNode = Pick<NodePort, 'metrics' | 'status' | 'troubles' | 'machine' | 'members' | 'self'>;
 
 export const STATUS_PATHS: ReadonlySet<string> = new Set(['/metrics', '/version', '/health', '/livez', '/readyz']);
 
 export class StatusPages {
-  readonly #options: StatusPagesOptions;
+  readonly #node: ObservedNode;
   #metrics = Buffer.alloc(0);
   #madeAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(options: StatusPagesOptions) {
-    this.#options = options;
+  constructor(node: ObservedNode) {
+    this.#node = node;
   }
 
   /** False: there is no such page. */
-  answer({ method, path }: Pick<PlainRequest, 'method' | 'path'>, answer: Pick<PlainAnswer, 'whole'>): boolean {
+  answer(
+    { method, path, query }: Pick<PlainRequest, 'method' | 'path' | 'query'>,
+    answer: Pick<PlainAnswer, 'whole'>,
+  ): boolean {
     const make = this.#pages.get(path);
     if (make === undefined) return false;
     if (method !== 'GET' && method !== 'HEAD') answer.whole(405, TEXT_TYPE, Buffer.from('Method Not Allowed\n'));
     else {
-      const { status, type, text } = make();
+      const { status, type, text } = make(new URLSearchParams(query));
       answer.whole(status, type, method === 'HEAD' ? Buffer.alloc(0) : text);
     }
     return true;
   }
 
-  readonly #pages = new Map<string, () => Page>(
+  readonly #pages = new Map<string, (query: URLSearchParams) => Page>(
     Object.entries({
       '/metrics': () => ({ status: 200, type: METRICS_TYPE, text: this.#currentMetrics() }),
       '/version': () => json(200, { etcdserver: ETCD_VERSION, etcdcluster: ETCD_VERSION }),
-      '/health': () =>
-        this.#options.hasLeader()
-          ? json(200, { health: 'true', reason: '' })
-          : json(503, { health: 'false', reason: 'RAFT NO LEADER' }),
+      '/health': (query: URLSearchParams) => {
+        const reason = illnessOf(this.#node, query);
+        return json(reason === '' ? 200 : 503, { health: String(reason === ''), reason });
+      },
       '/livez': () => text(200, 'ok\n'),
-      '/readyz': () => (this.#options.hasLeader() ? text(200, 'ok\n') : text(503, 'no leader\n')),
+      '/readyz': () => (hasLeader(this.#node) ? text(200, 'ok\n') : text(503, 'no leader\n')),
     }),
   );
 
   #currentMetrics(): Buffer {
     const now = performance.now();
     if (now - this.#madeAtMs >= KEPT_MS) {
-      this.#metrics = Buffer.from(this.#options.metrics());
+      this.#metrics = Buffer.from(this.#node.metrics());
       this.#madeAtMs = now;
     }
     return this.#metrics;
   }
+}
+
+const hasLeader = (node: ObservedNode) => node.status().believedLeader !== 0;
+
+/** In etcd's words and with its parameters, which liveness probes give so that a node is not restarted in vain. "": healthy. */
+function illnessOf(node: ObservedNode, query: URLSearchParams): string {
+  const alarm = alarmsThatHinder(node).find((name) => !query.getAll('exclude').includes(name));
+  if (alarm !== undefined) return `ALARM ${alarm}`;
+  return hasLeader(node) || query.get('serializable') === 'true' ? '' : 'RAFT NO LEADER';
+}
+
+/** Those that concern this node's clients. Other members' own alarms do not, as long as the rest are a quorum. */
+function alarmsThatHinder(node: ObservedNode): string[] {
+  const troubles = new Map(node.troubles().map((trouble) => [trouble.nodeId, trouble]));
+  const own = troubles.get(node.self.nodeId);
+  const voters = node.members.filter(({ role }) => role === 'voter');
+  const withSpace = voters.filter(({ nodeId }) => !troubles.get(nodeId)?.noSpace);
+  const isActivated = (type: AlarmType) => node.machine.admin.alarms.some((alarm) => alarm.type === type);
+  const lacksSpace = own?.noSpace || withSpace.length * 2 <= voters.length || isActivated(AlarmType.NOSPACE);
+  const isCorrupt = own?.corrupt || isActivated(AlarmType.CORRUPT);
+  return [...(lacksSpace ? ['NOSPACE'] : []), ...(isCorrupt ? ['CORRUPT'] : [])];
 }
 
 const json = (status: number, body: object): Page => ({
