@@ -7,19 +7,32 @@ import { Card } from '../../../ui/card.tsx';
 import { cn } from '../../../ui/class-names.ts';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { Countdown, Unknown } from '../../../ui/figures.tsx';
+import { Fold } from '../../../ui/fold.tsx';
 import { Swatch } from '../../../ui/swatch.tsx';
 import { formatClock, formatCount, plural } from '../../../words/format.ts';
 
+/** One drill can leave a dozen ended faults, which would push the drills far down the page. */
+const ENDED_SHOWN = 2;
+
 export function FaultList({ cluster }: { cluster: ClusterView }) {
   const faults = [...cluster.faults].sort((a, b) => b.injectedAtUnixMs - a.injectedAtUnixMs);
+  const earlier = faults.filter((fault) => !isHolding(fault)).slice(ENDED_SHOWN);
+  const list = (some: readonly FaultView[]) => (
+    <ul className="grid gap-2">
+      {some.map((fault) => (
+        <Fault key={fault.faultId} fault={fault} cluster={cluster} />
+      ))}
+    </ul>
+  );
   return (
     <Card title="Faults" aside="faults end by themselves, even without this console">
       {faults.length === 0 && <p className="text-dim">No faults.</p>}
-      <ul className="grid gap-2">
-        {faults.map((fault) => (
-          <Fault key={fault.faultId} fault={fault} cluster={cluster} />
-        ))}
-      </ul>
+      {list(faults.filter((fault) => !earlier.includes(fault)))}
+      {earlier.length > 0 && (
+        <div className="mt-2">
+          <Fold title={`Earlier faults (${earlier.length})`}>{list(earlier)}</Fold>
+        </div>
+      )}
     </Card>
   );
 }
