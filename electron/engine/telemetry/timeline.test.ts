@@ -123,6 +123,11 @@ describe('the timeline', () => {
   it.each<[string, Partial<Operation>, string[]]>([
     ['failed', { state: 'failed', outcome: 'The disk is full.' }, ['Stop node-3 failed: The disk is full.']],
     ['unknown', { state: 'unknown', outcome: 'No answer.' }, ['Stop node-3 has no known end: No answer.']],
+    [
+      'a drill that passed',
+      { kind: 'drillRun', title: 'Drill chain', state: 'succeeded', outcome: 'Passed: 9 writes.' },
+      ['Drill chain ended. Passed: 9 writes.'],
+    ],
     ['told by the ledger', { kind: 'faultInject', state: 'succeeded', outcome: 'Cut 4 links on 3 nodes' }, []],
   ])('tells an end: %s', (_, change, sentences) => {
     timeline.takeOperation(operation({ endedAtUnixMs: now, ...change }));

@@ -255,7 +255,10 @@ function isUpTo(last: EventPlace | null | undefined, { boot, sequence }: EventPl
 }
 
 /** One sentence: the outcome, with its first word in bold. If the operation did not succeed, starts with its title. */
-function sayEnd({ title, state, outcome }: Operation): Pick<TimelineEvent, 'level' | 'subject' | 'text'> {
+function sayEnd({ kind, title, state, outcome }: Operation): Pick<TimelineEvent, 'level' | 'subject' | 'text'> {
+  // A drill's outcome begins with its verdict, and does not name the drill.
+  if (kind === 'drillRun' && state !== 'unknown' && outcome !== null)
+    return { level: state === 'failed' ? 'bad' : 'action', subject: title, text: `ended. ${outcome}` };
   if (state === 'failed') return { level: 'bad', subject: title, text: `failed: ${outcome ?? 'nobody knows why'}` };
   if (state === 'unknown') return { level: 'warn', subject: title, text: `has no known end: ${outcome ?? ''}` };
   const [, subject = title, text = 'done'] = /^(\S+) (.+)$/s.exec(outcome ?? '') ?? [];
