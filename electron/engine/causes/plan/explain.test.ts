@@ -88,6 +88,16 @@ test('a healthy stretch rules every cause out', () => {
   expect(ruledOut.map(({ cause }) => cause)).toEqual(Object.keys(causes));
 });
 
+test('what is ruled out has the measured figures, also on a busy host', () => {
+  for (const { samples } of facts.nodes)
+    for (const sample of samples) Object.assign(sample, { longestPauseMs: 9, cpuWaitMs: 100 });
+  const texts = explain(facts)
+    .ruledOut.map(({ text }) => text)
+    .join(' ');
+  expect(texts).toContain('pause of an event loop was 9 ms');
+  expect(texts).toContain('sync of a sample took at most 1 ms');
+});
+
 test('the slow disk is named, not the leader that waited for it', () => {
   suffer([1], { commitP99Ms: 2000 });
   suffer([2], { fsyncP50Ms: 1900, longestSyncMs: 1950, deviceFlushMs: 1800 });
@@ -183,6 +193,12 @@ test('one cut link names both ends; two name the node that they share', () => {
   expect(explain(facts).sentence).toContain('nothing came from node-2 to node-1');
   hear(2, nothing, [3]);
   expect(named()).toEqual(['linkCut 2']);
+});
+
+test('two cuts with one good second between them are cuts, not loss', () => {
+  const cut = (second: number) => ({ ...nothing(second), lostHeartbeats: second === 3 ? 80 : 0 });
+  hear(3, (second) => (second === 4 || second === 9 ? {} : cut(second % 5)));
+  expect(named()).toEqual(['linkCut 3']);
 });
 
 test.each([

@@ -13,6 +13,8 @@ const MOST_PAUSE_MS = 250;
 const LOOK_BACK_MS = 10_000;
 /** TCP sends a lost segment again after 200 ms at the earliest. */
 const RESEND_MS = 150;
+/** A lossy link can stall for a second or two. Only longer silences count as cuts if they follow each other. */
+const OWN_CUT_MS = 3000;
 /** A node is at fault if this share of the trouble is on its links. */
 const COMMON_RATIO = 0.85;
 
@@ -65,9 +67,14 @@ export function interruptions(scene: Scene) {
   const isCut = (episode: LinkEpisode) =>
     longestSilenceMs(episode) >=
     Math.max(2 * scene.electionTimeoutMs, lengthOf(episode) - 2 * (highest(episode.parts, lengthOf) ?? 0));
+  // Cuts with one good second between them are one episode, which would look like loss.
+  const apart = (episode: LinkEpisode) => {
+    const pieces = episodesOf(episode.parts, RESEND_MS).map((piece) => ({ ...episode, ...piece }));
+    return pieces.every((piece) => isCut(piece) && longestSilenceMs(piece) >= OWN_CUT_MS) ? pieces : [episode];
+  };
   const weight = (episodes: readonly LinkEpisode[]) => total(episodes, lengthOf);
   return episodesOf(
-    linksOf(scene).flatMap((link) => badEpisodes(link, isBad)),
+    linksOf(scene).flatMap((link) => badEpisodes(link, isBad).flatMap(apart)),
     0,
   ).map((group) => {
     const cut = group.parts.filter(isCut);

@@ -13,16 +13,17 @@ export const paused: Cause = {
   against: (scene) =>
     atWorst(
       scene,
-      (sample) => (isForCpu(sample) ? 0 : sample.longestPauseMs),
-      (ms) => `Apart from waits for a CPU, the longest pause of an event loop was ${duration(ms)}.`,
+      (sample) => (isLong(sample) && isForCpu(sample) ? 0 : sample.longestPauseMs),
+      (ms) => `Apart from long waits for a CPU, the longest pause of an event loop was ${duration(ms)}.`,
     ),
 };
 
+const isLong = (sample: Sample) => lengthOf(pauseIn(sample)) >= SHORTEST_MS;
 const isForCpu = (sample: Sample) => (sample.cpuWaitMs ?? 0) >= lengthOf(pauseIn(sample)) / 2;
 
 function pastPauses(scene: Scene, node: SceneNode): Found[] {
   return node.samples
-    .filter((sample) => lengthOf(pauseIn(sample)) >= SHORTEST_MS && !isForCpu(sample))
+    .filter((sample) => isLong(sample) && !isForCpu(sample))
     .map((sample) => {
       const pause = pauseIn(sample);
       const isBusy = (sample.cpuRunMs ?? 0) >= lengthOf(pause) * 0.8;

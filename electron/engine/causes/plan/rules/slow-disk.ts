@@ -31,7 +31,9 @@ export const slowDisk: Cause = {
   against: (scene) =>
     atWorst(
       scene,
-      (sample) => typicalMs(sample) && withoutPause(typicalMs(sample), sample),
+      // Every sample has a pause of a few milliseconds, which would leave nothing of a fast sync.
+      (sample) =>
+        (typicalMs(sample) ?? 0) < SLOW_MS.atLeast ? typicalMs(sample) : withoutPause(typicalMs(sample), sample),
       (ms) => `No disk stayed slow; apart from pauses, the median sync of a sample took at most ${duration(ms)}.`,
     ),
 };
