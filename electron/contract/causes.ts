@@ -3,6 +3,7 @@ import * as z from 'zod';
 import { recordedEventSchema, recordedSampleSchema, runEndSchema } from '../../cluster-node/contract/recording.ts';
 import { call } from './call.ts';
 import { faultSpanSchema } from './history.ts';
+import { incidentSchema } from './incidents.ts';
 import { clusterIdSchema, hostIdSchema, nodeIdSchema } from './model.ts';
 
 /** The last moment that a `Date` can hold. */
@@ -46,6 +47,8 @@ export const factsSchema = z.object({
     }),
   ),
   faults: z.array(faultSpanSchema),
+  /** Known incidents. Only those of this cluster count. */
+  incidents: z.array(incidentSchema.pick({ clusterId: true, beganAtUnixMs: true, endedAtUnixMs: true })).optional(),
 });
 export type Facts = z.infer<typeof factsSchema>;
 

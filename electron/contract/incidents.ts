@@ -101,7 +101,7 @@ export const stretchJournalSchema = z.object({
 });
 export type StretchJournal = z.infer<typeof stretchJournalSchema>;
 
-const MARGIN_MS = 30_000;
+export const MARGIN_MS = 30_000;
 
 /**
  * The stretch in which an incident is shown and explained: itself, and half a minute on either side. A margin ends halfway

@@ -151,7 +151,8 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
   const timeline = new Timeline({ store, leaders });
   const recordings = new Recordings({ store, agents, clock });
   const gaps = new GapFiller({ store, agents, recordings, history, timeline, log, clock });
-  const causes = new Causes({ store, recordings, audit, ledger });
+  const incidents = new KeptIncidents(store);
+  const causes = new Causes({ store, recordings, audit, ledger, incidents });
   const clustersDir = folder.file('clusters');
   const shipping = new Shipping({ resources, runtimes: new Runtimes(resources) });
   // Only called after all parts exist.
@@ -193,7 +194,6 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
   const drills = new Drills({ store, operations, audit, clusters, nodes, faults, resources });
   const hostView = (hostId: string) => fleet.hostView(hostId);
   const hostParts = { store, hosts, privileges, operations, audit, hostView };
-  const incidents = new KeptIncidents(store);
   const watch = new IncidentWatch({ store, incidents, fleet, health, causes, log, clock });
   const incidentParts = { ...shared, incidents, watch, gaps, observations };
   const router = createRouter({

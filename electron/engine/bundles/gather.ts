@@ -60,7 +60,10 @@ export async function gatherBundle(parts: BundleParts, request: BundleRequest): 
     explanations: explained
       .slice(0, MOST_EXPLANATIONS)
       .map((part) =>
-        explain({ ...facts, fromUnixMs: Math.max(fromUnixMs, part.fromUnixMs), toUnixMs: part.toUnixMs }, 'UTC'),
+        explain(
+          { ...facts, incidents, fromUnixMs: Math.max(fromUnixMs, part.fromUnixMs), toUnixMs: part.toUnixMs },
+          'UTC',
+        ),
       ),
     attachments: [
       ...state.attachments,

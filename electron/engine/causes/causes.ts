@@ -1,5 +1,6 @@
 /** Gathers the facts of a stretch from the hosts and from this console, and explains them. */
 import type { ExplainQuestion, Explanation, Facts } from '../../contract/causes.ts';
+import type { Incident } from '../../contract/incidents.ts';
 import type { Audit } from '../audit/audit.ts';
 import type { FaultLedger } from '../faults/ledger.ts';
 import type { Recordings } from '../recordings/recordings.ts';
@@ -18,6 +19,7 @@ interface CausesParts {
   readonly recordings: Recordings;
   readonly audit: Audit;
   readonly ledger: FaultLedger;
+  readonly incidents: { list(): Incident[] };
 }
 
 export class Causes {
@@ -34,7 +36,7 @@ export class Causes {
 
   /** Throws FailureError `notFound`. A record that cannot be read has a `problem`. */
   async facts({ clusterId, fromUnixMs, toUnixMs }: Omit<ExplainQuestion, 'timeZone'>): Promise<Facts> {
-    const { store, recordings, ledger } = this.#parts;
+    const { store, recordings, ledger, incidents } = this.#parts;
     const { heartbeatMs, electionTimeoutMs } = store.cluster(clusterId);
     const wider = { clusterId, fromUnixMs: fromUnixMs - BEFORE_MS, toUnixMs: toUnixMs + AFTER_MS };
     const nodes = await recordings.read(wider);
@@ -52,6 +54,7 @@ export class Causes {
       nodes,
       acts,
       faults: ledger.recorded(wider),
+      incidents: incidents.list(),
     };
   }
 

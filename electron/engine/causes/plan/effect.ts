@@ -9,10 +9,10 @@ import { duration, listed } from './words.ts';
 const SLOW_COMMIT_MS = { atLeast: 50, atMost: 250 };
 const SHORTEST_STOP_MS = 1000;
 
-/** The worst thing within the stretch; its text is a clause. null: clients noticed nothing. */
+/** The worst thing within the stretch, or within its focus; its text is a clause. null: clients noticed nothing. */
 export function effectOf(scene: Scene): Evidence | null {
   const worst = <T extends Span>(spans: readonly T[], weigh: (span: T) => number = lengthOf) =>
-    spans.filter((span) => overlap(span, scene)).sort((a, b) => weigh(b) - weigh(a))[0];
+    spans.filter((span) => overlap(span, scene.focus ?? scene)).sort((a, b) => weigh(b) - weigh(a))[0];
   const decided = nodeSeries(scene.nodes, 'decidedUpTo');
   const stalls = scene.nodes.flatMap((node) =>
     episodesOf(stalledSamples(node), 100).map((stall) => ({ ...stall, node })),

@@ -136,6 +136,23 @@ test('a drill is named for the node that its fault killed and for its failover, 
   );
 });
 
+test('the stretch of an incident is explained by that incident, not by something worse in its margin', () => {
+  end(2, 'killed');
+  end(3, 'killed');
+  suffer([1], { decidedUpTo: 600 });
+  node(3).lastRun = { way: 'stopped', text: 'was stopped', agoMs: 15_000 };
+  Object.assign(facts, {
+    fromUnixMs: at(16),
+    toUnixMs: at(60),
+    incidents: [{ clusterId: facts.clusterId, beganAtUnixMs: at(46), endedAtUnixMs: null }],
+  });
+  expect(explain(facts, 'UTC').sentence).toMatch(
+    /^No node .* from 14:02:44 to 14:03:00, but node-3 on db3 was stopped[^;]*$/,
+  );
+  expect(named()).toEqual(['stopped 3', 'killed 2', 'killed 3', 'majorityGone']);
+  expect(explain({ ...facts, fromUnixMs: at(0) }, 'UTC').sentence).toMatch(/^Writes stopped from 14:02:20/);
+});
+
 test('a slow sync on a fast device is told apart', () => {
   suffer([2], { fsyncP50Ms: 200 });
   expect(explain(facts).sentence).toContain('only the sync');

@@ -25,8 +25,8 @@ export function explain(facts: Facts, timeZone?: string): Explanation {
       .filter((one) => overlap(one, scene))
       .map((one) => ({ ...one, name, cause })),
   );
-  const explains = (one: Named) =>
-    !one.cause.explainsNothing && (effect === null || overlap(widened(one, NEAR_MS), effect));
+  const matter = effect ?? scene.focus ?? scene;
+  const explains = (one: Named) => !one.cause.explainsNothing && overlap(widened(one, NEAR_MS), matter);
   const found = withoutRepeats(withSymptomsFolded(all), explains).sort(
     (a, b) => Number(explains(b)) - Number(explains(a)),
   );
@@ -117,7 +117,11 @@ function sentenceOf(
   if (found.length === 0) return `The records show nothing unusual ${scene.when(scene)}.`;
   if (effect === null && scene.samples.length === 0)
     return `Whether writes suffered is not known, but ${clausesOf(found)}.`;
-  if (effect === null) return `No node recorded slow or failed writes, but ${clausesOf(found)}.`;
+  if (effect === null) {
+    const { focus } = scene;
+    const told = focus !== null && reasons.length > 0 ? reasons : found;
+    return `No node recorded slow or failed writes${focus === null ? '' : ` ${scene.when(focus)}`}, but ${clausesOf(told)}.`;
+  }
   const troubled = new Set(reasons.flatMap(({ nodes }) => (nodes.length === 1 ? nodes : [])));
   const led = leadership(scene, effect, troubled);
   const rest = found.filter((one) => !reasons.includes(one) && overlap(widened(one, NEAR_MS), effect));

@@ -1,7 +1,8 @@
 /** The facts, arranged as the rules read them. */
 import type { RecordedSample, RunEnd } from '../../../../cluster-node/contract/recording.ts';
 import type { Facts, NodeRecording } from '../../../contract/causes.ts';
-import { during, endingAt, overlap, type Span, widened } from './spans.ts';
+import { MARGIN_MS } from '../../../contract/incidents.ts';
+import { contains, during, endingAt, episodesOf, overlap, type Span, widened } from './spans.ts';
 import { type Figure, highest, lowest, median } from './statistics.ts';
 import { timeTeller } from './words.ts';
 
@@ -22,12 +23,16 @@ export interface Scene extends Omit<Facts, 'nodes'> {
   readonly nodes: readonly SceneNode[];
   /** The samples of all nodes within the stretch. */
   readonly samples: readonly Sample[];
+  /** The time of the incidents for which this stretch was chosen. null: it is a stretch like any other. */
+  readonly focus: Span | null;
   /** "from 14:02:11 to 14:02:40", or "at 14:02:11". */
   readonly when: (span: Span) => string;
 }
 
 /** A node that has just started compiles its code and connects. That is no trouble of its own. */
 const WARM_UP_MS = 2000;
+/** An incident is seen a little after its cause, and the page rounds a stretch to seconds. */
+const INCIDENT_DOUBT_MS = 2000;
 const STANDS_OUT_RATIO = 4;
 
 export function sceneOf(facts: Facts, timeZone: string | undefined): Scene {
@@ -37,7 +42,24 @@ export function sceneOf(facts: Facts, timeZone: string | undefined): Scene {
     return { ...node, samples, reports, absences: absencesOf(node, reports) };
   });
   const samples = nodes.flatMap((node) => during(node.samples, facts));
-  return { ...facts, nodes, samples, when: timeTeller(facts, timeZone) };
+  return { ...facts, nodes, samples, focus: focusOf(facts), when: timeTeller(facts, timeZone) };
+}
+
+/** A stretch that holds incidents and no more than their margins is about them, even if something worse lies in a margin. */
+function focusOf({ incidents = [], ...stretch }: Facts): Span | null {
+  const held = incidents
+    .filter(({ clusterId }) => clusterId === stretch.clusterId)
+    .map(({ beganAtUnixMs, endedAtUnixMs }) => ({
+      fromUnixMs: beganAtUnixMs,
+      toUnixMs: endedAtUnixMs ?? Math.max(beganAtUnixMs, stretch.toUnixMs),
+    }))
+    .filter((incident) => contains(widened(stretch, INCIDENT_DOUBT_MS), incident));
+  const [all] = episodesOf(held, Number.POSITIVE_INFINITY);
+  if (all === undefined || !contains(widened(all, MARGIN_MS + INCIDENT_DOUBT_MS), stretch)) return null;
+  return {
+    fromUnixMs: Math.max(stretch.fromUnixMs, all.fromUnixMs - INCIDENT_DOUBT_MS),
+    toUnixMs: Math.min(stretch.toUnixMs, all.toUnixMs + INCIDENT_DOUBT_MS),
+  };
 }
 
 function reportsOf({ nodeId, samples }: NodeRecording, about: number): Report[] {
