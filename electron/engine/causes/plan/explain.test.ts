@@ -153,6 +153,20 @@ test('the stretch of an incident is explained by that incident, not by something
   expect(explain({ ...facts, fromUnixMs: at(0) }, 'UTC').sentence).toMatch(/^Writes stopped from 14:02:20/);
 });
 
+test('of several faults, the one that held during the trouble is named, not the longest', () => {
+  suffer([1], { commitP99Ms: 800 });
+  facts.faults = [
+    { faultId: 'f-00000001', title: 'long', fromUnixMs: at(1), toUnixMs: at(21) },
+    { faultId: 'f-00000002', title: 'timely', fromUnixMs: at(20), toUnixMs: at(30) },
+  ];
+  expect(explain(facts).sentence).toContain('the fault "timely" (and 1 more like it)');
+});
+
+test('the evidence of a repeated cause says when it was repeated', () => {
+  for (const second of [22, 35]) Object.assign(node(2).samples[second] ?? {}, { longestPauseMs: 1000 });
+  expect(explain(facts, 'UTC').causes[0]?.evidence[1]?.text).toMatch(/^Also from 14:02:34 to 14:02:35: node-2 paused/);
+});
+
 test('a slow sync on a fast device is told apart', () => {
   suffer([2], { fsyncP50Ms: 200 });
   expect(explain(facts).sentence).toContain('only the sync');

@@ -4,7 +4,7 @@ import type { Cause, Found } from './cause.ts';
 import { effectOf, leadership } from './effect.ts';
 import { causes } from './registry.ts';
 import { type Scene, sceneOf } from './scene.ts';
-import { contains, gapsIn, lengthOf, overlap, type Span, spanOf, widened } from './spans.ts';
+import { contains, gapsIn, lengthOf, overlap, type Span, sharedMs, spanOf, widened } from './spans.ts';
 
 /** Samples of different nodes do not end at the same moment, and an effect outlasts its cause. */
 const NEAR_MS = 2000;
@@ -27,7 +27,7 @@ export function explain(facts: Facts, timeZone?: string): Explanation {
   );
   const matter = effect ?? scene.focus ?? scene;
   const explains = (one: Named) => !one.cause.explainsNothing && overlap(widened(one, NEAR_MS), matter);
-  const found = withoutRepeats(withSymptomsFolded(all), explains).sort(
+  const found = withoutRepeats(scene, withSymptomsFolded(all), { explains, matter }).sort(
     (a, b) => Number(explains(b)) - Number(explains(a)),
   );
   const gaps = [...gapsOf(scene), ...departed(scene)];
@@ -71,14 +71,26 @@ function withSymptomsFolded(all: readonly Named[]): Named[] {
 }
 
 /** If a cause repeats on the same nodes, keeps only the occurrence that matters most. */
-function withoutRepeats(all: readonly Named[], explains: (one: Named) => boolean): Named[] {
+function withoutRepeats(
+  scene: Scene,
+  all: readonly Named[],
+  { explains, matter }: { explains: (one: Named) => boolean; matter: Span },
+): Named[] {
   const groups = Map.groupBy(all, ({ name, nodes }) => [name, ...nodes.map(({ nodeId }) => nodeId)].join());
   return [...groups.values()].flatMap((group) => {
     const [first, ...rest] = group.sort(
-      (a, b) => Number(explains(b)) - Number(explains(a)) || lengthOf(b) - lengthOf(a),
+      (a, b) =>
+        Number(explains(b)) - Number(explains(a)) ||
+        sharedMs(b, matter) - sharedMs(a, matter) ||
+        lengthOf(b) - lengthOf(a),
     );
     if (first === undefined || rest.length === 0) return group;
-    const evidence = [...first.evidence, ...rest.flatMap((one) => one.evidence.slice(0, 1))];
+    const dated = (one: Named) =>
+      one.evidence.slice(0, 1).map((proof) => {
+        const when = scene.when(one);
+        return proof.text.includes(when) ? proof : { ...proof, text: `Also ${when}: ${proof.text}` };
+      });
+    const evidence = [...first.evidence, ...rest.flatMap(dated)];
     return { ...first, text: `${first.text} (and ${rest.length} more like it)`, evidence };
   });
 }
@@ -101,7 +113,7 @@ function gapsOf(scene: Scene): string[] {
     }));
     const gaps = gapsIn(past, [...covered, ...node.absences]).filter((gap) => lengthOf(gap) > LAG_MS);
     const [longest] = gaps.sort((a, b) => lengthOf(b) - lengthOf(a));
-    const more = gaps.length > 1 ? `, and ${gaps.length - 1} shorter gaps` : '';
+    const more = gaps.length > 1 ? `, and ${gaps.length - 1} shorter ${gaps.length === 2 ? 'gap' : 'gaps'}` : '';
     return longest ? `${node.name} has no record ${scene.when(longest)}${more}.` : [];
   });
 }

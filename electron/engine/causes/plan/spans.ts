@@ -20,6 +20,8 @@ export const widened = (span: Span, ms: number): Span => ({
   toUnixMs: span.toUnixMs + ms,
 });
 export const overlap = (a: Span, b: Span) => a.fromUnixMs <= b.toUnixMs && b.fromUnixMs <= a.toUnixMs;
+export const sharedMs = (a: Span, b: Span) =>
+  Math.max(0, Math.min(a.toUnixMs, b.toUnixMs) - Math.max(a.fromUnixMs, b.fromUnixMs));
 export const contains = (outer: Span, inner: Span) =>
   outer.fromUnixMs <= inner.fromUnixMs && inner.toUnixMs <= outer.toUnixMs;
 
