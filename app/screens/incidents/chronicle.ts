@@ -13,8 +13,11 @@ interface Happening {
 
 /** The events, operators' actions and notes of a stretch in one list, oldest first. */
 export function chronicleOf({ events, actions, notes }: Happenings, { fromUnixMs, toUnixMs }: Stretch): Happening[] {
+  // An operation's beginning is both an event and an action. The action says who began it.
+  const begun = new Set(actions.map(({ title, startedAtUnixMs }) => `${startedAtUnixMs} ${title} begun`));
+  const others = events.filter(({ atUnixMs, subject, text }) => !begun.has(`${atUnixMs} ${subject} ${text}`));
   return [
-    ...events.map(
+    ...others.map(
       ({ eventId, atUnixMs, level, subject, text }): Happening => ({
         key: String(eventId),
         atUnixMs,
