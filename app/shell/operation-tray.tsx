@@ -17,8 +17,7 @@ import { useStore } from '../state/store.ts';
 import { Button } from '../ui/button.tsx';
 import { cn } from '../ui/class-names.ts';
 import { formatClock, formatSpan } from '../words/format.ts';
-import { withoutCommands } from '../words/next-step.ts';
-import { endedBefore, resultsIn, storeDismissed, storedDismissed } from './results.ts';
+import { endedBefore, resultsIn, sayHow, storeDismissed, storedDismissed } from './results.ts';
 
 export function OperationTray() {
   const snapshot = useStore(fleet);
@@ -94,9 +93,4 @@ function Result(props: { operation: Operation; cluster: ClusterView | null; onDi
 function Running({ operation }: { operation: Operation }) {
   const now = useNow();
   return formatSpan(Math.max(0, now - operation.startedAtUnixMs));
-}
-
-function sayHow({ state, steps, outcome, failure }: Operation): string {
-  const what = outcome ?? failure?.message ?? steps.find((step) => step.state === 'running')?.step;
-  return what === undefined ? state : `${state}: ${withoutCommands(what)}`;
 }

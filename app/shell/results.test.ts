@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { Operation } from '../../electron/contract/model.ts';
-import { endedBefore, resultsIn } from './results.ts';
+import { endedBefore, resultsIn, sayHow } from './results.ts';
 
 const operation = (operationId: string, state: Operation['state']) => ({ operationId, state }) as Operation;
 const shown = (operations: readonly Operation[], dismissed: readonly string[] = []) =>
@@ -21,4 +21,10 @@ it('shows running operations, the last result, and each failure until it is dism
 it('shows nothing that ended before the window was opened', () => {
   const operations = [operation('running', 'running'), operation('failed', 'failed')];
   expect(shown(operations, [...endedBefore(operations)])).toEqual(['running']);
+});
+
+it("gives a drill's verdict once", () => {
+  const ended = { ...operation('o-1', 'failed'), outcome: 'Aborted: the drill was stopped.' };
+  expect(sayHow({ ...ended, kind: 'drillRun' })).toBe('Aborted: the drill was stopped.');
+  expect(sayHow({ ...ended, kind: 'nodeStop', outcome: 'No answer.' })).toBe('failed: No answer.');
 });

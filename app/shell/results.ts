@@ -4,6 +4,7 @@
 import { z } from 'zod';
 import type { Operation } from '../../electron/contract/model.ts';
 import { isRunning } from '../live/operations.ts';
+import { withoutCommands } from '../words/next-step.ts';
 
 const STORED_AS = 'synod.dismissed';
 const storedSchema = z.array(z.string()).nullable().catch(null);
@@ -33,4 +34,11 @@ export function resultsIn(operations: readonly Operation[], dismissed: ReadonlyS
   return operations.filter(
     (one) => !dismissed.has(one.operationId) && (one === newest || isRunning(one) || one.state !== 'succeeded'),
   );
+}
+
+export function sayHow({ kind, state, steps, outcome, failure }: Operation): string {
+  // A drill's outcome begins with its verdict.
+  if (kind === 'drillRun' && outcome !== null && state !== 'unknown') return withoutCommands(outcome);
+  const what = outcome ?? failure?.message ?? steps.find((step) => step.state === 'running')?.step;
+  return what === undefined ? state : `${state}: ${withoutCommands(what)}`;
 }
