@@ -6,10 +6,10 @@ import { act, actAll } from '../act.ts';
 import { addConsentOption, type Consent } from '../consent.ts';
 import { type GlobalOptions, printResult, UsageError, withEngine } from '../context.ts';
 import { actionsOf, checkOrder, type FaultOrder, wordOf } from '../fault-order.ts';
+import { faultTable } from '../fault-table.ts';
 import { observedCluster, observedClusters } from '../observed.ts';
 import { collect } from '../options.ts';
 import { resolveStateDir } from '../state-dir.ts';
-import { table } from '../table.ts';
 import { wholeNumber } from './lab.ts';
 
 type InjectOptions = Consent & Omit<FaultOrder, 'kind' | 'targets'> & { readonly cluster?: string };
@@ -92,19 +92,7 @@ export function addFaultCommands(program: Command): void {
       await withEngine(stateDir(), async (client) => {
         const clusters = await observedClusters(client, given.cluster);
         const faults = clusters.flatMap((cluster) => cluster.faults);
-        printResult(options, { ok: true, faults }, () =>
-          faults.length === 0
-            ? 'No faults.'
-            : table(
-                ['fault', 'state', 'what', 'heals at'],
-                faults.map((view) => [
-                  view.faultId,
-                  view.state,
-                  view.title,
-                  new Date(view.healsAtUnixMs).toISOString(),
-                ]),
-              ),
-        );
+        printResult(options, { ok: true, faults }, () => faultTable(faults));
       });
     });
 }

@@ -1,0 +1,16 @@
+import type { FaultView } from '../contract/model.ts';
+import { localTime } from './moment.ts';
+import { table } from './table.ts';
+
+/** `until` is the deadline of a fault that holds, and the end of any other. Times are local, as `--from` takes them. */
+export function faultTable(faults: readonly FaultView[]): string {
+  if (faults.length === 0) return 'No faults.';
+  const rows = faults.map(({ faultId, state, title, injectedAtUnixMs, endedAtUnixMs, healsAtUnixMs }) => [
+    faultId,
+    state,
+    title,
+    localTime(injectedAtUnixMs),
+    localTime(endedAtUnixMs ?? healsAtUnixMs),
+  ]);
+  return table(['fault', 'state', 'what', 'from', 'until'], rows);
+}
