@@ -7,7 +7,7 @@ import { FailureError } from '../../failures/failure.ts';
 import { asFounder, type StoredCluster, type StoredHost } from '../../store/records.ts';
 import { FleetStore } from '../../store/store.ts';
 import { forgetNodesOn } from './gone-host.ts';
-import { recallLeft } from './returned-host.ts';
+import { recallLeft, rememberLeft } from './returned-host.ts';
 
 let dir: string;
 let store: FleetStore;
@@ -130,6 +130,21 @@ it('knows the nodes again of a host that comes back, to take them off it', async
   expect(recallLeft(store, returned)).toEqual([]);
   expect(store.listLeaving(cluster.clusterId)).toMatchObject([{ name: 'node-2', hostId: returned.hostId }]);
   expect(recallLeft(store, returned)).toEqual([]);
+});
+
+it('knows them by the path of the home if its inode has changed', async () => {
+  const withHome = (home: string, homeInode: string): StoredHost => ({
+    ...hostOf(2),
+    place: { machineId: 'machine-2', bootId: 'b', homeDevice: '1', homeInode },
+    facts: { home } as StoredHost['facts'],
+  });
+  putNode(2, true);
+  rememberLeft(store, withHome('/home/ops', '9'), store.listLeaving(cluster.clusterId));
+  store.removeMember('n-00000002');
+  recallLeft(store, withHome('/home/other', '11'));
+  expect(store.listLeaving(cluster.clusterId)).toEqual([]);
+  recallLeft(store, withHome('/home/ops', '132'));
+  expect(store.listLeaving(cluster.clusterId)).toMatchObject([{ name: 'node-2' }]);
 });
 
 it('knows a cluster again that was destroyed without the host, under a name that is free', async () => {

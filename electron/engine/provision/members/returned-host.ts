@@ -17,6 +17,8 @@ const MOST_ON_ONE_HOST = 100;
 
 const leftSchema = z.object({
   place: storedHostSchema.shape.place.unwrap(),
+  /** Path of the login's home. Missing in entries of earlier releases. */
+  home: z.string().optional(),
   cluster: storedClusterSchema,
   member: storedMemberSchema,
 });
@@ -25,11 +27,11 @@ const leftSchema = z.object({
  * Called before the host and its members are deleted from the store. A host that was never reached could not be
  * recognised again.
  */
-export function rememberLeft(store: FleetStore, { place }: StoredHost, members: readonly StoredMember[]): void {
+export function rememberLeft(store: FleetStore, { place, facts }: StoredHost, members: readonly StoredMember[]): void {
   if (place === null) return;
   for (const member of members) {
     const cluster = store.getCluster(member.clusterId);
-    if (cluster !== null) store.putDocument(LEFT, member.nodeId, { place, cluster, member });
+    if (cluster !== null) store.putDocument(LEFT, member.nodeId, { place, home: facts?.home, cluster, member });
   }
 }
 
@@ -40,7 +42,7 @@ export function rememberLeft(store: FleetStore, { place }: StoredHost, members: 
 export function recallLeft(store: FleetStore, host: StoredHost): string[] {
   const search = { kind: LEFT, schema: leftSchema, limit: MOST_ON_ONE_HOST };
   return store
-    .findDocuments(search, ({ place }) => isSameHome(place, host.place))
+    .findDocuments(search, (left) => isSameHome(left, host))
     .flatMap(({ cluster, member }) => {
       const isDestroyed = store.getCluster(cluster.clusterId) === null;
       store.transaction(() => {
@@ -57,7 +59,11 @@ function freeName(store: FleetStore, { name, clusterId }: { name: string; cluste
   return store.listClusters().some((other) => other.name === name) ? clusterId : name;
 }
 
-/** Also true after a reboot, which may change device numbers. */
-function isSameHome(one: NonNullable<StoredHost['place']>, other: StoredHost['place']): boolean {
-  return one.machineId !== null && one.machineId === other?.machineId && one.homeInode === other.homeInode;
+/**
+ * Also true after a reboot, which may change device numbers. The inode changes too on an overlay, or if the disk was
+ * restored from a copy; then the path decides.
+ */
+function isSameHome(left: z.infer<typeof leftSchema>, { place, facts }: StoredHost): boolean {
+  if (place === null || place.machineId === null || place.machineId !== left.place.machineId) return false;
+  return place.homeInode === left.place.homeInode || (left.home !== undefined && left.home === facts?.home);
 }
