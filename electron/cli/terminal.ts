@@ -61,6 +61,8 @@ function wasTyped(): boolean {
 
 /** Prints a line that belongs to a question. */
 export function tell(line: string): void {
+  // Otherwise the question, which clears the progress lines above it, would erase this line.
+  clearLive();
   screen()?.write(`${line}\n`);
 }
 
@@ -132,7 +134,7 @@ export async function confirm(question: string): Promise<boolean> {
 export async function confirmName(what: string, name: string): Promise<boolean> {
   const answer = await inTurn(() => ask({ text: `${what}\nType ${name} to confirm: `, echo: true }));
   const typed = answer?.trim() ?? '';
-  if (typed !== '' && typed !== name) process.stderr.write(`That is not "${name}".\n`);
+  if (typed !== '' && typed !== name) tell(`That is not "${name}".`);
   return typed === name;
 }
 
