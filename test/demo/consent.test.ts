@@ -53,6 +53,11 @@ describe.runIf(noTerminals === '')('what stops writes or deletes data', { timeou
     expect(await run('kv', 'get', 'motd')).toMatchObject({ code: 0 });
   });
 
+  it('is not asked for what would be refused anyway', async () => {
+    const { code, said } = await run('host', 'remove', 'host-1', '--gone');
+    expect({ code, said }).toEqual({ code: 1, said: expect.stringContaining('host-1 carries node-1') as string });
+  });
+
   it('is asked on the terminal itself where stderr goes to a file, unless a script runs the command', async () => {
     const program = [process.execPath, '--disable-warning=ExperimentalWarning', join(root, 'dist/cli/synod.js')];
     const stop = [...state(), 'node', 'stop', 'node-1'];

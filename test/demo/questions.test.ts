@@ -69,6 +69,7 @@ describe.runIf(noTerminals === '')('at a terminal', { timeout: 60_000 }, () => {
       await adding.answer('[yes/no] ', 'yes\r');
       const { shown } = await end(adding, 0);
       expect(shown).toContain(host?.fingerprint);
+      expect(shown).toContain('key of db1 is not known yet');
       expect(shown).toContain('db1: reachable');
       expect(await asked('host', 'trust', 'db1')).toMatchObject({ ok: true });
     });

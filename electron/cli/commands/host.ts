@@ -84,14 +84,19 @@ export function addHostCommands(program: Command): void {
     .action(async (name: string, given: Consent & { gone?: boolean }) => {
       const options = program.opts<GlobalOptions>();
       await withEngine(resolveStateDir(options.state), async (client) => {
-        const found = findHost(await client.fleet.get(), name);
+        const fleet = await client.fleet.get();
+        const found = findHost(fleet, name);
         const { hostId } = found;
         refuseOtherName(given, found.name);
-        if (given.gone) {
+        // The engine refuses a host that a cluster still uses, and says what to do. There is nothing to confirm then.
+        const isUsed = fleet.clusters.some(
+          ({ lifecycle, nodes }) => lifecycle !== 'destroying' && nodes.some((node) => node.hostId === hostId),
+        );
+        if (given.gone && !isUsed) {
           const what = `Files that are still on ${found.name} will never be cleaned up.`;
           await agree(given, { what, name: found.name, isTyped: true });
         }
-        await client.hosts.remove({ hostId, isGone: given.gone ?? false, confirmName: found.name });
+        await client.hosts.remove({ hostId, isGone: given.gone ?? false, confirmName: isUsed ? null : found.name });
         printResult(
           options,
           { ok: true },
@@ -293,16 +298,14 @@ async function settleHostKey(client: EngineClient, host: HostView, choice: HostK
   const whose = jumpHost === undefined ? host.name : `the jump host ${jumpHost}`;
   const agreed =
     expected === undefined
-      ? await confirm(
-          `${failure?.message ?? `${whose} has the ${keyType} key ${fingerprint}.`}\nIs this the right key?`,
-        )
+      ? await confirm(`The ${keyType} key of ${whose} is not known yet:\n  ${fingerprint}\nIs this the right key?`)
       : expected === fingerprint;
   if (!agreed)
     throw new CommandFailure({
       ...notReached(host),
       kind: expected === undefined ? 'hostKeyUnknown' : 'hostKeyMismatch',
       message: `The ${keyType} key of ${whose} is ${fingerprint}${expected === undefined ? ', which is not trusted yet' : `, not ${expected}`}.`,
-      nextStep: `Compare it on ${jumpHost === undefined ? 'the host' : 'the jump host'} (ssh-keygen -lf /etc/ssh/ssh_host_${keyType.includes('ed25519') ? 'ed25519' : 'ecdsa'}_key.pub). If it matches: ${withKey({ '--fingerprint': fingerprint })}${jumpHost === undefined ? '' : ` (the next question is about the key of ${host.name})`}`,
+      nextStep: `Compare it on ${jumpHost === undefined ? 'the host' : 'the jump host'} (ssh-keygen -lf /etc/ssh/ssh_host_${/ed25519|ecdsa|rsa/.exec(keyType)?.[0] ?? '*'}_key.pub). If it matches: ${withKey({ '--fingerprint': fingerprint })}${jumpHost === undefined ? '' : ` (the next question is about the key of ${host.name})`}`,
     });
   const trusted = await client.hosts.trustKey({ hostId: host.hostId, fingerprint });
   // After the jump host's key, the key of the host itself must be settled.
