@@ -83,10 +83,15 @@ function goesOn(operation: Operation | null): Interrupted {
 }
 
 /** The failure after Ctrl-C. Includes the engine's message, unless that only says that the operation was stopped. */
-function stoppedBy({ title, failure }: Operation, { during, goOn }: { during: string; goOn: string }): Interrupted {
+export function stoppedBy(
+  { title, failure }: Operation,
+  { during, goOn }: { during: string; goOn: string },
+): Interrupted {
   const isTold = failure !== null && failure.kind !== 'aborted';
   return new Interrupted({
     ...(failure ?? nowhere),
+    // The command that was running did not fail, and it may be a script of many lines.
+    ...(!isTold && { command: null }),
     kind: 'interrupted',
     message: `"${title}" was stopped${during === '' ? '' : ` during ${during}`}.${isTold ? ` ${failure.message}` : ''}`,
     nextStep: `Completed steps are kept. To continue: ${goOn}`,
