@@ -57,11 +57,19 @@ function silence(): (fleet: FleetSnapshot) => HostView[] {
   };
 }
 
-/** Hosts that answer but cannot be monitored, with what to do. */
-function noteObstacles({ hosts }: FleetSnapshot): void {
-  for (const { reachability } of hosts)
-    if (reachability.state === 'reachable' && reachability.failure !== null)
-      note(`  note: ${reachability.failure.message.replace(/\.?$/, '.')} ${reachability.failure.nextStep}`);
+/** Hosts that answer but cannot be monitored, with what to do. Hosts with the same next step share it. */
+export function obstaclesIn({ hosts, clusters }: Pick<FleetSnapshot, 'hosts' | 'clusters'>): string[] {
+  const found = hosts.flatMap(({ hostId, reachability: { state, failure } }) => {
+    if (state !== 'reachable' || failure === null) return [];
+    // The connection to a host does not know its clusters, so its advice has a placeholder.
+    const cluster = clusters.find(({ nodes }) => nodes.some((node) => node.hostId === hostId));
+    const nextStep = failure.nextStep.replace('cluster apply NAME', `cluster apply ${cluster?.name ?? 'NAME'}`);
+    return [{ message: failure.message.replace(/\.?$/, '.'), nextStep }];
+  });
+  return [...Map.groupBy(found, ({ nextStep }) => nextStep)].flatMap(([nextStep, all]) => [
+    ...all.map(({ message }) => `  note: ${message}`),
+    `  next: ${nextStep}`,
+  ]);
 }
 
 async function whenHeard(
@@ -88,7 +96,7 @@ async function whenHeard(
     for await (const snapshot of wholes<FleetSnapshot>(changes)) {
       latest = snapshot;
       if (missingIn(latest).length > 0) continue;
-      noteObstacles(latest);
+      for (const line of obstaclesIn(latest)) note(line);
       return latest;
     }
   } catch (error) {
