@@ -167,7 +167,7 @@ describe('what would happen', () => {
     );
     expect(told.runs[0]).toEqual({
       host: 'host-1',
-      what: 'node-1 arms its cure in 30 s, then drops what it sends to node-2 and node-3 and what it gets from node-2 and node-3',
+      what: 'node-1 sets the fault to end in 30 s, then drops what it sends to node-2 and node-3 and what it gets from node-2 and node-3',
     });
   });
 

@@ -67,6 +67,6 @@ function completed(picture: Picture, draft: Draft): Omit<Consequence, 'words'> {
 }
 
 function quorumLoss(after: Consequence['after']): string {
-  const working = `${after.working} of ${after.voters} voters would work together, ${after.size} are needed.`;
+  const working = `${after.working} of ${after.voters} voters would work together, ${after.size} ${after.size === 1 ? 'is' : 'are'} needed.`;
   return after.writable === null ? `Writes may stop: ${working}` : `Writes stop: ${working}`;
 }

@@ -18,7 +18,7 @@ export interface Injection {
   readonly nature: FaultNature;
   readonly ttlMs: number;
   readonly holders: readonly MemberPicture[];
-  /** What each holder does: "Arm the cure and cut the links". */
+  /** What each holder does: "Set the deadline and cut the links". */
   readonly step: string;
   /** Steps of `proven`. */
   readonly proofs: readonly StepName[];

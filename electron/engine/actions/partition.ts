@@ -70,7 +70,7 @@ async function cut({ faults: port }: ActionPort, run: OperationRun, action: Acti
     nature,
     ttlMs,
     holders,
-    step: 'Arm the cure and cut the links',
+    step: 'Set the deadline and cut the links',
     proofs: [PROVE],
     proven: async (faultId) => {
       const dropped = await proveCut(port, run, { faultId, nodes, unproven });
@@ -104,7 +104,7 @@ function consequence(picture: Picture, { links, ttlMs }: ActionOf<'partition'>):
     ],
     runs: holders.map((member) => {
       const dropped = droppedAt(links, member.memberSlot, picture);
-      return runsOn(picture, member, `${member.name} arms its cure in ${seconds} s, then drops ${dropped}`);
+      return runsOn(picture, member, `${member.name} sets the fault to end in ${seconds} s, then drops ${dropped}`);
     }),
     after,
     interruptionMs: leaderLosesQuorum(picture, after) ? electionMs(picture) : 0,

@@ -62,7 +62,7 @@ export const pause: ActionKind<ActionOf<'pause'>> & FaultKind<'pause'> = {
       nature: natureOf(member.name),
       ttlMs,
       holders: [member],
-      step: 'Arm the end of the pause and stop the process',
+      step: 'Set the deadline and stop the process',
       proofs: led ? [whole('Follow the leader')] : [],
       proven: async () => {
         // Only now does it stand still: starting what ends the pause took its time.

@@ -8,7 +8,7 @@ import { counted, listed } from '../picture/wording.ts';
 import type { FaultPort } from './fault-port.ts';
 import { whyIdle } from './holders.ts';
 
-export const PROVE: StepName = { hostId: null, host: null, step: 'Prove that it bites' };
+export const PROVE: StepName = { hostId: null, host: null, step: 'Check the effect' };
 /** Heartbeats cross every link many times in this time. */
 const BITE_WITHIN_MS = 3000;
 const LOOK_EVERY_MS = 50;

@@ -11,6 +11,11 @@ export function counted(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? '' : 's'}`;
 }
 
+/** Ends a text with a full stop, so that another sentence can follow. Messages of SSH and of programs have none. */
+export function asSentence(text: string): string {
+  return text.replace(/(?<![.!?])$/, '.');
+}
+
 /** Command that shows a node's log, for a next step. */
 export function logOf({ cluster, node }: { readonly cluster: string; readonly node: string }): string {
   return `the log of ${node} (synod node log ${node} --cluster ${cluster})`;

@@ -221,7 +221,10 @@ export class HostChanges {
       if (away.length === 0) return;
       const waits = !isMajority(members.length - away.length, members.length);
       const they = `${listed(away.toSorted())} ${away.length === 1 ? 'does' : 'do'} not answer`;
-      const what = `Change ${away.length === 1 ? 'its address' : 'their addresses'}, too, if they have moved; else bring them back and apply the cluster`;
+      const what =
+        away.length === 1
+          ? 'If it has moved, change its address too. Otherwise bring it back and apply the plan'
+          : 'If they have moved, change their addresses too. Otherwise bring them back and apply the plan';
       const who = waits ? `The nodes of ${name} do not follow yet` : `Not all nodes of ${name} follow yet`;
       found.push({ cluster, waits, why: `${who}: ${they}. ${what}: synod cluster apply ${name}.` });
     });

@@ -24,7 +24,7 @@ interface LinkFaultSpec<F> {
   readonly verb: string;
   /** Its settings, for its title: "100 ± 20 ms". */
   figures(fault: F): string;
-  /** What a sender does after it has armed the cure. */
+  /** What a sender does after it has set the deadline. */
   readonly does: string;
   impairs(fault: F): Impairment;
   readonly proof: Proof;
@@ -109,7 +109,7 @@ function consequence(spec: Spec, picture: Picture, order: Order): Draft {
       runsOn(
         picture,
         member,
-        `${member.name} arms its cure in ${seconds(ttlMs)}, then ${spec.does} (${spec.figures(order)})`,
+        `${member.name} sets the fault to end in ${seconds(ttlMs)}, then ${spec.does} (${spec.figures(order)})`,
       ),
     ),
     after: mayLoseLeader ? { ...after, leader: null } : after,

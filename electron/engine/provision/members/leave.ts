@@ -4,6 +4,7 @@ import { runFailover } from '../../actions/hand-over.ts';
 import { FailureError, failureOf } from '../../failures/failure.ts';
 import { wayToForget } from '../../hosts/host-in-use.ts';
 import type { Picture } from '../../picture/picture.ts';
+import { asSentence } from '../../picture/wording.ts';
 import type { StoredMember } from '../../store/records.ts';
 import { HostApply, hostStepsOf, stepName } from '../apply/host-apply.ts';
 import { goneWish, prove, WHOLE } from '../rollout/provisioning.ts';
@@ -108,7 +109,7 @@ export async function takeOff(work: MembersWork, member: StoredMember): Promise<
       {
         ...failure,
         kind: 'notCleaned',
-        message: `${member.name} is out of ${cluster.name}, and ${name} is not cleaned: ${failure.message}`,
+        message: `${member.name} is out of ${cluster.name}, and ${name} is not cleaned: ${asSentence(failure.message)}`,
         nextStep: `${failure.nextStep} ${ways.join('\n')}`,
       },
       { cause: error },

@@ -3,7 +3,7 @@ import { follow } from '../../actions/follow.ts';
 import type { CommandLog } from '../../audit/command-log.ts';
 import { FailureError, failureOf, isAbort } from '../../failures/failure.ts';
 import type { Picture } from '../../picture/picture.ts';
-import { counted } from '../../picture/wording.ts';
+import { asSentence, counted } from '../../picture/wording.ts';
 import { loggedOf, type StoredCluster, type StoredMember } from '../../store/records.ts';
 import { verifyServing, waitForQuorum } from '../apply/serving.ts';
 import type { Claim } from '../record/claim.ts';
@@ -74,7 +74,7 @@ export function stopped(error: unknown, at: { done: string; goOn: string }): unk
     });
   const failure = failureOf(error);
   return new FailureError(
-    { ...failure, message: `${failure.message} ${at.done}`, nextStep: `${failure.nextStep} ${at.goOn}` },
+    { ...failure, message: `${asSentence(failure.message)} ${at.done}`, nextStep: `${failure.nextStep} ${at.goOn}` },
     { cause: error },
   );
 }
