@@ -13,7 +13,7 @@ export function addCompletionCommand(program: Command): void {
   program
     .command('completion')
     .addArgument(new Argument('<shell>').choices(Object.keys(scripts)))
-    .description('print a script for Tab completion; its first line says how to install it')
+    .description('print a script for Tab completion; a comment at its top says how to install it')
     .action((shell: Shell) => {
       const script = scripts[shell](placesOf(program));
       printResult(program.opts(), { ok: true, script }, () => script);
