@@ -57,14 +57,15 @@ function silence(): (fleet: FleetSnapshot) => HostView[] {
   };
 }
 
-/** Hosts that answer but cannot be monitored, with what to do. Hosts with the same next step share it. */
+/** Hosts whose nodes cannot be monitored, with what to do. Hosts with the same next step share it. */
 export function obstaclesIn({ hosts, clusters }: Pick<FleetSnapshot, 'hosts' | 'clusters'>): string[] {
-  const found = hosts.flatMap(({ hostId, reachability: { state, failure } }) => {
-    if (state !== 'reachable' || failure === null) return [];
+  const found = hosts.flatMap(({ hostId, name, nodeIds, reachability: { failure } }) => {
+    if (failure === null || nodeIds.length === 0) return [];
     // The connection to a host does not know its clusters, so its advice has a placeholder.
     const cluster = clusters.find(({ nodes }) => nodes.some((node) => node.hostId === hostId));
     const nextStep = failure.nextStep.replace('cluster apply NAME', `cluster apply ${cluster?.name ?? 'NAME'}`);
-    return [{ message: failure.message.replace(/\.?$/, '.'), nextStep }];
+    const message = failure.message.startsWith(name) ? failure.message : `${name}: ${failure.message}`;
+    return [{ message: message.replace(/\.?$/, '.'), nextStep }];
   });
   return [...Map.groupBy(found, ({ nextStep }) => nextStep)].flatMap(([nextStep, all]) => [
     ...all.map(({ message }) => `  note: ${message}`),

@@ -196,8 +196,10 @@ export class AgentSession {
   #become(state: AgentState): void {
     if (this.#closing.signal.aborted && state.kind !== 'lost') return;
     const { log, target, listener } = this.#options;
+    // A host that was down from the start is no news. Commands that need it report it, and the others should not.
+    const level = this.#state.kind === 'ready' ? 'warn' : 'info';
     if (state.kind === 'lost' && this.#state.kind !== 'lost' && !this.#closing.signal.aborted)
-      log.warn({ host: target.host, failure: (state.reason as Error).message }, 'agent lost');
+      log[level]({ host: target.host, failure: (state.reason as Error).message }, 'agent lost');
     if (state.kind === 'ready') log.info({ host: target.host, version: state.hello.version }, 'agent ready');
     this.#state = state;
     listener.onState(target.hostId, state);

@@ -88,6 +88,7 @@ function fleet(script: (FakeAgent | Error)[], clock = () => 1_000_000) {
   const events: ReceivedNodeEvents[] = [];
   const waits: number[] = [];
   const heard = { wake: () => {} };
+  const warnings: string[] = [];
   let opened = 0;
   const agents = new Agents({
     open: async (_target, signal) => {
@@ -97,7 +98,7 @@ function fleet(script: (FakeAgent | Error)[], clock = () => 1_000_000) {
       if (opened <= script.length + 1) throw new Error('no route to host');
       return new Promise<never>((_, reject) => signal.addEventListener('abort', () => reject(signal.reason)));
     },
-    log: pino({ level: 'silent' }),
+    log: pino({ level: 'warn' }, { write: (line) => warnings.push(line) }),
     clock,
     delay: async (milliseconds) => void waits.push(milliseconds),
   });
@@ -113,7 +114,7 @@ function fleet(script: (FakeAgent | Error)[], clock = () => 1_000_000) {
       });
   };
   agents.attach(target);
-  return { agents, states, samples, events, waits, until };
+  return { agents, states, samples, events, waits, warnings, until };
 }
 
 describe('a session with an agent', () => {
@@ -186,7 +187,7 @@ describe('a session with an agent', () => {
 
   it('opens the channel again after a loss; a change in flight is unknown, a question is not', async () => {
     const [first, second] = [new FakeAgent(), new FakeAgent()];
-    const { agents, states, waits, until } = fleet([first, second]);
+    const { agents, states, waits, warnings, until } = fleet([first, second]);
     open = agents;
     first.say(hello);
     await until(() => states.at(-1)?.kind === 'ready');
@@ -203,17 +204,19 @@ describe('a session with an agent', () => {
     await until(() => states.filter((state) => state.kind === 'ready').length === 2);
     expect(states.map((state) => state.kind)).toEqual(['ready', 'lost', 'ready']);
     expect(waits).toEqual([250]);
+    expect(warnings).toEqual([expect.stringContaining('agent lost')]);
   });
 
   it('does not try a refused login again by itself, but at once when the host is attached anew', async () => {
     const fake = new FakeAgent();
     const refused = new SshError({ kind: 'authFailed', problem: 'no key fits', host: 'alpha', nextStep: 'Give one.' });
-    const { agents, states, waits, until } = fleet([refused, fake]);
+    const { agents, states, waits, warnings, until } = fleet([refused, fake]);
     open = agents;
     await until(() => states.length === 1);
     expect(states[0]).toMatchObject({ kind: 'lost', reason: { kind: 'authFailed' } });
     for (let turn = 0; turn < 20; turn++) await new Promise(setImmediate);
     expect([states.length, waits]).toEqual([1, []]);
+    expect(warnings).toEqual([]);
     await expect(agents.call(hostId, 'nodes', {})).rejects.toMatchObject({
       message: 'alpha: the agent cannot be asked now (no key fits)',
       nextStep: 'Give one.',

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { isolate } from '../../contract/partitions.ts';
+import { FailureError } from '../failures/failure.ts';
 import { healthOf } from './health.ts';
 import { pictureOf } from './picture.ts';
 import { type Change, type Example, situationExample } from './situation-example.ts';
@@ -260,6 +261,15 @@ describe('is it fine?', () => {
       decidedUpTo: 1000,
     }));
     expect(pictureOf(situationExample({ voters: 3, change: { 1: { sample: { peers } } } })).working).toEqual([1, 2]);
+  });
+
+  it('says that the host of a node cannot be reached', () => {
+    const situation = situationExample({ voters: 3, change: { 3: { never: true } } });
+    const { failure } = new FailureError({ kind: 'unreachable', message: 'no route', nextStep: 'Check it.' });
+    const hosts = new Map([...situation.hosts, ['h-00000003', { name: 'host-3', agentConnected: false, failure }]]);
+    expect(healthOf(pictureOf({ ...situation, hosts })).detail).toContain(
+      'node-3 is on a host that cannot be reached.',
+    );
   });
 
   it('is not green while a fault is active, though all work', () => {

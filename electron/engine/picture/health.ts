@@ -175,6 +175,8 @@ function notHeardFor(failure: Failure | null, { observation }: MemberPicture): R
   if (failure?.kind === 'notStarted')
     return be('not heard of, because programs are missing on the host: applying the plan puts them there');
   if (failure !== null && isObstacle(failure)) return be(`not heard of: ${withoutLog(failure.message)}`);
+  if (failure !== null && ['unreachable', 'refused', 'timeout'].includes(failure.kind))
+    return { one: 'is on a host that cannot be reached', many: 'are on hosts that cannot be reached' };
   return observation === null
     ? { one: 'has not been heard of yet', many: 'have not been heard of yet' }
     : be('not heard of: unknown');
