@@ -16,8 +16,8 @@ export type { NodeSample } from '../../cluster-node/contract/sample.ts';
 export const hostIdSchema = z.string().regex(/^h-[a-z0-9]{8}$/, 'a host id is "h-" and 8 letters or digits');
 export const clusterIdSchema = z.string().regex(/^c-[a-z0-9]{8}$/, 'a cluster id is "c-" and 8 letters or digits');
 export const nodeIdSchema = z.string().regex(/^n-[a-z0-9]{8}$/, 'a node id is "n-" and 8 letters or digits');
-export const operationIdSchema = z.string().regex(/^o-[a-z0-9]{8}$/);
-export const faultIdSchema = z.string().regex(/^f-[a-z0-9]{8}$/);
+export const operationIdSchema = z.string().regex(/^o-[a-z0-9]{8}$/, 'an operation id is "o-" and 8 letters or digits');
+export const faultIdSchema = z.string().regex(/^f-[a-z0-9]{8}$/, 'a fault id is "f-" and 8 letters or digits');
 export const nameSchema = z
   .string()
   .regex(/^[a-z0-9][a-z0-9-]{0,31}$/, 'use lower-case letters, digits and hyphens, 32 at most');
