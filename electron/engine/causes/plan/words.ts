@@ -10,6 +10,9 @@ export function duration(ms: number | null): string {
   return ms < 7_200_000 ? `${Math.round(ms / 60_000)} min` : `${Math.round(ms / 3_600_000)} h`;
 }
 
+export const size = (bytes: number) =>
+  bytes < 1e6 ? `${Math.round(bytes / 1000)} kB` : `${(bytes / 1e6).toFixed(1)} MB`;
+
 export const percent = (ratio: number | null) => (ratio === null ? 'an unknown share' : `${Math.round(ratio * 100)} %`);
 
 export const listed = (words: readonly string[]) => new Intl.ListFormat('en-GB').format(words);

@@ -4,6 +4,7 @@ import { commitMs, usualCommitMs } from '../effect.ts';
 import { atWorst, type Sample } from '../scene.ts';
 import { during, episodesOf, lengthOf, spanOf } from '../spans.ts';
 import { type Figure, highest, limitOver, median, total, usual } from '../statistics.ts';
+import { size } from '../words.ts';
 
 const REQUESTS_PER_SECOND = { atLeast: 100, atMost: 20_000 };
 const BYTES_PER_SECOND = { atLeast: 2e6, atMost: 50e6 };
@@ -33,7 +34,7 @@ export const clientsLoad: Cause = {
         return {
           ...spanOf(episode),
           nodes: [],
-          text: `clients sent ${Math.round(rate(requests))} requests and ${(rate(bytes) / 1e6).toFixed(1)} MB a second ${scene.when(episode)}`,
+          text: `clients sent ${Math.round(rate(requests))} requests and ${size(rate(bytes))} a second ${scene.when(episode)}`,
           evidence: [
             inChart(
               episode,
