@@ -3,10 +3,11 @@
  * and leave together as soon as it is there (or was chosen without it): the disk's own pace is the batching timer.
  * Sending and writing go in parallel; this node counts itself only for what is durable, like every other acceptor.
  */
-import type { Ballot, MemberSlot, Slot } from '../contract/ballot.ts';
-import { type Configuration, encodeConfiguration } from '../contract/configuration.ts';
+
 import { digestOf } from '../basics/digest.ts';
 import { NumberMap } from '../basics/number-map.ts';
+import type { Ballot, MemberSlot, Slot } from '../contract/ballot.ts';
+import { type Configuration, encodeConfiguration } from '../contract/configuration.ts';
 import type { Accept, Accepted, Entry } from '../contract/peer.ts';
 import type { Acceptor } from './acceptor.ts';
 import { Follower } from './follower.ts';
@@ -16,8 +17,9 @@ import type { Membership } from './membership.ts';
 import type { Outbox } from './outbox.ts';
 import type { Peers } from './peers.ts';
 import type { QuorumSystem } from './quorum.ts';
-import type { ReplicaLog } from './replica-log.ts';
+import { ENTRY_OVERHEAD_BYTES, type ReplicaLog } from './replica-log.ts';
 import type { PaxosRules } from './rules.ts';
+import { MESSAGE_BYTES } from './send-window.ts';
 
 /** Slots in one accept at most, whatever their size. */
 const MAX_BATCH_SLOTS = 2048;
@@ -296,8 +298,9 @@ export class Leadership {
   }
 }
 
+/** What an accept takes on the link. Small values and no-ops take far more than their own length. */
 function bytesOf(entries: readonly Entry[]): number {
-  let bytes = 0;
-  for (const { value } of entries) bytes += value.length;
+  let bytes = MESSAGE_BYTES;
+  for (const { value } of entries) bytes += ENTRY_OVERHEAD_BYTES + value.length;
   return bytes;
 }

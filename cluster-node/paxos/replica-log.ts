@@ -3,15 +3,16 @@
  * far it is decided and applied. Everything undecided stays; decided and applied entries stay while they fit a window,
  * because peers that are a little behind ask for them; older ones are read from disk by the runtime.
  */
-import type { Ballot, Slot } from '../contract/ballot.ts';
+
 import { NumberMap } from '../basics/number-map.ts';
+import type { Ballot, Slot } from '../contract/ballot.ts';
 import type { Entry, FaultySlot } from '../contract/peer.ts';
 import type { RecoveredState } from './interface.ts';
 
 const DEFAULT_WINDOW_SLOTS = 4096;
 const WINDOW_BYTES = 16 * 1024 * 1024;
 /** What an entry costs in a page besides its value, so that pages of no-ops end too. */
-const ENTRY_OVERHEAD_BYTES = 32;
+export const ENTRY_OVERHEAD_BYTES = 32;
 const NOTHING: RecoveredState = { promised: 0, decidedUpTo: 0, accepted: [], faulty: [] };
 
 export class ReplicaLog {
