@@ -52,6 +52,7 @@ export class Candidacy {
   readonly fromSlot: Slot;
   /** When it last got anywhere. */
   progressAtMs: number;
+  readonly #beganAtMs: number;
   #leaseReleased: Ballot;
   #ownRecord: number;
   /** When a page came behind which there is more. */
@@ -68,8 +69,13 @@ export class Candidacy {
     this.#leaseReleased = leaseReleased;
     this.configId = parts.membership.configId;
     this.fromSlot = parts.log.decidedUpTo + 1;
-    this.progressAtMs = parts.out.nowMs;
+    this.progressAtMs = this.#beganAtMs = parts.out.nowMs;
     this.#ownRecord = parts.out.lastRecord;
+  }
+
+  /** How long reports of several pages have been arriving. 0: there was none. */
+  get pagingMs(): number {
+    return Math.max(0, this.#pagedAtMs - this.#beganAtMs);
   }
 
   /** Once a heartbeat interval: asks, or asks again, whoever has not yet promised. */

@@ -12,6 +12,7 @@ import type { Configuration } from '../contract/configuration.ts';
 import type { Accept, Entry, Heartbeat, HeartbeatReply, PeerMessage, RequestId } from '../contract/peer.ts';
 import { Acceptor } from './acceptor.ts';
 import { Election } from './election.ts';
+import { HealthComparison } from './health-comparison.ts';
 import {
   type CoreOptions,
   type CoreStatus,
@@ -20,7 +21,6 @@ import {
   type Input,
   type RecoveredState,
 } from './interface.ts';
-import { HealthComparison } from './health-comparison.ts';
 import { Jitter } from './jitter.ts';
 import { Lag } from './lag.ts';
 import { Learner } from './learner.ts';
@@ -388,6 +388,6 @@ export class PaxosCore {
 
   #confirmReads(): void {
     const { leadership } = this.#proposer;
-    if (leadership !== null) this.#confirmation.confirm(leadership.ballot);
+    if (leadership !== null) this.#confirmation.confirm(leadership.ballot, this.#log.decidedUpTo);
   }
 }

@@ -85,11 +85,15 @@ export class Election {
     this.#dueAtMs = out.nowMs + options.electionTimeoutMs * (1 + jitter.draw());
   }
 
-  /** An own attempt came to nothing, or a higher ballot ended an own leadership. */
-  failed(): void {
+  /**
+   * An own attempt came to nothing, or a higher ballot ended an own leadership. `pagingMs`: how long the attempt had read
+   * long reports. A rival that this node cannot hear needs at least as long for them, so the pauses double until one of
+   * the two gets through.
+   */
+  failed(pagingMs = 0): void {
     const { out, options } = this.#parts;
     this.#failures += 1;
-    this.#dueAtMs = out.nowMs + options.heartbeatMs + this.#delayMs();
+    this.#dueAtMs = out.nowMs + options.heartbeatMs + 2 * pagingMs + this.#delayMs();
   }
 
   /**

@@ -10,8 +10,8 @@ import type { Nack, PromiseMessage, RequestId } from '../contract/peer.ts';
 import type { Acceptor } from './acceptor.ts';
 import { Candidacy } from './candidacy.ts';
 import type { Election } from './election.ts';
-import type { CoreOptions, CoreStatus } from './interface.ts';
 import type { HealthComparison } from './health-comparison.ts';
+import type { CoreOptions, CoreStatus } from './interface.ts';
 import { Leadership } from './leadership.ts';
 import type { Learner } from './learner.ts';
 import type { LeaderLease, LeaseGrant } from './lease.ts';
@@ -205,7 +205,7 @@ export class Proposer {
     const { rules, log, lease, confirmation, options } = this.#parts;
     if (this.leadership === null || !rules.mayAnswerReads(this.leadership.tookOverStop)) return false;
     const readSlot = rules.readSlot(log.decidedUpTo, this.leadership.recoveredUpTo);
-    if (lease.holds(this.leadership.ballot)) {
+    if (readSlot <= log.decidedUpTo && lease.holds(this.leadership.ballot)) {
       // No heartbeat takes it there.
       if (replyTo !== options.self) this.leadership.sendNotice(replyTo);
       confirmation.answer(request, replyTo, readSlot);
@@ -248,8 +248,9 @@ export class Proposer {
   #giveUp(): void {
     const { election } = this.#parts;
     const ahead = this.#candidacy?.aheadOfUs() ?? null;
+    const pagingMs = this.#candidacy?.pagingMs;
     this.#candidacy = null;
-    if (ahead === null) election.failed();
+    if (ahead === null) election.failed(pagingMs);
     else election.failedBehind();
   }
 
@@ -267,7 +268,6 @@ export class Proposer {
     out.event({ kind: 'becameLeader', ballot, fromSlot: log.decidedUpTo + 1 });
     const parts = { out, log, rules, acceptor, learner, peers, membership, options };
     this.leadership = new Leadership(parts, ballot, proposals);
-    election.succeeded();
     this.leadership.sendNotice();
     election.follow(options.self, ballot);
     this.#parts.onNewLeader();
@@ -290,9 +290,11 @@ export class Proposer {
   }
 
   #stepDown(reason: 'noQuorum' | 'higherBallot' | 'reconfigured'): void {
-    const { out, election, confirmation, options } = this.#parts;
+    const { out, log, election, confirmation, options } = this.#parts;
     const { leadership } = this;
     if (leadership === null) return;
+    // Otherwise two rivals could each lead for a moment and decide nothing, and neither would ever wait longer.
+    if (log.decidedUpTo >= leadership.recoveredUpTo) election.succeeded();
     this.leadership = null;
     const isHandedOver = this.#transfer !== null && reason === 'higherBallot';
     this.#transfer = null;

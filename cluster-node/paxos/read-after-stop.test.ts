@@ -1,14 +1,17 @@
 import { expect, test } from 'vitest';
-import { encodeConfiguration, firstConfiguration } from '../contract/configuration.ts';
 import { digestOf } from '../basics/digest.ts';
+import { encodeConfiguration, firstConfiguration } from '../contract/configuration.ts';
 import { PaxosCore } from './core.ts';
 import type { Effect } from './interface.ts';
 import { PAXOS_RULES } from './rules.ts';
 import { exampleMember } from './under-test/member-example.ts';
 
+const HASTY = { ...PAXOS_RULES, readSlot: (decidedUpTo: number) => decidedUpTo };
+
 test.each([
   ['no read before that is decided: more may be, after it, than it proposes', PAXOS_RULES, [], [2]],
-  ['too early without the rule', { ...PAXOS_RULES, mayAnswerReads: () => true }, [1], []],
+  ['no read before that even if reads do not wait for recovered slots', HASTY, [], [1]],
+  ['too early without the rule', { ...HASTY, mayAnswerReads: () => true }, [0], []],
 ])('a leader that took over a stop entry answers %s', (_, rules, atOnce, later) => {
   const configuration = firstConfiguration([exampleMember(1)]);
   const stop = encodeConfiguration({ ...configuration, configId: 2 });

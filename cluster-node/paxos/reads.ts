@@ -4,8 +4,9 @@
  * promises then, so nothing unknown to this one can have been answered to a client before. Reads that come while a
  * round is under way share the next one.
  */
-import type { Ballot, MemberSlot, Slot } from '../contract/ballot.ts';
+
 import { NumberMap } from '../basics/number-map.ts';
+import type { Ballot, MemberSlot, Slot } from '../contract/ballot.ts';
 import type { ReadIndexReply, ReadIndexRequest, RequestId } from '../contract/peer.ts';
 import type { CoreOptions } from './interface.ts';
 import type { Outbox } from './outbox.ts';
@@ -58,8 +59,11 @@ export class ReadConfirmation {
     return oldest !== undefined && oldest.round > this.#parts.peers.sequence;
   }
 
-  /** Answers every read whose round a quorum has answered under `ballot`. */
-  confirm(ballot: Ballot): void {
+  /**
+   * Answers every read whose round a quorum has answered under `ballot`, and whose slot is decided. The next leader may drop
+   * an undecided slot, and on an idle cluster the read would then wait for ever.
+   */
+  confirm(ballot: Ballot, decidedUpTo: Slot): void {
     if (this.#waiting.length === 0) return;
     const { quorums, peers, self } = this.#parts;
     const confirmed = quorums.phase2UpTo((member) => {
@@ -70,7 +74,7 @@ export class ReadConfirmation {
     });
     let count = 0;
     for (const read of this.#waiting) {
-      if (read.round > confirmed) break;
+      if (read.round > confirmed || read.readSlot > decidedUpTo) break;
       this.answer(read.request, read.replyTo, read.readSlot);
       count += 1;
     }

@@ -33,6 +33,7 @@ const RARE: readonly ControlName[] = [
 /** Caught soon after this seed, and not before. */
 const BEGINS_AT: ReadonlyMap<string, number> = new Map([
   ['takes a misdirected record for good', 320],
+  ['proposes past a stop entry', 140],
   ['leaves the sessions out of a snapshot', 90],
   ['forgets its promise when the log is trimmed', 700],
 ]);
@@ -51,6 +52,15 @@ describe('the simulator', () => {
       if (bitRot + lostWrite + lostDisk > 0 && promote + remove > 0) losingAndChanging += 1;
     }
     expect(losingAndChanging).toBeGreaterThan(0);
+  });
+
+  it.for([
+    { seed: 77_960, only: [53], about: 'small values that overflow a link' },
+    { seed: 85_555, only: [36, 39, 40, 43, 49, 55, 65], about: 'a read of a slot that the next leader drops' },
+    { seed: 58_777, only: [18, 22, 39], about: 'long reports to two candidates that cannot hear each other' },
+    { seed: 36_285, only: [2, 19, 34], about: 'two rivals that each lead for a moment' },
+  ])('sees the cluster come back after $about', { timeout: 60_000 }, ({ seed, only }) => {
+    expect(simulate(seed, { only }).violation).toBeNull();
   });
 
   it('gives the same history for the same seed, in another thread too, and another for another seed', async () => {

@@ -6,6 +6,7 @@
  */
 import type { MemberSlot } from '../../cluster-node/contract/ballot.ts';
 import { type Configuration, votersOf } from '../../cluster-node/contract/configuration.ts';
+import type { Random } from '../../electron/engine/checker/random.ts';
 import { CORRECT, type Control } from './controls.ts';
 import { drawSchedule, type FaultEvent } from './fault-schedule.ts';
 import { Faults } from './faults.ts';
@@ -13,7 +14,6 @@ import { checkHistory } from './history.ts';
 import { kindOfChange } from './membership-changes.ts';
 import { ELECTION_TIMEOUT_MS, SimulatedNode } from './node.ts';
 import { sizesMs } from './pace.ts';
-import type { Random } from '../../electron/engine/checker/random.ts';
 import { drawMix, type Mix } from './swarm.ts';
 import { Violation } from './violation.ts';
 import { World } from './world.ts';
@@ -170,10 +170,9 @@ class Simulation {
     this.#healAll();
     const levelMs = LEVEL_BOUND_MS + this.#sizesMs(nodes);
     this.#expectWithin(levelMs, 'all nodes level', () => areLevel(nodes.filter((node) => this.#isMember(node))));
-    this.#expectLeader(
-      nodes.filter((node) => this.#isMember(node)),
-      LIVENESS_BOUND_MS + grantedMs,
-    );
+    // Level nodes may still have a backlog of undecided values, and full links.
+    const members = nodes.filter((node) => this.#isMember(node));
+    this.#expectLeader(members, LIVENESS_BOUND_MS + grantedMs + this.#sizesMs(members));
   }
 
   /** Somebody leads, and a write through each of them succeeds; one that is given back meanwhile is sent again. */
