@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { encodeConfiguration } from '../contract/configuration.ts';
 import { digestOf } from '../basics/digest.ts';
-import { ELECTION_TIMEOUT_MS, HEARTBEAT_MS, DiskCluster, TICK_MS } from './under-test/disk-cluster.ts';
+import { encodeConfiguration } from '../contract/configuration.ts';
+import { DiskCluster, ELECTION_TIMEOUT_MS, HEARTBEAT_MS, TICK_MS } from './under-test/disk-cluster.ts';
 import { exampleMember } from './under-test/member-example.ts';
 
 const { memberSlot: _, ...FOURTH } = exampleMember(4);

@@ -3,10 +3,11 @@
  * leader, and sent again when the leader changes or nothing is heard for long: the state machine applies a request once,
  * so proposing it twice is safe and losing it is not.
  */
-import type { MemberSlot } from '../contract/ballot.ts';
-import { isConfigurationValue } from '../contract/configuration.ts';
+
 import { digestOf } from '../basics/digest.ts';
 import { NumberMap } from '../basics/number-map.ts';
+import type { MemberSlot } from '../contract/ballot.ts';
+import { isConfigurationValue } from '../contract/configuration.ts';
 import type { Entry, Forward, ForwardRefused, RequestId } from '../contract/peer.ts';
 import { type CoreOptions, DEFAULT_UNDECIDED_BYTES } from './interface.ts';
 import type { Outbox } from './outbox.ts';

@@ -5,9 +5,10 @@
  *
  * Elections, batching, resending and routing are not here: they are about progress alone.
  */
+
+import { digestOf } from '../basics/digest.ts';
 import { type Ballot, type MemberSlot, nextBallot, type Slot } from '../contract/ballot.ts';
 import { type Configuration, type QuorumSizes, votersOf } from '../contract/configuration.ts';
-import { digestOf } from '../basics/digest.ts';
 import type { Entry, HeartbeatReply, PeerMessage } from '../contract/peer.ts';
 import type { LeaseReads } from './interface.ts';
 import { type QuorumSystem, quorumsOf } from './quorum.ts';

@@ -6,8 +6,8 @@
 import type { Ballot, Slot } from '../../cluster-node/contract/ballot.ts';
 import type { Entry, FaultySlot } from '../../cluster-node/contract/peer.ts';
 import type { DurableRecord, RecoveredState } from '../../cluster-node/paxos/interface.ts';
-import { CORRECT, type Control } from './controls.ts';
 import type { Random } from '../../electron/engine/checker/random.ts';
+import { CORRECT, type Control } from './controls.ts';
 import { type Damage, entriesFrom, type SimulatedDisk, type WrittenRecord } from './simulated-disk.ts';
 
 const NONE: ReadonlySet<Slot> = new Set();

@@ -1,10 +1,10 @@
 /** Inflicts the faults of a schedule on the world, and counts those that really happened. */
 import type { MemberSlot } from '../../cluster-node/contract/ballot.ts';
+import { Random } from '../../electron/engine/checker/random.ts';
 import { DamageBudget } from './damage-budget.ts';
 import { type FaultEvent, inWords } from './fault-schedule.ts';
 import { drawChange } from './membership-changes.ts';
 import type { SimulatedNode } from './node.ts';
-import { Random } from '../../electron/engine/checker/random.ts';
 import type { World } from './world.ts';
 
 /** Share of the disks that are full at the same time. */

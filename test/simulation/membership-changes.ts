@@ -2,8 +2,8 @@
 import type { MemberSlot } from '../../cluster-node/contract/ballot.ts';
 import { type Configuration, type ConfigurationChange, votersOf } from '../../cluster-node/contract/configuration.ts';
 import { exampleMember } from '../../cluster-node/paxos/under-test/member-example.ts';
-import type { FaultEvent, FaultKind } from './fault-schedule.ts';
 import { Random } from '../../electron/engine/checker/random.ts';
+import type { FaultEvent, FaultKind } from './fault-schedule.ts';
 
 /** Members that a simulated cluster ever has at most: the checker counts them in the bits of a number. */
 const MEMBER_LIMIT = 20;

@@ -4,9 +4,9 @@
  */
 import type { MemberSlot } from '../../cluster-node/contract/ballot.ts';
 import type { Entry, PeerMessage } from '../../cluster-node/contract/peer.ts';
+import type { Random } from '../../electron/engine/checker/random.ts';
 import { LinkQueue } from './link-queue.ts';
 import type { Pace } from './pace.ts';
-import type { Random } from '../../electron/engine/checker/random.ts';
 
 /** More than any member slot that a simulated cluster gives. */
 const MEMBER_LIMIT = 64;

@@ -8,13 +8,13 @@ import { MORE_ON_REQUEST, type PeerMessage } from '../../cluster-node/contract/p
 import { PaxosCore } from '../../cluster-node/paxos/core.ts';
 import type { CoreStatus, Effect, Input, RecoveredState } from '../../cluster-node/paxos/interface.ts';
 import { type HeldMessage, HeldMessages } from '../../cluster-node/runtime/loop/held-messages.ts';
+import type { Random } from '../../electron/engine/checker/random.ts';
 import { Backlog } from './backlog.ts';
 import { Bounds, boundsOf } from './bounds.ts';
 import { Clients } from './clients.ts';
 import { Disk } from './disk.ts';
 import { Effort } from './effort.ts';
 import { LogDisk } from './log-disk.ts';
-import type { Random } from '../../electron/engine/checker/random.ts';
 import type { RegisterMachine } from './register-machine.ts';
 import { Replica } from './replica.ts';
 import type { SimulatedDisk } from './simulated-disk.ts';

@@ -3,8 +3,8 @@
  * under a few of them. Here is what holds for the whole of a seed; single faults are drawn in fault-schedule.ts.
  */
 import { DEFAULT_UNDECIDED_BYTES, type LeaseReads } from '../../cluster-node/paxos/interface.ts';
-import { drawPace, type Pace } from './pace.ts';
 import type { Random } from '../../electron/engine/checker/random.ts';
+import { drawPace, type Pace } from './pace.ts';
 
 /** What operators may rely on of any two clocks; lease reads do. */
 const MAX_DRIFT_RATIO = 0.02;

@@ -12,11 +12,11 @@ import {
 } from '../../contract/configuration.ts';
 import type { Entry, PeerMessage } from '../../contract/peer.ts';
 import { PaxosCore } from '../core.ts';
-import { Governance } from './governance.ts';
 import type { DurableRecord, Effect, Input } from '../interface.ts';
 import { Jitter } from '../jitter.ts';
-import { exampleMember } from './member-example.ts';
 import { PAXOS_RULES, type PaxosRules } from '../rules.ts';
+import { Governance } from './governance.ts';
+import { exampleMember } from './member-example.ts';
 
 const TICK_MS = 10;
 const ELECTION_TIMEOUT_MS = 300;

@@ -7,8 +7,8 @@ import { type Configuration, type ConfigurationChange, firstConfiguration } from
 import type { Entry, PeerMessage } from '../../contract/peer.ts';
 import { PaxosCore } from '../core.ts';
 import type { CoreEvent, CoreOptions, CoreStatus, DurableRecord, Effect, Input, RecoveredState } from '../interface.ts';
-import { exampleMember } from './member-example.ts';
 import { PAXOS_RULES, type PaxosRules } from '../rules.ts';
+import { exampleMember } from './member-example.ts';
 
 /** In which a leader tells what nobody waited for. */
 export const TICK_MS = 10;

@@ -10,8 +10,8 @@ import {
   type Move,
   type MoveOf,
   NO_WRITES_MS,
-  type Stage,
   STEP_PATIENCE_MS,
+  type Stage,
 } from '../../../electron/engine/drills/file/moves.ts';
 import { Ended } from '../../../electron/engine/drills/file/verdict.ts';
 import type { Cluster } from './cluster.ts';
