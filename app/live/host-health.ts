@@ -1,7 +1,7 @@
 /** The engine's judgement of the hosts' health. */
 import { useEffect } from 'react';
 import { wholes } from '../../electron/contract/changes.ts';
-import type { HostHealth, HostHealthSummary } from '../../electron/contract/health.ts';
+import type { HostHealth, HostHealthSummary } from '../../electron/contract/host-health.ts';
 import { engine } from '../state/connection.ts';
 import { createStore, useStore } from '../state/store.ts';
 import { follow } from './follow.ts';

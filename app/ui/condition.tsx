@@ -13,7 +13,7 @@ import {
   Square,
   TriangleAlert,
 } from 'lucide-react';
-import type { HostHealthSummary } from '../../electron/contract/health.ts';
+import type { HostHealthSummary } from '../../electron/contract/host-health.ts';
 import type { ClusterView, HostView, NodeView } from '../../electron/contract/model.ts';
 import { useEngineReached } from '../state/connection.ts';
 import { cn } from './class-names.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { HealthReason } from './health.ts';
+import type { HealthReason } from './host-health.ts';
 import type { HostView } from './model.ts';
 import { tellOnce } from './one-computer.ts';
 

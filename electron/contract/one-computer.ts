@@ -1,5 +1,5 @@
 /** Several hosts can be the same computer, as in the lab. Their common problems are shown once, not once per host. */
-import type { HealthReason, HostHealthSummary } from './health.ts';
+import type { HealthReason, HostHealthSummary } from './host-health.ts';
 import type { HostView } from './model.ts';
 
 export interface ToldReasons {

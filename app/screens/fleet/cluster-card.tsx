@@ -5,10 +5,10 @@ import { type ClusterView, formatBallot } from '../../../electron/contract/model
 import { seriesKey } from '../../../electron/contract/series.ts';
 import { OutageBand } from '../../actions/outage/outage-band.tsx';
 import { Sparkline } from '../../charts/sparkline.tsx';
-import { isLeaderKnown, useHealth } from '../../live/health.ts';
 import { useOutage } from '../../live/outages.ts';
 import { useRecording } from '../../live/recording.ts';
 import { figureAt } from '../../live/rows.ts';
+import { isLeaderKnown, useHealth } from '../../live/shown-health.ts';
 import { usualRange } from '../../live/time-range.ts';
 import { formatRoute } from '../../route/route.ts';
 import { useEngineReached } from '../../state/connection.ts';

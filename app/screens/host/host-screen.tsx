@@ -1,7 +1,7 @@
 /** The screen of one host: health, hardware, journal and setup. */
 import { SquareTerminal } from 'lucide-react';
 import { useEffect, useState } from 'react';
-import type { HostHealthSummary } from '../../../electron/contract/health.ts';
+import type { HostHealthSummary } from '../../../electron/contract/host-health.ts';
 import type { HostView } from '../../../electron/contract/model.ts';
 import { useHosts } from '../../live/fleet.ts';
 import { useHostHealth, useHostHealths } from '../../live/host-health.ts';

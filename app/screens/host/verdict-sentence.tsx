@@ -1,4 +1,4 @@
-import type { HostHealthSummary } from '../../../electron/contract/health.ts';
+import type { HostHealthSummary } from '../../../electron/contract/host-health.ts';
 import type { HostView } from '../../../electron/contract/model.ts';
 import { knownOfHost } from '../../live/last-known.ts';
 import { useNow } from '../../state/clock.ts';

@@ -1,5 +1,5 @@
 /** Summarises a host's health in one sentence. Old data counts as unknown. */
-import type { HostHealthSummary } from '../../../electron/contract/health.ts';
+import type { HostHealthSummary } from '../../../electron/contract/host-health.ts';
 import type { HostView } from '../../../electron/contract/model.ts';
 import { formatClock, formatSpan, listed, plural } from '../../words/format.ts';
 import { freshnessOf } from '../../words/freshness.ts';

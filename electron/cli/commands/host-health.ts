@@ -1,6 +1,6 @@
 /** `synod host health`: the health of hosts, disks and drives, with reasons. */
 import type { Command } from 'commander';
-import type { Forecast, HostHealth, HostHealthSummary } from '../../contract/health.ts';
+import type { Forecast, HostHealth, HostHealthSummary } from '../../contract/host-health.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { type GlobalOptions, printResult, withEngine } from '../context.ts';
 import { findHost } from '../find.ts';

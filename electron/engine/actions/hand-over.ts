@@ -6,7 +6,7 @@ import { formatBallot } from '../../../cluster-node/contract/ballot.ts';
 import { isOutcomeUnknown } from '../agents/agent-error.ts';
 import { FailureError } from '../failures/failure.ts';
 import type { OperationBody, OperationRun } from '../operations/operations.ts';
-import { healthOf } from '../picture/health.ts';
+import { healthOf } from '../picture/cluster-health.ts';
 import { isServing, type MemberPicture, type Picture } from '../picture/picture.ts';
 import { follow, leaderChangeAfter, memberOf } from './follow.ts';
 import type { NodePort } from './node-port.ts';

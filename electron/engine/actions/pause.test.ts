@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Action } from '../../contract/actions.ts';
 import type { ClusterView, FaultView } from '../../contract/model.ts';
-import { healthOf } from '../picture/health.ts';
+import { healthOf } from '../picture/cluster-health.ts';
 import { pictureOf } from '../picture/picture.ts';
 import { type Example, faultExample, NOW, nodeIdOf, situationExample } from '../picture/situation-example.ts';
 import { consequenceOf } from './consequence.ts';

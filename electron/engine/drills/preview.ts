@@ -1,7 +1,7 @@
 /** What a drill would do to a cluster as it is now. Each step is checked again when its turn comes. */
 import type { DrillPreview } from '../../contract/drills.ts';
 import { kindOf } from '../actions/registry.ts';
-import { healthOf } from '../picture/health.ts';
+import { healthOf } from '../picture/cluster-health.ts';
 import { type Course, courseNow, outlookAt, quorumOutlook } from '../picture/outlook.ts';
 import type { Picture } from '../picture/picture.ts';
 import { holdingFaults } from '../picture/situation.ts';

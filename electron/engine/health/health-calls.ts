@@ -1,6 +1,6 @@
 import { implement } from '@orpc/server';
 import { changesOf } from '../../contract/changes.ts';
-import { healthCalls } from '../../contract/health.ts';
+import { healthCalls } from '../../contract/host-health.ts';
 import type { Hosts } from '../hosts/hosts.ts';
 import type { HostHealths } from './host-health.ts';
 

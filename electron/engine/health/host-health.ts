@@ -4,7 +4,7 @@
  */
 import { z } from 'zod';
 import type { Drive, Drives, Hardware } from '../../../cluster-node/contract/hardware.ts';
-import type { Forecast, HostHealth, HostHealthSummary } from '../../contract/health.ts';
+import type { Forecast, HostHealth, HostHealthSummary } from '../../contract/host-health.ts';
 import { diskSubject } from '../../contract/metrics.ts';
 import type { ReceivedSample } from '../agents/agent-session.ts';
 import type { Agents } from '../agents/agents.ts';

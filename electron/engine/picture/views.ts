@@ -4,7 +4,7 @@
  */
 import type { HostSample } from '../../../cluster-node/contract/sample.ts';
 import type { ClusterView, Failure, HostAddress, HostFacts, HostView, NodeView } from '../../contract/model.ts';
-import { healthOf } from './health.ts';
+import { healthOf } from './cluster-health.ts';
 import {
   behindOf,
   conditionOf,

@@ -1,5 +1,5 @@
 import { type ClusterView, formatBallot } from '../../../../electron/contract/model.ts';
-import { isLeaderKnown } from '../../../live/health.ts';
+import { isLeaderKnown } from '../../../live/shown-health.ts';
 import { useNow } from '../../../state/clock.ts';
 import { useEngineReached } from '../../../state/connection.ts';
 import { KeyFigure, KeyFigureRow } from '../../../ui/key-figure.tsx';

@@ -2,8 +2,8 @@
 import { memo } from 'react';
 import { getNiceTickValues } from 'recharts';
 import type { ClusterView, NodeView } from '../../../../electron/contract/model.ts';
-import { conditionAt } from '../../../live/health.ts';
 import { knownOfNode } from '../../../live/last-known.ts';
+import { conditionAt } from '../../../live/shown-health.ts';
 import { useNow } from '../../../state/clock.ts';
 import { cn } from '../../../ui/class-names.ts';
 import { NodeCondition } from '../../../ui/condition.tsx';

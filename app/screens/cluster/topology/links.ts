@@ -1,6 +1,6 @@
 /** The states of a cluster's directed links. */
 import type { ClusterView, FaultView, Link, NodeView } from '../../../../electron/contract/model.ts';
-import { conditionAt } from '../../../live/health.ts';
+import { conditionAt } from '../../../live/shown-health.ts';
 import { freshnessOf } from '../../../words/freshness.ts';
 import { isHeard } from './heard.ts';
 

@@ -4,7 +4,7 @@
  */
 import { memo } from 'react';
 import { type ClusterView, formatBallot, type NodeView } from '../../../../electron/contract/model.ts';
-import { conditionAt } from '../../../live/health.ts';
+import { conditionAt } from '../../../live/shown-health.ts';
 import { nodeColour } from '../../../ui/node-colour.ts';
 import { formatMs } from '../../../words/format.ts';
 import { type LinkPair, type LinkView, pairsOf } from './links.ts';

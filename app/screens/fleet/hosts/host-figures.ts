@@ -1,8 +1,8 @@
 /** The figures of a host's row in the fleet. */
-import type { HostHealthSummary } from '../../../../electron/contract/health.ts';
+import type { HostHealthSummary } from '../../../../electron/contract/host-health.ts';
 import type { ClusterView, HostView, NodeView } from '../../../../electron/contract/model.ts';
-import { knownOfHost, knownOfNode } from '../../../live/last-known.ts';
 import { type ToldReasons, tellOnce } from '../../../../electron/contract/one-computer.ts';
+import { knownOfHost, knownOfNode } from '../../../live/last-known.ts';
 
 export interface HostFigures {
   readonly host: HostView;

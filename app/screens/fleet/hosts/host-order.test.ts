@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { HostHealthSummary } from '../../../../electron/contract/health.ts';
+import type { HostHealthSummary } from '../../../../electron/contract/host-health.ts';
 import type { HostView } from '../../../../electron/contract/model.ts';
 import type { HostFigures } from './host-figures.ts';
 import { orderOf, worstFirst } from './host-order.ts';

@@ -1,6 +1,6 @@
 import { Equal } from 'lucide-react';
 import { memo, type ReactNode } from 'react';
-import type { HostHealthSummary } from '../../../../electron/contract/health.ts';
+import type { HostHealthSummary } from '../../../../electron/contract/host-health.ts';
 import type { HostView, NodeView } from '../../../../electron/contract/model.ts';
 import { knownOfHost, knownOfNode } from '../../../live/last-known.ts';
 import { formatRoute } from '../../../route/route.ts';

@@ -1,4 +1,4 @@
-import type { DriveHealth } from '../../../../electron/contract/health.ts';
+import type { DriveHealth } from '../../../../electron/contract/host-health.ts';
 import { FindingIcon } from '../../../ui/condition.tsx';
 import { Unknown } from '../../../ui/figures.tsx';
 import { Fold } from '../../../ui/fold.tsx';

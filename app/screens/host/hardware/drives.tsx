@@ -1,5 +1,5 @@
 /** The drives with their SMART data, compared with the first values that were seen. */
-import type { HostHealth } from '../../../../electron/contract/health.ts';
+import type { HostHealth } from '../../../../electron/contract/host-health.ts';
 import type { HostView } from '../../../../electron/contract/model.ts';
 import { Age } from '../../../ui/figures.tsx';
 import { AcceptDrives } from './accept-drives.tsx';

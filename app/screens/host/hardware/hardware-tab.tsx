@@ -1,7 +1,7 @@
 /**
  * The state of a host's hardware. Anything that cannot be read is shown as unknown with the reason, never as healthy.
  */
-import type { HostHealth } from '../../../../electron/contract/health.ts';
+import type { HostHealth } from '../../../../electron/contract/host-health.ts';
 import type { HostView } from '../../../../electron/contract/model.ts';
 import { Drives } from './drives.tsx';
 import { MemoryErrors } from './memory-errors.tsx';

@@ -1,4 +1,4 @@
-import type { DriveHealth } from '../../../../electron/contract/health.ts';
+import type { DriveHealth } from '../../../../electron/contract/host-health.ts';
 import { ScrollRegion } from '../../../ui/scroll-region.tsx';
 import { formatCount, formatDate } from '../../../words/format.ts';
 

@@ -1,5 +1,5 @@
 /** All disks with their space, forecast and latency. */
-import type { Forecast, HostHealth } from '../../../../electron/contract/health.ts';
+import type { Forecast, HostHealth } from '../../../../electron/contract/host-health.ts';
 import type { HostView } from '../../../../electron/contract/model.ts';
 import { knownOfHost } from '../../../live/last-known.ts';
 import { useSecond } from '../../../state/clock.ts';

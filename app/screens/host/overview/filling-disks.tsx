@@ -1,6 +1,6 @@
 /** A forecast chart for each disk that is filling up. */
 import { lazy, Suspense } from 'react';
-import type { HostHealth } from '../../../../electron/contract/health.ts';
+import type { HostHealth } from '../../../../electron/contract/host-health.ts';
 import { useSecond } from '../../../state/clock.ts';
 import { Card } from '../../../ui/card.tsx';
 import { forecastInWords } from './forecast.ts';

@@ -1,5 +1,5 @@
 /** The findings on a host with next steps, and what could not be checked. */
-import type { HostHealthSummary } from '../../../../electron/contract/health.ts';
+import type { HostHealthSummary } from '../../../../electron/contract/host-health.ts';
 import { Card } from '../../../ui/card.tsx';
 import { FindingIcon } from '../../../ui/condition.tsx';
 import { Age, Unknown } from '../../../ui/figures.tsx';

@@ -1,5 +1,5 @@
 /** Computes the curve of how full a disk was and will be. */
-import type { Forecast } from '../../../../electron/contract/health.ts';
+import type { Forecast } from '../../../../electron/contract/host-health.ts';
 import { figureAt, type Row } from '../../../live/rows.ts';
 
 export type Filling = Extract<Forecast, { kind: 'fills' }>;

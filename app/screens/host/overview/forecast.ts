@@ -1,5 +1,5 @@
 /** Describes when a disk will be full. */
-import type { Forecast } from '../../../../electron/contract/health.ts';
+import type { Forecast } from '../../../../electron/contract/host-health.ts';
 import { formatSpan } from '../../../words/format.ts';
 
 export interface ForecastWords {

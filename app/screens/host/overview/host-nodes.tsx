@@ -1,8 +1,8 @@
 /** The nodes on a host, with the sync latency of their disk. */
-import type { HostHealth } from '../../../../electron/contract/health.ts';
+import type { HostHealth } from '../../../../electron/contract/host-health.ts';
 import type { HostView } from '../../../../electron/contract/model.ts';
 import { fleet } from '../../../live/fleet.ts';
-import { conditionAt } from '../../../live/health.ts';
+import { conditionAt } from '../../../live/shown-health.ts';
 import { useLinkAtTime } from '../../../route/router.ts';
 import { useSecond } from '../../../state/clock.ts';
 import { useStore } from '../../../state/store.ts';

@@ -1,5 +1,5 @@
 import { lazy, Suspense } from 'react';
-import type { HostHealth, HostHealthSummary } from '../../../../electron/contract/health.ts';
+import type { HostHealth, HostHealthSummary } from '../../../../electron/contract/host-health.ts';
 import type { HostView } from '../../../../electron/contract/model.ts';
 import { DiskTable } from './disk-table.tsx';
 import { FillingDisks } from './filling-disks.tsx';

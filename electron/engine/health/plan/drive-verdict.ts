@@ -1,6 +1,6 @@
 /** Judges a drive by its self-assessment, its attributes, and their changes since the baseline. */
 import type { Drive } from '../../../../cluster-node/contract/hardware.ts';
-import type { DriveHealth, HealthReason } from '../../../contract/health.ts';
+import type { DriveHealth, HealthReason } from '../../../contract/host-health.ts';
 import { type Cause, causeOf, criticalWarnings, lifeUsedKeys, meaningOf, TOO_HOT_EXCEPTION } from './drive-meaning.ts';
 
 /** The drive's readings when this console first saw it. */

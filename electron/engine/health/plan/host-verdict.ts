@@ -3,7 +3,7 @@
  */
 import type { Drives, Hardware } from '../../../../cluster-node/contract/hardware.ts';
 import type { DiskSample, HostSample } from '../../../../cluster-node/contract/sample.ts';
-import type { Forecast, HealthReason, HostHealthSummary } from '../../../contract/health.ts';
+import type { Forecast, HealthReason, HostHealthSummary } from '../../../contract/host-health.ts';
 import type { DriveVerdict } from './drive-verdict.ts';
 import type { SyncVerdict } from './sync-verdict.ts';
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { type RecordedSample, recordedSampleSchema } from '../../../../cluster-node/contract/recording.ts';
 import type { NodeRecording } from '../../../contract/causes.ts';
-import type { HostHealthSummary } from '../../../contract/health.ts';
+import type { HostHealthSummary } from '../../../contract/host-health.ts';
 import { thresholdsSchema } from '../../../contract/incidents.ts';
 import type { ClusterView, HostView, NodeView } from '../../../contract/model.ts';
 import { ClusterJudge, type Vitals } from './cluster-judge.ts';

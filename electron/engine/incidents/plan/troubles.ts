@@ -1,6 +1,6 @@
 /** Finds what is wrong with the fleet now. */
 import type { FleetSnapshot } from '../../../contract/fleet.ts';
-import type { HostHealthSummary } from '../../../contract/health.ts';
+import type { HostHealthSummary } from '../../../contract/host-health.ts';
 import type { ClusterView, HostView, NodeView } from '../../../contract/model.ts';
 import { type ToldReasons, tellOnce } from '../../../contract/one-computer.ts';
 import { listed } from '../../picture/wording.ts';

@@ -6,10 +6,10 @@
 import { follow, headNow, isLevel, memberOf } from '../../actions/follow.ts';
 import { runFailover } from '../../actions/hand-over.ts';
 import type { NodePort } from '../../actions/node-port.ts';
-import { wayWithout } from '../../hosts/host-in-use.ts';
-import { isCutByFault, losses } from '../../picture/health.ts';
 import { FailureError, failureOf } from '../../failures/failure.ts';
+import { wayWithout } from '../../hosts/host-in-use.ts';
 import type { OperationRun } from '../../operations/operations.ts';
+import { isCutByFault, losses } from '../../picture/cluster-health.ts';
 import type { MemberPicture, Picture } from '../../picture/picture.ts';
 import { logOf } from '../../picture/wording.ts';
 import type { StoredMember } from '../../store/records.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { isolate } from '../../contract/partitions.ts';
 import { FailureError } from '../failures/failure.ts';
-import { healthOf } from './health.ts';
+import { healthOf } from './cluster-health.ts';
 import { pictureOf } from './picture.ts';
 import { type Change, type Example, situationExample } from './situation-example.ts';
 
