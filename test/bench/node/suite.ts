@@ -1,6 +1,6 @@
 /**
  * `npm run bench -- node`: three Synod nodes and three of Debian's etcd on this machine, measured by the same client in one
- * run, turn about.
+ * run, turn about. Each part gets new clusters: the faster program would otherwise begin the next part with a longer log.
  *
  *   --only PARTS      of puts, reads, mixed, transfer, failover, absence, soak, start; all by default
  *   --callers LIST    levels of concurrent callers
@@ -31,20 +31,27 @@ export async function benchNode(args: readonly string[]): Promise<void> {
   const client = new LoadClient();
   const clusters: BenchCluster[] = [];
   const loads: number[] = [];
+  const closeClusters = async () => {
+    for (const cluster of clusters.splice(0)) await cluster.close();
+  };
   const close = async () => {
     client.close();
-    for (const cluster of clusters) await cluster.close();
+    await closeClusters();
+  };
+  const progress = (line: string) => {
+    loads.push(loadavg()[0] as number);
+    process.stderr.write(`${line}\n`);
+  };
+  const newBench = async (): Promise<Bench> => {
+    await closeClusters();
+    if (hasEtcd && !options.alone) clusters.push(await startEtcdCluster());
+    clusters.push(await startSynodCluster());
+    return { clusters, client, progress };
   };
   for (const signal of ['SIGINT', 'SIGTERM'] as const)
     process.once(signal, () => void close().then(() => process.exit(130)));
   try {
-    if (hasEtcd && !options.alone) clusters.push(await startEtcdCluster());
-    clusters.push(await startSynodCluster());
-    const progress = (line: string) => {
-      loads.push(loadavg()[0] as number);
-      process.stderr.write(`${line}\n`);
-    };
-    const { samples, failures } = await measureParts({ clusters, client, progress }, options);
+    const { samples, failures } = await measureParts(newBench, options);
     report(rowsOf(samples), { json: options.json, loads, failures });
     if (failures.length > 0) process.exitCode = 1;
   } finally {
@@ -55,23 +62,27 @@ export async function benchNode(args: readonly string[]): Promise<void> {
 type Options = ReturnType<typeof parseOptions>;
 
 /** A part that fails is named in `failures`; the others go on. */
-async function measureParts(bench: Bench, options: Options): Promise<{ samples: Sample[]; failures: string[] }> {
+async function measureParts(
+  newBench: () => Promise<Bench>,
+  options: Options,
+): Promise<{ samples: Sample[]; failures: string[] }> {
   const { only, times, slots } = options;
   const scenarios = scenariosOf(options);
-  const work: Record<Exclude<Part, LoadPart> | 'loads', () => Promise<Sample[]>> = {
-    loads: () => (scenarios.length > 0 ? measureThroughput(bench, scenarios, options) : Promise.resolve([])),
-    transfer: () => measureTransfer(bench, times),
-    failover: () => measureFailover(bench, times),
-    absence: () => measureAbsence(bench, options.absenceMs),
-    soak: () => measureMemory(bench, options.soakMs),
-    start: () => measureStart(bench, { slots, times: 3 }),
+  const work: Record<Exclude<Part, LoadPart> | 'loads', (bench: Bench) => Promise<Sample[]>> = {
+    loads: (bench) => measureThroughput(bench, scenarios, options),
+    transfer: (bench) => measureTransfer(bench, times),
+    failover: (bench) => measureFailover(bench, times),
+    absence: (bench) => measureAbsence(bench, options.absenceMs),
+    soak: (bench) => measureMemory(bench, options.soakMs),
+    start: (bench) => measureStart(bench, { slots, times: 3 }),
   };
   const samples: Sample[] = [];
   const failures: string[] = [];
   for (const [part, measure] of Object.entries(work)) {
-    if (part !== 'loads' && !only.includes(part as Part)) continue;
+    const isWanted = part === 'loads' ? scenarios.length > 0 : only.includes(part as Part);
+    if (!isWanted) continue;
     try {
-      samples.push(...(await measure()));
+      samples.push(...(await measure(await newBench())));
     } catch (error) {
       failures.push(`${part}: ${(error as Error).message}`);
       process.stderr.write(`${part} failed: ${inspect(error)}\n`);

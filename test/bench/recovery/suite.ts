@@ -26,6 +26,8 @@ import { canMountDisks, runWithOwnMounts } from './small-disks.ts';
 
 const SIZE = 5;
 const LOAD_MS = 2000;
+/** A number of puts instead of a time, so that both programs start again with equally long logs. */
+const PUTS_BEFORE_CUT = 20_000;
 const DEADLINE_MS = 120_000;
 /** Each server takes more than that on one connection. */
 const CALLERS_A_CONNECTION = 500;
@@ -91,15 +93,15 @@ function eventsOf(backlogBytes: number) {
   const load = { seed: 1, total: null, warmUpMs: 0 } as const;
   return {
     powerCut: {
-      scenario: 'power cut of all nodes under load',
+      scenario: `all nodes killed after ${PUTS_BEFORE_CUT} puts`,
       prepare: async (cluster, client) => {
         const ports = [(await leaderOf(cluster)).clientPort];
         const workload = { kind: 'put', valueBytes: 256, keys: 10_000 } as const;
-        await client.load({ ...load, ports, callers: 64, workload, measureMs: LOAD_MS });
+        await client.load({ ...load, ports, callers: 64, workload, total: PUTS_BEFORE_CUT, measureMs: DEADLINE_MS });
       },
     },
     backlog: {
-      scenario: `the same with ${backlogBytes / 1e6} MB that nobody but the leader answered`,
+      scenario: `all nodes killed with ${backlogBytes / 1e6} MB that nobody but the leader answered`,
       prepare: async (cluster, client) => {
         const leader = await leaderOf(cluster);
         for (const node of cluster.nodes) if (node !== leader) process.kill(await node.pid(), 'SIGSTOP');
