@@ -1,6 +1,7 @@
 /**
- * The acceptor: promises, accepts, and answers only once that is on disk. It also keeps count, cumulatively, of how far it
- * has accepted without a hole under the leader's ballot, because one number is a cheaper answer than one per slot.
+ * The acceptor: promises, accepts, and replies only once that is on disk. It also tracks the slot up to which it has
+ * accepted without a gap under the leader's ballot, because one cumulative acknowledgement is cheaper than one per
+ * slot.
  */
 import type { Ballot, MemberSlot, Slot } from '../contract/ballot.ts';
 import { type Accept, type Entry, MORE_ON_REQUEST, type Prepare } from '../contract/peer.ts';
@@ -13,18 +14,24 @@ import type { PaxosRules } from './rules.ts';
 
 /** A proposer at most this far behind gets the decided entries with the promise, which saves it a round of catch-up. */
 const DECIDED_SLOTS_IN_PROMISE = 256;
-/** One answer to a prepare has at most so many times `maxBatchBytes`, and that in pages of which so many make one, so that heartbeats get between them. */
+/**
+ * One answer to a prepare holds at most this many times `maxBatchBytes`. It is split into pages, `PAGES_IN_BATCH` per
+ * batch, so that heartbeats can be sent between them.
+ */
 const MAX_BATCHES_AT_ONCE = 4;
 const PAGES_IN_BATCH = 16;
 /**
- * An accept is taken up to this many times `maxUndecidedSlots` above the slots decided here. A leader proposes of its own no
- * further than once that above its decided slots. What it recovered may reach further, but no acceptor took anything beyond this
- * many windows above its own decided slots: so to the end of these above the highest decided of its quorum, to which whoever lags
- * catches up. What is beyond comes again then. So one wrong slot number cannot open a gap that the next leader would have to fill,
- * and a node far behind does not keep all that is decided meanwhile.
+ * The acceptor takes slots up to this many times `maxUndecidedSlots` (one window) above its decided slots. A leader's
+ * new proposals stay within one window. Values that it recovered in phase 1 may reach further, but at most this many
+ * windows above the highest decided slot in its quorum, since no acceptor took more. A lagging node catches up to that
+ * slot, and the leader then resends what it dropped. The limit keeps one wrong slot number from opening a gap that the
+ * next leader would have to fill, and keeps a node that is far behind from holding everything decided meanwhile.
  */
 const WINDOWS_AHEAD = 4;
-/** Beyond the window that a leader may fill by itself, an accept is taken while less than this many times its bytes are undecided here. */
+/**
+ * Slots beyond the first window are accepted only while the undecided bytes here are below this many times
+ * `maxUndecidedBytes`.
+ */
 const BYTES_AHEAD = 2;
 
 interface Parts {
@@ -35,22 +42,22 @@ interface Parts {
   readonly grant: LeaseGrant;
   readonly maxBatchBytes: number;
   readonly heartbeatMs: number;
-  /** The bounds of every leader. */
+  /** The limits that every leader observes. */
   readonly maxUndecidedSlots: number;
   readonly maxUndecidedBytes: number;
 }
 
 export class Acceptor {
-  /** Never falls, across restarts too. */
+  /** Never decreases, not even across restarts. */
   promised: Ballot;
-  /** Accepted under `countedBallot`, or decided, without a hole up to here. */
+  /** Every slot up to this one is accepted under `countedBallot`, or decided. */
   receivedUpTo: Slot = 0;
   /** The part of `receivedUpTo` that is on disk. */
   durableUpTo: Slot = 0;
-  /** The ballot under which `receivedUpTo` counts; 0 before anything was accepted in this life. */
+  /** The ballot that `receivedUpTo` refers to; 0 if nothing was accepted since the process started. */
   countedBallot: Ballot = 0;
   #acknowledgedUpTo: Slot = 0;
-  /** "Up to this slot once that record is on disk", in order. */
+  /** Pending advances of `durableUpTo`, in order: it becomes `upTo` once `record` is on disk. */
   #marks: { readonly record: number; readonly upTo: Slot }[] = [];
   readonly #answerSizes: AnswerSizes;
   #parts: Parts;
@@ -69,10 +76,10 @@ export class Acceptor {
   }
 
   /**
-   * Not needed for safety, hence no rule: a promise below the one in force would hold as well, since that one never falls, but its
-   * candidate could get nothing accepted here ("there is then no reason for the acceptor to respond"). A candidate of an ended
-   * configuration is told so at once: it could propose nothing before it had learned the end, and one that was removed would
-   * raise promises for nothing.
+   * This check is not needed for safety, so it is not in `rules.ts`. Answering a lower ballot would be harmless, since
+   * the promised ballot never decreases, but its candidate could get nothing accepted here ("there is then no reason
+   * for the acceptor to respond"). A candidate from an ended configuration is refused at once: it could propose nothing
+   * before learning of the end, and a removed one would raise promises needlessly.
    */
   mayPromise({ ballot, configId }: Prepare): boolean {
     return configId >= this.#parts.membership.configId && ballot >= this.promised;
@@ -97,12 +104,12 @@ export class Acceptor {
     const taken = message.entries.filter((entry) => entry.slot <= takenUpTo && this.#isIntact(from, entry));
     const isNews = this.accept(message.ballot, taken);
     if (isNews) this.#acknowledgeNews(from);
-    // Nothing new: the leader sent again because it knows less than is on disk here.
+    // Nothing new: the leader resent entries because it does not know that they are on disk here.
     else if (message.entries.length > 0) this.#sendAccepted(from, this.durableUpTo);
     return true;
   }
 
-  /** Whether all of it would be taken, as far as slots and bytes go. */
+  /** Whether all of the message's entries are within the slot and byte limits. */
   hasRoomFor({ entries }: Accept): boolean {
     return (entries.at(-1)?.slot ?? 0) <= this.#takenUpTo();
   }
@@ -129,11 +136,11 @@ export class Acceptor {
     return isNews;
   }
 
-  /** Keeps a value that is known to be chosen, under the ballot of the peer that told it. */
+  /** Stores a value that is known to be chosen, under the ballot that the peer reported. */
   keepChosen(entry: Entry): void {
     const { log, out, rules } = this.#parts;
     const known = log.get(entry.slot);
-    // An entry told as decided was chosen under its own ballot or a lower one, which binds every higher one.
+    // An entry reported as decided was chosen under its own ballot or a lower one, which binds every higher one.
     if (known !== undefined && known.ballot >= entry.ballot && known.digest !== entry.digest)
       throw new Error(
         `slot ${entry.slot}: value of ballot ${known.ballot} differs from the one chosen at ${entry.ballot}`,
@@ -144,7 +151,7 @@ export class Acceptor {
     log.put(entry);
   }
 
-  /** Counts on over slots that are now accepted or decided. */
+  /** Advances `receivedUpTo` over slots that are now accepted or decided. */
   settle(): void {
     const { log, out, rules } = this.#parts;
     let upTo = Math.max(this.receivedUpTo, log.decidedUpTo);
@@ -166,8 +173,9 @@ export class Acceptor {
   }
 
   /**
-   * Tells the leader of `ballot`, once durable, how far this acceptor got, if that is news. Only while it is bound to that
-   * very ballot: decided slots count as accepted, and under a higher ballot they may hold other values than this leader's.
+   * Reports this acceptor's progress, if any, to the leader of `ballot` once it is durable. It does so only while it
+   * has promised exactly that ballot: decided slots count as accepted, and under a higher ballot they may hold values
+   * other than this leader's.
    */
   acknowledge(leader: MemberSlot, ballot: Ballot): void {
     const ballots = { leader: ballot, promised: this.promised, counted: this.countedBallot };
@@ -180,7 +188,10 @@ export class Acceptor {
     this.#sendAccepted(leader, this.receivedUpTo);
   }
 
-  /** The count and the ballot that it is about go together; by that ballot a leader knows which answers are its own. */
+  /**
+   * Restarts the count for a new ballot. Replies carry the ballot, so that a leader can tell which ones are meant for
+   * it.
+   */
   #countFrom(ballot: Ballot): void {
     this.countedBallot = ballot;
     this.#marks = [];
@@ -200,7 +211,7 @@ export class Acceptor {
     else this.#parts.out.send(to, message);
   }
 
-  /** As much as can be there in time, in pages: the candidate asks for the rest when it has these. */
+  /** Sends, in pages, as much as can arrive in time. The candidate then requests the rest. */
   #sendPromise(to: MemberSlot, { ballot, fromSlot }: Prepare): void {
     const { log, out, maxBatchBytes } = this.#parts;
     const isNear = fromSlot >= log.startSlot && log.decidedUpTo - fromSlot < DECIDED_SLOTS_IN_PROMISE;
@@ -214,7 +225,8 @@ export class Acceptor {
       const lastSlot = entries.at(-1)?.slot ?? log.acceptedUpTo;
       last = lastSlot >= log.acceptedUpTo;
       const { decidedUpTo } = log;
-      // All of them, even when the prepare asks for the rest of a report: those of the missing last page have not come.
+      // Send all faulty slots, even if the prepare requests only the rest of a report: they travel in the last page,
+      // which the candidate has not received yet.
       const faulty = last ? log.faulty() : [];
       const page = last || room > 0 ? at : MORE_ON_REQUEST;
       out.sendDurable(to, { kind: 'promise', ballot, fromSlot: coversFrom, page, last, entries, faulty, decidedUpTo });

@@ -1,11 +1,12 @@
 /**
- * How many bytes one answer to a member may have. A link that cannot carry it in time holds up the heartbeats behind it, and the
- * member asks again for what is still on its way: with answers of one size a slow link would carry nothing but repetitions. So a
- * member that soon asks for what follows gets twice as much, and one that is late, or needs the same again, half.
+ * Adapts the size of answers to each member's link. An answer that the link cannot carry in time delays the heartbeats
+ * behind it, and the member requests data that is still in flight. With a fixed size, a slow link would carry only
+ * retransmissions. So the size doubles when a member promptly requests the next part, and halves when it is late or
+ * repeats a request.
  */
 import type { MemberSlot, Slot } from '../contract/ballot.ts';
 
-/** In times `maxBatchBytes`. */
+/** Fractions of `maxBatchBytes`. */
 const FIRST_SHARE = 1 / 4;
 const LEAST_SHARE = 1 / 16;
 const IN_TIME_HEARTBEATS = 2;
@@ -26,13 +27,13 @@ export class AnswerSizes {
   readonly #limits: Limits;
   readonly #largestBytes: number;
 
-  /** `maxBatches`: so many times `maxBatchBytes` at most. */
+  /** `maxBatches`: the largest answer, as a multiple of `maxBatchBytes`. */
   constructor(limits: Limits, maxBatches: number) {
     this.#limits = limits;
     this.#largestBytes = maxBatches * limits.maxBatchBytes;
   }
 
-  /** Most bytes for the next answer, which begins at `fromSlot`. */
+  /** The byte limit for the next answer, which begins at `fromSlot`. */
   next(to: MemberSlot, fromSlot: Slot, nowMs: number): number {
     const last = this.#last.get(to);
     const maxBytes = last === undefined ? FIRST_SHARE * this.#limits.maxBatchBytes : this.#after(last, fromSlot, nowMs);

@@ -12,13 +12,13 @@ import type { ReplicaLog } from './replica-log.ts';
 import type { PaxosRules } from './rules.ts';
 
 /**
- * More slots without a value between two of one report than any acceptor leaves free or any disk loses: not to be believed, since
- * a leader would fill them all.
+ * The largest plausible gap between two entries of one report: more slots than any acceptor leaves empty or any disk
+ * loses. A report with a larger gap is dropped, since a leader would have to fill all of it.
  */
 const MAX_GAP_SLOTS = 2 ** 18;
 /**
- * Until a page that may be large and on its way is asked for again. Version 0.1.0 answers with everything from there on each time, and
- * its connection drops the first pages when it has two such answers to send.
+ * Heartbeats to wait before a page is requested again; it may be large and still in flight. Version 0.1.0 answers each
+ * request with all remaining pages, and its connection drops the first pages when two such answers are queued.
  */
 const PAGE_PATIENCE_HEARTBEATS = 4;
 
@@ -32,17 +32,17 @@ interface Parts {
 }
 
 interface Question {
-  /** First slot of the page that answers the question. */
+  /** First slot of the page that was requested. */
   readonly fromSlot: Slot;
   readonly atMs: number;
 }
 
 interface Report {
-  /** Everything accepted there in [fromSlot, coveredUpTo] has come. */
+  /** Everything that the member accepted in [fromSlot, coveredUpTo] has arrived. */
   coveredUpTo: Slot;
   isComplete: boolean;
   decidedUpTo: Slot;
-  /** What its disk lost, known once it is complete. */
+  /** The slots that the member's disk lost; known once the report is complete. */
   faulty: readonly FaultySlot[];
 }
 
@@ -50,19 +50,19 @@ export class Candidacy {
   readonly ballot: Ballot;
   readonly configId: number;
   readonly fromSlot: Slot;
-  /** When it last got anywhere. */
+  /** When this candidacy last made progress. */
   progressAtMs: number;
   readonly #beganAtMs: number;
   #leaseReleased: Ballot;
   #ownRecord: number;
-  /** When a page came behind which there is more. */
+  /** When the latest page arrived that was not the last of its report. */
   #pagedAtMs = Number.NEGATIVE_INFINITY;
   #questions = new Map<MemberSlot, Question>();
   #reports = new Map<MemberSlot, Report>();
   #reported = new Map<Slot, Entry>();
   #parts: Parts;
 
-  /** The promise to oneself has just been given to the disk. `leaseReleased`: see the prepare's. */
+  /** Call right after this node's promise to itself was queued for the disk. For `leaseReleased`, see `Prepare`. */
   constructor(parts: Parts, ballot: Ballot, leaseReleased: Ballot) {
     this.#parts = parts;
     this.ballot = ballot;
@@ -73,12 +73,12 @@ export class Candidacy {
     this.#ownRecord = parts.out.lastRecord;
   }
 
-  /** How long reports of several pages have been arriving. 0: there was none. */
+  /** How long multi-page reports have been arriving; 0 if there was none. */
   get pagingMs(): number {
     return Math.max(0, this.#pagedAtMs - this.#beganAtMs);
   }
 
-  /** Once a heartbeat interval: asks, or asks again, whoever has not yet promised. */
+  /** Once a heartbeat interval: sends or resends the prepare to the members that have not promised yet. */
   sendPrepares(): void {
     const { self, quorums } = this.#parts.membership;
     for (const member of quorums.members) if (member !== self && this.#isDue(member)) this.#ask(member);
@@ -96,7 +96,7 @@ export class Candidacy {
     return isLong ? out.nowMs - atMs >= PAGE_PATIENCE_HEARTBEATS * heartbeatMs : out.nowMs > atMs;
   }
 
-  /** From the slot up to which it has already answered. */
+  /** Requests the member's report from the first slot that it has not covered yet. */
   #ask(member: MemberSlot): void {
     const { out } = this.#parts;
     const { ballot, configId } = this;
@@ -125,11 +125,11 @@ export class Candidacy {
     if (!message.last) this.#onPage(from, message);
   }
 
-  /** There is more behind it: on its way, or to be asked for. */
+  /** Handles a page that is not the last: the next one is either in flight or must be requested. */
   #onPage(from: MemberSlot, { fromSlot, page }: PromiseMessage): void {
     const { nowMs } = this.#parts.out;
     this.#pagedAtMs = nowMs;
-    // What answers an earlier question, which was repeated, must not set off a second row of questions.
+    // A late answer to a request that was repeated must not start a second chain of requests.
     if (fromSlot !== this.#questions.get(from)?.fromSlot) return;
     if (page === MORE_ON_REQUEST) this.#ask(from);
     else this.#questions.set(from, { fromSlot: this.#nextSlot(from), atMs: nowMs });
@@ -140,11 +140,11 @@ export class Candidacy {
   }
 
   /**
-   * A slot in which a value may have been chosen that no report shows, or null when there is none. Reports of damaged disks
-   * count, slot by slot: what hides something there and what has not reported must not be a phase 2 quorum by themselves. Then
-   * every phase 2 quorum has a member that shows all it accepted there or lost nothing that the others do not show, and the
-   * highest ballot shown is that of a chosen value or above it. While they are such a quorum, they may have chosen something,
-   * and all that is left is to wait for more reports.
+   * A slot in which a value may have been chosen that no report shows, or null if there is none. Reports from damaged
+   * disks count slot by slot: the members that may hide a value in the slot, together with those that have not
+   * reported, must not form a phase 2 quorum. If they do not, every phase 2 quorum has a member that either shows all
+   * it accepted there or lost only what other reports show, and the highest ballot shown is at least that of any chosen
+   * value. If they do, they may have chosen a value, and the candidate must wait for more reports.
    */
   hiddenSlot(): Slot | null {
     const { quorums } = this.#parts.membership;
@@ -152,7 +152,7 @@ export class Candidacy {
     for (const [slot, hiding] of this.#hiding())
       if (quorums.phase2((member) => !this.#hasReported(member) || hiding.has(member)))
         hidden = Math.min(slot, hidden ?? slot);
-    // After a stop entry it is for the next configuration to ask.
+    // Slots after a stop entry are left to phase 1 of the next configuration.
     const last = hidden === null ? undefined : this.proposals().at(-1);
     return last !== undefined && this.#isStop(last) && last.slot < (hidden ?? 0) ? null : hidden;
   }
@@ -174,8 +174,8 @@ export class Candidacy {
   }
 
   /**
-   * What must be proposed again: for each slot above the decided ones the binding value, a no-op where nobody has one. A stop
-   * entry is the last: what was accepted after it is of another configuration, or was never chosen.
+   * The entries to propose again: for each slot above the decided ones the binding value, or a no-op if nobody has one.
+   * A stop entry ends the list: anything accepted after it belongs to another configuration or was never chosen.
    */
   proposals(): Entry[] {
     const { log } = this.#parts;
@@ -209,13 +209,16 @@ export class Candidacy {
     return true;
   }
 
-  /** A ballot has one value a slot, so nothing is new in what this node accepted under the same one: it need not be looked at. */
+  /**
+   * A ballot has one value per slot, so a reported entry can be skipped if this node accepted one under the same
+   * ballot.
+   */
   #isOwn({ slot, ballot }: Entry): boolean {
     const { log, rules } = this.#parts;
     return rules.ownReport(log.get(slot))?.ballot === ballot;
   }
 
-  /** What the others' reports and this node's own acceptance leave no choice about. */
+  /** The entry that must be proposed in this slot, given the other members' reports and this node's own acceptance. */
   #bound(slot: Slot): Entry | undefined {
     const { log, rules } = this.#parts;
     const own = rules.ownReport(log.get(slot));
@@ -250,7 +253,7 @@ export class Candidacy {
   }
 }
 
-/** The first entry that is too far above what is before it. */
+/** The first entry that is more than `MAX_GAP_SLOTS` above the previous one. */
 function afterAbsurdGap({ entries }: PromiseMessage, coveredUpTo: Slot): Entry | undefined {
   let last = coveredUpTo;
   return entries.find(({ slot }) => {

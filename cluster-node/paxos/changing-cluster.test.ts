@@ -3,10 +3,10 @@ import { countingQuorums } from './quorum.ts';
 import { PAXOS_RULES, type PaxosRules } from './rules.ts';
 import { ChangingCluster } from './under-test/changing-cluster.ts';
 
-/** `SEEDS=5000 npx vitest run cluster-node/paxos/changing-cluster.test.ts` looks harder. */
+/** `SEEDS=5000 npx vitest run cluster-node/paxos/changing-cluster.test.ts` runs more seeds. */
 const SEEDS = Number(process.env['SEEDS'] ?? 20);
 
-/** Runs one history; throws where something does not fit. */
+/** Runs one history; throws on an inconsistency. */
 function history(seed: number, rules: PaxosRules = PAXOS_RULES): ChangingCluster {
   const cluster = new ChangingCluster(seed, rules);
   cluster.runWithFaults(15_000);
@@ -62,7 +62,7 @@ test.each<[string, Partial<PaxosRules>]>([
       try {
         history(seed, rules);
       } catch (error) {
-        // Something untrue of a slot, not merely a history that gets stuck.
+        // A safety violation in a slot, not merely a history that gets stuck.
         if (/slot \d/.test((error as Error).message)) found = seed;
       }
     }

@@ -1,4 +1,4 @@
-/** What others say of slots: how much of it a node takes, and how much of it it repeats. */
+/** Claims that peers make about slots: how far a node trusts them, and how far it passes them on. */
 import { describe, expect, it } from 'vitest';
 import { digestOf } from '../basics/digest.ts';
 import type { Entry } from '../contract/peer.ts';
@@ -101,7 +101,7 @@ describe('a promise that tells of a slot absurdly far away', () => {
 });
 
 describe('what a node says it lacks', () => {
-  /** Hears the others and gets no answer of them. */
+  /** A node that receives the others' messages but gets no replies from them. */
   function deaf() {
     const { cluster, leader, others } = led();
     const [lagging, other] = others;

@@ -144,7 +144,7 @@ describe('a proposer, by the sentences of Paxos Made Simple', () => {
     throw new Error('it never stood for election');
   }
 
-  /** Both peers are there and know of no leader. */
+  /** Both peers are connected and know of no leader. */
   function hear(core: PaxosCore, nowMs: number): void {
     const view = {
       believedLeader: 0,
@@ -235,7 +235,7 @@ describe('a proposer, by the sentences of Paxos Made Simple', () => {
     });
     const ready = expect.objectContaining({ kind: 'readReady' });
     expect(core.step({ kind: 'message', from: 2, message: reply(ballot - 1024, true) }, 502)).not.toContainEqual(ready);
-    // An answer to a late heartbeat of an earlier life that had a like sequence: it may be older than the read.
+    // A reply to a late heartbeat from before a restart, with the same sequence: it may be older than the read.
     expect(core.step({ kind: 'message', from: 2, message: reply(ballot, false) }, 503)).not.toContainEqual(ready);
     expect(core.step({ kind: 'message', from: 2, message: reply(ballot, true) }, 504)).toContainEqual(ready);
   });
@@ -247,7 +247,8 @@ describe('a proposer, by the sentences of Paxos Made Simple', () => {
     const proposed = core.step({ kind: 'propose', request, value: Buffer.from('of this ballot') }, 501);
     const upTo = Math.max(0, ...proposed.flatMap((effect) => (effect.kind === 'persist' ? effect.sequence : [])));
     core.step({ kind: 'durable', upTo }, 502);
-    // Member 2 accepted what this node proposed before it crashed and forgot it; who has both is no quorum for either.
+    // Member 2 accepted what this node proposed before it crashed and forgot it; acceptances under two different
+    // ballots do not add up to a quorum.
     const accepted = (under: number): PeerMessage => ({
       kind: 'accepted',
       ballot: under,
@@ -314,7 +315,8 @@ describe('a proposer, by the sentences of Paxos Made Simple', () => {
       for (const effect of core.step({ kind: 'tick' }, nowMs))
         if (effect.kind === 'event' && effect.event.kind === 'electionStarted') startedAt.push(nowMs);
     }
-    // It gives up after an election timeout without progress; what its prepares made the others wait ends one or two later.
+    // It gives up after an election timeout without progress. The others, delayed by its prepares, wait one or two
+    // more.
     expect(startedAt[0]).toBeGreaterThanOrEqual(1500);
     expect(startedAt[0]).toBeLessThan(2100);
   });

@@ -1,11 +1,12 @@
 /**
  * The Multi-Paxos core: a deterministic state machine with no input or output of its own.
  *
- * Every node is acceptor (`acceptor.ts`), learner (`learner.ts`) and potential proposer (`proposer.ts`): first a candidate with
- * one ballot (`candidacy.ts`, phase 1) and then, once a quorum has promised, the leader of that ballot (`leadership.ts`,
- * phase 2). Who tries when is `election.ts`; the few rules on which safety rests are `rules.ts` and `quorum.ts`. This file
- * only wires them: it takes an input, lets the part concerned act, and then settles what follows (a higher ballot deposes a
- * leader, more acceptances decide slots, a change of leader sends waiting requests again).
+ * Every node is acceptor (`acceptor.ts`), learner (`learner.ts`) and potential proposer (`proposer.ts`): first a
+ * candidate with one ballot (`candidacy.ts`, phase 1) and then, once a quorum has promised, the leader of that ballot
+ * (`leadership.ts`, phase 2). `election.ts` decides when to campaign; the few rules on which safety rests are in
+ * `rules.ts` and `quorum.ts`. This file only wires them: it takes an input, lets the part concerned act, and then
+ * handles the consequences (a higher ballot deposes a leader, more acceptances decide slots, a change of leader sends
+ * waiting requests again).
  */
 import type { Ballot, MemberSlot, Slot } from '../contract/ballot.ts';
 import type { Configuration } from '../contract/configuration.ts';
@@ -135,7 +136,7 @@ export class PaxosCore {
     });
   }
 
-  /** Takes one input at `nowMs` (monotonic) and returns what is to be done, in order. */
+  /** Takes one input at `nowMs` (monotonic) and returns the effects to carry out, in order. */
   step(input: Input, nowMs: number): Effect[] {
     this.#out.begin(nowMs);
     const recordBefore = this.#out.lastRecord;
@@ -145,7 +146,7 @@ export class PaxosCore {
     return this.#out.take();
   }
 
-  /** As `status` has it, for every answer to a client. */
+  /** The same value as in `status`, but cheap enough for every response to a client. */
   get leaderBallot(): Ballot {
     const { promised } = this.#acceptor;
     return this.#election.isContent(promised) ? this.#election.leaderBallot : 0;
@@ -211,7 +212,7 @@ export class PaxosCore {
     const from = peer.member;
     switch (message.kind) {
       case 'prepare':
-        // With each prepare: long reports take many.
+        // Yield on every prepare: a long report takes many of them.
         if (this.#acceptor.mayPromise(message)) this.#election.yieldToCandidate();
         return this.#acceptor.onPrepare(from, message);
       case 'promise':
@@ -253,7 +254,7 @@ export class PaxosCore {
     if (configuration.configId > this.#membership.configId) this.#enter(configuration, slot);
     this.#proposer.endBySnapshot();
     this.#requests.onSkipped();
-    // Only now, since the next stop entry is told by what it follows.
+    // Advance only now: a stop entry is recognized by comparing it with the configuration in force.
     this.#learner.advance();
   }
 
@@ -276,7 +277,7 @@ export class PaxosCore {
     this.#reads.onRound();
   }
 
-  /** This node itself stood still: that the others were not heard meanwhile tells nothing about them. */
+  /** This node itself was stalled, so the peers' silence during that time says nothing about them. */
   #excuse(lateMs: number): void {
     this.#election.excuse(lateMs);
     this.#peers.excuse(lateMs, this.#out.nowMs);
@@ -290,14 +291,17 @@ export class PaxosCore {
     if (next !== null) this.#enter(next, entry.slot);
   }
 
-  /** `configuration` is in force from the slot after `slot` on; `settle` ends a leadership or candidacy of the one before. */
+  /**
+   * `configuration` is in force from the slot after `slot` on; `settle` ends a leadership or candidacy of the previous
+   * one.
+   */
   #enter(configuration: Configuration, slot: Slot): void {
     this.#membership.enter(configuration);
     this.#peers.onConfiguration();
     this.#out.event({ kind: 'configurationChanged', configuration, slot });
   }
 
-  /** What follows from any input, in an order that lets a deposed leader do nothing more. */
+  /** Handles the consequences of any input, in an order that keeps a deposed leader from doing anything more. */
   #settle(): void {
     this.#proposer.endDeposed();
     this.#election.sawBallot(this.#acceptor.promised);
@@ -309,7 +313,7 @@ export class PaxosCore {
   }
 
   #onAccept(from: MemberSlot, message: Accept): void {
-    // What is decided first makes room for what comes.
+    // Apply the decision notice first: that makes room for the new entries.
     if (!this.#acceptor.hasRoomFor(message)) this.#learner.onNotice(message.ballot, message.decidedUpTo);
     if (!this.#acceptor.onAccept(from, message)) return;
     this.#proposer.endDeposed();
@@ -321,7 +325,7 @@ export class PaxosCore {
   #onHeartbeat(peer: Peer, message: Heartbeat): void {
     const { promised } = this.#acceptor;
     this.#peers.onHeartbeat(peer, message, this.#out.nowMs);
-    // A member of an earlier configuration may have promised whatever it likes: it counts for nothing any more.
+    // Ignore the promises of a member of an earlier configuration: it no longer counts in any quorum.
     const isStranger = this.#peers.isStranger(peer);
     if (!isStranger) this.#proposer.onForeignPromise(message.promised);
     const mayLead = !isStranger || message.configId > this.#membership.configId;
@@ -347,7 +351,7 @@ export class PaxosCore {
   }
 
   #follow(leader: MemberSlot, ballot: number): void {
-    // A late message of a leader that was deposed by the one followed now.
+    // A late message from a leader that the current one has deposed.
     if (ballot < this.#election.leaderBallot) return;
     this.#proposer.endBelow(ballot);
     if (this.#election.follow(leader, ballot)) this.#onNewLeader();

@@ -1,11 +1,11 @@
 /**
- * Who leads, as far as this node knows, and when to try to lead oneself.
+ * Tracks the believed leader and decides when this node campaigns.
  *
- * A node is content while it hears a leader whose ballot is not below its own promise. It takes over only when it is not
- * content, is connected both ways with a quorum, and nobody it hears is content either. The last condition keeps a node that
- * lost only its own link to the leader from deposing it over and over (Ng et al., "OmniPaxos", the chained scenario): any
- * working leader shares a quorum member with this node, and that member says so. Waiting is jittered, and longer after
- * each failure, so that two proposers cannot duel forever.
+ * A node is content while it hears a leader whose ballot is not below its own promise. It takes over only when it is
+ * not content, is connected both ways with a quorum, and nobody it hears is content either. The last condition keeps a
+ * node that lost only its own link to the leader from deposing it over and over (Ng et al., "OmniPaxos", the chained
+ * scenario): any working leader shares a quorum member with this node, and that member says so. Waiting is jittered,
+ * and longer after each failure, so that two proposers cannot duel forever.
  */
 import type { Ballot, MemberSlot } from '../contract/ballot.ts';
 import type { CoreOptions } from './interface.ts';
@@ -14,9 +14,11 @@ import type { Outbox } from './outbox.ts';
 import type { Peer, Peers } from './peers.ts';
 
 const MAX_BACK_OFF_DOUBLINGS = 4;
-/** A node that knows of decided slots it lacks lets a more complete one go first. */
+/** A node that knows it lacks decided slots waits this much longer, so that a more up-to-date one goes first. */
 const BEHIND_PENALTY_HEARTBEATS = 2;
-/** One whose disk or event loop is ill waits longer still, so that it leads only when nobody else can. */
+/**
+ * A node with a slow or full disk or a slow event loop waits longer still, so that it leads only when nobody else can.
+ */
 const IMPAIRED_PENALTY_HEARTBEATS = 6;
 
 interface Parts {
@@ -30,9 +32,9 @@ export class Election {
   /** The believed leader and its ballot; 0 when there is none. */
   leader: MemberSlot = 0;
   leaderBallot: Ballot = 0;
-  /** The highest ballot heard of anywhere; the next own one must be higher. */
+  /** The highest ballot seen anywhere; this node's next ballot must be higher. */
   highestSeen: Ballot;
-  /** The view of the leader changed: everyone is to be told now rather than with the next heartbeat. */
+  /** The believed leader changed: tell all peers now rather than with the next heartbeat. */
   hasNewView = false;
   #contactAtMs = 0;
   #dueAtMs: number | null = null;
@@ -48,7 +50,7 @@ export class Election {
     if (ballot > this.highestSeen) this.highestSeen = ballot;
   }
 
-  /** The leader of `ballot` (perhaps this node) was just heard. Returns whether that is a change. */
+  /** Records contact with the leader of `ballot` (possibly this node). Returns whether the leader or ballot changed. */
   follow(leader: MemberSlot, ballot: Ballot): boolean {
     this.#contactAtMs = this.#parts.out.nowMs;
     this.#dueAtMs = null;
@@ -59,12 +61,12 @@ export class Election {
     return true;
   }
 
-  /** The silence of the leader counts this much less. */
+  /** Discounts `ms` of the leader's silence. */
   excuse(ms: number): void {
     this.#contactAtMs = Math.min(this.#parts.out.nowMs, this.#contactAtMs + ms);
   }
 
-  /** No leader is known any more. Returns whether one was. */
+  /** Forgets the believed leader. Returns whether there was one. */
   forget(): boolean {
     const had = this.leader !== 0;
     this.leader = 0;
@@ -79,16 +81,16 @@ export class Election {
     return this.leader === options.self || out.nowMs - this.#contactAtMs < options.electionTimeoutMs;
   }
 
-  /** Someone else tries to lead: leave it the time to succeed. */
+  /** Another node is campaigning: give it time to succeed. */
   yieldToCandidate(): void {
     const { out, options, jitter } = this.#parts;
     this.#dueAtMs = out.nowMs + options.electionTimeoutMs * (1 + jitter.draw());
   }
 
   /**
-   * An own attempt came to nothing, or a higher ballot ended an own leadership. `pagingMs`: how long the attempt had read
-   * long reports. A rival that this node cannot hear needs at least as long for them, so the pauses double until one of
-   * the two gets through.
+   * Backs off after this node's campaign failed or a higher ballot deposed it. `pagingMs`: how long the campaign spent
+   * receiving long reports. A rival that this node cannot hear needs at least as long for them, so the pauses double
+   * until one of the two succeeds.
    */
   failed(pagingMs = 0): void {
     const { out, options } = this.#parts;
@@ -97,8 +99,9 @@ export class Election {
   }
 
   /**
-   * An own attempt came to nothing because of all that this node had to learn first. Its prepares made the others wait, who
-   * lack less: without this it would try again before their patience ends, and they would never get their turn.
+   * Backs off after a campaign that failed because this node had too much to catch up on. Its prepares delayed the
+   * other members, which are less far behind. Without this wait it would retry before their timers expire, and they
+   * would never get a turn.
    */
   failedBehind(): void {
     this.#failures += 1;
@@ -110,8 +113,8 @@ export class Election {
   }
 
   /**
-   * The connection to a member broke: wait for one or two more heartbeats, not for the whole timeout. One that lives is
-   * connected again and heard by then, so a false alarm changes nothing.
+   * The connection to a member broke: wait for one or two more heartbeats, not for the whole timeout. A live member has
+   * reconnected and been heard by then, so a false alarm changes nothing.
    */
   onLinkDown(peer: Peer): void {
     const { out, options, jitter } = this.#parts;
@@ -121,7 +124,7 @@ export class Election {
     if (peer.member === this.leader) this.#contactAtMs = Math.min(this.#contactAtMs, heardAtMs);
   }
 
-  /** Asked on every tick while not content and not a candidate: is it time to start phase 1? */
+  /** Called on every tick while not content and not a candidate: is it time to start phase 1? */
   isDue({ isBehind, isImpaired }: { isBehind: boolean; isImpaired: boolean }): boolean {
     const { out, options, peers, jitter } = this.#parts;
     if (this.#dueAtMs === null) {
@@ -130,15 +133,15 @@ export class Election {
     }
     if (out.nowMs < this.#dueAtMs) return false;
     if (peers.isQuorumConnected(out.nowMs) && peers.contentPeer(out.nowMs) === undefined) return true;
-    // Not allowed now. A new draw, or everyone who waits for the same permission would start in the same moment.
+    // Not allowed yet. Draw a new delay, or all nodes that wait for the same condition would start at the same moment.
     this.#dueAtMs = out.nowMs + options.heartbeatMs * jitter.draw();
     return false;
   }
 
   /**
-   * Where a client request goes from here: to the believed leader if it can be reached both ways, else to a peer that is
-   * content with a leader and may reach it; 0 when nobody is known. Another relay for each `turn` of one request: who is content
-   * need not be able to pass it on, or to pass the answer back.
+   * Where a client request goes from here: to the believed leader if it can be reached both ways, else to a peer that
+   * is content with a leader and may reach it; 0 when nobody is known. Each `turn` of a request picks a different
+   * relay, since a content peer may be unable to forward the request or return the answer.
    */
   route(promised: Ballot, turn: number): MemberSlot {
     const { out, peers } = this.#parts;

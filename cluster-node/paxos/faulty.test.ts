@@ -11,7 +11,7 @@ function entry(slot: number, ballot: number, text: string): Entry {
   return { slot, ballot, value, digest: digestOf(value) };
 }
 
-/** What a node recovers that had promised ballot 2051 (round 2 of member 3) and decided nothing. */
+/** The recovered state of a node that had promised ballot 2051 (round 2 of member 3) and decided nothing. */
 function recovered(state: Partial<RecoveredState>): () => RecoveredState {
   return () => ({ promised: 2051, decidedUpTo: 0, accepted: [], faulty: [], ...state });
 }
@@ -86,7 +86,7 @@ describe('a slot whose accepted value the disk lost', () => {
     const two = started({ 1: { faulty }, 2: older }, [1, 2]);
     two.run(3000);
     for (const member of [1, 2]) expect(two.delivered(member)).toEqual(['older']);
-    // With the one that is away, two are enough.
+    // Together with the absent member, two are enough.
     const states = { 1: { faulty }, 2: { faulty }, 3: older, 4: {} };
     const four = started(states, [1, 2, 3]);
     four.run(5000);
@@ -145,7 +145,7 @@ describe('a learner', () => {
     const give = (message: PeerMessage) => cluster.give(1, { kind: 'message', from: 3, message });
     const ballot = 4099;
     for (let answer = 0; answer < 20; answer++) {
-      // Two slots before it are decided, and the leader cannot give them.
+      // Two slots before it are decided, and the leader cannot supply them.
       give({ kind: 'accept', ballot, entries: [entry(3, ballot, 'third')], decidedUpTo: 2 });
       give({ kind: 'catchUpEntries', fromSlot: 1, entries: [], snapshotSlot: 0, decidedUpTo: 0 });
     }

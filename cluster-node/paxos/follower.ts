@@ -1,4 +1,4 @@
-/** One other member as its leader sees it: what it was sent, how far it answered, and when to send again. */
+/** The leader's view of one other member: what it was sent, what it acknowledged, and when to resend. */
 import type { Slot } from '../contract/ballot.ts';
 import type { Accepted } from '../contract/peer.ts';
 import { type Parcel, SendWindow, type WindowLimits } from './send-window.ts';
@@ -7,16 +7,16 @@ const PATIENCE_HEARTBEATS = 2;
 const MAX_PATIENCE_DOUBLINGS = 2;
 
 export class Follower {
-  /** The last slot with a request that came through this member: it is told of the decision at once. */
+  /** The last slot with a request forwarded by this member, which is notified of the decision at once. */
   awaitsUpTo: Slot = 0;
   durableUpTo: Slot = 0;
   receivedUpTo: Slot = 0;
   /** Everything up to here was sent, is decided, or both. */
   sentUpTo: Slot;
   readonly #window: SendWindow;
-  /** In the order of their slots. */
+  /** Unacknowledged accepts, in slot order. */
   #underWay: { readonly upTo: Slot; readonly parcel: Parcel }[] = [];
-  /** Since when it owes an answer that tells more. */
+  /** Since when the leader has been waiting for an answer that shows progress. */
   #owesSinceMs: number;
   #failures = 0;
   readonly #heartbeatMs: number;
@@ -56,13 +56,16 @@ export class Follower {
     if (answered > 0) this.#underWay.splice(0, answered);
   }
 
-  /** Whether its answer is late enough to send again what it lacks. */
+  /** Whether its answer is so late that the missing entries should be resent. */
   isOverdue(nowMs: number): boolean {
     const patience = PATIENCE_HEARTBEATS * 2 ** Math.min(this.#failures, MAX_PATIENCE_DOUBLINGS);
     return nowMs - this.#owesSinceMs >= patience * this.#heartbeatMs;
   }
 
-  /** What it had received but not made durable may have been lost in a crash, and what it was sent on the way. */
+  /**
+   * Resends from the last durable slot: entries that it had only received may have been lost in a crash, and others in
+   * transit.
+   */
   beginAgain(nowMs: number): void {
     this.#failures += 1;
     this.#owesSinceMs = nowMs;

@@ -42,7 +42,8 @@ describe('a leader that is ill', () => {
     expect(cluster.delivered(others[0])).toEqual([]);
     cluster.run(1500);
     expect(others).toContain(cluster.leader());
-    // Once from the old leader's followers, and perhaps once more from its origin: the machine tells.
+    // Once from the old leader's followers, and perhaps once more from its origin: the state machine detects the
+    // duplicate.
     for (const member of [unheard, ...others]) expect(cluster.delivered(member)[0]).toBe('a');
   });
 
@@ -91,7 +92,7 @@ describe('a leader that is ill', () => {
       if (cluster.leader() !== leader) changes += 1;
     }
     expect(changes).toBeGreaterThan(0);
-    // Once each in fifteen seconds: a member that handed over keeps what it gets back for twenty.
+    // Once per member in fifteen seconds: a member that handed over and regains leadership keeps it for twenty.
     expect(changes).toBeLessThanOrEqual(3);
   });
 });

@@ -1,9 +1,9 @@
 /**
  * What goes into the core and what comes out of it.
  *
- * `step(state, input, nowMs) → effects`: the core does no input or output of its own, knows no clock and no randomness. The
- * runtime (cluster-node/node.ts) and the simulator (test/simulation) obey the same effects. An effect with
- * `afterDurable: n` may only happen once every record with sequence ≤ n is on disk.
+ * `step(state, input, nowMs) → effects`: the core does no I/O and has no clock or randomness of its own. The runtime
+ * (cluster-node/node.ts) and the simulator (test/simulation) obey the same effects. An effect with `afterDurable: n`
+ * may only happen once every record with sequence ≤ n is on disk.
  */
 import type { Ballot, MemberSlot, Slot } from '../contract/ballot.ts';
 import type { Configuration, ConfigurationChange } from '../contract/configuration.ts';
@@ -11,33 +11,34 @@ import type { Entry, FaultySlot, NodeHealth, PeerMessage, RequestId } from '../c
 
 export const DEFAULT_UNDECIDED_BYTES = 64 * 1024 * 1024;
 
-/** Everything the core is told at its birth. Times in milliseconds. */
+/** The core's construction options. Times are in milliseconds. */
 export interface CoreOptions {
   readonly self: MemberSlot;
   /** In force at the first slot that is not decided here. `self` may be a learner in it, or (once removed) not in it at all. */
   readonly configuration: Configuration;
   readonly heartbeatMs: number;
-  /** A believed leader not heard of for this long is no longer content with. */
+  /** A node stops being content with its believed leader after this long without hearing from it. */
   readonly electionTimeoutMs: number;
-  /** Draws jitter only; injected so that the same seed gives the same trace. */
+  /** Used for timer jitter only; injected so that the same seed gives the same trace. */
   readonly seed: number;
   /**
-   * Bound of proposed, undecided slots at the leader; past it a proposal is answered `busy`. An acceptor takes nothing that is
-   * more than four times as far ahead of what it knows to be decided. The same at all members.
+   * Limit on proposed, undecided slots at the leader; beyond it a proposal is answered `busy`. An acceptor takes
+   * nothing that is more than four times as far ahead of what it knows to be decided. The same at all members.
    */
   readonly maxUndecidedSlots: number;
   /**
-   * Bound in bytes of the values proposed or gathered at a leader and not decided, and likewise of those that an origin waits
-   * for; past it a proposal is answered `busy`. The last value taken in may go over it. DEFAULT_UNDECIDED_BYTES when left out.
+   * Byte limit on the undecided values (proposed or queued) at a leader, and likewise on the values that an origin
+   * waits for; beyond it a proposal is answered `busy`. The last value admitted may exceed it. Default:
+   * DEFAULT_UNDECIDED_BYTES.
    */
   readonly maxUndecidedBytes?: number;
-  /** Bound in bytes of one accept's, promise page's or catch-up page's values. */
+  /** Byte limit on the values in one accept, promise page or catch-up page. */
   readonly maxBatchBytes: number;
   /** Decided and applied slots kept in memory for peers that are a little behind; 4096 when left out. */
   readonly memorySlots?: number;
   /**
-   * Lets the leader answer reads without asking, while a quorum has granted it a lease. null or left out: off. It
-   * must not be shorter (nor off) than in an earlier life that ended less than that life's duration ago.
+   * Lets the leader answer reads locally while a quorum has granted it a lease. null or omitted: off. After a restart
+   * it must not be shortened or turned off until the previous run's lease duration has passed.
    */
   readonly leaseReads?: LeaseReads | null;
 }
@@ -45,7 +46,7 @@ export interface CoreOptions {
 export interface LeaseReads {
   /** How long a grant binds, by the granter's clock. */
   readonly durationMs: number;
-  /** Bound of how much faster or slower one member's clock runs than another's: 0.01 is one percent. */
+  /** Upper bound on how much faster or slower one member's clock runs than another's: 0.01 is one percent. */
   readonly driftRatio: number;
 }
 
@@ -62,7 +63,9 @@ export interface RecoveredState {
   readonly faulty: readonly FaultySlot[];
 }
 
-/** What must reach the disk. `sequence` is given by the core, from 1, by one, and grows over one life of the process. */
+/**
+ * A record that must reach the disk. The core numbers records consecutively (`sequence`), from 1 at each process start.
+ */
 export type DurableRecord =
   | { readonly kind: 'promised'; readonly ballot: Ballot }
   | { readonly kind: 'accepted'; readonly entry: Entry }
@@ -80,8 +83,9 @@ export type Input =
   /** A transport connection to this member went up or down: a hint that only ever speeds things up. */
   | { readonly kind: 'link'; readonly member: MemberSlot; readonly up: boolean }
   /**
-   * A client request taken in by this node. It is proposed here or forwarded; retried under a new leader until it is decided.
-   * No two requests may have the same value bytes (commands carry their request id): by them the core knows that it is decided.
+   * A client request received by this node. It is proposed here or forwarded, and retried under a new leader until it
+   * is decided. No two requests may have the same value bytes (commands carry their request id): the core recognizes a
+   * decided request by its bytes.
    */
   | { readonly kind: 'propose'; readonly request: RequestId; readonly value: Uint8Array }
   /** The origin gave up waiting (client gone or timed out): stop retrying. The value may still be chosen. */
@@ -89,9 +93,9 @@ export type Input =
   | { readonly kind: 'read'; readonly request: RequestId }
   | { readonly kind: 'transfer'; readonly target: MemberSlot }
   /**
-   * Answer to a `readLog` effect: decided entries from the runtime's log, ascending and consecutive; empty when it failed.
-   * `snapshotSlot` is that of the newest snapshot when the log cannot give `fromSlot` (trimmed, damaged, or known from a snapshot
-   * alone), else 0.
+   * Answer to a `readLog` effect: decided entries from the runtime's log, ascending and consecutive; empty when it
+   * failed. `snapshotSlot` is that of the newest snapshot when the log cannot supply `fromSlot` (trimmed, damaged, or
+   * known from a snapshot alone), else 0.
    */
   | {
       readonly kind: 'logRead';
@@ -105,30 +109,35 @@ export type Input =
    * refusal is final, unless its reason is that leadership was lost meanwhile: then the change may still come into force.
    */
   | { readonly kind: 'reconfigure'; readonly change: ConfigurationChange }
-  /** A `fetchSnapshot` effect succeeded: the machine stands at `slot`, durably, and `configuration` governs what follows it. */
+  /**
+   * A `fetchSnapshot` effect succeeded: the state machine is at `slot`, durably, and `configuration` governs what
+   * follows it.
+   */
   | { readonly kind: 'snapshotInstalled'; readonly slot: Slot; readonly configuration: Configuration }
-  /** A `fetchSnapshot` effect came to nothing; the core asks again, perhaps elsewhere. */
+  /** A `fetchSnapshot` effect failed; the core retries, possibly with another peer. */
   | { readonly kind: 'snapshotFailed'; readonly slot: Slot }
-  /** What this node measures of itself; once a second or when it changes much. */
+  /** This node's own health measurements; sent once a second or when they change significantly. */
   | { readonly kind: 'health'; readonly health: NodeHealth };
 
 export type Effect =
   | { readonly kind: 'send'; readonly to: MemberSlot; readonly message: PeerMessage; readonly afterDurable: number }
   | { readonly kind: 'persist'; readonly sequence: number; readonly record: DurableRecord }
-  /** Decided, in slot order, each slot once per life of the process; execute and report with `applied`. */
+  /** Decided, in slot order, each slot once per process run; execute and report with `applied`. */
   | { readonly kind: 'deliver'; readonly entry: Entry }
   /** A linearizable read may be answered once applied ≥ readSlot. */
   | { readonly kind: 'readReady'; readonly request: RequestId; readonly readSlot: Slot }
   /** The request was certainly not and will never be proposed by this node on behalf of the client. */
   | { readonly kind: 'refuse'; readonly request: RequestId; readonly reason: 'busy' | 'noLeader' }
-  /** The request may or may not have been applied, in slots that a snapshot skipped: nothing more will be said about it. */
+  /**
+   * The request may or may not have been applied, in slots that a snapshot skipped: no further effect will mention it.
+   */
   | { readonly kind: 'lost'; readonly request: RequestId }
   /** A peer asks for decided entries that the core no longer keeps in memory. */
   | { readonly kind: 'readLog'; readonly to: MemberSlot; readonly fromSlot: Slot; readonly maxBytes: number }
   /**
-   * This node is too far behind for any peer's log: get the snapshot at this slot or a later one, from this peer first, or
-   * finish getting one that was begun earlier and still brings news. Given again after a long time without `snapshotInstalled` or
-   * `snapshotFailed`; one that still makes progress goes on.
+   * This node is too far behind for any peer's log. Fetch the snapshot at this slot or a later one, trying this peer
+   * first, or finish an earlier fetch that is still ahead of this node. The effect is repeated after a long time
+   * without `snapshotInstalled` or `snapshotFailed`; a fetch that is still making progress continues.
    */
   | { readonly kind: 'fetchSnapshot'; readonly from: MemberSlot; readonly slot: Slot }
   | { readonly kind: 'event'; readonly event: CoreEvent };
@@ -153,7 +162,7 @@ export type CoreEvent =
   | { readonly kind: 'reconfigureRefused'; readonly change: ConfigurationChange; readonly reason: string }
   /** The leader hands over because its own disk or event loop is much worse than the target's. */
   | { readonly kind: 'handingOver'; readonly target: MemberSlot; readonly reason: 'slowDisk' | 'slowLoop' | 'diskFull' }
-  /** The promise of `from` says that it accepted something in a slot too far above all others; it was dropped. */
+  /** A promise from `from` reported an accepted value in a slot too far above all others; it was dropped. */
   | { readonly kind: 'absurdPromise'; readonly from: MemberSlot; readonly slot: Slot }
   /** A value came from `from` that does not match its digest; it was dropped and will be sent again. */
   | { readonly kind: 'digestMismatch'; readonly from: MemberSlot; readonly slot: Slot };
@@ -179,7 +188,7 @@ export interface CoreStatus {
   readonly transferTarget: MemberSlot;
   readonly peers: readonly {
     readonly member: MemberSlot;
-    /** Milliseconds since anything was heard of this member; null when never. */
+    /** Milliseconds since anything was received from this member; null when never. */
     readonly heardMsAgo: number | null;
     readonly roundTripMs: number | null;
     readonly decidedUpTo: Slot;

@@ -1,6 +1,6 @@
 /**
- * Why this node does not keep up with what is decided elsewhere: for people, never needed for anything else. A node that
- * gets further is only behind for a moment, so the reason is asked for after some rounds of standing still.
+ * Explains why this node lags behind the decided slots. The text is for operators only. A node that makes progress is
+ * only briefly behind, so a reason is reported only after several rounds without progress.
  */
 import type { Slot } from '../contract/ballot.ts';
 import type { Election } from './election.ts';
@@ -17,7 +17,7 @@ interface Parts {
   readonly peers: Peers;
   readonly membership: Membership;
   readonly election: Pick<Election, 'leader'>;
-  /** What catching up waits for, in words, when that is more than the answer of a peer. */
+  /** A description of what blocks catch-up, if that is more than waiting for a peer's answer. */
   readonly obstacle: () => string | null;
 }
 

@@ -1,7 +1,8 @@
 /**
- * Phase 2 of one ballot, seen from its leader. Proposals gather while the previous batch is on its way to this node's disk
- * and leave together as soon as it is there (or was chosen without it): the disk's own pace is the batching timer.
- * Sending and writing go in parallel; this node counts itself only for what is durable, like every other acceptor.
+ * Phase 2 of one ballot, seen from its leader. Proposals queue up while the previous batch is being written to this
+ * node's disk, and are sent together as soon as it is durable (or was chosen without this node): the disk's speed sets
+ * the batching interval. Sending and writing run in parallel; this node counts itself only for what is durable, like
+ * every other acceptor.
  */
 
 import { digestOf } from '../basics/digest.ts';
@@ -21,7 +22,7 @@ import { ENTRY_OVERHEAD_BYTES, type ReplicaLog } from './replica-log.ts';
 import type { PaxosRules } from './rules.ts';
 import { MESSAGE_BYTES } from './send-window.ts';
 
-/** Slots in one accept at most, whatever their size. */
+/** Maximum number of slots in one accept, whatever their size. */
 const MAX_BATCH_SLOTS = 2048;
 
 interface Parts {
@@ -44,30 +45,32 @@ interface Proposal {
 
 export class Leadership {
   readonly ballot: Ballot;
-  /** The configuration that it leads; its quorums are counted to its end. */
+  /** The configuration that this leadership belongs to; its quorums apply until that configuration ends. */
   readonly configId: number;
   /** Phase 1 found accepted values up to here; earlier leaders may have answered clients for any of them. */
   readonly recoveredUpTo: Slot;
   /**
-   * What phase 1 found ends with a stop entry. The next configuration may have decided more after it, under a lower ballot,
-   * which this leader does not take over: it cannot tell what a read must see.
+   * What phase 1 found ends with a stop entry. The next configuration may have decided more after it, under a lower
+   * ballot, which this leader does not take over: so it cannot tell what a read must see.
    */
   readonly tookOverStop: boolean;
   /** While a transfer is under way nothing new is proposed. */
   isPaused = false;
   #proposedUpTo: Slot;
   #quorums: QuorumSystem;
-  /** A stop entry is among what is gathered or proposed. */
+  /** A stop entry is queued or proposed. */
   #hasStop: boolean;
-  /** It is proposed. */
+  /** The stop entry has been proposed. */
   #isStopped: boolean;
   #batchRecord = 0;
-  /** Followers have yet to hear what was decided last. */
+  /** Followers have not been told of the latest decision yet. */
   #owesNotice = false;
-  /** What phase 1 found and is not yet proposed again; before anything gathered. */
+  /** Entries found in phase 1 and not yet proposed again. They go before any queued proposal. */
   #recovered: readonly Entry[];
   #gathered: Proposal[] = [];
-  /** Digests of undecided values that others may send again: those taken over, and those that were forwarded. */
+  /**
+   * Digests of undecided values that others may send again: those recovered in phase 1, and those that were forwarded.
+   */
   #known = new NumberMap<true>();
   #gatheredBytes = 0;
   #followers = new Map<MemberSlot, Follower>();
@@ -91,7 +94,7 @@ export class Leadership {
     this.flush();
   }
 
-  /** Proposed or waiting for that, and not decided. */
+  /** The number of slots that are queued or proposed but not decided. */
   get undecidedSlots(): number {
     return this.#underWaySlots + this.#recovered.length + this.#gathered.length;
   }
@@ -101,9 +104,9 @@ export class Leadership {
   }
 
   /**
-   * Takes in a value that came through `origin`; false when too much is undecided already. One that has waited for long is sent again,
-   * and is not proposed twice: else there would be ever more to decide. Two values of one digest are no harm, since the second comes
-   * again, too.
+   * Queues a value that came through `origin`; false if too much is undecided already. Origins resend values that have
+   * waited long. Such a duplicate is not proposed again, or the backlog would keep growing. A digest collision is
+   * harmless, since the second value is also resent.
    */
   propose(value: Uint8Array, digest: number, origin: MemberSlot): boolean {
     const isForwarded = origin !== this.#parts.options.self;
@@ -126,7 +129,10 @@ export class Leadership {
     return this.#hasStop;
   }
 
-  /** Proposes, after everything taken in so far, the stop entry that ends this configuration. Once, and not while paused. */
+  /**
+   * Proposes the stop entry that ends this configuration, after everything queued so far. Call it at most once, and not
+   * while paused.
+   */
   stop(next: Configuration): void {
     if (this.#hasStop || this.isPaused) throw new Error('a configuration cannot end now');
     const value = encodeConfiguration(next);
@@ -160,8 +166,8 @@ export class Leadership {
   }
 
   /**
-   * Decides what a quorum has durably accepted. Followers hear of it with the next batch; those whose clients wait for it at
-   * once; the others by `onTick` when there is no next batch.
+   * Decides the slots that a quorum has durably accepted. Followers are told with the next batch. If there is none,
+   * those with waiting clients are told at once and the others by `onTick`.
    */
   count(): void {
     const { log, learner } = this.#parts;
@@ -185,7 +191,7 @@ export class Leadership {
       if (only === undefined || only === member) this.#sendAccept(member, []);
   }
 
-  /** Begins to send again what followers lack whose answers are late. */
+  /** Starts resending missing entries to followers whose answers are overdue. */
   resend(): void {
     const { out, peers } = this.#parts;
     for (const [member, follower] of this.#followers) {
@@ -193,12 +199,15 @@ export class Leadership {
       if (follower.durableUpTo >= this.#proposedUpTo || !follower.isOverdue(out.nowMs)) continue;
       if (peer === undefined || !peers.isHeard(peer, out.nowMs)) continue;
       follower.beginAgain(out.nowMs);
-      // Decided slots come by catch-up, which the notice in any accept sets off.
+      // Decided slots come by catch-up, which the notice in any accept triggers.
       if (!this.#sendRest(member, follower)) this.#sendAccept(member, []);
     }
   }
 
-  /** What it was not sent yet, as far as its window goes. Returns whether that was anything. */
+  /**
+   * Sends the entries that the follower was not sent yet, as far as its window allows. Returns whether anything was
+   * sent.
+   */
   #sendRest(member: MemberSlot, follower: Follower): boolean {
     const { out, options, log } = this.#parts;
     let isSent = false;
@@ -215,7 +224,9 @@ export class Leadership {
     return isSent;
   }
 
-  /** Whether the member has all that was proposed on disk, decided or not: then it can go on with it alone. */
+  /**
+   * Whether the member has every proposed entry on disk, decided or not, so that it can take over without catching up.
+   */
   isLevel(member: MemberSlot): boolean {
     return this.durableUpTo(member) >= this.#proposedUpTo;
   }
@@ -237,7 +248,10 @@ export class Leadership {
     return out.durableUpTo < this.#batchRecord && log.decidedUpTo < this.#proposedUpTo;
   }
 
-  /** No more than a leader may have under way of its own: after damage there may be more than acceptors take at once. */
+  /**
+   * Stays within the same limit as new proposals: after disk damage, phase 1 may recover more than acceptors take at
+   * once.
+   */
   #takeRecovered(): readonly Entry[] {
     const { options } = this.#parts;
     const maxSlots = Math.min(MAX_BATCH_SLOTS, options.maxUndecidedSlots - this.#underWaySlots);
@@ -276,7 +290,7 @@ export class Leadership {
     acceptor.accept(this.ballot, entries);
     this.#batchRecord = out.lastRecord;
     this.#owesNotice = false;
-    // One message for all: it is put into bytes once.
+    // One message for all followers, so that it is encoded only once.
     const message = this.#acceptOf(entries);
     const bytes = bytesOf(entries);
     for (const peer of peers.all) {
@@ -298,7 +312,7 @@ export class Leadership {
   }
 }
 
-/** What an accept takes on the link. Small values and no-ops take far more than their own length. */
+/** The size of an accept on the wire. Small values and no-ops take far more than their own length. */
 function bytesOf(entries: readonly Entry[]): number {
   let bytes = MESSAGE_BYTES;
   for (const { value } of entries) bytes += ENTRY_OVERHEAD_BYTES + value.length;

@@ -15,7 +15,9 @@ import type { Peer, Peers } from './peers.ts';
 import type { ReplicaLog } from './replica-log.ts';
 import type { PaxosRules } from './rules.ts';
 
-/** A snapshot is given up after this many times the patience for a page; the runtime tells of a failure much earlier. */
+/**
+ * A snapshot fetch is abandoned after this many times `retryMs`. The runtime normally reports a failure much earlier.
+ */
 const SNAPSHOT_PATIENCE_RETRIES = 600;
 const MAX_PATIENCE_DOUBLINGS = 2;
 
@@ -29,7 +31,10 @@ interface Parts {
   readonly peers: Peers;
   readonly maxBatchBytes: number;
   readonly heartbeatMs: number;
-  /** An unanswered catch-up request is sent again, perhaps elsewhere, after this many milliseconds; the next after twice as many. */
+  /**
+   * An unanswered catch-up request is resent, possibly to another peer, after this many milliseconds. The wait then
+   * doubles.
+   */
   readonly retryMs: number;
   readonly onDecided: (entry: Entry) => void;
 }
@@ -44,16 +49,19 @@ export class Learner {
   #noticeBallot: Ballot = 0;
   #noticeUpTo: Slot = 0;
   #asked: Question | null = null;
-  /** Questions in a row that nobody answered in time. */
+  /** Consecutive catch-up requests that timed out. */
   #unanswered = 0;
   /** The last request that returned nothing. Repeating it at once would be a busy loop over the network. */
   #barren: Question | null = null;
-  /** In this life. A snapshot may reach further than what the log recorded before: until it is recorded, the log does not give the rest. */
+  /**
+   * The last decided slot recorded since the process started. It starts at 0 because a snapshot may reach further than
+   * the log's own record, and the log does not serve later entries until that slot is recorded.
+   */
   #recordedUpTo: Slot = 0;
   #decidedAtLastRound: Slot;
   /** A snapshot is being fetched: nothing below it will come in any other way. */
   #fetch: { readonly from: MemberSlot; readonly slot: Slot; readonly atMs: number } | null = null;
-  /** The last peer that did not give what it was asked for; another one is preferred. */
+  /** The last peer that failed to supply what was requested; another one is preferred. */
   #failedFrom: MemberSlot = 0;
   /** Peers for which the runtime reads its log, and since when. */
   #reading = new Map<MemberSlot, number>();
@@ -74,7 +82,7 @@ export class Learner {
     this.advance();
   }
 
-  /** Decides what the last notice proves about the values here. */
+  /** Decides the local entries that the last notice proves to be chosen. */
   advance(): void {
     const { log, rules } = this.#parts;
     while (log.decidedUpTo < this.#noticeUpTo) {
@@ -95,7 +103,9 @@ export class Learner {
     }
   }
 
-  /** Learns consecutive decided entries; skips known ones, stops at a hole or at a value that does not check. */
+  /**
+   * Learns consecutive decided entries; skips known ones, stops at a hole or at a value that fails its digest check.
+   */
   learn(from: MemberSlot, entries: readonly Entry[]): void {
     const { log, out, acceptor, rules } = this.#parts;
     for (const entry of entries) {
@@ -123,11 +133,12 @@ export class Learner {
     if (log.decidedUpTo === before) this.#barren = { member: from, fromSlot, atMs: this.#parts.out.nowMs };
     if (log.decidedUpTo >= message.decidedUpTo) return;
     if (log.decidedUpTo > before) this.ask(from);
-    // It has decided the next slot and did not give it: its copy is damaged, or its disk fails. One intact copy is enough.
+    // The peer has decided the next slot but did not send it: its copy is damaged or its disk is failing. Try another
+    // peer; one intact copy is enough.
     else if (message.fromSlot === before + 1) this.#failedFrom = from;
   }
 
-  /** Asks for the next decided entries, unless an earlier question, or a snapshot, may still bring them. */
+  /** Asks for the next decided entries, unless an earlier request, or a snapshot, may still bring them. */
   ask(member: MemberSlot): void {
     const { out, log, retryMs } = this.#parts;
     const fromSlot = log.decidedUpTo + 1;
@@ -150,7 +161,7 @@ export class Learner {
     this.#fetch = null;
   }
 
-  /** The machine stands at this slot, from a snapshot. Returns whether that is news. */
+  /** A snapshot brought the state machine to this slot. Returns whether that is beyond the decided slots here. */
   onSnapshotInstalled(slot: Slot): boolean {
     const { log, rules } = this.#parts;
     this.#fetch = null;
@@ -161,7 +172,7 @@ export class Learner {
     return true;
   }
 
-  /** What catching up waits for, in words, when that is more than the answer of a peer; else null. */
+  /** A description of what blocks catch-up, if that is more than waiting for a peer's answer; otherwise null. */
   get obstacle(): string | null {
     if (this.#fetch === null) return null;
     const { slot, from, atMs } = this.#fetch;
@@ -169,7 +180,7 @@ export class Learner {
     return `no log reaches back that far, so the snapshot at slot ${slot} is fetched from member ${from}, for ${seconds} s now`;
   }
 
-  /** After an accept: when the next decided slot is not among what came, asking is faster than waiting for a resend. */
+  /** After an accept: if the next decided slot is still missing, requesting it is faster than waiting for a resend. */
   askIfStuck(leader: MemberSlot): void {
     if (this.#parts.log.decidedUpTo < this.#noticeUpTo) this.ask(leader);
   }
@@ -196,7 +207,7 @@ export class Learner {
     out.emit({ kind: 'readLog', to: from, fromSlot, maxBytes: this.#answerSizes.next(from, fromSlot, out.nowMs) });
   }
 
-  /** What the runtime's log has, which is preferred, or else the slot of its snapshot. */
+  /** Sends the entries that the runtime read from its log or, if there are none, the slot of its snapshot. */
   onLogRead({ to, fromSlot, entries, snapshotSlot }: LogRead): void {
     this.#reading.delete(to);
     const decided = entries.filter((entry) => entry.slot <= this.#parts.log.decidedUpTo);

@@ -115,8 +115,9 @@ describe('while the duration is changed from member to member', () => {
 });
 
 /**
- * Plays a third member that does not hear the leader: it asks the one that granted a lease for a promise, in the name of a hand-over by an
- * earlier leader, and if it gets it, has a value accepted there. Whether the leader, who hears nothing of that, still answers reads.
+ * Plays a third member that does not hear the leader. Claiming a hand-over by an earlier leader, it requests a promise
+ * from the member that granted a lease and, if it gets one, has a value accepted there. Returns whether the leader,
+ * which sees none of this, still answers reads.
  */
 function readsPastAnother(rules: PaxosRules, heartbeatOfEarlier: boolean): boolean {
   const cluster = new DiskCluster([1, 2, 3], OPTIONS, rules);
@@ -209,7 +210,7 @@ describe('a member that granted a lease', () => {
     cluster.nowMs += LEASE.durationMs - 10;
     cluster.give(member, { kind: 'message', from: candidate, message: prepare(promised + 10 * 1024) });
     expect(cluster.status(member).promised).toBe(promised);
-    // Nor may a leader release it: the one it granted it to may be another than its disk tells.
+    // No leader may release it either: the grant may have gone to a different leader than the disk shows.
     cluster.give(member, { kind: 'message', from: candidate, message: prepare(promised + 10 * 1024, promised) });
     expect(cluster.status(member).promised).toBe(promised);
     cluster.nowMs += 10;

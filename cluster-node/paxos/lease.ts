@@ -1,22 +1,27 @@
 /**
- * Lease reads (Gray & Cheriton, "Leases"; Ongaro's thesis on Raft, section 6.4.1): a leader that knows that no other can have
- * come to lead yet may answer reads without asking.
+ * Lease reads (Gray & Cheriton, "Leases"; Ongaro's thesis on Raft, section 6.4.1): a leader that knows that no other
+ * leader can exist yet may answer reads without contacting a quorum.
  *
- * A member that answers a heartbeat of the leader whose ballot it has promised grants it a lease: it promises nothing else for a while,
- * by its own clock. While members that make a phase 2 quorum have granted one, no phase 1 quorum can form without one of them, so
- * no higher ballot can decide anything. What makes that sound, each against a way to read something old:
+ * A member that answers a heartbeat of the leader whose ballot it has promised grants it a lease: it promises nothing
+ * else for a while, by its own clock. While members that make a phase 2 quorum have granted one, no phase 1 quorum can
+ * form without one of them, so no higher ballot can decide anything. Each of these rules prevents one kind of stale
+ * read:
  * - the leader counts from when it *sent* the heartbeat: the grant began later, so it ends later;
- * - less what clocks may differ by (`driftRatio`);
- * - the grant says for how long, and the leader relies on no more than that: members may be set to different durations for a while;
- * - only a heartbeat that named the promised ballot draws a grant, so a late one of another life or ballot draws none;
- * - a grant is not on disk, so a restarted member keeps still, whoever asks, for as long as one of its earlier life can last (the
- *   runtime notes how long that is, and does not start the core with a shorter duration before it is over);
- * - a leader that hands over gives its lease up for good under this ballot, before it says so; the target's prepare carries
- *   that (`leaseReleased`), which ends the grants at once. Giving it up only for a while would not do: the prepare may be late.
+ * - it subtracts the possible clock drift (`driftRatio`);
+ * - the grant states its duration, and the leader relies on no more than that: members may be set to different
+ *   durations for a while;
+ * - only a heartbeat that named the promised ballot gets a grant, so a late one from before a restart or from another
+ *   ballot gets none;
+ * - a grant is not on disk, so a restarted member refuses every candidate for as long as a grant from its previous run
+ *   can last (the runtime stores that duration, and does not start the core with a shorter one until it has passed);
+ * - a leader that hands over permanently gives up its lease under this ballot before it tells the target; the target's
+ *   prepare carries that (`leaseReleased`), which ends the grants at once. Giving it up only for a while would not be
+ *   enough: the prepare may be late.
  *
- * A grant forbids to answer a prepare and to campaign, not to accept from a higher ballot: that ballot has been promised by a
- * quorum, hence by a member whose grant had ended, hence the lease had. What the reads themselves must wait for is as ever
- * (`readSlot`). The clock must go on while the machine is suspended; a pause that it shows voids all grants received.
+ * A grant forbids answering a prepare and campaigning, but not accepting from a higher ballot. A quorum has promised
+ * that ballot, including a member whose grant had ended, so the lease had ended too. Reads still wait for the same slot
+ * as without a lease (`readSlot`). The clock must keep running while the machine is suspended; a pause that it reveals
+ * voids all grants received.
  */
 import type { Ballot } from '../contract/ballot.ts';
 import type { LeaseReads } from './interface.ts';
@@ -40,8 +45,8 @@ export class LeaseGrant {
   #ballot: Ballot = 0;
   #untilMs = Number.NEGATIVE_INFINITY;
   /**
-   * When the last one of an earlier life ends. No leader can release that: whose it was is unknown, since not even the promise
-   * under which it was made need have reached the disk.
+   * When the last grant from before a restart ends. No leader can release it, because its holder is unknown: even the
+   * promise under which it was made may not have reached the disk.
    */
   #earlierUntilMs = Number.NEGATIVE_INFINITY;
   #isAfterRestart: boolean;
@@ -52,7 +57,10 @@ export class LeaseGrant {
     this.#isAfterRestart = isAfterRestart;
   }
 
-  /** A heartbeat of the leader of `ballot` is being answered: for how many milliseconds that answer grants a lease, 0 if it does not. */
+  /**
+   * Call when answering a heartbeat from the leader of `ballot`. Returns the milliseconds of lease granted, or 0 for
+   * none.
+   */
   give(ballot: Ballot, promised: Ballot): number {
     const { out, rules, lease } = this.#parts;
     this.#wake();
@@ -62,7 +70,10 @@ export class LeaseGrant {
     return Math.floor(lease.durationMs);
   }
 
-  /** Whether this member must not help another ballot to lead now, `released` having given up its lease (0: none did). */
+  /**
+   * Whether a grant forbids this member to support another ballot now. `released`: the ballot that gave up its lease,
+   * or 0.
+   */
   forbids(released: Ballot): boolean {
     const { out, rules } = this.#parts;
     this.#wake();
@@ -70,7 +81,7 @@ export class LeaseGrant {
     return rules.isGrantInForce(this.#untilMs, out.nowMs) && !rules.releases(released, this.#ballot);
   }
 
-  /** The first thing asked in this life; what an earlier one granted ends no later than a full duration from now. */
+  /** On first use after a restart, assumes that a grant from the previous run may last a full duration from now. */
   #wake(): void {
     const { out, rules, lease } = this.#parts;
     if (!this.#isAfterRestart) return;
@@ -112,7 +123,7 @@ export class LeaderLease {
     const { out, rules, lease, membership, peers } = this.#parts;
     if (lease === null || rules.isLeaseReleased(ballot, this.#releasedBallot) || this.#isPaused()) return false;
     const untilMs = membership.quorums.phase2UpTo((member) => {
-      // It leads no more in the very step in which it promises something else.
+      // The leader's own grant never expires: it steps down in the same step in which it promises another ballot.
       if (member === membership.self) return Number.POSITIVE_INFINITY;
       const peer = peers.get(member);
       if (peer?.grantedUnder !== ballot || peer.grantSentAtMs < this.#voidBeforeMs) return Number.NEGATIVE_INFINITY;
@@ -121,7 +132,7 @@ export class LeaderLease {
     return out.nowMs < untilMs;
   }
 
-  /** Never again under this ballot. Before the prepare that may say so is on its way. */
+  /** Gives up the lease of this ballot permanently. Call before any prepare that announces the release can be sent. */
   release(ballot: Ballot): void {
     this.#releasedBallot = Math.max(this.#releasedBallot, ballot);
   }

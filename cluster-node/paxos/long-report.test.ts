@@ -1,4 +1,4 @@
-/** What acceptors have accepted and nobody knows to be decided may be much: 64 MiB in the product. */
+/** Acceptors may hold a lot of accepted but undecided data: up to 64 MiB in production. */
 import { describe, expect, it } from 'vitest';
 import { MORE_ON_REQUEST, type PromiseMessage } from '../contract/peer.ts';
 import { DiskCluster, ELECTION_TIMEOUT_MS, HEARTBEAT_MS } from './under-test/disk-cluster.ts';

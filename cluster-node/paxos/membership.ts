@@ -1,7 +1,8 @@
 /**
- * The configuration in force at the first slot that is not decided here, and what follows from it. A configuration governs a
- * stretch of slots. The last of them holds its successor, the stop entry (Lamport, Malkhi and Zhou, "Stoppable Paxos"), so
- * each configuration is a Multi-Paxos of its own: its leader has run phase 1 with its quorums, and proposes in its stretch only.
+ * The configuration in force at the first slot that is not decided here, and what follows from it. A configuration
+ * governs a range of slots. The last of them holds its successor, the stop entry (Lamport, Malkhi and Zhou, "Stoppable
+ * Paxos"), so each configuration is a Multi-Paxos of its own: its leader has run phase 1 with its quorums, and proposes
+ * in its range only.
  */
 import type { MemberSlot } from '../contract/ballot.ts';
 import {
@@ -31,7 +32,7 @@ export class Membership {
     return this.configuration.configId;
   }
 
-  /** This node was a member once. Member slots are never given again, so it never will be. */
+  /** This node was a member once. Member slots are never reused, so it will never be one again. */
   get isRemoved(): boolean {
     return this.roleOf(this.self) === null && this.self < this.configuration.nextMemberSlot;
   }
@@ -46,8 +47,9 @@ export class Membership {
   }
 
   /**
-   * The configuration that this value begins if it is decided next, else null. A configuration of another number is what an
-   * earlier leader proposed and did not get chosen; proposed again in a later stretch it changes nothing.
+   * The configuration that this value starts if it is decided next, otherwise null. A configuration with any other
+   * number was proposed by an earlier leader and not chosen; it has no effect when it is proposed again under a later
+   * configuration.
    */
   successorIn(value: Uint8Array): Configuration | null {
     if (!isConfigurationValue(value)) return null;
@@ -55,7 +57,7 @@ export class Membership {
     return this.#rules.isSuccessor(configuration.configId, this.configId) ? configuration : null;
   }
 
-  /** Throws Error when it is older than what is known, RangeError when its quorums need not intersect. */
+  /** Throws Error when it is not newer than the current one, RangeError when its quorums need not intersect. */
   enter(configuration: Configuration): void {
     if (configuration.configId <= this.configId)
       throw new Error(`configuration ${configuration.configId} cannot follow configuration ${this.configId}`);

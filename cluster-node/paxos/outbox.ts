@@ -1,6 +1,6 @@
 /**
- * Collects the effects of one step, numbers what must reach the disk, and knows how far the disk has come. "Now" is the
- * time given to the step: the core has no other clock.
+ * Collects the effects of one step, numbers the records to persist, and tracks which are durable. "Now" is the time
+ * given to the step: the core has no other clock.
  */
 import type { MemberSlot } from '../contract/ballot.ts';
 import type { PeerMessage } from '../contract/peer.ts';

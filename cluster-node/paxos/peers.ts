@@ -1,9 +1,10 @@
 /**
- * What this node knows of the others from what they say. "Heard" is one way; "connected" is both ways (a recent heartbeat from
- * there and a recent answer to one of ours), because a leader needs its messages to come back as well.
+ * What this node knows about its peers from their messages. "Heard" is one way; "connected" is both ways (a recent
+ * heartbeat from there and a recent answer to one of ours), because a leader needs its messages to come back as well.
  *
  * Besides the members of the configuration in force here it knows *strangers*: members of another configuration, later
- * or earlier. They are talked to while they talk, so that whoever lags can learn from whoever does not. No quorum counts them.
+ * or earlier. This node sends them heartbeats as long as it hears theirs, so that the node that lags can catch up from
+ * the other. No quorum counts them.
  */
 import type { Ballot, MemberSlot, Slot } from '../contract/ballot.ts';
 import type { Heartbeat, HeartbeatReply, NodeHealth } from '../contract/peer.ts';
@@ -12,7 +13,9 @@ import type { PaxosRules } from './rules.ts';
 
 export interface Peer {
   readonly member: MemberSlot;
-  /** When anything came from it; null before that. Likewise the next two. */
+  /**
+   * When the last message arrived from it; null before the first. The next two are the same for heartbeats and replies.
+   */
   heardAtMs: number | null;
   heartbeatAtMs: number | null;
   repliedAtMs: number | null;
@@ -20,28 +23,28 @@ export interface Peer {
   /** Highest sequence of our heartbeats as leader of `repliedUnder` that it answered while it had promised that ballot. */
   repliedSequence: number;
   repliedUnder: Ballot;
-  /** It granted a lease in answer to a heartbeat sent then, to the leader of `grantedUnder`. */
+  /** Send time of the last heartbeat that it answered with a lease grant, to the leader of `grantedUnder`. */
   grantSentAtMs: number;
-  /** For how long, from some time after that. */
+  /** Duration of that grant, which began some time after `grantSentAtMs`. */
   grantedMs: number;
   grantedUnder: Ballot;
   health: NodeHealth;
-  /** Only its word. */
+  /** As the peer claims; not verified. */
   decidedUpTo: Slot;
   believedLeader: MemberSlot;
   leaderBallot: Ballot;
-  /** The configuration in force there, as far as it said. */
+  /** The configuration in force at the peer, as it last reported. */
   configId: number;
 }
 
 const SENT_TIMES_KEPT = 64;
-/** Past this the one unheard for longest is forgotten. */
+/** Beyond this number, the stranger that has been silent longest is forgotten. */
 const MAX_STRANGERS = 16;
 
 interface Parts {
   readonly membership: Membership;
   readonly rules: PaxosRules;
-  /** A member not heard of for this long is not connected. */
+  /** A member not heard from for this long is not connected. */
   readonly timeoutMs: number;
 }
 
@@ -78,7 +81,7 @@ export class Peers {
     return this.#parts.membership.roleOf(peer.member) === null;
   }
 
-  /** Something came from this node; it is known from now on. */
+  /** Records a message from this node, and adds it as a stranger if it is unknown. */
   meet(member: MemberSlot, nowMs: number): Peer {
     let peer = this.#byMember.get(member);
     if (peer === undefined) {
@@ -92,8 +95,8 @@ export class Peers {
   }
 
   /**
-   * Whom to send heartbeats: the members, and strangers that still talk and know another configuration. This node itself may be
-   * no member (any more, or not yet); then it only ever talks to members that talk to it.
+   * The recipients of heartbeats: the members, and strangers that are still heard and are in another configuration. If
+   * this node is not a member (any more, or yet), it sends only to nodes that it hears.
    */
   addressees(nowMs: number): readonly Peer[] {
     const { self, configId } = this.#parts.membership;
@@ -116,12 +119,13 @@ export class Peers {
     peer.leaderBallot = message.leaderBallot;
     peer.health = message.health;
     peer.configId = message.configId;
-    // The latest word, not the highest: one that was mistaken is over with the next.
+    // Keep the latest claim, not the highest, so that the next heartbeat corrects a wrong one.
     peer.decidedUpTo = message.decidedUpTo;
   }
 
   onReply(peer: Peer, message: HeartbeatReply, nowMs: number): void {
-    // A longer sequence than any sent comes from an earlier life of this node, a very old one tells nothing about now.
+    // A sequence higher than any sent dates from before this node's restart; a very old one says nothing about the
+    // present.
     if (message.sequence > this.sequence || this.sequence - message.sequence >= SENT_TIMES_KEPT) return;
     peer.repliedAtMs = nowMs;
     peer.roundTripMs = nowMs - (this.#sentAtMs[message.sequence % SENT_TIMES_KEPT] as number);
@@ -135,7 +139,7 @@ export class Peers {
     if (message.leaseGrantedMs > 0) this.#onGrant(peer, message);
   }
 
-  /** The silence of all counts this much less. */
+  /** Discounts `ms` of every peer's silence. */
   excuse(ms: number, nowMs: number): void {
     for (const peer of this.#byMember.values()) {
       if (peer.heartbeatAtMs !== null) peer.heartbeatAtMs = Math.min(nowMs, peer.heartbeatAtMs + ms);
@@ -191,8 +195,9 @@ export class Peers {
   }
 
   /**
-   * The highest slot that is decided by the word of `leader`, whom this node follows (0: nobody), or of two others. One alone may be
-   * mistaken or lie. All strangers together are one, since no configuration known here says who they are.
+   * The highest slot that `leader` (the one this node follows; 0: none) or two other peers claim to be decided. A
+   * single peer may be mistaken or lie. All strangers together count as one peer, since no configuration known here
+   * identifies them.
    */
   credibleUpTo(leader: MemberSlot): Slot {
     const strangers = this.#strangers.reduce((highest, peer) => Math.max(highest, peer.decidedUpTo), 0);

@@ -1,8 +1,9 @@
 /**
- * This node as a proposer: nothing at first, then perhaps a candidate with one ballot (`candidacy.ts`, phase 1), and once a
- * quorum has promised, the leader of that ballot (`leadership.ts`, phase 2), who may hand over (`transfer.ts`). Here is only
- * how one becomes the other and what ends each; whether it is time to try is `election.ts`. A leadership lasts one configuration
- * at most: who leads when a stop entry is decided goes on in the next configuration with a ballot and a phase 1 of its own.
+ * This node as a proposer: idle at first, then perhaps a candidate with one ballot (`candidacy.ts`, phase 1), and once
+ * a quorum has promised, the leader of that ballot (`leadership.ts`, phase 2), which may hand over (`transfer.ts`).
+ * This file holds only the transitions between these roles; `election.ts` decides when to campaign. A leadership lasts
+ * one configuration at most: the node that leads when a stop entry is decided continues in the next configuration with
+ * a ballot and a phase 1 of its own.
  */
 import type { Ballot, MemberSlot, Slot } from '../contract/ballot.ts';
 import type { ConfigurationChange } from '../contract/configuration.ts';
@@ -44,11 +45,11 @@ interface Parts {
 
 export class Proposer {
   leadership: Leadership | null = null;
-  /** What an own attempt to lead came to nothing for lately: nobody shows what was accepted in this slot. */
+  /** The slot that blocked this node's last campaign: no report showed the value that may have been chosen there. */
   hiddenSlot: Slot | null = null;
   #candidacy: Candidacy | null = null;
   #transfer: Transfer | null = null;
-  /** Asked for here, and its stop entry is not decided. */
+  /** The change requested at this node, until its stop entry is decided. */
   #change: ConfigurationChange | null = null;
   #parts: Parts;
 
@@ -73,7 +74,7 @@ export class Proposer {
     if (this.leadership === null && this.#candidacy === null) this.#considerCampaign();
   }
 
-  /** This node itself stood still: that nobody answered meanwhile counts this much less. */
+  /** This node itself was stalled: discounts `ms` of the time without answers. */
   excuse(ms: number): void {
     const { nowMs } = this.#parts.out;
     if (this.#candidacy !== null) this.#candidacy.progressAtMs = Math.min(nowMs, this.#candidacy.progressAtMs + ms);
@@ -100,15 +101,15 @@ export class Proposer {
   }
 
   /**
-   * A snapshot skipped slots. A leader that lacks what others decided has been deposed without hearing of it, or is about to
-   * be; a candidate asked about slots that are over. Both begin anew.
+   * A snapshot skipped slots. A leader that lacks slots decided by others has been deposed without knowing it, or soon
+   * will be. A candidate's prepares cover slots that are now decided. Both start over.
    */
   endBySnapshot(): void {
     this.#stepDown('higherBallot');
     this.#candidacy = null;
   }
 
-  /** After everything that an input did directly: may a candidate lead, what is chosen, is a transfer through? */
+  /** Runs after each input: lets a candidate with a quorum lead, decides chosen slots, and advances a transfer. */
   settle(): void {
     this.#tryToLead();
     this.leadership?.count();
@@ -128,7 +129,7 @@ export class Proposer {
   onNack(from: MemberSlot, message: Nack): void {
     const { election, membership, learner } = this.#parts;
     const { ballot, promised, configId } = message;
-    // What a learner or a stranger has promised stands in no quorum's way.
+    // The promise of a learner or a stranger blocks no quorum.
     const isOutbid = membership.isVoter(from) && promised > ballot;
     if (isOutbid) election.sawBallot(promised);
     if (isOutbid && ballot === this.leadership?.ballot) this.#stepDown('higherBallot');
@@ -138,9 +139,9 @@ export class Proposer {
   }
 
   /**
-   * An acceptor bound to a higher ballot will never accept from this leader: make room for one it can accept from. A candidate
-   * would be such a leader. While grants to an earlier one keep it waiting, the other one waits as well; so would they take
-   * turns, if both went on: each led for a moment, deposed by the promise that the other got meanwhile.
+   * An acceptor that promised a higher ballot will never accept from this leader, so step down in favor of one that it
+   * can accept from. A candidate gives up for the same reason. Otherwise two candidates that wait for old leases to
+   * expire could keep deposing each other.
    */
   onForeignPromise(promised: Ballot): void {
     this.#parts.election.sawBallot(promised);
@@ -148,11 +149,11 @@ export class Proposer {
     if (this.#candidacy !== null && promised > this.#candidacy.ballot) this.#giveUp();
   }
 
-  /** The leader whose promised ballot this node has hands over to it. */
+  /** The leader of the ballot that this node has promised hands over to it. */
   onTransferredTo(ballot: Ballot): void {
     const { acceptor, membership, options, grant } = this.#parts;
     if (ballot !== acceptor.promised || this.leadership !== null || !membership.isVoter(options.self)) return;
-    // What it may have granted before a restart: the leader tells it again every heartbeat.
+    // A grant from before a restart may still be in force. The leader repeats its message every heartbeat.
     if (grant.forbids(ballot)) return;
     this.#campaign('transfer', ballot);
   }
@@ -206,7 +207,7 @@ export class Proposer {
     if (this.leadership === null || !rules.mayAnswerReads(this.leadership.tookOverStop)) return false;
     const readSlot = rules.readSlot(log.decidedUpTo, this.leadership.recoveredUpTo);
     if (readSlot <= log.decidedUpTo && lease.holds(this.leadership.ballot)) {
-      // No heartbeat takes it there.
+      // No heartbeat round will carry the decided slot to the origin, so send it now.
       if (replyTo !== options.self) this.leadership.sendNotice(replyTo);
       confirmation.answer(request, replyTo, readSlot);
     } else confirmation.add(request, replyTo, readSlot);
@@ -273,7 +274,10 @@ export class Proposer {
     this.#parts.onNewLeader();
   }
 
-  /** A stop entry was decided here. Whoever led up to it knows best that nobody leads after it. */
+  /**
+   * Handles a decided stop entry. The node that led up to it knows first that the new configuration has no leader, so
+   * it campaigns.
+   */
   #endReconfigured(): void {
     const { membership, election, lease, options } = this.#parts;
     const { configId } = membership;
@@ -285,7 +289,8 @@ export class Proposer {
     this.#stepDown('reconfigured');
     if (!membership.isVoter(options.self)) return;
     this.#campaign('reconfigured', ballot);
-    // Until the prepare reaches the others they are content: told any earlier, they would stand for election themselves.
+    // The others stay content until the prepare reaches them. If they were told earlier, they would campaign
+    // themselves.
     election.hasNewView = false;
   }
 
@@ -293,7 +298,7 @@ export class Proposer {
     const { out, log, election, confirmation, options } = this.#parts;
     const { leadership } = this;
     if (leadership === null) return;
-    // Otherwise two rivals could each lead for a moment and decide nothing, and neither would ever wait longer.
+    // Otherwise two rivals could each lead for a moment and decide nothing, and neither would ever back off.
     if (log.decidedUpTo >= leadership.recoveredUpTo) election.succeeded();
     this.leadership = null;
     const isHandedOver = this.#transfer !== null && reason === 'higherBallot';

@@ -1,6 +1,7 @@
 /**
- * Quorum arithmetic, pure and alone. A quorum is a predicate over sets of members. Safety needs one thing of it: every
- * phase 1 quorum and every phase 2 quorum have a member in common (Howard et al., "Flexible Paxos"). Majorities do for both.
+ * Quorum arithmetic, as pure functions. A quorum is a predicate over sets of members. Safety needs one thing of it:
+ * every phase 1 quorum and every phase 2 quorum have a member in common (Howard et al., "Flexible Paxos"). Majorities
+ * do for both.
  */
 import type { MemberSlot, Slot } from '../contract/ballot.ts';
 import { majorityOf, type QuorumSizes } from '../contract/configuration.ts';
@@ -26,7 +27,7 @@ export function quorumsOfSize(members: readonly MemberSlot[], phase1Size: number
   return countingQuorums(members, phase1Size, phase2Size);
 }
 
-/** What a configuration asks for: explicit sizes, or majorities. */
+/** The quorums that a configuration specifies: explicit sizes, or majorities. */
 export function quorumsOf(voters: readonly MemberSlot[], sizes: QuorumSizes): QuorumSystem {
   return sizes === null ? majorityQuorums(voters) : quorumsOfSize(voters, sizes.phase1, sizes.phase2);
 }
@@ -49,7 +50,7 @@ export function countingQuorums(members: readonly MemberSlot[], phase1Size: numb
     members,
     phase1: (has) => countOf(has) >= phase1Size,
     phase2,
-    // Asked after every input: nothing is made for it.
+    // Called after every input, so it builds no arrays.
     phase2UpTo: (reached) => {
       let upTo = 0;
       for (const member of members) {

@@ -53,7 +53,7 @@ export class ReadConfirmation {
     this.#parts.answer(replyTo, { kind: 'readIndexReply', request, readSlot });
   }
 
-  /** Whether reads wait for a round that has not begun while no earlier one is under way. */
+  /** Whether reads wait for a round that has not begun while no earlier one is in progress. */
   needsRound(): boolean {
     const oldest = this.#waiting[0];
     return oldest !== undefined && oldest.round > this.#parts.peers.sequence;
@@ -69,7 +69,8 @@ export class ReadConfirmation {
     const confirmed = quorums.phase2UpTo((member) => {
       if (member === self) return peers.sequence;
       const peer = peers.get(member);
-      // Under this very ballot: a reply to an earlier life of this node may bear a like sequence, but not a ballot that is new.
+      // Only replies under this exact ballot count. A reply from before a restart may have the same sequence, but not
+      // the new ballot.
       return peer?.repliedUnder === ballot ? peer.repliedSequence : 0;
     });
     let count = 0;
@@ -81,7 +82,7 @@ export class ReadConfirmation {
     if (count > 0) this.#waiting = this.#waiting.slice(count);
   }
 
-  /** This node leads no more. */
+  /** Fails the waiting reads: this node no longer leads. */
   fail(): void {
     for (const read of this.#waiting)
       this.#parts.answer(read.replyTo, { kind: 'readIndexReply', request: read.request, readSlot: null });
@@ -89,11 +90,11 @@ export class ReadConfirmation {
   }
 }
 
-/** The way of a read to a leader, as of now. */
+/** The current route of a read to a leader. */
 export interface ReadRoute {
   /** Registers the read here if this node leads; false when it does not. */
   register(request: RequestId, replyTo: MemberSlot): boolean;
-  /** As for a write. */
+  /** Same as `ProposalRoute.next`. */
   next(turn: number): MemberSlot;
 }
 
@@ -102,7 +103,7 @@ interface PendingRead {
   readonly bornAtMs: number;
   attempts: number;
   retryAtMs: number;
-  /** It takes room on the way to the leader until it is answered. */
+  /** Its share of the send window to the leader, held until it is answered. */
   parcel: Parcel | null;
 }
 
@@ -112,10 +113,13 @@ interface OriginParts {
   readonly route: ReadRoute;
 }
 
-/** The origin's side: reads that this node took in. A read changes nothing, so it may be asked again freely. */
+/** The origin's side: reads that this node received. A read changes nothing, so it may be retried freely. */
 export class ClientReads {
   #bySequence = new NumberMap<PendingRead>();
-  /** After a change of leader all reads are asked again: at once they would hold up the heartbeats that keep the new one. */
+  /**
+   * Paces the reads that are resent after a leader change. Sent all at once, they would delay the heartbeats that keep
+   * the new leader in place.
+   */
   #questions: SendWindow;
   #parts: OriginParts;
 

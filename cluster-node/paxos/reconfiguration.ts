@@ -1,8 +1,8 @@
 /**
- * From one configuration to the next, or why not; pure. Every step is small (one member, or the sizes alone) and must leave
- * the cluster able to decide: enough voters of the next configuration answer the leader now. The quorums of two adjacent
- * configurations intersect, so somebody in every new phase 1 quorum has what the old configuration chose, and a removed
- * member's disk may be thrown away.
+ * Computes the next configuration, or the reason to refuse a change. Pure. Every step is small (one member, or the
+ * sizes alone) and must leave the cluster able to decide: enough voters of the next configuration answer the leader
+ * now. The quorums of two adjacent configurations intersect, so a member of every new phase 1 quorum has what the old
+ * configuration chose, and a removed member's disk may be thrown away.
  */
 import { MAX_MEMBER_SLOT, type MemberSlot, type Slot } from '../contract/ballot.ts';
 import {
@@ -14,7 +14,9 @@ import {
   votersOf,
 } from '../contract/configuration.ts';
 
-/** A learner this few slots behind is as good as level: it has them before the next configuration needs it. */
+/**
+ * A learner at most this many slots behind counts as caught up: it gets them before the next configuration needs it.
+ */
 export const MAX_PROMOTION_LAG_SLOTS = 512;
 const MAX_MEMBERS = 63;
 
@@ -101,7 +103,9 @@ function membersAfter({ members, nextMemberSlot }: Configuration, change: Config
   }
 }
 
-/** Explicit sizes go with the voters: never more than there are, and raised as little as makes all quorums intersect. */
+/**
+ * Adapts explicit sizes to the new voters: at most their number, and raised just enough for all quorums to intersect.
+ */
 function adaptedSizes(now: Configuration, sizes: QuorumSizes, voters: readonly MemberSlot[]): QuorumSizes {
   if (sizes === null) return null;
   const union = new Set([...votersOf(now), ...voters]).size;

@@ -41,7 +41,7 @@ export class ReplicaLog {
     this.startSlot = decidedUpTo + 1;
     for (const entry of accepted) if (entry.slot > decidedUpTo) this.put(entry);
     for (const { slot, ballot } of faulty) {
-      // Whatever was accepted in an earlier life was accepted under a ballot that was promised then.
+      // Anything accepted before the restart has a ballot no higher than the one promised then.
       const bound = ballot ?? promised;
       if (slot > decidedUpTo && (this.get(slot)?.ballot ?? 0) < bound) this.#lost.set(slot, bound);
     }
@@ -99,7 +99,7 @@ export class ReplicaLog {
     this.startSlot = slot + 1;
   }
 
-  /** Entries of [fromSlot, upToSlot] that exist, ascending, until `maxBytes` are passed; at least one if any. */
+  /** Entries of [fromSlot, upToSlot] that exist, ascending, up to `maxBytes`; at least one if any. */
   page(range: { fromSlot: Slot; upToSlot: Slot; maxBytes: number }): Entry[] {
     const entries: Entry[] = [];
     let bytes = 0;
@@ -113,7 +113,7 @@ export class ReplicaLog {
     return entries;
   }
 
-  /** Notes what the runtime executed and lets go of old entries beyond the window. */
+  /** Records the applied slot and evicts old entries beyond the window. */
   applied(upTo: Slot): void {
     if (upTo > this.decidedUpTo) throw new Error(`applied slot ${upTo} is beyond decided slot ${this.decidedUpTo}`);
     if (upTo > this.appliedUpTo) this.appliedUpTo = upTo;

@@ -1,7 +1,7 @@
 /**
- * Client requests that this node took in and that are not decided yet. Each is proposed here or forwarded to the believed
- * leader, and sent again when the leader changes or nothing is heard for long: the state machine applies a request once,
- * so proposing it twice is safe and losing it is not.
+ * Client requests that this node received and that are not decided yet. Each is proposed here or forwarded to the
+ * believed leader, and sent again when the leader changes or nothing is heard for long: the state machine applies a
+ * request once, so proposing it twice is safe and losing it is not.
  */
 
 import { digestOf } from '../basics/digest.ts';
@@ -16,9 +16,9 @@ import { MESSAGE_BYTES, type Parcel, SendWindow } from './send-window.ts';
 
 const MAX_HOPS = 2;
 
-/** The way of a value to a leader, as of now. */
+/** The current route of a value to a leader. */
 export interface ProposalRoute {
-  /** Proposes here what came through `origin`; 'notLeader' when this node does not lead. */
+  /** Proposes a value that came through `origin`; 'notLeader' when this node does not lead. */
   propose(value: Uint8Array, digest: number, origin: MemberSlot): 'proposed' | 'busy' | 'notLeader';
   /** The member to forward to, another one for each `turn` where there is a choice; 0 when nobody is known. */
   next(turn: number): MemberSlot;
@@ -28,14 +28,14 @@ interface Pending {
   readonly request: RequestId;
   readonly value: Uint8Array;
   readonly digest: number;
-  /** Since when there has been no way to a leader for it. */
+  /** Since when it has had no route to a leader. */
   stuckSinceMs: number;
-  /** Times that it may have reached a leader. */
+  /** How many times it may have reached a leader. */
   attempts: number;
   retryAtMs: number;
-  /** Why it could not even be sent on its way the last time: told to the client if it never can. */
+  /** Why the last attempt to send it failed; reported to the client if it can never be sent. */
   obstacle: 'busy' | 'noLeader';
-  /** It was forwarded, and takes room on the way until it is decided. */
+  /** Its share of the send window, held from when it is forwarded until it is decided. */
   parcel: Parcel | null;
 }
 
@@ -52,7 +52,7 @@ export class ClientRequests {
   /** Finds the request that a decided value answers; values are unique, digests nearly so. */
   #byDigest = new NumberMap<Pending[]>();
   #forwards: SendWindow;
-  /** For room on the way to the leader, in the order in which they came. */
+  /** Requests that wait for room in the send window, in arrival order. */
   #waiting: Pending[] = [];
   #parts: Parts;
 
@@ -98,8 +98,9 @@ export class ClientRequests {
   }
 
   /**
-   * Slots were skipped by a snapshot. What had left this node may have been applied in them, which nobody can tell any more,
-   * and proposing it again would bring no result: the machine applies a request once. The client learns that it is unknown.
+   * A snapshot skipped slots. A request that had left this node may have been applied in them, and there is no way to
+   * tell. Proposing it again would give no result, because the state machine applies a request once. So the client is
+   * told that the outcome is unknown.
    */
   onSkipped(): void {
     for (const pending of this.#bySequence.values()) {
@@ -117,7 +118,7 @@ export class ClientRequests {
     for (const pending of this.#bySequence.values()) this.#dispatch(pending);
   }
 
-  /** This node leads no more: what it had proposed may be lost, and it may never hear the next leader directly. */
+  /** This node no longer leads: what it had proposed may be lost, and it may never hear the next leader directly. */
   onLeadershipLost(): void {
     const { out, options } = this.#parts;
     for (const pending of this.#bySequence.values())
@@ -128,7 +129,7 @@ export class ClientRequests {
   onRound(): void {
     const { out, options, route } = this.#parts;
     const giveBackBeforeMs = out.nowMs - patienceMs(options);
-    // Who waits for room on the way to a leader gets it in the end.
+    // A request that only waits for room in the send window will get it eventually, so it is not stuck.
     const hasWay = route.next(0) !== 0;
     for (const pending of this.#bySequence.values()) {
       if (out.nowMs >= pending.retryAtMs) this.#dispatch(pending);
@@ -144,7 +145,7 @@ export class ClientRequests {
   onForward(from: MemberSlot, message: Forward): void {
     const { out, route } = this.#parts;
     const { request, value, hops } = message;
-    // No node that keeps the rule above sends one.
+    // A correct node never forwards one: `add` rejects it.
     if (isConfigurationValue(value)) return;
     const outcome = route.propose(value, digestOf(value), request.origin);
     if (outcome === 'proposed') return;

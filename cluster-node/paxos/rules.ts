@@ -22,7 +22,7 @@ export interface PaxosRules {
    * one there, because its proposer had decided all stop entries before it. An earlier one lost to another proposal.
    */
   isSuccessor(configId: number, inForce: number): boolean;
-  /** Whether a proposal is the last one in its configuration: a stop entry is. */
+  /** Whether a proposal is the last one in its configuration, which is true of a stop entry. */
   isLast(isStop: boolean): boolean;
   /** P1b: "An acceptor can accept a proposal numbered n iff it has not responded to a prepare request having a number greater than n." */
   mayAccept(promised: Ballot, ballot: Ballot): boolean;
@@ -35,32 +35,38 @@ export interface PaxosRules {
 
   /** A proposer is an acceptor too: what it accepted itself counts among the reports. */
   ownReport(own: Entry | undefined): Entry | undefined;
-  /** A report comes in pages; one that begins after the slots covered so far does not count before the missing one. */
+  /** A report comes in pages. A page that leaves a gap after the slots covered so far is ignored. */
   isNextPage(coveredUpTo: Slot, pageFrom: Slot): boolean;
-  /** What a report leaves out because it is decided must be learned before anything is proposed. */
+  /** Slots that a report omits because they are decided must be learned before anything is proposed. */
   mustLearnFirst(reportedDecided: Slot, decidedHere: Slot): boolean;
   /**
-   * Whether what an acceptor's disk lost, accepted at most under ballot `lost` (null: unknown), may be a chosen value that
-   * `intact`, the highest ballot of a value known for the slot (0: none), does not show. If a value was chosen under c and
-   * this acceptor had a part in it, c ≤ lost; every proposal under c or more carries the chosen value, so one known under
-   * `lost` or more shows it (Alagappan et al., "Protocol-Aware Recovery").
+   * Whether an entry that an acceptor's disk lost may be a chosen value that no intact entry shows. `lost` is an upper
+   * bound on its ballot (null: unknown); `intact` is the highest ballot of a value known for the slot (0: none). If a
+   * value was chosen under c and this acceptor was in that quorum, c ≤ lost; every proposal under c or more carries the
+   * chosen value, so one known under `lost` or more shows it (Alagappan et al., "Protocol-Aware Recovery").
    */
   mayHide(lost: Ballot | null, intact: Ballot): boolean;
 
   /** A value is accepted and learned only as it was proposed. */
   isIntact(entry: Entry): boolean;
-  /** Whether an acceptor's cumulative count, under `ballot`, goes on over a slot. Lost is not accepted, whatever is left. */
+  /**
+   * Whether an acceptor's cumulative count under `ballot` advances over a slot. A lost slot does not count, even if an
+   * older entry remains.
+   */
   countsAsAccepted(entry: Entry | undefined, isLost: boolean, ballot: Ballot): boolean;
   /** Decided slots count as accepted, which is true only for the leader whose ballot is promised: others may propose otherwise. */
   mayAcknowledge(ballots: { readonly leader: Ballot; readonly promised: Ballot; readonly counted: Ballot }): boolean;
-  /** How far a leader counts itself: as it counts the others, for what is durable. */
+  /** The leader counts its own acceptances like the others': only once they are durable. */
   ownCount(durableUpTo: Slot, receivedUpTo: Slot): Slot;
   /**
-   * An acceptor's count is about one ballot, and concerns the leader of that ballot only. One that led before, crashed and leads
-   * again may get a late count of values that it has forgotten.
+   * An acceptor's count refers to one ballot, and only that ballot's leader may use it. A node that led, crashed and
+   * leads again may receive a late count for values that it has forgotten.
    */
   isAnswer(counted: Ballot, ballot: Ballot): boolean;
-  /** What counts as accepted is on disk: a value learned from a peer is written like one accepted, if it is news. */
+  /**
+   * Everything that counts as accepted must be on disk, so a value learned from a peer is written like an accepted one,
+   * unless it is already stored under at least that ballot.
+   */
   mustKeepLearned(known: Entry | undefined, learned: Entry): boolean;
   /** "Decided up to d under ballot b" says something about a slot only if the value here was accepted under b. */
   noticeProves(noticeBallot: Ballot, entry: Entry): boolean;
@@ -77,24 +83,25 @@ export interface PaxosRules {
   /** The heartbeat round whose answers prove that this node still led when a read came: one that began later. */
   confirmingRound(sequence: number): number;
   /**
-   * A reply proves that its sender had promised nothing above `promised` if it answers the leader of that very ballot. Others may
-   * answer a late heartbeat of an earlier life of that leader, with a like sequence, before a read came.
+   * A reply proves that its sender had promised nothing above `promised` if it answers the leader of that very ballot.
+   * Any other reply may have been sent before the read came, in answer to a late heartbeat with the same sequence from
+   * before that leader restarted.
    */
   replyConfirms(reply: HeartbeatReply): boolean;
 
   /** A member grants a lease only to the leader whose ballot it has promised. */
   mayGrant(leaderBallot: Ballot, promised: Ballot): boolean;
-  /** Until when a grant binds that is made now. */
+  /** When a grant made now ends. */
   grantEnd(nowMs: number, lease: LeaseReads): number;
-  /** Until when a grant may bind that was made in an earlier life. */
+  /** The latest time at which a grant made before a restart can end. */
   grantEndAfterRestart(nowMs: number, lease: LeaseReads): number;
-  /** While a grant is in force its maker answers no prepare of another ballot and does not campaign. */
+  /** While a grant is in force the granting member answers no prepare of another ballot and does not campaign. */
   isGrantInForce(untilMs: number, nowMs: number): boolean;
-  /** The leader of `released` gave its lease up; what was granted to it or to an earlier one binds no more. */
+  /** The leader of `released` gave up its lease: grants to it or to an earlier leader no longer bind. */
   releases(released: Ballot, grantedTo: Ballot): boolean;
   /** Until when a leader may rely on a grant for `grantedMs` that answers a heartbeat sent at `sentAtMs`. */
   leaseEnd(sentAtMs: number, lease: LeaseReads, grantedMs: number): number;
-  /** What a leader gives up when it hands over, for as long as it leads under this ballot. */
+  /** A leader that starts a hand-over gives up its lease for as long as it leads under this ballot. */
   isLeaseReleased(ballot: Ballot, released: Ballot): boolean;
 }
 

@@ -4,7 +4,7 @@ import { DiskCluster } from './under-test/disk-cluster.ts';
 
 const LIMITS = { maxBatchBytes: 64 * 1024, heartbeatMs: 50 };
 
-/** Fills the window and has all of it answered after so long; returns how much that was. */
+/** Fills the window and acknowledges all of it after `tookMs`; returns the bytes sent. */
 function turn(window: SendWindow, { fromMs, tookMs }: { fromMs: number; tookMs: number }): number {
   const bytes = window.roomBytes;
   const parcels = [window.send(bytes / 2, fromMs), window.send(bytes / 2, fromMs)];

@@ -1,15 +1,16 @@
 /**
- * How much one member is sent ahead of its answers, in bytes. The window grows while what fills it is answered within two heartbeats
- * and shrinks when it is not: what a link, a disk or an event loop cannot take in time would only queue, with the heartbeats behind it.
+ * Limits the unacknowledged bytes sent to one member. The window grows while a full window is answered within two
+ * heartbeats, and shrinks otherwise. Data that a link, a disk or an event loop cannot handle in time would only queue
+ * up and delay the heartbeats behind it.
  */
 
-/** In times `maxBatchBytes`. */
+/** Multiples of `maxBatchBytes`. */
 const LEAST = 1 / 4;
 const LARGEST = 4;
 /** A few packets never hold anything up. */
 const LEAST_BYTES = 4096;
 const IN_TIME_HEARTBEATS = 2;
-/** What a message takes besides the values in it, about. */
+/** Approximate bytes of a message besides its values. */
 export const MESSAGE_BYTES = 64;
 
 export interface WindowLimits {
@@ -21,7 +22,7 @@ export interface WindowLimits {
 export interface Parcel {
   readonly bytes: number;
   readonly atMs: number;
-  /** The window was half full with it, or more: less tells nothing about its size. */
+  /** The window was at least half full once this was sent. A lighter load says nothing about the right window size. */
   readonly isTelling: boolean;
 }
 
@@ -36,7 +37,7 @@ export class SendWindow {
     this.#bytes = Math.max(LEAST_BYTES, LEAST * limits.maxBatchBytes);
   }
 
-  /** How many bytes may be sent now; 0 while half of it or more is under way, so that pages do not get ever smaller. */
+  /** How many bytes may be sent now; 0 while half of it or more is in flight, so that pages do not get ever smaller. */
   get roomBytes(): number {
     const room = this.#bytes - this.#underWayBytes;
     return room * 2 > this.#bytes ? room : 0;
@@ -49,12 +50,12 @@ export class SendWindow {
 
   onAnswered({ bytes, atMs, isTelling }: Parcel, nowMs: number): void {
     this.#underWayBytes -= bytes;
-    // Once for all that was under way together.
+    // Resize only once for all parcels that were in flight together.
     if (!isTelling || atMs < this.#resizedAtMs) return;
     this.#resize(nowMs - atMs <= IN_TIME_HEARTBEATS * this.#limits.heartbeatMs ? 2 : 1 / 2, nowMs);
   }
 
-  /** Whatever was under way counts as lost. */
+  /** Treats everything in flight as lost. */
   onLost(nowMs: number): void {
     this.#underWayBytes = 0;
     this.#resize(1 / 2, nowMs);

@@ -1,4 +1,4 @@
-/** What a core tells of itself for status and samples. */
+/** The parts of the core's state from which status and samples are built. */
 import type { Ballot, Slot } from '../contract/ballot.ts';
 import type { Election } from './election.ts';
 import type { CoreStatus } from './interface.ts';
@@ -15,7 +15,7 @@ interface Observed
   readonly peers: Peers;
   readonly election: Election;
   readonly promised: Ballot;
-  /** What nobody could show when this node last tried to lead. */
+  /** The slot that blocked this node's last campaign; see `Candidacy.hiddenSlot`. */
   readonly hiddenSlot: Slot | null;
 }
 

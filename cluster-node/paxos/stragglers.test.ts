@@ -28,7 +28,7 @@ describe('a removed member', () => {
     const { cluster, leader, others } = led();
     const [stays, goes] = others as [number, number];
     cluster.isolate(goes);
-    // Alone it stands for nothing: it does not hear a quorum. Its promise may still be the highest of all.
+    // Alone it does not campaign, since it hears no quorum. Its promise may still be the highest of all.
     cluster.give(goes, { kind: 'message', from: stays, message: transferTo(cluster, goes) });
     expect(cluster.status(goes).role).toBe('candidate');
     expect(cluster.change(leader, { kind: 'remove', memberSlot: goes })).toBeNull();
@@ -96,7 +96,7 @@ describe('a removed member', () => {
   it('that decides its own removal leaves the lead to the others', () => {
     const { cluster, leader, others } = led();
     const [stays, goes] = others as [number, number];
-    // Accepted everywhere and decided nowhere; then whoever is removed is the one to take it over.
+    // Accepted everywhere and decided nowhere; then the member being removed takes over.
     cluster.cut.add(`${stays}-${leader}`).add(`${goes}-${leader}`);
     expect(cluster.change(leader, { kind: 'remove', memberSlot: goes })).toBeNull();
     cluster.give(goes, { kind: 'message', from: leader, message: transferTo(cluster, goes) });

@@ -12,7 +12,7 @@ interface Parts {
   readonly out: Outbox;
   readonly options: CoreOptions;
   readonly leadership: Leadership;
-  /** Gives the lease up, which must come before the target may say so. */
+  /** Releases the lease. This must happen before the target can announce the release. */
   readonly release: () => void;
 }
 
@@ -29,7 +29,7 @@ export class Transfer {
     parts.leadership.isPaused = true;
   }
 
-  /** Hands over once the target is level; false when time is up and the leader goes on. */
+  /** Hands over once the target has caught up. Returns false on timeout; the leader then continues. */
   advance(): boolean {
     const { out, options, leadership, release } = this.#parts;
     if (out.nowMs >= this.#deadlineMs) {

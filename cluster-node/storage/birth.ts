@@ -1,6 +1,6 @@
 /**
- * A note beside the data folder, not in it, that this node has run, and with which disk. Without it an emptied data folder
- * looks like a first start: the node would forget what it promised and vote again.
+ * A note, kept beside the data folder rather than in it, which records that this node has run and with which disk.
+ * Without it an emptied data folder looks like a first start: the node would forget what it promised and vote again.
  */
 import { readFile } from 'node:fs/promises';
 import * as z from 'zod';
@@ -11,7 +11,7 @@ import type { Superblock } from './superblock.ts';
 const birthSchema = z.object({ nodeId: z.string(), incarnation: z.string(), bornAtUnixMs: z.number() });
 export type Birth = z.infer<typeof birthSchema>;
 
-/** null for a node that never ran. Throws DataDamagedError when the note cannot be read as one. */
+/** null for a node that never ran. Throws DataDamagedError when the note cannot be parsed. */
 export async function readBirth(path: string): Promise<Birth | null> {
   let text: string;
   try {
@@ -37,7 +37,10 @@ export function writeBirth(path: string, { nodeId, incarnation, createdAtUnixMs 
   return writeFileDurably(path, Buffer.from(`${JSON.stringify(birth)}\n`));
 }
 
-/** Throws DataDamagedError when the data folder is not the one that the node was born with; `found` is its superblock. */
+/**
+ * Throws DataDamagedError when the data folder is not the one that the node first started with; `found` is its
+ * superblock.
+ */
 export function checkBirth(birth: Birth, dataDir: string, found: Superblock | null): void {
   if (found?.incarnation === birth.incarnation) return;
   const when = new Date(birth.bornAtUnixMs).toISOString();

@@ -31,7 +31,7 @@ async function onSmallDisk(skip: (why: string) => void, body: (dataDir: string) 
 test('closing does not wait for a next segment that does not fit, and what fits is kept', async ({ skip }) => {
   await onSmallDisk(skip, async (dataDir) => {
     const { storage, write, stalls } = await open(dataDir);
-    // The third segment is wanted from here on, and nothing waits for it yet.
+    // From here on the third segment is being prepared, but no write waits for it yet.
     for (const value of values(1, 21)) await write(value);
     expect(stalls).toEqual([]);
     await storage.close();

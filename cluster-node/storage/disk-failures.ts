@@ -1,18 +1,18 @@
 /**
- * Counts failed writes and syncs over restarts, in a note in the data folder. After the first one the process ends and is
- * started again, so that the log is read and checked afresh; after a second one soon afterwards the disk is not to be trusted,
+ * Counts failed writes and syncs across restarts, in a note in the data folder. After the first one the process ends
+ * and restarts, so that the log is read and checked again. After a second one soon afterwards the disk is not trusted,
  * and the node stays down until someone has looked at it.
  */
 import { closeSync, fsyncSync, openSync, readFileSync, rmSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 
 const NOTE = 'disk-failed';
-/** Two failures further apart than this have nothing to do with each other. */
+/** Two failures further apart than this count as unrelated. */
 const SOON_MS = 60 * 60 * 1000;
 
 /**
- * Notes a failure; true when the node must stand down: it is the second one, or not even the note can be written. After that
- * counting starts anew, because only an operator starts the node again.
+ * Records a failure. Returns true if the node must stay down: this is the second failure, or even the note cannot be
+ * written. The count then restarts, because only an operator starts the node again.
  */
 export function noteDiskFailure(dataDir: string, nowUnixMs: number): boolean {
   const path = join(dataDir, NOTE);

@@ -1,14 +1,15 @@
 /**
- * Synchronous writes off the event loop: a thread of its own that sleeps on shared memory, writes what it is pointed at with
- * O_DSYNC, and wakes the caller the same way. Faster than libuv's pool by a hop in each direction, and not behind the pool's
- * other work (TLS keys, file reads, name look-ups) when that is busy. Waking the caller costs it a turn of its event loop, so a
- * write that nobody waits for ends silently until the loop turns anyway.
+ * Does synchronous writes off the event loop. A dedicated thread sleeps on shared memory, writes the given bytes with
+ * O_DSYNC, and wakes the caller the same way. That saves one hop in each direction compared with libuv's pool, and
+ * never queues behind the pool's other work (TLS keys, file reads, name look-ups). Waking the caller costs a turn of
+ * its event loop, so a write that nobody awaits is reported only when the loop next turns for another reason.
  *
- * The thread's program is the text of one function, so that it is the same from source, in tests and in the one-file bundle.
+ * The thread's program is the text of one function, so that it is the same from source, in tests and in the one-file
+ * bundle.
  */
 import { Worker } from 'node:worker_threads';
 
-/** Cells of the shared control block. Times as a float64 behind them. */
+/** Int32 cells of the shared control block. The write's duration follows them as a float64. */
 const cells = { asked: 0, answered: 1, memory: 2, length: 3, offset: 4, failed: 5, told: 6 } as const;
 const CONTROL_BYTES = 40;
 const TOOK_AT = 32;
@@ -31,10 +32,10 @@ interface ThreadData {
 }
 
 export interface SyncedWrite {
-  /** In the folder of the thread, with `/`. */
+  /** Relative to the thread's folder, with `/` as separator. */
   readonly file: string;
   readonly offset: number;
-  /** Over shared memory. */
+  /** Must be backed by shared memory. */
   readonly bytes: Uint8Array;
 }
 
@@ -45,7 +46,7 @@ export class DiskThread {
   readonly #took = new Float64Array(this.#control, TOOK_AT, 1);
   readonly #folder: string;
   readonly #flags: number;
-  /** What the thread knows, by its number there. */
+  /** The buffers that the thread has been given, indexed by their id. */
   readonly #memories: (ArrayBufferLike | undefined)[] = Array.from({ length: KNOWN_MEMORIES });
   #nextMemory = 0;
   #file = '';
@@ -55,7 +56,7 @@ export class DiskThread {
   #attend: (() => void) | null = null;
   readonly #ended: Promise<void>;
 
-  /** `flags` are those with which files are opened; O_DSYNC among them. */
+  /** `flags` are used to open files and must include O_DSYNC. */
   constructor({ folder, flags }: { folder: string; flags: number }) {
     this.#folder = folder;
     this.#flags = flags;
@@ -70,8 +71,8 @@ export class DiskThread {
   }
 
   /**
-   * Milliseconds that the write itself took. One at a time. Throws the system's error. When it is not awaited, nobody hears of
-   * its end before `attend` is called.
+   * Resolves with the milliseconds that the write itself took. One write at a time. Throws the system's error. If
+   * `isAwaited` is false, the promise does not settle until `attend` is called.
    */
   async write({ file, offset, bytes }: SyncedWrite, isAwaited = true): Promise<number> {
     if (this.#file !== file) {
@@ -88,13 +89,13 @@ export class DiskThread {
     throw await this.#reason();
   }
 
-  /** From now on the end of the write under way is awaited. */
+  /** Starts waiting for the write in progress to complete. */
   attend(): void {
     this.#attend?.();
     this.#attend = null;
   }
 
-  /** How long the write under way has lasted; 0 when the thread has nothing to do. */
+  /** How long the write in progress has lasted; 0 when the thread has nothing to do. */
   writingForMs(nowMs: number): number {
     const isIdle = Atomics.load(this.#cells, cells.answered) === Atomics.load(this.#cells, cells.asked);
     return isIdle ? 0 : nowMs - this.#askedAtMs;
@@ -126,7 +127,7 @@ export class DiskThread {
     if (answer.async) await answer.value;
   }
 
-  /** The thread sends its error before it answers, but a message arrives in a turn of its own. */
+  /** The thread sends its error before it answers, but the message arrives in a separate turn of the event loop. */
   async #reason(): Promise<Error> {
     while (this.#failure === null && this.#death === null) await new Promise((resolve) => setImmediate(resolve));
     const failure = this.#failure ?? this.#death;
@@ -156,7 +157,7 @@ export class DiskThread {
 function threadMain(): void {
   const { workerData, parentPort, receiveMessageOnPort } = process.getBuiltinModule('node:worker_threads');
   const fs = process.getBuiltinModule('node:fs');
-  // The global of this name is an accessor, and everything here is cold when it runs.
+  // The global `performance` is a getter, and this code always runs cold, so import it directly.
   const { performance } = process.getBuiltinModule('node:perf_hooks');
   const { control, cells: cell, tookAt } = workerData as ThreadData;
   const shared = new Int32Array(control, 0, tookAt / 4);
@@ -167,7 +168,7 @@ function threadMain(): void {
     if (file !== null) fs.closeSync(file);
     file = null;
   };
-  /** False when the thread is to end. */
+  /** Handles queued messages. Returns false when the thread must exit. */
   const listen = (): boolean => {
     for (;;) {
       const received = parentPort === null ? undefined : receiveMessageOnPort(parentPort);
@@ -204,7 +205,7 @@ function threadMain(): void {
       heard = told;
       write();
     } catch (error) {
-      // An error that crosses threads as such loses its code.
+      // An Error object loses its `code` when it is sent between threads.
       const { message, code } = error as NodeJS.ErrnoException;
       parentPort?.postMessage({ message, code });
       shared[cell.failed] = 1;

@@ -3,7 +3,7 @@
 /** Follows "replace the node". */
 export const WHEN_REPLACED = 'the other nodes have its data, and the new one may be on this host';
 
-/** Something on disk does not check and was synced once: to go on without it could break promises. */
+/** Data that was synced once fails its check. Continuing without it could break promises. */
 export class DataDamagedError extends Error {
   override readonly name = 'DataDamagedError';
 }
@@ -23,12 +23,15 @@ export function isNoSpace(error: unknown): boolean {
   return code === 'ENOSPC' || code === 'EDQUOT';
 }
 
-/** A snapshot could not be written or fetched. What was there before is untouched, and so is the log: try again later. */
+/** A snapshot could not be written or fetched. Earlier snapshots and the log are untouched: try again later. */
 export class SnapshotFailedError extends Error {
   override readonly name = 'SnapshotFailedError';
 }
 
-/** A decided entry that was intact at start does not check any more: the disk changed it in service. Peers have it. */
+/**
+ * A decided entry that was intact at startup now fails its check: the disk corrupted it while the node ran. Peers have
+ * it.
+ */
 export class EntryDamagedError extends Error {
   override readonly name = 'EntryDamagedError';
   readonly slot: number;
@@ -39,7 +42,7 @@ export class EntryDamagedError extends Error {
   }
 }
 
-/** The log was closed before what was waited for reached the disk. */
+/** The log was closed before the awaited write reached the disk. */
 export class LogClosedError extends Error {
   override readonly name = 'LogClosedError';
 

@@ -13,7 +13,9 @@ export interface FileLock {
   release(): void;
 }
 
-/** Makes the file where there is none. null when another process holds it; throws the system's or SQLite's error. */
+/**
+ * Creates the file if needed. Returns null if another process holds the lock; throws the system's or SQLite's error.
+ */
 export function takeFileLock(path: string): FileLock | null {
   mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
   const database = new DatabaseSync(path);

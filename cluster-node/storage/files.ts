@@ -1,4 +1,4 @@
-/** Files that must be there after a power cut: contents first, then the name, then the folder that holds the name. */
+/** Helpers for files that must survive a power cut: sync the contents, then create the name, then sync its folder. */
 import { closeSync, openSync, readSync } from 'node:fs';
 import { type FileHandle, open, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
@@ -13,7 +13,7 @@ export async function syncFolder(path: string): Promise<void> {
   }
 }
 
-/** Replaces `path` at once or not at all, durably. */
+/** Replaces `path` atomically and durably. */
 export async function writeFileDurably(path: string, contents: Buffer): Promise<void> {
   const temporary = `${path}.tmp`;
   const handle = await open(temporary, 'w', 0o600);
@@ -47,7 +47,7 @@ export async function readFully(handle: FileHandle, bytes: Buffer, position: num
   return done;
 }
 
-/** What the file holds, as far as there is room for it in `memory`, of which it is a part. */
+/** Reads the file into `memory`, as far as it fits, and returns the filled part. */
 export function readInto(memory: Buffer, path: string): Buffer {
   const file = openSync(path, 'r');
   try {
@@ -62,7 +62,10 @@ export function readInto(memory: Buffer, path: string): Buffer {
 
 const ZEROS = Buffer.alloc(1024 * 1024);
 
-/** Makes `path` anew, `sizeBytes` zeros, contents and name durable. Throws ENOSPC and then leaves nothing behind. */
+/**
+ * Creates or overwrites `path` with `sizeBytes` zeros; contents and name are durable. On ENOSPC it removes the file and
+ * throws.
+ */
 export async function createZeroed(path: string, sizeBytes: number): Promise<void> {
   const handle = await open(path, 'w', 0o600);
   try {

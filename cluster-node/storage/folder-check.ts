@@ -1,6 +1,6 @@
 /**
- * Whether everything that a node reads and writes in its data folder is a file or folder that it can use. Asked before anything is
- * touched: a folder where a file should be otherwise shows much later, as an error without a name.
+ * Checks that every path that a node uses in its data folder has the right type and permissions. This runs before
+ * anything is modified: otherwise a folder in place of a file would surface much later, as an error that names no path.
  */
 import { accessSync, constants, lstatSync, readdirSync, type Stats, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
@@ -32,7 +32,10 @@ export function checkDataFolder(dataDir: string, birthPath: string): void {
 
 type Check = (path: string, expected: 'file' | 'folder') => void;
 
-/** The same without asking for permission to write. What goes meanwhile, as beside a running node, is passed over. */
+/**
+ * The same check without requiring write permission. Entries that vanish meanwhile, as under a running node, are
+ * skipped.
+ */
 export function checkKinds(dataDir: string, check: Check = checkKind): void {
   check(dataDir, 'folder');
   for (const name of readdirSync(dataDir)) {
@@ -48,7 +51,7 @@ export function checkKinds(dataDir: string, check: Check = checkKind): void {
     if (SNAPSHOT_NAME.test(name)) check(join(dataDir, 'snapshots', name), 'file');
 }
 
-/** A file is replaced by way of one with ".tmp" behind its name. */
+/** A file is replaced through a temporary one whose name ends in ".tmp". */
 function isFile(name: string): boolean {
   return FILES.has(name) || FILES.has(basename(name, '.tmp'));
 }
@@ -89,7 +92,7 @@ function check(path: string, expected: 'file' | 'folder'): void {
   }
 }
 
-/** null: it is gone, and there was no link either. */
+/** null if the path does not exist, not even as a dangling link. */
 function statOf(path: string): Stats | null {
   try {
     return statSync(path);

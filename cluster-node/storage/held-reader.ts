@@ -1,6 +1,7 @@
 /**
- * Reads for a person what this node's disk holds in a stretch of slots, decided or not. It looks at headers, and at values only where
- * they are small, so that a window costs a bounded number of small reads whatever it holds; and it has no part in what peers wait for.
+ * Reads the contents of a range of slots, decided or not, from this node's disk for display. It reads headers, and
+ * values only when they are small, so a window always costs a bounded number of small reads. It is separate from the
+ * reader that serves peers.
  */
 import type { Ballot, Slot } from '../contract/ballot.ts';
 import { type HeldSlot, kindOfValue } from '../contract/held-slots.ts';
@@ -21,9 +22,9 @@ export class HeldReader {
   readonly #index: EntryIndex;
   readonly #salt: number;
   readonly #segments: SegmentReader;
-  /** What the disk had lost at the start, and no record holds anew since. */
+  /** Slots that were lost at startup. Used only for slots that have no newer record. */
   readonly #lost: ReadonlyMap<Slot, Ballot | null>;
-  /** Reads share one window, so they follow one another. */
+  /** Reads share one window, so they run one after another. */
   #last: Promise<unknown> = Promise.resolve();
 
   constructor(options: {
@@ -38,10 +39,10 @@ export class HeldReader {
     this.#lost = new Map(options.faulty.map(({ slot, ballot }) => [slot, ballot]));
   }
 
-  /** Both slots included. Ascending; slots that hold nothing are left out, and so are those that have left the log. */
+  /** Both bounds are inclusive. The result is ascending and omits empty and trimmed slots. */
   window({ fromSlot, upToSlot }: { readonly fromSlot: Slot; readonly upToSlot: Slot }): Promise<HeldSlot[]> {
     return this.#inTurn(async () => {
-      // Found before anything is read: what the log writes meanwhile is not looked for in bytes that are older.
+      // Locate all entries before reading, so that an entry written meanwhile is not looked up in stale buffered bytes.
       const found = [];
       for (let slot = Math.max(fromSlot, this.#index.firstSlot); slot <= upToSlot; slot++)
         found.push({ slot, place: this.#index.find(slot) });
@@ -54,7 +55,7 @@ export class HeldReader {
     });
   }
 
-  /** The whole entry, checked; null: nothing is held there, or it has left the log. */
+  /** The whole entry, verified; null if the slot is empty or trimmed. */
   entry(slot: Slot): Promise<Entry | Faulty | null> {
     return this.#inTurn(async () => {
       const place = this.#index.find(slot);
@@ -67,7 +68,10 @@ export class HeldReader {
     });
   }
 
-  /** The lowest slot without an entry though one up to `upTo` has one; null: there is none. What is decided has no holes. */
+  /**
+   * The lowest empty slot that is followed by an entry at or below `upTo`; null if there is none. Decided slots have no
+   * holes.
+   */
   firstHole(upTo: Slot): Slot | null {
     const index = this.#index;
     let hole: Slot | null = null;
@@ -82,7 +86,7 @@ export class HeldReader {
   }
 
   #inTurn<T>(read: () => Promise<T>): Promise<T> {
-    // An open file would keep the space of a segment that is removed meanwhile; the next question may come in hours.
+    // An open file would hold the space of a segment that is removed meanwhile, and the next request may be hours away.
     const result = this.#last.then(read).finally(() => this.#segments.close());
     this.#last = result.catch(() => undefined);
     return result;
@@ -101,7 +105,7 @@ export class HeldReader {
     });
   }
 
-  /** Its segment may be removed while it is read: then what the read made of that tells nothing. */
+  /** The slot's segment may be removed during the read; the result or error is then meaningless. */
   async #unlessTrimmed<T>(slot: Slot, read: () => Promise<T>): Promise<T | null> {
     try {
       const held = await read();

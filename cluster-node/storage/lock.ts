@@ -6,7 +6,7 @@ import { type FileLock, takeFileLock } from './file-lock.ts';
 
 const SQLITE_NOT_A_DATABASE = 26;
 
-/** Throws DataLockedError when another process holds the folder, DataMismatchError when the lock is no lock. */
+/** Throws DataLockedError when another process holds the folder, DataMismatchError when the lock file is invalid. */
 export function lockDataFolder(dataDir: string): FileLock {
   const ownerFile = join(dataDir, 'lock-owner');
   const lock = takeLock(join(dataDir, 'lock'));

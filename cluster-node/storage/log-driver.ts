@@ -1,9 +1,10 @@
 /**
- * Carries out what the planner (log/planner.ts) asks for, on real files: batches through a thread of their own, everything else
- * through libuv's pool. Nothing here decides what is written.
+ * Executes the commands of the planner (log/planner.ts) on real files: batches through a dedicated thread, everything
+ * else through libuv's pool. Nothing here decides what is written.
  *
- * A failed write is final for the process (Rebello et al., ATC'20: after a failed fsync the page cache cannot be trusted),
- * except for want of space: then the same command is carried out again until it fits, and nothing counts as durable meanwhile.
+ * A failed write is fatal for the process (Rebello et al., ATC'20: after a failed fsync the page cache cannot be
+ * trusted), except when the disk is full: then the same command is retried until it fits, and nothing counts as durable
+ * meanwhile.
  */
 import { constants } from 'node:fs';
 import { open, rm } from 'node:fs/promises';
@@ -26,7 +27,7 @@ const WRITE_FLAGS = constants.O_RDWR | constants.O_DSYNC;
 export interface LogEvents {
   /** All records appended with sequence ≤ `upTo` are on disk; `tookMs` is the time of this one write. */
   onDurable(upTo: number, tookMs: number): void;
-  /** True: the disk is full and nothing becomes durable. False: it goes on. */
+  /** True: the disk is full and nothing becomes durable. False: writing has resumed. */
   onStalled(isStalled: boolean, error: unknown): void;
   /** The process must end: what is on disk is not known any more. */
   onFatal(error: unknown): void;
@@ -55,14 +56,14 @@ export class LogDriver {
   #running: Record<LogLane, Promise<void>> = { log: Promise.resolve(), side: Promise.resolve() };
   #vouchTimer: NodeJS.Timeout | null = null;
   #isAwaited = true;
-  /** When the last file was begun. */
+  /** When creation of the latest segment file began. */
   #createdFromMs = 0;
-  /** Since when each lane waits at the gate. */
+  /** When each lane began to wait at the gate. */
   readonly #gatedFromMs: Record<LogLane, number | null> = { log: null, side: null };
   #isStalled = false;
-  /** What does not fit the disk is not tried again. */
+  /** While closing, a command that fails for lack of space is not retried. */
   #isClosing = false;
-  /** While closing something did not fit. */
+  /** A command failed for lack of space while closing. */
   #hasGivenUp = false;
   #isClosed = false;
   #hasFailed = false;
@@ -81,7 +82,7 @@ export class LogDriver {
     this.planner.append(records);
   }
 
-  /** When it is not awaited, and the disk is free, `onDurable` comes only after `attend`. */
+  /** If `isAwaited` is false and the disk is idle, `onDurable` is called only after `attend`. */
   flush(isAwaited = true): void {
     this.planner.flush();
     // This applies only to the write that begins now: for a later one it is not known whether the event loop turns after it.
@@ -96,14 +97,17 @@ export class LogDriver {
     this.#thread.attend();
   }
 
-  /** How long the log has been written to, or has waited for its next file; 0 when it does neither. */
+  /** How long the current write, or the wait for the next segment file, has lasted; 0 if there is neither. */
   writingForMs(nowMs: number): number {
     const gated = this.#gatedFromMs;
     const creatingMs = this.planner.waitsForSegment ? nowMs - (gated.side ?? this.#createdFromMs) : 0;
     return Math.max(creatingMs, nowMs - (gated.log ?? nowMs), this.#thread.writingForMs(nowMs));
   }
 
-  /** Resolves when the log on disk says that everything up to `slot` is in a snapshot. Throws LogClosedError when it is closed before. */
+  /**
+   * Resolves when the log on disk says that everything up to `slot` is in a snapshot. Throws LogClosedError if the log
+   * is closed first.
+   */
   baseDurable(slot: number): Promise<void> {
     if (this.#isClosed) return Promise.reject(new LogClosedError());
     const reached = new Promise<void>((resolve, reject) => this.#baseWaiters.push({ slot, resolve, reject }));
@@ -112,7 +116,7 @@ export class LogDriver {
     return reached;
   }
 
-  /** Writes what is left and fits the disk, vouches for it, and lets go of the files. */
+  /** Writes the remaining records as far as they fit, vouches for them (`LogPlanner.vouch`), and closes the files. */
   async close(): Promise<void> {
     this.#isClosing = true;
     if (this.#vouchTimer !== null) clearTimeout(this.#vouchTimer);
@@ -142,7 +146,7 @@ export class LogDriver {
     this.#running[lane] = this.#run(command);
   }
 
-  /** Carries out this command and what follows it in its lane. */
+  /** Executes this command and the following ones in its lane. */
   async #run(first: DiskCommand): Promise<void> {
     const { lane } = first;
     try {
@@ -171,7 +175,7 @@ export class LogDriver {
     }
   }
 
-  /** Milliseconds that it took. */
+  /** Returns the milliseconds that the command took. */
   async #carryOut(command: DiskCommand): Promise<number> {
     for (;;) {
       const startedMs = performance.now();
@@ -188,7 +192,7 @@ export class LogDriver {
     }
   }
 
-  /** Gives no time of its own, so that the wait counts as part of the write. */
+  /** Returns no duration, so that the caller counts the wait as part of the write. */
   async #throughGate(command: DiskCommand): Promise<undefined> {
     this.#gatedFromMs[command.lane] = performance.now();
     try {

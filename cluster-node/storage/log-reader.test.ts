@@ -13,7 +13,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(dataDir, { recursive: true, force: true }));
 
-/** Slots 1 to 9 are said to stand in the first segment, which is not there. */
+/** The index places slots 1 to 9 in the first segment, which does not exist. */
 function readerOfNothing(): { reader: LogReader; index: EntryIndex } {
   const index = new EntryIndex();
   for (let slot = 1; slot <= 9; slot++) index.accepted(slot, 1025, { segment: 1, offset: slot * 64 });

@@ -8,7 +8,7 @@ import type { EntryIndex } from './log/entry-index.ts';
 import { isPayloadIntact, RECORD_HEADER_BYTES, recordBytes } from './log/record.ts';
 import { acceptedAt, SegmentReader } from './segment-reader.ts';
 
-/** Consecutive entries mostly stand behind one another: one read serves many. */
+/** Consecutive entries are usually adjacent on disk, so one read serves many. */
 const WINDOW_BYTES = 256 * 1024;
 
 export class LogReader {
@@ -16,7 +16,7 @@ export class LogReader {
   readonly #index: EntryIndex;
   readonly #salt: number;
   readonly #segments: SegmentReader;
-  /** Reads share one window, so they follow one another. */
+  /** Reads share one window, so they run one after another. */
   #last: Promise<unknown> = Promise.resolve();
 
   constructor(options: { readonly dataDir: string; readonly index: EntryIndex; readonly salt: number }) {
@@ -27,10 +27,10 @@ export class LogReader {
   }
 
   /**
-   * Consecutive decided entries from `fromSlot` until `maxBytes` of values are passed; at least one if there is any. Only
-   * what a record on disk calls decided is given. Before a damaged record it ends; a damaged first one throws
-   * EntryDamagedError. Throws LogTrimmedError for a slot below the log's first one. Values share the memory of one read: copy
-   * what is to be kept.
+   * Returns consecutive decided entries from `fromSlot`, up to `maxBytes` of values; at least one if there is any. Only
+   * entries that a record on disk marks as decided are returned. The result ends before a damaged record; if the first
+   * one is damaged, this throws EntryDamagedError. Throws LogTrimmedError for a slot below the log's first. Values
+   * share the buffer of one read, so copy those that you keep.
    */
   readEntries(fromSlot: Slot, maxBytes: number): Promise<Entry[]> {
     const result = this.#last.then(() => this.#readEntries(fromSlot, maxBytes));
@@ -70,7 +70,7 @@ export class LogReader {
       : `${join(this.#dataDir, segmentFile(place.segment))}, offset ${place.offset}`;
   }
 
-  /** Its segment may be removed while it is read: then what the read made of that tells nothing. */
+  /** The slot's segment may be removed during the read; the error is then meaningless. */
   async #readUnlessTrimmed(slot: Slot): Promise<Entry | null> {
     try {
       return await this.#read(slot);
@@ -80,7 +80,7 @@ export class LogReader {
     }
   }
 
-  /** What the last read brought along, without a wait for each of a million entries; null where it is not whole there. */
+  /** The entry from the last read's buffer, which saves an `await` per entry; null if it is not there intact. */
   #known(slot: Slot): Entry | null {
     const place = this.#index.find(slot);
     const { window } = this.#segments;
@@ -94,7 +94,7 @@ export class LogReader {
     return { slot, ballot: header.ballot, digest: header.digest, value };
   }
 
-  /** null when it is not there or does not check any more. */
+  /** null if the entry is missing or fails its check. */
   async #read(slot: Slot): Promise<Entry | null> {
     const place = this.#index.find(slot);
     if (place === null) return null;

@@ -6,9 +6,9 @@ export const KNOWN_DISKS_FILE = 'peers.json';
 export const QUARANTINE_FILE = 'quarantine.json';
 
 const knownDiskSchema = z.object({
-  /** As it was when the member was first met. */
+  /** The incarnation that the member had when it first connected. */
   incarnation: z.string(),
-  /** So many records its log had on it, at the least. */
+  /** A lower bound on the number of records in its log. */
   syncedUpTo: z.number().int().min(0),
 });
 export type KnownDisk = z.infer<typeof knownDiskSchema>;
@@ -29,13 +29,13 @@ export function parseKnownDisks(text: string): DisksByMember {
 }
 
 const quarantineSchema = z.object({
-  /** Snapshots above this slot are not to be used. */
+  /** Snapshots above this slot must not be used. */
   trustedUpTo: z.number().int().min(0),
   reason: z.string(),
   atUnixMs: z.number(),
-  /** How often in a row. */
+  /** How many times in a row the state was found to differ. */
   count: z.number().int().min(1),
-  /** Cleared by a start that has built the state again; kept for a while to count. */
+  /** Set by a start that has rebuilt the state. The note is kept for a while to count repeats. */
   isOver: z.boolean(),
 });
 export type Quarantine = z.infer<typeof quarantineSchema>;

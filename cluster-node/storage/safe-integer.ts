@@ -3,7 +3,7 @@ const HALF = 0x1_0000_0000;
 
 export const SAFE_INTEGER_BYTES = 8;
 
-/** Throws RangeError when `value` is no safe unsigned integer. */
+/** Throws RangeError when `value` is not a safe unsigned integer. */
 export function writeSafeInteger(buffer: Buffer, value: number, offset: number): void {
   if (!Number.isSafeInteger(value) || value < 0) throw new RangeError(`${value} is no safe unsigned integer`);
   buffer.writeUInt32LE(value % HALF, offset);

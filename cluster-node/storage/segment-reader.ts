@@ -1,4 +1,6 @@
-/** Reads records of the log's segments where the index says that they stand; neighbours come out of one read. */
+/**
+ * Reads records from the log's segments at the positions in the index. One read also buffers the neighboring records.
+ */
 import { type FileHandle, open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { readFully } from './files.ts';
@@ -7,7 +9,7 @@ import type { Slot } from '../contract/ballot.ts';
 import type { EntryPlace } from './log/entry-index.ts';
 import { type Frame, frameOf, headerAt, RECORD_HEADER_BYTES, type RecordHeader } from './log/record.ts';
 
-/** What the last read gave, from `start` in the segment on. */
+/** The bytes of the last read, from offset `start` in the segment. */
 export interface ReadWindow {
   readonly segment: number;
   readonly start: number;
@@ -21,7 +23,7 @@ export class SegmentReader {
   #open: { readonly segment: number; readonly handle: FileHandle } | null = null;
   #window: ReadWindow | null = null;
 
-  /** Each read takes `windowBytes`, or as many as are asked for where that is more. */
+  /** Each read fetches `windowBytes`, or the requested length if that is more. */
   constructor(options: { readonly dataDir: string; readonly salt: number; readonly windowBytes: number }) {
     this.#dataDir = options.dataDir;
     this.#salt = options.salt;
@@ -32,7 +34,10 @@ export class SegmentReader {
     return this.#window;
   }
 
-  /** null past the end of the file. The bytes are those of the last read, which may be older than what was written since `forget`. */
+  /**
+   * null past the end of the file. The bytes may come from an earlier read, and so miss anything written since the last
+   * `forget`.
+   */
   async bytes({ segment, offset }: EntryPlace, length: number): Promise<Uint8Array | null> {
     const known = this.#window;
     if (
@@ -53,7 +58,10 @@ export class SegmentReader {
     return bytes && acceptedAt(frameOf(bytes), 0, { slot, place, salt: this.#salt });
   }
 
-  /** The log grows behind the window's end: to be called before what may have been written since is read. */
+  /**
+   * Drops the buffered bytes. The log keeps growing, so call this before reading records that may be newer than the
+   * last read.
+   */
   forget(): void {
     this.#window = null;
   }
@@ -74,7 +82,7 @@ export class SegmentReader {
   }
 }
 
-/** The header at `at`, if it is that of the accepted record that the index means. */
+/** The header at `at`, if it is that of the accepted record that the index refers to. */
 export function acceptedAt(
   frame: Frame,
   at: number,

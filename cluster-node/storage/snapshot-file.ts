@@ -21,9 +21,9 @@ const PREAMBLE_BYTES = SNAPSHOT_PREAMBLE_BYTES;
 const CHUNK_BYTES = 64 * 1024;
 const CHUNK_HEADER_BYTES = 8;
 const CHUNK_ROOM = CHUNK_HEADER_BYTES + CHUNK_BYTES;
-/** Read at once. */
+/** Bytes per read. */
 const PIECE_BYTES = 16 * CHUNK_ROOM;
-/** Written at once: a write costs the same whether it is large or small. */
+/** Bytes per write: a write costs the same whether it is large or small. */
 const BLOCK_BYTES = 4 * CHUNK_ROOM;
 const TRAILER_BYTES = 48;
 const MAX_HEADER_BYTES = 1024 * 1024;
@@ -77,7 +77,7 @@ export class SnapshotEncoder {
     return this.#counted(Buffer.concat([preamble, body]));
   }
 
-  /** Gives the blocks that are full, each good until the next is asked for; to be gone through to its end. */
+  /** Yields the blocks that are full. Each is valid until the next is requested. The caller must iterate to the end. */
   *add(bytes: Uint8Array): Generator<Buffer, void, void> {
     this.#hash.update(bytes);
     this.#machineBytes += bytes.length;
@@ -130,8 +130,8 @@ export class SnapshotEncoder {
 }
 
 /**
- * Gives the machine's stream and, at its end, what the file is. Throws DataDamagedError at the first thing that does not
- * check; nothing is proved before the end is reached.
+ * Yields the machine's stream and returns the file's description. Throws DataDamagedError at the first failed check.
+ * The data is not verified until the end is reached.
  */
 export async function* readSnapshotFile(path: string): AsyncGenerator<Uint8Array, SnapshotInfo, void> {
   const handle = await open(path, 'r');
@@ -174,7 +174,7 @@ class ReadAhead {
     this.#next = this.#read(start);
   }
 
-  /** Room for one chunk from `offset` on; less only at the end of the file. */
+  /** Enough bytes for one chunk, from `offset` on; fewer only at the end of the file. */
   async at(offset: number): Promise<Buffer> {
     const { start, bytes, isLast } = this.#piece;
     if (offset + CHUNK_ROOM > start + bytes.length && !isLast) {
@@ -191,7 +191,7 @@ class ReadAhead {
   #read(start: number): { readonly start: number; readonly bytes: Promise<Buffer> } {
     const piece = Buffer.allocUnsafeSlow(PIECE_BYTES);
     const bytes = readFully(this.#handle, piece, start).then((length) => piece.subarray(0, length));
-    // Whoever wants it hears of a failure.
+    // A failure surfaces only if somebody awaits these bytes.
     bytes.catch(() => undefined);
     return { start, bytes };
   }

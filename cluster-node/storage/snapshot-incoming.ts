@@ -1,4 +1,4 @@
-/** A snapshot on its way from a peer, in a file that outlives a restart, so that fetching goes on where it stopped. */
+/** A snapshot on its way from a peer, in a file that outlives a restart, so that the fetch resumes where it stopped. */
 import { type FileHandle, open, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { Slot } from '../contract/ballot.ts';
@@ -6,7 +6,7 @@ import { DataDamagedError, isNoSpace, SnapshotFailedError } from './errors.ts';
 import { syncFolder, writeFully } from './files.ts';
 import { type SnapshotInfo, verifySnapshotFile } from './snapshot-file.ts';
 
-/** What a peer says that it has. */
+/** The snapshot that a peer offers. */
 export interface OfferedSnapshot {
   readonly slot: Slot;
   /** 64 hex digits, as in SnapshotInfo. */
@@ -14,7 +14,7 @@ export interface OfferedSnapshot {
   readonly fileBytes: number;
 }
 
-/** Until then data lies in the page cache only, where it could delay the log's sync. */
+/** Unsynced data stays in the page cache, where too much of it could delay the log's sync. */
 const SYNC_EVERY_BYTES = 4 * 1024 * 1024;
 
 export const LOG_NEEDS_ROOM = 'the log needs the room; free some space';
@@ -68,8 +68,9 @@ export class IncomingSnapshot {
   }
 
   /**
-   * Bytes of the peer's file from `offset` on; others are refused (false), and so is more than was offered. One call at a
-   * time. Throws SnapshotFailedError when they cannot be written. What is here stays, but for a full disk: the log needs the room.
+   * Appends bytes of the peer's file. Returns false for a wrong `offset` or for more bytes than were offered. One call
+   * at a time. Throws SnapshotFailedError if the write fails. The partial file is then kept, unless the disk is full:
+   * the log needs the space.
    */
   async append(offset: number, bytes: Uint8Array): Promise<boolean> {
     if (offset !== this.#offset || offset + bytes.length > this.offered.fileBytes) return false;
@@ -82,7 +83,7 @@ export class IncomingSnapshot {
       }
     } catch (cause) {
       if (this.#givenUpBecause === null && isNoSpace(cause)) await this.abandon(LOG_NEEDS_ROOM);
-      // A part of it may be in the file, and the file is written at its end only.
+      // Undo a partial write, since the file is append-only.
       else await this.#handle.truncate(offset).catch(() => undefined);
       const text = `a snapshot from a peer cannot be written to ${this.#partial}, ${this.#outlook()}`;
       throw new SnapshotFailedError(text, { cause });
@@ -92,8 +93,8 @@ export class IncomingSnapshot {
   }
 
   /**
-   * Makes it a snapshot of this node, durably. Throws DataDamagedError when it is not what was offered, and then nothing is
-   * left of it; SnapshotFailedError when the disk refuses. Either way this object has had its time.
+   * Durably makes the file a snapshot of this node. Throws DataDamagedError and removes the file if it is not what was
+   * offered; throws SnapshotFailedError on a disk error. Either way this object cannot be used again.
    */
   async finish(): Promise<SnapshotInfo> {
     try {
@@ -123,7 +124,7 @@ export class IncomingSnapshot {
     }
   }
 
-  /** Gives up what is here, so that its room is free. What comes after that is refused and told why. */
+  /** Deletes the partial file to free its space. Later calls fail with this reason. */
   async abandon(because: string): Promise<void> {
     this.#givenUpBecause = because;
     await this.#handle.close().catch(() => undefined);
@@ -134,7 +135,7 @@ export class IncomingSnapshot {
     return this.#givenUpBecause === null ? 'and is fetched again later' : `because ${this.#givenUpBecause}`;
   }
 
-  /** Stops; what is here stays for the next attempt. */
+  /** Closes the partial file and keeps it for the next attempt. */
   async close(): Promise<void> {
     await this.#handle.close();
   }

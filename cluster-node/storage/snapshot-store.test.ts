@@ -262,7 +262,7 @@ test('what is fetched gives way to the log on a full disk, and is fetched again 
     expect(resumed.offset).toBe(1_250_000);
     await resumed.close();
 
-    // The rest does not fit any more: nothing is begun, and what is here is given up.
+    // The rest no longer fits: the fetch does not start, and the partial file is deleted.
     const other = join(small, 'other');
     writeFileSync(other, Buffer.alloc(2_000_000));
     await expect(store.receive(offered)).rejects.toThrow(/needs 2250000 bytes beside the log, .*; free some space/);
@@ -276,7 +276,7 @@ test('what is fetched gives way to the log on a full disk, and is fetched again 
     await expect(rest).rejects.toThrow(/because the log needs the room/);
     expect(names()).toEqual([]);
 
-    // The log asks for it, while it is being fetched and while it is not.
+    // The log needs the space, both during a fetch and between fetches.
     rmSync(other);
     const interrupted = await fetchHalf();
     await store.makeRoom();

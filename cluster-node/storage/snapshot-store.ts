@@ -5,7 +5,7 @@
  *   writing.tmp                  one that is being taken; of no use after a restart
  *   <slot>-<sha256>.incoming     one that is being fetched from a peer
  *
- * None of it is a vote: a snapshot that cannot be written or does not check costs a longer log or a fetch from a peer, never
+ * None of it is a vote: a snapshot that cannot be written or is damaged costs a longer log or a fetch from a peer, never
  * the node. Writing is slow on purpose and synced as it goes, so that the log's own syncs never queue behind it.
  */
 import { mkdir, open, readdir, rename, rm, statfs } from 'node:fs/promises';
@@ -29,40 +29,40 @@ const KEPT = 2;
 const SLOT_DIGITS = 16;
 const TEMPORARY = 'writing.tmp';
 const DEFAULT_BYTES_PER_SECOND = 64 * 1024 * 1024;
-/** Not more than this is left to the page cache. */
+/** At most this many unsynced bytes stay in the page cache. */
 const SYNC_EVERY_BYTES = 4 * 1024 * 1024;
-/** Most bytes of one read for a peer. */
+/** Size limit of one read for a peer. */
 export const MAX_READ_BYTES = 256 * 1024;
 
 export interface SnapshotStoreOptions {
   readonly dataDir: string;
   readonly clusterId: string;
-  /** How fast a snapshot is written at most. */
+  /** Maximum rate at which a snapshot is written. */
   readonly bytesPerSecond?: number;
-  /** What must stay free for the log when a snapshot is fetched; two segments when left out. */
+  /** Bytes that must stay free for the log when a snapshot is fetched; two segments when left out. */
   readonly reservedBytes?: number;
 }
 
 export interface SnapshotToWrite extends Omit<SnapshotHeader, 'clusterId'> {
-  /** The machine's stream; left early when writing fails. The next chunk is asked for in another turn of the event loop. */
+  /** The machine's stream; abandoned if writing fails. Each chunk is requested in a separate turn of the event loop. */
   readonly chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
-  /** Begins only when so many bytes could have been written; 0 when left out. */
+  /** Delays the start by the time that writing this many bytes would take; 0 by default. */
   readonly afterBytes?: number;
-  /** Ends the attempt. */
+  /** Aborts the attempt. */
   readonly signal?: AbortSignal | undefined;
 }
 
-/** What a restart can begin from. */
+/** The snapshot that a restart can begin from. */
 export interface LatestSnapshot {
   readonly snapshot: SnapshotInfo | null;
-  /** Newer ones that do not check; they are left where they are until a new one is written. */
+  /** Newer ones that fail their check; they are kept until a new one is written. */
   readonly damaged: readonly DataDamagedError[];
 }
 
-/** Makes something of a machine's stream. `whole` tells what the snapshot is, once the stream was read to its end. */
+/** Builds a value from a machine's stream. `whole` describes the snapshot once the stream has been read to its end. */
 type BuildFromSnapshot<T> = (stream: AsyncIterable<Uint8Array>, whole: () => SnapshotInfo) => Promise<T>;
 
-/** Gives bytes of a file by offset; goes on working when the snapshot is superseded meanwhile. */
+/** Reads a file by offset. It keeps working if the snapshot is superseded meanwhile. */
 export interface SnapshotReader extends OfferedSnapshot {
   /** At most 256 KiB; fewer than asked for at the end of the file. */
   read(offset: number, maxBytes: number): Promise<Uint8Array>;
@@ -78,7 +78,7 @@ export async function openSnapshotStore(options: SnapshotStoreOptions): Promise<
   return new SnapshotStore(folder, options);
 }
 
-/** For a start that found no room: what was begun to be fetched is given up, so that the next one finds some. */
+/** For a start that ran out of space: deletes partly fetched snapshots, so that the next start has room. */
 export function dropFetched(dataDir: string): Promise<void> {
   return dropIncoming(join(dataDir, FOLDER));
 }
@@ -93,7 +93,7 @@ export class SnapshotStore {
   readonly #clusterId: string;
   readonly #bytesPerSecond: number;
   readonly #reservedBytes: number;
-  /** What was read through, or written, in this life. */
+  /** Snapshots that were fully read or written since the process started. */
   readonly #checked = new Map<Slot, SnapshotInfo | DataDamagedError>();
   #isWriting = false;
   #incoming: IncomingSnapshot | null = null;
@@ -136,7 +136,7 @@ export class SnapshotStore {
     }
   }
 
-  /** The newest one that checks, read through once in this life. */
+  /** The newest snapshot that passes its check. Each file is read once per process run. */
   async latest(): Promise<LatestSnapshot> {
     const damaged: DataDamagedError[] = [];
     for (const slot of await this.slots()) {
@@ -148,8 +148,8 @@ export class SnapshotStore {
   }
 
   /**
-   * What `build` makes of the newest one that checks and that it can read, in one pass through the file; null when there is none.
-   * `onDamaged` hears of newer ones that cannot be used. Throws the system's errors.
+   * Runs `build` on the newest snapshot that is intact and that it can read, in one pass through the file; null if
+   * there is none. `onDamaged` is called for each newer one that cannot be used. Throws the system's errors.
    */
   async load<T>(build: BuildFromSnapshot<T>, onDamaged: (error: DataDamagedError) => void): Promise<T | null> {
     for (const slot of await this.slots()) {
@@ -162,7 +162,7 @@ export class SnapshotStore {
     return null;
   }
 
-  /** Removes every snapshot of a later slot: what is in them is in doubt. */
+  /** Removes every snapshot of a later slot: their contents are in doubt. */
   async dropAbove(slot: Slot): Promise<void> {
     for (const each of await this.slots()) {
       if (each <= slot) continue;
@@ -172,7 +172,7 @@ export class SnapshotStore {
     await syncFolder(this.#folder);
   }
 
-  /** The machine's stream of a snapshot. Throws DataDamagedError, at its very end too. */
+  /** The machine's stream of a snapshot. Throws DataDamagedError, possibly only at the very end. */
   read(slot: Slot): AsyncIterable<Uint8Array> {
     return readSnapshotFile(this.#path(slot));
   }
@@ -192,7 +192,7 @@ export class SnapshotStore {
     } catch (cause) {
       if (cause instanceof DataDamagedError) return cause;
       if ((cause as NodeJS.ErrnoException).syscall !== undefined) throw cause;
-      // Whole as a file, but not one that this program can read: an older one, or a peer's, is the way out.
+      // The file is intact, but this program cannot read it. Fall back to an older snapshot or a peer's.
       return new DataDamagedError(`${path} cannot be used: ${(cause as Error).message}`, { cause });
     }
   }
@@ -216,15 +216,15 @@ export class SnapshotStore {
     };
   }
 
-  /** Slot of the snapshot of which a part was fetched; 0: none. */
+  /** Slot of the partly fetched snapshot; 0 if there is none. */
   async begunSlot(): Promise<Slot> {
     const begun = (await readdir(this.#folder)).find((name) => name.endsWith('.incoming'));
     return Number(begun?.slice(0, SLOT_DIGITS) ?? 0);
   }
 
   /**
-   * Begins to fetch what a peer offers, or goes on with it. What was begun of any other is removed. Throws SnapshotFailedError when
-   * the disk has no room for it beside the log, and then nothing of it is kept.
+   * Starts or resumes fetching the snapshot that a peer offers, and removes any other partly fetched one. If the disk
+   * has no room for it beside the log, this deletes the partial file and throws SnapshotFailedError.
    */
   async receive(offered: OfferedSnapshot): Promise<IncomingSnapshot> {
     const { slot, sha256, fileBytes } = offered;
@@ -233,7 +233,7 @@ export class SnapshotStore {
     await dropIncoming(this.#folder, (other) => other !== name);
     const paths = { partial: join(this.#folder, name), final: this.#path(slot) };
     const incoming = await IncomingSnapshot.open(offered, paths, this.#clusterId);
-    // Before anything else is waited for: the log may need the room meanwhile.
+    // Set before the next `await`: the log may need the space meanwhile.
     this.#incoming = incoming;
     const { bavail, bsize } = await statfs(this.#folder);
     const needed = fileBytes - incoming.offset + this.#reservedBytes;
@@ -246,7 +246,7 @@ export class SnapshotStore {
     return incoming;
   }
 
-  /** The log has no room: what was fetched of a snapshot is given up for it, also while it is being fetched. */
+  /** Frees space for the log by deleting any partly fetched snapshot, even during the fetch. */
   async makeRoom(): Promise<void> {
     await this.#incoming?.abandon(LOG_NEEDS_ROOM);
     await dropIncoming(this.#folder);
@@ -313,7 +313,10 @@ export class SnapshotStore {
     throw new DataDamagedError(`${path} holds slot ${info.slot} of the cluster ${info.clusterId}`);
   }
 
-  /** Removes damaged ones, and all but the newest two of the others, and what was begun to be fetched of none later. */
+  /**
+   * Removes damaged snapshots, all but the newest two intact ones, and partly fetched ones that are not newer than this
+   * one.
+   */
   async #keep(info: SnapshotInfo): Promise<void> {
     this.#checked.set(info.slot, info);
     const incoming = this.#incoming;
@@ -336,10 +339,10 @@ export class SnapshotStore {
   }
 }
 
-/** Which slot a file in `snapshots/` is of; null when it is no whole snapshot. */
+/** The slot of a file in `snapshots/`; null if it is not a complete snapshot. */
 export function snapshotSlotOf(fileName: string): Slot | null {
   const digits = /^(\d{16})\.snapshot$/.exec(fileName)?.[1];
-  // What goes beyond safe integers is no name that a node gave, and would not be found by its number.
+  // A node never writes a name beyond the safe integers, and its number would not map back to the name.
   return Number.isSafeInteger(Number(digits)) ? Number(digits) : null;
 }
 
@@ -347,7 +350,7 @@ function slotName(slot: Slot): string {
   return String(slot).padStart(SLOT_DIGITS, '0');
 }
 
-/** Waits so long after each write that the whole does not go faster than was asked. */
+/** Sleeps after each write to keep the overall rate within the limit. */
 class Pace {
   readonly #bytesPerMs: number;
   readonly #startedAtMs = performance.now();

@@ -1,4 +1,4 @@
-/** For tests: a storage on real files that tells when a sequence is durable. */
+/** For tests: a storage on real files that reports when a sequence is durable. */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,7 +10,7 @@ import { openStorage, type Storage } from './storage.ts';
 
 const identity = { clusterId: 'c-test0001', nodeId: 'n-test0001', memberSlot: 1 };
 
-/** A storage that tells when a sequence is durable. */
+/** A storage that reports when a sequence is durable. */
 export async function open(dataDir: string) {
   let durableUpTo = 0;
   let waiting: { sequence: number; resolve: () => void }[] = [];
@@ -72,7 +72,7 @@ export function mountSmall(parent: string): string | null {
   }
 }
 
-/** Where the records of the first segment stand that hold these values. */
+/** Offsets of the records in the first segment that hold these values. */
 export function offsetsOf(path: string, ...texts: string[]): number[] {
   const file = readFileSync(path);
   return texts.map((text) => file.indexOf(text) - 64);

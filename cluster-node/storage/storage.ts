@@ -6,8 +6,8 @@
  *   synced         how far the log was on disk: a log that is shorter has lost promises
  *   log/           segments of records: heads, promised, accepted, decided
  *
- * The log is the truth. What is in memory of it (where each entry stands) is rebuilt at start. What a damaged disk lost of it is
- * called faulty, and peers have it; a folder that may have lost a promise refuses to start. docs/storage.md has the format.
+ * The log is the source of truth. Its index in memory is rebuilt at startup. Slots that a damaged disk lost are marked
+ * faulty, and peers have them. A folder that may have lost a promise refuses to start. docs/storage.md has the format.
  */
 import { randomBytes } from 'node:crypto';
 import { mkdir, open, readdir, readFile, rm } from 'node:fs/promises';
@@ -75,14 +75,14 @@ export async function openStorage(options: StorageOptions): Promise<Storage> {
 export class Storage {
   readonly superblock: Superblock;
   readonly recovered: RecoveredState;
-  /** What the disk had done to the log, found at start; empty when nothing. */
+  /** Damage to the log found at startup; empty if there is none. */
   readonly damages: readonly Damage[];
   /** Size of the torn tail found at start; it had never been synced. */
   readonly droppedBytes: number;
   readonly #lock: FileLock;
   readonly #driver: LogDriver;
   readonly #reader: LogReader;
-  /** What a person asks to see of the log. */
+  /** Reads the log for display. */
   readonly held: HeldReader;
   readonly #index: RecoveredLog['index'];
   #baseSlot: Slot;
@@ -108,7 +108,7 @@ export class Storage {
     this.held = new HeldReader({ ...place, faulty });
   }
 
-  /** Figures of the start, for the node's log. */
+  /** Recovery figures for the node's log output. */
   get found() {
     const { promised, decidedUpTo, accepted, faulty } = this.recovered;
     const { droppedBytes } = this;
@@ -123,7 +123,7 @@ export class Storage {
     return this.#driver.planner.unsyncedRecords;
   }
 
-  /** Number of the log's last record on disk: grows over all lives of the node, and never falls but by forgetting. */
+  /** Number of the log's last record on disk. It grows across restarts, and decreases only if the disk loses data. */
   get syncedUpTo(): number {
     return this.#driver.planner.syncedUpTo;
   }
@@ -138,7 +138,7 @@ export class Storage {
     return this.#driver.planner.segments.length * productSizes.segmentBytes;
   }
 
-  /** Everything up to it is in a snapshot, says the log; 0 before the first one. */
+  /** According to the log, a snapshot covers everything up to this slot; 0 before the first snapshot. */
   get baseSlot(): Slot {
     return this.#baseSlot;
   }
@@ -153,14 +153,17 @@ export class Storage {
   }
 
   /**
-   * Has everything appended reach the disk as soon as it is free. When that is not awaited, `onDurable` may come only after the next
-   * `attend`, which saves the event loop a turn.
+   * Writes everything appended as soon as the disk is free. If `isAwaited` is false, `onDurable` may be delayed until
+   * the next `attend`, which saves a turn of the event loop.
    */
   flush(isAwaited = true): void {
     this.#driver.flush(isAwaited);
   }
 
-  /** The event loop turns anyway: what is on disk by now is told before this turn ends, and what is not as soon as it is. */
+  /**
+   * Call this when the event loop turns anyway. Completed writes are reported before this turn ends, and pending ones
+   * as soon as they complete.
+   */
   attend(): void {
     this.#driver.attend();
   }
@@ -177,8 +180,8 @@ export class Storage {
 
   /**
    * A snapshot of everything up to `snapshotSlot` is durable: removes whole segments that hold no entry of the last
-   * `retainedSlots` before it or after it. Resolves when the log says so on disk; the files go soon afterwards.
-   * Throws LogClosedError when the log is closed before.
+   * `retainedSlots` before it or after it. Resolves when the log says so on disk; the files are deleted soon
+   * afterwards. Throws LogClosedError if the log is closed first.
    */
   async trimBelow(snapshotSlot: Slot, retainedSlots: number): Promise<void> {
     this.#driver.planner.trim({ snapshotSlot, keepFrom: Math.max(1, snapshotSlot + 1 - retainedSlots) });
@@ -200,12 +203,15 @@ export class Storage {
   }
 }
 
-/** Reads the log of a folder that has a superblock; changes nothing. Throws DataDamagedError where nobody can tell its length. */
+/**
+ * Reads the log of a folder that has a superblock; changes nothing. Throws DataDamagedError if its length cannot be
+ * determined.
+ */
 async function readLog(dataDir: string, salt: number): Promise<RecoveredLog> {
   const mark = await readMark(dataDir, salt);
   const segments = await segmentsIn(dataDir);
   const { segmentBytes } = productSizes;
-  // One memory for all: touching new pages costs as much as reading what a log holds.
+  // One buffer for all segments: touching new pages costs as much as reading the log.
   const memory = Buffer.allocUnsafeSlow(segmentBytes + 1);
   const read = (segment: number) => readInto(memory, join(dataDir, segmentFile(segment)));
   return recoverLog({ segments, read }, { salt, mark, segmentBytes });
@@ -242,7 +248,10 @@ function amnesiac(dataDir: string, { amnesia, damages }: RecoveredLog): DataDama
   );
 }
 
-/** Zeros a torn tail and syncs what stands before it: a process that was killed may have left it in the page cache only. */
+/**
+ * Zeros a torn tail and syncs the records before it: a process that was killed may have left them in the page cache
+ * only.
+ */
 async function settle(dataDir: string, { file, offset, zeroBytes, sizeBytes, remove }: Settle): Promise<void> {
   const path = join(dataDir, file);
   const handle = await open(path, 'r+');
@@ -258,7 +267,10 @@ async function settle(dataDir: string, { file, offset, zeroBytes, sizeBytes, rem
   await syncFolder(dirname(path));
 }
 
-/** The folder's superblock; a folder without one is made into this node's, provided that nothing was ever logged there. */
+/**
+ * Returns the folder's superblock. A folder without one is initialized for this node, provided that nothing was ever
+ * logged there.
+ */
 async function openIdentity({ dataDir, birthPath, identity }: StorageOptions): Promise<Superblock> {
   const path = join(dataDir, 'superblock');
   const logDir = join(dataDir, LOG_FOLDER);
@@ -287,7 +299,10 @@ async function openIdentity({ dataDir, birthPath, identity }: StorageOptions): P
   return superblock;
 }
 
-/** A first start that was cut off before the superblock leaves a log without records. Anything more is no first start. */
+/**
+ * A first start that was cut off before the superblock leaves a log without records. A log with records cannot come
+ * from a first start.
+ */
 async function discardUnfinishedStart(dataDir: string): Promise<void> {
   const logDir = join(dataDir, LOG_FOLDER);
   for (const segment of await segmentsIn(dataDir))

@@ -1,6 +1,6 @@
 /**
- * Whose log this is: written once, at the node's first start, and never changed. Four equal copies, one per 4 KiB block, so
- * that one bad sector cannot make the node forget who it is; two must agree.
+ * Identifies the node that owns this log. It is written once, at the node's first start, and never changed. Four equal
+ * copies, one per 4 KiB block, so that one bad sector cannot make the node forget who it is; two must agree.
  */
 import { readFile } from 'node:fs/promises';
 import { crc32 } from 'node:zlib';
@@ -18,7 +18,7 @@ const superblockSchema = z.object({
   clusterId: z.string(),
   nodeId: z.string(),
   memberSlot: z.number().int().min(1),
-  /** Names this disk: drawn at the first start. A node with an emptied disk is another acceptor. */
+  /** Identifies this disk; chosen randomly at the first start. A node with an emptied disk is a different acceptor. */
   incarnation: z.string().regex(/^[0-9a-f]{16}$/),
   createdAtUnixMs: z.number(),
 });
@@ -57,14 +57,14 @@ export function decodeSuperblock(path: string, file: Buffer): Superblock {
   return parse(path, agreed);
 }
 
-/** What each copy says; null where it does not check. */
+/** The text of each copy; null where it fails its check. */
 export function superblockCopies(file: Buffer): (string | null)[] {
   return Array.from({ length: COPIES }, (_, index) =>
     readCopy(file.subarray(index * COPY_BYTES, (index + 1) * COPY_BYTES)),
   );
 }
 
-/** Throws DataMismatchError when the folder is another's. */
+/** Throws DataMismatchError when the folder belongs to another node. */
 export function checkIdentity(
   path: string,
   found: Superblock,

@@ -1,7 +1,7 @@
 /**
- * A cluster whose members change while messages are lost, doubled and reordered and nodes crash, for tests: everything is drawn
- * from one seed. It watches from outside what reaches the disks and what is delivered, with its own idea of which
- * configuration governs which slot, and throws at the first thing that does not fit.
+ * A cluster whose members change while messages are lost, duplicated and reordered and nodes crash, for tests:
+ * everything is drawn from one seed. It watches from outside what reaches the disks and what is delivered, with its own
+ * idea of which configuration governs which slot, and throws at the first inconsistency.
  */
 import type { MemberSlot, Slot } from '../../contract/ballot.ts';
 import {
@@ -33,7 +33,7 @@ interface Node {
   durable: number;
   held: Extract<Effect, { kind: 'send' }>[];
   deliveredUpTo: Slot;
-  /** What was known somewhere when a read of this life was asked, by its number. */
+  /** For each read since the last restart, by its number: the highest slot known anywhere when it was issued. */
   readonly reads: Map<number, Slot>;
 }
 

@@ -10,7 +10,7 @@ import type { CoreEvent, CoreOptions, CoreStatus, DurableRecord, Effect, Input, 
 import { PAXOS_RULES, type PaxosRules } from '../rules.ts';
 import { exampleMember } from './member-example.ts';
 
-/** In which a leader tells what nobody waited for. */
+/** Within one tick a leader announces the decisions that no client waited for. */
 export const TICK_MS = 10;
 export const HEARTBEAT_MS = 50;
 export const ELECTION_TIMEOUT_MS = 500;
@@ -43,7 +43,7 @@ export class DiskCluster {
   readonly disks = new Map<MemberSlot, Disk>();
   /** Links that lose everything, as "from-to". */
   readonly cut = new Set<string>();
-  /** Disks that take writes and never answer, each with the first record that it keeps waiting (0: none so far). */
+  /** Disks that take writes and never answer, each with the first record that it leaves pending (0: none so far). */
   readonly hanging = new Map<MemberSlot, number>();
   /** Options of one member that differ from the others', from its next start on. */
   readonly own = new Map<MemberSlot, Partial<CoreOptions>>();
@@ -119,7 +119,7 @@ export class DiskCluster {
     return leader;
   }
 
-  /** What this node executed so far, in all its lives; without no-ops and configurations. */
+  /** What this node executed so far, across restarts; without no-ops and configurations. */
   delivered(member: MemberSlot): string[] {
     const texts: string[] = [];
     for (const { member: at, effect } of this.effects)

@@ -51,7 +51,7 @@ export function shownBytes(bytes: Uint8Array): ShownBytes {
   return { text: Buffer.from(bytes.subarray(0, HEX_BYTES)).toString('hex'), form: 'hex', byteCount };
 }
 
-/** null: the bytes are no printable text. The last character may be incomplete. */
+/** null: the bytes are not printable text. The last character may be incomplete. */
 function textOf(bytes: Uint8Array): string | null {
   try {
     const text = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes, { stream: true });

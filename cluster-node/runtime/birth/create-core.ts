@@ -6,7 +6,9 @@ import type { LoadedConfig } from './load-config.ts';
 import type { RecoveredNode } from './recover.ts';
 
 const MAX_UNDECIDED_SLOTS = 4096;
-/** Most bytes of undecided values in memory: for the leader's proposals, and again for requests of this node's clients. */
+/**
+ * Byte limit on undecided values in memory: for the leader's proposals, and again for requests of this node's clients.
+ */
 const MAX_UNDECIDED_BYTES = 64 * 1024 * 1024;
 const MAX_BATCH_BYTES = 1024 * 1024;
 

@@ -1,8 +1,8 @@
 /**
- * A note in the data folder of how long the read leases last that this node grants. The leases themselves are not on
- * disk: a restarted node instead grants and promises nothing for the duration of a lease. That is too short if the
- * duration was lowered or leases were turned off before the restart. Such a start waits until every lease granted
- * earlier has expired, and only then replaces the longer duration.
+ * A note in the data folder that stores the duration of the read leases that this node grants. The leases themselves
+ * are not on disk: a restarted node instead grants and promises nothing for the duration of a lease. That is too short
+ * if the duration was lowered or leases were turned off before the restart. Such a start waits until every lease
+ * granted earlier has expired, and only then replaces the longer duration.
  */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -6,7 +6,7 @@ import * as z from 'zod';
 import { type MemberAddress, namedIn, type NodeConfig, nodeConfigSchema } from '../../contract/node-config.ts';
 import type { PeerTls } from '../../peer/identity.ts';
 
-/** Linux takes 108 bytes with the closing zero; other systems fewer. */
+/** Linux takes 108 bytes with the terminating zero; other systems fewer. */
 const MAX_SOCKET_PATH_BYTES = 100;
 
 export class ConfigError extends Error {
@@ -28,7 +28,7 @@ export interface LoadedConfig {
   readonly contacts: readonly MemberAddress[];
   /** Absolute. */
   readonly dataDir: string;
-  /** The note that this node has run before. It lies outside the data folder. */
+  /** The note that this node has run before. It is outside the data folder. */
   readonly birthPath: string;
   readonly adminSocket: string;
   /** The snapshot that this node begins with; null: it begins empty, or joins others. */

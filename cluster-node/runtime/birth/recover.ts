@@ -32,7 +32,7 @@ export async function recoverNode(parts: {
   readonly snapshots: Snapshots;
   /** Asks the peers until one gives a snapshot of this slot or later. */
   readonly fetch: (minSlot: Slot) => Promise<InstalledState>;
-  /** Told what the node is doing, in words. */
+  /** Receives a description of what the node is doing. */
   readonly onProgress: (doing: string) => void;
 }): Promise<RecoveredNode> {
   const { loaded, storage, store, snapshots, logger, onProgress } = parts;

@@ -1,6 +1,7 @@
 /**
- * Runs an election, some writes and a hand-over between three members that exist in memory only. V8 compiles a function when it is first
- * called, and what runs at a change of leaders has hardly run before: without this the first one takes several times as long as the next.
+ * Runs an election, some writes and a hand-over between three members that exist in memory only. V8 compiles a function
+ * when it is first called, and the code for a leader change has hardly run before. Without this warm-up the first
+ * change takes several times as long as the next.
  */
 import { setImmediate as eventLoopTurn } from 'node:timers/promises';
 import type { MemberSlot } from '../../contract/ballot.ts';

@@ -26,7 +26,7 @@ export async function plantSeed({
   readonly loaded: LoadedConfig;
   readonly storage: Pick<Storage, 'firstSlot' | 'recovered'>;
   readonly store: SnapshotStore;
-  /** Told what the node is doing, in words. */
+  /** Receives a description of what the node is doing. */
   readonly onProgress: (doing: string) => void;
 }): Promise<void> {
   const { seed, config } = loaded;

@@ -27,7 +27,7 @@ import { snapshotSource } from './snapshot-source.ts';
 import type { StateAudit } from '../state/state-audit.ts';
 import type { StateKeeper } from '../state/state-keeper.ts';
 
-/** Most client requests that may wait at this node; further ones are told to try later. */
+/** Maximum number of client requests that may wait at this node; further ones are told to try later. */
 const MAX_PENDING_CALLS = 20_000;
 
 export interface ClientPortParts {

@@ -5,7 +5,7 @@ import { LeaseClock } from './lease-clock.ts';
 const leads = () => true;
 const follows = () => false;
 
-/** Looks once every quarter of a second, as a node does, and gives the moments at which something was over. */
+/** Checks four times a second, as a node does, and returns the times at which a lease expired. */
 function ends(clock: LeaseClock, leases: Leases, times: { readonly from: number; readonly to: number }) {
   const found: [number, bigint][] = [];
   for (let nowMs = times.from; nowMs <= times.to; nowMs += 250)

@@ -1,10 +1,12 @@
-/** Hashes and checks passwords in a thread, which starts at the first need: one bcrypt hash takes longer than a heartbeat. */
+/**
+ * Hashes and checks passwords in a thread, which starts on first use: one bcrypt hash takes longer than a heartbeat.
+ */
 import { createHmac, randomBytes } from 'node:crypto';
 import { Worker } from 'node:worker_threads';
 import { NodeUnavailableError, type Passwords } from '../../api/port.ts';
 import type { PasswordJob } from './password-thread.ts';
 
-/** More would not be done before their calls time out. */
+/** A longer queue would not finish before its calls time out. */
 const MAX_WAITING = 64;
 const REMEMBERED_CHECKS = 1024;
 /** bcrypt reads 72 bytes, and no character is shorter than a byte. */

@@ -90,7 +90,7 @@ test('each waits for as long as it was to', async () => {
   expect(abandoned).toEqual([2, 4]);
   pass(150);
   expect(abandoned).toEqual([2, 4, 3]);
-  // All that waits is not gone through for every one that ends.
+  // The waiting calls are not scanned each time one of them expires.
   pass(99);
   expect(abandoned).toEqual([2, 4, 3]);
   pass(1);

@@ -9,7 +9,7 @@ const READ_LIFE_MS = 10_000;
 
 type UnavailableReason = NodeUnavailableError['reason'];
 
-/** Least time between two scans for overdue calls: on an overloaded node a scan takes milliseconds. */
+/** Minimum time between two scans for overdue calls: on an overloaded node a scan takes milliseconds. */
 const LOOK_AGAIN_MS = 100;
 
 /** Values by sequence number, each with a deadline. A timer for each would be the most expensive part of a single waiting call. */
@@ -23,7 +23,7 @@ class Dated<Value extends { readonly deadlineMs: number }> extends NumberMap<Val
     super.set(sequence, value);
   }
 
-  /** Sequence numbers whose deadline has passed; empty when the last scan was only just now. */
+  /** Sequence numbers whose deadline has passed; empty if the last scan was too recent. */
   overdue(nowMs: number): number[] {
     if (nowMs < this.#earliestMs || nowMs < this.#lookedAtMs + LOOK_AGAIN_MS) return [];
     this.#lookedAtMs = nowMs;

@@ -1,11 +1,11 @@
 import type { EventEmitter } from 'node:events';
 
 /**
- * What the disk reports of the log. The running node listens from its construction on; writes before that are awaited
- * where they are made.
+ * Events from the log's disk. The running node listens from its construction on; writes before that are awaited where
+ * they are made.
  */
 export type DiskEvents = EventEmitter<{
-  /** All records up to this sequence number are on disk; the write took so many milliseconds. */
+  /** All records up to this sequence number are on disk; the write took `tookMs`. */
   durable: [upTo: number, tookMs: number];
   /** True: the disk is full and nothing becomes durable. False: writing goes on. */
   stalled: [isStalled: boolean, error: unknown];

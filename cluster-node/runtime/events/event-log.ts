@@ -53,7 +53,10 @@ export class EventLog {
     );
   }
 
-  /** Damages found in the log. Entries that were repaired still look damaged until their segment is trimmed, so they are no alarm. */
+  /**
+   * Reports damage found in the log. Entries that were repaired still look damaged until their segment is trimmed, so
+   * they raise no alarm.
+   */
   onDamages(damages: readonly Damage[], isDataMissing: boolean): void {
     for (const text of damagesInWords(damages))
       if (isDataMissing) this.record({ kind: 'alarm', text });

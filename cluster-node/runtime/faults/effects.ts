@@ -1,4 +1,7 @@
-/** What each kind of fault does inside the node. An effect begins when it is called, and returns its cure. */
+/**
+ * What each kind of fault does inside the node. An effect begins when it is called, and returns the function that
+ * undoes it.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { FaultOf, NodeFault, NodeLease } from '../../contract/fault.ts';
 import type { LinkFilter } from '../../peer/link-filter.ts';
@@ -21,7 +24,7 @@ export interface FaultTargets {
   readonly random: () => number;
 }
 
-/** What an effect knows of its lease. */
+/** An effect's view of its lease. */
 interface Grip extends FaultTargets {
   readonly faultId: string;
   readonly ended: AbortSignal;

@@ -1,4 +1,6 @@
-/** The leases of the faults that this process holds. Each ends by the monotonic clock, whoever injected it. */
+/**
+ * The leases of the faults that this process holds. Each ends by the monotonic clock, regardless of who injected it.
+ */
 import type { ActiveNodeFault, NodeLease } from '../../contract/fault.ts';
 import { beginEffect, type FaultTargets } from './effects.ts';
 

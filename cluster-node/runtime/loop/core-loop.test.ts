@@ -266,7 +266,7 @@ test('a log that cannot give an entry answers with the slot of the snapshot, one
   loop.submit({ kind: 'tick' });
   await turn();
   expect(inputs.at(-1)).toMatchObject({ kind: 'logRead', entries, snapshotSlot: 0 });
-  // After a restart a snapshot may reach further than what is on disk says to be decided.
+  // After a restart a snapshot may reach further than the decided slot recorded on disk.
   entries = [];
   loop.submit({ kind: 'tick' });
   await turn();

@@ -225,7 +225,8 @@ export class CoreLoop {
     this.#mustFlush = false;
     if (this.#records.length > 0) this.#parts.log.append(this.#records);
     this.#records = [];
-    // A leader's proposals also need answers from the other nodes. The event loop turns for those, which is soon enough to learn of the own disk.
+    // A leader's proposals also need answers from the other nodes. The event loop turns for those, which is soon enough
+    // to learn of this node's own write.
     this.#parts.log.flush(this.#held.count > 0 || this.#parts.decidesAlone());
   }
 

@@ -46,7 +46,10 @@ export class HeldMessages {
   }
 }
 
-/** Messages with the same key replace each other: they ask or answer the same question to the same member. null: must not be replaced. */
+/**
+ * Messages with the same key replace each other: they are the same request or answer for the same member. null: must
+ * not be replaced.
+ */
 function questionOf({ to, message }: HeldMessage): string | null {
   if (message.kind === 'prepare') return `prepare ${to}`;
   return message.kind === 'promise' ? `promise ${to} ${message.page}` : null;

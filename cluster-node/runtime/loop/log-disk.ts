@@ -1,9 +1,9 @@
-/** Whether the disk under the log keeps up: a full or slow one limits what this node may take in. */
+/** Whether the disk under the log keeps up: a full or slow one limits what this node may accept. */
 import type { Logger } from 'pino';
 import type { Storage } from '../../storage/storage.ts';
 import type { Alarms } from '../events/alarms.ts';
 
-/** Records in memory that wait for the disk. Above this the node takes in nothing that would add to them. */
+/** Byte limit on records that wait for the disk. Above it the node admits nothing that would add to them. */
 const MAX_UNSYNCED_BYTES = 64 * 1024 * 1024;
 
 interface LogDiskParts {

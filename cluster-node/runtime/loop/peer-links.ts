@@ -41,7 +41,7 @@ export interface PeerLinksParts {
   readonly meters: Pick<NodeMeters, 'tally'>;
   readonly logger: Logger;
   readonly submit: (input: Input) => void;
-  /** A member told the digest of its state. */
+  /** A member sent the digest of its state. */
   readonly onDigest: (from: MemberSlot, digest: StateDigest) => void;
   readonly onMemberCall: (from: MemberSlot, call: MemberCall) => void;
   /** True once the log holds entries that an older release cannot execute. */
@@ -85,7 +85,7 @@ export class PeerLinks {
     });
   }
 
-  /** What the member ran when it last connected; null: it has not. */
+  /** The release that the member ran when it last connected; null if it never has. */
   releaseOf(member: MemberSlot): PeerRelease | null {
     return member === this.#parts.self.memberSlot ? 'current' : (this.#releases.get(member) ?? null);
   }
@@ -98,7 +98,10 @@ export class PeerLinks {
     if (this.releaseOf(to) === 'current') this.transport.send(to, { kind: 'memberCall', json: JSON.stringify(call) });
   }
 
-  /** Looks for absent members at the addresses that clients have given. What a running member says of itself wins. */
+  /**
+   * Looks for absent members at the addresses that clients have given. An address that a running member reports itself
+   * takes precedence.
+   */
   expectAt(places: readonly MemberPlace[]): void {
     if (places === this.#places) return;
     const { membership } = this.#parts;
@@ -130,7 +133,7 @@ export class PeerLinks {
     if (nowMs - this.#reachedAtMs > REACH_AGAIN_MS) this.#reach(nowMs);
   }
 
-  /** Notes the member's release. Returns why it must be turned away, or null. */
+  /** Notes the member's release. Returns why it must be refused, or null. */
   #meet(member: MemberSlot, release: PeerRelease): string | null {
     const { membership, alarms, needsCurrentRelease } = this.#parts;
     const name = membership.nameOf(member);

@@ -35,7 +35,7 @@ it('tells an older copy of a disk by its log, after a restart too', async () => 
   expect(second.meet(2, 'aaaa')).toBeNull();
   expect(second.follow(2, 499)).toMatch(/older copy of its disk: its log ends with record 499 and had record 500/);
   expect(second.follow(2, 501)).toBeNull();
-  // Nothing is known of a node that was never met as a member.
+  // Nothing is known of a node that was never seen as a member.
   expect(second.follow(3, 1)).toBeNull();
   await second.close();
 });

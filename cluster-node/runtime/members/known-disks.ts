@@ -17,7 +17,10 @@ import {
   parseKnownDisks,
 } from '../../storage/notes.ts';
 
-/** Least time between two notes of growing logs. Newer figures are in memory, and the other members know them too. */
+/**
+ * Minimum time between two writes of the note when only log lengths changed. Newer figures are in memory, and the other
+ * members know them too.
+ */
 const NOTE_AGAIN_MS = 60_000;
 
 export class KnownDisks {

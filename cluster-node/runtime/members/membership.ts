@@ -44,7 +44,10 @@ export class Membership {
     return this.#configuration;
   }
 
-  /** The configuration is in force from this slot on. A later one than the first may have begun earlier than this node knows. */
+  /**
+   * The configuration is in force from this slot on. Except for the first configuration, it may have begun earlier than
+   * this node knows.
+   */
   get fromSlot(): Slot {
     return this.#fromSlot;
   }

@@ -14,7 +14,7 @@ export function createLogger(): Logger {
   });
 }
 
-/** `stream` is what systemd.exec(5) says of $JOURNAL_STREAM: device and inode of what standard output was at first. */
+/** `stream` is $JOURNAL_STREAM (systemd.exec(5)): the device and inode of the original standard output. */
 function isJournal(fd: number, stream: string | undefined): boolean {
   const { dev, ino } = fstatSync(fd);
   return stream === `${dev}:${ino}`;

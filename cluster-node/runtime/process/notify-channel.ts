@@ -5,7 +5,9 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 
 const PASS_ON = `while IFS='\t' read -r first second; do systemd-notify "$first" \${second:+"$second"}; done`;
-/** Most bytes that wait for a hanging service manager. Dropping the rest is fine, because later messages repeat it. */
+/**
+ * Limit on the bytes queued for a hanging service manager. Dropping the rest is fine, because later messages repeat it.
+ */
 const WAITING_BYTES_AT_MOST = 4096;
 
 export class NotifyChannel {

@@ -31,7 +31,7 @@ export function serviceManagerOf(env: NodeJS.ProcessEnv, logger: Logger): Servic
   return systemd((...message) => channel.send(...message), beatMsOf(env));
 }
 
-/** Milliseconds between signs of life; null: nobody waits for them. */
+/** Milliseconds between watchdog notifications; null if there is no watchdog. */
 function beatMsOf(env: NodeJS.ProcessEnv): number | null {
   const watchdogUsec = Number(env['WATCHDOG_USEC']);
   const isForUs = Number(env['WATCHDOG_PID'] ?? process.pid) === process.pid;

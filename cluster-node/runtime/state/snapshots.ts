@@ -35,7 +35,7 @@ export interface WantedSnapshot {
   readonly minSlot: Slot;
   /** A partly fetched snapshot is worth finishing when it is of this slot or later. */
   readonly begunFrom: Slot;
-  /** Told, in a sentence, why a peer could not give one. */
+  /** Receives a sentence that says why a peer could not supply one. */
   readonly onTrouble: (text: string) => void;
 }
 

@@ -42,7 +42,7 @@ export class StateAudit {
   /** Highest slot at which this node's content agreed with more than half of the voters. */
   agreedContentUpTo: Slot = 0;
   readonly #self: MemberSlot;
-  /** For each odd member, the slot since which it is odd. */
+  /** For each odd member, the slot at which it was last found odd. */
   readonly #odd = new Map<MemberSlot, Slot>();
   #splitAt: Slot = 0;
   readonly #ownUpTo: Record<DigestKind, Slot> = { changes: 0, content: 0 };

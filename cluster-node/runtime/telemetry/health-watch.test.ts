@@ -20,14 +20,17 @@ function tick(pendingMs = 0): void {
   watch.onTick(nowMs, pendingMs);
 }
 
-/** A write of so many ms, and nothing for so many ticks after it. */
+/** A write that takes `tookMs`, followed by `restTicks` idle ticks. */
 function write(tookMs: number, restTicks = 0): void {
   for (let pendingMs = 0; pendingMs < tookMs; pendingMs += TICK_MS) tick(pendingMs);
   watch.onSync(tookMs);
   for (let rest = 0; rest < restTicks; rest++) tick();
 }
 
-/** Where another node's disk takes a few ms, a leader hands over when its own is above this for a hundred ticks on end. */
+/**
+ * If another node's disk takes a few ms, a leader hands over once its own stays above this for a hundred ticks in a
+ * row.
+ */
 const SLOW_MS = 25;
 
 test('one write that is held up on an idle node is forgotten before it costs the leader its place', () => {

@@ -4,7 +4,7 @@ import type { EntryPlace } from './entry-index.ts';
 import type { Vote } from './head.ts';
 import { type Frame, frameOf, putHeader, RECORD_HEADER_BYTES, type RecordKind, recordBytes } from './record.ts';
 
-/** Every segment begins with these bytes; they tell a stranger what the file is, nothing depends on them. */
+/** Every segment begins with these bytes; they identify the file type, but nothing depends on them. */
 export const SEGMENT_MAGIC = Buffer.from('SYNODLG2');
 export const SEGMENT_START = SEGMENT_MAGIC.length;
 const DECIDED_BYTES = RECORD_HEADER_BYTES;
@@ -26,16 +26,16 @@ export class Batch {
   readonly segment: number;
   readonly firstNumber: number;
   readonly votes: PlacedVote[] = [];
-  /** Said by a record of this batch; 0 when none says so. */
+  /** The value of this batch's decided record; 0 if it has none. */
   decidedUpTo: Slot = 0;
   /** Sequence number of the last record in the batch, whatever its encoding; 0 when there is none. */
   lastSequence = 0;
   recordCount = 0;
-  /** What its head says of trimming. */
+  /** The trimming state recorded in its head. */
   baseSlot: Slot = 0;
   firstSegment = 0;
   readonly #start: BatchStart;
-  /** What the buffer's first byte is in the segment. */
+  /** Offset in the segment of the buffer's first byte. */
   readonly #origin: number;
   #length: number;
   #nextNumber: number;
@@ -68,7 +68,7 @@ export class Batch {
     return this.#origin + this.#length;
   }
 
-  /** After `close`. */
+  /** Valid after `close`. */
   get nextNumber(): number {
     return this.#nextNumber;
   }
@@ -84,7 +84,7 @@ export class Batch {
     return this.#length + RECORD_HEADER_BYTES;
   }
 
-  /** Completes a record whose payload stands at `payloadAt`. */
+  /** Completes a record whose payload is already at `payloadAt`. */
   add(
     kind: RecordKind,
     fields: { readonly slot: number; readonly ballot: number; readonly payloadBytes: number; readonly digest: number },
@@ -104,7 +104,7 @@ export class Batch {
     this.#length = end;
   }
 
-  /** No record comes after this. */
+  /** Ends the batch: no record may be added afterwards. */
   close(): void {
     if (this.decidedUpTo > 0) this.add('decided', { slot: this.decidedUpTo, ballot: 0, payloadBytes: 0, digest: 0 });
   }

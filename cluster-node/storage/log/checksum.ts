@@ -7,7 +7,7 @@ import { type DigestPart, digestOfPart } from '../../basics/digest.ts';
 
 const ZLIB_FROM_BYTES = 256;
 
-/** CRC-32 (IEEE 802.3) of `bytes[start..end)`, going on from `seed`, as an unsigned 32-bit integer. */
+/** CRC-32 (IEEE 802.3) of `bytes[start..end)`, continuing from `seed`, as an unsigned 32-bit integer. */
 export function checksum(bytes: Uint8Array, part: DigestPart): number {
   const { start, end, seed } = part;
   return end - start < ZLIB_FROM_BYTES ? digestOfPart(bytes, part) : crc32(bytes.subarray(start, end), seed);

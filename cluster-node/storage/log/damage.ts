@@ -1,15 +1,15 @@
-/** What a disk did to a log, each with its place. */
+/** Kinds of disk damage to a log, and where it was found. */
 export type DamageKind =
   /** Bytes changed. */
   | 'bitRot'
   /** Zeros where a record was synced: the write never arrived. */
   | 'lostWrite'
-  /** A record that belongs elsewhere stands here. */
+  /** A record that belongs elsewhere was found here. */
   | 'misdirectedWrite'
   | 'missingSegment'
   /** The file ends before the segment does. */
   | 'shortSegment'
-  /** Behind the last record, never synced: what a crash leaves. */
+  /** Unsynced bytes after the last record, left by a crash. */
   | 'tornTail';
 
 export interface Damage {
@@ -17,15 +17,15 @@ export interface Damage {
   /** Relative to the data folder. */
   readonly file: string;
   readonly offset: number;
-  /** First byte behind it. */
+  /** The first byte after the damage. */
   readonly endOffset: number;
-  /** The first record that should stand there; null when none is missing. */
+  /** The first record that should be there; null when none is missing. */
   readonly recordNumber: number | null;
-  /** In words: what was lost, as far as is known. */
+  /** A description of what was lost, as far as is known. */
   readonly text: string;
 }
 
-/** What an operator should hear of at a start: everything but what a mere crash leaves. */
+/** The damage to report to the operator at startup: everything except a torn tail, which an ordinary crash leaves. */
 export function damagesInWords(damages: readonly Damage[]): string[] {
   const real = damages.filter(({ kind }) => kind !== 'tornTail');
   return real.map(

@@ -1,7 +1,7 @@
 /**
- * Where the accepted value of each slot stands on disk: eight bytes a slot, in chunks that go when their slots are trimmed, so
- * that millions of slots cost megabytes. The ballots that decide which record counts are kept only for slots that are not
- * decided yet.
+ * Where the accepted value of each slot is on disk: eight bytes a slot, in chunks that are freed when their slots are
+ * trimmed, so that millions of slots cost megabytes. The ballots that decide which record counts are kept only for
+ * slots that are not decided yet.
  */
 import type { Ballot, Slot } from '../../contract/ballot.ts';
 import { NumberMap } from '../../basics/number-map.ts';
@@ -11,7 +11,7 @@ const CHUNK_SLOTS = 4096;
 export interface EntryPlace {
   /** From 1. */
   readonly segment: number;
-  /** Byte offset of the record in the segment; never 0, the segment's header stands there. */
+  /** Byte offset of the record in the segment; never 0, which is the segment's header. */
   readonly offset: number;
 }
 
@@ -22,7 +22,7 @@ export class EntryIndex {
   #decidedUpTo: Slot = 0;
   #firstSlot: Slot = 1;
 
-  /** Every slot up to this one is decided, says a record on disk. */
+  /** A record on disk says that every slot up to this one is decided. */
   get decidedUpTo(): Slot {
     return this.#decidedUpTo;
   }
@@ -32,7 +32,10 @@ export class EntryIndex {
     return this.#firstSlot;
   }
 
-  /** Notes an accepted record; of two for one slot the higher ballot counts, and of equal ones the later. */
+  /**
+   * Indexes an accepted record. Of two records for one slot the higher ballot wins, or the later one if the ballots are
+   * equal.
+   */
   accepted(slot: Slot, ballot: Ballot, { segment, offset }: EntryPlace): void {
     if (slot <= this.#decidedUpTo) {
       if (this.find(slot) !== null) return;
@@ -62,14 +65,14 @@ export class EntryIndex {
     this.#decidedUpTo = Math.max(this.#decidedUpTo, upTo);
   }
 
-  /** The entry of this slot is not to be trusted. */
+  /** Drops the entry of this slot, which cannot be trusted. */
   forget(slot: Slot): void {
     this.#undecidedBallots.delete(slot);
     const chunk = this.#chunks.get(Math.floor(slot / CHUNK_SLOTS));
     if (chunk !== undefined) chunk[(slot % CHUNK_SLOTS) * 2 + 1] = 0;
   }
 
-  /** Takes back that slots above `upTo` are decided; `ballots` are those of the entries that count there. */
+  /** Marks the slots above `upTo` as undecided again; `ballots` are those of their current entries. */
   reopen(upTo: Slot, ballots: Iterable<readonly [Slot, Ballot]>): void {
     this.#decidedUpTo = Math.min(this.#decidedUpTo, upTo);
     for (const [slot, ballot] of ballots) this.#undecidedBallots.set(slot, ballot);

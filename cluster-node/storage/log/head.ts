@@ -1,12 +1,12 @@
 /**
- * Every batch begins with a head. It says what the log amounts to before this batch, and repeats the headers of the votes made
- * since the head before: so that a record that the disk destroys is not forgotten, and so that any later head bounds what it
+ * Every batch begins with a head. It summarizes the state of the log before this batch, and repeats the headers of the votes made
+ * since the previous head. So a record that the disk destroys is not forgotten, and any later head bounds what it
  * may have been. A segment begins with a head too, which is why old segments can be removed.
  *
  *   0   base slot        u64: everything up to it is in a snapshot
  *   8   kept from        u64: entries of lower slots may have been removed
  *   16  accepted up to   u64: no record before this one accepted a higher slot
- *   24  covers from      u64: record number; of the records from it up to this one, those not listed below are no votes
+ *   24  covers from      u64: record number; of the records from it up to this one, those not listed below are not votes
  *   32  first segment    u32: lower segments were removed on purpose
  *   36  count            u32
  *   40  per vote: record number - covers from u32, digest u32, slot u64 (0: a promise), ballot u64
@@ -54,7 +54,7 @@ export function putHead(frame: Frame, at: number, head: Head): void {
   }
 }
 
-/** The head whose intact payload stands at `at`. */
+/** Decodes the head whose intact payload starts at `at`. */
 export function headAt(frame: Frame, at: number): Head {
   const coversFrom = safeIntegerAt(frame, at + 24);
   const votes: Vote[] = [];

@@ -1,10 +1,10 @@
 /**
- * What the records of a log amount to, taken one after another, and what is known of those that are missing among them.
+ * Replays a log's records in order to compute its state, and works out what is known about missing records.
  *
- * A missing record is first only a number. The next head that covers it says what it was: no vote, a promise (then it counts as if
- * it were there), or an accepted slot (then the slot is faulty, unless a later record holds it anew). If the repetition is lost
- * too, the head still says which ballot was promised and up to which slot anything was accepted: every slot that was not
- * decided when the record was written may be concerned.
+ * A missing record is at first only a number. The next head that covers it says what it was: not a vote, a promise
+ * (then it counts as if it were there), or an accepted slot (then the slot is faulty, unless a later record accepts it
+ * again). If that head's copy is lost too, the head still says which ballot was promised and up to which slot anything
+ * was accepted: every slot that was not decided when the record was written may be affected.
  */
 import type { Ballot, Slot } from '../../contract/ballot.ts';
 import type { FaultySlot } from '../../contract/peer.ts';
@@ -17,16 +17,16 @@ import type { FoundRecord } from './segment-scan.ts';
 /** Missing records that no head has explained yet. */
 interface Missing {
   readonly ranges: { readonly from: number; readonly upTo: number }[];
-  /** Decided when the first of them was written. */
+  /** The decided slot when the first of them was written. */
   readonly decidedUpTo: Slot;
-  /** Accepted since, in records that are there. */
+  /** Slots accepted since then, in records that are present. */
   readonly acceptedSince: Set<Slot>;
 }
 
 export class LogLedger {
   readonly index = new EntryIndex();
   readonly damages: Damage[] = [];
-  /** Votes since the last intact head, for the head to come. */
+  /** Votes since the last intact head, which the next head must repeat. */
   uncovered: Vote[] = [];
   headNumber = 1;
   promised: Ballot = 0;
@@ -53,7 +53,7 @@ export class LogLedger {
     this.damages.push(damage);
   }
 
-  /** The next record that is there; its payload may be damaged. */
+  /** Takes the next record that is present; its payload may be damaged. */
   record({ header, isWhole, head }: FoundRecord): void {
     if (header.number > this.expected) this.#miss(this.expected, header.number - 1);
     this.expected = header.number + 1;
@@ -110,7 +110,7 @@ export class LogLedger {
     this.index.accepted(slot, ballot, header);
   }
 
-  /** Takes what a head says over; the decided slot comes after this. */
+  /** Adopts the state in a head. The caller applies its decided slot afterwards. */
   #head(header: RecordHeader, head: Head): void {
     this.acceptedUpTo = Math.max(this.acceptedUpTo, head.acceptedUpTo);
     this.baseSlot = Math.max(this.baseSlot, head.baseSlot);
@@ -135,7 +135,8 @@ export class LogLedger {
       if (slot > 0 && !missing.acceptedSince.has(slot)) this.#lost(slot, ballot, missing.decidedUpTo);
     }
     if (!missing.ranges.some(({ from }) => from < head.coversFrom)) return;
-    // Neither the records nor their repetition: any slot not decided then may have been accepted anew, up to this ballot.
+    // Both the records and their copies in a head are lost. Any slot undecided at the time may have been accepted
+    // again, under at most this ballot.
     this.promised = Math.max(this.promised, header.ballot);
     for (let slot = Math.max(missing.decidedUpTo, head.baseSlot) + 1; slot <= head.acceptedUpTo; slot++)
       if (!missing.acceptedSince.has(slot)) this.#markFaulty(slot, null);
@@ -145,7 +146,7 @@ export class LogLedger {
   #lost(slot: Slot, ballot: Ballot, decidedThen: Slot): void {
     this.acceptedUpTo = Math.max(this.acceptedUpTo, slot);
     const isThere = this.index.find(slot) !== null;
-    // A decided value binds every later ballot: the one that is there is the same.
+    // A decided value binds every later ballot, so the entry that is present has the same value.
     if (isThere && slot <= decidedThen) return;
     if (isThere && this.index.undecidedBallot(slot) >= ballot) return;
     this.#markFaulty(slot, ballot);

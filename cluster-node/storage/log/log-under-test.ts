@@ -1,6 +1,6 @@
 /**
- * For tests: the planner over files in memory, with a history that a real acceptor could have written, and the truth of what
- * of it must not be forgotten.
+ * For tests: the planner over files in memory, with a history that a real acceptor could have written, and a reference
+ * copy of what must not be forgotten.
  */
 import type { Ballot, Slot } from '../../contract/ballot.ts';
 import { digestOf } from '../../basics/digest.ts';
@@ -54,7 +54,7 @@ export class LogUnderTest {
     this.planner.append([{ sequence: this.sequence, record }]);
   }
 
-  /** Carries out whatever is asked for; with `untilWrites`, stops before the log's write of that count and gives it back. */
+  /** Executes all commands. With `untilWrites`, stops before the log write of that number and returns it. */
   run(untilWrites = Number.POSITIVE_INFINITY): DiskCommand | null {
     this.planner.flush();
     for (let writes = 0; ; ) {
@@ -90,7 +90,7 @@ export class LogUnderTest {
     return recoverLog({ segments, read }, { salt: SALT, mark, segmentBytes: SEGMENT_BYTES });
   }
 
-  /** A new life after `recovered`. */
+  /** Restarts from `recovered`. */
   restart({ settle, position, index }: RecoveredLog): void {
     for (const file of settle.remove) this.files.delete(file);
     const file = new Uint8Array(settle.sizeBytes);
@@ -123,7 +123,7 @@ export class LogUnderTest {
   }
 }
 
-/** An acceptor's life: ballots rise, undecided slots may get another value with each, decided ones never. */
+/** An acceptor's history: ballots rise, undecided slots may get another value with each, decided ones never. */
 export class History {
   readonly #random: (below: number) => number;
   #ballot = 1025;

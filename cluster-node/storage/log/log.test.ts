@@ -5,7 +5,7 @@ import { MARK_FILE, segmentFile, segmentOf } from './commands.ts';
 import { History, LogUnderTest, randomFrom, SEGMENT_BYTES } from './log-under-test.ts';
 import type { RecoveredLog } from './scan.ts';
 
-/** Nothing acknowledged is forgotten or wrong: it is there, or it is called faulty. */
+/** Nothing acknowledged is forgotten or wrong: it is there, or it is reported as faulty. */
 function expectNothingForgotten(log: LogUnderTest, recovered: RecoveredLog): void {
   expect(recovered.promised).toBeGreaterThanOrEqual(log.promised);
   const accepted = new Map(recovered.accepted.map((entry) => [entry.slot, entry]));
@@ -93,7 +93,7 @@ test('what the disk did to synced records is never forgotten: faulty slots, or a
   expect(verdicts.amnesiac).toBeLessThan(120);
 });
 
-/** Flips, zeroes, or misdirects within what is used; or takes a whole segment away. */
+/** Flips, zeroes or misdirects bytes in the used part of the log, or removes a whole segment. */
 function damage(log: LogUnderTest, random: (below: number) => number): void {
   const files = [...log.files.keys()].filter((file) => file !== MARK_FILE);
   const name = files[random(files.length)] as string;

@@ -1,8 +1,8 @@
 /**
- * How far the log was on disk, in a file of its own: without it a log that lost its end (a segment cut short, zeroed or deleted)
- * looks like one that never was longer, and the node would vote against its promises.
+ * The mark records, in a separate file, how far the log was on disk. Without it a log that lost its end (a segment cut
+ * short, zeroed or deleted) looks like one that never was longer, and the node would vote against its promises.
  *
- * Two slots are written in turn, one block each, so that a write torn by a crash leaves the mark before it.
+ * Two slots are written in turn, one block each, so that a write torn by a crash leaves the previous mark.
  *
  *   0 "SYNODMRK" · 8 record number u64 · 16 CRC-32 of bytes 0..15, seeded with the log's salt, u32
  */
@@ -17,7 +17,7 @@ const CRC_AT = 16;
 export interface Mark {
   /** Every record up to this number was on disk once. */
   readonly upTo: number;
-  /** Which of the slots says so; the other one is written next. */
+  /** The slot that holds this value; the other one is written next. */
   readonly slot: number;
 }
 
@@ -35,7 +35,7 @@ export function newMark(salt: number): Uint8Array {
   return Buffer.concat(Array.from({ length: MARK_SLOTS }, () => encodeMark(0, salt)));
 }
 
-/** What each slot says; null where it does not check. */
+/** The value in each slot; null where it fails its check. */
 export function decodeMarkSlots(file: Uint8Array, salt: number): (number | null)[] {
   return Array.from({ length: MARK_SLOTS }, (_, slot) => {
     const bytes = file.subarray(slot * MARK_SLOT_BYTES, (slot + 1) * MARK_SLOT_BYTES);
@@ -46,7 +46,7 @@ export function decodeMarkSlots(file: Uint8Array, salt: number): (number | null)
   });
 }
 
-/** null when neither slot checks: nobody can tell then how long the log was. */
+/** null if both slots fail their check: the log's length is then unknown. */
 export function decodeMark(file: Uint8Array, salt: number): Mark | null {
   const slots = decodeMarkSlots(file, salt);
   const upTo = Math.max(...slots.map((number) => number ?? -1));

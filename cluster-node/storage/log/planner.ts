@@ -1,10 +1,11 @@
 /**
- * Decides what is written to the log, where, and in which order; carries out nothing. Records are encoded into a batch as they
- * come; while one batch is on its way to the disk the next one fills; never more than one is in flight and no timer decides when
- * a batch is full.
+ * Decides what is written to the log, where, and in which order; it does no I/O itself. Records are encoded into a
+ * batch as they arrive. While one batch is on its way to the disk the next one fills. At most one is in flight, and no
+ * timer decides when a batch is full.
  *
- * The driver asks `next('log')` and `next('side')` for commands, one at a time in each lane, carries them out, and reports each
- * with `done`. Batches go through the log lane; what must not delay them (the next segment, the mark, removals) through the other.
+ * The driver asks `next('log')` and `next('side')` for commands, one at a time in each lane, carries them out, and
+ * reports each with `done`. Batches go through the log lane; work that must not delay them (the next segment, the mark,
+ * removals) through the other.
  */
 import type { Ballot, Slot } from '../../contract/ballot.ts';
 import type { DurableRecord } from '../../paxos/interface.ts';
@@ -17,7 +18,7 @@ import { encodeMark, MARK_SLOT_BYTES, MARK_SLOTS, type Mark } from './mark.ts';
 import type { LogPosition, LogSegment, LogSizes } from './position.ts';
 import { RECORD_HEADER_BYTES, recordBytes } from './record.ts';
 
-/** The next segment is prepared once this part of the present one is used. */
+/** The next segment is prepared once this fraction of the current one is used. */
 const PREPARE_AFTER = 0.25;
 const MAX_SPARE_BUFFERS = 8;
 
@@ -101,7 +102,7 @@ export class LogPlanner {
     return this.#durableNumber;
   }
 
-  /** What the log on disk says is in a snapshot. */
+  /** According to the log on disk, a snapshot covers every slot up to this one. */
   get durableBase(): Slot {
     return this.#durableBase;
   }
@@ -124,7 +125,7 @@ export class LogPlanner {
     return this.#options.segmentBytes;
   }
 
-  /** `vouch` would do something. */
+  /** Whether `vouch` has anything to do. */
   get needsVouching(): boolean {
     return this.#durableNumber > this.#mark.upTo || this.#votes.length > 0;
   }
@@ -155,14 +156,14 @@ export class LogPlanner {
     }
   }
 
-  /** Has everything appended written as soon as the disk is free. */
+  /** Requests that everything appended be written as soon as the disk is free. */
   flush(): void {
     if (this.#filling !== null) this.#isFlushDue = true;
   }
 
   /**
-   * To be called now and then (200 ms) after something became durable: has the last votes repeated by a head of their own when
-   * nothing else follows them, and notes in the mark how far the log is. Neither holds anything up.
+   * Call this periodically (200 ms) after something became durable. If no batch follows the last votes, it schedules a
+   * head that repeats them. It also records the log's length in the mark. No vote waits for either write.
    */
   vouch(): void {
     if (this.#votes.length > 0 && this.#filling === null && this.#closed.length === 0 && this.#inFlight === null)
@@ -175,8 +176,8 @@ export class LogPlanner {
   }
 
   /**
-   * A snapshot of everything up to `snapshotSlot` is durable: whole segments without entries of `keepFrom` or higher may go.
-   * They are removed once a head that says so is durable.
+   * A snapshot of everything up to `snapshotSlot` is durable: whole segments without entries of `keepFrom` or higher
+   * may be removed. They are removed once a head that says so is durable.
    */
   trim({ snapshotSlot, keepFrom }: { readonly snapshotSlot: Slot; readonly keepFrom: Slot }): void {
     const kept = Math.min(keepFrom, snapshotSlot + 1);
@@ -200,7 +201,7 @@ export class LogPlanner {
     this.trim({ snapshotSlot: slot, keepFrom: slot + 1 });
   }
 
-  /** What to carry out next in this lane; null: nothing now. The one before must have been reported. */
+  /** The next command in this lane; null if there is none now. The previous one must have been reported with `done`. */
   next(lane: LogLane): DiskCommand | null {
     if (lane === 'side') {
       this.#prepareSegment();
@@ -259,7 +260,10 @@ export class LogPlanner {
     return this.#begin(size);
   }
 
-  /** Begins a batch with its head, in the next segment where it and a record of `size` bytes do not fit this one. */
+  /**
+   * Begins a batch with its head. Moves to the next segment if the head and a record of `size` bytes do not fit in this
+   * one.
+   */
   #begin(size: number): Batch {
     const { segmentBytes, batchBytes, position } = this.#options;
     const headSize = recordBytes(headBytes(this.#votes.length));

@@ -1,4 +1,4 @@
-/** Where a log goes on: what its planner has to know of what is on disk. */
+/** Where a log continues: what the planner must know about the data on disk. */
 import type { Ballot, Slot } from '../../contract/ballot.ts';
 import { SEGMENT_START } from './batch.ts';
 import type { Vote } from './head.ts';
@@ -6,7 +6,7 @@ import type { Mark } from './mark.ts';
 
 export interface LogSizes {
   readonly segmentBytes: number;
-  /** Bound of one write, except for a single record that is longer; at most a quarter of a segment. */
+  /** Size limit for one write, except for a single record that is longer; at most a quarter of a segment. */
   readonly batchBytes: number;
 }
 
@@ -25,7 +25,7 @@ export interface LogPosition {
   readonly segment: number;
   readonly offset: number;
   readonly nextNumber: number;
-  /** Highest segment whose file is there, zeros after `offset`. */
+  /** The highest segment whose file exists. Everything after `offset` is zeros. */
   readonly readySegment: number;
   readonly segments: readonly LogSegment[];
   readonly promised: Ballot;

@@ -3,7 +3,7 @@
  *
  *   0   magic "SYNR"              u32
  *   4   payload length            u32
- *   8   record number             u64, from 1, by one, over all segments
+ *   8   record number             u64, consecutive from 1 across all segments
  *   16  synced record number      u64: this one and all before were on disk when this record was written
  *   24  segment                   u32, the place where this record belongs: a record found elsewhere was misdirected
  *   28  offset in the segment     u32
@@ -11,7 +11,7 @@
  *   40  ballot                    u64: of promised and accepted; head: promised before this batch; decided: 0
  *   48  CRC-32 of the payload     u32; of an accepted record it is the digest fixed by the proposer
  *   52  kind                      u32: 1 promised, 2 accepted, 3 decided, 4 head
- *   56  life                      u32, counts the starts of this node: what an earlier life left behind a torn tail is no record
+ *   56  life                      u32, counts the starts of this node: an earlier run's bytes after a torn tail are not records
  *   60  CRC-32 of bytes 0..59     u32, seeded with the log's salt, so that no client can smuggle in a record
  *   64  payload (accepted: the value; head: see head.ts), padded with zeros to a multiple of eight
  */
@@ -51,7 +51,10 @@ export function frameOf(bytes: Uint8Array): Frame {
   return { bytes, view: new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength) };
 }
 
-/** What the checksums of one node's log are seeded with; `incarnation` is drawn at its first start and known to no client. */
+/**
+ * The seed for the checksums of one node's log. `incarnation` is chosen randomly at the first start, and no client
+ * knows it.
+ */
 export function saltOf(incarnation: string): number {
   const bytes = Buffer.from(incarnation);
   return checksum(bytes, { start: 0, end: bytes.length, seed: 0 });
@@ -74,7 +77,7 @@ export function safeIntegerAt({ view }: Frame, at: number): number {
   return high >= 0x20_0000 ? Number.NaN : high * HALF + view.getUint32(at, true);
 }
 
-/** Writes a header at `at`; the payload behind it must be there already, padded. */
+/** Writes a header at `at`; the padded payload must already follow it. */
 export function putHeader(frame: Frame, at: number, { header, salt }: { header: RecordHeader; salt: number }): void {
   const { view } = frame;
   view.setUint32(at, MAGIC, true);
@@ -112,7 +115,7 @@ export function headerAt(frame: Frame, at: number, salt: number): RecordHeader |
   };
 }
 
-/** Whether the payload behind the header at `at` is whole. */
+/** Whether the payload after the header at `at` is intact. */
 export function isPayloadIntact({ bytes }: Frame, at: number, header: RecordHeader): boolean {
   const start = at + RECORD_HEADER_BYTES;
   const end = start + header.payloadBytes;

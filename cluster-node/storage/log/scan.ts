@@ -1,15 +1,15 @@
 /**
- * Reads a log at start and says what it amounts to, without any input or output of its own: `recoverLog` is given the segments
- * one by one.
+ * Recovers a log's state at startup, without doing any I/O itself: `recoverLog` is given the segments one by one.
  *
- * The one thing that may be dropped is a torn tail: records behind everything that was ever synced. How far that was, later
- * records tell, and the mark. Other damage takes away what stood there but not the knowledge of it: the next head repeats the
- * headers. A slot whose accepted value is lost is *faulty*, never empty. Only where a vote itself may be forgotten is the log
- * *amnesiac*: the node must not vote from it again (Alagappan et al., Protocol-Aware Recovery, FAST'18).
+ * The one thing that may be dropped is a torn tail: records after the last one that was ever synced. Later records and
+ * the mark show which one that was. Other damage destroys a record but not the knowledge of it, because the next head
+ * repeats the headers. A slot whose accepted value is lost is *faulty*, never empty. Only where a vote itself may be
+ * forgotten is the log *amnesiac*: the node must not vote from it again (Alagappan et al., Protocol-Aware Recovery,
+ * FAST'18).
  *
- * The limit: one write cannot tell a torn record from one that rotted. If the disk damages just the last write before a crash,
- * before a head or the mark has followed it (200 ms), it is taken for a torn tail. A crash alone does not do that; a crash and a
- * lying disk within that moment can.
+ * The limit: in the last write, a torn record cannot be told from bit rot. If the disk damages just the last write
+ * before a crash, before a head or the mark has followed it (200 ms), it is taken for a torn tail. A crash alone does
+ * not do that; a crash and a lying disk within that moment can.
  */
 import type { Ballot, Slot } from '../../contract/ballot.ts';
 import type { Entry, FaultySlot } from '../../contract/peer.ts';
@@ -26,7 +26,7 @@ import { type Found, type Gap, scanSegment } from './segment-scan.ts';
 export interface LogFiles {
   /** Segments whose file is there, in any order. */
   readonly segments: readonly number[];
-  /** The file's bytes, good only until the next `read`. May be asked for twice. */
+  /** The file's bytes, valid only until the next `read`. A segment may be read twice. */
   read(segment: number): Uint8Array;
 }
 
@@ -45,7 +45,7 @@ export interface RecoveredLog {
   /** Everything up to it is in a snapshot. */
   readonly baseSlot: Slot;
   readonly damages: readonly Damage[];
-  /** Why this node must not vote from this log, in words; null when it may. Then nothing else here is to be used. */
+  /** Why this node must not vote from this log; null if it may. If it is set, do not use the other fields. */
   readonly amnesia: string | null;
   /** Size of the torn tail that was dropped. */
   readonly droppedBytes: number;
@@ -61,7 +61,7 @@ export interface Settle {
   readonly zeroBytes: number;
   /** The file must have this size. */
   readonly sizeBytes: number;
-  /** Files to remove: of segments that trimming left behind, or that hold nothing but a torn tail. */
+  /** Files to remove: segments that trimming left behind, or that hold nothing but a torn tail. */
   readonly remove: readonly string[];
 }
 
@@ -73,8 +73,8 @@ export function recoverLog(files: LogFiles, options: RecoveryOptions): Recovered
 }
 
 /**
- * A segment after so many missing ones is none of this log's; each missing one would be told of. Were it one after all, the mark tells
- * that the log has lost its end.
+ * A segment that follows more than this many missing ones is treated as a stray file; otherwise each missing one would
+ * be reported. If it did belong to the log, the mark shows that the log has lost its end.
  */
 const MAX_MISSING_SEGMENTS = 4096;
 
@@ -85,7 +85,7 @@ function withoutStrays(segments: readonly number[]): readonly number[] {
   return stray === -1 ? segments : segments.slice(0, stray);
 }
 
-/** Segments below this one were removed on purpose: so says the newest head that can be found. */
+/** The first segment that was not removed on purpose, according to the newest head that can be found. */
 function firstSegmentOf(segments: readonly number[], files: LogFiles, salt: number): number {
   let first = 1;
   // Nothing can have been removed while the first segment is there.
@@ -103,14 +103,14 @@ function firstSegmentOf(segments: readonly number[], files: LogFiles, salt: numb
 class LogScan {
   readonly #options: RecoveryOptions;
   readonly #ledger: LogLedger;
-  /** From the first thing on of which nobody says yet that it was synced. */
+  /** Everything found from the first item on that is not yet known to have been synced. */
   #pending: { readonly found: Found; readonly number: number }[] = [];
   #nextNumber = 1;
   #life = 1;
   #syncedUpTo: number;
-  /** Behind the last record that counts. */
+  /** The position after the last record that counts. */
   #end = { segment: 0, offset: SEGMENT_START };
-  /** Behind the last record found. */
+  /** The position after the last record found. */
   #tail = { segment: 0, offset: SEGMENT_START };
   #isAfterGap = false;
   readonly #firstSegment: number;
@@ -191,7 +191,7 @@ class LogScan {
     if (isOldest) {
       this.#nextNumber = this.#ledger.expected = number;
     } else if (number > this.#nextNumber && !this.#isAfterGap) {
-      // The end of the segment before is zeros, as if nothing had been written there.
+      // The end of the previous segment is zeros, as if nothing had been written there.
       const endOffset = this.#options.segmentBytes;
       this.#take({ kind: 'gap', ...this.#tail, endOffset, damage: 'lostWrite', syncedUpTo: 0 });
     }
@@ -202,7 +202,7 @@ class LogScan {
     const number = this.#nextNumber;
     this.#isAfterGap = found.kind === 'gap';
     if (found.kind === 'record') {
-      // A gap before the very next number took nothing away.
+      // A gap that is followed by the very next record number lost no record.
       const last = pending.at(-1);
       if (last?.found.kind === 'gap' && found.header.number === last.number) {
         pending.pop();
@@ -221,7 +221,7 @@ class LogScan {
     this.#release();
   }
 
-  /** Takes into account what is known to have been synced, and whole records that nothing missing stands before. */
+  /** Applies the items known to have been synced, and intact records with nothing missing before them. */
   #release(): void {
     let count = 0;
     for (const item of this.#pending) {
@@ -321,7 +321,7 @@ class LogScan {
     return { file: segmentFile(segment), offset, zeroBytes, sizeBytes: this.#options.segmentBytes, remove };
   }
 
-  /** Whole and nothing in it. */
+  /** Whether the segment has its full size and is empty. */
   #isPrepared(segment: number): boolean {
     const found = this.#present.get(segment);
     return found !== undefined && found.sizeBytes === this.#options.segmentBytes && found.usedEnd === SEGMENT_START;
@@ -337,7 +337,7 @@ function gapText(gap: Gap, isTorn: boolean): string {
   return `${bytes} bytes changed`;
 }
 
-/** The entry whose record stands at `offset`; null when it does not check any more. The value is a copy. */
+/** The entry whose record is at `offset`; null if it fails its check. The value is a copy. */
 export function entryAt(bytes: Uint8Array, offset: number, salt: number): Entry | null {
   const frame = frameOf(bytes);
   const header = headerAt(frame, offset, salt);

@@ -1,6 +1,6 @@
 /**
- * Finds the records of one segment, and what stands between them that is none. After damage it goes on at the next intact
- * record that belongs where it stands. It does not judge: that takes what later segments say (scan.ts).
+ * Finds the records of one segment and the gaps between them. After damage it resumes at the next intact record that is
+ * in its proper place. It draws no conclusions, because those depend on later segments (scan.ts).
  */
 import type { DamageKind } from './damage.ts';
 import { type Head, headAt } from './head.ts';
@@ -21,7 +21,7 @@ const ZEROS = Buffer.alloc(64 * 1024);
 export interface FoundRecord {
   readonly kind: 'record';
   readonly header: RecordHeader;
-  /** False: the payload does not check, the header does. */
+  /** False if the header is intact but the payload fails its check. */
   readonly isWhole: boolean;
   /** The head, when this record is an undamaged one. */
   readonly head: Head | null;
@@ -34,7 +34,7 @@ export interface Gap {
   readonly offset: number;
   readonly endOffset: number;
   readonly damage: DamageKind;
-  /** The highest synced number that an intact record standing there at a wrong place knows of; 0 when there is none. */
+  /** The highest `syncedUpTo` of any intact but misplaced record in the gap; 0 if there is none. */
   readonly syncedUpTo: number;
 }
 
@@ -43,13 +43,13 @@ export type Found = FoundRecord | Gap;
 export interface SegmentScanOptions {
   readonly segment: number;
   readonly salt: number;
-  /** Lowest number and life that a record here may have: what is below was left over. */
+  /** Lowest record number and `life` that are valid here. Records below them are leftovers. */
   readonly minNumber: number;
   readonly minLife: number;
   readonly onFound: (found: Found) => void;
 }
 
-/** Gives everything found in order of its place; returns the offset behind the last byte that is not zero. */
+/** Reports everything found, in file order. Returns the offset after the last non-zero byte. */
 export function scanSegment(bytes: Uint8Array, options: SegmentScanOptions): number {
   const { segment, salt, onFound } = options;
   const frame = frameOf(bytes);
@@ -105,7 +105,7 @@ function gapBetween(
   return { kind: 'gap', segment, offset, endOffset, damage, syncedUpTo };
 }
 
-/** The offset after the last byte that is not zero; `from` when there is none behind it. */
+/** The offset after the last byte that is not zero; `from` when there is none after it. */
 export function endOfUse(bytes: Uint8Array, from: number): number {
   let end = bytes.length;
   while (end - ZEROS.length >= from && ZEROS.equals(bytes.subarray(end - ZEROS.length, end))) end -= ZEROS.length;
