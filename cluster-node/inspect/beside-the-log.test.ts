@@ -92,7 +92,10 @@ test('the note of the others’ disks is read and checked', async () => {
   });
   flip('peers.json', 20);
   const { verdict, reason, knownDisks } = await inspect();
-  expect({ verdict, reason }).toEqual({ verdict: 'faulty', reason: expect.stringContaining('met anew') });
+  expect({ verdict, reason }).toEqual({
+    verdict: 'faulty',
+    reason: expect.stringContaining('rebuilt as the other members connect'),
+  });
   expect(knownDisks).toEqual({ contents: null, damage: expect.stringContaining('does not check') });
 });
 

@@ -67,7 +67,7 @@ export function troublesOf({ snapshots, knownDisks, quarantine }: BesideTheLog, 
   const newest = snapshots.find(({ damage }) => damage === null)?.slot ?? 0;
   if (newest + 1 < firstSlot)
     troubles.push(`no sound snapshot reaches the log, which begins at slot ${firstSlot}: one is fetched from a peer`);
-  if (knownDisks?.damage) troubles.push(`${KNOWN_DISKS_FILE} is damaged: the other members' disks are met anew`);
+  if (knownDisks?.damage) troubles.push(`${KNOWN_DISKS_FILE} is damaged: it is rebuilt as the other members connect`);
   if (quarantine?.damage) troubles.push(`${QUARANTINE_FILE} is damaged: the state is fetched from a peer`);
   else if (quarantine?.contents?.isOver === false)
     troubles.push('the state was found to differ from the majority and is built again');

@@ -185,7 +185,7 @@ export class Proposer {
     if (this.#transfer !== null) return refuse('leadership is being handed over');
     if (leadership.isStopping) return refuse('another change is under way');
     if (log.decidedUpTo < leadership.recoveredUpTo)
-      return refuse('this leader has not yet decided what those before it left: try again in a moment');
+      return refuse('this leader has not yet decided the slots left by earlier leaders: try again in a moment');
     const plan = planChange(membership.configuration, change, {
       leader: options.self,
       isPresent: (member) => peers.isPresent(member, out.nowMs),

@@ -62,8 +62,8 @@ function obstacleTo(now: Configuration, change: ConfigurationChange, around: Lea
 }
 
 function obstacleToAdding({ members, nextMemberSlot }: Configuration, added: Omit<Member, 'memberSlot' | 'role'>) {
-  if (members.length >= MAX_MEMBERS) return `the cluster has ${MAX_MEMBERS} members, as many as it may`;
-  if (nextMemberSlot > MAX_MEMBER_SLOT) return 'every member slot has been used once, and none is given twice';
+  if (members.length >= MAX_MEMBERS) return `the cluster has ${MAX_MEMBERS} members, which is the maximum`;
+  if (nextMemberSlot > MAX_MEMBER_SLOT) return 'every member slot has been used once, and slots are never reused';
   for (const member of members) {
     if (member.nodeId === added.nodeId) return `${nameOf(member)} has the node id ${added.nodeId} already`;
     if (member.name === added.name) return `member ${member.memberSlot} has the name ${added.name} already`;

@@ -47,7 +47,7 @@ export class LogClosedError extends Error {
   override readonly name = 'LogClosedError';
 
   constructor() {
-    super('the log was closed before the disk said so');
+    super('the log was closed before the write reached the disk');
   }
 }
 

@@ -65,7 +65,7 @@ export function checkKind(path: string, expected: 'file' | 'folder'): void {
   if (found === null) return;
   if (expected === 'file' ? !found.isFile() : !found.isDirectory())
     throw new DataMismatchError(
-      `${path} is a ${kindOf(found)} where a ${expected} should be, and no node has made it so. Move it away, put the ${expected} ` +
+      `${path} is a ${kindOf(found)} where a ${expected} should be, and no node created it. Move it away, put the ${expected} ` +
         'back if there was one, and start the node again.',
     );
 }
@@ -86,7 +86,7 @@ function check(path: string, expected: 'file' | 'folder'): void {
   } catch (cause) {
     throw new DataMismatchError(
       `${path} cannot be read and written by user ${process.getuid?.() ?? 'of this process'} (${(cause as Error).message}). ` +
-        'Give it to the user who runs the node (chown, chmod) and start the node again.',
+        'Grant access to the user who runs the node (chown, chmod) and start the node again.',
       { cause },
     );
   }
@@ -100,7 +100,7 @@ function statOf(path: string): Stats | null {
     const isMissing = (cause as NodeJS.ErrnoException).code === 'ENOENT';
     if (isMissing && lstatSync(path, { throwIfNoEntry: false }) === undefined) return null;
     throw new DataMismatchError(
-      `${path} cannot be looked at, perhaps a link that leads nowhere: ${(cause as Error).message}. Put right what it leads to, or ` +
+      `${path} cannot be looked at, perhaps a link that leads nowhere: ${(cause as Error).message}. Fix its target, or ` +
         'move the link away, and start the node again.',
       { cause },
     );

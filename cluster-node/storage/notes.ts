@@ -24,7 +24,7 @@ export function encodeKnownDisks(disks: DisksByMember): Buffer {
 /** Throws when it is damaged. */
 export function parseKnownDisks(text: string): DisksByMember {
   const { disks, crc } = knownDisksSchema.parse(JSON.parse(text));
-  if (crc32(JSON.stringify(disks)) !== crc) throw new Error('its checksum does not fit');
+  if (crc32(JSON.stringify(disks)) !== crc) throw new Error('its checksum does not match');
   return disks;
 }
 

@@ -108,7 +108,7 @@ export class IncomingSnapshot {
         );
       if (info.clusterId !== this.#clusterId)
         throw new DataDamagedError(
-          `the snapshot that came is of the cluster ${info.clusterId}, not of ${this.#clusterId}; replace the node that sent it`,
+          `the fetched snapshot belongs to the cluster ${info.clusterId}, not to ${this.#clusterId}; replace the node that sent it`,
         );
       await rename(this.#partial, this.#final);
       await syncFolder(dirname(this.#final));

@@ -228,7 +228,7 @@ export class SnapshotStore {
    */
   async receive(offered: OfferedSnapshot): Promise<IncomingSnapshot> {
     const { slot, sha256, fileBytes } = offered;
-    if (!/^[0-9a-f]{64}$/.test(sha256)) throw new RangeError(`${sha256} is no SHA-256`);
+    if (!/^[0-9a-f]{64}$/.test(sha256)) throw new RangeError(`${sha256} is not a SHA-256`);
     const name = `${slotName(slot)}-${sha256}.incoming`;
     await dropIncoming(this.#folder, (other) => other !== name);
     const paths = { partial: join(this.#folder, name), final: this.#path(slot) };

@@ -124,7 +124,7 @@ export class PeerLinks {
     membership.change({ configuration, fromSlot }, nowMs);
     for (const member of disks.keep(membership.slots))
       for (const trouble of ['disk', 'log', 'release'])
-        alarms.clear(`${trouble}-${member}`, `${membership.nameOf(member)} is a member no more`);
+        alarms.clear(`${trouble}-${member}`, `${membership.nameOf(member)} is no longer a member`);
     this.#reach(nowMs);
   }
 

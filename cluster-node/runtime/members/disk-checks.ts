@@ -24,7 +24,7 @@ export function diskChecks({
     flawOfLog: (from, syncedUpTo) => {
       const flaw = disks.follow(from, syncedUpTo);
       if (flaw !== null) alarms.raise(`log-${from}`, flaw);
-      else alarms.clear(`log-${from}`, `${membership.nameOf(from)} is back with all that its log had`);
+      else alarms.clear(`log-${from}`, `${membership.nameOf(from)} is back with its complete log`);
       return flaw;
     },
   };

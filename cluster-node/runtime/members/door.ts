@@ -35,7 +35,7 @@ export class Door {
     }
     const leap = this.#ballots.flawOf(message);
     if (leap !== null) {
-      alarms.raise(`ballot-${from}`, `what ${nameOf(from)} says is not listened to: ${leap}; look at that node`);
+      alarms.raise(`ballot-${from}`, `dropped a message from ${nameOf(from)}: ${leap}; check that node`);
       return false;
     }
     const makesRecords = kind === 'accept' || kind === 'catchUpEntries' || kind === 'promise' || kind === 'forward';

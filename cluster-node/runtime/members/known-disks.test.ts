@@ -56,7 +56,7 @@ it('does not believe a damaged note, says so, and goes on', async () => {
   writeFileSync(path, readFileSync(path, 'utf8').replace('aaaa', 'aaab'));
   const troubles: unknown[] = [];
   const again = await KnownDisks.open(dir, (error) => troubles.push(error));
-  expect(String(troubles[0])).toMatch(/peers\.json.*is damaged; they are met anew/);
+  expect(String(troubles[0])).toMatch(/peers\.json.*is damaged; it is rebuilt as they connect/);
   expect(again.meet(2, 'aaaa')).toBeNull();
   await again.close();
 });

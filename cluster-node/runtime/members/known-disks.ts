@@ -110,7 +110,9 @@ function parse(path: string, text: string, onTrouble: (error: unknown) => void):
     return parseKnownDisks(text);
   } catch (cause) {
     onTrouble(
-      new Error(`${path}, which says what disks the other members had, is damaged; they are met anew`, { cause }),
+      new Error(`${path}, which says what disks the other members had, is damaged; it is rebuilt as they connect`, {
+        cause,
+      }),
     );
     return {};
   }

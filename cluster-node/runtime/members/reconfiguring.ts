@@ -28,7 +28,8 @@ export class Reconfiguring {
   }
 
   async change(change: ConfigurationChange, timeoutMs: number): Promise<Outcome> {
-    if (this.#isUnderWay) return this.#outcome('refused', 'another change of the configuration is followed here');
+    if (this.#isUnderWay)
+      return this.#outcome('refused', 'another change of the configuration is in progress at this node');
     this.#isUnderWay = true;
     try {
       return await this.#follow(change, timeoutMs);

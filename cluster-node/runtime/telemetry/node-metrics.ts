@@ -64,7 +64,7 @@ function putConsensus(text: Exposition, { self, core, meters, pendingCalls }: Me
   text.gauge('synod_undecided_slots', 'Slots that are proposed and not decided.', core.undecidedSlots);
   text.gauge(
     'synod_faulty_slots',
-    'Slots whose value the disk lost and that are to be had from peers.',
+    'Slots whose value the disk lost and that must be fetched from peers.',
     core.faultySlots,
   );
   text.gauge('synod_quorum_connected', 'Whether a quorum is connected.', Number(core.quorumConnected));
@@ -72,14 +72,14 @@ function putConsensus(text: Exposition, { self, core, meters, pendingCalls }: Me
 }
 
 function putClients(text: Exposition, { meters, machine, watchers }: MetricSources): void {
-  text.counter('synod_client_writes_total', 'Writes taken in by this node and answered.', meters.writesTotal);
-  text.counter('synod_client_reads_total', 'Reads taken in by this node and answered.', meters.readsTotal);
+  text.counter('synod_client_writes_total', 'Writes received by this node and answered.', meters.writesTotal);
+  text.counter('synod_client_reads_total', 'Reads received by this node and answered.', meters.readsTotal);
   const help = 'Time from a write request to its answer.';
   text.histogram('synod_client_write_duration_seconds', help, meters.commitSinceStart.read());
   text.gauge('etcd_debugging_mvcc_keys_total', 'Keys.', machine.keyCount);
   text.gauge('etcd_debugging_mvcc_current_revision', 'Revision.', machine.revision);
   text.gauge('etcd_debugging_mvcc_watcher_total', 'Watchers of keys at this node.', watchers);
-  text.gauge('synod_leases', 'Leases that are not over.', machine.leases.size);
+  text.gauge('synod_leases', 'Leases that have not ended.', machine.leases.size);
 }
 
 function putPeers(text: Exposition, { core }: MetricSources): void {
@@ -91,11 +91,11 @@ function putPeers(text: Exposition, { core }: MetricSources): void {
     of(({ roundTripMs }) => seconds(roundTripMs)),
   );
   text.samples(
-    { name: 'synod_peer_heard_seconds', help: 'Time since anything was heard of a peer.', type: 'gauge' },
+    { name: 'synod_peer_heard_seconds', help: 'Time since the last message from a peer.', type: 'gauge' },
     of(({ heardMsAgo }) => seconds(heardMsAgo)),
   );
   text.samples(
-    { name: 'synod_peer_decided_slot', help: 'What a peer was heard to have decided.', type: 'gauge' },
+    { name: 'synod_peer_decided_slot', help: 'Highest slot that a peer reported as decided.', type: 'gauge' },
     of(({ decidedUpTo }) => decidedUpTo),
   );
 }

@@ -66,7 +66,7 @@ export function recordBytes(payloadBytes: number): number {
 }
 
 export function putSafeInteger({ view }: Frame, at: number, value: number): void {
-  if (!Number.isSafeInteger(value) || value < 0) throw new RangeError(`${value} is no safe unsigned integer`);
+  if (!Number.isSafeInteger(value) || value < 0) throw new RangeError(`${value} is not a safe unsigned integer`);
   view.setUint32(at, value >>> 0, true);
   view.setUint32(at + 4, Math.floor(value / HALF), true);
 }

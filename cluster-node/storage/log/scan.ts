@@ -268,7 +268,7 @@ class LogScan {
     if (expected <= this.#syncedUpTo)
       return `record ${this.#syncedUpTo} was on disk once, but the log ends before record ${expected}`;
     if (unresolvedFrom !== null)
-      return `record ${unresolvedFrom} is lost and nothing behind it says what it was: it may have been a promise`;
+      return `record ${unresolvedFrom} is lost and no later record says what it was: it may have been a promise`;
     return null;
   }
 
