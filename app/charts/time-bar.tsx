@@ -88,7 +88,7 @@ export const TimeBar = memo(function TimeBar(props: {
       )}
       {range.kind === 'fixed' && clusterId !== null && inquiry === null && (
         <a className="text-xs text-accent underline" href={linkTo({ screen: 'incidents', clusterId })}>
-          Explain this stretch
+          Explain this period
         </a>
       )}
       <span className="ml-auto">{legend}</span>

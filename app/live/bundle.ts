@@ -45,5 +45,10 @@ export function takeDroppedBundles(): void {
 
 export function recordingIn(bundle: Bundle, keys: readonly string[], { fromUnixMs, toUnixMs }: Stretch): Recording {
   const rows = rowsOf(historyIn(bundle, { keys, fromUnixMs, toUnixMs, maxPoints: MAX_POINTS }));
-  return { rows, fromUnixMs, toUnixMs, notice: rows.length === 0 ? 'The bundle has no figures of this time.' : null };
+  return {
+    rows,
+    fromUnixMs,
+    toUnixMs,
+    notice: rows.length === 0 ? 'The bundle has no metrics for this period.' : null,
+  };
 }

@@ -146,7 +146,7 @@ function PromptDialog(props: { prompt: Prompt; alike: readonly Prompt[]; onDecli
         {alike.length > 0 && (
           <CheckField
             label={`Use the same answer for ${alike.map(({ host }) => host).join(', ')}`}
-            hint="They ask too. A wrong password counts as a failed login on each host."
+            hint="They are also asking. A wrong password counts as a failed login on each host."
             checked={forAll}
             onChange={setForAll}
           />

@@ -87,12 +87,12 @@ export async function showBundle(
   const stopped = interrupted();
   const window = hasWindow ? await openAppWindow(server.newUrl()) : null;
   if (window?.opened) {
-    note('The bundle is open. To end, close its window or press Ctrl-C.');
+    note('The bundle is open. To quit, close its window or press Ctrl-C.');
     await Promise.race([window.closed, stopped]);
     window.close();
   } else {
     onAddress(server.newUrl());
-    note(`${window?.reason ?? ''} Open this address in a browser. It works only once. To end, press Ctrl-C.`.trim());
+    note(`${window?.reason ?? ''} Open this address in a browser. It works only once. To quit, press Ctrl-C.`.trim());
     await stopped;
   }
   await server.close();

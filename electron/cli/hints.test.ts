@@ -4,8 +4,8 @@ import { withHint } from './hints.ts';
 const typed = ['cluster', 'backup', 'orders', '--to', 'my file'];
 
 it('adds the typed command with the option that helps', () => {
-  expect(withHint({ kind: 'fileExists', nextStep: 'Give another name.' }, typed)).toBe(
-    "Give another name.\nTo replace a regular file: synod cluster backup orders --to 'my file' --force",
+  expect(withHint({ kind: 'fileExists', nextStep: 'Choose another name.' }, typed)).toBe(
+    "Choose another name.\nTo replace a regular file: synod cluster backup orders --to 'my file' --force",
   );
 });
 

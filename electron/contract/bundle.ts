@@ -45,7 +45,7 @@ const bundleSchema = happeningsSchema
     /** Versions, plan, and each node's configuration, data folder and recording. They are only shown as text. */
     attachments: z.array(z.object({ name: z.string(), content: z.unknown() })).max(300),
   })
-  .refine(({ fromUnixMs, toUnixMs }) => fromUnixMs < toUnixMs, { message: 'the stretch must begin before it ends' })
+  .refine(({ fromUnixMs, toUnixMs }) => fromUnixMs < toUnixMs, { message: 'the period must begin before it ends' })
   .refine(
     ({ explanations, faults }) =>
       [
@@ -64,7 +64,7 @@ const NO_BUNDLE = 'The file is not an incident bundle, or it is damaged or incom
 /** Throws an Error that says why the file cannot be opened. */
 export async function readBundle(file: Blob): Promise<Bundle> {
   if (file.size > MAX_PACKED_BYTES)
-    throw new Error(`The file is larger than a bundle can be, ${MAX_PACKED_BYTES >> 20} MiB.`);
+    throw new Error(`The file exceeds the size limit for bundles, ${MAX_PACKED_BYTES >> 20} MiB.`);
   const content = await unpacked(file);
   const head = headSchema.safeParse(content);
   if (!head.success) throw new Error(NO_BUNDLE);
@@ -91,7 +91,7 @@ async function unpacked(file: Blob): Promise<unknown> {
     const json = isUnpacked ? file.stream() : file.stream().pipeThrough(new DecompressionStream('gzip'));
     return await new Response(json.pipeThrough(limited)).json();
   } catch (cause) {
-    const tooLarge = `The file unpacks to more than a bundle can hold, ${MAX_UNPACKED_BYTES >> 20} MiB.`;
+    const tooLarge = `When unpacked, the file exceeds the size limit for bundles, ${MAX_UNPACKED_BYTES >> 20} MiB.`;
     throw new Error(bytes > MAX_UNPACKED_BYTES ? tooLarge : NO_BUNDLE, { cause });
   }
 }

@@ -19,7 +19,7 @@ export const metrics = {
     cpuRatio: { unit: 'ratio', help: 'Busy share of all CPUs.' },
     memoryUsedRatio: { unit: 'ratio', help: 'Share of the memory that is not available.' },
     diskUsedRatio: { unit: 'ratio', help: 'Used share of the disk that holds data.' },
-    load1: { unit: 'count', help: 'Load average of one minute.' },
+    load1: { unit: 'count', help: 'One-minute load average.' },
     networkReceiveBytesPerSecond: { unit: 'bytesPerSecond', help: 'Bytes received.' },
     networkSendBytesPerSecond: { unit: 'bytesPerSecond', help: 'Bytes sent.' },
     cpuPressureRatio: { unit: 'ratio', help: 'Share of time in which something waited for a CPU.' },

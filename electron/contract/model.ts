@@ -204,7 +204,7 @@ export type FaultView = z.infer<typeof faultViewSchema>;
 
 export const healthSchema = z.object({
   level: z.enum(['ok', 'warn', 'bad', 'unknown']),
-  /** Such as "Writes are going on." */
+  /** Such as "Serving writes." */
   headline: z.string(),
   /** One or two sentences: how many nodes may fail, which are missing, what is being done. */
   detail: z.string(),

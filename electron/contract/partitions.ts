@@ -73,7 +73,7 @@ interface Layout {
   readonly targets?: readonly number[];
 }
 
-const NO_LEADER = 'nobody is known to lead';
+const NO_LEADER = 'no leader is known';
 
 function othersOf({ members, targets = [] }: Layout): number[] {
   return members.filter((member) => !targets.includes(member));

@@ -61,7 +61,7 @@ export const settingTexts: Readonly<Record<SettingName, SettingText>> = {
   },
   quotaBytes: {
     label: 'Quota',
-    meaning: 'most memory for keys and their history',
+    meaning: 'memory limit for keys and their history',
     forms: 'a size such as 2GiB (at least 8MiB), or auto for what the host can spare',
     read: (text) => (text === 'auto' ? null : readAmount(text, sizes)),
     show: ({ quotaBytes }) => (quotaBytes === undefined ? 'auto' : showAmount(quotaBytes, sizes)),

@@ -24,8 +24,8 @@ it.each<[string, number[], unknown]>([
   ['minority', [], [1, 3]],
   ['majority', [], [2, 1, 3]],
   ['all', [4], [1, 2, 3, 5]],
-  ['leader', [2], 'nobody is known to lead'],
-  ['majority', [1, 3, 4], 'too few nodes run for a majority of 3'],
+  ['leader', [2], 'no leader is known'],
+  ['majority', [1, 3, 4], 'too few nodes are running for a majority of 3'],
   ['lader', [], expect.stringContaining('there is no node "lader"')],
 ])('finds "%s" with %j down', (text, down, expected) => {
   expect(find(text, down)).toEqual(expected);

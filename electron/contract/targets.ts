@@ -49,13 +49,13 @@ function withRole<N extends Target>(role: string, among: Candidates<N>, taken: R
   const quorum = Math.floor(voters / 2) + 1;
   const fill = (count: number, choices: readonly N[], chosen: N[] = []) => {
     if (chosen.length + choices.length < count)
-      return count === 1 ? 'no such node runs' : `too few nodes run for a ${role} of ${count}`;
+      return count === 1 ? 'no such node is running' : `too few nodes are running for a ${role} of ${count}`;
     while (chosen.length < count) chosen.push(among.pick(choices.filter((node) => !chosen.includes(node))));
     return chosen;
   };
   switch (role) {
     case 'leader':
-      return leader ? [leader] : 'nobody is known to lead';
+      return leader ? [leader] : 'no leader is known';
     case 'follower':
       return fill(1, followers);
     case 'any':
@@ -65,7 +65,7 @@ function withRole<N extends Target>(role: string, among: Candidates<N>, taken: R
     case 'majority':
       return fill(quorum, followers, leader ? [leader] : []);
     case 'all':
-      return running.length > 0 ? running : 'no node runs';
+      return running.length > 0 ? running : 'no node is running';
     default:
       return `there is no node "${role}"; nodes are ${among.nodes.map(({ name }) => name).join(', ')}; roles are ${targetRoles.join(', ')}`;
   }

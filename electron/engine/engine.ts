@@ -123,7 +123,7 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
   const audit = new Audit({ store, clock });
   audit.follow(operations);
   const secrets = keepingOnlyAnswers(options.secrets ?? memorySecretStore(), (reason) => {
-    const text = `did not take a password, so it is asked for again after the next start: ${reason}`;
+    const text = `could not store a password, so Synod will ask for it again after the next start: ${reason}`;
     store.appendEvent({ clusterId: null, hostId: null, nodeId: null, level: 'warn', subject: 'The keyring', text });
   });
   const prompts = new Prompts();

@@ -271,7 +271,7 @@ describe.runIf(noTerminals === '')('at a terminal', { timeout: 60_000 }, () => {
       await checking.answer('Password of ops on db1 for sudo: ', 'right-for-sudo\r');
       const { shown, settingsBefore, settingsAfter } = await checking.ended;
       expect(settingsAfter).toBe(settingsBefore);
-      expect(shown).toContain('systemd-timesyncd, in step');
+      expect(shown).toContain('systemd-timesyncd, synchronised');
       expect(shown).not.toContain('right-for-sudo');
       expect(isDone()).toBe(true);
     });

@@ -31,7 +31,7 @@ export class ClusterOnScreen {
     await this.at('cluster-card').waitFor({ timeout: 60_000 });
     // The card is there before the nodes are: uploads take their time on a busy machine.
     const card = () => this.at('cluster-card').innerText();
-    await expect.poll(card, { timeout: 90_000 }).toMatch(/Ready for writes|Writes are going on/);
+    await expect.poll(card, { timeout: 90_000 }).toMatch(/Ready for writes|Serving writes/);
     await this.at('cluster-card').click();
     await this.at('health-headline').waitFor();
   }

@@ -58,7 +58,7 @@ describe.skipIf(!runs)('the console', () => {
     const before = await decided('node-1');
     for (const name of nodeNames) await expect.poll(() => decided(name), PATIENCE).toBeGreaterThan(before + 100);
     await tab('Overview').click();
-    await shown(at('health-headline'), /Writes are going on/);
+    await shown(at('health-headline'), /Serving writes/);
   }, 60_000);
 
   it('shows what the acceptors hold, slot by slot, by keyboard alone', async () => {
@@ -113,7 +113,7 @@ describe.skipIf(!runs)('the console', () => {
     await tab('Log').click();
     await shown(at('slot-lanes'), /its log ends [\d,]+ slots earlier/);
     await tab('Overview').click();
-    await shown(at('health-headline'), /Writes are going on/);
+    await shown(at('health-headline'), /Serving writes/);
     await cluster.heal(cutOff);
     await writes.stop();
     await expect.poll(async () => new Set(await Promise.all(nodeNames.map(decided))).size, PATIENCE).toBe(1);

@@ -152,7 +152,7 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
     await screen.button('Hour before').click();
     await screen.shown(screen.at('charts'), /was unknown/);
     await screen.button('host-2').click();
-    for (const name of ['Go to host-2', 'Explain this stretch', `Go to ${cluster.name}`, 'Log', 'Journal'])
+    for (const name of ['Go to host-2', 'Explain this period', `Go to ${cluster.name}`, 'Log', 'Journal'])
       await link(name).click();
     await screen.at('journal-follow').waitFor(PATIENCE);
     await link('Incidents').click();

@@ -52,8 +52,8 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
     await here.shown(here.at('plan-summary'), /\d+ changes on 3 hosts/);
     const config = here.dialog.getByRole('button', { name: /create .*config\.json/ });
     await config.press('Enter');
-    await here.shown(here.dialog.getByRole('region', { name: /Changes of .*config\.json/ }), /\+ +"clusterId": "c-/);
-    expect(await here.dialog.innerText()).toContain('made when this is applied');
+    await here.shown(here.dialog.getByRole('region', { name: /Changes to .*config\.json/ }), /\+ +"clusterId": "c-/);
+    expect(await here.dialog.innerText()).toContain('generated when the plan is applied');
     expect(await here.axeFinds()).toEqual([]);
     await here.dialog.getByLabel(/^Reason/).fill('ticket 4711');
     await here.at('create-run').press('Enter');

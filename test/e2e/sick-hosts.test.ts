@@ -55,7 +55,7 @@ describe.skipIf(!runs)('hosts that are not well', { timeout: 60_000 }, () => {
     await openHost('host-2');
     await shown('host-answer', /Critical/);
     await link('Hardware').click();
-    await shown('drive-/dev/sda', /Reallocated_Sector_Ct 0 → 24 since .*surface or its cells wear out/s);
+    await shown('drive-/dev/sda', /Reallocated_Sector_Ct 0 → 24 since .*surface or its cells are wearing out/s);
     expect(await axeFinds(opened.page)).toEqual([]);
     await opened.page.getByRole('button', { name: 'Accept these changes…' }).click();
     await at('accept-drives').click();

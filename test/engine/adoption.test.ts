@@ -84,7 +84,7 @@ describe.skipIf(process.platform !== 'linux')('a cluster with two consoles', { t
     writeFileSync(path, text.replace('"name": "orders"', '"name": "others"'));
     const { failure } = await restart(first);
     expect(failure).toMatchObject({ kind: 'recordNotOurs', host: 'a-2' });
-    expect(failure?.message).toContain('its signature is not of this content');
+    expect(failure?.message).toContain('its signature does not match its content');
     const plan = await first.client.clusters.plan({ clusterId });
     expect(plan).toMatchObject({ hash: null, refusals: [expect.stringContaining('cannot be believed')] });
     expect(consoles.namesAt('locks')).toEqual([[], [], []]);

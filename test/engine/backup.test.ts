@@ -109,7 +109,7 @@ describe.skipIf(process.platform !== 'linux')('backup and restore', { timeout: 2
     const cutOff = join(stateDir, 'other.backup.0123abcd.part');
     writeFileSync(cutOff, was.subarray(0, was.length / 2));
     const { outcome } = await succeeded(under.client, (await take(true)).operationId);
-    expect(outcome).toContain(`Unfinished backups lie beside it: ${cutOff} (`);
+    expect(outcome).toContain(`The same folder contains unfinished backups: ${cutOff} (`);
     rmSync(cutOff);
     expect(readFileSync(file).equals(was)).toBe(false);
     copyFileSync(`${file}.kept`, file);

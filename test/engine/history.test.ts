@@ -80,7 +80,7 @@ describe('history of a running cluster', { timeout: 60_000 }, () => {
     const before = knownIn((await ask()).series[keys[0]!]).length;
     await under.engine.close();
     under = await startEngine(stateDir, resources);
-    const after = await until('the node is heard again', async () => {
+    const after = await until('the node is reporting again', async () => {
       const asked = await ask();
       return knownIn(asked.series[keys[0]!]).length > before ? asked : null;
     });

@@ -165,7 +165,7 @@ describe('a running cluster', { timeout: 120_000 }, () => {
     const preview = await under.client.actions.preview({ kind: 'nodeKill', clusterId, nodeId: leader.nodeId });
     expect(preview).toMatchObject({ refusals: [], after: { working: 2, writable: true } });
     const operation = await run({ kind: 'nodeKill', clusterId, nodeId: leader.nodeId });
-    expect(operation.outcome).toMatch(/was killed and runs again, level with the others after [\d.]+ s\./);
+    expect(operation.outcome).toMatch(/was killed and restarted; it caught up with the others after [\d.]+ s\./);
     expect(operation.outcome).toMatch(/leads under ballot \d+\.\d+, after \d+ ms without a leader\./);
     const after = await whole();
     expect(after.leader!.ballot).toBeGreaterThan(before.leader!.ballot);
@@ -196,7 +196,7 @@ describe('a running cluster', { timeout: 120_000 }, () => {
     expect(fault).toMatchObject({ state: 'active', links });
     expect(fault.nodes.every((node) => node.state === 'active' && (node.droppedMessages ?? 0) > 0)).toBe(true);
     const healed = await run({ kind: 'heal', clusterId, faultId: fault.faultId });
-    expect(healed.outcome).toMatch(/^Healed on 3 nodes in \d+ ms\. All that was cut is heard again\.$/);
+    expect(healed.outcome).toMatch(/^Healed on 3 nodes in \d+ ms\. Every link that was cut is connected again\.$/);
     const after = await whole();
     expect(after.faults[0]).toMatchObject({ state: 'healed' });
     expect(after.health.level).toBe('ok');
@@ -245,7 +245,7 @@ describe('a running cluster', { timeout: 120_000 }, () => {
       (await cluster()).faults.some(({ state }) => state === 'active'),
     );
     const healed = await run({ kind: 'healAll', clusterId });
-    expect(healed.outcome).toMatch(new RegExp(`^Healed on 1 node in \\d+ ms\\. ${name} is heard again\\.$`));
+    expect(healed.outcome).toMatch(new RegExp(`^Healed on 1 node in \\d+ ms\\. ${name} is connected again\\.$`));
     expect((await whole()).faults[0]).toMatchObject({ kind: 'pause', state: 'healed', title: `${name} (paused)` });
   });
 
@@ -261,7 +261,7 @@ describe('a running cluster', { timeout: 120_000 }, () => {
     });
     expect(found.links).toHaveLength(4);
     const healed = await run({ kind: 'healAll', clusterId });
-    expect(healed.outcome).toMatch(/heard again/);
+    expect(healed.outcome).toMatch(/connected again/);
     expect((await whole()).faults.filter((fault) => fault.state === 'active')).toEqual([]);
   });
 
@@ -274,7 +274,7 @@ describe('a running cluster', { timeout: 120_000 }, () => {
     expect((await run(act('nodeStop'))).outcome).toBe(`${node.name} is stopped already; nothing to do.`);
     const started = await ended(under.client, (await under.client.actions.run(act('nodeStart'))).operationId);
     expect(started).toMatchObject({ state: 'succeeded' });
-    expect(started.outcome).toMatch(/runs, level with the others/);
+    expect(started.outcome).toMatch(/runs; it caught up with the others/);
     await whole();
   });
 
@@ -286,8 +286,8 @@ describe('a running cluster', { timeout: 120_000 }, () => {
     await run({ kind: 'nodeStop', clusterId, nodeId: alive! });
     const outcomes: (string | null)[] = [];
     for (const { nodeId } of nodes) outcomes.push((await run({ kind: 'nodeStart', clusterId, nodeId })).outcome);
-    expect(outcomes[0]).toBe(`${nodes[0]?.name} runs and waits for a quorum: 1 of 3 nodes run.`);
-    expect(outcomes.slice(1).join()).toMatch(/(level with the others after .*){2}/);
+    expect(outcomes[0]).toBe(`${nodes[0]?.name} runs; it waits for a quorum: 1 of 3 nodes are running.`);
+    expect(outcomes.slice(1).join()).toMatch(/(caught up with the others after .*){2}/);
     await whole();
   });
 });

@@ -138,7 +138,7 @@ describe.skipIf(process.platform !== 'linux')('the members of a cluster', { time
     });
     const told = (await at.client.events.list({ clusterId, beforeEventId: null, limit: 200 }))
       .filter(({ text }) => text.startsWith('under ballot'))
-      .map(({ text }) => Number(/nobody led for (\d+) ms/.exec(text)?.[1] ?? 0));
+      .map(({ text }) => Number(/there was no leader for (\d+) ms/.exec(text)?.[1] ?? 0));
     expect(told.length).toBeGreaterThan(4);
     expect(Math.max(...told)).toBeLessThan(gapMs + CLOCK_DOUBT_MS);
     expectShortGap(gapMs);

@@ -53,7 +53,7 @@ describe.skipIf(process.platform !== 'linux')('the operation lock of a cluster',
   const changesOf = async ({ client }: Console, operationId: string) => {
     const entries = await client.audit.list({ limit: 20 });
     const commands = entries.find((entry) => entry.operationId === operationId)?.commands ?? [];
-    return commands.map(({ command }) => command).filter((command) => !/^(look at|take|release)/.test(command));
+    return commands.map(({ command }) => command).filter((command) => !/^(read the lock|take|release)/.test(command));
   };
 
   it('goes to one of two that begin at once, and the other changes nothing', async () => {

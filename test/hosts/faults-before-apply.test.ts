@@ -69,7 +69,7 @@ const faults: readonly Fault[] = [
     happens: `mkdir /run/keys && cp -p ${key} ${key}.pub /run/keys && rm ${key} && ssh-keygen -q -t ed25519 -N '' -f ${key} && systemctl restart ssh`,
     cure: `cp -p /run/keys/* /etc/ssh/ && systemctl restart ssh`,
     kind: 'hostKeyChanged',
-    says: /its host key is not the one known before/,
+    says: /its host key has changed/,
     nextStep: /ssh-keygen -R/,
   },
   {
@@ -96,8 +96,8 @@ const faults: readonly Fault[] = [
     happens: 'mkdir /opt/synod && echo mine > /opt/synod/diary.txt',
     cure: 'rm -r /opt/synod',
     kind: 'foreignFiles',
-    says: /Synod did not put there.*\/opt\/synod\/diary\.txt/,
-    nextStep: /Move or remove it/,
+    says: /Synod did not create.*\/opt\/synod\/diary\.txt/,
+    nextStep: /Move or remove them/,
   },
   {
     what: 'a user of our name who can log in',
@@ -105,7 +105,7 @@ const faults: readonly Fault[] = [
     happens: 'useradd --system --shell /bin/bash synod',
     cure: 'userdel synod',
     kind: 'foreignUser',
-    says: /There is a user synod who can log in/,
+    says: /A user synod already exists and can log in/,
     nextStep: /getent passwd synod/,
   },
 ];

@@ -30,10 +30,10 @@ describe.skipIf(obstacle !== null)(`firewalls (skipped: ${obstacle})`, { timeout
     const missing = await installPackages(host, ['ufw']);
     if (missing !== null) return skip(`skipped: ${missing}`);
     await host.root('systemctl start ufw');
-    expect(await judged(host)).toBe('pass: none in the way');
+    expect(await judged(host)).toBe('pass: none that blocks traffic');
     await host.root('ufw allow 22/tcp; ufw --force enable');
-    expect(await judged(host)).toBe('warn: ufw does not name 2380 and 2379');
-    expect(await judged(host, 'plain')).toBe('unknown: ufw runs; its rules could not be read');
+    expect(await judged(host)).toBe('warn: ufw has no rule that allows 2380 and 2379');
+    expect(await judged(host, 'plain')).toBe('unknown: ufw is running; its rules could not be read');
     await host.root('ufw allow proto tcp from 10.0.0.0/8 to any port 2379,2380');
     expect(await judged(host)).toBe('pass: ufw lets 2380 and 2379 through');
   });
@@ -43,8 +43,8 @@ describe.skipIf(obstacle !== null)(`firewalls (skipped: ${obstacle})`, { timeout
     const missing = await installPackages(host, ['firewalld', 'netbase']);
     if (missing !== null) return skip(`skipped: ${missing}`);
     await host.root('systemctl start firewalld');
-    expect(await judged(host)).toBe('warn: firewalld does not name 2380 and 2379');
-    expect(await judged(host, 'plain')).toBe('unknown: firewalld runs; its rules could not be read');
+    expect(await judged(host)).toBe('warn: firewalld has no rule that allows 2380 and 2379');
+    expect(await judged(host, 'plain')).toBe('unknown: firewalld is running; its rules could not be read');
     await host.root('firewall-cmd -q --add-port=2379-2380/tcp');
     expect(await judged(host)).toBe('pass: firewalld lets 2380 and 2379 through');
     await host.root('firewall-cmd -q --remove-port=2379-2380/tcp; firewall-cmd -q --set-default-zone=trusted');
@@ -53,14 +53,14 @@ describe.skipIf(obstacle !== null)(`firewalls (skipped: ${obstacle})`, { timeout
 
   it('iptables: a last REJECT, a policy, a rule for somebody else, and only nft to read them', async ({ skip }) => {
     const host = lab.host(3);
-    expect(await judged(host)).toBe('pass: none in the way');
+    expect(await judged(host)).toBe('pass: none that blocks traffic');
     expect(await judged(host, 'plain')).toBe('unknown: not readable without root');
     const missing = await installPackages(host, ['iptables']);
     if (missing !== null) return skip(`skipped: ${missing}`);
-    const closed = 'warn: a rule set of its own drops what it does not name';
-    const partly = 'unknown: a rule set of its own drops some of what comes in';
+    const closed = 'warn: custom rules drop all traffic that they do not explicitly allow';
+    const partly = 'unknown: custom rules drop some incoming traffic';
     await host.root('iptables -P FORWARD DROP; iptables -N other; iptables -A other -j DROP');
-    expect(await judged(host)).toBe('pass: none in the way');
+    expect(await judged(host)).toBe('pass: none that blocks traffic');
     await host.root('iptables -A INPUT -s 192.0.2.1 -j other');
     expect(await judged(host)).toBe(partly);
     await host.root('iptables -A INPUT -p tcp --dport 22 -j ACCEPT; iptables -A INPUT -j REJECT');
@@ -70,7 +70,7 @@ describe.skipIf(obstacle !== null)(`firewalls (skipped: ${obstacle})`, { timeout
     await host.root(
       'iptables -F INPUT; iptables -A INPUT -i lo -j ACCEPT; iptables -A INPUT -p tcp --dport 22 -j ACCEPT',
     );
-    expect(await judged(host)).toBe('pass: none in the way');
+    expect(await judged(host)).toBe('pass: none that blocks traffic');
     await host.root('iptables -P INPUT DROP');
     expect(await judged(host)).toBe(closed);
     await host.root('iptables -P INPUT ACCEPT; mv /usr/sbin/nft.away /usr/sbin/nft; rm /usr/sbin/*tables*-save');

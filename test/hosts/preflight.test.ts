@@ -58,7 +58,7 @@ describe.skipIf(obstacle !== null)(`preflight of real hosts (skipped: ${obstacle
     const { items, links } = await check();
     for (const each of items) {
       expect(found(each, 'file system')).toMatchObject({ verdict: 'pass', found: 'ext4 at /srv/data' });
-      expect(found(each, 'privilege')?.found).toBe('ops may become root by sudo');
+      expect(found(each, 'privilege')?.found).toBe('ops may become root with sudo');
       expect(found(each, 'service manager')?.found).toBe('systemd');
       expect(found(each, 'disk sync')?.verdict).not.toBe('unknown');
     }

@@ -5,6 +5,7 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { Random } from '../../electron/engine/checker/random.ts';
 import type { EngineResources } from '../../electron/engine/engine.ts';
 import {
   type Client,
@@ -19,7 +20,6 @@ import { killAfter } from '../engine/kill-engine.ts';
 import { PASSWORD } from '../lab/host-options.ts';
 import { type Lab, startLab } from '../lab/lab.ts';
 import { labObstacle } from '../lab/obstacle.ts';
-import { Random } from '../../electron/engine/checker/random.ts';
 import { buildLightResources } from './lab-fleet.ts';
 
 const obstacle = labObstacle();
@@ -104,7 +104,7 @@ describe.skipIf(obstacle !== null)(`the system place (skipped: ${obstacle})`, { 
     const refusals = async () => (await under.client.clusters.plan(request())).refusals;
     expect(await refusals()).toEqual([expect.stringMatching(/^On db2, sudo asks for the password of deploy/)]);
     await under.client.hosts.provideSecret({ hostId: deploy, secret: 'wrong', purpose: 'sudo' });
-    expect(await refusals()).toEqual([expect.stringMatching(/^On db2, sudo does not take the given password/)]);
+    expect(await refusals()).toEqual([expect.stringMatching(/^On db2, sudo rejected the password/)]);
     const asked = await withAnswers(under.client, ['wrong, too', PASSWORD], async () =>
       expect(await refusals()).toEqual([]),
     );

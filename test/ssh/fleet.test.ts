@@ -124,7 +124,7 @@ describe.runIf(hasSshd)('hosts of ~/.ssh/config', { timeout: 60_000 }, () => {
     write('Host bad\n ConnectTimeout soon\n');
     const { host: view, items } = await engine.client.hosts.check({ hostId: before.hostId });
     expect(view.reachability).toMatchObject({ failure: { kind: 'badConfiguration' } });
-    expect(items.find(({ verdict }) => verdict === 'fail')?.found).toContain('"soon" is no time');
+    expect(items.find(({ verdict }) => verdict === 'fail')?.found).toContain('"soon" is not a duration');
   });
 
   it('are listed but for one that cannot be read', async () => {

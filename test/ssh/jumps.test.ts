@@ -4,11 +4,11 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { connectOnce } from '../../electron/engine/ssh/ssh2/connect.ts';
-import { trustHostKey } from '../../electron/engine/ssh/keys/host-keys.ts';
-import { SshPool } from '../../electron/engine/ssh/pool.ts';
 import { sh } from '../../electron/engine/ssh/basics/shell-command.ts';
 import type { SshError } from '../../electron/engine/ssh/basics/ssh-error.ts';
+import { trustHostKey } from '../../electron/engine/ssh/keys/host-keys.ts';
+import { SshPool } from '../../electron/engine/ssh/pool.ts';
+import { connectOnce } from '../../electron/engine/ssh/ssh2/connect.ts';
 import { type ConfiguredHome, configuredHome, hostLines, knownLines } from './configured-place.ts';
 import { eventually, hasSshd, makeFolder, type Place, SSHD, startOpenSsh, startSilent } from './places.ts';
 
@@ -112,9 +112,9 @@ describe.runIf(hasSshd)('jump hosts', { timeout: 60_000 }, () => {
   });
 
   it('say when they may not, or cannot, connect on', async () => {
-    expect((await failure('closed')).problem).toMatch(/^jump host db2 .*: it may not connect on to 127\.0\.0\.4/);
+    expect((await failure('closed')).problem).toMatch(/^jump host db2 .*: it may not connect to 127\.0\.0\.4/);
     home.write(`${hostLines('gate', gate)}Host gone\n HostName 127.0.0.9\n Port 9\n ProxyJump gate\n`);
-    expect((await failure('gone')).problem).toMatch(/^jump host gate .*: it cannot connect on to 127\.0\.0\.9 port 9/);
+    expect((await failure('gone')).problem).toMatch(/^jump host gate .*: it cannot connect to 127\.0\.0\.9 port 9/);
   });
 
   it('that hang block nobody who does not need them', async () => {

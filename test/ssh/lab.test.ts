@@ -13,8 +13,8 @@ import { labRootFor } from '../../electron/engine/lab/lab-place.ts';
 import { findLabProcesses } from '../../electron/engine/lab/lab-processes.ts';
 import { type LabState, LONGEST_ROOT_BYTES } from '../../electron/engine/lab/lab-state.ts';
 import { labResidue } from '../../electron/engine/lab/residue.ts';
-import { SshPool } from '../../electron/engine/ssh/pool.ts';
 import { sh } from '../../electron/engine/ssh/basics/shell-command.ts';
+import { SshPool } from '../../electron/engine/ssh/pool.ts';
 import { eventually, labServer, makeFolder, targetOf } from './places.ts';
 
 const run = promisify(execFile);
@@ -136,7 +136,7 @@ describe('a lab', () => {
     await mkdir(root);
     await writeFile(join(root, 'thesis.txt'), 'precious');
     await expect(up(1)).rejects.toThrow('not empty');
-    await expect(labDown(root)).rejects.toThrow('not a lab');
+    await expect(labDown(root)).rejects.toThrow('not a Synod lab');
     expect(await readFile(join(root, 'thesis.txt'), 'utf8')).toBe('precious');
   });
 

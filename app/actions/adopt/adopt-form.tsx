@@ -60,7 +60,7 @@ export function AdoptForm(props: { fields: AdoptFields; onChange: (fields: Adopt
         <TextField
           label="Fingerprint of its certificate authority"
           placeholder="SHA256:…"
-          hint="The other console shows it when it exports keys. If empty, the one that the hosts show is trusted."
+          hint="The other console shows it when it exports keys. If you leave this empty, Synod trusts the fingerprint that the hosts report."
           value={fields.authority}
           onChange={(event) => onChange({ ...fields, authority: event.target.value })}
         />

@@ -46,7 +46,7 @@ export function AdoptionView({ found }: { found: Adoption }) {
         <Fact term="its key">
           {found.hasKey
             ? 'on this console: all actions are possible'
-            : 'not on this console: import it for more than watching, restarting and destroying'}
+            : 'not on this console: until you import it, you can only watch, restart, fail over and destroy'}
         </Fact>
         <Fact term="record">
           {found.sequence}, digest <span className="font-mono text-xs break-all">{found.digest}</span>

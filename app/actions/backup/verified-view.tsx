@@ -22,7 +22,7 @@ function originOf(content: BackupContent): Line[] {
   if ('format' in content) {
     const { format, revision, auth } = content;
     const lines: Line[] = [
-      ['format', `${format === 'etcd' ? "etcd's" : "Synod's"} snapshot, which names no cluster and no time`],
+      ['format', `${format === 'etcd' ? "etcd's" : "Synod's"} snapshot, without a cluster name or a timestamp`],
       ['up to', `revision ${formatCount(revision)}`],
     ];
     if (auth === null) return lines;

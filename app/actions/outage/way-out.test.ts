@@ -66,7 +66,7 @@ describe('the way out of an outage', () => {
     expect(wayOut(['candidate', 'follower', 'stopped']).advice).toMatch(/elect a leader by themselves/);
   });
 
-  it('does not count on nodes that vote for nothing', () => {
+  it('does not count on nodes that do not vote', () => {
     expect(wayOut(['follower', 'diskFull', 'diskFull']).advice).toMatch(/^Check the data disk on db-2 and db-3/);
     expect(wayOut(['follower', 'diskFull', 'stopped'])).toMatchObject({ labels: ['Start node-3'], advice: null });
   });

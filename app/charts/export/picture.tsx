@@ -36,7 +36,7 @@ export async function pictureOf(pictured: Pictured): Promise<Blob> {
   canvas.height = size.height * SCALE;
   canvas.getContext('2d')?.drawImage(image, 0, 0, canvas.width, canvas.height);
   return new Promise((resolve, reject) =>
-    canvas.toBlob((blob) => (blob === null ? reject(new Error('The picture could not be made')) : resolve(blob))),
+    canvas.toBlob((blob) => (blob === null ? reject(new Error('The picture could not be created')) : resolve(blob))),
   );
 }
 

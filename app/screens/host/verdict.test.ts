@@ -7,7 +7,7 @@ const now = 1_800_000_000_000;
 const healthy: HostHealthSummary = {
   hostId: 'h-ab12cd34',
   level: 'ok',
-  headline: 'Nothing is wrong with what is known of it.',
+  headline: 'No problems found in the available data.',
   reasons: [],
   unknowns: [],
   sampledAtUnixMs: now - 400,

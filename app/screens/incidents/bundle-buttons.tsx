@@ -80,12 +80,12 @@ export function ExportButton({ stretch, name }: { stretch: ClusterStretch; name:
       >
         <div className="grid gap-3">
           <p className="text-dim">
-            It holds figures, recordings, journals, actions, notes, the plan, configurations and a report on each data
-            folder. Private keys, tokens, passwords and stored values stay out.
+            It contains metrics, recordings, journals, actions, notes, the plan, configurations and a report on each
+            data folder. Private keys, tokens, passwords and stored values are excluded.
           </p>
           <CheckField
             label="Include names of keys"
-            hint="Those that operators changed through Synod."
+            hint="Only keys that operators changed through Synod."
             checked={keyNames}
             onChange={setKeyNames}
           />
@@ -99,7 +99,7 @@ export function ExportButton({ stretch, name }: { stretch: ClusterStretch; name:
           {progress.kind === 'failed' && <FailureNote failure={progress.failure} />}
           {progress.kind === 'made' && (
             <>
-              <output>The bundle is made. It lacks{progress.missing.length === 0 ? ' nothing.' : ':'}</output>
+              <output>The bundle was created. It is missing{progress.missing.length === 0 ? ' nothing.' : ':'}</output>
               <Missing texts={progress.missing} />
             </>
           )}

@@ -57,7 +57,7 @@ function Opened({ bundle }: { bundle: Bundle }) {
     <>
       <About bundle={bundle} />
       <div className="grid grid-cols-[minmax(0,2fr)_minmax(0,1fr)] gap-3.5">
-        <CauseCard explanation={nearest} failure={null} remark="its sentences use UTC" />
+        <CauseCard explanation={nearest} failure={null} remark="times in its texts are in UTC" />
         <IncidentList incidents={bundle.incidents} stretch={range} bundle={bundle} />
       </div>
       <StretchCharts happenings={happenings} bundle={bundle} />
@@ -78,7 +78,7 @@ function About({ bundle }: { bundle: Bundle }) {
         {bundle.replaceAddresses && ' Addresses are replaced.'}
       </p>
       {bundle.missing.length > 0 && (
-        <Fold title={`What it lacks (${bundle.missing.length})`}>
+        <Fold title={`Missing from the bundle (${bundle.missing.length})`}>
           <Missing texts={bundle.missing} />
         </Fold>
       )}

@@ -29,7 +29,7 @@ export function EventList(props: {
   }, [current]);
   return (
     <ScrollRegion ref={scroller} label="List of events" className="relative min-h-0 overflow-y-auto">
-      {all.length === 0 && <p className="text-dim">No events in this stretch.</p>}
+      {all.length === 0 && <p className="text-dim">No events in this period.</p>}
       <ol>
         {all.map(({ key, atUnixMs, level, subject, text }, at) => (
           <li key={key} className={cn('flex rounded px-1.5 hover:bg-raise', at === current && 'bg-accentwash')}>

@@ -60,11 +60,11 @@ export function JournalOfStretch(props: {
           </Button>
         )}
       </div>
-      <Dialog open={showsMissing} onClose={() => setShowsMissing(false)} title="What the journal lacks">
+      <Dialog open={showsMissing} onClose={() => setShowsMissing(false)} title="Missing from the journal">
         <Missing texts={journal.missing} />
       </Dialog>
       {lines.length === 0 ? (
-        <p className="text-dim">No lines to show in this stretch.</p>
+        <p className="text-dim">No lines to show in this period.</p>
       ) : (
         <div className="grid min-h-0 flex-1 auto-cols-fr grid-flow-col grid-rows-[minmax(0,1fr)] *:max-h-none">
           <JournalList

@@ -87,7 +87,7 @@ export function Listings({ happenings, stretch, journal, onNotesChanged }: Listi
       {listing === 'actions' && (
         <ScrollRegion label="List of actions" className="relative min-h-0 overflow-y-auto">
           {actions.length === 0 ? (
-            <p className="text-dim">No actions in this stretch.</p>
+            <p className="text-dim">No actions in this period.</p>
           ) : (
             <AuditTable entries={actions} />
           )}

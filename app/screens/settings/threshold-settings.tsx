@@ -9,8 +9,12 @@ import { FailureNote } from '../../ui/failure-note.tsx';
 import { TextField } from '../../ui/field.tsx';
 
 const fields = [
-  ['lastsSeconds', 'Shortest incident, s', 'It opens after this long, and closes this long after its end.'],
-  ['slowFactor', 'Slow commits, times the usual', 'The 99th percentile, against its median of ten minutes.'],
+  [
+    'lastsSeconds',
+    'Shortest incident, s',
+    'An incident opens once a problem has lasted this long, and closes this long after it ends.',
+  ],
+  ['slowFactor', 'Slow commits, times the usual', 'Compares the 99th percentile with its ten-minute median.'],
   ['slowFloorMs', 'Slow commits, at least ms', 'Faster commits are never an incident.'],
 ] as const;
 

@@ -54,7 +54,7 @@ function ofCluster({ clusterId, name }: ClusterView, offers: readonly Offer[]): 
     ...offers.map((offer) => act(offer, name)),
     dialog(
       { name: 'restart', clusterId },
-      `Restart ${name} in turn`,
+      `Restart ${name} one node at a time`,
       'all nodes, one after the other',
       'rolling reboot',
     ),

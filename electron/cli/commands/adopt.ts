@@ -76,7 +76,7 @@ export function addAdoptCommands(program: Command, cluster: Command): void {
   cluster
     .command('import-keys')
     .argument('<file>')
-    .description('import a file of export-keys, before or after adopting the cluster')
+    .description('import a file written by export-keys, before or after adopting the cluster')
     .option('--passphrase-stdin', 'read the passphrase from stdin')
     .action(async (file: string, given: { passphraseStdin?: boolean }) => {
       await withEngineAnew(stateDir(), async (client) => {

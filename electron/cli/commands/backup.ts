@@ -59,7 +59,7 @@ export function addBackupCommands(program: Command, cluster: Command): void {
       .description('create a new cluster with the content of a backup')
       .requiredOption('--name <name>', 'name of the new cluster')
       .requiredOption('--hosts <hosts>', 'host names, separated by commas', joinByComma)
-      .option('--bump-revision <number>', 'raise the revision by so much', String(USUAL_REVISION_BUMP)),
+      .option('--bump-revision <number>', 'raise the revision by this amount', String(USUAL_REVISION_BUMP)),
   )
     .addHelpText('after', KEPT)
     .action(async (file: string, given: PlaceOptions & { name: string; bumpRevision: string }) => {

@@ -30,7 +30,8 @@ async function read(stream: AsyncIterable<Buffer>, source: string): Promise<{ te
   try {
     for await (const chunk of stream) {
       bytes = Buffer.concat([bytes, chunk]);
-      if (bytes.length > MAX_DRILL_CHARACTERS) throw new Error(`a drill has ${MAX_DRILL_CHARACTERS / 1000} kB at most`);
+      if (bytes.length > MAX_DRILL_CHARACTERS)
+        throw new Error(`a drill file must not exceed ${MAX_DRILL_CHARACTERS / 1000} kB`);
     }
   } catch (error) {
     throw new UsageError(`cannot read ${source}: ${(error as Error).message}`);

@@ -54,7 +54,7 @@ export function addFaultCommands(program: Command): void {
   addConsentOption(fault.command('pause'))
     .argument('<node>', TARGETS)
     .description("pause a node's process (SIGSTOP); it does not answer, but its connections stay open")
-    .option('--cluster <cluster>', 'the cluster, where there are several')
+    .option('--cluster <cluster>', 'the cluster, if there are several')
     .option(
       '--ttl <seconds>',
       'the fault ends after this time; at most 15 for nodes in system folders',

@@ -21,7 +21,7 @@ interface ExportOptions extends Span {
 export function addBundleCommands(incident: Command, options: () => GlobalOptions): void {
   incident
     .command('export')
-    .description('save everything about a stretch of time in one file, without secrets or stored values')
+    .description('save everything about a period of time in one file, without secrets or stored values')
     .option('--cluster <name>', 'the cluster (default: the only one)')
     .addOption(since('15m'))
     .addOption(upTo())
@@ -41,7 +41,7 @@ async function exportBundle(given: ExportOptions, options: GlobalOptions): Promi
   const { keyNames, replaceAddresses } = given;
   const stretch = stretchOf(given);
   const file = localPath(given.out);
-  if (existsSync(file)) throw new UsageError(`${given.out} exists already. Give another name to --out`);
+  if (existsSync(file)) throw new UsageError(`${given.out} already exists. Choose another name for --out`);
   try {
     accessSync(dirname(file), constants.W_OK);
   } catch (error) {
@@ -55,7 +55,7 @@ async function exportBundle(given: ExportOptions, options: GlobalOptions): Promi
   await writeFile(file, content, { mode: 0o600, flag: 'wx' }).catch(async (error: NodeJS.ErrnoException) => {
     if (error.syscall !== 'open') await rm(file, { force: true });
     const message = `Cannot write ${given.out}: ${error.message}`;
-    throw new FailureError({ kind: 'bundleNotSaved', message, nextStep: 'Give another place to --out.' });
+    throw new FailureError({ kind: 'bundleNotSaved', message, nextStep: 'Choose another path for --out.' });
   });
   for (const text of missing) note(`  missing: ${text}`);
   printResult(options, { ok: true, file, bytes: content.length, missing }, () => `Saved to ${given.out}.`);

@@ -20,8 +20,8 @@ export function addIncidentCommands(program: Command): void {
 
   incident
     .command('list')
-    .description('list incidents, also those of the time when no console ran')
-    .option('--cluster <name>', 'only those of this cluster and its hosts')
+    .description('list incidents, including those that occurred while no console was running')
+    .option('--cluster <name>', 'only incidents of this cluster and its hosts')
     .action((given: { cluster?: string }) =>
       withClient(async (client) => {
         const fleet = await observedFleet(client);
@@ -43,7 +43,7 @@ export function addIncidentCommands(program: Command): void {
 
   incident
     .command('explain')
-    .description('say what happened in a stretch of time, where and why')
+    .description('explain what happened in a period of time, where and why')
     .option('--cluster <name>', 'the cluster (default: the only one)')
     .addOption(since('15m'))
     .addOption(upTo())
@@ -61,19 +61,19 @@ export function addIncidentCommands(program: Command): void {
   incident
     .command('thresholds')
     .description('show or change when incidents are opened')
-    .option('--lasts-seconds <n>', 'how long a trouble must last', wholeNumber(2, 600))
+    .option('--lasts-seconds <n>', 'how long a problem must last to open an incident', wholeNumber(2, 600))
     .option(
       '--slow-factor <n>',
-      'commits are slow at this many times their usual 99th percentile',
+      'commits count as slow at this many times their usual 99th percentile',
       wholeNumber(2, 1000),
     )
-    .option('--slow-floor-ms <n>', 'faster commits are never slow', wholeNumber(1, 60_000))
+    .option('--slow-floor-ms <n>', 'commits faster than this never count as slow', wholeNumber(1, 60_000))
     .action((given: Partial<Thresholds>) => {
       const isChange = Object.keys(given).length > 0;
       return (isChange ? withEngineAnew : withEngine)(resolveStateDir(options().state), async (client) => {
         const kept = await client.incidents.thresholds();
         const now = isChange ? await client.incidents.setThresholds({ ...kept, ...given }) : kept;
-        const slow = `${now.slowFactor} times their usual 99th percentile, from ${now.slowFloorMs} ms on`;
+        const slow = `${now.slowFactor} times their usual 99th percentile, and at least ${now.slowFloorMs} ms`;
         printResult(
           options(),
           { ok: true, ...now },

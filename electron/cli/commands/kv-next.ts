@@ -77,7 +77,7 @@ export async function revisionToDelete(client: EngineClient, key: Key, seen: num
 
 function asItIsNow(revision: number | null): string {
   const seen = revision === null ? null : String(revision);
-  return `Check the current value. To change it all the same: ${again({ '--seen': seen })}`;
+  return `Check the current value. To change it anyway: ${again({ '--seen': seen })}`;
 }
 
 export function noSuchKey(key: string, source: string): CommandFailure {

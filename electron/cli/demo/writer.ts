@@ -42,7 +42,8 @@ export class Writer {
     const wanted = this.#acknowledgedAtMs.length + count;
     const deadline = performance.now() + timeoutMs;
     while (this.#acknowledgedAtMs.length < wanted) {
-      if (performance.now() > deadline) throw new Error(`no ${count} writes were acknowledged within ${timeoutMs} ms`);
+      if (performance.now() > deadline)
+        throw new Error(`fewer than ${count} writes were acknowledged within ${timeoutMs} ms`);
       await pause(PAUSE_MS);
     }
   }

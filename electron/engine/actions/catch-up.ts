@@ -35,19 +35,19 @@ export async function catchUp(
     if (level === 'too few') {
       const { members } = port.picture(began.clusterId);
       const running = members.filter((member) => member.alive).length;
-      const waits = `waits for a quorum: ${running} of ${members.length} nodes run`;
-      outcome = `${name} ${at.what} and ${waits}.`;
+      const waits = `waits for a quorum: ${running} of ${members.length} nodes are running`;
+      outcome = `${name} ${at.what}; it ${waits}.`;
       return { state: 'skipped', detail: waits };
     }
     if (level === null) {
       const picture = port.picture(began.clusterId);
       const member = memberOf(picture, began.nodeId);
-      const sentence = `${name} ${at.what}, but is not level after ${LEVEL_WITHIN_MS / 1000} s: ${sayDistance(member, head)}.`;
+      const sentence = `${name} ${at.what}, but has not caught up after ${LEVEL_WITHIN_MS / 1000} s: ${sayDistance(member, head)}.`;
       outcome = { state: 'unknown', outcome: sentence };
       return { state: 'unknown', detail: sentence };
     }
     const seconds = ((port.clock() - began.atUnixMs) / 1000).toFixed(1);
-    outcome = `${name} ${at.what}, level with the others after ${seconds} s.${await newLeader(port, run, began)}`;
+    outcome = `${name} ${at.what}; it caught up with the others after ${seconds} s.${await newLeader(port, run, began)}`;
     return { state: 'succeeded', detail: `decided up to ${level.sample?.decidedUpTo ?? head}` };
   });
   return outcome;
@@ -61,8 +61,8 @@ function lacksQuorum(picture: Picture, waitedMs: number): boolean {
 }
 
 function sayDistance(member: MemberPicture, head: number): string {
-  if (!member.fresh) return 'nothing is heard of it';
+  if (!member.fresh) return 'it is not reporting';
   if (member.sample === null) return `its service is ${member.service?.state ?? 'unknown'} and it does not answer`;
-  if (!member.sample.quorumConnected) return 'it does not reach a quorum';
+  if (!member.sample.quorumConnected) return 'it cannot reach a quorum';
   return `decided up to ${member.sample.decidedUpTo} of ${head}`;
 }

@@ -42,7 +42,7 @@ describe('refusals', () => {
       'no leader',
       { voters: 3, change: { 1: minority, 2: minority, 3: minority } },
       failover(2),
-      'No leader is agreed on, so there is nobody who could hand over. None of 3 nodes works, writes need 2. node-1, node-2 and node-3 are cut off from the quorum.',
+      'There is no leader that could hand over. None of 3 nodes works, writes need 2. node-1, node-2 and node-3 are cut off from the quorum.',
     ],
     ['unknown member', { voters: 3 }, cut([{ from: 1, to: 9 }]), 'There is no member 1 → 9.'],
     ['link to itself', { voters: 3 }, cut([{ from: 1, to: 1 }]), 'A node cannot be cut off from itself.'],
@@ -50,7 +50,7 @@ describe('refusals', () => {
       'nobody to hold it',
       { voters: 3, unaskable: [1, 2] },
       cut([{ from: 1, to: 2 }]),
-      'Nobody could hold node-1 → node-2: neither end runs and can be asked.',
+      'Cannot cut node-1 → node-2: neither end is running and reachable.',
     ],
     [
       'no such fault',
@@ -108,7 +108,7 @@ describe('what would happen', () => {
     expect(told).toMatchObject({ predictedLeader: null, expectedUnavailabilityMs: 350, refusals: [] });
     expect(told.warnings).toEqual([
       'node-1 leads. Writes stop for about 350 ms, until node-2 or node-3 leads.',
-      'The supervisor of node-1 starts it again by itself: it is back after about 2 s, and only until then is the margin smaller.',
+      'The supervisor of node-1 restarts it automatically. It is back after about 2 s; until then the cluster tolerates fewer failures.',
       'Until then no further failure is tolerated.',
     ]);
     expect(told.undo).toBeNull();
@@ -167,7 +167,7 @@ describe('what would happen', () => {
     );
     expect(told.runs[0]).toEqual({
       host: 'host-1',
-      what: 'node-1 sets the fault to end in 30 s, then drops what it sends to node-2 and node-3 and what it gets from node-2 and node-3',
+      what: 'node-1 sets the fault to end in 30 s, then drops what it sends to node-2 and node-3 and what it receives from node-2 and node-3',
     });
   });
 

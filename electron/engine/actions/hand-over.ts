@@ -17,7 +17,7 @@ const BELIEVED_WITHIN_MS = 10_000;
 /** How long a new leader is waited for where leadership had moved by itself. */
 const NEXT_WITHIN_MS = 2000;
 const HAND_OVER = 'Hand over';
-const CONFIRM = { hostId: null, host: null, step: 'See most nodes follow' };
+const CONFIRM = { hostId: null, host: null, step: 'Confirm the new leader' };
 
 export async function runFailover(
   port: NodePort,
@@ -36,7 +36,8 @@ export async function runFailover(
   let last: Led = { memberSlot: leader.memberSlot, ballot: before.leader?.ballot ?? 0 };
   await run.step(handOver, async () => {
     const transferred = await transfer(port, run, { ...at, leader, target, onMoved: (led) => (last = led) });
-    if (!transferred) return { state: 'unknown', detail: 'no answer in time; what most nodes believe decides' };
+    if (!transferred)
+      return { state: 'unknown', detail: 'no answer in time; checking which leader the majority follows' };
     tookMs = port.clock() - began;
     return { state: 'succeeded', detail: `answered after ${tookMs.toFixed(0)} ms` };
   });
@@ -46,13 +47,13 @@ export async function runFailover(
   // Where the first try failed, the old leader led again before the target did.
   const gapMs = change?.ballot === ballot ? change.gapMs : null;
   const measured =
-    gapMs !== null ? `; nobody led for ${gapMs} ms` : tookMs !== null ? ` within ${Math.ceil(tookMs)} ms` : '';
+    gapMs !== null ? `; there was no leader for ${gapMs} ms` : tookMs !== null ? ` within ${Math.ceil(tookMs)} ms` : '';
   return `${leader.name} handed leadership to ${target.name}, ballot ${formatBallot(ballot)}${measured}.`;
 }
 
 /** Why leadership cannot be moved where nobody has it, and who is missing. */
 export function nobodyLeads(picture: Picture): string {
-  return `No leader is agreed on, so there is nobody who could hand over. ${healthOf(picture).detail}`;
+  return `There is no leader that could hand over. ${healthOf(picture).detail}`;
 }
 
 function noLeader(picture: Picture): FailureError {
@@ -62,8 +63,8 @@ function noLeader(picture: Picture): FailureError {
     message: nobodyLeads(picture),
     nextStep:
       working.length < quorumSize
-        ? `Bring nodes back until ${quorumSize} work; then they choose a leader by themselves.`
-        : 'Try again in a few seconds: an election takes no longer.',
+        ? `Bring nodes back until ${quorumSize} are working; they then elect a leader by themselves.`
+        : 'Try again in a few seconds: an election should be over by then.',
   });
 }
 
@@ -109,8 +110,8 @@ function moved(port: NodePort, clusterId: string, { nodeId, name, hostId }: Memb
     kind: 'notLeader',
     host: hostNameOf(port.picture(clusterId), hostId),
     command: commandOf(nodeId),
-    message: `${name} does not lead any more: leadership moved in the meantime.`,
-    nextStep: 'Look at who leads now and choose again.',
+    message: `${name} is no longer the leader: leadership moved in the meantime.`,
+    nextStep: 'Check which node is the leader now, then try again.',
   });
 }
 
@@ -130,7 +131,7 @@ async function askToHandOver(
       host,
       command: commandOf(nodeId),
       message: `${name} could not hand over: ${answer.reason}`,
-      nextStep: 'Look at who leads now and choose again.',
+      nextStep: 'Check which node is the leader now, then try again.',
     });
   } catch (error) {
     if (isOutcomeUnknown(error)) return 'unknown';
@@ -180,7 +181,7 @@ function elsewhere(picture: Picture, wanted: string): FailureError {
     kind: 'transferFailed',
     message: leader
       ? `${leader.name} leads under ballot ${formatBallot(picture.leader?.ballot ?? 0)}, not ${wanted}.`
-      : `Nobody is agreed to lead ${BELIEVED_WITHIN_MS / 1000} s after the hand-over to ${wanted}.`,
-    nextStep: leader ? 'Choose again if it should lead nevertheless.' : 'Look at which nodes reach a quorum.',
+      : `There is still no leader ${BELIEVED_WITHIN_MS / 1000} s after the hand-over to ${wanted}.`,
+    nextStep: leader ? 'Fail over again if you still want that node to lead.' : 'Check which nodes can reach a quorum.',
   });
 }

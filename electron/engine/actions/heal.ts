@@ -67,10 +67,10 @@ function healing(
   const unaskable = picture.members.filter((member) => !picture.situation.hosts.get(member.hostId)?.agentConnected);
   return {
     refusals: at.refusals,
-    warnings: unaskable.map((member) => `${member.name} cannot be asked now: it heals by itself at its deadline.`),
+    warnings: unaskable.map((member) => `${member.name} cannot be reached now: it heals by itself at its deadline.`),
     runs: picture.members
       .filter((member) => !unaskable.includes(member))
-      .map((member) => runsOn(picture, member, `${member.name} ends the fault and proves it`)),
+      .map((member) => runsOn(picture, member, `${member.name} ends the fault and confirms that it has ended`)),
     after: {
       ...now,
       alive: [...now.alive, ...woken],

@@ -16,8 +16,8 @@ import { counted, listed } from '../picture/wording.ts';
 import { type FaultPort, hostName } from './fault-port.ts';
 import { whyIdle } from './holders.ts';
 
-const HEAL = 'End the fault and read back';
-const HEAR = 'Hear the peers again';
+const HEAL = 'End the fault and verify';
+const HEAR = 'Wait for peers to reconnect';
 const STILL_HELD = 'stillHeld';
 const HEARD_WITHIN_MS = 10_000;
 /** A peer that was heard within this time is heard: heartbeats come much more often. */
@@ -68,8 +68,8 @@ async function healOnAll(port: FaultPort, run: OperationRun, healing: Healing): 
       run.step({ ...placeOf(situation, node), step: HEAL }, async () => {
         let ids = await healing.faultIds(node);
         const idle = { state: 'unchanged', healed: false } as const;
-        if (ids === null) return { ...idle, detail: `${node.name} does not run and holds no fault` };
-        if (ids.length === 0) return { ...idle, detail: `${node.name} holds no fault` };
+        if (ids === null) return { ...idle, detail: `${node.name} is not running and has no active fault` };
+        if (ids.length === 0) return { ...idle, detail: `${node.name} has no active fault` };
         let healed = false;
         const asked = new Set<string>();
         while (ids.length > 0) {
@@ -83,8 +83,8 @@ async function healOnAll(port: FaultPort, run: OperationRun, healing: Healing): 
           ids = ((await healing.faultIds(node)) ?? []).filter((faultId) => !asked.has(faultId));
         }
         return healed
-          ? { state: 'succeeded', healed, detail: `${node.name} holds it no longer` }
-          : { ...idle, detail: `${node.name} does not run: the fault ended with its process` };
+          ? { state: 'succeeded', healed, detail: `${node.name} no longer has the fault` }
+          : { ...idle, detail: `${node.name} is not running: the fault ended with its process` };
       }),
     ),
   );
@@ -97,13 +97,13 @@ async function healOnAll(port: FaultPort, run: OperationRun, healing: Healing): 
   if (unhealed.length > 0)
     return {
       state: 'unknown',
-      outcome: `${listed(unhealed)} could not be asked: they heal by themselves at the deadline. The others are healed.`,
+      outcome: `${listed(unhealed)} could not be reached: they heal by themselves at the deadline. The others are healed.`,
     };
-  if (faultIds.size === 0) return 'No node holds a fault.';
+  if (faultIds.size === 0) return 'No node has an active fault.';
   const healed = results.filter((result) => result.status === 'fulfilled' && result.value.healed).length;
   const wasSilent = faults.some((fault) => fault.links.length > 0 || silencesNodes(fault));
   const heard = wasSilent ? await hearAgain(port, run, { clusterId: situation.cluster.clusterId, faults }) : '';
-  return `${healed === 0 ? 'No node holds it any more' : `Healed on ${counted(healed, 'node')} in ${tookMs} ms`}. ${heard}`.trim();
+  return `${healed === 0 ? 'The fault is no longer active on any node' : `Healed on ${counted(healed, 'node')} in ${tookMs} ms`}. ${heard}`.trim();
 }
 
 function placeOf(situation: Situation, node: MemberDesired) {
@@ -140,7 +140,7 @@ function stillHeld(node: MemberDesired, fault: ActiveFault): FailureError {
   return new FailureError({
     kind: STILL_HELD,
     command: `synod-node agent: healFault ${node.nodeId}`,
-    message: `${node.name} was asked to end the fault and still holds it.`,
+    message: `${node.name} was told to end the fault, but it is still active.`,
     nextStep: `Heal it again; ${node.name} ends it by itself in ${seconds} s, and restarting ${node.name} ends it at once.`,
   });
 }
@@ -183,9 +183,13 @@ async function hearAgain(
     const unseen = unseenEnds(port.situation(clusterId), links);
     const names = listed(silenced.map(({ name }) => name));
     const all =
-      cut.length === 0 && silenced.length > 0 ? names : unseen.some ? 'The rest of what was cut' : 'All that was cut';
+      cut.length === 0 && silenced.length > 0
+        ? names
+        : unseen.some
+          ? 'Every other link that was cut'
+          : 'Every link that was cut';
     const seen = heard
-      ? `${all} ${all === names && silenced.length > 1 ? 'are' : 'is'} heard again.`
+      ? `${all} ${all === names && silenced.length > 1 ? 'are' : 'is'} connected again.`
       : `${listed(deaf)} ${deaf.length === 1 ? 'does' : 'do'} not hear all peers yet.`;
     sentence = [unseen.sentence, ...(heard && unseen.all ? [] : [seen])].join(' ').trim();
     return { state: heard && !unseen.some ? 'succeeded' : 'unknown', detail: sentence };
@@ -208,7 +212,7 @@ function unseenEnds(situation: Situation, links: readonly Link[]) {
   const ends = silent.filter(({ memberSlot }) =>
     links.some(({ from, to }) => from === memberSlot || to === memberSlot),
   );
-  const sentences = ends.map((one) => `${one.name} ${whyIdle(situation, one)}: its links cannot be seen.`);
+  const sentences = ends.map((one) => `${one.name} ${whyIdle(situation, one)}: its links cannot be checked.`);
   return { some: ends.length > 0, all: links.every(isUnseen), sentence: sentences.join(' ') };
 }
 

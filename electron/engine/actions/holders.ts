@@ -14,8 +14,8 @@ export function holdersOf(
 /** Why a member cannot hold a fault now, as what is said of it: "is stopped". */
 export function whyIdle({ hosts }: Situation, member: MemberPicture): string {
   if (member.service?.state === 'stopped') return 'is stopped';
-  if (hosts.get(member.hostId)?.agentConnected !== true) return 'cannot be asked';
+  if (hosts.get(member.hostId)?.agentConnected !== true) return 'cannot be reached';
   if (member.pausedBy !== null) return 'is paused';
-  if (member.disabledBy.some(({ disables }) => disables === 'process')) return 'is down by an injected fault';
-  return member.fresh ? 'does not answer' : 'is not heard of';
+  if (member.disabledBy.some(({ disables }) => disables === 'process')) return 'is down because of an injected fault';
+  return member.fresh ? 'does not answer' : 'is not reporting';
 }

@@ -175,13 +175,13 @@ describe('faults', () => {
     nodes[0]!.behaviour = 'stopped';
     const injected = await inject();
     expect(injected.outcome).toBe(
-      'Cut 4 links on 2 nodes ({node-2, node-3} | {node-1}, both ways). It is not proven yet: nothing is sent on the cut links, since node-1 is stopped.',
+      'Cut 4 links on 2 nodes ({node-2, node-3} | {node-1}, both ways). It is not confirmed yet: nothing is sent on the cut links, since node-1 is stopped.',
     );
     expect(injected.steps.at(-1)).toMatchObject({ state: 'unknown' });
     const healing = perform((run) => healEverything(port, run, { clusterId }));
     now += 100;
     const healed = await Promise.race([healing, seenSoon(port, () => now)]);
-    expect(healed.outcome).toMatch(/^Healed on 2 nodes in \d+ ms\. node-1 is stopped: its links cannot be seen\.$/);
+    expect(healed.outcome).toMatch(/^Healed on 2 nodes in \d+ ms\. node-1 is stopped: its links cannot be checked\.$/);
   });
 
   it('are not healed while a node still lists them', async () => {
@@ -193,7 +193,7 @@ describe('faults', () => {
       failure: {
         kind: 'stillHeld',
         host: 'host-2',
-        message: 'node-2 was asked to end the fault and still holds it.',
+        message: 'node-2 was told to end the fault, but it is still active.',
         nextStep: expect.stringContaining('Heal it again') as string,
       },
     });
@@ -282,9 +282,9 @@ describe('faults', () => {
     now += 100;
     const steps = (await Promise.race([healing, seenSoon(port, () => now)])).steps;
     expect(steps.filter((step) => step.hostId !== null).map((step) => step.detail)).toEqual([
-      'node-1 holds no fault',
-      'node-2 holds it no longer',
-      'node-3 does not run and holds no fault',
+      'node-1 has no active fault',
+      'node-2 no longer has the fault',
+      'node-3 is not running and has no active fault',
     ]);
     expect(nodes[1]!.held.size).toBe(0);
     expect(port.ledger.get(foreign.faultId)).toMatchObject({ state: 'healed', title: 'node-2 → node-1' });

@@ -90,8 +90,8 @@ function unknownThere({ name }: MemberPicture, { fault }: FaultLease, cause: Age
     kind: 'notInjected',
     host: cause.host,
     command: cause.command,
-    message: `${name} runs an earlier release of Synod, which has no fault of the kind "${fault.kind}".`,
-    nextStep: 'Apply the plan of the cluster, which brings its hosts to this release, then inject the fault again.',
+    message: `${name} runs an earlier release of Synod, which does not support faults of the kind "${fault.kind}".`,
+    nextStep: 'Apply the plan of the cluster, which upgrades its hosts to this release, then inject the fault again.',
   };
   return new FailureError(facts, { cause });
 }

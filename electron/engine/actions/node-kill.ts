@@ -34,7 +34,7 @@ export const nodeKill: ActionKind<ActionOf<'nodeKill'>> = {
         refusals: [...unaskable(picture, member), ...(dead ? [`${name} has no process to kill.`] : [])],
         warnings: [
           ...leaderWarning(picture, member, after),
-          `The supervisor of ${name} starts it again by itself: it is back after about ${backSeconds(picture)} s, and only until then is the margin smaller.`,
+          `The supervisor of ${name} restarts it automatically. It is back after about ${backSeconds(picture)} s; until then the cluster tolerates fewer failures.`,
         ],
         runs: [runsOn(picture, member, `kill -9 ${service?.pid ?? ''} (${name})`.replace('  ', ' '))],
         after,
@@ -51,10 +51,10 @@ export const nodeKill: ActionKind<ActionOf<'nodeKill'>> = {
     await run.step(onHost(began, 'Kill'), async () => {
       markEnd(nodes, began);
       const answer = await orUnknown(() => nodes.agents.call(hostId, 'kill', { nodeId: began.nodeId }));
-      if (answer === 'unknown') return { state: 'unknown', detail: 'no answer; what runs now decides' };
+      if (answer === 'unknown') return { state: 'unknown', detail: 'no answer; checking what is running now' };
       killedPid = answer.killedPid;
       return { state: 'succeeded', detail: `process ${answer.killedPid} killed` };
     });
-    return catchUp(nodes, run, { began, exceptPid: killedPid, what: 'was killed and runs again' });
+    return catchUp(nodes, run, { began, exceptPid: killedPid, what: 'was killed and restarted' });
   },
 };

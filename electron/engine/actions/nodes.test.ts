@@ -132,7 +132,7 @@ describe('node operations', () => {
     expect(await killing).toMatchObject({
       state: 'succeeded',
       outcome:
-        'node-1 was killed and runs again, level with the others after 2.0 s. node-2 leads under ballot 8.2, after 280 ms without a leader.',
+        'node-1 was killed and restarted; it caught up with the others after 2.0 s. node-2 leads under ballot 8.2, after 280 ms without a leader.',
     });
   });
 
@@ -148,8 +148,8 @@ describe('node operations', () => {
     becomes({ voters: 3, change: { 1: started, 2: stopped, 3: stopped } });
     expect(await starting).toMatchObject({
       state: 'succeeded',
-      outcome: 'node-1 runs and waits for a quorum: 1 of 3 nodes run.',
-      steps: [{ state: 'succeeded' }, { state: 'skipped', detail: 'waits for a quorum: 1 of 3 nodes run' }],
+      outcome: 'node-1 runs; it waits for a quorum: 1 of 3 nodes are running.',
+      steps: [{ state: 'succeeded' }, { state: 'skipped', detail: 'waits for a quorum: 1 of 3 nodes are running' }],
     });
   });
 
@@ -165,7 +165,7 @@ describe('node operations', () => {
     becomes({ voters: 5, leader: 4 });
     const { state, outcome, steps } = await starting;
     expect([state, calls]).toEqual(['succeeded', ['start', 'start', 'start']]);
-    expect(outcome).toMatch(/^node-1 runs, level .* node-2 runs, level .* node-3 runs, level /);
+    expect(outcome).toMatch(/^node-1 runs; it caught up .* node-2 runs; it caught up .* node-3 runs; it caught up /);
     expect(steps.map((step) => step.state)).toEqual(Array.from({ length: 6 }, () => 'succeeded'));
   });
 
@@ -193,7 +193,7 @@ describe('node operations', () => {
     await asked();
     expect(operations.recent(0)).toHaveLength(1);
     for (let second = 4; second <= 6; second++) becomes(unheard);
-    expect(await starting).toMatchObject({ outcome: 'node-1 runs and waits for a quorum: 1 of 3 nodes run.' });
+    expect(await starting).toMatchObject({ outcome: 'node-1 runs; it waits for a quorum: 1 of 3 nodes are running.' });
   });
 
   it.each(['nodeStart', 'nodeStop', 'nodeRestart'] as const)('after a %s nothing older counts', async (kind) => {
@@ -222,7 +222,7 @@ describe('node operations', () => {
       state: 'failed',
       failure: {
         message: expect.stringContaining('writes need 2. node-1 waits for a quorum. node-2 and node-3 are stopped.'),
-        nextStep: 'Bring nodes back until 2 work; then they choose a leader by themselves.',
+        nextStep: 'Bring nodes back until 2 are working; they then elect a leader by themselves.',
       },
     });
   });
@@ -303,7 +303,7 @@ describe('node operations', () => {
     });
     const { state, outcome } = await moving;
     expect(state).toBe('succeeded');
-    expect(outcome).toMatch(/ballot 9\.2(?!.*nobody led for 700 ms)/);
+    expect(outcome).toMatch(/ballot 9\.2(?!.*there was no leader for 700 ms)/);
   });
 
   it('a hand-over asked of a node that leads no more fails with that', async () => {

@@ -99,7 +99,7 @@ function consequence(picture: Picture, { links, ttlMs }: ActionOf<'partition'>):
       ...unfollowedWarning(picture, after),
       ...idle.map(
         (one) =>
-          `${one.name} ${whyIdle(picture.situation, one)} and cannot hold the fault; the other end of each link holds it.`,
+          `${one.name} ${whyIdle(picture.situation, one)} and cannot apply the fault; the other end of each link applies it.`,
       ),
     ],
     runs: holders.map((member) => {
@@ -123,7 +123,7 @@ function partitionRefusals(picture: Picture, links: readonly Link[], holders: re
   const loose = links.filter(({ from, to }) => !holding.has(from) && !holding.has(to));
   if (loose.length === 0) return [];
   return [
-    `Nobody could hold ${listed(loose.map(({ from, to }) => `${nameOfSlot(picture, from)} → ${nameOfSlot(picture, to)}`))}: neither end runs and can be asked.`,
+    `Cannot cut ${listed(loose.map(({ from, to }) => `${nameOfSlot(picture, from)} → ${nameOfSlot(picture, to)}`))}: neither end is running and reachable.`,
   ];
 }
 
@@ -162,7 +162,7 @@ function droppedAt(links: readonly Link[], self: number, picture: Picture): stri
   const into = links.filter((link) => link.to === self).map((link) => link.from);
   const parts = [
     ...(out.length > 0 ? [`what it sends to ${names(out)}`] : []),
-    ...(into.length > 0 ? [`what it gets from ${names(into)}`] : []),
+    ...(into.length > 0 ? [`what it receives from ${names(into)}`] : []),
   ];
   return parts.join(' and ');
 }

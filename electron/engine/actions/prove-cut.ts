@@ -16,7 +16,7 @@ const LOOK_EVERY_MS = 50;
 /** Between no two running nodes is anything cut, so nothing is sent that could be dropped. */
 export function whyUnproven(situation: Situation, idle: readonly MemberPicture[]): string {
   const why = idle.map((one) => `${one.name} ${whyIdle(situation, one)}`);
-  return `not proven yet: nothing is sent on the cut links${why.length > 0 ? `, since ${listed(why)}` : ''}`;
+  return `not confirmed yet: nothing is sent on the cut links${why.length > 0 ? `, since ${listed(why)}` : ''}`;
 }
 
 /** Waits until each of these nodes has dropped something; returns how many messages were dropped in all. */
@@ -52,7 +52,7 @@ async function droppedOn(port: FaultPort, at: { faultId: string; node: MemberPic
 function neverBit(silent: readonly string[]): FailureError {
   return new FailureError({
     kind: 'notInjected',
-    message: `${listed(silent)} took the fault but dropped no message within ${BITE_WITHIN_MS / 1000} s, so it was taken back.`,
-    nextStep: 'See whether these nodes have a connection to their peers at all, then inject it again.',
+    message: `${listed(silent)} accepted the fault but dropped no message within ${BITE_WITHIN_MS / 1000} s, so the fault was removed.`,
+    nextStep: 'Check that these nodes are connected to their peers, then inject the fault again.',
   });
 }

@@ -31,7 +31,7 @@ export const nodeRestart: ActionKind<ActionOf<'nodeRestart'>> = {
         refusals: unaskable(picture, member),
         warnings: [
           ...leaderWarning(picture, member, after),
-          `${member.name} is back after about ${backSeconds(picture)} s; only until then is the margin smaller.`,
+          `${member.name} is back after about ${backSeconds(picture)} s; until then the cluster tolerates fewer failures.`,
         ],
         runs: [runsOn(picture, member, `stop ${member.name}, then start it again`)],
         after,
@@ -46,6 +46,6 @@ export const nodeRestart: ActionKind<ActionOf<'nodeRestart'>> = {
     run.announce([onHost(began, 'Restart'), onHost(began, 'Catch up')]);
     markEnd(nodes, began);
     await serve(nodes, run, { began, step: 'Restart', call: 'restart', wanted: 'running' });
-    return catchUp(nodes, run, { began, exceptPid: began.member.service?.pid ?? null, what: 'runs again' });
+    return catchUp(nodes, run, { began, exceptPid: began.member.service?.pid ?? null, what: 'restarted' });
   },
 };

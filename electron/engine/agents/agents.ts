@@ -66,7 +66,7 @@ export class Agents {
       try {
         tell(listener);
       } catch (error) {
-        this.#options.log.error({ err: error }, 'what an agent said was not taken in');
+        this.#options.log.error({ err: error }, 'agent message not processed');
       }
   }
 

@@ -81,7 +81,7 @@ export async function readBackup(
     throw bad(path, `it cannot be read: ${cause.message}`, cause);
   };
   // Checked first, because opening a named pipe would wait for a writer.
-  if (!(await stat(path).catch(cannotBeRead)).isFile()) throw bad(path, 'it is no file');
+  if (!(await stat(path).catch(cannotBeRead)).isFile()) throw bad(path, 'it is not a file');
   const file = await open(path, 'r').catch(cannotBeRead);
   try {
     if (await isSavedSnapshot(file)) return await readSavedSnapshot(file, path, onSnapshot);
@@ -96,9 +96,8 @@ export async function readBackup(
     const digestAt = size - DIGEST_BYTES - END.length;
     await eachPiece(file, { from: snapshotEnd, to: digestAt }, whole, () => Promise.resolve());
     const digest = await bytesAt(file, digestAt, DIGEST_BYTES);
-    if (!whole.digest().equals(digest)) throw bad(path, 'its SHA-256 is not the one that was written: it is damaged');
-    if (snapshot.digest('hex') !== manifest.snapshotSha256)
-      throw bad(path, 'its snapshot is not the one of its manifest');
+    if (!whole.digest().equals(digest)) throw bad(path, 'its SHA-256 does not match: it is damaged');
+    if (snapshot.digest('hex') !== manifest.snapshotSha256) throw bad(path, 'its snapshot does not match its manifest');
     return manifest;
   } finally {
     await file.close();
@@ -111,15 +110,15 @@ async function manifestOf(
 ): Promise<{ manifest: BackupManifest; snapshotEnd: number; size: number }> {
   const { size } = await file.stat();
   if (!(await bytesAt(file, 0, MAGIC.length)).equals(MAGIC))
-    throw bad(path, 'it does not begin as a backup of Synod or a snapshot of etcd (unpack a compressed file first)');
+    throw bad(path, 'it does not start like a Synod backup or an etcd snapshot (unpack a compressed file first)');
   const trailer = await bytesAt(file, Math.max(0, size - TRAILER_BYTES), TRAILER_BYTES);
   if (trailer.length < TRAILER_BYTES || !trailer.subarray(-END.length).equals(END))
-    throw bad(path, 'it does not end as a backup: it was cut off, or something stands behind it');
+    throw bad(path, 'it does not end like a backup: it is truncated or has trailing data');
   const length = trailer.readUInt32LE(0);
   const snapshotEnd = size - TRAILER_BYTES - length;
   if (length > MAX_MANIFEST_BYTES || snapshotEnd < MAGIC.length) throw bad(path, 'the length of its manifest is wrong');
   const parsed = manifestTextSchema.safeParse((await bytesAt(file, snapshotEnd, length)).toString('utf8'));
-  if (!parsed.success) throw bad(path, 'its manifest cannot be read: it is damaged, or of another version of Synod');
+  if (!parsed.success) throw bad(path, 'its manifest cannot be read: it is damaged, or from another version of Synod');
   if (parsed.data.snapshotBytes !== snapshotEnd - MAGIC.length)
     throw bad(
       path,

@@ -22,7 +22,9 @@ describe.skipIf(process.platform === 'win32')('the place of a backup', () => {
     await putInPlace(aside, path, false);
     rmSync(path);
     writeFileSync(path, 'old');
-    const refused = { failure: { kind: 'fileExists', message: expect.stringContaining('left as it is') as string } };
+    const refused = {
+      failure: { kind: 'fileExists', message: expect.stringContaining('It was not changed') as string },
+    };
     await expect(putInPlace(aside, path, false)).rejects.toMatchObject(refused);
     expect(readFileSync(path, 'utf8')).toBe('old');
     await putInPlace(aside, path, true);
@@ -39,7 +41,7 @@ describe.skipIf(process.platform === 'win32')('the place of a backup', () => {
     const failure = {
       kind: 'fileExists',
       message: expect.stringContaining(what) as string,
-      nextStep: 'Give another name.',
+      nextStep: 'Choose another name.',
     };
     for (const force of [false, true]) {
       await expect(refuseTaken(path, force)).rejects.toMatchObject({ failure });

@@ -31,9 +31,9 @@ function taken(path: string, there: Stats): FailureError {
   return new FailureError({
     kind: 'fileExists',
     message: there.isFile()
-      ? `There is a file ${path} already. It was left as it is.`
-      : `${path} is ${kindOf(there)}, which no backup replaces. It was left as it is.`,
-    nextStep: 'Give another name.',
+      ? `The file ${path} already exists. It was not changed.`
+      : `${path} is ${kindOf(there)}, which a backup cannot replace. It was not changed.`,
+    nextStep: 'Choose another name.',
   });
 }
 
@@ -48,7 +48,7 @@ export function notWritten(path: string, cause: Error): FailureError {
     {
       kind: 'fileNotWritten',
       message: `${path} cannot be written: ${cause.message}.`,
-      nextStep: 'See whether the folder is there, can be written and has room, then run this again.',
+      nextStep: 'Check that the folder exists, is writable and has free space, then run this again.',
     },
     { cause },
   );

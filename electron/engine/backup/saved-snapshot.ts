@@ -36,7 +36,7 @@ export async function readSavedSnapshot(file: FileHandle, path: string, onSnapsh
   if (bytes % ALIGNED_BYTES !== 0)
     throw bad(
       path,
-      'it does not end with a SHA-256: it was cut off, or copied from a data folder instead of saved with `etcdctl snapshot save`',
+      'it does not end with a SHA-256: it is truncated, or was copied from a data folder instead of saved with `etcdctl snapshot save`',
     );
   const whole = createHash('sha256');
   await eachPiece(file, { from: 0, to: bytes }, whole, () => Promise.resolve());

@@ -11,7 +11,7 @@ export function bundleHandlers(parts: BundleParts) {
   return os.router({
     export: os.export.handler(async ({ input }) => {
       const toUnixMs = Math.min(input.toUnixMs, parts.clock());
-      if (toUnixMs <= input.fromUnixMs) throw refusal('The stretch lies in the future.', 'Choose an earlier one.');
+      if (toUnixMs <= input.fromUnixMs) throw refusal('The period is in the future.', 'Choose an earlier one.');
       if (toUnixMs - input.fromUnixMs > LONGEST_BUNDLE_MS) throw refusal('A bundle holds at most 24 hours.');
       const bundle = await gatherBundle(parts, { ...input, toUnixMs });
       const json = Buffer.from(JSON.stringify(bundle));
@@ -25,6 +25,6 @@ export function bundleHandlers(parts: BundleParts) {
   });
 }
 
-function refusal(message: string, nextStep = 'Choose a shorter stretch.'): FailureError {
+function refusal(message: string, nextStep = 'Choose a shorter period.'): FailureError {
   return new FailureError({ kind: 'refused', message, nextStep });
 }

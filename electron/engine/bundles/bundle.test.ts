@@ -112,8 +112,12 @@ describe('a file from a stranger', () => {
       () => packed({ explanations: [{ ...bundle.explanations[0], toUnixMs: 1e20 }] }),
       /out of range/,
     ],
-    ['is too large', () => Buffer.alloc(MAX_PACKED_BYTES + 1), /larger than/],
-    ['unpacks to too much', () => gzipSync(Buffer.alloc(129 << 20, ' '), { level: 1 }), /unpacks to more/],
+    ['is too large', () => Buffer.alloc(MAX_PACKED_BYTES + 1), /The file exceeds/],
+    [
+      'unpacks to too much',
+      () => gzipSync(Buffer.alloc(129 << 20, ' '), { level: 1 }),
+      /When unpacked, the file exceeds/,
+    ],
   ])(
     'is refused if it %s',
     async (_, content, why) => {

@@ -50,7 +50,7 @@ export async function gatherBundle(parts: BundleParts, request: BundleRequest): 
       ...facts.nodes.flatMap(({ name, problem, samples }) =>
         problem === null && samples.length > 0
           ? []
-          : [`Recording of ${name}: ${problem ?? 'it holds nothing of this stretch.'}`],
+          : [`Recording of ${name}: ${problem ?? 'it has no data for this period.'}`],
       ),
       ...[happenings, figures, journal, state].flatMap(({ missing }) => missing),
     ],

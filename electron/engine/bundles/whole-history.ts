@@ -30,6 +30,6 @@ export async function wholeHistory(answers: HistoryAnswers, { clusterId, members
   }
   for (const { nodeId, name } of members)
     if (!history.series[`${nodeId}/decidedUpTo`]?.some((value) => value !== null))
-      missing.add(`Figures of ${name}: there are none of this stretch.`);
+      missing.add(`Metrics of ${name}: there are none for this period.`);
   return { history, missing: [...missing] };
 }

@@ -13,7 +13,7 @@ export async function loadPair(folders: readonly string[], name: string): Promis
   const certificate = await readFirst(folders, `${name}.pem`);
   if (certificate === null) return null;
   const key = await readFirst(folders, `${name}.key`);
-  if (key === null) throw new Error(`${name}.key is missing beside ${name}.pem in ${folders.join(' and ')}`);
+  if (key === null) throw new Error(`${name}.key is missing next to ${name}.pem in ${folders.join(' and ')}`);
   return { certificate, key };
 }
 

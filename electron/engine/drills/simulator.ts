@@ -76,7 +76,7 @@ export async function predict(
   if (request.model.voters.length > MAX_SIMULATED_NODES)
     throw new FailureError({
       kind: 'notSimulated',
-      message: `The simulator takes ${MAX_SIMULATED_NODES} voters at most.`,
+      message: `The simulator supports at most ${MAX_SIMULATED_NODES} voters.`,
       nextStep: 'Simulate the drill with fewer nodes.',
     });
   const ran = promisify(execFile)(nodeExecutable, [simulatorPath], {
@@ -92,7 +92,7 @@ export async function predict(
     if (isAbort(cause)) throw cause;
     const { killed, exitCode } = ran.child;
     const facts = killed
-      ? { message: `The simulator did not end within ${TIMEOUT_MS / 60_000} min.`, nextStep: 'Shorten the drill.' }
+      ? { message: `The simulator did not finish within ${TIMEOUT_MS / 60_000} min.`, nextStep: 'Shorten the drill.' }
       : { message: 'The simulator failed.', nextStep: 'Read its output. If a file is missing, install Synod again.' };
     const command = `${nodeExecutable} ${simulatorPath}`;
     throw new FailureError({ kind: 'notSimulated', ...facts, command, exitCode, stderr: String(cause) }, { cause });

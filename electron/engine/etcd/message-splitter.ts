@@ -13,7 +13,8 @@ export async function* messagesIn(chunks: AsyncIterable<Buffer>): AsyncGenerator
     rest = rest.length === 0 ? chunk : Buffer.concat([rest, chunk]);
     while (rest.length >= PREFIX_BYTES) {
       const length = rest.readUInt32BE(1);
-      if (rest[0] !== 0 || length > MAX_MESSAGE_BYTES) throw new RangeError('what came is no message of this call');
+      if (rest[0] !== 0 || length > MAX_MESSAGE_BYTES)
+        throw new RangeError('the data received is not a message of this call');
       const end = PREFIX_BYTES + length;
       if (rest.length < end) break;
       yield rest.subarray(PREFIX_BYTES, end);

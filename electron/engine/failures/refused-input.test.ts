@@ -16,8 +16,8 @@ it('names the field and its rule, and does not repeat what was given', async () 
     data: {
       kind: 'badInput',
       message:
-        'This cannot be used. name: use lower-case letters, digits and hyphens, 32 at most; peerPort: Too big: expected number to be <=65535.',
-      nextStep: 'Nothing was changed. Put right what is named, then try again.',
+        'The input is not valid. name: use lower-case letters, digits and hyphens, 32 at most; peerPort: Too big: expected number to be <=65535.',
+      nextStep: 'Nothing was changed. Correct the input, then try again.',
     },
   });
 });
@@ -25,6 +25,6 @@ it('names the field and its rule, and does not repeat what was given', async () 
 it('names a place in a list', async () => {
   const request = { name: 'orders', hostIds: ['h-00000001', 'alpha'], peerPort: null, clientPort: null };
   await expect(client.plan(request)).rejects.toMatchObject({
-    data: { message: 'This cannot be used. hostIds.1: a host id is "h-" and 8 letters or digits.' },
+    data: { message: 'The input is not valid. hostIds.1: a host id is "h-" and 8 letters or digits.' },
   });
 });

@@ -15,17 +15,15 @@ export function refusedInput(error: ORPCError<string, unknown>): FailureError | 
     const field = (path ?? []).map((part) => String(typeof part === 'object' ? part.key : part)).join('.');
     // Without its own message, the rule is a regular expression, which does not help people.
     const isPattern = /must match pattern/.test(message);
-    const rule = isPattern
-      ? 'it is not written like one'
-      : message.replace(/^Too small.* >=1 characters$/, 'it is empty');
+    const rule = isPattern ? 'it has the wrong format' : message.replace(/^Too small.* >=1 characters$/, 'it is empty');
     return field === '' ? rule : `${field}: ${rule}`;
   });
   const more = cause.issues.length - told.length;
   return new FailureError(
     {
       kind: 'badInput',
-      message: `This cannot be used. ${told.join('; ')}${more > 0 ? `; and ${more} more` : ''}.`,
-      nextStep: 'Nothing was changed. Put right what is named, then try again.',
+      message: `The input is not valid. ${told.join('; ')}${more > 0 ? `; and ${more} more` : ''}.`,
+      nextStep: 'Nothing was changed. Correct the input, then try again.',
     },
     { cause },
   );

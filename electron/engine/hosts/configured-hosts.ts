@@ -14,7 +14,7 @@ export async function allReadable(
   const problems = settled.flatMap((one, at) => (one.status === 'rejected' ? [{ alias: aliases[at], one }] : []));
   if (problems.length === aliases.length && problems[0] !== undefined) throw problems[0].one.reason;
   for (const { alias, one } of problems)
-    log.warn({ host: alias, failure: failureOf(one.reason).message }, 'left out of the hosts that are configured');
+    log.warn({ host: alias, failure: failureOf(one.reason).message }, 'entry of the SSH configuration skipped');
   return settled.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []));
 }
 

@@ -129,7 +129,7 @@ export function parseFacts(stdout: string, at: { host: string; nowUnixMs: number
         host: at.host,
         command: 'sh -s (facts)',
         message: `The host did not describe itself as expected: ${parsed.error.issues[0]?.path.join('.')} is missing or malformed.`,
-        nextStep: 'See whether the login shell prints text of its own or the home folder is missing, then check again.',
+        nextStep: 'Check whether the login shell prints extra text or the home folder is missing, then check again.',
       },
       { cause: parsed.error },
     );

@@ -83,8 +83,8 @@ export class HostActs {
     throw new FailureError({
       kind: 'busy',
       host: host.name,
-      message: `${host.name} is being worked on: ${running.title}.`,
-      nextStep: 'Wait until that has ended.',
+      message: `An operation is running on ${host.name}: ${running.title}.`,
+      nextStep: 'Wait until it has finished.',
     });
   }
 }

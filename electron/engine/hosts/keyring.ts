@@ -40,7 +40,7 @@ async function lookUp(key: string): Promise<string | null> {
 
 async function store(key: string, secret: string): Promise<void> {
   const { code, stderr } = await run(['store', `--label=Synod: ${key}`, ...attributes(key)], { stdin: secret });
-  if (code !== 0) throw new Error(`the keyring did not take it: ${stderr.trim() || `exit code ${code}`}`);
+  if (code !== 0) throw new Error(`the keyring did not store it: ${stderr.trim() || `exit code ${code}`}`);
 }
 
 async function clear(key: string): Promise<void> {
@@ -62,7 +62,7 @@ function run(words: readonly string[], { stdin = '', timeoutMs = TIMEOUT_MS } = 
     child.stderr.setEncoding('utf8').on('data', (text: string) => (output.stderr += text));
     child.once('error', reject);
     child.once('close', (code) =>
-      code === null ? reject(new Error(`${TOOL} did not end`)) : resolve({ code, ...output }),
+      code === null ? reject(new Error(`${TOOL} did not exit`)) : resolve({ code, ...output }),
     );
     child.stdin.on('error', () => {});
     child.stdin.end(stdin);

@@ -101,7 +101,7 @@ export class Privileges {
       if (answer !== 'wrong') throw this.#refused(hostId, answer.refusal);
       wasWrong = true;
     }
-    throw this.#needed(hostId, wasWrong ? 'sudo does not take the given password' : 'sudo asks for the password');
+    throw this.#needed(hostId, wasWrong ? 'sudo rejected the password' : 'sudo asks for the password');
   }
 
   /** The known password, without asking. */
@@ -144,7 +144,7 @@ export class Privileges {
       command: 'sudo -n true',
       stderr: said,
       problem: `${user} may not become root on ${name}: ${said}.`,
-      nextStep: `Let ${user} run commands by sudo there (see \`sudo -l\`), log in as root, or use the home place, which needs no rights.`,
+      nextStep: `Let ${user} run commands with sudo there (see \`sudo -l\`), log in as root, or use the home place, which needs no privileges.`,
     });
   }
 

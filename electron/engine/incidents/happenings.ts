@@ -45,7 +45,9 @@ export function happeningsIn(parts: HappeningsParts, stretch: ClusterStretch): H
     actions: actions.slice(-MOST_HAPPENINGS),
     missing: Object.entries({ events, actions })
       .filter(([, { length }]) => length > MOST_HAPPENINGS)
-      .map(([what]) => `Only the first ${MOST_HAPPENINGS} ${what} are listed. A shorter stretch shows the others.`),
+      .map(
+        ([what]) => `Only the first ${MOST_HAPPENINGS} ${what} are listed. Select a shorter period to see the rest.`,
+      ),
   };
 }
 

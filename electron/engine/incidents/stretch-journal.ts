@@ -39,5 +39,8 @@ async function linesOf(source: LogSource, { fromUnixMs, toUnixMs }: ClusterStret
     if (within.length === 0 || within.length < page.entries.length)
       return { entries, lack: page.source.problem ?? page.source.note };
   }
-  return { entries, lack: `only its first ${LINES_A_SOURCE} lines were read. A shorter stretch shows the others.` };
+  return {
+    entries,
+    lack: `only its first ${LINES_A_SOURCE} lines were read. Select a shorter period to see the rest.`,
+  };
 }

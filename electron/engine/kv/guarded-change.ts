@@ -81,18 +81,18 @@ function changedSince(
   if (isRepeated)
     return new FailureError({
       kind: 'changeUnknown',
-      message: `No answer came at first, and ${key} is neither as it was nor as it was to be: ${now}. Whether this change was made in between is not known.`,
-      nextStep: 'Look at the versions of the key.',
+      message: `The first attempt got no answer, and ${key} is now in neither the old nor the requested state: ${now}. It is unknown whether this change was applied in between.`,
+      nextStep: 'Check the earlier versions of the key.',
     });
   if (change.seenRevision === 0)
     return new FailureError({
       kind: 'changedSince',
-      message: `There is a key ${key} already: ${now}. Nothing was changed.`,
-      nextStep: 'Look at its value. To overwrite it, write over the revision that you saw.',
+      message: `The key ${key} already exists: ${now}. Nothing was changed.`,
+      nextStep: 'Check its value. To overwrite it, specify the revision that you saw.',
     });
   return new FailureError({
     kind: 'changedSince',
     message: `${key} has changed since you saw it at revision ${change.seenRevision}: now ${now}. Nothing was changed.`,
-    nextStep: 'Look at what is there now, then decide again.',
+    nextStep: 'Check the current value, then try again.',
   });
 }

@@ -70,7 +70,7 @@ export class KeyValues {
     if (order.confirmKey === order.key) return this.#change('keyDelete', order, null);
     throw new FailureError({
       kind: 'notConfirmed',
-      message: `To delete ${order.key}, its whole key has to be repeated. Nothing was changed.`,
+      message: `To delete ${order.key}, confirm by typing the whole key. Nothing was changed.`,
       nextStep: 'Type the key as it is shown.',
     });
   }
@@ -125,6 +125,6 @@ function describe(value: Uint8Array): string {
 /** The contract has already checked that this is key text. */
 function bytesOf(text: string): Uint8Array {
   const bytes = keyBytes(text);
-  if (bytes === null) throw new Error('this is no key text');
+  if (bytes === null) throw new Error('this is not a valid key');
   return bytes;
 }

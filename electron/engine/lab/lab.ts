@@ -121,7 +121,7 @@ export async function labDown(root: string): Promise<{ removed: boolean; process
   // Uses the given path, not the one in lab.json, which may be damaged.
   const real = await realpath(asked).catch(() => asked);
   if (!existsSync(real)) return { removed: false, processesEnded: await endLabProcesses(real) };
-  if (!(await isLabRoot(real))) throw new Error(`${real} is not a lab of Synod: nothing was removed`);
+  if (!(await isLabRoot(real))) throw new Error(`${real} is not a Synod lab: nothing was removed`);
   await readLabState(real).catch((error) => {
     if (failureOf(error).kind !== 'labUnreadable') throw error;
   });

@@ -23,7 +23,7 @@ const stopped: Change = { service: { state: 'stopped', pid: null }, sample: fals
 const lost: Change = { ageMs: 60_000 };
 
 const table: [string, Example, string, string, string][] = [
-  ['all well', { voters: 3 }, 'ok', 'Writes are going on.', '3 of 3 nodes work, writes need 2; tolerates 1.'],
+  ['all well', { voters: 3 }, 'ok', 'Serving writes.', '3 of 3 nodes work, writes need 2; tolerates 1.'],
   [
     'nobody writes',
     { voters: 3, change: { 1: { writesPerSecond: 0 }, 2: { writesPerSecond: 0 }, 3: { writesPerSecond: 0 } } },
@@ -42,21 +42,21 @@ const table: [string, Example, string, string, string][] = [
       change: { 4: minority, 5: minority },
     },
     'warn',
-    'Writes are going on.',
+    'Serving writes.',
     '3 of 5 nodes work, writes need 3; tolerates 0 more. node-4 and node-5 are cut off by an injected fault.',
   ],
   [
     'one with an alarm',
     { voters: 3, change: { 2: { sample: { alarms: ['the disk is full; free some space'] } } } },
     'warn',
-    'Writes are going on.',
+    'Serving writes.',
     '3 of 3 nodes work, writes need 2; tolerates 1. node-2: the disk is full; free some space.',
   ],
   [
     'two above their quota, and one that takes puts',
     { voters: 3, change: { 1: aboveQuota, 2: aboveQuota } },
     'warn',
-    'Writes are going on.',
+    'Serving writes.',
     '3 of 3 nodes work, writes need 2; tolerates 1. node-1 and node-2: memory is short: puts are refused.',
   ],
   [
@@ -70,15 +70,15 @@ const table: [string, Example, string, string, string][] = [
     'one stopped',
     { voters: 3, change: { 3: stopped } },
     'warn',
-    'Writes are going on.',
+    'Serving writes.',
     '2 of 3 nodes work, writes need 2; tolerates 0 more. node-3 is stopped.',
   ],
   [
     'one host lost: unknown, never green',
     { voters: 3, change: { 3: lost } },
     'warn',
-    'Writes are going on.',
-    '2 of 3 nodes work, writes need 2; tolerates 0 more. node-3 is not heard of: unknown.',
+    'Serving writes.',
+    '2 of 3 nodes work, writes need 2; tolerates 0 more. node-3 is not reporting: state unknown.',
   ],
   [
     'two stopped',
@@ -98,7 +98,7 @@ const table: [string, Example, string, string, string][] = [
     'one frozen',
     { voters: 3, change: { 2: { sample: false, answeredPid: 102 } } },
     'warn',
-    'Writes are going on.',
+    'Serving writes.',
     '2 of 3 nodes work, writes need 2; tolerates 0 more. node-2 runs but does not answer.',
   ],
   [
@@ -112,49 +112,49 @@ const table: [string, Example, string, string, string][] = [
     'two hosts lost',
     { voters: 3, change: { 2: lost, 3: lost } },
     'unknown',
-    'Whether writes go on is not known.',
-    'Only 1 of 3 nodes works, writes need 2. node-2 and node-3 are not heard of: unknown.',
+    'It is unknown whether writes work.',
+    'Only 1 of 3 nodes works, writes need 2. node-2 and node-3 are not reporting: state unknown.',
   ],
   [
     'all lost',
     { voters: 3, change: { 1: lost, 2: lost, 3: { never: true } } },
     'unknown',
-    'Nothing is known at this moment.',
-    'None of its 3 hosts has reported within the last seconds.',
+    'The current state is unknown.',
+    'None of its 3 hosts has reported in the last few seconds.',
   ],
   [
     'the disks of a quorum are full',
     { voters: 3, change: { 2: diskFull, 3: diskFull } },
     'bad',
     'Writes have stopped.',
-    'Only 1 of 3 nodes works, writes need 2. node-2 and node-3 vote for nothing. node-2 and node-3: no space left for the log.',
+    'Only 1 of 3 nodes works, writes need 2. node-2 and node-3 are not voting. node-2 and node-3: no space left for the log.',
   ],
   [
     'a full disk of an earlier release',
     { voters: 3, change: { 3: { sample: { alarms: ['this node votes for nothing until there is room'] } } } },
     'warn',
-    'Writes are going on.',
-    '2 of 3 nodes work, writes need 2; tolerates 0 more. node-3 votes for nothing. node-3: this node votes for nothing until there is room.',
+    'Serving writes.',
+    '2 of 3 nodes work, writes need 2; tolerates 0 more. node-3 is not voting. node-3: this node votes for nothing until there is room.',
   ],
   [
     'only the leader reaches a quorum',
     { voters: 5, change: { 2: spoke, 3: spoke, 4: spoke, 5: spoke } },
     'ok',
-    'Writes are going on.',
-    '5 of 5 nodes work, writes need 3; tolerates 2. Writes stop if node-1 fails: the others reach no quorum without it.',
+    'Serving writes.',
+    '5 of 5 nodes work, writes need 3; tolerates 2. Writes stop if node-1 fails: the others cannot reach a quorum without it.',
   ],
   [
     'two of five follow the leader, whose host is not heard',
     { voters: 5, change: { 1: lost, 4: stray, 5: minority } },
     'unknown',
-    'Whether writes go on is not known.',
-    'Only 2 of 5 nodes work, writes need 3. node-1 is not heard of: unknown. node-4 does not follow the leader. node-5 is cut off from the quorum.',
+    'It is unknown whether writes work.',
+    'Only 2 of 5 nodes work, writes need 3. node-1 is not reporting: state unknown. node-4 does not follow the leader. node-5 is cut off from the quorum.',
   ],
   [
     'the others are no members yet',
     { voters: 6, change: { 1: ofThree, 4: stray, 5: stray, 6: stray } },
     'ok',
-    'Writes are going on.',
+    'Serving writes.',
     '3 of 3 nodes work, writes need 2; tolerates 1.',
   ],
   [
@@ -168,7 +168,7 @@ const table: [string, Example, string, string, string][] = [
       },
     },
     'bad',
-    'Writes wait: no leader is agreed on.',
+    'Writes are waiting: there is no leader.',
     '3 of 3 nodes work, writes need 2; tolerates 1.',
   ],
   [
@@ -178,7 +178,7 @@ const table: [string, Example, string, string, string][] = [
       change: { 2: { service: { state: 'failed', pid: null, reason: 'the disk is full.' }, sample: false } },
     },
     'warn',
-    'Writes are going on.',
+    'Serving writes.',
     '2 of 3 nodes work, writes need 2; tolerates 0 more. node-2 has failed: the disk is full.',
   ],
   [
@@ -190,7 +190,7 @@ const table: [string, Example, string, string, string][] = [
       },
     },
     'warn',
-    'Writes are going on.',
+    'Serving writes.',
     '2 of 3 nodes work, writes need 2; tolerates 0 more. node-2 refuses to start with its data; its log says why. If that cannot be repaired, replace the node.',
   ],
   [
@@ -205,7 +205,7 @@ const table: [string, Example, string, string, string][] = [
       },
     },
     'warn',
-    'Writes are going on.',
+    'Serving writes.',
     '2 of 3 nodes work, writes need 2; tolerates 0 more. node-2 has failed: it exited with code 5.',
   ],
   [
@@ -217,7 +217,7 @@ const table: [string, Example, string, string, string][] = [
       },
     },
     'warn',
-    'Writes are going on.',
+    'Serving writes.',
     '3 of 3 nodes work, writes need 2; tolerates 1. node-2: the disk damaged the log, 3 times.',
   ],
   [
@@ -227,8 +227,8 @@ const table: [string, Example, string, string, string][] = [
       change: { 2: { service: { state: 'restarting', pid: null, reason: 'it has failed 6 times.' }, sample: false } },
     },
     'warn',
-    'Writes are going on.',
-    '2 of 3 nodes work, writes need 2; tolerates 0 more. node-2 is being started again: it has failed 6 times.',
+    'Serving writes.',
+    '2 of 3 nodes work, writes need 2; tolerates 0 more. node-2 is being restarted: it has failed 6 times.',
   ],
 ];
 
@@ -245,11 +245,11 @@ describe('is it fine?', () => {
     const atItsEnd = say(2, { 1: spoke, 4: stray, 5: minority });
     expect(atItsEnd).toEqual({
       level: 'warn',
-      headline: 'Writes are going on.',
+      headline: 'Serving writes.',
       detail:
         '3 of 5 nodes work, writes need 3; tolerates 0 more. node-4 is cut off from the leader by an injected fault. node-5 is cut off by an injected fault.',
     });
-    expect(say(3, { 1: minority, 5: minority })).toMatchObject({ level: 'warn', headline: 'Writes are going on.' });
+    expect(say(3, { 1: minority, 5: minority })).toMatchObject({ level: 'warn', headline: 'Serving writes.' });
   });
 
   it('does not count who hears the leader and is not heard by it', () => {

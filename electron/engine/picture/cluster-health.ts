@@ -33,9 +33,9 @@ export function healthOf(picture: Picture): Health {
     const whole = picture.working.length === picture.voters.length && holdingFaults(situation.faults).length === 0;
     return { level: whole && alarms.length === 0 ? 'ok' : 'warn', headline: writesHeadline(picture), detail };
   }
-  if (serving === null) return { level: 'unknown', headline: 'Whether writes go on is not known.', detail };
+  if (serving === null) return { level: 'unknown', headline: 'It is unknown whether writes work.', detail };
   if (picture.working.length >= quorumSize)
-    return { level: 'bad', headline: 'Writes wait: no leader is agreed on.', detail };
+    return { level: 'bad', headline: 'Writes are waiting: there is no leader.', detail };
   return { level: 'bad', headline: 'Writes have stopped.', detail };
 }
 
@@ -51,8 +51,8 @@ function nothingHeard({ situation, members }: Picture): Health {
   );
   return {
     level: 'unknown',
-    headline: headline ?? 'Nothing is known at this moment.',
-    detail: `${hosts === 1 ? 'Its host has not' : `None of its ${hosts} hosts has`} reported within the last seconds.${[...new Set(obstacles)].join('')}`,
+    headline: headline ?? 'The current state is unknown.',
+    detail: `${hosts === 1 ? 'Its host has not' : `None of its ${hosts} hosts has`} reported in the last few seconds.${[...new Set(obstacles)].join('')}`,
   };
 }
 
@@ -65,7 +65,7 @@ function isEveryPutRefused({ members, working }: Picture): boolean {
 
 function writesHeadline(picture: Picture): string {
   // In the first seconds, the write rate is unknown, but it is known that writes are possible.
-  return (writesPerSecondOf(picture) ?? 0) === 0 ? 'Ready for writes.' : 'Writes are going on.';
+  return (writesPerSecondOf(picture) ?? 0) === 0 ? 'Ready for writes.' : 'Serving writes.';
 }
 
 function margin({ working, voters, quorumSize }: Picture): string {
@@ -89,7 +89,7 @@ function indispensable({ members, working, voters, cut, quorumSize }: Picture): 
     return others.some(({ memberSlot, sample }) => couldLead.includes(memberSlot) && sample?.quorumConnected);
   };
   const needed = goesOnWithout(null) ? voting.filter((member) => !goesOnWithout(member)) : [];
-  return needed.map(({ name }) => `Writes stop if ${name} fails: the others reach no quorum without it.`);
+  return needed.map(({ name }) => `Writes stop if ${name} fails: the others cannot reach a quorum without it.`);
 }
 
 /** One sentence for each reason why members do not work. */
@@ -152,7 +152,7 @@ function reasonOf(member: MemberPicture, picture: Picture): Reason {
   if (fault && member.fresh)
     return be(`disabled by an injected fault (${faultName(fault.kind)}) until ${timeOf(fault.healsAtUnixMs)}`);
   if (isSilent(member)) return { one: 'runs but does not answer', many: 'run but do not answer' };
-  if (member.sample !== null && !votes(member)) return { one: 'votes for nothing', many: 'vote for nothing' };
+  if (member.sample !== null && !votes(member)) return { one: 'is not voting', many: 'are not voting' };
   switch (conditionOf(member, picture.leader)) {
     case 'paused':
       return be(`paused until ${timeOf(member.pausedBy?.healsAtUnixMs ?? 0)}`);
@@ -173,13 +173,13 @@ function reasonOf(member: MemberPicture, picture: Picture): Reason {
 
 function notHeardFor(failure: Failure | null, { observation }: MemberPicture): Reason {
   if (failure?.kind === 'notStarted')
-    return be('not heard of, because programs are missing on the host: applying the plan puts them there');
-  if (failure !== null && isObstacle(failure)) return be(`not heard of: ${withoutLog(failure.message)}`);
+    return be('not reporting, because programs are missing on the host: apply the plan to install them');
+  if (failure !== null && isObstacle(failure)) return be(`not reporting: ${withoutLog(failure.message)}`);
   if (failure !== null && ['unreachable', 'refused', 'timeout'].includes(failure.kind))
     return { one: 'is on a host that cannot be reached', many: 'are on hosts that cannot be reached' };
   return observation === null
-    ? { one: 'has not been heard of yet', many: 'have not been heard of yet' }
-    : be('not heard of: unknown');
+    ? { one: 'has not reported yet', many: 'have not reported yet' }
+    : be('not reporting: state unknown');
 }
 
 /** "14:03:20 UTC", to the nearest second: a deadline is known to some milliseconds. */
@@ -199,7 +199,7 @@ function failedFor(reason: string | null): Reason {
 
 function startingFor(service: MemberPicture['service']): Reason {
   if (service?.state !== 'restarting' || service.reason === null) return be('starting');
-  return be(`being started again: ${withoutLog(service.reason)}`);
+  return be(`being restarted: ${withoutLog(service.reason)}`);
 }
 
 function reasonOfStray({ memberSlot }: MemberPicture, { leader, cut }: Picture): Reason {

@@ -33,7 +33,7 @@ interface FixDeeds {
 export function beginFix(parts: FixParts, request: FixRequest): Operation {
   const { hostId, check, commands } = request;
   const { name: host } = parts.hosts.get(hostId);
-  return parts.operations.begin({ kind: 'hostFix', title: `Put right on ${host}: ${check}` }, (run) => {
+  return parts.operations.begin({ kind: 'hostFix', title: `Fix on ${host}: ${check}` }, (run) => {
     const { signal } = run;
     const look = async () => {
       const { hosts } = await preflight(parts, oneHost(hostId), signal);
@@ -69,21 +69,21 @@ export async function runFix(
       return { state: 'unknown', detail: error.problem };
     }
   });
-  const before = ran.state === 'unknown' ? 'How the commands ended was not seen' : 'The commands ran';
+  const before = ran.state === 'unknown' ? 'The result of the commands is unknown' : 'The commands ran';
   const seen = await run.step(step('Check again'), async () => {
     const found = await deeds.look();
     if (found === undefined || found.verdict === 'unknown')
-      return { state: 'unknown', detail: found?.found ?? 'The check could not be made.' };
+      return { state: 'unknown', detail: found?.found ?? 'The check could not be run.' };
     if (found.verdict === 'pass') return { state: 'succeeded', detail: found.found };
     throw new FailureError({
       kind: 'notAsWanted',
       host,
       message: `${before}, and ${check} is still ${found.verdict}: ${found.found}.`,
-      nextStep: found.nextStep ?? 'Look at the host.',
+      nextStep: found.nextStep ?? 'Inspect the host.',
     });
   });
   if (seen.state === 'succeeded') return `${check} on ${host}: ${seen.detail}.`;
-  const outcome = `${before}, and how ${check} is on ${host} now is not known. Check the host again.`;
+  const outcome = `${before}, and the current state of ${check} on ${host} is unknown. Check the host again.`;
   return { state: seen.state, outcome };
 }
 
@@ -94,8 +94,8 @@ function refuseOther(offered: CheckFix | null, request: FixRequest, host: string
     kind: 'stale',
     host,
     message: offered
-      ? `What would be run for ${request.check} is not what was shown any more; nothing was run.`
-      : `There is nothing to put right for ${request.check}; nothing was run.`,
-    nextStep: 'Check the host again and look at what is offered now.',
+      ? `The commands for ${request.check} have changed since they were shown; nothing was run.`
+      : `There is nothing to fix for ${request.check}; nothing was run.`,
+    nextStep: 'Check the host again and review the fixes that are offered now.',
   });
 }

@@ -39,8 +39,8 @@ it('says why nothing listened: the time was up, the connection was lost, or the 
   const found = Object.fromEntries((await links).map((link) => [link.toHostId, link.found]));
   expect(found).toEqual({
     'h-00000001': 'its listener was not ready within 10 s',
-    'h-00000002': 'its listener was cut off: the line is cut',
-    'h-00000003': 'its listener ended at once (exit code 1)',
+    'h-00000002': 'its listener was disconnected: the line is cut',
+    'h-00000003': 'its listener exited immediately (exit code 1)',
   });
 });
 

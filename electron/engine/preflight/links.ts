@@ -110,9 +110,9 @@ async function listen(host: LinkHost, word: string, signal: AbortSignal): Promis
 }
 
 function whyEnded({ exitCode, signal, error }: ChannelExit): string {
-  if (error) return `its listener was cut off: ${error.problem}`;
+  if (error) return `its listener was disconnected: ${error.problem}`;
   if (exitCode === NO_INTERPRETER) return noInterpreter;
-  return `its listener ended at once (${exitCode === null ? `by ${signal}` : `exit code ${exitCode}`})`;
+  return `its listener exited immediately (${exitCode === null ? `by ${signal}` : `exit code ${exitCode}`})`;
 }
 
 interface Called {
@@ -137,7 +137,7 @@ async function callFrom(of: {
   const others = hosts.filter((to) => logins.length > 1 || to !== first);
   const all = others.flatMap(({ address, ports }) => ports.map((port) => ({ address, port })));
   const targets = [...new Map(all.map((target) => [placeOf(target), target])).values()];
-  if (first === undefined) throw new RangeError('a machine has a login');
+  if (first === undefined) throw new RangeError('a machine must have at least one login');
   try {
     const { stdout, exitCode } = await first.connection.exec(callCommand(word, targets), {
       expectedExitCodes: [0, NO_INTERPRETER],

@@ -23,7 +23,7 @@ export class ClusterActs {
     const verb = Object.keys(wanted.settings ?? {}).length > 0 ? 'Change the settings' : 'Set the timeouts';
     const act = { kind: 'clusterConfigure', title: `${verb} of ${cluster}`, cluster };
     const say = ({ heartbeatMs, electionTimeoutMs, settings }: StoredCluster) =>
-      `heartbeat ${heartbeatMs} ms, election timeout ${electionTimeoutMs} ms, ${describeSettings(settings)}, from the next apply on`;
+      `heartbeat ${heartbeatMs} ms, election timeout ${electionTimeoutMs} ms, ${describeSettings(settings)}, effective at the next apply`;
     const stored = await this.#audit.act(act, () => this.#clusters.configure(wanted), say);
     return { heartbeatMs: stored.heartbeatMs, electionTimeoutMs: stored.electionTimeoutMs, settings: stored.settings };
   }

@@ -69,7 +69,7 @@ export class LabFleet {
     if (!running) return;
     throw new FailureError({
       kind: 'busy',
-      message: `The hosts on this computer are being worked on: ${running.title}.`,
+      message: `An operation is running on the hosts on this computer: ${running.title}.`,
       nextStep: 'Wait until that has ended.',
     });
   }
@@ -111,7 +111,7 @@ export class LabFleet {
     if (script === null || !existsSync(script))
       throw new FailureError({
         kind: 'noLab',
-        message: 'Hosts on this computer are not offered here: their program is missing.',
+        message: 'Hosts on this computer are not available: the program that runs them is missing.',
         nextStep: 'Add hosts of your own.',
       });
     run.announce([
@@ -176,16 +176,16 @@ export class LabFleet {
         detail: `${processesEnded} ${processesEnded === 1 ? 'process' : 'processes'} ended`,
       };
     });
-    await run.step({ ...WHOLE, step: 'Look again' }, async () => {
+    await run.step({ ...WHOLE, step: 'Verify' }, async () => {
       const residue = await settledResidue(root, scope, run.signal);
       if (residue.length === 0) return { state: 'succeeded', detail: 'nothing is left' };
       throw new FailureError({
         kind: 'residue',
         message: `Still on this computer: ${residue.map((left) => `${left.kind} ${left.what}`).join('; ')}.`,
-        nextStep: 'Run it again; what stays then is to be removed by hand.',
+        nextStep: 'Run it again. If anything is still left, remove it by hand.',
       });
     });
-    return 'The hosts on this computer are gone, with everything on them.';
+    return 'The hosts on this computer were removed, with everything on them.';
   }
 
   /** The lab can be removed even if lab.json is damaged. */

@@ -30,7 +30,7 @@ export interface ExecResult {
 
 export const DEFAULT_EXEC_TIMEOUT_MS = 30_000;
 const DEFAULT_MAX_OUTPUT_BYTES = 4 << 20;
-const SENT_BUT_UNKNOWN = 'It may or may not have taken effect: look at the host before you repeat it.';
+const SENT_BUT_UNKNOWN = 'It may or may not have taken effect: check the host before you repeat it.';
 
 /** One run on one channel. */
 export class CommandRun {
@@ -87,7 +87,9 @@ export class CommandRun {
       return;
     }
     stdin.on('data', () => this.#sawProgress());
-    stdin.on('error', (cause) => stop(this.#error('localFile', 'what was to be sent could not be read', { cause })));
+    stdin.on('error', (cause) =>
+      stop(this.#error('localFile', 'the input for the command could not be read', { cause })),
+    );
     // A command may end before it has read everything. Then the source must be closed.
     void running.closed.then(() => stdin.destroy());
     stdin.pipe(running.stdin);
@@ -121,22 +123,22 @@ export class CommandRun {
     return new SshError({
       kind: 'authFailed',
       host: this.#place.host,
-      problem: `it lets the login in, but runs no commands for it: ${said || 'it does not say why'}`,
+      problem: `it accepts the login, but does not run commands for this user: ${said || 'it does not say why'}`,
       nextStep: 'Log in there by hand (ssh), do what it asks, such as a new password, and try again.',
     });
   }
 
   #timedOut(timeoutMs: number): SshError {
-    const cause = new Error(`no end within ${timeoutMs} ms`);
+    const cause = new Error(`not finished within ${timeoutMs} ms`);
     const problem =
       this.#options.idleTimeoutMs === undefined
-        ? `the command had not ended after ${timeoutMs} ms`
-        : `nothing moved for ${timeoutMs} ms`;
+        ? `the command had not finished after ${timeoutMs} ms`
+        : `no data was transferred for ${timeoutMs} ms`;
     return this.#error('outcomeUnknown', problem, { nextStep: SENT_BUT_UNKNOWN, cause });
   }
 
   #aborted(): SshError {
-    return this.#error('aborted', 'the command was called off', { nextStep: SENT_BUT_UNKNOWN });
+    return this.#error('aborted', 'the command was cancelled', { nextStep: SENT_BUT_UNKNOWN });
   }
 
   #tooMuch(maxBytes: number): SshError {
@@ -145,7 +147,7 @@ export class CommandRun {
   }
 
   #error(kind: SshErrorDetails['kind'], problem: string, more: Partial<SshErrorDetails> = {}): SshError {
-    const nextStep = 'Read what the command said, mend that on the host, and run the step again.';
+    const nextStep = 'Read the output of the command, fix the problem on the host, and run the step again.';
     const { host, command } = this.#place;
     return new SshError({ kind, problem, host, command, stderr: this.#output.stderr.text(), nextStep, ...more });
   }

@@ -354,7 +354,7 @@ export class HostConnection {
       kind: 'connectionLost',
       host: this.label,
       problem: `the connection was lost: ${why}`,
-      nextStep: 'It is made again when it is needed. If it stays lost, check that the host is up and reachable.',
+      nextStep: 'Synod reconnects when needed. If that fails, check that the host is up and reachable.',
       cause,
     });
   }
@@ -385,8 +385,8 @@ export class HostConnection {
       kind: timedOut ? 'timeout' : 'aborted',
       host: this.label,
       problem: timedOut
-        ? 'the time was up before the command could be sent'
-        : 'it was called off before anything was sent',
+        ? 'the timeout expired before the command could be sent'
+        : 'it was cancelled before anything was sent',
       nextStep: timedOut
         ? 'Nothing was run. Check that the host is up and not overloaded; then try again.'
         : 'Nothing was run.',

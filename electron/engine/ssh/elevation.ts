@@ -50,7 +50,7 @@ export async function findRights(connection: Executor, signal?: AbortSignal): Pr
   const [kind = '', ...rest] = (stdout.trim().split('\n').at(-1) ?? '').split(' ');
   if (kind === 'root') return { kind };
   if (kind === 'sudo' || kind === 'password') return { kind, needsTerminal: rest[0] === 'terminal' };
-  return { kind: 'none', said: rest.join(' ').trim() || 'nothing was said' };
+  return { kind: 'none', said: rest.join(' ').trim() || 'no output' };
 }
 
 /** sudo's answer to a password: accepted, wrong, or this login may not become root with any password. */

@@ -75,9 +75,8 @@ export async function upload(connection: Executor, request: UploadRequest): Prom
   throw new SshError({
     kind: 'uploadCorrupted',
     host: connection.label,
-    problem: `what arrived at ${request.remotePath} has not the digest ${file.sha256}, twice in a row`,
-    nextStep:
-      'Nothing was put in place. Check the local file (is it being rebuilt?) and the memory and disk of the host.',
+    problem: `the file uploaded to ${request.remotePath} did not match the digest ${file.sha256}, twice in a row`,
+    nextStep: 'Nothing was installed. Check the local file (is it being rebuilt?) and the memory and disk of the host.',
   });
 }
 
@@ -220,7 +219,8 @@ async function withDiskFull<T>(connection: Executor, request: UploadRequest, run
       exitCode: (error as SshError).exitCode,
       stderr,
       problem: `no space left on the host for ${request.remotePath}`,
-      nextStep: 'Free some space on that file system (df -h shows it) and run the step again; the part was removed.',
+      nextStep:
+        'Free some space on that file system (df -h shows it) and run the step again; the partial file was removed.',
       cause: error,
     });
   }

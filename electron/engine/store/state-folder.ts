@@ -40,8 +40,8 @@ function prepare(path: string): void {
 
 function unusable(path: string, error: unknown): FailureError {
   const nextStep = isDiskFull(error)
-    ? 'Make room on its disk, then try again.'
-    : 'Make it a folder of your own user, or name another one.';
+    ? 'Free some space on its disk, then try again.'
+    : 'Make sure that it is a folder owned by your user, or choose another one.';
   const message = `The state folder ${path} cannot be used: ${(error as Error).message}`;
   return new FailureError({ kind: 'stateFolderUnusable', message, nextStep }, { cause: error });
 }
@@ -64,7 +64,7 @@ function lockFolder(path: string, ownerFile: string): DatabaseSync {
       {
         kind: 'stateFolderInUse',
         message: `Another engine${owner === null ? '' : ` (process ${owner.pid})`} is using the state folder ${path}.`,
-        nextStep: `Wait until it has ended: a single command does by itself, a console when it is closed.${owner === null ? '' : ` What it is: ps -fp ${owner.pid}`}`,
+        nextStep: `Wait until it has exited: a single command exits by itself, a console when you close it.${owner === null ? '' : ` To identify it: ps -fp ${owner.pid}`}`,
       },
       { cause: error },
     );

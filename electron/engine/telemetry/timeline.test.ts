@@ -122,7 +122,7 @@ describe('the timeline', () => {
 
   it.each<[string, Partial<Operation>, string[]]>([
     ['failed', { state: 'failed', outcome: 'The disk is full.' }, ['Stop node-3 failed: The disk is full.']],
-    ['unknown', { state: 'unknown', outcome: 'No answer.' }, ['Stop node-3 has no known end: No answer.']],
+    ['unknown', { state: 'unknown', outcome: 'No answer.' }, ['Stop node-3 has an unknown outcome: No answer.']],
     [
       'a drill that passed',
       { kind: 'drillRun', title: 'Drill chain', state: 'succeeded', outcome: 'Passed: 9 writes.' },
@@ -184,8 +184,8 @@ describe('the timeline', () => {
     const lost = { kind: 'lost', reason: new Error('the line is cut') } as const;
     for (const state of [ready, lost, lost, ready]) timeline.takeAgentState('h-00000002', state);
     expect(told()).toEqual([
-      'host-2 is not heard of: nothing is known of node-2 until it is heard again (the line is cut)',
-      'host-2 is heard again',
+      'host-2 has stopped reporting: the state of node-2 is unknown until it reports again (the line is cut)',
+      'host-2 is reporting again',
     ]);
   });
 });

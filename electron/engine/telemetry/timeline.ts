@@ -191,10 +191,10 @@ export class Timeline {
     if (state.kind === 'lost') {
       this.#lost.add(hostId);
       const why = state.reason instanceof Error ? ` (${state.reason.message})` : '';
-      const what = names ? `: nothing is known of ${names} until it is heard again` : '';
-      this.#options.store.appendEvent({ ...about, level: 'warn', text: `is not heard of${what}${why}` });
+      const what = names ? `: the state of ${names} is unknown until it reports again` : '';
+      this.#options.store.appendEvent({ ...about, level: 'warn', text: `has stopped reporting${what}${why}` });
     } else if (this.#lost.delete(hostId))
-      this.#options.store.appendEvent({ ...about, level: 'info', text: 'is heard again' });
+      this.#options.store.appendEvent({ ...about, level: 'info', text: 'is reporting again' });
   }
 
   takeOperation(operation: Operation): void {
@@ -234,7 +234,7 @@ export class Timeline {
     const { store } = this.#options;
     const members = store.listMembers(clusterId);
     const leader = members.find((member) => member.memberSlot === change.memberSlot);
-    const gap = change.gapIsCertain ? 'writes were stopped for' : 'nobody led for';
+    const gap = change.gapIsCertain ? 'writes were stopped for' : 'there was no leader for';
     const waited = change.gapMs === null ? '' : ` · ${gap} ${change.gapMs} ms`;
     store.appendEvent({
       clusterId,
@@ -259,8 +259,8 @@ function sayEnd({ kind, title, state, outcome }: Operation): Pick<TimelineEvent,
   // A drill's outcome begins with its verdict, and does not name the drill.
   if (kind === 'drillRun' && state !== 'unknown' && outcome !== null)
     return { level: state === 'failed' ? 'bad' : 'action', subject: title, text: `ended. ${outcome}` };
-  if (state === 'failed') return { level: 'bad', subject: title, text: `failed: ${outcome ?? 'nobody knows why'}` };
-  if (state === 'unknown') return { level: 'warn', subject: title, text: `has no known end: ${outcome ?? ''}` };
+  if (state === 'failed') return { level: 'bad', subject: title, text: `failed: ${outcome ?? 'reason unknown'}` };
+  if (state === 'unknown') return { level: 'warn', subject: title, text: `has an unknown outcome: ${outcome ?? ''}` };
   const [, subject = title, text = 'done'] = /^(\S+) (.+)$/s.exec(outcome ?? '') ?? [];
   return { level: 'action', subject, text };
 }

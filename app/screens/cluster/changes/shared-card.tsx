@@ -94,7 +94,8 @@ function LockLine({ shared }: { shared: SharedRecord }) {
   if (lock.state === 'foreign')
     return (
       <Line icon={<TriangleAlert aria-hidden className="mt-0.5 size-4 text-warn" />}>
-        On {lock.host}, something else is in the place of the operation lock. Check what it is, then remove it.
+        On {lock.host}, something other than a lock is at the path of the operation lock. Check what it is, then remove
+        it.
       </Line>
     );
   return (

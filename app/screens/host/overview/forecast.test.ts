@@ -12,5 +12,5 @@ it('rounds the time until a disk is full, or says why there is no forecast', () 
   expect(fills([75, 60, 100]).text).toBe('in about 3 days (3 days to 4 days)');
   expect(fills([75, 74, 76]).text).toBe('in about 3 days');
   expect(fills([5, 4, 7]).basis).toMatch(/last 24 h/);
-  expect(forecastInWords({ kind: 'none', why: 'it does not fill' }, 0).text).toBe('it does not fill');
+  expect(forecastInWords({ kind: 'none', why: 'it is not filling up' }, 0).text).toBe('it is not filling up');
 });

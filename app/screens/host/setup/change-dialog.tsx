@@ -91,7 +91,7 @@ export function ChangeDialog({ host, onClose }: { host: HostView; onClose: () =>
           <TextField
             label="Fingerprint of a new host key"
             placeholder="SHA256:…"
-            hint="only needed for a key that is not known yet, such as one on a new way to the host"
+            hint="only needed for a key that is not known yet, for example on a new route to the host"
             value={fingerprint}
             onChange={(event) => setFingerprint(event.target.value.trim())}
           />

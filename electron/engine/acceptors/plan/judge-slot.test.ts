@@ -68,7 +68,7 @@ test('one copy of three is not chosen when the others hold nothing, and open whe
   expect(judge(member(1, [first, 7]), member(2, 'silent'), member(3, 'nothing'))).toMatchObject({
     state: 'open',
     quorum: [],
-    reason: 'node-1 holds it. It is not known of node-2, and would be a quorum with them.',
+    reason: 'node-1 holds it. The slot is unknown on node-2, so a quorum may have accepted a value.',
   });
   expect(judge(member(1, [first, 7]), member(2, 'faulty'), member(3, 'nothing')).state).toBe('open');
 });
@@ -84,17 +84,17 @@ test('a silent member alone can have chosen nothing; two of three can', () => {
   expect(judge(member(1, 'silent'), member(2, 'silent'), member(3, 'silent')).state).toBe('open');
 });
 
-test('who knows it as decided is believed, and what hides the quorum is named', () => {
+test('who reports it as decided is believed, and what hides the quorum is named', () => {
   const knows = { decidedUpTo: SLOT };
   expect(judge(member(1, [first, 7], knows), member(2, 'silent'), member(3, 'silent'))).toMatchObject({
     state: 'chosen',
     quorum: [],
     ballot: null,
-    reason: 'node-1 knows it as decided. Its quorum does not show: not all members answer.',
+    reason: 'node-1 reports it as decided. Its quorum cannot be identified: not all members answer.',
   });
   const trimmed = { decidedUpTo: 100, firstSlot: 50 };
   const gone = judge(member(1, 'nothing', trimmed), member(2, 'nothing', trimmed), member(3, 'nothing', trimmed));
-  expect(gone).toMatchObject({ state: 'chosen', reason: expect.stringContaining('a snapshot covers it') });
+  expect(gone).toMatchObject({ state: 'chosen', reason: expect.stringContaining('a snapshot has replaced') });
 });
 
 test('quorums are those of the configuration: flexible sizes, and learners count for nothing', () => {

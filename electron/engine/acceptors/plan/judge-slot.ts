@@ -37,10 +37,14 @@ export function judgeSlot(slot: number, copies: readonly SlotCopy[]): Judgement 
     return {
       state: 'chosen',
       ...without,
-      reason: `${names(knowing)} ${knowing.length === 1 ? 'knows' : 'know'} it as decided. ${whyNoQuorum(configuration, copies)}`,
+      reason: `${names(knowing)} ${knowing.length === 1 ? 'reports' : 'report'} it as decided. ${whyNoQuorum(configuration, copies)}`,
     };
   if (configuration === null)
-    return { state: 'open', ...without, reason: 'No node answers that knows who had to agree on this slot.' };
+    return {
+      state: 'open',
+      ...without,
+      reason: 'None of the nodes that answer knows which members could vote on this slot.',
+    };
   return { ...without, ...undecided({ voters, configuration, size }) };
 }
 
@@ -59,14 +63,18 @@ function undecided(among: {
   if (holders.length >= size)
     return {
       state: 'open',
-      reason: `${names(holders)} hold the same value under different ballots: an earlier one may have chosen it.`,
+      reason: `${names(holders)} hold the same value under different ballots: it may have been chosen under an earlier ballot.`,
     };
   if (holders.length + silent.length + strangers >= size) {
-    const seen = holders.length === 0 ? 'Nobody who answers holds anything here' : `${holding(holders)} it`;
+    const seen =
+      holders.length === 0 ? 'None of the nodes that answer has a value in this slot' : `${holding(holders)} it`;
     const others = silent.length > 0 ? names(silent) : 'members that this console does not know';
-    return { state: 'open', reason: `${seen}. It is not known of ${others}, and would be a quorum with them.` };
+    return {
+      state: 'open',
+      reason: `${seen}. The slot is unknown on ${others}, so a quorum may have accepted a value.`,
+    };
   }
-  if (highest === null) return { state: 'empty', reason: 'Nobody has accepted anything here.' };
+  if (highest === null) return { state: 'empty', reason: 'No node has accepted a value in this slot.' };
   return {
     state: 'notChosen',
     reason: `Not chosen yet: ${holding(holders)} it, and ${size} of ${configuration.voters.length} make a quorum.`,
@@ -109,12 +117,12 @@ function isSameValue(cell: SlotCell, value: Value): boolean {
 
 function whyNoQuorum(configuration: Configuration | null, copies: readonly SlotCopy[]): string {
   if (configuration === null)
-    return 'Its quorum cannot be told: the members have changed since, and no node knows who they were then.';
+    return 'Its quorum is unknown: the members have changed since, and no node knows who they were then.';
   const has = (state: SlotCell['state']) => copies.some(({ cell }) => cell.state === state);
-  if (has('trimmed')) return 'Its quorum cannot be told any more: it has left the log, a snapshot covers it.';
-  if (has('unknown')) return 'Its quorum does not show: not all members answer.';
-  if (has('faulty')) return 'Its quorum does not show: a copy is damaged.';
-  return 'Its quorum does not show: the copies were written under different ballots.';
+  if (has('trimmed')) return 'Its quorum is no longer known: a snapshot has replaced this part of the log.';
+  if (has('unknown')) return 'Its quorum cannot be identified: not all members answer.';
+  if (has('faulty')) return 'Its quorum cannot be identified: a copy is damaged.';
+  return 'Its quorum cannot be identified: the copies were written under different ballots.';
 }
 
 /** "node-1 holds", "node-1 and node-2 hold". */

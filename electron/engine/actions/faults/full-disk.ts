@@ -5,8 +5,6 @@ export const fullDisk = faultOnNodes<'fullDisk'>({
   verb: 'Simulate a full disk on',
   does: 'fails each write of its log with ENOSPC',
   stopsVotes: true,
-  warnings: () => [
-    'From its next write on, a node raises an alarm and votes for nothing. The real disk is not filled.',
-  ],
+  warnings: () => ['At its next write, a node raises an alarm and stops voting. The real disk is not filled.'],
   proof: WRITE_MET,
 });

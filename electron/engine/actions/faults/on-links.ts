@@ -87,7 +87,7 @@ function consequence(spec: Spec, picture: Picture, order: Order): Draft {
   if (links.some(({ from, to }) => from === to)) return refused(picture, 'A node has no link to itself.');
   const { holders, idle } = sendersOf(picture, order);
   const unheld = idle.map(
-    (one) => `${one.name} ${whyIdle(situation, one)} and cannot hold the fault on what it sends.`,
+    (one) => `${one.name} ${whyIdle(situation, one)} and cannot apply the fault to its outgoing messages.`,
   );
   if (holders.length === 0) return refused(picture, unheld.join(' '));
   const now = courseNow(picture);
@@ -102,7 +102,7 @@ function consequence(spec: Spec, picture: Picture, order: Order): Draft {
     refusals: [],
     warnings: [
       ...(leaderNeeds(links) ? ['The leader needs these links for its quorum, so writes take longer.'] : []),
-      ...(unreliable.length > 0 ? [`Heartbeats may miss ${timeout}, so the figures do not count on these links.`] : []),
+      ...(unreliable.length > 0 ? [`Heartbeats may miss ${timeout}, so this estimate treats these links as cut.`] : []),
       ...unheld,
     ],
     runs: holders.map((member) =>

@@ -39,7 +39,7 @@ export async function proveBite(
     const others = listed(holders.filter((_, at) => !answers[at]).map(({ name }) => name));
     return others === ''
       ? { state: 'succeeded', bitten, detail: `It works: ${proof.seen}` }
-      : { state: 'unknown', bitten, detail: `It is not proven on ${others}: ${proof.unseen}` };
+      : { state: 'unknown', bitten, detail: `No effect was seen on ${others}: ${proof.unseen}` };
   });
   return { sentence: `${detail}.`, bitten };
 }

@@ -6,7 +6,7 @@ const TOO_LATE_MS = 2000;
 
 export const slowDisk = faultOnNodes<'slowDisk'>({
   verb: 'Slow down the disk of',
-  figures: ({ delayMs }) => `${delayMs} ms a write`,
+  figures: ({ delayMs }) => `${delayMs} ms per write`,
   does: 'delays each write of its log',
   votesTooLate: ({ delayMs }) => delayMs >= TOO_LATE_MS,
   warnings: ({ delayMs }, { hitsLeader, isInEveryQuorum }) => [

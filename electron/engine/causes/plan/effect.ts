@@ -27,7 +27,7 @@ export function effectOf(scene: Scene): Evidence | null {
   if (stall) return inChart(stall, decided, `Writes through ${stall.node.name} stopped ${scene.when(stall)}`);
   const failing = worst(episodesOf(scene.samples.filter(({ failedWrites }) => failedWrites)));
   if (failing) {
-    const text = `Nodes refused or gave up ${total(failing.parts, ({ failedWrites }) => failedWrites)} of the writes ${scene.when(failing)}`;
+    const text = `Nodes refused or abandoned ${total(failing.parts, ({ failedWrites }) => failedWrites)} of the writes ${scene.when(failing)}`;
     return inChart(failing, nodeSeries(scene.nodes, 'writesPerSecond'), text);
   }
   const limitMs = limitOver(usualCommitMs(scene), SLOW_COMMIT_MS);
@@ -98,5 +98,5 @@ export function leadership(scene: Scene, span: Span, troubled: ReadonlySet<Scene
   if (leaders.length > 2) return `the leader changed ${leaders.length - 1} times`;
   if (second !== undefined) return `${second.name} took the lead from ${first.name}`;
   if (troubled.has(first) || troubled.size < scene.nodes.length / 2) return `${first.name} led`;
-  return `${first.name} led and had to wait, since it has no majority without ${listed([...troubled].map(({ name }) => name))}`;
+  return `${first.name} was the leader and had to wait, because it has no majority without ${listed([...troubled].map(({ name }) => name))}`;
 }

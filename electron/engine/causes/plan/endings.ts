@@ -13,7 +13,7 @@ export function endings(scene: Scene, way: Absence['way'], kinds: readonly strin
         const act = actAt(scene, { kinds, node, atUnixMs: absence.fromUnixMs });
         const what = `${node.name} on ${node.hostName} ${absence.text}${act ? ` by ${act.who}` : ''}`;
         const back = absence.isOver ? `was back after ${duration(lengthOf(absence))}` : 'has not started again';
-        const unasked = kinds.length > 0 && !act ? ' No operation of this console names who did it.' : '';
+        const unasked = kinds.length > 0 && !act ? ' This console has no record of who did it.' : '';
         return {
           ...spanOf(absence),
           nodes: [node],

@@ -114,7 +114,7 @@ test('the slow disk is named, not the leader that waited for it', () => {
   expect(explain(facts, 'UTC').sentence).toBe(
     'Commits took up to 2 s from 14:02:20 to 14:02:30: node-3 on db3 was stopped by ann@desk at 14:02:20 and was back after 10 s; ' +
       "node-2's disk on db2 took 1.9 s a sync from 14:02:20 to 14:02:30 (the device was slow); " +
-      'node-1 led and had to wait, since it has no majority without node-3 and node-2.',
+      'node-1 was the leader and had to wait, because it has no majority without node-3 and node-2.',
   );
 });
 
@@ -221,7 +221,7 @@ test('a pause is found when it is over, and while it lasts', () => {
 test('one cut link names both ends; two name the node that they share', () => {
   hear(2, nothing, [1]);
   expect(named()).toEqual(['linkCut 1 2']);
-  expect(explain(facts).sentence).toContain('nothing came from node-2 to node-1');
+  expect(explain(facts).sentence).toContain('nothing arrived from node-2 to node-1');
   hear(2, nothing, [3]);
   expect(named()).toEqual(['linkCut 2']);
 });
@@ -287,7 +287,7 @@ test('a node without a record is not known, and a time without any rules nothing
 test('without any record, a known fault is not called harmless', () => {
   for (const one of facts.nodes) Object.assign(one, { samples: [], problem: 'It does not answer.' });
   facts.faults.push({ faultId: 'f-00000001', title: 'node-1 (kill)', fromUnixMs: at(20), toUnixMs: at(30) });
-  expect(explain(facts).sentence).toMatch(/^Whether writes suffered is not known, but an operator had injected/);
+  expect(explain(facts).sentence).toMatch(/^It is unknown whether writes were affected, but an operator had injected/);
 });
 
 test('a disk that is far slower than the waits for a CPU is a cause of its own', () => {
@@ -299,7 +299,7 @@ test('a member that was removed since is not known, so the stretch is not called
   facts.nodes.pop();
   expect(explain(facts)).toMatchObject({
     verdict: 'unknown',
-    notKnown: expect.arrayContaining(['Member 3 was removed since, and its record with it.']) as string[],
+    notKnown: expect.arrayContaining(['Member 3 has since been removed, along with its record.']) as string[],
   });
 });
 

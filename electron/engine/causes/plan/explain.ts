@@ -49,7 +49,7 @@ export function explain(facts: Facts, timeZone?: string): Explanation {
       ...gaps,
       ...reserve,
       ...others.flatMap(({ title, text }) =>
-        text === null ? `${title}: the records have no figure to judge it by.` : [],
+        text === null ? `${title}: the records have no data to confirm or rule it out.` : [],
       ),
     ],
   };
@@ -99,7 +99,7 @@ function withoutRepeats(
 function departed({ nodes, samples }: Scene): string[] {
   const named = new Set(samples.flatMap(({ peers }) => peers.map(({ memberSlot }) => memberSlot)));
   for (const { memberSlot } of nodes) named.delete(memberSlot);
-  return [...named].map((slot) => `Member ${slot} was removed since, and its record with it.`);
+  return [...named].map((slot) => `Member ${slot} has since been removed, along with its record.`);
 }
 
 function gapsOf(scene: Scene): string[] {
@@ -128,7 +128,7 @@ function sentenceOf(
 ): string {
   if (found.length === 0) return `The records show nothing unusual ${scene.when(scene)}.`;
   if (effect === null && scene.samples.length === 0)
-    return `Whether writes suffered is not known, but ${clausesOf(found)}.`;
+    return `It is unknown whether writes were affected, but ${clausesOf(found)}.`;
   if (effect === null) {
     const { focus } = scene;
     const told = focus !== null && reasons.length > 0 ? reasons : found;

@@ -24,5 +24,5 @@ it.each([
 
 it.each([
   ['  - replace: follower\n    on:\n      host: db4', 'line 4: say which host gets the new node'],
-  ['  - wait: &a 1 s\n  - wait: *a', 'aliases are not read'],
+  ['  - wait: &a 1 s\n  - wait: *a', 'aliases are not supported'],
 ])('refuses %j', (rest, message) => expect(() => parse(rest)).toThrow(message));

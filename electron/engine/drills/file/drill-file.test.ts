@@ -49,7 +49,7 @@ describe('the file of a drill', () => {
 
   it.each([
     ['', 'mine.yaml, line 1: a drill has the entries name'],
-    ['name: Mine\nsteps: []', 'line 1: a drill needs a "name" of small letters'],
+    ['name: Mine\nsteps: []', 'line 1: a drill needs a "name" of lower-case letters'],
     ['name: mine', '"steps" is missing'],
     [drill('  - isolat: leader'), 'line 3: "isolat" is not known here. Known: wait, until, isolate'],
     [drill('  - isolate: leader'), 'line 3: "for" is missing'],

@@ -28,7 +28,7 @@ export function parseDrill(text: string, source: string): Drill {
   const file = Entries.ofFile(text, source).allowOnly(['name', 'about', 'steps', 'expect', 'abort', 'budget']);
   const name = file.text('name');
   if (!NAME.test(name))
-    file.refuse('name', 'a drill needs a "name" of small letters, digits and "-", such as leader-alone.');
+    file.refuse('name', 'a drill needs a "name" of lower-case letters, digits and "-", such as leader-alone.');
   const written = readSteps(file);
   // The end of a drill heals everything, so a fault in the last step would hardly be felt.
   const steps = [written, written.at(-1)?.waitForEnd ?? []]
@@ -51,7 +51,8 @@ function readSteps(within: Entries): WrittenStep[] {
     const repeats = given.has('repeat');
     const once = repeats ? readSteps(given.allowOnly(['repeat', 'steps'])) : [readStep(given)];
     for (let left = repeats ? given.count('repeat', 1, MAX_STEPS) : 1; left > 0; left--) steps.push(...once);
-    if (steps.length > MAX_STEPS) given.refuse('repeat', `a drill has ${MAX_STEPS} steps at most, with repetitions.`);
+    if (steps.length > MAX_STEPS)
+      given.refuse('repeat', `a drill has ${MAX_STEPS} steps at most, counting repetitions.`);
   }
   return steps;
 }

@@ -105,7 +105,7 @@ export class Entries {
   }
 
   #wrong(key: string, wanted: string): never {
-    const alias = isAlias(this.#value(key)) ? ' Write it out: aliases are not read.' : '';
+    const alias = isAlias(this.#value(key)) ? ' Write the value out: YAML aliases are not supported.' : '';
     return this.refuse(key, this.has(key) ? `"${key}" is ${wanted}.${alias}` : `"${key}" is missing: ${wanted}.`);
   }
 }

@@ -38,7 +38,7 @@ expect:
   write gap: 20 s
 `,
   `name: paused-leader
-about: The leader stands still until another one has taken writes. When it wakes, it must not answer with old values.
+about: The leader is paused until a new leader has accepted writes. When it wakes, it must not answer with old values.
 steps:
   - pause: leader
     for: 15 s
@@ -51,7 +51,7 @@ expect:
   write gap: 14 s
 `,
   `name: half-dead-switch
-about: The leader's links flap between lossy, dead and sound.
+about: The leader's links flap between lossy, dead and healthy.
 steps:
   - repeat: 2
     steps:
@@ -97,7 +97,7 @@ expect:
   write gap: 20 s
 `,
   `name: minority-site
-about: The site with the leader and a minority of the nodes is cut off. The other site goes on.
+about: The site with the leader and a minority of the nodes is cut off. The other site keeps working.
 steps:
   - cut: leader-in-minority
     for: 60 s
@@ -109,7 +109,7 @@ expect:
   write gap: 20 s
 `,
   `name: full-disks
-about: The disks of a quorum are full. Writes must stop, and come back by themselves when there is room.
+about: The disks of a quorum are full. Writes must stop, and resume by themselves when there is free space.
 steps:
   - full disk: majority
     for: 60 s
@@ -120,7 +120,7 @@ abort:
   write gap: 60 s
 `,
   `name: slow-leader-disk
-about: Each write to the leader's disk takes longer than clients wait. Writes must go on without that disk.
+about: Each write to the leader's disk takes longer than clients wait. Writes must continue without that disk.
 steps:
   - slow disk: leader
     delay: 2 s

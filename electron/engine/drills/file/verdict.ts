@@ -36,6 +36,6 @@ export function verdictOf(
   if (ended !== null) return say(ended.verdict, ended.message);
   const open = deciding.filter(({ holds }) => holds === null).map(({ name }) => `"${name}"`);
   if (open.length > 0) return say('unknown', `${open.join(', ')} could not be checked`);
-  if (unhealed.length > 0) return say('unknown', 'the healing is not proven');
+  if (unhealed.length > 0) return say('unknown', 'the recovery is not confirmed');
   return say('pass', `${figures.writes} writes, none lost; the longest write gap was ${inWords(figures.writeGapMs)}`);
 }

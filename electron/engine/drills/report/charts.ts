@@ -15,7 +15,7 @@ const MAX_TICKS = 12;
 
 type Charted = Pick<DrillOutcome, 'figures' | 'faults'>;
 
-export function writesChart(run: Charted, title = 'Acknowledged writes a second'): DrillPicture {
+export function writesChart(run: Charted, title = 'Acknowledged writes per second'): DrillPicture {
   return barChart(run, title, 'writes');
 }
 
@@ -24,7 +24,7 @@ export function chartsOf(run: Charted): DrillPicture[] {
     ...(run.faults.length > 0 ? [faultLanes(run)] : []),
     writesChart(run),
     barChart(run, 'Slowest answer in each second, ms', 'slowestMs'),
-    ...(run.figures.errors > 0 ? [barChart(run, 'Failed calls a second', 'errors')] : []),
+    ...(run.figures.errors > 0 ? [barChart(run, 'Failed calls per second', 'errors')] : []),
   ];
 }
 

@@ -29,6 +29,7 @@ export function counterexamplePicture(calls: readonly ShownCall[]): DrillPicture
       element('rect', { ...tone, x: left, y, width: Math.max(3, right - left), height: 14, rx: 3 }),
     ];
   });
-  const title = 'Counterexample: the last answer contradicts the calls before it. A bar lasts from request to answer.';
+  const title =
+    'Counterexample: the last answer contradicts the calls before it. Each bar spans from request to answer.';
   return picture(title, bottom + 22, [...axis, ...rows]);
 }

@@ -28,7 +28,7 @@ const report: DrillReport = {
   steps: [{ step: '1. add <script>', startedAtMs: 0, endedAtMs: 1, outcome: 'done' }],
   faults: [{ title: '<script>', fromMs: 1000, toMs: 3000 }],
   expectations: [{ name: 'lost writes', wanted: '0', seen: '2', holds: false }],
-  healing: [{ text: 'No node holds a fault.', holds: true }],
+  healing: [{ text: 'No node has an active fault.', holds: true }],
   figures,
   prediction: 'The drill was stopped.',
   previous: null,

@@ -25,7 +25,7 @@ export class Reports {
     if (report !== null) return report;
     throw new FailureError({
       kind: 'notFound',
-      message: `There is no report of a drill ${operationId}.`,
+      message: `There is no drill report ${operationId}.`,
       nextStep: `List the reports. The last ${MAX_REPORTS} are kept; a drill has none while it runs, or if its console was killed.`,
     });
   }

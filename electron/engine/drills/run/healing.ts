@@ -40,13 +40,13 @@ export async function healAndCheck(running: Running, signal: AbortSignal): Promi
     return [
       proof(
         held.length === 0,
-        asked.holds ? 'Every node was asked, and none holds a fault.' : 'All known faults have ended.',
-        `Nodes may still hold ${listed(held)}. ${asked.text}`,
+        asked.holds ? 'Every node was asked, and none has an active fault.' : 'All known faults have ended.',
+        `Nodes may still be affected by ${listed(held)}. ${asked.text}`,
       ),
       proof(
         missing.length === 0,
         `Every node works with the leader and has caught up${down && `, except ${down} (down before the drill)`}.`,
-        `Not seen to work again: ${listed(missing)}.`,
+        `Recovery not confirmed for: ${listed(missing)}.`,
       ),
       proof(
         probe.log.hasWrittenSince(healedAtMs),

@@ -21,13 +21,13 @@ const meanings: Readonly<Record<string, Meaning & { readonly name?: RegExp }>> =
   'ata-5': {
     name: /^reallocated_sector/i,
     what: 'reallocated sectors',
-    onRise: 'The drive gives up sectors and uses spare ones: its surface or its cells wear out.',
+    onRise: 'The drive is replacing bad sectors with spare ones: its surface or its cells are wearing out.',
     standing: 'warn',
     rising: 'bad',
   },
   'ata-10': {
     name: /spin_retry/i,
-    what: 'retries to spin up',
+    what: 'spin-up retries',
     onRise: 'The motor does not start at once: a mechanical fault, or too weak a power supply.',
     standing: 'warn',
     rising: 'bad',
@@ -35,20 +35,20 @@ const meanings: Readonly<Record<string, Meaning & { readonly name?: RegExp }>> =
   'ata-184': {
     name: /end-to-end/i,
     what: 'errors between the drive’s cache and its surface',
-    onRise: 'Data were changed inside the drive.',
+    onRise: 'Data was corrupted inside the drive.',
     standing: 'warn',
     rising: 'bad',
   },
   'ata-187': {
     name: /uncorrect/i,
     what: 'errors that could not be corrected',
-    onRise: 'Reads have failed: what stood there is lost on this drive.',
+    onRise: 'Reads have failed: the data in those sectors is lost on this drive.',
     standing: 'warn',
     rising: 'bad',
   },
   'ata-197': {
     name: /pending_sector/i,
-    what: 'sectors that wait to be reallocated',
+    what: 'sectors pending reallocation',
     onRise: 'Sectors cannot be read at present; they are reallocated once they are written.',
     standing: 'warn',
     rising: 'bad',
@@ -56,38 +56,38 @@ const meanings: Readonly<Record<string, Meaning & { readonly name?: RegExp }>> =
   'ata-198': {
     name: /uncorrect/i,
     what: 'sectors that cannot be read',
-    onRise: 'The drive’s own scan met sectors that it cannot read.',
+    onRise: 'The drive’s own scan found sectors that it cannot read.',
     standing: 'warn',
     rising: 'bad',
   },
   'ata-199': {
     name: /crc/i,
     what: 'transfer errors on the cable',
-    onRise: 'The cable, the backplane or its contacts are bad; the drive itself may be sound.',
+    onRise: 'The cable, the backplane or its contacts are bad; the drive itself may be fine.',
     standing: null,
     rising: 'warn',
   },
   'nvme-media-errors': {
-    what: 'errors of the medium',
+    what: 'media errors',
     onRise: 'The drive could not recover data.',
     standing: 'warn',
     rising: 'bad',
   },
   'nvme-unsafe-shutdowns': {
-    what: 'losses of power without notice',
-    onRise: 'The drive lost power without being told: the host crashed or was cut off.',
+    what: 'unsafe shutdowns',
+    onRise: 'The drive lost power without warning: the host crashed or lost power.',
     standing: null,
     rising: 'warn',
   },
   'scsi-grown-defects': {
     what: 'grown defects',
-    onRise: 'The drive gives up places on its surface.',
+    onRise: 'The drive is marking more areas of its surface as bad.',
     standing: 'warn',
     rising: 'bad',
   },
   'scsi-read-uncorrected': {
     what: 'reads that could not be corrected',
-    onRise: 'Reads have failed: what stood there is lost on this drive.',
+    onRise: 'Reads have failed: the data in those sectors is lost on this drive.',
     standing: 'warn',
     rising: 'bad',
   },
@@ -102,7 +102,7 @@ const meanings: Readonly<Record<string, Meaning & { readonly name?: RegExp }>> =
 /** Flash has spare cells, because single cells wear out. The manufacturer's threshold says when too few are left. */
 const sparesUsed: Meaning = {
   what: 'worn-out blocks replaced by spare ones',
-  onRise: 'The drive has spare blocks for that; its own limit tells when they run out.',
+  onRise: 'The drive has spare blocks for that; its own threshold shows when they run out.',
   standing: null,
   rising: 'warn',
 };
@@ -122,12 +122,12 @@ export type Cause = 'heat' | 'cable' | 'use' | 'drive';
 
 /** The bits of NVMe's critical warning. */
 const criticalBits: readonly { readonly text: string; readonly cause: Cause }[] = [
-  { text: 'spare cells run out', cause: 'drive' },
-  { text: 'the temperature is out of bounds', cause: 'heat' },
+  { text: 'spare cells are running out', cause: 'drive' },
+  { text: 'the temperature is out of range', cause: 'heat' },
   { text: 'it has become unreliable', cause: 'drive' },
-  { text: 'it takes no writes any more', cause: 'drive' },
+  { text: 'it has become read-only', cause: 'drive' },
   { text: 'its backup of volatile memory has failed', cause: 'drive' },
-  { text: 'its persistent memory takes no writes', cause: 'drive' },
+  { text: 'its persistent memory has become read-only', cause: 'drive' },
 ];
 
 export function criticalWarnings(bits: number): { text: string; cause: Cause }[] {

@@ -16,8 +16,8 @@ const LIFE_BAD_PERCENT = 100;
 const HOT_CELSIUS = 60;
 const TOO_HOT_CELSIUS = 70;
 const replace = 'Replace the drive soon: move the node to another disk or host first.';
-const cool = 'Look at the fans and the air around it.';
-const watch = 'Watch it: a figure that stays as it is may stay for years, one that rises does not.';
+const cool = 'Check the fans and the airflow around the drive.';
+const watch = 'Monitor the drive: with a stable count it may last for years, with a rising count it will not.';
 
 /** Urgency and next step for each cause. */
 const byCause: Readonly<Record<Cause, { readonly level: 'warn' | 'bad'; readonly nextStep: string }>> = {
@@ -25,11 +25,11 @@ const byCause: Readonly<Record<Cause, { readonly level: 'warn' | 'bad'; readonly
   heat: { level: 'warn', nextStep: cool },
   cable: {
     level: 'warn',
-    nextStep: 'Look at its cable and the contacts of the backplane; the drive itself may be sound.',
+    nextStep: 'Check its cable and the backplane contacts; the drive itself may be fine.',
   },
   use: {
     level: 'warn',
-    nextStep: 'Plan for another one: it was used for longer than its maker counts on, and may go on for years.',
+    nextStep: 'Plan a replacement: the drive is past its rated life, although it may still work for years.',
   },
 };
 
@@ -73,7 +73,9 @@ function changesOf(drive: Drive, baseline: DriveBaseline | null): DriveHealth['c
     if (was === undefined || was === value || meaning === null) return [];
     const since = { key, name, was, now: value, sinceUnixMs: baseline.atUnixMs };
     if (value < was)
-      return [{ ...since, meaning: 'It went back: sectors were written again, or counters reset.', level: 'ok' }];
+      return [
+        { ...since, meaning: 'The count decreased: sectors were rewritten, or counters were reset.', level: 'ok' },
+      ];
     return [{ ...since, meaning: meaning.onRise, level: meaning.rising }];
   });
 }
@@ -83,11 +85,11 @@ function ownVerdict(drive: Drive): Omit<HealthReason, 'subject'>[] {
   const found = criticalWarnings(critical);
   const warnings = found.map(({ text, cause }) => ({
     level: 'bad' as const,
-    text: `It warns: ${text}.`,
+    text: `The drive warns: ${text}.`,
     nextStep: byCause[cause].nextStep,
   }));
   if (drive.attributes.some(({ key, value }) => key === 'scsi-exception' && value === TOO_HOT_EXCEPTION))
-    return [{ level: 'bad', text: 'It warns: the temperature is out of bounds.', nextStep: cool }];
+    return [{ level: 'bad', text: 'The drive warns: the temperature is out of range.', nextStep: cool }];
   // An NVMe drive with any critical warning also reports that it has not passed.
   const isHeatAlone = found.length > 0 && found.every(({ cause }) => cause === 'heat');
   if (drive.passed !== false || isHeatAlone) return warnings;
@@ -118,7 +120,7 @@ function thresholds({ attributes }: Drive): Omit<HealthReason, 'subject'>[] {
   return attributes.flatMap((attribute) => {
     const { name, normalised, threshold } = attribute;
     if (normalised === null || threshold === null || threshold === 0 || normalised > threshold) return [];
-    const text = `${name} is at ${normalised}, the maker's limit is ${threshold}.`;
+    const text = `${name} is at ${normalised}, the manufacturer's limit is ${threshold}.`;
     const cause = causeOf(attribute);
     return [{ text, ...byCause[cause === 'drive' && attribute.isPrefail === false ? 'use' : cause] }];
   });
@@ -128,7 +130,7 @@ function life({ attributes }: Drive): Omit<HealthReason, 'subject'>[] {
   const used = attributes.find(({ key }) => lifeUsedKeys.includes(key))?.value;
   if (used === undefined || used < LIFE_WARN_PERCENT) return [];
   const level = used >= LIFE_BAD_PERCENT ? 'bad' : 'warn';
-  return [{ level, text: `${used} % of the writes that it is made for are used up.`, nextStep: replace }];
+  return [{ level, text: `${used} % of its rated write endurance is used up.`, nextStep: replace }];
 }
 
 function heat({ celsius }: Drive): Omit<HealthReason, 'subject'>[] {

@@ -33,11 +33,11 @@ export function forecastFull(points: readonly UsePoint[]): Forecast {
   const halves = [slopeOf(thinned.slice(0, half)).median, slopeOf(thinned.slice(half)).median];
   const slowest = Math.min(slope.low, ...halves);
   const fastest = Math.max(slope.high, ...halves);
-  if (slope.median <= 0) return none('it does not fill');
-  if (slowest <= 0) return none('it does not fill steadily');
+  if (slope.median <= 0) return none('it is not filling up');
+  if (slowest <= 0) return none('it is not filling up steadily');
   const fullAfter = (perMs: number) => (1 - last.value) / perMs;
   if (fullAfter(slope.median) > HORIZON * observedMs)
-    return none('it fills so slowly that it would be full beyond ten times the time it was observed');
+    return none('it is filling up too slowly: a forecast reaches at most ten times as far as the observed period');
   return {
     kind: 'fills',
     fullAtUnixMs: last.atUnixMs + fullAfter(slope.median),

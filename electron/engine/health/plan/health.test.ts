@@ -59,7 +59,7 @@ describe('a drive', () => {
     const worse = judgeDrive(more, baseline({ 'ata-5': 8 }));
     expect(levelOf(worse)).toEqual(['bad', 1]);
     expect(worse.drive.changes).toMatchObject([{ was: 8, now: 9, sinceUnixMs: T, level: 'bad' }]);
-    expect(worse.reasons[0]?.text).toContain('gives up sectors');
+    expect(worse.reasons[0]?.text).toContain('replacing bad sectors');
   });
 
   it('tells bad cables from bad drives', () => {
@@ -70,8 +70,8 @@ describe('a drive', () => {
     expect(levelOf(judgeDrive(drive({}, { passed: false }), null))).toEqual(['bad', 1]);
     const warned = judgeDrive(drive({ 'nvme-critical-warning': 0b1001 }), null);
     expect(warned.reasons.map(({ text }) => text)).toEqual([
-      'It warns: spare cells run out.',
-      'It warns: it takes no writes any more.',
+      'The drive warns: spare cells are running out.',
+      'The drive warns: it has become read-only.',
     ]);
     const limit = drive(
       {},
@@ -92,7 +92,7 @@ describe('a drive', () => {
       [drive({ 'scsi-exception': 0x0b01 }, { passed: false }), /fans/],
       [atLimit('ata-190', 'Airflow_Temperature_Cel'), /fans/],
       [atLimit('ata-199', 'UDMA_CRC_Error_Count'), /cable/],
-      [atLimit('ata-9', 'Power_On_Hours'), /Plan for another/],
+      [atLimit('ata-9', 'Power_On_Hours'), /Plan a replacement/],
     ] as const;
     for (const [sound, nextStep] of cases) {
       const { reasons } = judgeDrive(sound, null);
@@ -119,7 +119,7 @@ describe('a drive', () => {
     expect(risen.reasons).toMatchObject([{ level: 'warn', text: expect.stringContaining('spare') }]);
     for (const { nextStep } of [...hot.reasons, ...risen.reasons]) expect(nextStep).not.toMatch(/Replace/);
     const worn = judgeDrive(written('smart-sas-ssd-7.3.json'), null);
-    expect(worn.reasons.map(({ text }) => text)).toContain('87 % of the writes that it is made for are used up.');
+    expect(worn.reasons.map(({ text }) => text)).toContain('87 % of its rated write endurance is used up.');
   });
 
   it('is unknown, and not well, when nothing can be read of it', () => {
@@ -153,15 +153,15 @@ describe('when a disk will be full', () => {
   });
 
   it.each([
-    ['that stands still', () => 0.6, /^it does not fill$/],
-    ['that empties', (at: number) => 0.9 - at * 0.0005, /^it does not fill$/],
-    ['that goes up and down', (at: number) => 0.5 + 0.1 * Math.sin(at / 40), /does not fill/],
+    ['that stands still', () => 0.6, /^it is not filling up$/],
+    ['that empties', (at: number) => 0.9 - at * 0.0005, /^it is not filling up$/],
+    ['that goes up and down', (at: number) => 0.5 + 0.1 * Math.sin(at / 40), /is not filling up/],
     [
       'that filled and then stopped',
       (at: number) => (at < 300 ? 0.3 + at * 0.001 : 0.6),
-      /^it does not fill steadily$/,
+      /^it is not filling up steadily$/,
     ],
-    ['that fills too slowly to tell', (at: number) => 0.1 + at * 0.000_01, /beyond ten times/],
+    ['that fills too slowly to tell', (at: number) => 0.1 + at * 0.000_01, /at most ten times/],
     ['that is full', () => 1, /^it is full$/],
     [
       'of which little is known',
@@ -192,8 +192,8 @@ describe('syncs of a node beside its device', () => {
       'the device itself takes 60 ms on average, with 9 requests',
     ],
     [80, { ...disk, writeLatencyMs: 0.5 }, 'warn', 'the time is lost in the file system'],
-    [80, disk, 'warn', 'what the device takes of it is not known'],
-    [5, null, 'unknown', 'not known'],
+    [80, disk, 'warn', 'the latency of the device is unknown'],
+    [5, null, 'unknown', 'is unknown'],
   ])('%s ms', (nodeP99Ms, figures, level, text) => {
     expect(judgeSync({ nodeP99Ms, disk: figures })).toEqual({ level, text: expect.stringContaining(text) as string });
   });
@@ -256,7 +256,7 @@ describe('a host', () => {
 
   it('is well only as far as is known, and names what is not', () => {
     const judged = judgeHost(findings({ hardware: null, drives: null, clock: { offsetMs: 3, doubtMs: null } }));
-    expect(judged).toMatchObject({ level: 'ok', headline: 'Nothing is wrong with what is known of it.', reasons: [] });
+    expect(judged).toMatchObject({ level: 'ok', headline: 'No problems found in the available data.', reasons: [] });
     expect(judged.unknowns.map(({ subject }) => subject)).toEqual([
       'temperature',
       'memory errors',
@@ -269,14 +269,14 @@ describe('a host', () => {
 
   it('is unknown when it is not heard, whatever was known before', () => {
     const judged = judgeHost(findings({ sample: null, sampledAtUnixMs: null }));
-    expect(judged).toMatchObject({ level: 'unknown', headline: 'The host is not heard.' });
+    expect(judged).toMatchObject({ level: 'unknown', headline: 'The host is not reporting.' });
   });
 
   it.each([
     ['full disk', withDisk({ freeBytes: 2 }), 'bad', 'disk /srv/data', /98 % of its space/],
     ['nearly full disk', withDisk({ freeBytes: 12 }), 'warn', 'disk /srv/data', /88 % of its space/],
     ['no inodes', withDisk({ inodesFree: 1 }), 'bad', 'disk /srv/data', /99 % of its inodes/],
-    ['read-only data', withDisk({ readOnly: true }), 'bad', 'disk /srv/data', /takes no writes/],
+    ['read-only data', withDisk({ readOnly: true }), 'bad', 'disk /srv/data', /is read-only/],
     ['slow device', withDisk({ flushLatencyMs: 300 }), 'warn', 'disk /srv/data', /300 ms/],
     [
       'degraded array',
@@ -345,7 +345,9 @@ describe('a host', () => {
       observedMs: day,
     };
     const judged = judgeHost(findings({ forecasts: new Map([['/srv/data', { kind: 'fills', ...forecast }]]) }));
-    expect(judged.reasons[0]?.text).toBe('As it fills now it is full in about 3 days (between 2 days and 5 days).');
+    expect(judged.reasons[0]?.text).toBe(
+      'At the current rate it will be full in about 3 days (between 2 days and 5 days).',
+    );
   });
 
   it('puts the worst first', () => {

@@ -32,8 +32,8 @@ export function judgeHost(findings: HostFindings): HostHealthSummary {
   const { hostId, sample, sampledAtUnixMs, hardware, verdicts } = findings;
   const common = { hostId, sampledAtUnixMs, hottestCelsius: hottest(hardware), driveLevel: driveLevelOf(verdicts) };
   if (sample === null) {
-    const unknowns = [{ subject: 'host', why: 'nothing was heard of it within the last seconds' }];
-    return { ...common, level: 'unknown', headline: 'The host is not heard.', reasons: [], unknowns };
+    const unknowns = [{ subject: 'host', why: 'it has not reported in the last few seconds' }];
+    return { ...common, level: 'unknown', headline: 'The host is not reporting.', reasons: [], unknowns };
   }
   const reasons = [
     ...sample.disks.flatMap((disk) => diskReasons(disk, findings)),
@@ -49,7 +49,7 @@ export function judgeHost(findings: HostFindings): HostHealthSummary {
   return {
     ...common,
     level: worst?.level ?? 'ok',
-    headline: worst ? `${capital(worst.subject)}: ${worst.text}` : 'Nothing is wrong with what is known of it.',
+    headline: worst ? `${capital(worst.subject)}: ${worst.text}` : 'No problems found in the available data.',
     reasons,
     unknowns: unknownsOf(findings),
   };
@@ -60,18 +60,14 @@ function diskReasons(disk: DiskSample, { forecasts, nowUnixMs }: HostFindings): 
   const found: HealthReason[] = [];
   const say = (level: 'warn' | 'bad', text: string, nextStep: string) => found.push({ level, subject, text, nextStep });
   if (disk.readOnly === true && disk.holdsData)
-    say('bad', 'It takes no writes.', 'See the kernel log (`dmesg`), repair the file system and mount it again.');
+    say('bad', 'It is read-only.', 'See the kernel log (`dmesg`), repair the file system and mount it again.');
   const used = share(disk.totalBytes, disk.freeBytes);
-  const free = 'Free some space, or give the data another disk.';
+  const free = 'Free some space, or move the data to another disk.';
   if (used !== null && used >= 0.97) say('bad', `${percent(used)} of its space is used.`, free);
   else if (used !== null && used >= 0.85) say('warn', `${percent(used)} of its space is used.`, free);
   const inodes = share(disk.inodesTotal, disk.inodesFree);
   if (inodes !== null && inodes >= 0.9)
-    say(
-      inodes >= 0.97 ? 'bad' : 'warn',
-      `${percent(inodes)} of its inodes are used.`,
-      'Remove files that nobody needs.',
-    );
+    say(inodes >= 0.97 ? 'bad' : 'warn', `${percent(inodes)} of its inodes are used.`, 'Remove unneeded files.');
   const forecast = forecasts.get(disk.mountPoint);
   if (forecast?.kind === 'fills') {
     const inMs = forecast.earliestUnixMs - nowUnixMs;
@@ -79,7 +75,11 @@ function diskReasons(disk: DiskSample, { forecasts, nowUnixMs }: HostFindings): 
   }
   const waits = Math.max(disk.flushLatencyMs ?? 0, disk.writeLatencyMs ?? 0);
   if (waits >= 100)
-    say('warn', `A write takes ${Math.round(waits)} ms.`, 'See what else uses this disk, and how its drive is.');
+    say(
+      'warn',
+      `A write takes ${Math.round(waits)} ms.`,
+      'Check what else uses this disk, and the health of its drive.',
+    );
   return found;
 }
 
@@ -90,7 +90,7 @@ export function sayForecast(forecast: Extract<Forecast, { kind: 'fills' }>, nowU
     return hours < 48 ? `${Math.max(1, Math.round(hours))} h` : `${Math.round(hours / 24)} days`;
   };
   const { fullAtUnixMs, earliestUnixMs, latestUnixMs } = forecast;
-  return `As it fills now it is full in about ${span(fullAtUnixMs)} (between ${span(earliestUnixMs)} and ${span(latestUnixMs)})`;
+  return `At the current rate it will be full in about ${span(fullAtUnixMs)} (between ${span(earliestUnixMs)} and ${span(latestUnixMs)})`;
 }
 
 function raidReasons(hardware: Hardware | null): HealthReason[] {
@@ -106,7 +106,7 @@ function raidReasons(hardware: Hardware | null): HealthReason[] {
     const nextStep =
       action === null
         ? `Replace the missing disk: \`mdadm --detail /dev/${name}\`.`
-        : 'Wait until it is done; spare the array meanwhile.';
+        : 'Wait until it has finished, and avoid heavy load on the array until then.';
     return [{ level: action === null ? 'bad' : 'warn', subject, text, nextStep }] as const;
   });
 }
@@ -121,7 +121,7 @@ function memoryReasons(sample: HostSample, hardware: Hardware | null): HealthRea
         {
           level: 'bad',
           subject: 'memory',
-          text: `${uncorrected} errors could not be corrected (${where}): data may have been changed.`,
+          text: `${uncorrected} errors could not be corrected (${where}): data may be corrupted.`,
           nextStep,
         },
       ];
@@ -153,7 +153,7 @@ function heatReasons(hardware: Hardware | null): HealthReason[] {
     const level = celsius >= criticalCelsius ? 'bad' : 'warn';
     const text = `${sensor} is at ${celsius} °C, critical is ${criticalCelsius} °C.`;
     return [
-      { level, subject: 'temperature', text, nextStep: 'Look at the fans and the air around the host.' },
+      { level, subject: 'temperature', text, nextStep: 'Check the fans and the airflow around the host.' },
     ] as const;
   });
 }
@@ -166,19 +166,19 @@ function pressureReasons({ pressure }: HostSample): HealthReason[] {
   if ((pressure.cpu?.someAvg10 ?? 0) >= 60)
     say(
       'CPU',
-      `Work waits for a CPU ${Math.round(pressure.cpu?.someAvg10 ?? 0)} % of the time.`,
+      `Tasks wait for a CPU ${Math.round(pressure.cpu?.someAvg10 ?? 0)} % of the time.`,
       'See what uses it: `top`.',
     );
   if ((pressure.memory?.fullAvg10 ?? 0) >= 5)
     say(
       'memory',
-      `Everything waits for memory ${Math.round(pressure.memory?.fullAvg10 ?? 0)} % of the time.`,
+      `All tasks wait for memory ${Math.round(pressure.memory?.fullAvg10 ?? 0)} % of the time.`,
       'See what uses it: `ps aux --sort=-rss`.',
     );
   if ((pressure.io?.fullAvg10 ?? 0) >= 40)
     say(
       'disks',
-      `Everything waits for disks ${Math.round(pressure.io?.fullAvg10 ?? 0)} % of the time.`,
+      `All tasks wait for disks ${Math.round(pressure.io?.fullAvg10 ?? 0)} % of the time.`,
       'See what uses them: `iotop`, `iostat -x`.',
     );
   return found;
@@ -195,25 +195,25 @@ function clockReasons({ clock }: HostFindings): HealthReason[] {
       level: 'warn',
       subject: 'clock',
       text,
-      nextStep: 'Set up time synchronisation (chrony or systemd-timesyncd) on the one that is wrong.',
+      nextStep: 'Set up time synchronisation (chrony or systemd-timesyncd) on the machine whose clock is wrong.',
     },
   ];
 }
 
 function syncReason(node: string, { level, text }: SyncVerdict): HealthReason[] {
   return level === 'warn'
-    ? [{ level, subject: `syncs of ${node}`, text: `${text}.`, nextStep: 'See its disk and what else uses it.' }]
+    ? [{ level, subject: `syncs of ${node}`, text: `${text}.`, nextStep: 'Check its disk and what else uses it.' }]
     : [];
 }
 
 function unknownsOf({ hardware, drives, verdicts, clock }: HostFindings): HostHealthSummary['unknowns'] {
-  const late = 'not read yet, or too long ago';
+  const late = 'not read yet, or the data is too old';
   const sections = [
     { subject: 'temperature', why: hardware ? hardware.temperatures.unknown : late },
     { subject: 'memory errors', why: hardware ? hardware.memory.unknown : late },
     { subject: 'arrays', why: hardware ? hardware.raids.unknown : late },
     { subject: 'drives', why: drives ? drives.unknown : late },
-    { subject: 'clock', why: clock.doubtMs === null ? 'its offset is known from one direction only' : null },
+    { subject: 'clock', why: clock.doubtMs === null ? 'its offset was measured in one direction only' : null },
     ...verdicts.map(({ drive }) => ({ subject: `drive ${drive.device}`, why: drive.unknown })),
   ];
   return sections.flatMap(({ subject, why }) => (why === null ? [] : [{ subject, why }]));

@@ -15,7 +15,7 @@ export interface SyncVerdict {
   readonly level: 'ok' | 'warn' | 'unknown';
 }
 
-export const notHeard: SyncVerdict = { level: 'unknown', text: 'the node is not heard' };
+export const notHeard: SyncVerdict = { level: 'unknown', text: 'the node is not reporting' };
 
 export function judgeSync({ nodeP99Ms, disk }: SyncFigures): SyncVerdict {
   if (nodeP99Ms === null) return { level: 'unknown', text: 'the node made no sync in this second' };
@@ -23,21 +23,20 @@ export function judgeSync({ nodeP99Ms, disk }: SyncFigures): SyncVerdict {
   if (disk === null || device < 0)
     return {
       level: nodeP99Ms > SLOW_NODE_MS ? 'warn' : 'unknown',
-      text: `${say(nodeP99Ms)} a sync; what the device takes of it is not known`,
+      text: `${say(nodeP99Ms)} per sync; the latency of the device is unknown`,
     };
   if (nodeP99Ms <= SLOW_NODE_MS)
-    return { level: 'ok', text: `${say(nodeP99Ms)} a sync, the device takes ${say(device)}` };
+    return { level: 'ok', text: `${say(nodeP99Ms)} per sync, the device takes ${say(device)}` };
   if (device >= SLOW_DEVICE_MS) {
-    const crowded =
-      (disk.queueDepth ?? 0) >= 4 ? `, with ${Math.round(disk.queueDepth ?? 0)} requests under way at a time` : '';
+    const crowded = (disk.queueDepth ?? 0) >= 4 ? `, with ${Math.round(disk.queueDepth ?? 0)} requests in flight` : '';
     return {
       level: 'warn',
-      text: `${say(nodeP99Ms)} a sync: the device itself takes ${say(device)} on average${crowded}`,
+      text: `${say(nodeP99Ms)} per sync: the device itself takes ${say(device)} on average${crowded}`,
     };
   }
   return {
     level: 'warn',
-    text: `${say(nodeP99Ms)} a sync, though the device takes ${say(device)} on average: single requests are slow, or the time is lost in the file system or waiting for a CPU`,
+    text: `${say(nodeP99Ms)} per sync, though the device takes ${say(device)} on average: single requests are slow, or the time is lost in the file system or waiting for a CPU`,
   };
 }
 

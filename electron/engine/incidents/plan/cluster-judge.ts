@@ -43,7 +43,7 @@ export class ClusterJudge {
     const isStalled = vitals.isWaiting && vitals.decidedUpTo === this.#decidedUpTo;
     this.#decidedUpTo = vitals.decidedUpTo;
     if (tolerates === null)
-      return [this.#trouble('silence', 'does not answer', 'Whether it accepts writes is unknown.')];
+      return [this.#trouble('silence', 'does not answer', 'It is unknown whether it accepts writes.')];
     const count = `${working} of ${voters} nodes work`;
     if (tolerates < 0)
       return [
@@ -55,7 +55,8 @@ export class ClusterJudge {
       ];
     if (!vitals.hasLeader) return [this.#trouble('writesStopped', 'has no leader', `${count}. Writes wait.`)];
     const troubles = this.#slowCommits(vitals, thresholds);
-    if (isStalled) troubles.push(this.#trouble('writesStopped', 'decides no writes', `${count}, but writes wait.`));
+    if (isStalled)
+      troubles.push(this.#trouble('writesStopped', 'is not committing writes', `${count}, but writes wait.`));
     if (tolerates === 0 && voters >= 3)
       troubles.push(this.#trouble('noMargin', 'tolerates no further failure', `${count}, and all of them are needed.`));
     return troubles;

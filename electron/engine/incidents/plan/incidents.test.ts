@@ -109,7 +109,7 @@ describe('commits', () => {
 
   it('have stopped when proposals wait and nothing is decided, but not when nobody writes', () => {
     const still = (isWaiting: boolean) => judged([{}, { decidedUpTo: 0, isWaiting }]).map(({ title }) => title);
-    expect([still(true), still(false)]).toEqual([['orders decides no writes'], []]);
+    expect([still(true), still(false)]).toEqual([['orders is not committing writes'], []]);
   });
 });
 

@@ -25,13 +25,13 @@ export function clockItems(reading: ClockReading, { clock }: HostProbe): CheckIt
 }
 
 function offsetItem({ offsetMs, medianOffsetMs, comparedHosts }: ClockReading): CheckItem {
-  if (offsetMs === null) return unknown('clock', 'not told', 'See `date` on the host.');
+  if (offsetMs === null) return unknown('clock', 'not reported', 'See `date` on the host.');
   const fromMedian = offsetMs - medianOffsetMs;
   const reference = comparedHosts >= 3 ? `the median of ${comparedHosts} hosts` : "this computer's";
   const found = `${sayOffset(fromMedian)} from ${reference}`;
   const size = Math.abs(fromMedian);
   if (size >= WRONG_OFFSET_MS)
-    return fail('clock', found, 'Set the clock and keep it by time synchronisation; then check again.');
+    return fail('clock', found, 'Set the clock and enable time synchronisation, then check again.');
   if (size >= SMALL_OFFSET_MS) return warn('clock', found, 'Set up time synchronisation (chrony, systemd-timesyncd).');
   return pass('clock', found);
 }
@@ -40,14 +40,14 @@ function disciplineItem(clock: HostProbe['clock']): CheckItem {
   const check = 'clock service';
   if (clock.service === null) {
     const fix = clock.installed === null ? null : startClockService(clock.installed);
-    const nextStep = fix ? `Start ${clock.installed}.` : 'Install chrony, or tell the hypervisor to keep the clock.';
-    return warn(check, 'nothing that we know keeps the clock', nextStep, fix);
+    const nextStep = fix ? `Start ${clock.installed}.` : 'Install chrony, or let the hypervisor synchronise the clock.';
+    return warn(check, 'no known time service is running', nextStep, fix);
   }
   if (clock.isSynchronised === null)
-    return unknown(check, `${clock.service} runs; whether it is in step is not told`, null);
+    return unknown(check, `${clock.service} is running, but does not report whether it is synchronised`, null);
   return clock.isSynchronised
-    ? pass(check, `${clock.service}, in step`)
-    : warn(check, `${clock.service} runs, not in step yet`, 'See whether it reaches its time servers.');
+    ? pass(check, `${clock.service}, synchronised`)
+    : warn(check, `${clock.service} is running, not synchronised yet`, 'Check that it can reach its time servers.');
 }
 
 function sayOffset(milliseconds: number): string {

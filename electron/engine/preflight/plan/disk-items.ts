@@ -20,12 +20,12 @@ const fileSystems: Readonly<Record<string, 'good' | { verdict: 'warn' | 'fail'; 
   ext4: 'good',
   xfs: 'good',
   ext3: { verdict: 'warn', why: 'syncs flush the whole journal', nextStep: 'Prefer ext4 or xfs.' },
-  btrfs: { verdict: 'warn', why: 'copies on every write', nextStep: 'Prefer ext4 or xfs for the log.' },
+  btrfs: { verdict: 'warn', why: 'copy-on-write', nextStep: 'Prefer ext4 or xfs for the log.' },
   zfs: { verdict: 'warn', why: 'syncs go through its intent log', nextStep: 'Prefer ext4 or xfs for the log.' },
   overlay: {
     verdict: 'warn',
-    why: 'the layer of a container, gone with it',
-    nextStep: 'Choose a folder on a disk of its own.',
+    why: 'a container layer, deleted with the container',
+    nextStep: 'Choose a folder on a separate disk.',
   },
 };
 const inMemory = {
@@ -35,10 +35,10 @@ const inMemory = {
 } as const;
 const remote = {
   verdict: 'fail',
-  why: 'on the network: a sync there does not mean what the log needs, and it stops with the network',
+  why: 'on the network: a sync may not be durable, and a network outage blocks the log',
   nextStep: 'Choose a folder on a local disk.',
 } as const;
-const unsuited = { verdict: 'warn', why: 'not known to us', nextStep: 'Prefer ext4 or xfs.' } as const;
+const unsuited = { verdict: 'warn', why: 'not known to Synod', nextStep: 'Prefer ext4 or xfs.' } as const;
 
 export interface DiskLimits {
   /** The cluster's heartbeat interval and election timeout, in milliseconds. */
@@ -59,7 +59,7 @@ export function diskItems(probe: HostProbe, sync: DiskSync | null, limits: DiskL
 
 function fileSystemItem({ data }: HostProbe): CheckItem {
   const check = 'file system';
-  if (data.fileSystem === null) return unknown(check, 'not told', `See \`df -T ${data.at}\` on the host.`);
+  if (data.fileSystem === null) return unknown(check, 'not reported', `See \`df -T ${data.at}\` on the host.`);
   const found = `${data.fileSystem} at ${data.mount ?? data.at}`;
   // Newer kernels show an ext4 file system that stopped after an error as emergency_ro or shutdown.
   const stopped = data.options.find((option) => ['ro', 'emergency_ro', 'shutdown'].includes(option));
@@ -67,7 +67,7 @@ function fileSystemItem({ data }: HostProbe): CheckItem {
     return fail(
       check,
       `${found}, ${stopped}`,
-      'It takes no writes: see the kernel log (`dmesg`), repair it and mount it again.',
+      'It is read-only: see the kernel log (`dmesg`), repair it and mount it again.',
     );
   const judged = judge(data.fileSystem);
   if (judged === 'good') return pass(check, found);
@@ -84,12 +84,16 @@ function judge(type: string) {
 function freeItem({ data }: HostProbe): CheckItem {
   const check = 'free space';
   const needed = `${Math.round(NEEDED_FREE_BYTES / 2 ** 20)} MiB`;
-  if (data.freeBytes === null) return unknown(check, 'not told', `Make sure ${needed} are free.`);
+  if (data.freeBytes === null) return unknown(check, 'not reported', `Make sure ${needed} are free.`);
   const share = data.totalBytes ? ` (${Math.round((100 * data.freeBytes) / data.totalBytes)} %)` : '';
   const found = `${sayBytes(data.freeBytes)}${share} in ${data.at}`;
   if (data.freeBytes < NEEDED_FREE_BYTES) return fail(check, found, `Free at least ${needed}.`);
   if (data.freeBytes < COMFORTABLE_FREE_BYTES)
-    return warn(check, found, `Enough to begin; ${sayBytes(COMFORTABLE_FREE_BYTES)} give the log and snapshots room.`);
+    return warn(
+      check,
+      found,
+      `Enough to start with; ${sayBytes(COMFORTABLE_FREE_BYTES)} would leave room for the log and snapshots.`,
+    );
   return pass(check, found);
 }
 
@@ -98,7 +102,7 @@ function inodesItem({ data }: HostProbe): CheckItem {
   // btrfs and others do not report inodes.
   if (data.freeInodes === null || data.freeInodes === 0) {
     if (data.freeInodes === 0 && ['ext4', 'ext3', 'xfs'].includes(data.fileSystem ?? ''))
-      return fail(check, 'none free', 'Remove files that nobody needs: no new file can be made.');
+      return fail(check, 'none free', 'Remove unneeded files: no new file can be created.');
     return pass(check, 'not counted by this file system');
   }
   const found = `${data.freeInodes} free`;
@@ -107,7 +111,7 @@ function inodesItem({ data }: HostProbe): CheckItem {
 
 function kindItem({ data }: HostProbe): CheckItem {
   const check = 'disk';
-  if (data.disk === null) return unknown(check, 'not told: no block device behind it', null);
+  if (data.disk === null) return unknown(check, 'not reported: no block device behind it', null);
   const named = [data.disk, data.model].filter((part) => part !== null).join(', ');
   // Most hypervisors report their disks as rotating, whatever they are. The check "disk sync" measures the speed.
   if (VIRTUAL_DISK.test(`${data.disk} ${data.model ?? ''}`)) return pass(check, `${named}: virtual`);
@@ -116,7 +120,7 @@ function kindItem({ data }: HostProbe): CheckItem {
     ? warn(
         check,
         `${named}: a hard disk`,
-        'Each sync waits for it to turn; a solid-state disk is several times faster.',
+        'Each sync waits for the platter to rotate; a solid-state disk is several times faster.',
       )
     : pass(check, `${named}: solid state`);
 }
@@ -135,7 +139,7 @@ function syncItem(sync: DiskSync | null, limits: DiskLimits): CheckItem {
     return fail(
       check,
       `${found}; over ${sayMs(bearable)}`,
-      `With an election timeout of ${limits.electionTimeoutMs} ms this disk would cost the leader its place: use another disk, or longer timeouts.`,
+      `With an election timeout of ${limits.electionTimeoutMs} ms this disk is slow enough to cause leader changes: use another disk, or longer timeouts.`,
     );
   if (sync.p99Ms > good)
     return warn(check, `${found}; over ${sayMs(good)}`, 'Writes will be slow: see what else uses this disk.');

@@ -11,7 +11,7 @@ const HUGE_PAGES_SWITCH = '/sys/kernel/mm/transparent_hugepage/enabled';
 export function lowerSwappiness(before: number): CheckFix {
   return {
     fixId: 'swappiness',
-    title: 'Swap only when nothing else is left (vm.swappiness 1)',
+    title: 'Swap only as a last resort (vm.swappiness 1)',
     commands: [`echo 'vm.swappiness = 1' > ${SYSCTL_FILE}`, 'sysctl -q -w vm.swappiness=1'],
     undo: [`rm -f ${SYSCTL_FILE}`, `sysctl -q -w vm.swappiness=${before}`],
   };
@@ -31,7 +31,7 @@ export const hugePagesOnRequest: CheckFix = {
 export function startClockService(service: string): CheckFix {
   return {
     fixId: 'clockService',
-    title: `Keep the clock right with ${service}`,
+    title: `Synchronise the clock with ${service}`,
     commands: [`systemctl enable --now ${service}.service`],
     undo: [`systemctl disable --now ${service}.service`],
   };
@@ -63,7 +63,7 @@ export function openPorts(firewall: 'firewalld' | 'ufw', ports: readonly number[
  */
 export const newMachineId: CheckFix = {
   fixId: 'machineId',
-  title: 'Give it a machine id of its own',
+  title: 'Generate a new machine id',
   commands: [
     'cp -p /etc/machine-id /etc/machine-id.before-synod',
     'tr -d - < /proc/sys/kernel/random/uuid > /etc/machine-id.synod-new',

@@ -30,7 +30,7 @@ function judge({ call, listener, port, why }: LinkPlace): Judgement {
     return {
       verdict: 'warn',
       found: `open, ${sayMs(trip)}`,
-      nextStep: 'Give the cluster timeouts of several round trips, or hosts nearer to each other.',
+      nextStep: 'Set the timeouts of the cluster to several round trips, or use hosts that are closer together.',
     };
   if (call.state === 'open') return { verdict: 'pass', found: `open, ${sayMs(trip ?? 0)}`, nextStep: null };
   if (listener !== 'listening') return withoutListener(call.state, why);
@@ -42,25 +42,32 @@ function withoutListener(state: CallState, why: string | null): Judgement {
   if (state === 'other' || state === 'reset')
     return { verdict: 'pass', found: 'reached; another program has the port now', nextStep: null };
   if (state === 'refused')
-    return { verdict: 'unknown', found: `refused; nothing could listen there (${why ?? 'unknown'})`, nextStep: null };
+    return {
+      verdict: 'unknown',
+      found: `refused; the check could not listen there (${why ?? 'unknown'})`,
+      nextStep: null,
+    };
   return { verdict: 'fail', ...blocked(state, 0) };
 }
 
 function blocked(state: CallState, port: number): Pick<CheckLink, 'found' | 'nextStep'> {
-  const open = `Let it through: look for firewalls on both hosts and between them${port === 0 ? '' : ` (port ${port}/tcp)`}.`;
+  const open = `Allow this traffic: check the firewalls on both hosts and between them${port === 0 ? '' : ` (port ${port}/tcp)`}.`;
   switch (state) {
     case 'timeout':
-      return { found: 'no answer: dropped on the way', nextStep: open };
+      return { found: 'no answer: packets are dropped', nextStep: open };
     case 'refused':
     case 'reset':
-      return { found: 'rejected, though this check listens there: by a firewall', nextStep: open };
+      return { found: 'rejected by a firewall, although this check is listening there', nextStep: open };
     case 'other':
       return {
-        found: 'something else answers in its place',
-        nextStep: 'See whether the address is translated or proxied; nodes must reach each other directly.',
+        found: 'a different program answers',
+        nextStep: 'Check whether the address is translated or proxied; nodes must reach each other directly.',
       };
     default:
-      return { found: 'no way there', nextStep: 'Check the routes between the two hosts, and their addresses.' };
+      return {
+        found: 'no route to the host',
+        nextStep: 'Check the routes between the two hosts, and their addresses.',
+      };
   }
 }
 

@@ -25,7 +25,7 @@ export function platformItems({ architecture, kernel, libc }: HostFacts): CheckI
           `Use a Linux host with ${[...new Set(Object.values(runtimeArchitectures))].join(' or ')}.`,
         ),
     libc === null
-      ? unknown('C library', 'not told', `Make sure it has glibc ${OLDEST_GLIBC} or later.`)
+      ? unknown('C library', 'not reported', `Make sure it has glibc ${OLDEST_GLIBC} or later.`)
       : runsRuntime(libc)
         ? pass('C library', libc)
         : fail('C library', libc, `Use a host with glibc ${OLDEST_GLIBC} or later.`),
@@ -48,38 +48,39 @@ export function systemItems(facts: HostFacts, probe: HostProbe, ports: readonly 
 
 function processorItem({ cpuCount }: HostFacts, { load1, virtual }: HostProbe): CheckItem {
   const where = virtual === null ? '' : `, virtual (${virtual})`;
-  if (cpuCount === null) return unknown('processor', 'not told', null);
-  const found = `${cpuCount} core${cpuCount === 1 ? '' : 's'}, load ${load1 ?? 'not told'}${where}`;
+  if (cpuCount === null) return unknown('processor', 'not reported', null);
+  const found = `${cpuCount} core${cpuCount === 1 ? '' : 's'}, load ${load1 ?? 'not reported'}${where}`;
   if (cpuCount < 2)
     return warn('processor', found, 'Two cores keep the log and the network from waiting for each other.');
-  if (load1 !== null && load1 > cpuCount * 2) return warn('processor', found, 'It is busy: see what runs there.');
+  if (load1 !== null && load1 > cpuCount * 2)
+    return warn('processor', found, 'The host is busy: check what is running there.');
   return pass('processor', found);
 }
 
 function memoryItem({ memoryBytes }: HostFacts, { memoryAvailableBytes }: HostProbe): CheckItem {
-  if (memoryAvailableBytes === null) return unknown('memory', 'not told', null);
+  if (memoryAvailableBytes === null) return unknown('memory', 'not reported', null);
   const of = memoryBytes === null ? '' : ` of ${Math.round(memoryBytes / MIB)} MiB`;
   const found = `${Math.round(memoryAvailableBytes / MIB)} MiB${of} available`;
   if (memoryAvailableBytes < NEEDED_MEMORY_BYTES)
     return fail('memory', found, `A node needs ${NEEDED_MEMORY_BYTES / MIB} MiB: free some, or use another host.`);
   if (memoryAvailableBytes < COMFORTABLE_MEMORY_BYTES)
-    return warn('memory', found, 'Enough for little data: keys live in memory.');
+    return warn('memory', found, 'Enough only for a small data set: keys are kept in memory.');
   return pass('memory', found);
 }
 
 function memoryErrorsItem({ memoryErrors }: HostProbe): CheckItem {
   if (memoryErrors === null) return unknown('memory errors', 'not counted: no ECC memory, or no driver for it', null);
   const { corrected, uncorrected } = memoryErrors;
-  const found = `${corrected} corrected, ${uncorrected} uncorrected since it was started`;
-  if (uncorrected > 0) return fail('memory errors', found, 'Replace the memory module before a node lives here.');
+  const found = `${corrected} corrected, ${uncorrected} uncorrected since boot`;
+  if (uncorrected > 0) return fail('memory errors', found, 'Replace the memory module before you run a node here.');
   if (corrected > 0) return warn('memory errors', found, 'See which module it is (`edac-util -v`), and watch it.');
   return pass('memory errors', found);
 }
 
 function swapItem({ swapBytes, swappiness }: HostProbe): CheckItem {
-  if (swapBytes === null) return unknown('swap', 'not told', null);
+  if (swapBytes === null) return unknown('swap', 'not reported', null);
   if (swapBytes === 0) return pass('swap', 'none');
-  const found = `${Math.round(swapBytes / MIB)} MiB, swappiness ${swappiness ?? 'not told'}`;
+  const found = `${Math.round(swapBytes / MIB)} MiB, swappiness ${swappiness ?? 'not reported'}`;
   if (swappiness !== null && swappiness <= LOW_SWAPPINESS) return pass('swap', found);
   const why = 'A node that is swapped out answers too late to lead.';
   return warn('swap', found, why, swappiness === null ? null : lowerSwappiness(swappiness));
@@ -88,26 +89,32 @@ function swapItem({ swapBytes, swappiness }: HostProbe): CheckItem {
 function hugePagesItem({ hugePages }: HostProbe): CheckItem {
   if (hugePages === null) return pass('huge pages', 'the kernel has none');
   if (hugePages !== 'always') return pass('huge pages', hugePages);
-  return warn('huge pages', 'always', 'The kernel may stall a node to make room for one.', hugePagesOnRequest);
+  return warn(
+    'huge pages',
+    'always',
+    'The kernel may stall a node while it allocates a huge page.',
+    hugePagesOnRequest,
+  );
 }
 
 function openFilesItem({ openFiles }: HostProbe): CheckItem {
-  if (openFiles === null) return unknown('open files', 'not told', null);
+  if (openFiles === null) return unknown('open files', 'not reported', null);
   const found = openFiles === Number.POSITIVE_INFINITY ? 'no limit' : `at most ${openFiles} for this login`;
   return openFiles < NEEDED_OPEN_FILES
     ? warn(
         'open files',
         found,
-        `Raise the login's hard limit to ${NEEDED_OPEN_FILES} (/etc/security/limits.d); a system unit brings its own.`,
+        `Raise the login's hard limit to ${NEEDED_OPEN_FILES} (/etc/security/limits.d); a system unit sets its own limit.`,
       )
     : pass('open files', found);
 }
 
 const sayRights: Readonly<Record<HostProbe['rights'], (user: string) => string>> = {
   root: () => 'root',
-  sudo: (user) => `${user} may become root by sudo`,
-  password: (user) => `${user} may become root by sudo, with a password`,
-  none: (user) => `${user} is an ordinary login: nodes live in its home, faults are made in the node itself`,
+  sudo: (user) => `${user} may become root with sudo`,
+  password: (user) => `${user} may become root with sudo and a password`,
+  none: (user) =>
+    `${user} is an ordinary login: nodes are installed in its home folder, and faults are injected inside the node`,
 };
 
 function rightsItem({ rights }: HostProbe, user: string): CheckItem {
@@ -128,25 +135,29 @@ function firewallItem({ firewall, rights }: HostProbe, ports: readonly number[])
   const check = 'firewall';
   if (firewall.service !== null) {
     if (firewall.ports === null)
-      return unknown(check, `${firewall.service} runs; its rules could not be read`, 'Check as a login with sudo.');
+      return unknown(
+        check,
+        `${firewall.service} is running; its rules could not be read`,
+        'Check as a login with sudo.',
+      );
     const allowed = firewall.ports;
     const shut = ports.filter((port) => !allowed.some((one) => allows(one, port)));
     if (shut.length === 0) return pass(check, `${firewall.service} lets ${ports.join(' and ')} through`);
     const fix = openPorts(firewall.service, shut);
-    return warn(check, `${firewall.service} does not name ${shut.join(' and ')}`, `${fix.title}.`, fix);
+    return warn(check, `${firewall.service} has no rule that allows ${shut.join(' and ')}`, `${fix.title}.`, fix);
   }
   const together = 'Checking several hosts together shows whether they reach each other.';
   switch (firewall.input) {
     case 'open':
-      return pass(check, 'none in the way');
+      return pass(check, 'none that blocks traffic');
     case 'closed':
       return warn(
         check,
-        'a rule set of its own drops what it does not name',
+        'custom rules drop all traffic that they do not explicitly allow',
         `Let the other hosts reach ${ports.join(' and ')}. ${together}`,
       );
     case 'partly':
-      return unknown(check, 'a rule set of its own drops some of what comes in', together);
+      return unknown(check, 'custom rules drop some incoming traffic', together);
     case null:
       return unknown(
         check,

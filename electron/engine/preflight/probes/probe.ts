@@ -174,7 +174,7 @@ export function parseProbe(stdout: string, host: string): HostProbe {
         host,
         command: 'sh -s (preflight)',
         message: `The host did not answer the preflight as expected: ${parsed.error.issues[0]?.path.join('.')} is missing or malformed.`,
-        nextStep: 'See whether the login shell prints text of its own, then check again.',
+        nextStep: 'Check whether the login shell prints extra text, then check again.',
       },
       { cause: parsed.error },
     );

@@ -57,8 +57,8 @@ export async function adopt(parts: AdoptionParts, request: AdoptionRequest & { d
   if (view.digest !== request.digest)
     throw new FailureError({
       kind: 'recordChanged',
-      message: `${view.name} was changed by "${view.lastOperation.title}" (${view.lastOperation.who}) since it was looked at. Nothing was taken over.`,
-      nextStep: 'Look again, and agree to what there is now.',
+      message: `${view.name} was changed by "${view.lastOperation.title}" (${view.lastOperation.who}) since it was read. Nothing was taken over.`,
+      nextStep: 'Search again, and confirm the current record.',
     });
   const { clusterId } = view;
   const dir = join(parts.clustersDir, clusterId);
@@ -123,7 +123,7 @@ async function look(parts: AdoptionParts, request: AdoptionRequest, options: { w
         const moved = movedHost(store, found, member);
         return moved ? [`${moved.name} has moved from ${moved.address} to ${member.host.address}.`] : [];
       }),
-      ...unreached.map(({ host, error }) => `${host.name} could not be looked at: ${failureOf(error).message}.`),
+      ...unreached.map(({ host, error }) => `${host.name} could not be inspected: ${failureOf(error).message}.`),
     ],
     newHosts: record.members.filter((_, at) => members[at]?.hostId === null).map(({ host }) => host),
   };

@@ -89,7 +89,7 @@ synod_main
 
 function parseFound(stdout: string): Pick<FoundOnHost, 'records' | 'nodes'> {
   const lines = stdout.split('\n').map((line) => line.split('\t'));
-  if (!lines.some(([key]) => key === 'end')) throw new RangeError('the host did not say everything');
+  if (!lines.some(([key]) => key === 'end')) throw new RangeError('the output of the host is incomplete');
   const of = (key: string) => lines.filter((fields) => fields[0] === key);
   const texts = (key: string) => new Map(of(key).map(([, name = '', value = '']) => [name, decoded(value)]));
   const launches = texts('launch');

@@ -220,8 +220,8 @@ function parse(stdout: string, { host, known }: { host: string; known: KnownOfHo
         kind: 'badObservation',
         host,
         command: 'sh -s (look)',
-        message: `What ${host} said of its files cannot be read: ${(cause as Error).message}.`,
-        nextStep: 'See whether find, stat and sha256sum work there, then run this again.',
+        message: `The file listing from ${host} cannot be parsed: ${(cause as Error).message}.`,
+        nextStep: 'Check that find, stat and sha256sum work there, then run this again.',
       },
       { cause },
     );

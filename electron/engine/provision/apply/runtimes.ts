@@ -97,8 +97,8 @@ export class Runtimes {
         kind: 'noRuntime',
         host: at.host,
         command: `npm pack ${name}@${version}`,
-        message: `${at.host} is ${at.machine}, and the Node runtime for it is not at hand: ${why}. Nothing was changed.`,
-        nextStep: `Run \`npm pack ${name}@${version}\` where there is a network and put the file into ${this.#resources.runtimeCacheDir}, then run this again.`,
+        message: `${at.host} is ${at.machine}, and the Node runtime for it is not available: ${why}. Nothing was changed.`,
+        nextStep: `Run \`npm pack ${name}@${version}\` on a computer with network access, put the file into ${this.#resources.runtimeCacheDir}, then run this again.`,
       },
       { cause: at.cause },
     );

@@ -15,7 +15,7 @@ export const NOT_OURS = 73;
 /** Exit code if the operation no longer holds the host's lock. */
 export const LOCK_LOST = 77;
 /** Message of a script that waited too long for another one. */
-export const AT_WORK = 'another script of Synod has been at work here for a minute';
+export const AT_WORK = 'another Synod script has been running here for a minute';
 /** Exit code if a process survives SIGKILL, for example because its disk hangs. */
 const OUTLIVED = 75;
 
@@ -76,7 +76,7 @@ access() { # path, owner:group or nothing, mode
 parents() { [ -d "\${1%/*}/" ] || (umask 022; mkdir -p "\${1%/*}/"); }
 touched=
 folder() { # path, owner:group or nothing, mode
-  [ ! -L "$1" ] || in_the_way "$1 is a link, not a folder of its own"
+  [ ! -L "$1" ] || in_the_way "$1 is a symbolic link, not a folder"
   parents "$1"
   if [ -d "$1" ]; then access "$@"; else mkdir -m "$3" "$1"; [ -z "$2" ] || chown "$2" "$1"; fi
   touched="$touched
@@ -186,7 +186,7 @@ ${recordedProcessFunctions}end() { # pid, start time, tenths of a second from SI
   tenths=0
   while lives "$1" "$2"; do
     [ $tenths -ne "$3" ] || kill -KILL "$1" 2>/dev/null
-    [ $tenths -lt $(($3 + 50)) ] || { echo "process $1 outlives SIGKILL" >&2; exit ${OUTLIVED}; }
+    [ $tenths -lt $(($3 + 50)) ] || { echo "process $1 is still running after SIGKILL" >&2; exit ${OUTLIVED}; }
     sleep 0.1; tenths=$((tenths + 1))
   done
 }

@@ -34,7 +34,7 @@ case "$new/" in "$old"/*) echo "$new is inside of $old" >&2; exit ${THERE_IS_SOM
 export function roomScript(folders: MoveFolders): string {
   return `${head(folders)}
 if ${folders.isBegun ? 'false' : '[ -e "$new" ] && { [ ! -d "$new" ] || [ -n "$(ls -A "$new")" ]; }'}; then
-  echo "there is something at $new already" >&2; exit ${THERE_IS_SOMETHING}
+  echo "$new already exists" >&2; exit ${THERE_IS_SOMETHING}
 fi
 over=$(dirname "$new")
 while [ ! -d "$over" ]; do over=$(dirname "$over"); done
@@ -42,7 +42,7 @@ need=$(du -sk "$truth" | cut -f 1)
 free=$(df -Pk "$over" | awk 'NR == 2 { print $4 }')
 # Two segments more than now may be prepared while the log goes on.
 if [ "$free" -lt $((need + need / 10 + 32768)) ]; then
-  echo "$((free / 1024)) MiB are free for $new, and the data are $((need / 1024)) MiB" >&2; exit ${NO_ROOM}
+  echo "$((free / 1024)) MiB are free for $new, and the data takes $((need / 1024)) MiB" >&2; exit ${NO_ROOM}
 fi
 echo "$((need / 1024)) MiB, $((free / 1024)) MiB free"
 `;
@@ -56,7 +56,7 @@ export function copyScript(folders: MoveFolders): string {
 ${LEFTOVERS}
 part="$new.part"
 ${folders.isBegun ? 'rm -rf -- "$new"' : '[ ! -d "$new" ] || rmdir -- "$new" 2>/dev/null || true'}
-[ ! -e "$new" ] || { echo "there is something at $new already" >&2; exit ${THERE_IS_SOMETHING}; }
+[ ! -e "$new" ] || { echo "$new already exists" >&2; exit ${THERE_IS_SOMETHING}; }
 back() {
   rm -rf -- "$part"
   [ ! -d "$old" ] || leftovers
@@ -71,7 +71,7 @@ rm -rf -- "$part"
 # Whole blocks, so that the log goes on being written in place.
 cp -a --sparse=never --reflink=never -- "$old.moved" "$part"
 sums() { (cd "$1" && find . -type f -exec sha256sum {} + | LC_ALL=C sort -k 2); }
-if [ "$(sums "$old.moved")" != "$(sums "$part")" ]; then echo 'the copy differs from what was copied' >&2; exit 1; fi
+if [ "$(sums "$old.moved")" != "$(sums "$part")" ]; then echo 'the copy differs from the original' >&2; exit 1; fi
 sync
 mv -T -- "$part" "$new"
 sync

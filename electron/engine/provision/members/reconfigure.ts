@@ -77,8 +77,8 @@ async function insist(
   const name = port.picture(at.clusterId).situation.cluster.name;
   throw new FailureError({
     kind: reason === null ? 'noLeader' : 'reconfigureRefused',
-    message: `${failed}: ${reason ?? `nobody is agreed to lead ${name}`}.`,
-    nextStep: 'Put that right, then run this again: it goes on where it stopped.',
+    message: `${failed}: ${reason ?? `${name} has no leader`}.`,
+    nextStep: 'Fix that, then run this again to continue.',
   });
 }
 

@@ -18,7 +18,7 @@ export function firewallHints(
       case 'ufw':
         return `ufw is on: ${peers.map((peer) => `ufw allow from ${peer} to any port ${peerPort} proto tcp`).join(' && ')}; ufw allow ${clientPort}/tcp`;
       default:
-        return `the kernel's packet filter drops what no rule lets in: let in tcp port ${peerPort} from ${peers.join(', ')} and tcp port ${clientPort} from clients`;
+        return `the kernel's packet filter drops traffic that no rule allows: allow tcp port ${peerPort} from ${peers.join(', ')} and tcp port ${clientPort} from clients`;
     }
   });
   const metrics = at.cluster.settings?.listenMetrics;
@@ -39,6 +39,6 @@ function openTo(firewall: string, port: number): string {
     case 'ufw':
       return `ufw allow from ADDRESS to any port ${port} proto tcp`;
     default:
-      return `let in tcp port ${port}`;
+      return `allow tcp port ${port}`;
   }
 }

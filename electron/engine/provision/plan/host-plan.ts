@@ -58,7 +58,7 @@ function stepFor(
       return seen.entries.has(resource.path) ? { change: 'remove', diff: null, why: 'it is to be removed' } : null;
     case 'noEmptyFolder':
       return emptiesWith(resource.path, seen, before)
-        ? { change: 'remove', diff: null, why: 'nothing is left in it then' }
+        ? { change: 'remove', diff: null, why: 'it will be empty' }
         : null;
   }
 }
@@ -66,14 +66,14 @@ function stepFor(
 function folderStep(resource: { path: string; access: Access }, seen: ObservedHost): Found | null {
   const entry = seen.entries.get(resource.path);
   const wanted = sayAccess(resource.access);
-  if (!entry) return { change: 'create', diff: `+ ${wanted}`, why: 'it is not there' };
+  if (!entry) return { change: 'create', diff: `+ ${wanted}`, why: 'it is missing' };
   return accessStep(entry, resource.access, seen);
 }
 
 function accessStep(entry: ObservedEntry, access: Access, seen: ObservedHost): Found | null {
   if (hasAccess(entry, access, seen)) return null;
   const is = sayAccess({ owner: access.owner === null ? null : entry.owner, group: entry.group, mode: entry.mode });
-  return { change: 'update', diff: `- ${is}\n+ ${sayAccess(access)}`, why: 'its owner or mode is another' };
+  return { change: 'update', diff: `- ${is}\n+ ${sayAccess(access)}`, why: 'its owner or mode differs' };
 }
 
 function hasAccess(entry: ObservedEntry, access: Access, seen: ObservedHost): boolean {
@@ -92,15 +92,15 @@ function fileStep(resource: FileResource, seen: ObservedHost): Found | null {
   const is = seen.digests.get(path) ?? null;
   if (entry && digest !== null && is === digest) return accessStep(entry, access, seen);
   if (!entry)
-    return { change: 'create', diff: secret ? newDigest(digest) : lineDiff('', content ?? ''), why: 'it is not there' };
+    return { change: 'create', diff: secret ? newDigest(digest) : lineDiff('', content ?? ''), why: 'it is missing' };
   const diff = secret
     ? `- ${sayDigest(is)}\n${newDigest(digest)}`
     : lineDiff(seen.contents.get(path) ?? '', content ?? '');
-  return { change: 'update', diff, why: 'its content is another' };
+  return { change: 'update', diff, why: 'its content differs' };
 }
 
 function newDigest(digest: string | null): string {
-  return digest === null ? '+ made when this is applied' : `+ ${sayDigest(digest)}`;
+  return digest === null ? '+ generated when the plan is applied' : `+ ${sayDigest(digest)}`;
 }
 
 function sayDigest(digest: string | null): string {
@@ -110,8 +110,8 @@ function sayDigest(digest: string | null): string {
 function linkStep(resource: { path: string; to: string }, seen: ObservedHost): Found | null {
   const is = seen.links.get(resource.path);
   if (is === resource.to) return null;
-  if (is === undefined) return { change: 'create', diff: `+ → ${resource.to}`, why: 'it is not there' };
-  return { change: 'update', diff: `- → ${is}\n+ → ${resource.to}`, why: 'it leads elsewhere' };
+  if (is === undefined) return { change: 'create', diff: `+ → ${resource.to}`, why: 'it is missing' };
+  return { change: 'update', diff: `- → ${is}\n+ → ${resource.to}`, why: 'it points to a different target' };
 }
 
 function shippedStep(resource: Extract<Resource, { kind: 'shipped' }>, seen: ObservedHost): Found | null {
@@ -119,7 +119,7 @@ function shippedStep(resource: Extract<Resource, { kind: 'shipped' }>, seen: Obs
   const entry = seen.entries.get(resource.path);
   const is = seen.digests.get(resource.path) ?? null;
   const size = `${Math.round(resource.bytes / 2 ** 20)} MiB`;
-  if (!entry) return { change: 'create', diff: `+ ${size}, ${sayDigest(resource.digest)}`, why: 'it is not there' };
+  if (!entry) return { change: 'create', diff: `+ ${size}, ${sayDigest(resource.digest)}`, why: 'it is missing' };
   if (is === resource.digest) return accessStep(entry, resource.access, seen);
   return { change: 'update', diff: `- ${sayDigest(is)}\n+ ${sayDigest(resource.digest)}`, why: 'it is damaged' };
 }
@@ -136,10 +136,10 @@ function serviceStep(
   { desired, before }: { desired: readonly Resource[]; before: readonly HostStep[] },
 ): Found | null {
   const service = seen.services.get(resource.nodeId);
-  if (service?.isRunning !== true) return { change: 'start', diff: null, why: 'it does not run' };
+  if (service?.isRunning !== true) return { change: 'start', diff: null, why: 'it is not running' };
   const changing = before.filter((step) => startedWith.has(step.resource.kind)).map(targetOfStep);
   if (changing.length > 0)
-    return { change: 'restart', diff: null, why: `what it runs on changes: ${changing.join(', ')}` };
+    return { change: 'restart', diff: null, why: `files that it uses will change: ${changing.join(', ')}` };
   // An earlier run may have been interrupted after it had replaced files. Then the node still uses the old ones.
   const startedAtUnixSeconds = service.startedAtUnixSeconds ?? Number.POSITIVE_INFINITY;
   const newer = desired.filter(
@@ -158,8 +158,8 @@ function serviceStep(
 }
 
 function noServiceStep(service: ObservedService | undefined): Found | null {
-  if (service?.hasProcess) return { change: 'stop', diff: null, why: 'it runs, and is to be removed' };
-  return service?.hasFailed ? { change: 'stop', diff: null, why: 'systemd would list it as failed for good' } : null;
+  if (service?.hasProcess) return { change: 'stop', diff: null, why: 'it is running, and is to be removed' };
+  return service?.hasFailed ? { change: 'stop', diff: null, why: 'systemd would keep listing it as failed' } : null;
 }
 
 export function targetOfStep(step: HostStep): string {

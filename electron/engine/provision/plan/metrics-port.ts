@@ -38,7 +38,7 @@ export function metricsPortProblem(input: MetricsPortInput): Unfitness | null {
   if (!isTaken) return null;
   return refusal(
     'is in use',
-    `Stop what listens there (\`ss -ltnp 'sport = :${port}'\` on the host), or choose another metrics port.`,
+    `Stop the program that listens on it (\`ss -ltnp 'sport = :${port}'\` on the host), or choose another metrics port.`,
   );
 }
 

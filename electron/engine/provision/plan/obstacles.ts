@@ -90,7 +90,7 @@ function dataObstacle(input: ObstacleInput): Obstacle | null {
   return {
     kind: 'foreignData',
     message: `${where} holds data of ${owner}, not of ${clusterId}; nothing was changed.`,
-    nextStep: `Look at what is in ${where}. Move it away if nobody needs it there, then run this again.`,
+    nextStep: `Check the contents of ${where}. Move them away if they are not needed there, then run this again.`,
   };
 }
 
@@ -114,7 +114,7 @@ function userObstacle({ desired, observed }: ObstacleInput): Obstacle | null {
   if (!user || /\/(nologin|false)$/.test(user.shell)) return null;
   return {
     kind: 'foreignUser',
-    message: `There is a user ${wanted.name} who can log in (shell ${user.shell}): somebody else's. Nothing was changed.`,
+    message: `A user ${wanted.name} already exists and can log in (shell ${user.shell}), so Synod did not create it. Nothing was changed.`,
     nextStep: `See what it is for (\`getent passwd ${wanted.name}\`). Remove or rename it, or use the home place.`,
   };
 }
@@ -122,7 +122,7 @@ function userObstacle({ desired, observed }: ObstacleInput): Obstacle | null {
 function foreign(paths: readonly string[]): Obstacle {
   return {
     kind: 'foreignFiles',
-    message: `There is something that Synod did not put there where its own things would go: ${paths.join(', ')}. Nothing was changed.`,
-    nextStep: 'Move or remove it if nobody needs it there, then run this again.',
+    message: `Files that Synod did not create are in the way: ${paths.join(', ')}. Nothing was changed.`,
+    nextStep: 'Move or remove them if they are not needed there, then run this again.',
   };
 }

@@ -103,13 +103,13 @@ const NAMED_AT_MOST = 5;
 export function whatChanged(planned: readonly PlannedOnHost[], now: readonly PlannedOnHost[]): string {
   const changes = now.flatMap((host) => {
     const before = planned.find((one) => one.hostId === host.hostId);
-    if (!before) return [`${host.host} was not in it`];
+    if (!before) return [`${host.host} was not in the plan`];
     const targets = [...new Set([...Object.keys(before.seen), ...Object.keys(host.seen)])];
     return targets
       .filter((target) => before.seen[target] !== host.seen[target])
       .map((target) => `${host.host}: ${target} was ${say(before.seen[target])}, is ${say(host.seen[target])}`);
   });
-  if (changes.length === 0) return 'what is wanted has changed (another version of Synod, other certificates)';
+  if (changes.length === 0) return 'the desired state has changed (another version of Synod, other certificates)';
   const more = changes.length - NAMED_AT_MOST;
   return `${changes.slice(0, NAMED_AT_MOST).join('; ')}${more > 0 ? `; and ${more} more` : ''}`;
 }

@@ -109,8 +109,8 @@ function scriptFailure(error: unknown, { host, what }: { host: string; what: str
       command: `sh -s (${what})`,
       exitCode: error.exitCode,
       stderr: error.stderr,
-      message: `To ${what} failed on ${host}: ${said || `exit code ${error.exitCode}`}.`,
-      nextStep: hasNoFlock ? 'Install util-linux there.' : 'Put right what the host said, then run this again.',
+      message: `Could not ${what} on ${host}: ${said || `exit code ${error.exitCode}`}.`,
+      nextStep: hasNoFlock ? 'Install util-linux there.' : 'Fix the error that the host reported, then run this again.',
     },
     { cause: error },
   );

@@ -141,8 +141,8 @@ export class Claim {
     const { name } = this.#request.cluster;
     return new FailureError({
       kind: 'noMajority',
-      message: `${held} of the ${all} hosts of ${name} can be locked, which is no majority: another console might work with the others. Not reached: ${unreached.join('; ')}. Nothing was changed.`,
-      nextStep: 'Bring hosts back within reach, then run this again.',
+      message: `${held} of the ${all} hosts of ${name} can be locked, which is not a majority: another console might work with the others. Not reached: ${unreached.join('; ')}. Nothing was changed.`,
+      nextStep: 'Make the hosts reachable again, then run this again.',
     });
   }
 
@@ -163,8 +163,8 @@ export class Claim {
     if (written > members / 2) return { state: 'succeeded', detail: `on ${written} of ${members} hosts` } as const;
     throw new FailureError({
       kind: 'notRecorded',
-      message: `All was done, but its record was written on ${written} of ${members} hosts only: other consoles may not learn of it.`,
-      nextStep: 'Bring the hosts back within reach, then run this again: it writes the record.',
+      message: `The operation completed, but its record was written on only ${written} of ${members} hosts: other consoles may not learn of it.`,
+      nextStep: 'Make the hosts reachable again, then run this again to write the record.',
     });
   }
 
@@ -176,7 +176,7 @@ export class Claim {
       const signal = AbortSignal.timeout(FAILURE_WITHIN_MS);
       if (this.#state === 'recorded' && this.#loss === null) await this.#write('failed', reason, signal);
     } catch (error) {
-      log.warn({ err: error }, 'that the operation failed was not recorded');
+      log.warn({ err: error }, 'failure of the operation not recorded');
     }
     await this.#locks.release();
   }

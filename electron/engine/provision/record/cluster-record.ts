@@ -100,7 +100,7 @@ export function verifyRecord(text: string, authorities: readonly string[]): Sign
   const { authority, value } = signature.data;
   const certificate = authorities.find((one) => fingerprintOf(one) === authority);
   if (certificate === undefined)
-    throw new RangeError(`it is signed by the authority ${authority}, which is not this one`);
+    throw new RangeError(`it is signed by the authority ${authority}, not by the expected one`);
   // Verifies the whole content, including fields that this version does not know.
   const isTrue = verify(
     'sha256',
@@ -108,7 +108,7 @@ export function verifyRecord(text: string, authorities: readonly string[]): Sign
     new X509Certificate(certificate).publicKey,
     Buffer.from(value, 'base64'),
   );
-  if (!isTrue) throw new RangeError('its signature is not of this content');
+  if (!isTrue) throw new RangeError('its signature does not match its content');
   const record = clusterRecordSchema.safeParse(signed);
   if (!record.success) throw new RangeError('it was written by a version of Synod that this one does not know');
   return { record: record.data, text, digest: digestOf(text), authority };

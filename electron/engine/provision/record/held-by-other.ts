@@ -18,7 +18,7 @@ export async function heldByOther(
 ): Promise<SeenOn | null> {
   const hosts = hostsOf(parts, cluster);
   const ask = {
-    what: 'look at lock and record',
+    what: 'read the lock and the record',
     script: lookScript,
     holder: holderOf(parts.store),
     token: '',

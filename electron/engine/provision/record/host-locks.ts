@@ -102,8 +102,8 @@ export class HostLocks {
       throw new FailureError({
         kind: 'recordFailed',
         host,
-        message: `What ${host} said of the operation lock cannot be read.`,
-        nextStep: 'Run it again; if it stays so, see whether base64 and flock work there.',
+        message: `The answer from ${host} about the operation lock cannot be parsed.`,
+        nextStep: 'Run it again; if it fails again, check that base64 and flock work there.',
       });
     if (done !== 'taken') throw lockedByOther({ host, kept }, at.cluster);
     this.#held.push({ at, made: new Set(made) });

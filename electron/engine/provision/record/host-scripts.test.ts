@@ -115,7 +115,7 @@ describe.skipIf(process.platform !== 'linux')('lock and record on a host', () =>
     rmSync(join(home, '.synod/locks'), { recursive: true });
     mkdirSync(join(home, 'elsewhere'));
     symlinkSync(join(home, 'elsewhere'), join(home, '.synod/locks'));
-    await expect(take('k-1/a', 'o-1')).rejects.toThrow(/is a link/);
+    await expect(take('k-1/a', 'o-1')).rejects.toThrow(/is a symbolic link/);
     expect(readdirSync(join(home, 'elsewhere'))).toEqual([]);
   });
 

@@ -179,7 +179,7 @@ say() {
   printf '\\n'
 }
 folder() { # path, mode
-  [ ! -L "$1" ] || in_the_way "$1 is a link, not a folder of its own"
+  [ ! -L "$1" ] || in_the_way "$1 is a symbolic link, not a folder"
   [ ! -d "$1" ] || return 0
   mkdir -m "$2" "$1"
   printf 'made\\t%s\\n' "$1"

@@ -103,10 +103,12 @@ describe('what hosts show to a console', () => {
     const turned = JSON.stringify({ signature, ...Object.fromEntries(Object.entries(rest).toReversed()) });
     expect(verifyRecord(turned, [authority.certificate]).record).toEqual(record(3));
     const refused = (changed: string) => () => verifyRecord(changed, [authority.certificate]);
-    expect(refused(text.replace('192.0.2.1', '192.0.2.9'))).toThrow('its signature is not of this content');
-    expect(refused(text.replace('"sequence": 3', '"sequence": 4'))).toThrow('its signature is not of this content');
-    expect(refused(text.replace('"formatVersion"', '"more": 1, "formatVersion"'))).toThrow('not of this content');
-    expect(refused(signRecord(record(3), other))).toThrow(/which is not this one/);
+    expect(refused(text.replace('192.0.2.1', '192.0.2.9'))).toThrow('its signature does not match its content');
+    expect(refused(text.replace('"sequence": 3', '"sequence": 4'))).toThrow('its signature does not match its content');
+    expect(refused(text.replace('"formatVersion"', '"more": 1, "formatVersion"'))).toThrow(
+      'does not match its content',
+    );
+    expect(refused(signRecord(record(3), other))).toThrow(/not by the expected one/);
     expect(refused(JSON.stringify(record(3)))).toThrow('it is not signed');
     expect(refused('{')).toThrow('it is not a record');
   });

@@ -54,7 +54,7 @@ export async function seeRecords(
 ): Promise<SeenRecords> {
   const hosts = hostsOf(parts, cluster);
   const holder = holderOf(parts.store);
-  const ask = { what: 'look at lock and record', script: lookScript, holder, token: '', signal, log };
+  const ask = { what: 'read the lock and the record', script: lookScript, holder, token: '', signal, log };
   const answers = await Promise.allSettled(hosts.map(async (at) => seenIn(at, await askHost(parts, at, ask))));
   return {
     hosts,

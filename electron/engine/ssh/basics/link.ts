@@ -89,7 +89,7 @@ export function notStarted(place: { host: string; command: ShellCommand }, cause
     kind: 'connectionLost',
     ...place,
     problem: 'the host did not open a channel for the command',
-    nextStep: 'Nothing was run. Try again; if it stays so, look at MaxSessions and the log of the SSH server.',
+    nextStep: 'Nothing was run. Try again; if it keeps failing, check MaxSessions and the log of the SSH server.',
     cause,
   });
 }
@@ -98,8 +98,8 @@ export function noSessionFree(place: { host: string; command: ShellCommand }): S
   return new SshError({
     kind: 'timeout',
     ...place,
-    problem: 'it had no session free for the command in time',
+    problem: 'no SSH session became free for the command in time',
     nextStep:
-      'Nothing was run. Other commands hold its sessions; if it stays so, allow more in its sshd_config (MaxSessions, 10 by default).',
+      'Nothing was run. Other commands hold its sessions; if this keeps happening, allow more in its sshd_config (MaxSessions, 10 by default).',
   });
 }

@@ -99,8 +99,7 @@ async function wayOf(settings: SshSettings, parts: Parts): Promise<Way | undefin
   if (proxyCommand !== null) return { kind: 'command', command: proxyCommand };
   const last = proxyJump.at(-1);
   if (last === undefined) return undefined;
-  if (parts.hops >= MAX_HOPS)
-    throw new ConfigError(`ProxyJump: more than ${MAX_HOPS} jump hosts, or a chain that leads back`);
+  if (parts.hops >= MAX_HOPS) throw new ConfigError(`ProxyJump: more than ${MAX_HOPS} jump hosts, or a loop`);
   const before = proxyJump.slice(0, -1);
   const overrides: SshOverrides = {
     user: last.user ?? undefined,

@@ -113,7 +113,7 @@ export class Evaluation {
   }
 
   async #readFile(place: Place): Promise<void> {
-    if (place.depth > MAX_INCLUDE_DEPTH) throw new ConfigError(`${place.path}: too many Includes within each other`);
+    if (place.depth > MAX_INCLUDE_DEPTH) throw new ConfigError(`${place.path}: too many nested Includes`);
     const text = await this.#world.read(place.path);
     if (text === null) return;
     let applies = place.mayApply;

@@ -31,6 +31,6 @@ function parseJump(value: string): JumpHost {
   const host = parts?.[1] ?? parts?.[2] ?? '';
   const port = parts?.[3] === undefined ? null : Number(parts[3]);
   const isSound = host !== '' && !host.startsWith('-') && user !== '' && (port === null || (port > 0 && port < 65_536));
-  if (!isSound) throw new ConfigError(`ProxyJump: "${value}" is no [user@]host[:port]`);
+  if (!isSound) throw new ConfigError(`ProxyJump: "${value}" is not of the form [user@]host[:port]`);
   return { host, user, port };
 }

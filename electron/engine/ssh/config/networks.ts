@@ -15,7 +15,7 @@ function membersOf(text: string): (address: string) => boolean {
   const family = isIP(address);
   const prefix = bits === undefined ? (family === 6 ? 128 : 32) : Number(bits);
   if (family === 0 || !Number.isInteger(prefix) || prefix < 0 || prefix > (family === 6 ? 128 : 32))
-    throw new ConfigError(`"${text}" is no network`);
+    throw new ConfigError(`"${text}" is not a network`);
   const type = family === 6 ? 'ipv6' : 'ipv4';
   const network = new BlockList();
   network.addSubnet(address, prefix, type);

@@ -307,7 +307,7 @@ describe('ssh_config', () => {
     for (const criterion of fails)
       expect([criterion, await userOf(`Match ${criterion}`)]).toEqual([criterion, 'other']);
     expect(await userOf('Host db1\n Tag prod\nMatch tagged prod')).toBe('it');
-    await expect(userOf('Match localnetwork office')).rejects.toThrow('"office" is no network');
+    await expect(userOf('Match localnetwork office')).rejects.toThrow('"office" is not a network');
     mkdirSync(join(folder, 'd/folder'), { recursive: true });
     for (const name of ['a1', 'b1', '[x]']) writeFileSync(join(folder, 'd', name), `User ${name}\n`);
     expect(await resolved(`Include ${folder}/d/[!a]?\nInclude ${folder}/d/*`, 'db1')).toMatchObject({ user: 'b1' });
@@ -335,7 +335,7 @@ describe('ssh_config', () => {
       await expect(resolved(`Host *\n ${line}\n`, 'db1')).rejects.toThrow(new RegExp(`config line 2: ${what}`));
     await expect(resolved('Port 70000', 'db1')).rejects.toThrow('Port "70000"');
     await expect(resolved('IdentityFile ${NO_SUCH_VARIABLE}/x', 'db1')).rejects.toThrow('NO_SUCH_VARIABLE');
-    await expect(resolved(`Include ${path}`, 'db1')).rejects.toThrow('too many Includes');
+    await expect(resolved(`Include ${path}`, 'db1')).rejects.toThrow('too many nested Includes');
   });
 
   it('is not stopped by keywords and criteria of a later OpenSSH, and says which blocks it passed over', async () => {

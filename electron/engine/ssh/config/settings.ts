@@ -216,13 +216,14 @@ function portNumber(value: string): number {
 function wholeNumber(name: string, value: string, range: { min: number; max: number }): number {
   const number = /^\d+$/.test(value) ? Number(value) : Number.NaN;
   if (number >= range.min && number <= range.max) return number;
-  throw new ConfigError(`${name} "${value}" is no number from ${range.min} to ${range.max}`);
+  throw new ConfigError(`${name} "${value}" is not a number from ${range.min} to ${range.max}`);
 }
 
 /** Format of sshd_config(5), "TIME FORMATS": "90", "1m30s". */
 function seconds(name: string, value: string | null): number | null {
   if (value === null || value.toLowerCase() === 'none') return null;
-  if (!/^(\d+[smhdw]?)+$/i.test(value)) throw new ConfigError(`${name} "${value}" is no time such as 30 or 1m30s`);
+  if (!/^(\d+[smhdw]?)+$/i.test(value))
+    throw new ConfigError(`${name} "${value}" is not a duration such as 30 or 1m30s`);
   const unitSeconds: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3600, d: 86_400, w: 604_800 };
   const parts = [...value.toLowerCase().matchAll(/(\d+)([smhdw]?)/g)];
   return parts.reduce((sum, [, count, unit]) => sum + Number(count) * (unitSeconds[unit || 's'] ?? 1), 0);

@@ -87,7 +87,8 @@ export function expandTilde(value: string, person: Pick<Person, 'home' | 'homeOf
 function replaceTokens(value: string, meanings: Readonly<Record<string, string>>): string {
   return value.replace(/%(.?)/g, (_all, letter: string) => {
     const meaning = meanings[letter];
-    if (meaning === undefined) throw new ConfigError(`"${value}" holds the token %${letter}, which means nothing here`);
+    if (meaning === undefined)
+      throw new ConfigError(`"${value}" contains the token %${letter}, which is not valid here`);
     return meaning;
   });
 }

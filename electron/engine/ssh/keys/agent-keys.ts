@@ -24,7 +24,7 @@ export class ChosenKeysAgent extends ssh2.BaseAgent<Key> {
   override getIdentities(callback: IdentityCallback<Key>): void {
     this.#inner.getIdentities((error, keys) => {
       if (error || keys === undefined) {
-        callback(error ?? new Error('the agent named no keys'));
+        callback(error ?? new Error('the agent listed no keys'));
         return;
       }
       const byWire = new Map((keys as Key[]).map((key) => [wireOf(key), key] as const));

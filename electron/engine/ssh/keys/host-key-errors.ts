@@ -31,7 +31,7 @@ export function hostKeyError(about: { host: string; offered: OfferedHostKey; jud
   return new SshError({
     ...place,
     kind: 'hostKeyChanged',
-    problem: `its host key is not the one known before: it shows ${shown}, ${where} has ${known}`,
-    nextStep: `Somebody may be in between. If the host was reinstalled, remove its old key (${remove}) and trust the new one.`,
+    problem: `its host key has changed: it shows ${shown}, ${where} has ${known}`,
+    nextStep: `This may be a man-in-the-middle attack. If the host was reinstalled, remove its old key (${remove}) and trust the new one.`,
   });
 }

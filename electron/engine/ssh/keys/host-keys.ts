@@ -36,7 +36,7 @@ export async function trustHostKey(request: {
   const present = (await readIfPresent(path)) ?? '';
   const { verdict } = judgeHostKey(parseKnownHosts(present), offered);
   if (verdict === 'known') return;
-  if (verdict !== 'unknown') throw refusal(offered, `its key in ${path} is another one, or revoked`);
+  if (verdict !== 'unknown') throw refusal(offered, `its key in ${path} is different or revoked`);
   await addKnownKeys(path, knownHostName(offered), [offered]);
 }
 

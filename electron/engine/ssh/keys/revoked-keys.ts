@@ -28,8 +28,7 @@ export async function readRevokedKeys(paths: readonly string[], host: string): P
           kind: 'badConfiguration',
           host,
           problem: `RevokedHostKeys names ${path}, which cannot be read: ${(cause as Error).message}`,
-          nextStep:
-            'Put the list there again, or take the line out of the SSH configuration; the host was not contacted.',
+          nextStep: 'Restore the file, or remove the line from the SSH configuration; the host was not contacted.',
           cause,
         });
       }
@@ -62,7 +61,7 @@ function revokedInText(list: Buffer): RevokedKeys['has'] {
   for (const [index, line] of lines.entries()) {
     if (/^\s*(#|$)/.test(line)) continue;
     const key = /^\s*\S+\s+(AAAA[A-Za-z0-9+/]+=*)(\s|$)/.exec(line)?.[1];
-    if (key === undefined) throw new Error(`line ${index + 1} is no public key`);
+    if (key === undefined) throw new Error(`line ${index + 1} is not a public key`);
     keys.add(key);
   }
   return (key) => keys.has(key.toString('base64'));

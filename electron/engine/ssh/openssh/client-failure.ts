@@ -53,14 +53,14 @@ const RULES: readonly [RegExp, (match: RegExpExecArray) => Reason][] = [
     () => ({
       kind: 'timeout',
       problem: 'accepted the connection but did not finish the SSH handshake in time',
-      nextStep: 'The host may be frozen or overloaded. Look at its console, or try again.',
+      nextStep: 'The host may be frozen or overloaded. Check its console, or try again.',
     }),
   ],
   [
     /^channel \d+: open failed: (?:administratively prohibited|connect failed).*/,
     ([line]) => ({
       kind: 'unreachable',
-      problem: `the jump host cannot connect on to it: ${line}`,
+      problem: `the jump host cannot connect to it: ${line}`,
       nextStep:
         'Check the address, and that the jump host may connect there (AllowTcpForwarding, PermitOpen in its sshd_config).',
     }),
@@ -69,7 +69,7 @@ const RULES: readonly [RegExp, (match: RegExpExecArray) => Reason][] = [
     /^(?:\S+@\S+: )?Permission denied \((.*)\)/,
     ([, methods]) => ({
       kind: 'authFailed',
-      problem: `the host refused the login; it takes ${methods}`,
+      problem: `the host refused the login; it accepts ${methods}`,
       nextStep:
         "Check the user name, and that the key or certificate is one that the host accepts: 'ssh -v' to it shows what is offered.",
     }),
@@ -98,7 +98,7 @@ export function clientFailure(target: SshTarget, stderr: string): SshError {
   const lines = stderr.split(/\r?\n/).filter((line) => line.trim() !== '' && !WARNING.test(line));
   const fault = configurationFault(lines);
   if (fault !== null) {
-    const problem = `ssh refuses its configuration: ${fault}`;
+    const problem = `ssh rejects its configuration: ${fault}`;
     const nextStep = 'Correct the SSH configuration (ssh -G shows what ssh reads) and check the host again.';
     return errorOf(target, { kind: 'badConfiguration', problem, nextStep }, { line: fault, stderr });
   }
@@ -111,7 +111,7 @@ export function clientFailure(target: SshTarget, stderr: string): SshError {
   const nextStep = `Try it by hand: ssh -v ${target.openSsh?.alias ?? target.address}.`;
   return errorOf(
     target,
-    { kind: 'protocol', problem: `ssh ended before it was logged in: ${last}`, nextStep },
+    { kind: 'protocol', problem: `ssh exited before it had logged in: ${last}`, nextStep },
     { line: last, stderr },
   );
 }

@@ -47,7 +47,7 @@ export class LoginClock {
     return new SshError({
       kind: 'timeout',
       host,
-      problem: `ssh was not logged in there within ${timeoutMs} ms`,
+      problem: `ssh did not log in within ${timeoutMs} ms`,
       nextStep:
         'Check the address, that the host is up and not frozen, and that no firewall drops the port; then try again.',
     });
@@ -57,8 +57,8 @@ export class LoginClock {
     return new SshError({
       kind: 'aborted',
       host: this.#parts.host,
-      problem: 'connecting was called off',
-      nextStep: 'Nothing was run. Start again when you want to.',
+      problem: 'connecting was cancelled',
+      nextStep: 'Nothing was run. You can try again at any time.',
     });
   }
 }

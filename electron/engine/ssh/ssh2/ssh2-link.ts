@@ -121,9 +121,9 @@ export function notForwarded(
   return new SshError({
     kind: 'unreachable',
     host,
-    problem: `it ${prohibited ? 'may not' : 'cannot'} connect on to ${place.address} port ${place.port}: ${cause.message}`,
+    problem: `it ${prohibited ? 'may not' : 'cannot'} connect to ${place.address} port ${place.port}: ${cause.message}`,
     nextStep: prohibited
-      ? 'Allow it there (AllowTcpForwarding, PermitOpen in sshd_config), or take another jump host.'
+      ? 'Allow it there (AllowTcpForwarding, PermitOpen in sshd_config), or use another jump host.'
       : 'Check that address and that the host there is up; the jump host itself was reached.',
     cause,
   });

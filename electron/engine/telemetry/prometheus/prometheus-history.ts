@@ -38,7 +38,7 @@ export async function prometheusHistory(
     series,
     resolutionMs: stepSeconds * 1000,
     source: 'prometheus',
-    notice: missing.length === 0 ? null : `Prometheus has no counterpart of: ${missing.sort().join(', ')}.`,
+    notice: missing.length === 0 ? null : `Prometheus has no equivalent for: ${missing.sort().join(', ')}.`,
   };
 }
 

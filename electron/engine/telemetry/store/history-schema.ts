@@ -74,7 +74,7 @@ function prepareSchema(database: DatabaseSync): void {
     const stored = database.prepare('SELECT fields FROM layout WHERE kind = ?').get(kind)?.['fields'];
     const before = stored === undefined ? [] : (JSON.parse(String(stored)) as string[]);
     if (before.some((field, at) => field !== fields[at]))
-      throw new Error(`a later version of Synod wrote it: its rows of a ${kind} hold other figures`);
+      throw new Error(`a later version of Synod wrote it: its rows of a ${kind} have different fields`);
     if (before.length < fields.length) put.run(kind, JSON.stringify(fields));
   }
 }

@@ -162,7 +162,7 @@ export class HistoryStore {
     if (this.#state === 'unusable' || this.#state === 'closed')
       return Promise.reject(new HistoryUnavailableError(this.#notice ?? 'there is no history file'));
     if (this.#asked.size >= MOST_ASKED)
-      return Promise.reject(new HistoryUnavailableError('too many questions wait for the history file'));
+      return Promise.reject(new HistoryUnavailableError('too many queries are waiting for the history file'));
     this.#lastAsked += 1;
     const id = this.#lastAsked;
     this.#send({ kind: 'ask', id, question });

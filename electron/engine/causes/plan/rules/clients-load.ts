@@ -15,7 +15,7 @@ const requests = ({ writes, reads, spanMs }: Sample) => (((writes ?? 0) + (reads
 const bytes = ({ requestBytes, spanMs }: Sample) => ((requestBytes ?? 0) * 1000) / spanMs;
 
 export const clientsLoad: Cause = {
-  title: "Clients' own load",
+  title: 'Client load',
   find: (scene) => {
     // Summed over the cluster: clients that move from one node to another are no new load.
     const usually = (figure: Figure<Sample>) => total(scene.nodes, ({ samples }) => usual(samples, figure));

@@ -28,7 +28,7 @@ export const cpuStarved: Cause = {
         .map((episode) => starvation(scene, node, episode)),
     ),
   against: (scene) =>
-    atWorst(scene, deniedMs, (ms) => `No node lacked a CPU for long: at most for ${duration(ms)} within one sample.`),
+    atWorst(scene, deniedMs, (ms) => `No node waited long for a CPU: at most ${duration(ms)} within one sample.`),
 };
 
 function starvation(scene: Scene, node: SceneNode, episode: Episode<Sample>): Found {
@@ -49,7 +49,7 @@ function starvation(scene: Scene, node: SceneNode, episode: Episode<Sample>): Fo
       inChart(
         episode,
         hostSeries(node, 'cpuRatio'),
-        `Of the CPUs of ${node.hostName}, ${percent(busy)} was busy and ${percent(stolen)} stolen.`,
+        `The CPUs of ${node.hostName} were ${percent(busy)} busy and ${percent(stolen)} stolen.`,
       ),
     ],
     symptomOf: standsOut(scene, episode, deniedMs) ? [] : ['snapshot', 'clientsLoad'],

@@ -13,7 +13,7 @@ export const diskFull: Cause = {
         nodes: [node],
         text: `${node.name}'s disk on ${node.hostName} was full ${scene.when(episode)}`,
         evidence: [
-          inJournal(episode, node, `${node.name} had no room for its log and voted for nothing.`),
+          inJournal(episode, node, `${node.name} had no space for its log and stopped voting.`),
           inChart(episode, hostSeries(node, 'diskUsedRatio'), `Used space of the data disk on ${node.hostName}.`),
         ],
       })),
@@ -22,6 +22,6 @@ export const diskFull: Cause = {
     atWorst(
       scene,
       ({ diskUsedRatio }) => diskUsedRatio,
-      (ratio) => `Every log had room; the fullest disk was ${percent(ratio)} used.`,
+      (ratio) => `Every log had enough space; the fullest disk was ${percent(ratio)} used.`,
     ),
 };

@@ -29,7 +29,7 @@ function ofThisConsole(scene: Scene): Found[] {
         inChart(
           span,
           nodeSeries(scene.nodes, 'commitP99Ms'),
-          `The fault ${faultId} (${title}) was held ${scene.when(span)}.`,
+          `The fault ${faultId} (${title}) was active ${scene.when(span)}.`,
         ),
         ...(act ? [inAudit(act)] : []),
       ],
@@ -54,7 +54,7 @@ function ofOtherConsoles(scene: Scene, node: SceneNode): Found[] {
       return {
         ...span,
         nodes: [],
-        text: `${node.name} held a fault from another console ${scene.when(span)}`,
+        text: `${node.name} had a fault injected by another console ${scene.when(span)}`,
         evidence: [inJournal(span, node, `${node.name} recorded: ${text}.`)],
       };
     });

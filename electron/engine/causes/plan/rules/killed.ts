@@ -5,5 +5,5 @@ import { endings } from '../endings.ts';
 export const killed: Cause = {
   title: 'Killed',
   find: (scene) => endings(scene, 'killed', ['nodeKill']),
-  against: () => 'No record breaks off without another reason.',
+  against: () => 'No record ends abruptly without another explanation.',
 };

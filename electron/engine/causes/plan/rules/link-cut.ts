@@ -19,18 +19,19 @@ export const linkCut: Cause = {
           ...spanOf(span),
           nodes,
           text: isOneWay
-            ? `${words} worked only one way ${scene.when(span)} (nothing came ${ways})`
-            : `${words} passed nothing ${scene.when(span)}`,
+            ? `${words} worked only one way ${scene.when(span)} (nothing arrived ${ways})`
+            : `${words} carried no messages ${scene.when(span)}`,
           evidence: cut.map((link) =>
             inJournal(
               link,
               link.receiver,
-              `${link.receiver.name} heard nothing of ${link.sender.name} for ${duration(longestSilenceMs(link))} while both ran.`,
+              `${link.receiver.name} heard nothing from ${link.sender.name} for ${duration(longestSilenceMs(link))} while both were running.`,
             ),
           ),
           // A starved node can leave one of its connections unread for a second or two.
           symptomOf: lengthOf(span) <= UNREAD_MS ? ['cpuStarved'] : [],
         };
       }),
-  against: (scene) => (reportsIn(scene).length === 0 ? null : 'No link stayed silent while both of its ends ran.'),
+  against: (scene) =>
+    reportsIn(scene).length === 0 ? null : 'No link stayed silent while both of its ends were running.',
 };

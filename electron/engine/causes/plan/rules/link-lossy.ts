@@ -23,11 +23,11 @@ export const linkLossy: Cause = {
         const { nodes, words } = placeOf(group.parts);
         const evidence = group.parts.map((link) => {
           const { sender, receiver } = link;
-          const missed = `${receiver.name} waited up to ${duration(longestSilenceMs(link))} for heartbeats of ${sender.name} and missed ${lostOn(link)}`;
+          const missed = `${receiver.name} waited up to ${duration(longestSilenceMs(link))} for heartbeats from ${sender.name} and missed ${lostOn(link)}`;
           return inChart(
             link,
             nodeSeries([sender, receiver], 'slowestPeerMs'),
-            `${missed}; ${sender.hostName} sent ${resentOn(link)} TCP segments again.`,
+            `${missed}; ${sender.hostName} retransmitted ${resentOn(link)} TCP segments.`,
           );
         });
         return {
@@ -38,6 +38,5 @@ export const linkLossy: Cause = {
           symptomOf: ['cpuStarved'],
         };
       }),
-  against: (scene) =>
-    reportsIn(scene).length === 0 ? null : 'No working link lost or stalled heartbeats again and again.',
+  against: (scene) => (reportsIn(scene).length === 0 ? null : 'No working link repeatedly lost or delayed heartbeats.'),
 };

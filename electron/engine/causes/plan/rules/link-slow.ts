@@ -30,7 +30,7 @@ export const linkSlow: Cause = {
               group.parts.flatMap(({ parts }) => parts),
               tripMs,
             ),
-          )} a round trip ${scene.when(group)}`,
+          )} per round trip ${scene.when(group)}`,
           evidence: group.parts.map((link) =>
             inChart(
               link,

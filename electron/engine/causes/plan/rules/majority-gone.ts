@@ -14,10 +14,12 @@ export const majorityGone: Cause = {
         inChart(
           span,
           nodeSeries(scene.nodes, 'believedLeader'),
-          `At least half of the ${scene.nodes.length} nodes were down, paused, out of room or cut off.`,
+          `At least half of the ${scene.nodes.length} nodes were down, paused, out of disk space or cut off.`,
         ),
       ],
     })),
   against: (scene) =>
-    scene.samples.some(({ hasQuorum }) => hasQuorum) ? 'No majority was missing for more than a moment.' : null,
+    scene.samples.some(({ hasQuorum }) => hasQuorum)
+      ? 'The cluster never lost its majority for more than a moment.'
+      : null,
 };

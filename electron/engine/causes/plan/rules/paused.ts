@@ -31,7 +31,7 @@ function pastPauses(scene: Scene, node: SceneNode): Found[] {
       return {
         ...pause,
         nodes: [node],
-        text: `${node.name}'s process ${isBusy ? 'was busy with one task' : 'stood still'} for ${duration(lengthOf(pause))} ${scene.when(pause)}`,
+        text: `${node.name}'s process ${isBusy ? 'was busy with one task' : 'was frozen'} for ${duration(lengthOf(pause))} ${scene.when(pause)}`,
         evidence: [
           inChart(
             sample,
@@ -53,7 +53,7 @@ function lastingPause(scene: Scene, node: SceneNode): Found[] {
   const since = node.reports.filter(({ fromUnixMs }) => fromUnixMs > last.toUnixMs + 1000);
   if (since.length === 0 || since.some(({ heartbeats }) => heartbeats) || during(node.absences, span).length > 0)
     return [];
-  const text = `${node.name}'s process stood still ${scene.when(endingAt(span.fromUnixMs, 0))} and has not gone on`;
+  const text = `${node.name}'s process froze ${scene.when(endingAt(span.fromUnixMs, 0))} and has not resumed`;
   const proof = `The process of ${node.name} exists, but it records nothing and its peers hear nothing.`;
   return [{ ...span, nodes: [node], text, evidence: [inChart(span, nodeSeries(scene.nodes, 'decidedUpTo'), proof)] }];
 }

@@ -78,12 +78,12 @@ function measured(scene: Scene, node: SceneNode, episode: Episode<Sample>): Foun
 function deviceVerdict(samples: readonly Sample[], syncMs: number): { remark: string; proof: string } {
   const busy = median(samples, ({ deviceBusyRatio }) => deviceBusyRatio);
   if (busy === null)
-    return { remark: '', proof: 'Whether the device was slow is not known: the kernel has no counters for it.' };
+    return { remark: '', proof: 'It is unknown whether the device was slow: the kernel has no counters for it.' };
   const requestMs = highest(samples, (sample) => Math.max(sample.deviceWriteMs ?? 0, sample.deviceFlushMs ?? 0)) ?? 0;
   const isDevice = requestMs * REQUESTS_PER_SYNC >= syncMs || busy >= SATURATED_RATIO;
   return {
     remark: isDevice ? ' (the device was slow)' : ' (only the sync, not the device)',
-    proof: `The device took up to ${duration(requestMs)} a write or flush and was ${percent(busy)} busy.`,
+    proof: `The device took up to ${duration(requestMs)} per write or flush and was ${percent(busy)} busy.`,
   };
 }
 
@@ -98,7 +98,7 @@ function toldToPeers(scene: Scene, node: SceneNode): Found[] {
       inChart(
         episode,
         nodeSeries([node], 'fsyncP99Ms'),
-        `${node.name} told its peers so. Its own record of that time is missing.`,
+        `${node.name} reported this to its peers. Its own record of that time is missing.`,
       ),
     ],
   }));

@@ -24,10 +24,10 @@ export const unheard: Cause = {
               inChart(
                 episode,
                 nodeSeries(scene.nodes, 'decidedUpTo'),
-                `No heartbeat came from ${node.name}, and it gave no record of that time.`,
+                `No heartbeat came from ${node.name}, and it provided no record of that time.`,
               ),
             ],
           })),
       ),
-  against: () => 'Every node was heard by a peer or gave a record of its own.',
+  against: () => 'Every node was heard by a peer or provided its own record.',
 };
