@@ -14,7 +14,7 @@ export function useShownRecording(): Recording {
   return useContext(RecordingContext) ?? nothing;
 }
 
-/** The same stretch at an earlier time, moved onto the shown one. null: no comparison. */
+/** An earlier period of the same length, shifted to line up with the one shown. null: no comparison. */
 export const EarlierContext = createContext<Recording | null>(null);
 
 /** What the Incidents page adds to a panel. */

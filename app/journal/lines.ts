@@ -5,7 +5,7 @@ import type { JournalBatch, JournalEntry, JournalPlace } from '../../electron/co
 export const LINES_AT_MOST = 20_000;
 
 export interface JournalLine extends JournalEntry {
-  /** 0: a normal line. Else this entry stands for so many lines of the source that were left out here. */
+  /** 0: a normal line. Otherwise this entry is a placeholder for that many omitted lines. */
   readonly leftOut: number;
 }
 

@@ -9,7 +9,7 @@ export type ShellState =
   | { readonly kind: 'open'; readonly login: string }
   | { readonly kind: 'ended'; readonly exitCode: number | null; readonly failure: Failure | null };
 
-/** After this many shown characters, the engine is told to send more. It sends many times as much ahead. */
+/** After this many characters were displayed, the engine is told to send more. Its send window is many times larger. */
 const TOLD_CHARACTERS = 16 * 1024;
 
 /** Opens a shell and runs it until it ends or the returned function is called. It never reopens by itself. */

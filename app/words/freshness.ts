@@ -2,7 +2,7 @@
 
 /** Older figures are shown in grey, with their age. */
 export const STALE_AFTER_MS = 3_000;
-/** Judgements that rest on older figures count as unknown. */
+/** Judgements based on older figures count as unknown. */
 export const UNKNOWN_AFTER_MS = 10_000;
 
 export type Freshness = 'fresh' | 'stale' | 'unknown';

@@ -52,7 +52,7 @@ const shared: BuildOptions = {
   external: ['electron', 'cpu-features', '*.node'],
 };
 
-/** ssh2 is CommonJS and asks for what ES modules do not have. */
+/** ssh2 is CommonJS and needs globals that ES modules do not have. */
 const commonJsBanner = {
   js: [
     "import { createRequire as __createRequire } from 'node:module';",
@@ -68,7 +68,7 @@ const esmBase: BuildOptions = { ...shared, format: 'esm', banner: commonJsBanner
 
 const esm = (entry: string, outfile: string): BuildOptions => ({ ...esmBase, entryPoints: [entry], outfile });
 
-/** In pieces: what a command does not need is not loaded. */
+/** Split into chunks, so that a command loads only what it needs. */
 const commandLine: BuildOptions = {
   ...esmBase,
   entryPoints: { synod: 'electron/cli/main.ts', names: 'electron/cli/names.ts' },
@@ -97,7 +97,7 @@ async function buildProcesses(): Promise<void> {
   copyFileSync(join(root, 'electron/desktop/resources/icon.png'), join(dist, 'desktop/icon.png'));
 }
 
-/** Printed by the launcher: shells ask at each of their starts. */
+/** Written at build time and printed by the launcher, because shells load the script each time they start. */
 function writeCompletions(): void {
   for (const shell of ['bash', 'zsh', 'fish']) {
     const script = execFileSync(process.execPath, [join(dist, 'cli/synod.js'), 'completion', shell]);
@@ -124,7 +124,7 @@ function recordBuild(): void {
 }
 
 const sources = sourcesDigest(root);
-// The pieces of the command line have other names in each build.
+// The chunks of the command line get different names in each build.
 for (const part of [freshnessFile(root), join(dist, 'build.json'), join(dist, 'cli')])
   rmSync(part, { recursive: true, force: true });
 await buildProcesses();

@@ -2,7 +2,7 @@ import type { FaultView } from '../contract/model.ts';
 import { localTime } from './moment.ts';
 import { table } from './table.ts';
 
-/** `until` is the deadline of a fault that holds, and the end of any other. Times are local, as `--from` takes them. */
+/** `until` is the deadline of an active fault, or when any other fault ended. Times are local, as `--from` expects. */
 export function faultTable(faults: readonly FaultView[]): string {
   if (faults.length === 0) return 'No faults.';
   const rows = faults.map(({ faultId, state, title, injectedAtUnixMs, endedAtUnixMs, healsAtUnixMs }) => [

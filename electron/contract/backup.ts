@@ -38,7 +38,7 @@ export type SavedSnapshot = z.infer<typeof savedSnapshotSchema>;
 const backupContentSchema = z.union([backupManifestSchema, savedSnapshotSchema]);
 export type BackupContent = z.infer<typeof backupContentSchema>;
 
-/** What the console and the command line raise the revision by: more than 11 days of 1,000 writes a second. */
+/** Default revision increase in the console and on the command line: more than 11 days at 1,000 writes per second. */
 export const USUAL_REVISION_BUMP = 1_000_000_000;
 export const revisionBumpSchema = z.number().int().min(0).max(1e15);
 
@@ -59,7 +59,7 @@ export const localPathSchema = z.string().startsWith('/', 'give an absolute path
 
 const restoreRequestSchema = clusterRequestSchema.extend({
   path: localPathSchema,
-  /** Raises the revision by so much and marks all earlier ones as compacted. 0 keeps revision and history. */
+  /** Raises the revision by this amount and marks all earlier ones as compacted. 0 keeps revision and history. */
   revisionBump: revisionBumpSchema.default(0),
 });
 export type RestoreRequest = z.infer<typeof restoreRequestSchema>;
@@ -73,7 +73,10 @@ export const backupCalls = {
         path: localPathSchema,
         /** Overwrite an existing file. */
         force: z.boolean(),
-        /** Only what this node knows: works without a majority, but the last changes may be missing. null: everything. */
+        /**
+         * Reads from this node only. Works without a majority, but may miss the last changes. null: all acknowledged
+         * changes.
+         */
         asKnownBy: nodeIdSchema.nullable().default(null),
         why: z.string().max(500).nullable(),
       }),

@@ -1,6 +1,6 @@
 /**
- * A bundle: everything about a stretch of a cluster's time, as one file of gzipped JSON. It may come from a stranger, so
- * the reader limits its size and parses all of it.
+ * A bundle: everything about a period in a cluster's history, as one file of gzipped JSON. The file is untrusted, so
+ * the reader limits its size and validates all of it.
  */
 import * as z from 'zod';
 import { call } from './call.ts';
@@ -86,7 +86,7 @@ async function unpacked(file: Blob): Promise<unknown> {
     },
   });
   try {
-    // Some programs unpack a file that they download, and people do it to read it.
+    // The file may be unpacked already: some programs do that on download, and people do it to read the JSON.
     const isUnpacked = (await file.slice(0, 1).text()) === '{';
     const json = isUnpacked ? file.stream() : file.stream().pipeThrough(new DecompressionStream('gzip'));
     return await new Response(json.pipeThrough(limited)).json();
@@ -96,7 +96,7 @@ async function unpacked(file: Blob): Promise<unknown> {
   }
 }
 
-/** Answers from a bundle what `history.query` answers from the engine. */
+/** Like `history.query`, but reads from a bundle instead of the engine. */
 export function historyIn(
   { history }: Pick<Bundle, 'history'>,
   question: { keys: readonly string[]; fromUnixMs: number; toUnixMs: number; maxPoints: number },

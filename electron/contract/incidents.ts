@@ -31,13 +31,13 @@ export const incidentSchema = z.object({
   /** `recordings`: found afterwards in what the nodes recorded. */
   foundIn: z.enum(['live', 'recordings']),
   isRead: z.boolean(),
-  /** What a notification has told of it. */
+  /** How much of the incident notifications have reported so far. */
   told: z.enum(['nothing', 'beginning', 'end']),
 });
 export type Incident = z.infer<typeof incidentSchema>;
 
 export const thresholdsSchema = z.object({
-  /** An incident opens after a trouble has lasted this long, and closes after it has been gone this long. */
+  /** An incident opens after a problem has lasted this long, and closes after it has been gone this long. */
   lastsSeconds: z.number().int().min(2).max(600).default(5),
   /** Commits are slow when their 99th percentile is this many times the usual one, and at least `slowFloorMs`. */
   slowFactor: z.number().min(1.5).max(1000).default(5),
@@ -79,7 +79,7 @@ export const outlineSchema = z.object({
 });
 export type Outline = z.infer<typeof outlineSchema>;
 
-/** Length of each list in `Happenings`, at most. */
+/** Maximum length of each list in `Happenings`. */
 export const MOST_HAPPENINGS = 1000;
 
 export const happeningsSchema = z.object({
@@ -126,12 +126,14 @@ export function concerns(incident: Incident, clusterId: string, members: readonl
 }
 
 export const incidentCalls = {
-  /** Newest first. First searches the nodes' recordings of the time that the engine did not see. */
+  /** Newest first. Before answering, searches the nodes' recordings for periods that the engine did not observe. */
   list: call.output(z.array(incidentSchema)),
   /** The known incidents, now and after each change. Read it with `wholes`. */
   changes: call.output(eventIterator(changeSchema)),
   markRead: call.input(z.object({ upToIncidentId: z.number().int() })).output(z.void()),
-  /** The incidents that began or ended since any caller last asked. So only one window notifies of each. */
+  /**
+   * The incidents that began or ended since any caller last asked. This way only one window shows each notification.
+   */
   takeNews: call.output(z.array(incidentSchema)),
   thresholds: call.output(thresholdsSchema),
   setThresholds: call.input(thresholdsSchema).output(thresholdsSchema),

@@ -19,7 +19,7 @@ export const acceptorViewSchema = z.object({
   nodeId: nodeIdSchema,
   name: nameSchema,
   memberSlot: z.number().int(),
-  /** How far its log is. null: it did not answer, and `reason` says why. */
+  /** The progress of its log. null: it did not answer, and `reason` says why. */
   frontiers: acceptorFrontiersSchema.nullable(),
   reason: z.string().nullable(),
   /** When the node last answered. null: never, in this console. */

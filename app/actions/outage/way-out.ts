@@ -7,7 +7,7 @@ import { listed } from '../../words/format.ts';
 export interface WayOut {
   /** All of these actions are needed. */
   readonly actions: readonly { readonly label: string; readonly action: Action }[];
-  /** What the operator must do outside the console. null: the actions, or the sentence on health, say it all. */
+  /** What the operator must do outside the console. null: the actions or the health summary are enough. */
   readonly advice: string | null;
 }
 

@@ -21,7 +21,7 @@ export function unreadIn(known: readonly Incident[]): number {
   return known.filter(({ isRead }) => !isRead).length;
 }
 
-/** Without the engine they stay unread. */
+/** If the engine cannot be reached, the incidents stay unread. */
 export function markIncidentsRead(): void {
   const upToIncidentId = Math.max(0, ...incidents.get().map(({ incidentId }) => incidentId));
   connection
@@ -52,7 +52,7 @@ export function watchIncidents(): void {
     open: async (client, signal) => wholes<Incident[]>(await client.incidents.changes(undefined, { signal })),
     onValue: (known) => {
       incidents.set(known);
-      // If the connection is lost now, the news stays with the engine until the next change.
+      // If the connection is lost now, the engine keeps the pending notifications until the next change.
       if (isNotifying())
         engine()
           .incidents.takeNews()
@@ -66,7 +66,7 @@ export function watchIncidents(): void {
 function tell(news: readonly Incident[]): void {
   for (const incident of news.slice(0, MOST_AT_ONCE)) {
     const { incidentId, title, text, endedAtUnixMs } = incident;
-    // The same tag replaces the notification of the beginning.
+    // With the same tag, this replaces the notification that announced the start.
     const about = { tag: `incident ${incidentId}`, hash: addressOf(incident) };
     if (endedAtUnixMs === null) notify({ ...about, title, text });
     else notify({ ...about, title: `Ended: ${title}`, text: `It ${durationOf(incident, endedAtUnixMs)}.` });

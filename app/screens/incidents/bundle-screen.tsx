@@ -1,4 +1,4 @@
-/** The Incidents page on a bundle. It asks the engine nothing and can change nothing. */
+/** The Incidents page for a bundle. It is read-only and never calls the engine. */
 import { useEffect, useMemo } from 'react';
 import type { Bundle } from '../../../electron/contract/bundle.ts';
 import { openedBundle } from '../../live/bundle.ts';

@@ -23,7 +23,7 @@ export function CauseCard(props: { explanation: Explanation | null; failure: Fai
   );
 }
 
-/** The first evidence of this many causes is shown at once, so that the charts stay in sight. */
+/** Only this many causes show their first piece of evidence at first, so that the charts stay visible. */
 const MAIN_CAUSES = 3;
 const icons = { chart: ChartLine, journal: ScrollText, audit: Hand };
 

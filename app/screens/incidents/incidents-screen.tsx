@@ -1,4 +1,4 @@
-/** One stretch of a cluster's time, from the engine: its cause, charts, events, actions and journals. */
+/** One period in a cluster's history, loaded from the engine: cause, charts, events, actions and journals. */
 import { useEffect, useMemo } from 'react';
 import type { ExplainQuestion } from '../../../electron/contract/causes.ts';
 import { type ClusterStretch, concerns } from '../../../electron/contract/incidents.ts';
@@ -23,7 +23,7 @@ import { Listings } from './listings.tsx';
 import { StretchCharts } from './stretch-charts.tsx';
 
 export default function IncidentsScreen(props: { clusterId: string | undefined }) {
-  // Text, so that the page does not render with each snapshot of the fleet.
+  // Selected as a string, so that the page does not render again with each snapshot of the fleet.
   const names = useStore(fleet, (value) =>
     JSON.stringify(value?.clusters.map(({ clusterId, name }) => ({ value: clusterId, label: name })) ?? []),
   );
@@ -59,7 +59,7 @@ export default function IncidentsScreen(props: { clusterId: string | undefined }
   );
 }
 
-/** Writes "the last five minutes" into the address as times, so that it shows the same to whoever gets it. */
+/** Replaces "the last five minutes" in the address with absolute times, so that a shared link shows the same period. */
 function useFixedStretch(clusterId: string | null): ClusterStretch | null {
   const { range } = useSelection();
   const route = useRoute();

@@ -22,7 +22,7 @@ export function Scrubber({ outline, isLive }: { outline: Outline; isLive: boolea
     ...outline.members.map(({ nodeId }) => figureAt(rowAt(rows, at), `${nodeId}/decidedUpTo`) ?? 0),
   );
   const input = useRef<HTMLInputElement>(null);
-  // Not a controlled input: the store tells of a change a frame later, and React would undo the move until then.
+  // Not a controlled input: the store reports a change a frame later, and React would undo the move until then.
   useEffect(() => {
     if (input.current !== null) input.current.valueAsNumber = (at - fromUnixMs) / 1000;
   }, [at, fromUnixMs]);

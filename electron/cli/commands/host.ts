@@ -169,7 +169,7 @@ function addImportCommand(host: Command, program: Command): void {
           return;
         }
         const missing = aliases.filter((alias) => !configured.some((one) => one.alias === alias));
-        // The list leaves out hosts whose entry is wrong. This throws what is wrong with one.
+        // The list omits hosts with an invalid entry. This call throws the error for such an entry.
         for (const alias of missing) await client.hosts.resolve({ alias });
         if (missing.length > 0) throw new UsageError(`~/.ssh/config has no host ${missing.join(', ')}`);
         const wanted = configured.filter(({ alias, inFleetAs }) =>

@@ -22,7 +22,10 @@ const loggedSchema = z.object({
   err: z.object({ message: z.string() }).optional(),
 });
 
-/** "2026-12-23T09:10:59.896Z leads under ballot 1.1 from slot 4"; what the node's logger did not write stays as it is. */
+/**
+ * "2026-12-23T09:10:59.896Z leads under ballot 1.1 from slot 4"; lines from other sources than the node's logger are
+ * unchanged.
+ */
 function readable(line: string): string {
   try {
     const { time, msg, err } = loggedSchema.parse(JSON.parse(line));

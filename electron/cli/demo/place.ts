@@ -52,7 +52,7 @@ function isOurs(root: string): boolean {
   return stat?.isDirectory() === true && stat.uid === ownUser().uid && (stat.mode & 0o077) === 0;
 }
 
-/** A folder without a readable owner file counts as in use: it may just be created. */
+/** A folder without a readable owner file counts as in use: another demo may be creating it right now. */
 async function isAbandoned(root: string): Promise<boolean> {
   let owner: ProcessIdentity;
   try {

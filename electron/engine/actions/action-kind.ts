@@ -1,6 +1,6 @@
 /**
- * Everything there is to say and to do about one kind of action. Each kind is a file of this folder and a line in registry.ts;
- * whatever treats all of them alike (previewing, refusing, recording, showing) asks here.
+ * The interface of one kind of action. Each kind is one file in this folder and one line in registry.ts. Code that
+ * handles all kinds alike (preview, refusal, audit, display) uses only this interface.
  */
 
 import type { Fault } from '../../../cluster-node/contract/fault.ts';
@@ -17,7 +17,7 @@ import type { NodePort } from './node-port.ts';
 export interface ActionPort {
   readonly nodes: NodePort;
   readonly faults: FaultPort;
-  /** Begins the destruction of a cluster: the work of provisioning. */
+  /** Starts destroying a cluster. `provision` implements this. */
   readonly destroyCluster: (action: ActionOf<'clusterDestroy'>) => Operation;
 }
 
@@ -26,34 +26,36 @@ export type Outcome = Awaited<ReturnType<OperationBody>>;
 type Words = Consequence['words'];
 
 export interface ActionKind<A extends Action = Action> {
-  /** As what its operation is on record. */
+  /** The kind under which its operation is recorded. */
   readonly recordedAs: Operation['kind'];
   /** Title of its operation: "Stop node-2". */
   title(picture: Picture, action: A): string;
-  /** What its dialog says where that is not the title, and what it acts on where that is not one node. */
+  /** Overrides the dialog's texts (default: the title) and the target (default: the action's node). */
   words?(picture: Picture, action: A): Partial<Words>;
-  /** What else people call it, to find it by. */
+  /** Synonyms for the search in the command palette. */
   readonly alias: string;
-  /** What of this kind is of use now, for lists to choose from. */
+  /** The actions of this kind that make sense now, for menus and the command palette. */
   offers(picture: Picture): readonly A[];
-  /** What is as the action wants it: "node-2 runs". null: there is something to do, or it cannot be told. */
+  /**
+   * Describes the state if the action has nothing to do: "node-2 runs". null: there is work to do, or it is unknown.
+   */
   already?(picture: Picture, action: A): string | null;
-  /** Pure; with the reasons why it cannot be done. */
+  /** Predicts the effect, including any reasons to refuse the action. Pure. */
   consequence(picture: Picture, action: A): Draft;
-  /** Whether it and this running operation on the same cluster would pull in two directions. */
+  /** Whether the action conflicts with an operation that is running on the same cluster. */
   clashesWith?(action: A, running: Operation): boolean;
-  /** Neither another operation nor another console is a reason to wait with it. */
+  /** The action may run even while another operation or another console is changing the cluster. */
   readonly waitsForNobody?: true;
   readonly run: ((port: ActionPort, run: OperationRun, action: A) => Promise<Outcome>) | BeginsItself<A>;
 }
 
-/** The operation is begun elsewhere. */
+/** An action that starts its own operation. */
 export interface BeginsItself<A extends Action> {
   readonly begin: (port: ActionPort, action: A) => Operation;
 }
 
-/** The kind of an action that injects a fault of the same name. */
+/** Implemented by actions that inject the fault of the same name. */
 export interface FaultKind<K extends Fault['kind']> {
-  /** What the fault is and does. Also asked about a fault that was found on a node and that another console injected. */
+  /** Describes the fault and its effects. Also called for faults that another console injected. */
   nature(fault: Extract<Fault, { kind: K }>, at: FoundAt): FaultNature;
 }

@@ -1,4 +1,4 @@
-/** Following a node that was started until it is level with the others. */
+/** Waits for a started node to catch up with the others. */
 
 import type { OperationRun } from '../operations/operations.ts';
 import type { MemberPicture, Picture } from '../picture/picture.ts';
@@ -8,12 +8,14 @@ import { newLeader } from './next-leader.ts';
 import type { NodePort } from './node-port.ts';
 import { type Began, onHost } from './node-service.ts';
 
-/** How long a node may take to be level again before the operation stops watching and says how far it is. */
+/** How long to wait for a node to catch up. After that, the operation reports how far it got. */
 const LEVEL_WITHIN_MS = 60_000;
-/** How long a host is waited for that was not heard of, as all are when the engine has only just begun. */
+/** How long to wait for a host that has not reported yet. Right after the engine starts, none has. */
 export const HEARD_WITHIN_MS = 5000;
 
-/** Waits until the node is level with where the others were; says how long that took, or how far it is. */
+/**
+ * Waits until the node has reached the slot that the others had decided. Reports how long that took, or how far it got.
+ */
 export async function catchUp(
   port: NodePort,
   run: OperationRun,
@@ -53,7 +55,7 @@ export async function catchUp(
   return outcome;
 }
 
-/** Fewer voters than a quorum can be seen to run, and those of hosts that were not heard yet had time to be. */
+/** True if fewer voters than a quorum are known to be running, and silent hosts have had time to report. */
 function lacksQuorum(picture: Picture, waitedMs: number): boolean {
   if (picture.possiblyAlive.length < picture.quorumSize) return true;
   const running = picture.members.filter((member) => member.alive).length;

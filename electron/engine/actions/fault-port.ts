@@ -9,7 +9,7 @@ export interface FaultPort {
   readonly ledger: FaultLedger;
   readonly observations: Observations;
   readonly clock: () => number;
-  /** What is asked for and seen of the cluster now. Throws FailureError `notFound`. */
+  /** The desired and the observed state of the cluster. Throws FailureError `notFound`. */
   readonly situation: (clusterId: string) => Situation;
 }
 

@@ -1,4 +1,4 @@
-/** Waiting, sample by sample, until a cluster or a node is as it should be. */
+/** Waits, sample by sample, until a cluster or a node reaches an expected state. */
 
 import { formatBallot } from '../../../cluster-node/contract/ballot.ts';
 import type { MemberPicture, Picture } from '../picture/picture.ts';
@@ -11,7 +11,7 @@ export interface Wait {
   readonly signal: AbortSignal;
 }
 
-/** Waits for a picture of the cluster that `probe` has an answer for; null after the timeout. */
+/** Calls `probe` with each new picture of the cluster until it returns a value. Returns null after the timeout. */
 export function follow<T>(port: NodePort, wait: Wait, probe: (picture: Picture) => T | null): Promise<T | null> {
   return port.observations.waitFor(() => probe(port.picture(wait.clusterId)), wait);
 }
@@ -22,12 +22,17 @@ export function memberOf(picture: Picture, nodeId: string): MemberPicture {
   return member;
 }
 
-/** The head that a node must reach to be level: that of the nodes heard now. 0: none is heard. */
+/**
+ * The slot that a node must reach to have caught up: the highest that any reporting node has decided. 0: none reports.
+ */
 export function headNow(picture: Picture): number {
   return Math.max(0, ...picture.members.map((member) => member.sample?.decidedUpTo ?? 0));
 }
 
-/** The node runs, reaches a quorum, and has decided everything up to `head`. `exceptPid`: not the process it was before. */
+/**
+ * The node runs, reaches a quorum, and has decided everything up to `head`. `exceptPid`: its old process, which does
+ * not count.
+ */
 export function isLevel(member: MemberPicture, at: { head: number; exceptPid: number | null }): boolean {
   const sample = member.sample;
   return sample !== null && sample.pid !== at.exceptPid && sample.quorumConnected && sample.decidedUpTo >= at.head;
@@ -50,7 +55,7 @@ export function isHeardSince({ members, working }: Picture, sinceUnixMs: number)
 /** The new leader's own report comes with its host's next sample. */
 const REPORTED_WITHIN_MS = 1500;
 
-/** The first change of leader after a moment, as its leader reports it if that comes soon; null: none was heard of. */
+/** The first leader change after the given time. Waits briefly for the new leader's own report. null: none is known. */
 export async function leaderChangeAfter(
   port: NodePort,
   at: { clusterId: string; sinceUnixMs: number; signal: AbortSignal },

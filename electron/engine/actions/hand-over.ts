@@ -1,6 +1,7 @@
 /**
- * Handing leadership over. The leader itself does it: it stops proposing, brings the target up to date and lets it start a
- * higher ballot. The operation is done when most nodes believe in the target; whatever else happened is said as it is.
+ * Hands leadership over. The leader does the work: it stops proposing, brings the target up to date and tells it to
+ * start a higher ballot. The operation succeeds when a majority follows the target. Otherwise it reports what happened
+ * instead.
  */
 import { formatBallot } from '../../../cluster-node/contract/ballot.ts';
 import { isOutcomeUnknown } from '../agents/agent-error.ts';
@@ -14,7 +15,7 @@ import type { NodePort } from './node-port.ts';
 const TRANSFER_TIMEOUT_MS = 5000;
 const MAX_ATTEMPTS = 3;
 const BELIEVED_WITHIN_MS = 10_000;
-/** How long a new leader is waited for where leadership had moved by itself. */
+/** How long to wait for the new leader if leadership has moved by itself. */
 const NEXT_WITHIN_MS = 2000;
 const HAND_OVER = 'Hand over';
 const CONFIRM = { hostId: null, host: null, step: 'Confirm the new leader' };
@@ -44,14 +45,14 @@ export async function runFailover(
   const ballot = await confirm(port, run, { ...at, last });
   const since = { clusterId: at.clusterId, sinceUnixMs: began - 1, signal: run.signal };
   const change = await leaderChangeAfter(port, since);
-  // Where the first try failed, the old leader led again before the target did.
+  // If the first attempt failed, the old leader led again before the target did.
   const gapMs = change?.ballot === ballot ? change.gapMs : null;
   const measured =
     gapMs !== null ? `; there was no leader for ${gapMs} ms` : tookMs !== null ? ` within ${Math.ceil(tookMs)} ms` : '';
   return `${leader.name} handed leadership to ${target.name}, ballot ${formatBallot(ballot)}${measured}.`;
 }
 
-/** Why leadership cannot be moved where nobody has it, and who is missing. */
+/** The refusal for a cluster without a leader. It names the missing nodes. */
 export function nobodyLeads(picture: Picture): string {
   return `There is no leader that could hand over. ${healthOf(picture).detail}`;
 }
@@ -77,13 +78,13 @@ interface Transfer {
   readonly clusterId: string;
   readonly leader: MemberPicture;
   readonly target: MemberPicture;
-  /** Another one led meanwhile, and is asked now. */
+  /** Called when another node has become leader in the meantime. That node is asked next. */
   readonly onMoved: (led: Led) => void;
 }
 
 /**
- * True: a leader says that it is done; false: nobody knows. Where leadership moves by itself meanwhile, the new leader is asked. Throws
- * FailureError when it certainly did not happen.
+ * Returns true if a leader confirms the hand-over, false if the outcome is unknown. If leadership moves by itself
+ * meanwhile, asks the new leader. Throws FailureError if the hand-over certainly did not happen.
  */
 async function transfer(port: NodePort, run: OperationRun, at: Transfer): Promise<boolean> {
   const { clusterId, leader, target } = at;
@@ -123,7 +124,7 @@ async function askToHandOver(
   const ask = () => port.agents.call(hostId, 'transferLeadership', { nodeId, target, timeoutMs: TRANSFER_TIMEOUT_MS });
   try {
     let answer = await ask();
-    // The leader goes on, or leads again, where the target was too busy to take over: it may be ready now.
+    // If the target was too busy to take over, the old leader still leads. Try again: the target may be ready now.
     for (let attempt = 2; answer.outcome === 'failed' && attempt <= MAX_ATTEMPTS; attempt += 1) answer = await ask();
     if (answer.outcome !== 'failed') return answer.outcome;
     throw new FailureError({

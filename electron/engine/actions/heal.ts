@@ -1,4 +1,4 @@
-/** Ending faults before their deadline: one, or all that any node holds. */
+/** Ends faults before their deadline: a single fault, or all faults on all nodes. */
 import type { Link } from '../../../cluster-node/contract/fault.ts';
 import type { FaultView } from '../../contract/model.ts';
 import { impairmentsOf } from '../picture/impairments.ts';
@@ -16,7 +16,7 @@ export const heal: ActionKind<ActionOf<'heal'>> = {
   title: (picture, { faultId }) => `Heal ${faultOf(picture, faultId)?.title ?? faultId}`,
   words: (_, { faultId }) => ({ title: 'Heal this fault', run: 'Heal', targetId: faultId }),
   alias: 'heal reconnect recover join',
-  // With several, each is chosen from the list of faults.
+  // If several faults are active, the operator picks one from the list of faults.
   offers: () => [],
   already: (picture, { faultId }) => {
     const fault = faultOf(picture, faultId);

@@ -1,7 +1,7 @@
 /**
- * Healing. Each node that may hold the fault is asked to end it and then asked again what it holds; a node that cannot be
- * asked stays `unknown` until its own deadline has passed for certain. What was cut is heard again at the end, or the
- * operation says who is not.
+ * Heals faults. Each node that may have the fault is told to end it, then queried to confirm that it has. An
+ * unreachable node stays `unknown` until its deadline has certainly passed. Finally the operation waits for the cut
+ * links to carry messages again, and names the nodes for which they do not.
  */
 import type { ActiveFault, Link } from '../../../cluster-node/contract/fault.ts';
 import type { FaultView } from '../../contract/model.ts';
@@ -20,7 +20,7 @@ const HEAL = 'End the fault and verify';
 const HEAR = 'Wait for peers to reconnect';
 const STILL_HELD = 'stillHeld';
 const HEARD_WITHIN_MS = 10_000;
-/** A peer that was heard within this time is heard: heartbeats come much more often. */
+/** A peer counts as connected if it was heard within this time. Heartbeats are much more frequent. */
 const HEARD_MS = 1000;
 
 type Outcome = Awaited<ReturnType<OperationBody>>;
@@ -33,7 +33,10 @@ export async function healFault(port: FaultPort, run: OperationRun, at: { cluste
   return healOnAll(port, run, { situation, nodes, faultIds: async () => [at.faultId], known: [at.faultId] });
 }
 
-/** Body of a `faultHeal` operation on all faults: every node is asked what it holds, also what nobody here knows of. */
+/**
+ * Body of a `faultHeal` operation on all faults: every node is asked for its faults, including those that this console
+ * does not know about.
+ */
 export async function healEverything(port: FaultPort, run: OperationRun, at: { clusterId: string }) {
   const situation = port.situation(at.clusterId);
   const known = holdingFaults(port.ledger.list(at.clusterId)).map((fault) => fault.faultId);
@@ -51,9 +54,9 @@ export async function healEverything(port: FaultPort, run: OperationRun, at: { c
 interface Healing {
   readonly situation: Situation;
   readonly nodes: readonly MemberDesired[];
-  /** Which faults this node is to end; null: it does not run. */
+  /** The faults to end on this node. null: it is not running. */
   readonly faultIds: (node: MemberDesired) => Promise<string[] | null>;
-  /** Those that the ledger knew at the beginning. */
+  /** The faults that the ledger knew when healing began. */
   readonly known: readonly string[];
 }
 
@@ -79,7 +82,7 @@ async function healOnAll(port: FaultPort, run: OperationRun, healing: Healing): 
             port.ledger.beginHealing(faultId);
             if ((await healOn(port, { faultId, node })) === 'readBack') healed = true;
           }
-          // A paused node tells which other faults it holds only after it goes on.
+          // A paused node can report its other faults only after it has resumed.
           ids = ((await healing.faultIds(node)) ?? []).filter((faultId) => !asked.has(faultId));
         }
         return healed
@@ -111,8 +114,9 @@ function placeOf(situation: Situation, node: MemberDesired) {
 }
 
 /**
- * Ends one fault on one node and reads back that it is gone; `notRunning`: there is no process that could hold it. Throws AgentError when the node cannot be asked (the ledger then
- * knows the fault as unknown there), FailureError `stillHeld` when it says that it holds the fault nevertheless.
+ * Ends one fault on one node and verifies that it is gone. `notRunning`: the node has no process that could have it.
+ * Throws AgentError if the node cannot be reached; the ledger then marks the fault as unknown on that node. Throws
+ * FailureError `stillHeld` if the node still reports the fault.
  */
 export async function healOn(
   port: FaultPort,
@@ -145,7 +149,10 @@ function stillHeld(node: MemberDesired, fault: ActiveFault): FailureError {
   });
 }
 
-/** What a node holds now; null when it does not run, so that it holds nothing: a lease ends with its process. Throws AgentError. */
+/**
+ * The node's active faults. null: it is not running, so it has none, because a lease ends with its process. Throws
+ * AgentError.
+ */
 async function faultsOn(port: FaultPort, node: MemberDesired): Promise<ActiveFault[] | null> {
   const { nodeId, hostId } = node;
   const answer = await port.agents.call(hostId, 'listFaults', { nodeId }).catch(unlessNotRunning);
@@ -154,14 +161,14 @@ async function faultsOn(port: FaultPort, node: MemberDesired): Promise<ActiveFau
 }
 
 export function unlessNotRunning(error: unknown): undefined {
-  // A node that is still starting has taken no fault yet.
+  // A node that is still starting has no faults yet.
   if (error instanceof AgentError && (error.kind === 'notRunning' || error.kind === 'starting')) return undefined;
   throw error;
 }
 
 /**
- * Waits until the nodes hear each other again on all links that the faults had silenced, as far as both ends run; says in a sentence what
- * came of it.
+ * Waits until messages flow again on each link that the faults had silenced and whose ends are both running. Returns
+ * the result as a sentence.
  */
 async function hearAgain(
   port: FaultPort,
@@ -205,7 +212,7 @@ function silences(fault: FaultView, nodeId: string): boolean {
   return silencesNodes(fault) && fault.nodes.some((node) => node.nodeId === nodeId);
 }
 
-/** Links of which an end does not run, so that nothing can be heard on them, whether cut or not. */
+/** Links with an end that is not running. They are silent whether or not they are cut. */
 function unseenEnds(situation: Situation, links: readonly Link[]) {
   const silent = pictureOf(situation).members.filter((one) => one.alive !== true);
   const isUnseen = (link: Link) => silent.some(({ memberSlot }) => memberSlot === link.from || memberSlot === link.to);
@@ -217,8 +224,8 @@ function unseenEnds(situation: Situation, links: readonly Link[]) {
 }
 
 /**
- * Running nodes that do not hear a running peer that they should hear again. A node not sampled since is one of them, and so is one that was
- * paused or down and does not answer yet.
+ * Running nodes that do not yet hear a running peer on a healed link. Includes nodes without a sample since the
+ * healing, and nodes that were paused or down and do not answer yet.
  */
 function deafNodes(
   situation: Situation,

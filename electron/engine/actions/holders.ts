@@ -2,7 +2,7 @@
 import type { MemberPicture } from '../picture/picture.ts';
 import type { Situation } from '../picture/situation.ts';
 
-/** The members that run and can be asked can hold a fault; the others are idle. */
+/** Splits members into `holders`, which are running and reachable and so can apply a fault, and the `idle` rest. */
 export function holdersOf(
   { hosts }: Situation,
   ends: readonly MemberPicture[],
@@ -11,7 +11,7 @@ export function holdersOf(
   return { holders: ends.filter(holds), idle: ends.filter((member) => !holds(member)) };
 }
 
-/** Why a member cannot hold a fault now, as what is said of it: "is stopped". */
+/** Why a member cannot apply a fault now, as a predicate: "is stopped". */
 export function whyIdle({ hosts }: Situation, member: MemberPicture): string {
   if (member.service?.state === 'stopped') return 'is stopped';
   if (hosts.get(member.hostId)?.agentConnected !== true) return 'cannot be reached';

@@ -1,6 +1,6 @@
 /**
- * Injecting a fault. Every node that is to hold it is asked at the same time to arm the end of the fault and then apply it. If one of them
- * fails, those that did it are healed at once: half of a fault is another fault than the one that was asked for.
+ * Injects a fault. All affected nodes are asked in parallel to set the fault's deadline and then apply it. If one of
+ * them fails, the others are healed immediately, because a partly applied fault is not the one that was requested.
  */
 import type { Fault, FaultLease } from '../../../cluster-node/contract/fault.ts';
 import { AgentError, isOutcomeUnknown } from '../agents/agent-error.ts';
@@ -20,13 +20,13 @@ export interface Injection {
   readonly holders: readonly MemberPicture[];
   /** What each holder does: "Set the deadline and cut the links". */
   readonly step: string;
-  /** Steps of `proven`. */
+  /** The steps that `proven` runs. */
   readonly proofs: readonly StepName[];
-  /** Makes sure that the fault works and returns the outcome. If it throws, the fault is taken back. */
+  /** Verifies that the fault has an effect, and returns the outcome. If it throws, the fault is removed again. */
   readonly proven: (faultId: string) => Promise<string>;
 }
 
-/** Body of a `faultInject` operation: returns its outcome, throws FailureError when the fault does not hold. */
+/** Body of a `faultInject` operation: returns its outcome, throws FailureError if the fault could not be applied. */
 export async function injectFault(port: FaultPort, run: OperationRun, injection: Injection): Promise<string> {
   const { clusterId, nature, ttlMs, holders } = injection;
   const faultId = newId('f');
@@ -96,7 +96,7 @@ function unknownThere({ name }: MemberPicture, { fault }: FaultLease, cause: Age
   return new FailureError(facts, { cause });
 }
 
-/** Heals whoever took it, so that nothing stays half-applied. */
+/** Heals the nodes that applied the fault, so that nothing stays half-applied. */
 async function takeBack(port: FaultPort, faultId: string, holders: readonly MemberPicture[]): Promise<void> {
   const took = port.ledger.get(faultId)?.nodes.filter((node) => node.state !== 'failed') ?? [];
   const nodes = holders.filter((holder) => took.some((node) => node.nodeId === holder.nodeId));

@@ -1,10 +1,10 @@
-/** Who leads after a node that led has gone. */
+/** Finds out which node takes over after the leader has gone down. */
 import type { OperationRun } from '../operations/operations.ts';
 import { follow, leaderChangeAfter, sayLeaderChange } from './follow.ts';
 import type { NodePort } from './node-port.ts';
 import { type Began, whole } from './node-service.ts';
 
-/** How long the others are watched for a new leader. */
+/** How long to wait for a new leader. */
 const LEADER_WITHIN_MS = 10_000;
 
 export async function followLeader(
@@ -30,7 +30,7 @@ export async function followLeader(
   return sentence;
 }
 
-/** A sentence on who took over from this node, if it led. */
+/** A sentence that names the new leader, if this node was the leader. */
 export async function newLeader(port: NodePort, run: OperationRun, began: Began): Promise<string> {
   if (!began.led) return '';
   const at = { clusterId: began.clusterId, sinceUnixMs: began.atUnixMs, signal: run.signal };

@@ -1,4 +1,4 @@
-/** SIGKILL to a node's process, which what keeps it starts again. */
+/** Kills a node's process with SIGKILL. Its supervisor or systemd restarts it. */
 import { courseNow } from '../picture/outlook.ts';
 import type { ActionKind, ActionOf } from './action-kind.ts';
 import { catchUp } from './catch-up.ts';

@@ -4,7 +4,7 @@ import type { Picture } from '../picture/picture.ts';
 import type { LeaderChanges } from '../telemetry/leader-changes.ts';
 import type { Observations } from '../telemetry/observations.ts';
 
-/** What asking a service for something, and seeing what came of it, needs. */
+/** The dependencies for controlling a node's service and observing the result. */
 export interface ServicePort {
   readonly agents: Pick<Agents, 'call'>;
   readonly observations: Observations;

@@ -1,4 +1,4 @@
-/** Stopping a node in an orderly way. It stays stopped. */
+/** Stops a node gracefully. It stays stopped. */
 import { courseNow } from '../picture/outlook.ts';
 import type { ActionKind, ActionOf } from './action-kind.ts';
 import { followLeader } from './next-leader.ts';

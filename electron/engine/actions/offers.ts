@@ -1,10 +1,10 @@
-/** What is of use on a cluster as it is now, named and findable, for lists that people choose from. */
+/** Lists the actions that make sense on a cluster now, with their names and search words, for menus and the palette. */
 import type { Action, Offer } from '../../contract/actions.ts';
 import type { Picture } from '../picture/picture.ts';
 import { wordsOf } from './consequence.ts';
 import { actionKinds, kindOf } from './registry.ts';
 
-/** What is about the whole cluster first, then node by node; what takes data away last. */
+/** Order: actions on the whole cluster, then those on each node, then those that delete data. */
 export function offersOf(picture: Picture): Offer[] {
   const placeOf = ({ tone, targetId }: Offer) =>
     tone === 'danger' ? Number.POSITIVE_INFINITY : picture.members.findIndex(({ nodeId }) => nodeId === targetId);

@@ -1,4 +1,4 @@
-/** Cutting links between nodes for a while. */
+/** Cuts links between nodes for a limited time. */
 import type { Link, PartitionFault } from '../../../cluster-node/contract/fault.ts';
 import { isolate } from '../../contract/partitions.ts';
 import { type FaultNature, mustBite } from '../faults/plan/fault-state.ts';
@@ -14,7 +14,7 @@ import { injectFault } from './inject.ts';
 import { electionMs, nodesNotDown, runsOn } from './node-course.ts';
 import { PROVE, proveCut, whyUnproven } from './prove-cut.ts';
 
-/** For how long a node is isolated where nobody says it. */
+/** Default duration of an isolation. */
 const ISOLATED_MS = 60_000;
 
 export const partition: ActionKind<ActionOf<'partition'>> & FaultKind<'partition'> = {
@@ -80,7 +80,7 @@ async function cut({ faults: port }: ActionPort, run: OperationRun, action: Acti
   });
 }
 
-/** The one node that is cut off from all others, both ways; undefined: it is another partition. */
+/** The one node that is cut off from all others, both ways; undefined: the partition has a different shape. */
 function isolatedBy(links: readonly Link[], members: readonly MemberPicture[]): MemberPicture | undefined {
   if (members.length < 3 || links.length !== 2 * (members.length - 1)) return undefined;
   return members.find(({ memberSlot }) => links.every(({ from, to }) => from === memberSlot || to === memberSlot));

@@ -1,4 +1,4 @@
-/** A partition works when the nodes that hold it drop messages. */
+/** Verifies a partition: the nodes that apply it must drop messages. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { FailureError } from '../failures/failure.ts';
 import type { OperationRun, StepName } from '../operations/operations.ts';
@@ -13,7 +13,7 @@ export const PROVE: StepName = { hostId: null, host: null, step: 'Check the effe
 const BITE_WITHIN_MS = 3000;
 const LOOK_EVERY_MS = 50;
 
-/** Between no two running nodes is anything cut, so nothing is sent that could be dropped. */
+/** For a partition that cuts no link between two running nodes. No message is sent that could be dropped. */
 export function whyUnproven(situation: Situation, idle: readonly MemberPicture[]): string {
   const why = idle.map((one) => `${one.name} ${whyIdle(situation, one)}`);
   return `not confirmed yet: nothing is sent on the cut links${why.length > 0 ? `, since ${listed(why)}` : ''}`;

@@ -1,4 +1,4 @@
-/** Every kind of action. A new one is its schema in the contract, its file here, and a line below. */
+/** All kinds of actions. To add one, write its schema in the contract, its file in this folder, and a line below. */
 
 import type { Fault } from '../../../cluster-node/contract/fault.ts';
 import type { Action } from '../../contract/actions.ts';

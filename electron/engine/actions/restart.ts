@@ -1,4 +1,4 @@
-/** Stopping a node and starting it again. */
+/** Stops a node and starts it again. */
 import { courseNow } from '../picture/outlook.ts';
 import type { ActionKind, ActionOf } from './action-kind.ts';
 import { catchUp } from './catch-up.ts';

@@ -5,7 +5,7 @@ import { dirname } from 'node:path';
 import { syncFolder } from '../certificates/key-files.ts';
 import { FailureError } from '../failures/failure.ts';
 
-/** Throws FailureError `fileExists` if the path exists. A file is accepted with `force`, anything else never. */
+/** Throws FailureError `fileExists` if the path exists. `force` allows replacing a regular file, but nothing else. */
 export async function refuseTaken(path: string, force: boolean): Promise<void> {
   const there = await lstat(path).catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOENT') return null;

@@ -1,4 +1,4 @@
-/** What the readers of all kinds of backups share. */
+/** Helpers shared by the readers of all backup formats. */
 import type { Hash } from 'node:crypto';
 import type { FileHandle } from 'node:fs/promises';
 import { FailureError } from '../failures/failure.ts';

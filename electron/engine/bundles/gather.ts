@@ -1,4 +1,4 @@
-/** Collects the contents of a bundle. A part that cannot be had is named in `missing`, and the rest is collected. */
+/** Collects the contents of a bundle. A part that is unavailable is listed in `missing`, and the rest is collected. */
 import { hostname } from 'node:os';
 import { BUNDLE_FORMAT, type Bundle, type BundleRequest, MOST_EXPLANATIONS } from '../../contract/bundle.ts';
 import type { FleetSnapshot } from '../../contract/fleet.ts';

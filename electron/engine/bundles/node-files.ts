@@ -11,7 +11,7 @@ import type { StoredCluster, StoredMember } from '../store/records.ts';
 const INSPECTED = [0, 1, nodeExitCodes.dataRefused];
 const TIMEOUT_MS = 60_000;
 
-/** Each function resolves with JSON, or throws what kept it from that. */
+/** Each function resolves with JSON, or rejects with the reason why it could not be read. */
 export function nodeFiles(
   { hosts, privileges }: { readonly hosts: Hosts; readonly privileges: Privileges },
   cluster: StoredCluster,

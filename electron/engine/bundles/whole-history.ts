@@ -3,7 +3,7 @@ import type { Bundle } from '../../contract/bundle.ts';
 import type { ClusterStretch, Outline } from '../../contract/incidents.ts';
 import type { HistoryAnswers } from '../telemetry/history-answers.ts';
 
-/** An answer has at most 600 rows, so longer questions would lose seconds. */
+/** An answer has at most 600 rows, so a query for a longer period would lose resolution. */
 const SECONDS_A_QUESTION = 540;
 
 export async function wholeHistory(answers: HistoryAnswers, { clusterId, members }: Outline, stretch: ClusterStretch) {

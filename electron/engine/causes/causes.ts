@@ -8,9 +8,9 @@ import type { FleetStore } from '../store/store.ts';
 import { actsWithin } from './plan/acts.ts';
 import { explain } from './plan/explain.ts';
 
-/** The time before a stretch shows what is usual. */
+/** The time before the period provides the baseline. */
 const BEFORE_MS = 5 * 60_000;
-/** A snapshot is recorded at its end, and a short stretch may hold too little of a trouble to recognise it. */
+/** A snapshot is recorded at its end, and a short stretch may contain too little of a problem to recognise it. */
 const AFTER_MS = 30_000;
 const MOST_ACTS = 10_000;
 

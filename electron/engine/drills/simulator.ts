@@ -27,7 +27,7 @@ const modelSchema = z.object({
   electionTimeoutMs: z.number().positive(),
   syncMs: z.number().positive(),
   roundTripMs: z.number().positive(),
-  /** What the real cluster has and the model lacks. */
+  /** Properties of the real cluster that the model leaves out. */
   leftOut: z.array(z.string()),
 });
 export type ClusterModel = z.infer<typeof modelSchema>;

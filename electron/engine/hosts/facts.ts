@@ -18,7 +18,7 @@ export interface GatheredFacts {
   readonly facts: HostFacts;
   readonly place: NonNullable<StoredHost['place']>;
   readonly homeWritable: boolean;
-  /** The home's file system does not allow to run programs. */
+  /** The home's file system does not allow running programs. */
   readonly homeNoexec: boolean;
   /**
    * The login has its own systemd, which starts services with the host and keeps them running when nobody is logged

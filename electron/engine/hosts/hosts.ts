@@ -164,7 +164,7 @@ export class Hosts {
       this.#options.store.putHost(moved);
       also?.();
     });
-    // No wait between the store's change and this: a caller could put the old address into the pool again.
+    // No `await` between the change in the store and this: a caller could put the old address back into the pool.
     this.#live.get(hostId)?.unsubscribe();
     this.#pool.remove(hostId);
     this.#observe(moved);

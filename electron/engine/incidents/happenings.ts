@@ -1,4 +1,4 @@
-/** Collects what the fleet file knows of a stretch of a cluster's time. */
+/** Collects everything that the fleet file has about a cluster for a period. */
 import {
   type ClusterStretch,
   concerns,

@@ -10,7 +10,7 @@ import { addNote, removeNote } from './notes.ts';
 import { stretchJournal } from './stretch-journal.ts';
 
 const os = implement(incidentCalls);
-/** A host that hangs must not hold back what the fleet file knows. */
+/** A hung host must not delay the incidents that are already in the fleet file. */
 const FILL_PATIENCE_MS = 3000;
 
 export interface IncidentCallParts extends HappeningsParts, Omit<JournalParts, 'store'> {

@@ -28,18 +28,18 @@ export interface IncidentWatchParts {
 const SEARCHED = 'incidentsSearched';
 const searchedSchema = z.object({ upToUnixMs: z.number(), usualMs: z.number().nullable() });
 
-/** A time in which the engine has seen a cluster without a break. */
+/** A period in which the engine has observed a cluster without interruption. */
 interface Sight {
   readonly sinceUnixMs: number;
   upToUnixMs: number;
-  /** The time before it was searched. */
+  /** True once the time before this period has been searched for incidents. */
   isCaughtUp: boolean;
-  /** When to replay, or, once caught up, to store the progress. */
+  /** When to replay the recordings or, once caught up, when to store the progress. */
   dueAtUnixMs: number;
 }
 
 const BREAK_MS = 5000;
-/** The engines of most commands end sooner, and so do not read recordings. */
+/** Most CLI commands exit before this delay, so they never read recordings. */
 const DUE_AFTER_MS = 10_000;
 const RETRY_AFTER_MS = 300_000;
 const RECORDED_MS = 24 * 3_600_000;
@@ -62,7 +62,7 @@ export class IncidentWatch {
     clearInterval(this.#timer);
   }
 
-  /** Resolves when the recordings of all unseen time were searched, as far as the hosts answer. */
+  /** Resolves when the recordings of all unobserved periods have been searched, as far as the hosts answer. */
   async catchUp(): Promise<void> {
     const behind = this.#parts.fleet
       .snapshot()
@@ -123,7 +123,7 @@ export class IncidentWatch {
     const { clusterId, createdAtUnixMs } = cluster;
     const { thresholds } = incidents;
     const sight = this.#sights.get(clusterId);
-    // The searches overlap, because a trouble at their border is too short for an incident in either.
+    // The searches overlap. Otherwise a problem on their boundary could be too short for an incident in either one.
     const overlapMs = thresholds.lastsSeconds * 1000 + RECORDER_LAG_MS;
     try {
       const { upToUnixMs, usualMs } = this.#searched(cluster);
@@ -138,7 +138,7 @@ export class IncidentWatch {
       );
       if (facts.nodes.filter(({ problem }) => problem === null).length < cluster.quorum.size) return;
       if (judge.usualMs !== null) this.#judges.set(clusterId, judge);
-      // A new cluster is searched from its creation again, so that the start of its nodes is known as such.
+      // The search of a new cluster starts at its creation again, so that the first start of its nodes is recognised.
       if (toUnixMs - createdAtUnixMs > RETRY_AFTER_MS)
         store.putDocument(SEARCHED, clusterId, { upToUnixMs: toUnixMs, usualMs: judge.usualMs });
       if (sight === undefined) return;

@@ -1,4 +1,4 @@
-/** The incidents and their thresholds in the fleet file, and what the operator has been told of them. */
+/** The incidents and their thresholds in the fleet file, and which notifications were sent. */
 import { type Incident, incidentSchema, type Thresholds, thresholdsSchema } from '../../contract/incidents.ts';
 import { latest } from '../operations/latest.ts';
 import type { FleetStore } from '../store/store.ts';
@@ -44,7 +44,7 @@ export class KeptIncidents {
     return latest({ read: () => this.list(), subscribe, signal });
   }
 
-  /** Runs `work` and stores what it changed. What a full disk refuses is stored by a later call. */
+  /** Runs `work` and stores what it changed. If the disk is full, a later call stores the changes. */
   change(work: (log: IncidentLog) => void): void {
     work(this.#log);
     const { incidents } = this.#log;

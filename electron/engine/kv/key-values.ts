@@ -97,7 +97,7 @@ export class KeyValues {
   async #nodesFor({ clusterId, asKnownBy }: Omit<Reading, 'revision'>): Promise<NodesToAsk> {
     const { clusters, nodes, store } = this.#options;
     const { name: cluster } = clusters.get(clusterId);
-    // Refuses by the cluster's name if this console lacks its key.
+    // Throws an error that names the cluster if this console does not have its key.
     await clusters.access(clusterId);
     const tls = await clusters.keysOf(clusterId).consoleTls();
     const { working, leader } = nodes.picture(clusterId);

@@ -78,7 +78,7 @@ function margin({ working, voters, quorumSize }: Picture): string {
   return `${working.length} ${nodes} ${verb}, ${need}; tolerates ${spare}${working.length < voters.length ? ' more' : ''}.`;
 }
 
-/** In a partial partition the count of nodes promises too much: every quorum may depend on one of them. */
+/** In a partial partition, the node count overstates the margin: every quorum may depend on one node. */
 function indispensable({ members, working, voters, cut, quorumSize }: Picture): string[] {
   if (working.length <= quorumSize) return [];
   const voting = members.filter((member) => voters.includes(member.memberSlot) && votes(member));
@@ -117,7 +117,7 @@ export function losses(picture: Picture): string[] {
  */
 function alarmsOf({ members }: Picture): string[] {
   const said = members.flatMap(({ name, sample, disabledBy }) => {
-    // The node takes an injected fault for a real one, so its advice would mislead.
+    // The node cannot tell an injected fault from a real one, so its advice would mislead.
     if (disabledBy.length > 0) return [];
     const kinds = Map.groupBy(sample?.alarms ?? [], (alarm) => alarm.split(': ', 1)[0] ?? alarm);
     return [...kinds].map(([kind, alarms]) => ({

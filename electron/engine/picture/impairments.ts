@@ -1,4 +1,4 @@
-/** Finds the links that are so slow or lossy that their nodes may take each other for gone. */
+/** Finds the links that are so slow or lossy that their nodes may consider each other dead. */
 import type { Link } from '../../../cluster-node/contract/fault.ts';
 import type { FaultView } from '../../contract/model.ts';
 import type { ClusterDesired } from './situation.ts';

@@ -85,12 +85,12 @@ const obstacles: ReadonlySet<string> = new Set([
   'sudoRefused',
 ]);
 
-/** What keeps a host that answers from telling of its nodes, until somebody mends it. */
+/** True for a failure that stops a reachable host from reporting on its nodes until somebody fixes it. */
 export function isObstacle({ kind }: Failure): boolean {
   return obstacles.has(kind);
 }
 
-/** Faults that may be at work now. */
+/** Faults that may be active now. */
 export function holdingFaults(faults: readonly FaultView[]): FaultView[] {
   return faults.filter((fault) => ['injecting', 'active', 'healing', 'unknown'].includes(fault.state));
 }

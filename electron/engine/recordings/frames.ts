@@ -41,7 +41,7 @@ export function* framesOf(
   }
 }
 
-/** A sample stands for the steps in which the process ran. A long pause stays a gap. */
+/** The time steps that a sample covers: those in which the process ran. A long pause remains a gap. */
 function momentsOf({ atUnixMs, spanMs, longestPauseMs }: RecordedSample, stepMs: number): number[] {
   const last = Math.floor(atUnixMs / stepMs);
   const ranMs = spanMs - Math.max(0, (longestPauseMs ?? 0) - SHORT_PAUSE_MS);
@@ -49,7 +49,7 @@ function momentsOf({ atUnixMs, spanMs, longestPauseMs }: RecordedSample, stepMs:
   return Array.from({ length: last - first + 1 }, (_, at) => (first + at) * stepMs);
 }
 
-/** Where several samples fall on one step, a peak must not vanish. */
+/** If several samples fall on one step, the peak must be kept. */
 function worseOf(known: Seen | undefined, next: Seen): Seen {
   const delayMs = ({ sample }: Seen) =>
     Math.max(sample.commitP99Ms ?? 0, sample.longestSyncMs ?? 0, sample.longestPauseMs ?? 0);

@@ -1,4 +1,6 @@
-/** Fills what this console did not see, in history and timeline, from the nodes' flight records. What it saw itself stays. */
+/**
+ * Fills gaps in the history and the timeline from the nodes' flight records. The console's own observations are kept.
+ */
 import type { Logger } from 'pino';
 import { z } from 'zod';
 import type { Agents } from '../agents/agents.ts';
@@ -14,12 +16,12 @@ const COMPLETE = 'completeUpTo';
 const completeSchema = z.record(z.string(), z.number());
 
 const DAY_MS = 24 * 3_600_000;
-/** Lets the cluster's other hosts connect, and the record reach the first second that the console saw. */
+/** Time for the cluster's other hosts to connect, and for the record to reach the console's first observed second. */
 const SETTLE_MS = 3000;
 /** A longer time between two samples of a host is a gap. */
 const GAP_MS = 5000;
 const TIDY_MS = 60_000;
-/** A record that cannot be read for this long after its host has connected waits for the next connection. */
+/** If a record is still unreadable this long after its host connected, it is not retried until the next connection. */
 const RETRY_MS = 5 * TIDY_MS;
 
 interface GapFillerParts {

@@ -40,7 +40,7 @@ export function tellMissedEvents(
     store.appendEvent({ clusterId, hostId, nodeId, atUnixMs, level: 'warn', subject: name, text });
 }
 
-/** A node that runs sends the events of its present run by itself. */
+/** A running node sends the events of its current run by itself. */
 function ofEndedRuns({ events, lastRun }: NodeRecording): RecordedEvent[] {
   return lastRun === null ? events.slice(0, events.findLastIndex(({ kind }) => kind === 'runBegan') + 1) : events;
 }

@@ -46,7 +46,7 @@ export const storedClusterSchema = z.object({
   releaseVersion: z.string(),
   heartbeatMs: z.number().int(),
   electionTimeoutMs: z.number().int(),
-  /** Absent in clusters of older releases, which so keep their whole history. */
+  /** Absent in clusters of older releases, which therefore keep their whole history. */
   settings: clusterSettingsSchema.optional(),
   /** Which folders of a host it uses: see `hostPlace`. */
   place: placeSchema.default('home'),

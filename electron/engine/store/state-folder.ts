@@ -75,6 +75,6 @@ function readOwner(file: string): z.infer<typeof ownerSchema> | null {
   try {
     return ownerSchema.parse(JSON.parse(readFileSync(file, 'utf8')));
   } catch {
-    return null; // The owner is between locking and writing: it is there, but not known by number.
+    return null; // The owner has taken the lock but has not written its process id yet.
   }
 }

@@ -11,7 +11,7 @@ import type { HistoryStore } from './store/history-store.ts';
 
 /** Length of the history in memory: one hour. */
 export const HISTORY_SECONDS = 3600;
-/** Gaps are filled in pieces of this length, between which the present seconds get their turn. */
+/** Gaps are filled in chunks of this length, so that current samples can be written in between. */
 const FILLED_AT_ONCE_MS = 5 * 60_000;
 
 export class History {
@@ -20,7 +20,7 @@ export class History {
   readonly store: HistoryStore | null;
   readonly #listeners = new Set<() => void>();
   #late = 0;
-  /** How often the past in memory has changed. */
+  /** Counts the changes to past seconds in memory. */
   fills = 0;
 
   constructor(store: HistoryStore | null = null) {

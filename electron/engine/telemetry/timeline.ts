@@ -81,7 +81,7 @@ export class Timeline {
 
   /** An event of a run that has ended, from the node's flight record. */
   takeRecordedEvent(member: StoredMember, boot: number, event: NodeEvent): void {
-    // These are told by which peers are lost now, which a past event must not change.
+    // These events update the set of currently lost peers, which a past event must not change.
     if (event.kind === 'peerUp' || event.kind === 'peerDown') return;
     this.#options.leaders.take(member.clusterId, member.memberSlot, event);
     this.#tellNodeEvent(member, event, { boot, sequence: event.sequence });

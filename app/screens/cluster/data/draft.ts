@@ -23,7 +23,7 @@ export function bytesOfDraft({ form, text }: Draft): Uint8Array | null {
   }
 }
 
-/** Invalid base64 gives an empty value. `problemOf` prevents that it is sent. */
+/** Invalid base64 gives an empty value. `problemOf` prevents it from being sent. */
 export function base64OfDraft(draft: Draft): string {
   return base64OfBytes(bytesOfDraft(draft) ?? new Uint8Array(0));
 }

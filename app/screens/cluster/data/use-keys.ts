@@ -24,7 +24,7 @@ const FIRST_PAGE = 500;
 const PAGE = 10_000;
 
 interface Found {
-  /** The occasion and the request. */
+  /** Identifies the `occasion` and the request that produced this result. */
   readonly asked: string;
   readonly first: KeyList | null;
   readonly entries: readonly KeyEntry[];

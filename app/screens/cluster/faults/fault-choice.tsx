@@ -21,7 +21,7 @@ export function labelOf(kind: FaultKindName): string {
   return faultName(kind).replace(/^./, (letter) => letter.toUpperCase());
 }
 
-/** `rest` has the action's other fields. null: a setting is not valid, or nothing is aimed at. */
+/** `rest` has the action's other fields. null: a setting is not valid, or no target is selected. */
 export function actionOf(choice: FaultChoice, rest: object): Action | null {
   const numbers = Object.fromEntries(faultForms[choice.kind].settings.map((name) => [name, numberOf(choice, name)]));
   return actionSchema.safeParse({ ...faultFields(choice.kind, numbers), ...rest }).data ?? null;
@@ -34,7 +34,7 @@ function numberOf({ texts }: FaultChoice, name: FaultSetting): number {
   return /^\d+$/.test(text) && Number(text) >= min && Number(text) <= max ? Number(text) : Number.NaN;
 }
 
-/** Offers the faults of links if the choice is one of them, and otherwise those of nodes. */
+/** Offers link faults if the current choice is a link fault, otherwise node faults. */
 export function FaultChoiceFields({
   choice,
   onChange,

@@ -8,7 +8,7 @@ const blank = {
   name: '',
   hostIds: [] as readonly string[],
   place: 'home' as 'home' | 'system',
-  /** Data folder on hosts without an own entry in `folders`. Empty: the default. */
+  /** Data folder on hosts without their own entry in `folders`. Empty: the default. */
   folder: '',
   /** Data folders by host id. */
   folders: {} as Readonly<Record<string, string>>,

@@ -1,4 +1,4 @@
-/** A write of the log fails, after which a node must not go on. */
+/** A log write fails, after which the node must exit. */
 import { faultOnNodes, WRITE_MET } from './on-nodes.ts';
 
 export const failingDisk = faultOnNodes<'failingDisk'>({

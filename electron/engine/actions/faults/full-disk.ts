@@ -1,4 +1,4 @@
-/** Writes of the log fail for want of space. */
+/** Log writes fail because the disk is full. */
 import { faultOnNodes, WRITE_MET } from './on-nodes.ts';
 
 export const fullDisk = faultOnNodes<'fullDisk'>({

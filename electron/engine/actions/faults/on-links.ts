@@ -20,7 +20,7 @@ type Kind = 'slowLinks' | 'lossyLinks';
 type Order = ActionOf<Kind>;
 
 interface LinkFaultSpec<F> {
-  /** The number of links follows: "Slow down". */
+  /** Start of the title, followed by the number of links: "Slow down". */
   readonly verb: string;
   /** Its settings, for its title: "100 ± 20 ms". */
   figures(fault: F): string;

@@ -1,4 +1,4 @@
-/** Reads back that the nodes hold a fault, and whether it has had an effect on them. */
+/** Verifies that the nodes have the fault, and checks whether it has affected them yet. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { OperationRun } from '../../operations/operations.ts';
 import type { MemberPicture } from '../../picture/picture.ts';
@@ -11,13 +11,13 @@ const LOOK_EVERY_MS = 50;
 
 export interface Proof {
   readonly withinMs: number;
-  /** What was seen if it bites: "messages are delayed". */
+  /** Text if the fault had an effect: "messages are delayed". */
   readonly seen: string;
-  /** What is missing otherwise: "no message was delayed yet". */
+  /** Text if it had none: "no message was delayed yet". */
   readonly unseen: string;
 }
 
-/** Returns a sentence for the outcome, and the nodes on which the fault was seen to bite. */
+/** Returns a sentence for the outcome, and the nodes on which the fault had an effect. */
 export async function proveBite(
   port: FaultPort,
   run: OperationRun,

@@ -49,7 +49,7 @@ function withoutData(entry: AuditEntry, keyNames: boolean): AuditEntry {
   return { ...entry, title: `${entry.title.split(' ')[0]} a key`, outcome: null, why: null };
 }
 
-/** These fields hold fixed words or ids. A host that is called like one of them must not change them. */
+/** These fields hold fixed words or ids. They must not be replaced even if a host has the same name. */
 const FIXED_FIELD = /^(format|kind|level|state|result|verdict|foundIn|told|position)$|Ids?$/;
 
 function mapTexts(value: unknown, clean: (text: string) => string, field: string): unknown {

@@ -1,26 +1,28 @@
-/** What a row of the table of causes is. Each is a file in rules/ and a line in registry.ts. */
+/** The interface of a cause. Each cause is one file in rules/ and one line in registry.ts. */
 import type { Evidence, Facts } from '../../../contract/causes.ts';
 import type { metrics } from '../../../contract/metrics.ts';
 import type { Scene, SceneNode } from './scene.ts';
 import { type Span, spanOf } from './spans.ts';
 
 export interface Found extends Span {
-  /** Where the cause lay. Empty: it is no host's fault. */
+  /** Where the cause was. Empty: no host is to blame. */
   readonly nodes: readonly SceneNode[];
   /** A clause with what, where and when. */
   readonly text: string;
   readonly evidence: readonly Evidence[];
-  /** Names of causes that can bring this about. If one of them covers its time, this becomes evidence of that one. */
+  /**
+   * Names of causes that can lead to this one. If one of them covers the same time, this becomes evidence for that one.
+   */
   readonly symptomOf?: readonly string[];
 }
 
 export interface Cause {
   readonly title: string;
-  /** It is worth telling, but does not say why writes suffered. */
+  /** Worth reporting, but does not explain why writes were affected. */
   readonly explainsNothing?: true;
   /** Every occurrence in the records, also outside of the stretch. */
   find(scene: Scene): Found[];
-  /** What speaks against it when nothing was found, as a sentence. null: the figures do not tell. */
+  /** A sentence that rules the cause out if nothing was found. null: the data is inconclusive. */
   against(scene: Scene): string | null;
 }
 

@@ -53,7 +53,7 @@ function stalledSamples({ samples }: SceneNode): Sample[] {
     const isWanted =
       sample.failedWrites ||
       (sample.pendingRequests && before?.pendingRequests && !sample.reads) ||
-      // Pending requests may be reads that go on. The leader's proposals are writes.
+      // Pending requests may be reads that still succeed. The leader's proposals are certainly writes.
       (sample.undecidedSlots && before?.undecidedSlots);
     return isWanted && sample.decidedUpTo === before?.decidedUpTo;
   });
@@ -70,7 +70,9 @@ function wasDeciding(scene: Scene, span: Span): boolean {
 /** The time of a sample's longest pause. The node takes a sample as soon as a long pause is over. */
 export const pauseIn = (sample: Sample) => endingAt(sample.atUnixMs, sample.longestPauseMs ?? 0);
 
-/** When so many nodes were down, stood still, had no room or heard no quorum that the rest were no majority. */
+/**
+ * The times without a majority, because too many nodes were down, frozen, out of disk space or cut off from a quorum.
+ */
 export function withoutMajority(scene: Scene): Span[] {
   const out = scene.nodes.flatMap(({ samples, absences }) => {
     const unable = samples.filter(({ hasQuorum, isDiskFull }) => hasQuorum === 0 || isDiskFull === 1);
@@ -85,7 +87,7 @@ export function withoutMajority(scene: Scene): Span[] {
   );
 }
 
-/** A clause on who led. `troubled`: the nodes at which causes lay at that time. null: nobody is known to have led. */
+/** A clause on who led. `troubled`: the nodes that had a problem at that time. null: no leader is known. */
 export function leadership(scene: Scene, span: Span, troubled: ReadonlySet<SceneNode>): string | null {
   const claims = scene.nodes
     .flatMap((node) => during(node.samples, widened(span, SHORTEST_STOP_MS)))

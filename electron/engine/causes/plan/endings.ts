@@ -1,4 +1,4 @@
-/** For the causes that end a node's process. */
+/** Helpers for the causes that end a node's process. */
 import { type Found, inAudit, inChart, inJournal, nodeSeries } from './cause.ts';
 import { type Absence, actAt, type Scene } from './scene.ts';
 import { endingAt, lengthOf, spanOf } from './spans.ts';

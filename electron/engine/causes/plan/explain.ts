@@ -1,4 +1,4 @@
-/** Asks every cause of the table about a stretch, and puts the answers into one explanation. */
+/** Evaluates every registered cause for a period, and combines the results into one explanation. */
 import type { Explanation, Facts, Finding } from '../../../contract/causes.ts';
 import type { Cause, Found } from './cause.ts';
 import { effectOf, leadership } from './effect.ts';
@@ -106,7 +106,7 @@ function gapsOf(scene: Scene): string[] {
   return scene.nodes.flatMap((node) => {
     if (node.problem !== null) return `The record of ${node.name} could not be read. ${node.problem}`;
     const past = { fromUnixMs: scene.fromUnixMs, toUnixMs: Math.min(scene.toUnixMs, node.readAtUnixMs) };
-    // Up to one sample is missing where the tens end and the seconds begin.
+    // Up to one sample is missing where the ten-second samples end and the one-second samples begin.
     const covered = node.samples.map((sample) => ({
       ...spanOf(sample),
       toUnixMs: sample.toUnixMs + Math.min(sample.spanMs, 10_000),

@@ -1,6 +1,6 @@
 /**
- * For the causes that lie between nodes. A node that is down or stands still is silent too, so a link is judged only while
- * the records of both ends show that they ran.
+ * Helpers for the causes on links between nodes. A node that is down or frozen is silent too, so a link is judged only
+ * while the records show that both ends were running.
  */
 import { longestPauseMs, type Report, type Scene, type SceneNode, wasAway } from './scene.ts';
 import { during, type Episode, episodesOf, lengthOf } from './spans.ts';
@@ -9,13 +9,13 @@ import { listed } from './words.ts';
 
 /** After a longer pause of either end, queues drain and say nothing about the link. */
 const MOST_PAUSE_MS = 250;
-/** A silence that outlasts a pause or a restart by this much has a cause of its own. */
+/** A silence that outlasts a pause or a restart by this much has a separate cause. */
 const LOOK_BACK_MS = 10_000;
-/** TCP sends a lost segment again after 200 ms at the earliest. */
+/** TCP retransmits a lost segment after 200 ms at the earliest. */
 const RESEND_MS = 150;
 /** A lossy link can stall for a second or two. Only longer silences count as cuts if they follow each other. */
 const OWN_CUT_MS = 3000;
-/** A node is at fault if this share of the trouble is on its links. */
+/** A node is at fault if this share of the problems is on its links. */
 const COMMON_RATIO = 0.85;
 
 /** `pauseMs`: how much of a delay the two processes account for. */
@@ -27,7 +27,7 @@ interface Link {
 }
 export type LinkEpisode = Link & Episode<Reading>;
 
-/** Each direction is a link of its own. */
+/** Each direction counts as a separate link. */
 export function linksOf({ nodes }: Scene): (Link & { readonly reports: readonly Report[] })[] {
   return nodes.flatMap((sender) =>
     nodes
@@ -58,16 +58,16 @@ export function badEpisodes(
 
 export const longestSilenceMs = ({ parts }: LinkEpisode) => highest(parts, ({ silentMs }) => silentMs) ?? 0;
 
-/** Times at which heartbeats stayed away, each with all links that suffered then. `cut`: those that passed nothing. */
+/** Periods with missing heartbeats, each with all links that were affected. `cut`: the links that carried nothing. */
 export function interruptions(scene: Scene) {
   const limitMs = scene.heartbeatMs + Math.max(scene.heartbeatMs, RESEND_MS);
   const isBad = (report: Report, pauseMs: number) =>
     (report.silentMs ?? 0) - pauseMs >= limitMs || (report.lostHeartbeats ?? 0) > 0;
-  // One silence fills the episode, but for its first and last sample.
+  // A cut is a single silence that spans the episode, apart from its first and last sample.
   const isCut = (episode: LinkEpisode) =>
     longestSilenceMs(episode) >=
     Math.max(2 * scene.electionTimeoutMs, lengthOf(episode) - 2 * (highest(episode.parts, lengthOf) ?? 0));
-  // Cuts with one good second between them are one episode, which would look like loss.
+  // Cuts that are only a second apart merge into one episode and would look like packet loss, so split them again.
   const apart = (episode: LinkEpisode) => {
     const pieces = episodesOf(episode.parts, RESEND_MS).map((piece) => ({ ...episode, ...piece }));
     return pieces.every((piece) => isCut(piece) && longestSilenceMs(piece) >= OWN_CUT_MS) ? pieces : [episode];
@@ -82,7 +82,9 @@ export function interruptions(scene: Scene) {
   });
 }
 
-/** The node that the links have in common. Without one, nothing tells which end is at fault, and all ends are named. */
+/**
+ * The node that the links have in common. If there is none, it is unknown which end is at fault, so all ends are named.
+ */
 export function placeOf(episodes: readonly LinkEpisode[]): { nodes: SceneNode[]; words: string } {
   const ends = [...new Set(episodes.flatMap(({ sender, receiver }) => [sender, receiver]))].sort(
     (a, b) => a.memberSlot - b.memberSlot,

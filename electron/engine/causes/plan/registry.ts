@@ -1,4 +1,7 @@
-/** The table of causes. An explanation names them in this order: injected faults, what takes a node away, what slows it. */
+/**
+ * The table of causes. An explanation names them in this order: injected faults, causes that take a node down, causes
+ * that slow it down.
+ */
 import type { Cause } from './cause.ts';
 import { catchUp } from './rules/catch-up.ts';
 import { clientsLoad } from './rules/clients-load.ts';

@@ -1,4 +1,4 @@
-/** The facts, arranged as the rules read them. */
+/** The facts, indexed for the rules. */
 import type { RecordedSample, RunEnd } from '../../../../cluster-node/contract/recording.ts';
 import type { Facts, NodeRecording } from '../../../contract/causes.ts';
 import { MARGIN_MS } from '../../../contract/incidents.ts';
@@ -9,7 +9,7 @@ import { timeTeller } from './words.ts';
 export type Sample = RecordedSample & Span;
 /** What one node measured of another in one sample. */
 export type Report = RecordedSample['peers'][number] & Span & { readonly by: string };
-/** A time without a serving process. */
+/** A period in which the node had no process that served requests. */
 export type Absence = Pick<RunEnd, 'way' | 'text'> & Span & { readonly isOver: boolean };
 
 export interface SceneNode extends Omit<NodeRecording, 'samples'> {
@@ -23,13 +23,13 @@ export interface Scene extends Omit<Facts, 'nodes'> {
   readonly nodes: readonly SceneNode[];
   /** The samples of all nodes within the stretch. */
   readonly samples: readonly Sample[];
-  /** The time of the incidents for which this stretch was chosen. null: it is a stretch like any other. */
+  /** The time span of the incidents that this period was chosen for. null: it was not chosen for an incident. */
   readonly focus: Span | null;
   /** "from 14:02:11 to 14:02:40", or "at 14:02:11". */
   readonly when: (span: Span) => string;
 }
 
-/** A node that has just started compiles its code and connects. That is no trouble of its own. */
+/** A node that has just started compiles its code and connects. That does not count as a problem. */
 const WARM_UP_MS = 2000;
 /** An incident is seen a little after its cause, and the page rounds a stretch to seconds. */
 const INCIDENT_DOUBT_MS = 2000;
@@ -45,7 +45,10 @@ export function sceneOf(facts: Facts, timeZone: string | undefined): Scene {
   return { ...facts, nodes, samples, focus: focusOf(facts), when: timeTeller(facts, timeZone) };
 }
 
-/** A stretch that holds incidents and no more than their margins is about them, even if something worse lies in a margin. */
+/**
+ * If a period consists only of incidents and their margins, the explanation is about those incidents, even if something
+ * worse happened in a margin.
+ */
 function focusOf({ incidents = [], ...stretch }: Facts): Span | null {
   const held = incidents
     .filter(({ clusterId }) => clusterId === stretch.clusterId)
@@ -73,7 +76,7 @@ function absencesOf(node: NodeRecording, reports: readonly Report[]): Absence[] 
   const heard = reports.filter(({ heartbeats }) => heartbeats).sort((a, b) => a.toUnixMs - b.toUnixMs);
   const absence = ({ way, text, agoMs }: RunEnd, atUnixMs: number) => {
     const unrecorded = endingAt(atUnixMs, agoMs);
-    // A power cut takes the last lines along. The peers know how long the node really ran.
+    // A power cut loses the last lines of the record. The peers know how long the node really ran.
     const lastHeard = during(heard, unrecorded).findLast(({ toUnixMs }) => toUnixMs < atUnixMs);
     return { way, text, fromUnixMs: Math.max(unrecorded.fromUnixMs, lastHeard?.fromUnixMs ?? 0), toUnixMs: atUnixMs };
   };
@@ -91,7 +94,7 @@ export function wasAway(node: SceneNode, span: Span): boolean {
   return during(node.absences, { fromUnixMs: span.fromUnixMs - WARM_UP_MS, toUnixMs: span.toUnixMs }).length > 0;
 }
 
-/** What its peers measured at times of which the node has no record of its own. */
+/** What the node's peers measured while the node has no record of its own. */
 export function hearsay(node: SceneNode): Report[] {
   return node.reports.filter((report) => during(node.samples, report).length === 0 && !wasAway(node, report));
 }
@@ -122,7 +125,9 @@ export function eventsOf(node: SceneNode, kind: string) {
 /** A record ends up to a second before its process does. */
 const ACT_DOUBT_MS = 1500;
 
-/** The operator's act of one of these kinds that was under way at that moment, on this node or on the whole cluster. */
+/**
+ * The operator's action of one of these kinds that was running at that moment, on this node or on the whole cluster.
+ */
 export function actAt(
   scene: Scene,
   { kinds, node, atUnixMs }: { kinds: readonly string[]; node: SceneNode; atUnixMs: number },

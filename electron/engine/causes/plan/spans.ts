@@ -1,15 +1,15 @@
-/** Stretches of time, and the arithmetic that the rules do with them. */
+/** Time spans, and the operations on them that the rules need. */
 export interface Span {
   readonly fromUnixMs: number;
   readonly toUnixMs: number;
 }
 
-/** Things that follow each other closely enough to be one happening. */
+/** Items that are close enough in time to count as one episode. */
 export interface Episode<T> extends Span {
   readonly parts: readonly T[];
 }
 
-/** One good second does not end a trouble. */
+/** One good second does not end an episode. */
 const SAME_EPISODE_MS = 1500;
 
 export const lengthOf = (span: Span) => span.toUnixMs - span.fromUnixMs;

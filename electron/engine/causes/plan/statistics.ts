@@ -9,14 +9,14 @@ function quantile<T>(items: readonly T[], figure: Figure<T>, share: number): num
 export const lowest = <T>(items: readonly T[], figure: Figure<T>) => quantile(items, figure, 0);
 export const median = <T>(items: readonly T[], figure: Figure<T>) => quantile(items, figure, 0.5);
 export const highest = <T>(items: readonly T[], figure: Figure<T>) => quantile(items, figure, 1);
-/** The lower quartile: it holds even if a trouble fills most of the record. */
+/** The lower quartile, which stays valid even if a problem covers most of the record. */
 export const usual = <T>(items: readonly T[], figure: Figure<T>) => quantile(items, figure, 0.25);
 export const total = <T>(items: readonly T[], figure: Figure<T>) =>
   items.reduce((sum, item) => sum + (figure(item) ?? 0), 0);
 
 const UNUSUAL_RATIO = 5;
 
-/** Where a figure is too high: five times the usual one, but always from `atMost` on and never below `atLeast`. */
+/** The threshold for an unusually high value: five times the usual value, clamped to [`atLeast`, `atMost`]. */
 export function limitOver(usually: number | null, { atLeast, atMost }: { atLeast: number; atMost: number }): number {
   return Math.min(atMost, Math.max(atLeast, (usually ?? 0) * UNUSUAL_RATIO));
 }

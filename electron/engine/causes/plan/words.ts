@@ -1,4 +1,4 @@
-/** Figures and times as they stand in sentences. */
+/** Formats numbers and times for sentences. */
 import { lengthOf, type Span } from './spans.ts';
 
 const HALF_DAY_MS = 12 * 3_600_000;

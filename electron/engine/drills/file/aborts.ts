@@ -3,7 +3,7 @@ import { inWords } from './duration.ts';
 import type { Entries } from './entries.ts';
 import { MAX_LEADER_CHANGES } from './expectations.ts';
 
-/** The share of errors is taken over so many calls, so that a long good stretch cannot hide a bad one. */
+/** The error rate is computed over this many recent calls, so that a long good period cannot hide a bad one. */
 export const RECENT_CALLS = 100;
 const DEFAULT_GAP_MS = 30_000;
 

@@ -9,10 +9,10 @@ import { stepKinds } from './steps.ts';
 export interface Drill {
   readonly name: string;
   readonly about: string;
-  /** Repetitions are written out. */
+  /** Repetitions are expanded. */
   readonly steps: readonly DrillStep[];
   readonly expect: readonly Expected[];
-  /** The budget is one of them. */
+  /** Includes the time budget. */
   readonly aborts: readonly AbortCondition[];
   readonly budgetMs: number;
   /** Two more clients compete for a lock. */
@@ -23,14 +23,14 @@ const NAME = /^[a-z0-9][a-z0-9-]{0,62}$/;
 const MAX_STEPS = 300;
 const DEFAULT_BUDGET_MS = 5 * 60_000;
 
-/** `source`: what messages call the file. Throws FailureError `drillInvalid`. */
+/** `source`: name of the file in error messages. Throws FailureError `drillInvalid`. */
 export function parseDrill(text: string, source: string): Drill {
   const file = Entries.ofFile(text, source).allowOnly(['name', 'about', 'steps', 'expect', 'abort', 'budget']);
   const name = file.text('name');
   if (!NAME.test(name))
     file.refuse('name', 'a drill needs a "name" of lower-case letters, digits and "-", such as leader-alone.');
   const written = readSteps(file);
-  // The end of a drill heals everything, so a fault in the last step would hardly be felt.
+  // The end of a drill heals everything, so a fault in the last step would have almost no effect.
   const steps = [written, written.at(-1)?.waitForEnd ?? []]
     .flat()
     .map((step, at) => Object.assign({}, step, { name: `${at + 1}. ${step.name}` }));

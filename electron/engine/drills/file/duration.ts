@@ -1,4 +1,7 @@
-/** Durations as people write them in a drill: "500 ms", "3s", "2 min", and "2 to 5 s", of which the seed draws one. */
+/**
+ * Durations as people write them in a drill: "500 ms", "3s", "2 min", and "2 to 5 s", a range from which the seed picks
+ * a value.
+ */
 import type { Random } from '../../checker/random.ts';
 
 const UNITS_MS = [
@@ -15,7 +18,7 @@ export interface Duration {
   readonly toMs: number;
 }
 
-/** null: the text is no duration. */
+/** null: the text is not a duration. */
 export function parseDuration(value: string): Duration | null {
   const [, from, fromUnit, to, toUnit] = PATTERN.exec(value) ?? [];
   const fromMs = msOf(from, fromUnit ?? toUnit);

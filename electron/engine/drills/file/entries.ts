@@ -1,4 +1,4 @@
-/** Reads the entries of a YAML map. A wrong one is refused with its line and with what may stand there. */
+/** Reads the entries of a YAML map. The error for an invalid entry gives its line and the allowed values. */
 import { isAlias, isMap, isScalar, isSeq, LineCounter, type Node, type Pair, parseDocument } from 'yaml';
 import { FailureError } from '../../failures/failure.ts';
 import { type Duration, inWords, parseDuration } from './duration.ts';
@@ -13,7 +13,7 @@ export class Entries {
   readonly #pairs: ReadonlyMap<string, Pair<Node, Node | null>>;
   readonly #refuse: Refuse;
 
-  /** `source`: what messages call the file. */
+  /** `source`: name of the file in error messages. */
   static ofFile(text: string, source: string): Entries {
     const lineCounter = new LineCounter();
     // Text that was copied from a web page or a chat is indented with no-break spaces.
@@ -31,7 +31,7 @@ export class Entries {
     return new Entries(contents, hint, (at, message) => refuseAt(at?.range?.[0] ?? 0, message));
   }
 
-  /** `hint`: the message if `node` is no map. */
+  /** `hint`: the message if `node` is not a map. */
   private constructor(node: Node | null, hint: string, refuse: Refuse) {
     const pairs = isMap<Node, Node | null>(node) ? node.items : refuse(node, hint);
     this.#node = node;
@@ -56,7 +56,7 @@ export class Entries {
     return other === undefined ? this : this.refuse(other, notKnown(other, known));
   }
 
-  /** "" if it is missing or no text. A list of words is joined by commas. */
+  /** "" if it is missing or not a string. A list of words is joined by commas. */
   text(key: string): string {
     const value = this.#value(key);
     return isSeq<Node>(value) ? value.items.map(textIn).join(', ') : textIn(value);
@@ -85,7 +85,7 @@ export class Entries {
     return count >= from && count <= upTo ? count : this.#wrong(key, `a whole number from ${from} to ${upTo}`);
   }
 
-  /** null: it is missing, or nothing stands below it. */
+  /** null: it is missing, or has no value. */
   map(key: string, known: readonly string[]): Entries | null {
     const value = this.#value(key);
     if (value === null || (isScalar(value) && value.value === null)) return null;
@@ -93,7 +93,7 @@ export class Entries {
     return new Entries(value, hint, this.#refuse).allowOnly(known);
   }
 
-  /** `hint`: the message for an item that is no map. */
+  /** `hint`: the message for an item that is not a map. */
   list(key: string, hint: string): Entries[] {
     const value = this.#value(key);
     if (!isSeq<Node>(value) || value.items.length === 0) return this.#wrong(key, 'a list whose lines begin with "-"');

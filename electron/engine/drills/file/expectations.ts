@@ -1,4 +1,4 @@
-/** What a drill expects of its figures. Limits are the file's choice; guarantees count in every drill. */
+/** The expectations of a drill. Limits are set by its file; guarantees are checked in every drill. */
 import type { DrillFigures, Expectation } from '../../../contract/drills.ts';
 import { inWords } from './duration.ts';
 import type { Entries } from './entries.ts';

@@ -1,6 +1,6 @@
 /**
- * A step names roles and ranges of time. When its turn comes it becomes a move, with nodes and milliseconds. The preview,
- * the real run and the simulator all get their moves here, so they read a file and a seed alike.
+ * Resolves a step's roles and time ranges into a move with concrete nodes and milliseconds, just before the step runs.
+ * The preview, the real run and the simulator all use this, so they interpret a file and a seed in the same way.
  */
 import type { Action } from '../../../contract/actions.ts';
 import type { NodeView } from '../../../contract/model.ts';
@@ -54,7 +54,7 @@ export interface DrillStep {
   readonly plan: Plan;
 }
 
-/** Draws the moves of one run. Each step has its own seed, so trying it again changes no other step. */
+/** Generates the moves of one run. Each step has its own seed, so trying it again changes no other step. */
 export class Moves {
   readonly #seeds: ReadonlyMap<DrillStep, number>;
   /** The nodes of the last step that named any. */

@@ -1,4 +1,4 @@
-/** What a step of a drill can do. Each verb is one entry; most become an action that an operator has as well. */
+/** The verbs of drill steps, one entry each. Most of them map to an action that operators can run too. */
 import type { Link } from '../../../../cluster-node/contract/fault.ts';
 import { type Action, actionSchema } from '../../../contract/actions.ts';
 import { namedPartition, type PartitionName } from '../../../contract/partitions.ts';
@@ -9,14 +9,14 @@ import { type Entries, HOUR_MS } from './entries.ts';
 import { drillEvents, type Moment, type Move, type Plan, type StageNode } from './moves.ts';
 
 interface StepKind {
-  /** The entries that it takes beside its verb. */
+  /** The entries that the step accepts besides its verb. */
   readonly settings: readonly string[];
   read(given: Entries, verb: string): Plan;
 }
 
-/** Reads what a step is aimed at. The result finds it when the step begins, or says why it cannot. */
+/** Parses a step's target. The returned function resolves it when the step begins, or says why it cannot. */
 type Aim<T> = (given: Entries, verb: string) => (moment: Moment) => T | string;
-/** Reads one entry of a step. The result draws the action's field for it. */
+/** Parses one entry of a step. The returned function picks the value for the action's field. */
 type Setting = (given: Entries, key: string) => (random: Random) => Record<string, number>;
 
 const someNodes: Aim<StageNode[]> = (given, verb) => {

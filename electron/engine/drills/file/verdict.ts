@@ -16,7 +16,7 @@ export class Ended extends Error {
 interface Findings {
   readonly figures: DrillFigures;
   readonly ended: Ended | null;
-  /** What was not seen to be healed, in sentences. */
+  /** Recovery checks that could not be confirmed, as sentences. */
   readonly unhealed: readonly string[];
 }
 

@@ -8,7 +8,10 @@ import type { Random } from '../../checker/random.ts';
 import { type ProbeInput, receiptOf } from './ask-key.ts';
 import { KEYS } from './load.ts';
 
-/** Then the clients move on to new keys. The checker takes one key at a time, and is fast on short histories. */
+/**
+ * After this many calls, the clients switch to new keys. The checker takes one key at a time, and is fast on short
+ * histories.
+ */
 const CALLS_PER_KEY = 200;
 /** The checker's limit for each key: about half a second. */
 const MAX_CHECK_STEPS = 5_000_000;

@@ -4,7 +4,7 @@ import type { Random } from '../../checker/random.ts';
 export const WRITERS = 4;
 export const KEYS = 4;
 export const CALL_TIMEOUT_MS = 1500;
-/** A writer draws one of these. A swap is two calls: it reads first. */
+/** A writer picks one of these at random. A swap is two calls: it reads first. */
 export const WRITER_CALLS = ['get', 'put', 'put', 'cas'] as const;
 
 const THINK_MS = 120;

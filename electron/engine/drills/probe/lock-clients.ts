@@ -25,7 +25,7 @@ interface Effect {
   readonly call: ShownCall;
 }
 
-/** One client's time with the lock. `revision` is its token. */
+/** A period in which one client held the lock. `revision` is its token. */
 interface Tenure extends Effect {
   readonly lease: bigint;
 }
@@ -56,7 +56,7 @@ export class LockClients {
     return this.#pauses.map(({ tenure, fromMs, toMs }) => ({ title: `${tenure.call.client} (paused)`, fromMs, toMs }));
   }
 
-  /** What became of each paused holder's next write. */
+  /** The outcome of each paused holder's next write. */
   get answers(): Pause['write'][] {
     return this.#pauses.map(({ write }) => write);
   }

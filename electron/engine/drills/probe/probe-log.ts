@@ -47,7 +47,7 @@ export class ProbeLog {
     return this.#lastWriteCalledMs >= this.startedAtMs + elapsedMs;
   }
 
-  /** How long nothing was written, now. */
+  /** Time since the last write. */
   get gapMs(): number {
     return Math.max(0, this.#clock() - this.#lastWriteMs);
   }
@@ -73,7 +73,7 @@ export class ProbeLog {
   }
 
   failed({ kind, message }: Pick<EtcdCallError, 'kind' | 'message'>, calledAt: number): void {
-    // Without the calls that were given up, the latency would look better the slower the cluster gets.
+    // If abandoned calls were left out, the latency would look better the slower the cluster gets.
     if (kind === 'timeout') this.#latenciesMs.push(this.#clock() - calledAt);
     this.#second(this.#clock()).errors += 1;
     this.#remember(true);
@@ -82,7 +82,7 @@ export class ProbeLog {
     this.#errors.set(counted, (this.#errors.get(counted) ?? 0) + 1);
   }
 
-  /** The load is over: what comes now is no gap. */
+  /** Marks the end of the load. Time after this does not count as a write gap. */
   end(): void {
     this.#longestGapMs = this.longestGapMs;
     this.#lastWriteMs = Number.POSITIVE_INFINITY;

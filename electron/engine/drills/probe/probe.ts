@@ -1,7 +1,8 @@
 /**
  * The clients of a drill. Writers read, write and swap a few keys, each through one node until that fails, as client
- * libraries do; the figures are theirs. Readers look for stale answers: they ask every node in turn, whatever its state, and
- * do not wait for the last answer. So a node that wakes from a pause finds reads that are newer than all it knows.
+ * libraries do; the reported figures come from the writers. Readers look for stale answers: they ask every node in
+ * turn, whatever its state, and do not wait for the last answer. So a node that wakes from a pause finds reads waiting
+ * that were sent after writes it has not seen.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { DrillFigures } from '../../../contract/drills.ts';
@@ -26,7 +27,7 @@ export interface ProbedNode extends EtcdEndpoint {
 
 interface ProbeOptions {
   readonly nodes: readonly ProbedNode[];
-  /** Everything below it is deleted at the end, also what an interrupted run left. */
+  /** All keys with this prefix are deleted at the end, including those left by an interrupted run. */
   readonly prefix: string;
   readonly runId: string;
   readonly seed: number;
@@ -161,7 +162,7 @@ export class Probe {
     return { calledAt, returnedAt: this.log.elapsedMs, keys };
   }
 
-  /** Tries at least once. null: no node did it. */
+  /** Tries at least once. null: it failed on every node. */
   async #atAnyNode<T>(work: (client: EtcdClient) => Promise<T>, signal: AbortSignal): Promise<T | null> {
     for (let turn = 0; ; turn++) {
       const result = await work(this.#nodeAt(turn).writing).catch(() => null);

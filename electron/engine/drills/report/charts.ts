@@ -55,7 +55,7 @@ function barChart(run: Charted, title: string, figure: keyof DrillFigures['secon
   ]);
 }
 
-/** One lane for each fault. Repetitions share theirs. */
+/** One lane for each fault. Repetitions of a fault share a lane. */
 function faultLanes(run: Charted): DrillPicture {
   const x = scaleOf(run);
   const named = new Set([...new Set(run.faults.map(({ title }) => title))].slice(0, MAX_LANES));
@@ -73,7 +73,7 @@ function faultLanes(run: Charted): DrillPicture {
   return picture('Faults, shaded in the charts below', bottom + AXIS_HEIGHT, [...timeAxis(run, bottom), ...shapes]);
 }
 
-/** From milliseconds to a horizontal place. */
+/** Converts milliseconds to an x coordinate. */
 function scaleOf({ figures }: Charted): (ms: number) => number {
   const lastsMs = 1000 * Math.max(1, figures.seconds.length);
   return (ms) => LEFT + Math.min(1, ms / lastsMs) * (RIGHT - LEFT);

@@ -1,4 +1,4 @@
-/** Sets a run's figures beside the simulator's prediction and beside the last run of the same drill. */
+/** Compares a run's figures with the simulator's prediction and with the last run of the same drill. */
 import { type DrillPage, type DrillReport, verdictWords } from '../../../contract/drills.ts';
 import { inWords } from '../file/duration.ts';
 

@@ -1,4 +1,4 @@
-/** What the report's page and its pictures share. */
+/** Markup helpers shared by the report page and its charts. */
 import type { DrillPicture } from '../../../contract/drills.ts';
 
 export const WIDTH = 960;
@@ -21,7 +21,7 @@ export function element(name: string, attributes: Record<string, string | number
   return `<${name} ${written.join(' ')}>${safe(text)}</${name}>`;
 }
 
-/** A caption for what lies between two places. It grows towards the side with more room. */
+/** A caption for the range between two x coordinates. It extends towards the side with more room. */
 export function caption(text: string, { left, right, y }: { left: number; right: number; y: number }): string {
   const place = WIDTH - left > right ? { x: left } : { x: right, 'text-anchor': 'end' };
   return element('text', { ...place, y, class: 'strong' }, text);

@@ -1,6 +1,6 @@
 /**
  * A step that changes members. The change is an operation of its own, with the usual lock and audit entry. If the drill
- * ends early the change goes on, because half of it would leave the cluster a node short.
+ * ends early the change continues, because stopping halfway would leave the cluster a node short.
  */
 import type { MembersChange } from '../../../contract/members.ts';
 import { FailureError } from '../../failures/failure.ts';

@@ -34,7 +34,7 @@ export class ClusterWatch {
     return this.#port.nodes.leaders.countAfter(this.#clusterId, this.startedAtUnixMs);
   }
 
-  /** When each fault was held, also those that somebody else injected. */
+  /** When each fault was active, including faults that somebody else injected. */
   get spans(): DrillOutcome['faults'] {
     const { ledger, clock } = this.#port.faults;
     const period = { clusterId: this.#clusterId, fromUnixMs: this.startedAtUnixMs, toUnixMs: clock() };
@@ -55,7 +55,10 @@ export class ClusterWatch {
     this.#ballotBefore = this.picture.leader?.ballot ?? this.#ballotBefore;
   }
 
-  /** The returned function names the nodes that were not seen to work, with all that is decided now, since this call. */
+  /**
+   * The returned function lists the nodes that, since this call, have not been seen working and caught up to the slot
+   * decided now.
+   */
   followRecovery(): () => string[] {
     const sinceUnixMs = this.#port.faults.clock();
     const head = headNow(this.picture);

@@ -9,7 +9,7 @@ const ANSWER_WITHIN_MS = 1000;
 
 interface Doubt {
   readonly fault: FaultView;
-  /** As it was before the fault. */
+  /** The node's state before the fault. */
   readonly holder: MemberPicture;
   asking: Promise<void> | null;
 }

@@ -117,7 +117,7 @@ export function settled(fault: KnownFault, nowUnixMs: number, busy: 'injecting' 
     isOverForCertain(fault, node, nowUnixMs) ? { ...node, state: 'healed' as const } : node,
   );
   const state = busy ?? stateOf(fault, nodes, nowUnixMs);
-  // Nobody may have looked at the deadline, but the fault ended then.
+  // The fault ended at its deadline, even if this is noticed only later.
   const endedAt = state === 'expired' ? Math.min(nowUnixMs, fault.view.healsAtUnixMs) : nowUnixMs;
   return { ...fault, view: { ...fault.view, nodes, state, endedAtUnixMs: isOver(state) ? endedAt : null } };
 }

@@ -137,7 +137,7 @@ export function criticalWarnings(bits: number): { text: string; cause: Cause }[]
 /** SPC-5: "warning - specified temperature exceeded", as additional sense code and qualifier. */
 export const TOO_HOT_EXCEPTION = 0x0b01;
 
-/** Count use, not problems: starts, hours, power cycles, retractions and load cycles. */
+/** These attributes count usage, not problems: starts, hours, power cycles, retractions and load cycles. */
 const counters: ReadonlySet<string> = new Set(['ata-4', 'ata-9', 'ata-12', 'ata-192', 'ata-193']);
 
 /**

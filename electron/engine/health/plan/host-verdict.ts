@@ -83,7 +83,7 @@ function diskReasons(disk: DiskSample, { forecasts, nowUnixMs }: HostFindings): 
   return found;
 }
 
-/** "full in about 3 days (between 2 and 5 days), as it fills now". */
+/** "At the current rate it will be full in about 3 days (between 2 days and 5 days)". */
 export function sayForecast(forecast: Extract<Forecast, { kind: 'fills' }>, nowUnixMs: number): string {
   const span = (atUnixMs: number) => {
     const hours = Math.max(0, (atUnixMs - nowUnixMs) / 3_600_000);

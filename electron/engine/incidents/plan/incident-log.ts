@@ -7,7 +7,7 @@ export type Trouble = Pick<Incident, 'key' | 'kind' | 'level' | 'clusterId' | 'h
 export interface Look {
   readonly atUnixMs: number;
   readonly troubles: readonly Trouble[];
-  /** Whether nobody can tell now if this trouble goes on. Its incident then stays open. */
+  /** Whether the state of this trouble is currently unknown. Its incident then stays open. */
   readonly isUnknown: (trouble: Trouble) => boolean;
 }
 
@@ -15,16 +15,16 @@ export interface Look {
 interface Tracked {
   readonly sinceUnixMs: number;
   seenAtUnixMs: number;
-  /** The first look that found it gone. null: none since it was last seen. */
+  /** Time of the first check that no longer found it. null: there was none since it was last seen. */
   goneAtUnixMs: number | null;
-  /** Looks that found it, minus those that did not. */
+  /** Number of checks that found it, minus those that did not. */
   lead: number;
 }
 
 const KEPT = 500;
 /** An open incident's `seenAtUnixMs` is renewed this often. */
 const RENEW_MS = 10_000;
-/** Two looks that are further apart have unobserved time between them. */
+/** If two checks are further apart than this, the time between them counts as unobserved. */
 const GAP_MS = 15_000;
 
 export class IncidentLog {
@@ -50,7 +50,7 @@ export class IncidentLog {
       tracked.goneAtUnixMs ??= atUnixMs;
       tracked.lead -= 1;
       const { seenAtUnixMs, goneAtUnixMs, lead } = tracked;
-      // Spikes that are there less than half of the time do not add up to an incident.
+      // Spikes that are present less than half of the time do not add up to an incident.
       if (atUnixMs - seenAtUnixMs < lastsMs && (open !== undefined || lead >= 0)) continue;
       this.#tracked.delete(key);
       const isEndKnown = goneAtUnixMs - seenAtUnixMs <= GAP_MS;
@@ -94,7 +94,7 @@ export class IncidentLog {
     const isEndKnown = found.isEndKnown || known.isEndKnown;
     const ended = { ...known, beganAtUnixMs, seenAtUnixMs, endedAtUnixMs: seenAtUnixMs, isEndKnown };
     if (known.seenAtUnixMs >= blindUpToUnixMs && found.isEndKnown && seenAtUnixMs < blindUpToUnixMs - GAP_MS) {
-      // The trouble was there before and after the unseen time, but not all through it.
+      // The trouble existed before and after the unobserved period, but not throughout it.
       this.put(ended);
       this.#add({ ...known, beganAtUnixMs: blindUpToUnixMs });
     } else if (seenAtUnixMs < known.seenAtUnixMs) this.put({ ...known, beganAtUnixMs });
@@ -126,7 +126,7 @@ function newestFirst(a: Incident, b: Incident): number {
   return b.beganAtUnixMs - a.beganAtUnixMs || b.incidentId - a.incidentId;
 }
 
-/** The engine and a recording see the same moment up to this far apart. */
+/** The engine's and a recording's times for the same event may differ by this much. */
 const SKEW_MS = 2000;
 
 function touch(a: Incident, b: Incident): boolean {

@@ -22,7 +22,7 @@ export function replay(given: Replay): readonly Incident[] {
   const { facts, cluster, judge, thresholds } = given;
   const log = new IncidentLog();
   const players = facts.nodes.map(playerOf);
-  // The nodes of a new cluster start one after the other, which is no incident.
+  // The nodes of a new cluster start one after the other, which is not an incident.
   let hasBegun = facts.fromUnixMs > cluster.createdAtUnixMs;
   for (let atUnixMs = facts.fromUnixMs; atUnixMs <= facts.toUnixMs; atUnixMs += STEP_MS) {
     const nodes = players.map((play) => play(atUnixMs));
@@ -69,7 +69,7 @@ function playerOf(node: NodeRecording): (atUnixMs: number) => NodeMoment {
   };
 }
 
-/** null: the recordings do not tell. */
+/** null: the recordings are inconclusive. */
 function vitalsOf(all: readonly NodeMoment[], atUnixMs: number, given: Replay): Vitals | null {
   const isVoter = ({ memberSlot }: { memberSlot: number }) =>
     !given.cluster.nodes.some((node) => node.memberSlot === memberSlot && node.standing !== 'voter');

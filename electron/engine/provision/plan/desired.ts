@@ -53,7 +53,7 @@ export interface SeedFile {
   /** SHA-256 as lower-case hex. */
   readonly sha256: string;
   readonly bytes: number;
-  /** The nodes raise the revision by so much. */
+  /** The nodes raise the revision by this amount. */
   readonly revisionBump: number;
   /** All first members have started with it. */
   readonly isPlanted: boolean;

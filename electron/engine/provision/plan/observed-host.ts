@@ -30,7 +30,7 @@ export interface ObservedService {
 
 export interface ObservedDisk {
   readonly freeBytes: number;
-  /** The file system does not allow to run programs. */
+  /** The file system does not allow running programs. */
   readonly isNoexec: boolean;
   readonly isReadOnly: boolean;
 }

@@ -123,7 +123,7 @@ export function claimedSequence(text: string): number | null {
   }
 }
 
-/** The authority that a file says has signed it, believed or not; null: none. */
+/** The authority that the file claims as its signer, unverified. null: none. */
 export function claimedAuthority(text: string): string | null {
   try {
     return z.object({ signature: signatureSchema }).parse(JSON.parse(text)).signature.authority;

@@ -1,5 +1,5 @@
 /**
- * The file of the operation lock, one for each cluster on each of its hosts. It prevents that two consoles change a
+ * The file of the operation lock, one for each cluster on each of its hosts. It prevents two consoles from changing a
  * cluster at the same time. Its time is measured by the host's boot clock, which nobody can set. The first lines are
  * read and written by the host's shell (`host-scripts.ts`), so each of these fields is on its own line.
  */

@@ -4,7 +4,10 @@ import { addressOf } from '../../store/records.ts';
 import type { ApplyParts } from '../apply/host-apply.ts';
 import type { Claim } from '../record/claim.ts';
 
-/** Takes the claim if there is news, so that the end of the operation writes the record. Returns whether there was. */
+/**
+ * If it finds changes, takes the claim so that the operation writes the record at its end. Returns whether it found
+ * any.
+ */
 export async function recordUnmanaged({ store, nodes }: ApplyParts, clusterId: string, claim: Claim): Promise<boolean> {
   const picture = nodes.picture(clusterId);
   const witness = picture.members.find(({ sample }) => sample?.configuration.configId === picture.configId);

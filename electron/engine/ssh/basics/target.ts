@@ -78,7 +78,7 @@ export interface SshTarget {
   openSsh?: OpenSshLogin | undefined;
   /** Configured login methods that only OpenSSH supports, as text. */
   onlyOpenSsh?: string | undefined;
-  /** Why the SSH configuration forbids to log in. Absent: it does not. */
+  /** Why the SSH configuration forbids logging in. Absent: it does not. */
   refusal?: string | undefined;
   /** Parts of the SSH configuration that Synod ignored. The login may need them. */
   passedOver?: readonly string[] | undefined;

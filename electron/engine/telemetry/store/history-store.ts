@@ -118,14 +118,14 @@ export class HistoryStore {
 
   /** Adds past seconds where the file has a gap. Rejects with HistoryUnavailableError. */
   async fill(frames: readonly Frame[]): Promise<void> {
-    // The numbers of the subjects come before the thread's first answer.
+    // The thread sends the subjects' numbers before its first answer, so wait for one.
     if (this.#state === 'opening') await this.facts();
     if (this.#state !== 'ready') return;
     const seconds = frames.map((frame) => ({
       at: frame.atUnixMs / 1000,
       rows: packFrame(frame, ({ subject }) => this.#idOf(subject)),
     }));
-    // The new subjects stay in the list, because this question may be refused.
+    // The new subjects stay in the list, because this request may be refused.
     await this.#ask({ about: 'gaps', seconds, news: this.#news });
   }
 

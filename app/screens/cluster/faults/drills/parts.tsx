@@ -1,4 +1,4 @@
-/** What live, real and simulated runs of a drill show alike. */
+/** Components shared by the views of running, finished and simulated drills. */
 import {
   type DrillOutcome,
   type DrillPicture,

@@ -28,7 +28,10 @@ export const catchUp: Cause = {
   against: () => 'No node fetched a snapshot or worked through a backlog.',
 };
 
-/** Samples in which the node applied slots and still had not reached where another one was `BEHIND_MS` earlier. */
+/**
+ * Samples in which the node applied slots but was still behind the slot that another node had reached `BEHIND_MS`
+ * earlier.
+ */
 function gaining(scene: Scene, { samples }: SceneNode): Sample[] {
   return samples.filter(({ appliedUpTo, atUnixMs, spanMs }, at) => {
     if (appliedUpTo === null || appliedUpTo <= (samples[at - 1]?.appliedUpTo ?? appliedUpTo)) return false;

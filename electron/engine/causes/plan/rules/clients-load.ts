@@ -17,7 +17,7 @@ const bytes = ({ requestBytes, spanMs }: Sample) => ((requestBytes ?? 0) * 1000)
 export const clientsLoad: Cause = {
   title: 'Client load',
   find: (scene) => {
-    // Summed over the cluster: clients that move from one node to another are no new load.
+    // Summed over the cluster: clients that move from one node to another do not add load.
     const usually = (figure: Figure<Sample>) => total(scene.nodes, ({ samples }) => usual(samples, figure));
     const usualRequests = usually(requests);
     const mostRequests = limitOver(usualRequests, REQUESTS_PER_SECOND);

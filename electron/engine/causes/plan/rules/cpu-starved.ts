@@ -1,4 +1,4 @@
-/** The event loop was late again and again although the process did little: it was not given a CPU. */
+/** The event loop was repeatedly late although the process did little work: it was not getting CPU time. */
 import { type Cause, type Found, hostSeries, inChart, nodeSeries } from '../cause.ts';
 import { atWorst, type Sample, type Scene, type SceneNode, standsOut, wasAway } from '../scene.ts';
 import { type Episode, episodesOf, lengthOf, spanOf } from '../spans.ts';
@@ -11,7 +11,10 @@ const STOLEN_RATIO = 0.2;
 const JUDGED_MS = 5000;
 const LEAST_DENIED_MS = 1200;
 
-/** The kernel does not count every wait, such as for a hypervisor. Lateness that neither work nor one pause explains counts too. */
+/**
+ * The kernel does not count every wait, such as for a hypervisor. So any delay that is not explained by work or by a
+ * single pause counts too.
+ */
 function deniedMs({ lateMs, cpuWaitMs, cpuRunMs, longestPauseMs }: Sample): number | null {
   if (lateMs === null || cpuRunMs === null) return null;
   return Math.max(Math.min(cpuWaitMs ?? 0, lateMs), lateMs - cpuRunMs - (longestPauseMs ?? 0));

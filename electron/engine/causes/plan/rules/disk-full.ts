@@ -1,4 +1,4 @@
-/** The log had no room. The record has none then either, so the word of the node's peers counts too. */
+/** The disk was full. The flight record cannot be written then either, so reports from the node's peers count too. */
 import { type Cause, hostSeries, inChart, inJournal } from '../cause.ts';
 import { atWorst } from '../scene.ts';
 import { episodesOf, spanOf } from '../spans.ts';

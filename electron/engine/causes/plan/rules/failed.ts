@@ -1,4 +1,4 @@
-/** The node ended itself. Its exit code says why. */
+/** The node exited by itself. Its exit code says why. */
 import type { Cause } from '../cause.ts';
 import { endings } from '../endings.ts';
 

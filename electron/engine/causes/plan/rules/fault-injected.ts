@@ -1,4 +1,4 @@
-/** Somebody injected a fault. The other rules do not look at this: they find what the fault did. */
+/** Somebody injected a fault. The other rules ignore this and detect the fault's effects. */
 import { type Cause, type Found, inAudit, inChart, inJournal, nodeSeries } from '../cause.ts';
 import { eventsOf, type Scene, type SceneNode } from '../scene.ts';
 import { endingAt, overlap } from '../spans.ts';
@@ -10,7 +10,7 @@ export const faultInjected: Cause = {
   against: () => 'Neither this console nor a node recorded an injected fault.',
 };
 
-/** A fault that still holds says nothing about the part of a stretch that lies in the future. */
+/** A fault that is still active says nothing about the part of the period that is in the future. */
 function knownUntil({ toUnixMs, nodes }: Scene): number {
   return Math.min(toUnixMs, Math.max(...nodes.map(({ readAtUnixMs }) => readAtUnixMs)));
 }

@@ -1,4 +1,4 @@
-/** A run ended without a last word while the host stayed up. */
+/** A run ended without recording its exit, while the host stayed up. */
 import type { Cause } from '../cause.ts';
 import { endings } from '../endings.ts';
 

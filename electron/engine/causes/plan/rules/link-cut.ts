@@ -1,4 +1,4 @@
-/** Both nodes ran, and one of them heard nothing of the other. */
+/** Both nodes were running, and one of them heard nothing from the other. */
 import { type Cause, inJournal } from '../cause.ts';
 import { interruptions, longestSilenceMs, placeOf, reportsIn } from '../links.ts';
 import { lengthOf, spanOf } from '../spans.ts';

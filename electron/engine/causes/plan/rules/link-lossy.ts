@@ -1,4 +1,4 @@
-/** Heartbeats were lost, or stalled again and again, as they do when TCP has to send them once more. */
+/** Heartbeats were lost, or repeatedly delayed as by TCP retransmissions. */
 import { type Cause, inChart, nodeSeries } from '../cause.ts';
 import { interruptions, type LinkEpisode, longestSilenceMs, placeOf, reportsIn } from '../links.ts';
 import { during, lengthOf, spanOf } from '../spans.ts';

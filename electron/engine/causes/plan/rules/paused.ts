@@ -1,4 +1,4 @@
-/** The event loop stood still in one piece, and not for lack of a CPU. */
+/** The event loop had one long stall that lack of CPU time does not explain. */
 import { type Cause, type Found, inChart, nodeSeries } from '../cause.ts';
 import { pauseIn } from '../effect.ts';
 import { atWorst, type Sample, type Scene, type SceneNode } from '../scene.ts';

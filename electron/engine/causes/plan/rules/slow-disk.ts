@@ -1,4 +1,4 @@
-/** Syncs of the log took long. The device's own counters tell whether the time went there. */
+/** Log syncs were slow. The device's own counters show whether the device was the reason. */
 import { type Cause, type Found, hostSeries, inChart, nodeSeries } from '../cause.ts';
 import { atWorst, hearsay, longestPauseMs, type Sample, type Scene, type SceneNode, standsOut } from '../scene.ts';
 import { type Episode, episodesOf, lengthOf, spanOf, widened } from '../spans.ts';
@@ -6,17 +6,17 @@ import { highest, limitOver, lowest, median, total, usual } from '../statistics.
 import { duration, percent } from '../words.ts';
 
 const SLOW_MS = { atLeast: 25, atMost: 100 };
-/** One sync of this length is enough. Shorter ones must go on for `LASTING_MS`. */
+/** One sync of this length is enough. Shorter ones must continue for `LASTING_MS`. */
 const STALL_MS = 500;
 const LASTING_MS = 1500;
-/** A sync is a few requests to the device. */
+/** One sync takes a few requests to the device. */
 const REQUESTS_PER_SYNC = 4;
 /** In a starved process, a sync waits for a CPU a few times at most. */
 const PAUSES_PER_SYNC = 4;
 const SATURATED_RATIO = 0.9;
 
 const typicalMs = (sample: Sample) => sample.fsyncP50Ms;
-/** A process that stands still measures its own pause as well. */
+/** If the process was frozen during a sync, the measured time includes that pause. */
 const withoutPause = (ms: number | null, sample: Sample) => Math.max(0, (ms ?? 0) - (sample.longestPauseMs ?? 0));
 
 export const slowDisk: Cause = {
@@ -31,7 +31,7 @@ export const slowDisk: Cause = {
   against: (scene) =>
     atWorst(
       scene,
-      // Every sample has a pause of a few milliseconds, which would leave nothing of a fast sync.
+      // Every sample has a pause of a few milliseconds. Subtracting it from a fast sync would leave nothing.
       (sample) =>
         (typicalMs(sample) ?? 0) < SLOW_MS.atLeast ? typicalMs(sample) : withoutPause(typicalMs(sample), sample),
       (ms) => `No disk stayed slow; apart from pauses, the median sync of a sample took at most ${duration(ms)}.`,
@@ -39,7 +39,7 @@ export const slowDisk: Cause = {
 };
 
 function slowEpisodes(node: SceneNode, limitMs: number): Episode<Sample>[] {
-  // A sync that a pause has caught may end in the next sample.
+  // A sync that was interrupted by a pause may end in the next sample.
   const isStalled = (sample: Sample) =>
     (sample.longestSyncMs ?? 0) - longestPauseMs(node, widened(sample, 100)) >= STALL_MS;
   const slow = node.samples.filter(
@@ -87,7 +87,7 @@ function deviceVerdict(samples: readonly Sample[], syncMs: number): { remark: st
   };
 }
 
-/** A disk that hangs holds the node's own record back. */
+/** A hung disk also blocks the node's own flight record, so this uses what the node reported to its peers. */
 function toldToPeers(scene: Scene, node: SceneNode): Found[] {
   const reports = hearsay(node).filter(({ syncMs, isDiskFull }) => (syncMs ?? 0) >= STALL_MS && !isDiskFull);
   return episodesOf(reports).map((episode) => ({

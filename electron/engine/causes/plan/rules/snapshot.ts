@@ -1,4 +1,4 @@
-/** Nodes wrote a snapshot. All do so at the same slot, so it is no host's fault. */
+/** Nodes wrote a snapshot. All do so at the same slot, so no single host is to blame. */
 import { type Cause, inJournal } from '../cause.ts';
 import { eventsOf } from '../scene.ts';
 import { episodesOf, lengthOf, spanOf } from '../spans.ts';

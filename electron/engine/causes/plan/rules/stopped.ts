@@ -1,4 +1,4 @@
-/** The node ended in an orderly way because somebody asked it to. */
+/** The node shut down gracefully on request. */
 import type { Cause } from '../cause.ts';
 import { endings } from '../endings.ts';
 
