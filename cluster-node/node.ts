@@ -1,8 +1,9 @@
 /**
  * A running node: the pure core (paxos/) between a disk (storage/), the other nodes (peer/), the replicated machine
- * (machine/) and clients (api/). Everything happens on one thread: whatever comes in becomes an input of the core, the core
- * answers with effects, and runtime/loop/core-loop.ts carries them out. This file connects the parts, opens them in order and closes
- * them in order: the log is read and executed before the node speaks to anyone, and synced after it has fallen silent.
+ * (machine/) and clients (api/). Everything happens on one thread: every event becomes an input of the core, the core
+ * answers with effects, and runtime/loop/core-loop.ts carries them out. This file connects the parts, opens them in
+ * order and closes them in order: the log is read and executed before the node speaks to anyone, and synced after it
+ * has fallen silent.
  */
 import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -76,7 +77,7 @@ export interface NodeParts {
   readonly eventLog: EventLog;
   readonly recorder: Recorder;
   readonly alarms: Alarms;
-  /** Listens already. */
+  /** The admin server, already listening. */
   readonly admin: AdminServer;
   readonly logger: Logger;
   /** This node's state differs from the majority's. It must restart and rebuild it; snapshots above the slot cannot be trusted. */
@@ -228,7 +229,7 @@ export class SynodNode {
     );
   }
 
-  /** Hands leadership over if it has it, finishes the calls of clients, and closes everything. */
+  /** Hands over leadership if this node leads, finishes the clients' calls, and closes everything. */
   async stop(): Promise<void> {
     if (this.#isStopping) return;
     this.#isStopping = true;

@@ -1,6 +1,6 @@
 /**
  * Starts a node: everything that happens before it sends its first message, and what is undone when that fails. The
- * admin socket answers early on, with how far the start is.
+ * admin socket answers early on, with the start's progress.
  */
 import { EventEmitter } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -42,7 +42,7 @@ export interface ProcessHooks {
   readonly onStateDiverged: (reason: string) => void;
   /** The process must end now and be started again: a decided entry that a peer needs was damaged since the start. */
   readonly onEntryDamaged: (error: EntryDamagedError) => void;
-  /** Told what the node is doing before it answers, in words. */
+  /** Receives a description of what the node is doing before it answers calls. */
   readonly onProgress: (doing: string) => void;
   /** Called at every tick that the core has processed. */
   readonly onTicked: () => void;
@@ -190,7 +190,7 @@ async function prepare(first: FirstParts, hooks: ProcessHooks, progress: (doing:
   return { ...first, recovered, snapshots, audit, disks, hello, onStateDiverged, onEntryDamaged, onTicked, downtime };
 }
 
-/** The log is of no use without the state before it, so this asks the peers until one gives a snapshot. */
+/** The log is useless without the state before it, so this asks the peers until one gives a snapshot. */
 async function fetchUntilDone(
   snapshots: Snapshots,
   minSlot: Slot,

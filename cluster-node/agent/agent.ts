@@ -1,8 +1,9 @@
 /**
- * `synod-node agent`: what runs on a host for as long as one SSH channel lives. It reads requests from standard input and
+ * `synod-node agent`: runs on a host for the lifetime of one SSH channel. It reads requests from standard input and
  * writes replies, samples and node events to standard output, one JSON object a line (contract/agent.ts); logs go to
- * standard error. It holds no state that matters: nodes belong to their supervisors or to systemd, faults to the nodes, so that
- * an agent may die at any moment, and several may run at once. One agent serves one place of the host (contract/host-layout.ts).
+ * standard error. It holds no essential state: nodes belong to their supervisors or to systemd, faults to the nodes, so
+ * that an agent may die at any moment, and several may run at once. One agent serves one place of the host
+ * (contract/host-layout.ts).
  */
 import { homedir, hostname } from 'node:os';
 import { parseArgs } from 'node:util';
@@ -21,8 +22,9 @@ function log(message: string): void {
 }
 
 /**
- * `argv` is what follows `agent`. Resolves with the exit code when standard input has ended (0) or the channel is broken or
- * abused (1); 2 is wrong use. The caller then exits at once: calls under way are carried on by what keeps the nodes.
+ * `argv` is what follows `agent`. Resolves with the exit code when standard input has ended (0) or the channel is
+ * broken or abused (1); 2 is a usage error. The caller then exits at once: the supervisor or systemd finishes the calls
+ * in progress.
  */
 export async function runAgent(argv: readonly string[]): Promise<number> {
   const options = parseOptions(argv);

@@ -1,4 +1,4 @@
-/** Whether a node answers on its admin socket, whoever keeps it. */
+/** Checks whether a node answers on its admin socket, whether a supervisor or systemd runs it. */
 import { adminCalls } from '../contract/admin.ts';
 import type { ServiceState } from '../contract/sample.ts';
 import { CallFailedError, callSocket } from '../supervisor/socket-call.ts';
@@ -10,7 +10,7 @@ export function unknownState(nodeId: string, reason: string): ServiceState {
   return { nodeId, state: 'unknown', pid: null, restarts: 0, reason };
 }
 
-/** Whether it answers calls, or what it says that it is doing before it can; null: no answer. */
+/** Whether the node answers calls or, if it is still starting, what it says it is doing; null: no answer. */
 export async function lookAtAdmin(folder: {
   readonly adminSocket: string;
 }): Promise<{ readonly starting: string | null } | null> {

@@ -3,7 +3,7 @@ import { type AdminCall, type AdminResult, adminCalls } from '../contract/admin.
 import { callSocket } from '../supervisor/socket-call.ts';
 import type { NodeFolder } from './node-folders.ts';
 
-/** Asks a node on its admin socket; errors as of callSocket. */
+/** Calls a node on its admin socket; throws the same errors as callSocket. */
 export function askNode<C extends AdminCall>(
   folder: NodeFolder,
   request: { readonly call: C; readonly params: unknown; readonly timeoutMs: number },

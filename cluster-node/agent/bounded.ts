@@ -1,4 +1,4 @@
-/** Waiting with an end: a sick disk or a silent process costs one figure, never the agent. */
+/** Bounded waits: a failing disk or a silent process costs one measurement, never the whole agent. */
 
 /** The promise's value, or `fallback` when it has not come within `timeoutMs`. A rejection is passed on. */
 export async function within<T, F>(promise: Promise<T>, timeoutMs: number, fallback: F): Promise<T | F> {
@@ -14,8 +14,8 @@ export async function within<T, F>(promise: Promise<T>, timeoutMs: number, fallb
 }
 
 /**
- * Runs a job at most once at a time: while one run hangs, asking again, with whatever arguments, waits for that one. So a job that never ends holds
- * one thread of the pool, not all four.
+ * Runs at most one instance of a job: while one run hangs, further calls wait for it, whatever their arguments. So a
+ * job that never ends holds one thread of the pool, not all four.
  */
 export function singleFlight<A extends readonly unknown[], T>(
   job: (...args: A) => Promise<T>,
@@ -29,7 +29,7 @@ export function singleFlight<A extends readonly unknown[], T>(
   };
 }
 
-/** Runs jobs of the same key one after another, in the order they came; jobs of different keys side by side. */
+/** Runs jobs of the same key one after another, in the order they came; jobs of different keys run concurrently. */
 export class KeyedQueue {
   readonly #tails = new Map<string, Promise<unknown>>();
 

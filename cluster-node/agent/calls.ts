@@ -28,7 +28,7 @@ const ADMIN_TIMEOUT_MS = 5_000;
 
 type Actions = { readonly [C in AgentCall]: (params: AgentParams<C>) => Promise<AgentResult<C>> };
 
-/** Answers one request; never throws. null for a line that bears no request id and so cannot be answered. */
+/** Answers one request; never throws. Returns null for a line that has no request id and so cannot be answered. */
 export type Answer = (line: string) => Promise<Extract<AgentMessage, { kind: 'reply' }> | null>;
 
 export function answerCalls(place: HostPlace): Answer {
@@ -77,7 +77,7 @@ function agentActions(place: HostPlace): Actions {
   const change = <T>(nodeId: string, job: (service: NodeService) => Promise<T>) =>
     perNode.run(nodeId, async () => {
       const folder = await openFolder(place, nodeId);
-      // A paused node could neither end in an orderly way nor answer.
+      // A paused node could neither shut down cleanly nor answer.
       await endPause(folder);
       // A disk that hangs must not keep an operator from stopping the node.
       await within(endDowntime(folder), DOWNTIME_TIMEOUT_MS, false);
@@ -110,7 +110,7 @@ function agentActions(place: HostPlace): Actions {
       return injectInNode(await openFolder(place, nodeId), { ...lease, fault });
     },
     healFault: async ({ nodeId, faultId }) => {
-      // In the queue: a pause that was asked for before may only be about to begin.
+      // Queued, because a pause requested earlier may not have begun yet.
       const endIt = async () => endPause(await openFolder(place, nodeId), faultId);
       if (await perNode.run(nodeId, endIt)) return { healed: true };
       return healInNode(await openFolder(place, nodeId), faultId);
@@ -120,12 +120,12 @@ function agentActions(place: HostPlace): Actions {
   };
 }
 
-/** Each of `nodeCalls`, asked of the node's admin socket. */
+/** Forwards each of `nodeCalls` to the node's admin socket. */
 function nodeActions(place: HostPlace): Pick<Actions, NodeCall> {
   const ask = async (call: NodeCall, { nodeId, ...given }: { nodeId: string; [name: string]: unknown }) => {
     const { field } = nodeCalls[call];
     const params = (field === null ? given : given[field]) as { readonly timeoutMs?: number };
-    // The node itself ends the call after `timeoutMs`; the rest is for the way there and back.
+    // The node itself ends the call after `timeoutMs`; the extra time covers the round trip.
     const timeoutMs = (params.timeoutMs ?? 0) + ADMIN_TIMEOUT_MS;
     return askNode(await openFolder(place, nodeId), { call, params, timeoutMs });
   };

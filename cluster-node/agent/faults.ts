@@ -1,4 +1,4 @@
-/** Injects, lists and heals the faults of a node: in its process, in its note of downtime, and its pause. */
+/** Injects, lists and heals the faults of a node: in its process, in its downtime file, and its pause. */
 import { rm } from 'node:fs/promises';
 import type { AgentResult } from '../contract/agent.ts';
 import { type ActiveFault, endsProcess, type NodeLease } from '../contract/fault.ts';

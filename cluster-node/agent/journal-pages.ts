@@ -1,4 +1,4 @@
-/** Pages of a unit's log in the journal (contract/log-page.ts), read from journalctl for as long as more is wanted. */
+/** Pages of a unit's log in the journal (contract/log-page.ts), read from journalctl until the page is full. */
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { journalctlArguments, journalRecord } from '../contract/journalctl.ts';
@@ -34,7 +34,7 @@ export async function pageOfJournal(unit: string, request: LogPageRequest): Prom
   return page.finished();
 }
 
-/** At most `lines` lines, oldest first, with what systemd itself said of the unit. */
+/** At most `lines` lines, oldest first, including systemd's own messages about the unit. */
 export async function tailJournal(unit: string, lines: number): Promise<string[]> {
   const { entries } = await pageOfJournal(unit, { from: { kind: 'end' }, take: 'before', lines });
   return entries.map(({ line }) => line);
@@ -55,7 +55,7 @@ class PageInTheMaking {
     return take !== 'newest' && (this.#entries.length >= lines || this.#bytes > TOTAL_BYTES_AT_MOST);
   }
 
-  /** False: no more is wanted. */
+  /** Returns false when no more lines are needed. */
   take(text: string): boolean {
     const { identifier: _identifier, ...record } = journalRecord(text);
     const { from, lines } = this.#request;

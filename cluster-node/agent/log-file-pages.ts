@@ -1,6 +1,6 @@
 /**
- * Pages of a node's log file (contract/log-page.ts). The file is turned over by being copied away and cut to nothing, so an offset
- * alone means nothing for long: a position names the file by its first line, which goes with it into the copy.
+ * Pages of a node's log file (contract/log-page.ts). The file is rotated by copying and truncating it, so an offset
+ * alone soon becomes invalid. A position therefore identifies the file by its first line, which moves into the copy.
  */
 import { createHash } from 'node:crypto';
 import type { FileHandle } from 'node:fs/promises';
@@ -24,7 +24,7 @@ interface Spot {
   readonly offset: number;
 }
 
-/** Empty without a log. A place in what is no longer kept is the beginning of what still is. */
+/** Empty if there is no log. A position that has been rotated away maps to the oldest line still kept. */
 export async function pageOfLogFile(path: string, request: LogPageRequest): Promise<LogPage> {
   const found = await Promise.all(logFiles(path, defaultLogBounds.files).map(openIfThere));
   const handles = found.filter((file) => file !== null).reverse();
@@ -52,7 +52,7 @@ async function logFile(file: FileHandle): Promise<LogFile> {
     .update(firstEnd === -1 ? beginning : beginning.subarray(0, firstEnd))
     .digest('hex')
     .slice(0, 12);
-  // What is being written is read when its line has ended.
+  // A line that is still being written is read once it is complete.
   const tail = await readRange(file, Math.max(0, size - CHUNK_BYTES), size);
   return { file, name, size: size - (tail.length - 1 - tail.lastIndexOf(10)) };
 }
@@ -134,7 +134,9 @@ async function linesBetween(files: readonly LogFile[], from: Spot, end: Spot): P
   return lines;
 }
 
-/** `start`: where the bytes stand in their file. A position is the file's name, and where the line begins and ends. */
+/**
+ * `start`: the offset of the bytes in their file. A position consists of the file's name and the line's start and end.
+ */
 function entriesIn(bytes: Buffer, start: number, name: string): LogEntry[] {
   const entries: LogEntry[] = [];
   let from = 0;
@@ -146,7 +148,10 @@ function entriesIn(bytes: Buffer, start: number, name: string): LogEntry[] {
   return entries;
 }
 
-/** Every line of a node and of its supervisor begins with these two; a stack that something else wrote has neither. */
+/**
+ * Every line of a node and of its supervisor begins with these two fields; a stack trace that something else wrote has
+ * neither.
+ */
 const BEGINNING = /^\{"level":(\d+),"time":"([^"]+)"/;
 
 export function datedLine(line: string): Omit<LogEntry, 'position'> {

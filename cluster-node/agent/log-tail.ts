@@ -7,7 +7,7 @@ const CHUNK_BYTES = 64 * 1024;
 export const TOTAL_BYTES_AT_MOST = 400 * 1024;
 const LINE_CHARACTERS_AT_MOST = 8 * 1024;
 
-/** At most `lines` lines, oldest first; goes on into the older files of a log that was turned over. Empty without a log. */
+/** At most `lines` lines, oldest first; continues into the older files of a rotated log. Empty without a log. */
 export async function tailLogFile(path: string, lines: number): Promise<string[]> {
   let tail: string[] = [];
   let bytesLeft = TOTAL_BYTES_AT_MOST;
@@ -51,13 +51,16 @@ export interface Stretch {
   readonly bytesAtMost: number;
 }
 
-/** The bytes before `end`, from the beginning of a line that stands at `start`: `lines` lines or more, unless the bounds come first. */
+/**
+ * Reads backwards from `end` to a line start, returned as `start`: `lines` lines or more, unless a limit is reached
+ * first.
+ */
 export async function readBackwards(file: FileHandle, stretch: Stretch): Promise<{ start: number; bytes: Buffer }> {
   const { from, end, lines, bytesAtMost } = stretch;
   let bytes = Buffer.alloc(0);
   let newlines = 0;
   let start = end;
-  // One newline more than lines are wanted: the last line has one at its end.
+  // Find one more newline than lines requested, because the last line ends with one.
   while (start > from && end - start < bytesAtMost && newlines <= lines) {
     const length = Math.min(CHUNK_BYTES, start - from, bytesAtMost - (end - start));
     const chunk = await readRange(file, start - length, start);
@@ -70,7 +73,7 @@ export async function readBackwards(file: FileHandle, stretch: Stretch): Promise
   return { start: start + whole, bytes: bytes.subarray(whole) };
 }
 
-/** Shorter where the file has become so. */
+/** Returns fewer bytes if the file has shrunk. */
 export async function readRange(file: FileHandle, from: number, end: number): Promise<Buffer> {
   const { buffer, bytesRead } = await file.read(Buffer.alloc(end - from), 0, end - from, from);
   return buffer.subarray(0, bytesRead);

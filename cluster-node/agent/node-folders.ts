@@ -1,4 +1,6 @@
-/** The nodes of one place of this host (contract/host-layout.ts), and what each node's own configuration says of it. */
+/**
+ * The nodes of one place of this host (contract/host-layout.ts), and what each node's own configuration says about it.
+ */
 import { access, lstat, readdir, readFile, realpath } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import * as z from 'zod';
@@ -22,7 +24,7 @@ export interface SupervisedFolder extends Folder {
   readonly keeper: 'supervisor';
   readonly supervisorSocket: string;
   readonly logPath: string;
-  /** What starts the supervisor with the host; null: nothing does. */
+  /** The unit that starts the supervisor at boot; null: there is none. */
   readonly userUnit: string | null;
 }
 
@@ -34,7 +36,7 @@ export interface UnitFolder extends Folder {
 
 export type NodeFolder = SupervisedFolder | UnitFolder;
 
-/** A folder that bears a node's name; `folder` is null with the reason when it cannot be used. */
+/** A folder named like a node; `folder` is null, with a reason, if it cannot be used. */
 export type FoundFolder =
   | { readonly nodeId: string; readonly folder: NodeFolder }
   | { readonly nodeId: string; readonly folder: null; readonly why: string };

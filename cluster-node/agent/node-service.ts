@@ -1,18 +1,18 @@
-/** What may be asked of a node's service, whatever keeps the node. */
+/** Operations on a node's service, whether a supervisor or systemd runs it. */
 import type { LogPage, LogPageRequest } from '../contract/log-page.ts';
 import type { ServiceState } from '../contract/sample.ts';
 
 export interface NodeService {
-  /** Never throws: what cannot be found out is `unknown` with the reason. */
+  /** Never throws: a state that cannot be determined is `unknown`, with the reason. */
   state(): Promise<ServiceState>;
   /**
-   * Starts what is not running and waits until the node answers. One that has lived and worked for all of that time without
-   * answering is `running` with a reason. Throws CallFailedError with the reason and the last log lines.
+   * Starts the node if it is not running, and waits until it answers. A node that stayed alive and busy for the whole
+   * wait without answering is `running`, with a reason. Throws CallFailedError with the reason and the last log lines.
    */
   start(): Promise<ServiceState>;
-  /** Ends the node if it runs; for the rest as `start`. */
+  /** Stops the node if it runs, then behaves like `start`. */
   restart(): Promise<ServiceState>;
-  /** Done when the node is gone. */
+  /** Resolves when the node's process is gone. */
   stop(): Promise<ServiceState>;
   /** SIGKILL to the node's process, which is then started again. */
   kill(): Promise<{ killedPid: number }>;

@@ -1,6 +1,6 @@
 /**
- * The agent's way out. A channel that nobody drains must not fill the memory: samples and events are dropped and counted
- * while more than a bound is waiting, replies never are.
+ * The agent's output queue. A channel that nobody drains must not fill the memory: samples and events are dropped and
+ * counted while the queue is over its limit. Replies are never dropped.
  */
 import type { Writable } from 'node:stream';
 import { type AgentMessage, MAX_AGENT_LINE_BYTES } from '../contract/agent.ts';
@@ -25,7 +25,7 @@ export class Outbox {
     this.#dropped += 1;
   }
 
-  /** How many were dropped since the last time this was asked. */
+  /** The number of lines dropped since the last call. */
   takeDropped(): number {
     const dropped = this.#dropped;
     this.#dropped = 0;

@@ -11,13 +11,13 @@ import { type CallFailedError, failCall } from '../supervisor/socket-call.ts';
 import type { NodeFolder } from './node-folders.ts';
 import { serviceOf } from './service.ts';
 
-/** A busy host takes its time to start a process. */
+/** A busy host may be slow to start a process. */
 const BEGUN_WITHIN_MS = 5_000;
 const ENDED_WITHIN_MS = 2_000;
 const POLL_MS = 10;
 const WHAT_TO_CHECK = 'see whether its host is short of disk space, memory or processor time, then try again';
 
-/** Answers when the node stands still. Throws CallFailedError when it does not, and then nothing holds it. */
+/** Resolves when the node is paused. Otherwise throws CallFailedError and leaves no pause holder behind. */
 export async function pauseNode(folder: NodeFolder, lease: FaultLease): Promise<ActiveFault> {
   const { nodeId } = folder;
   const longestMs = LONGEST_PAUSE_MS[folder.keeper === 'systemd' ? 'system' : 'home'];
@@ -62,7 +62,7 @@ async function holdIn(nodeId: string, node: ProcessIdentity, words: readonly str
   const deadline = performance.now() + BEGUN_WITHIN_MS;
   while (!isStopped(node)) {
     if (why === null && performance.now() > deadline) {
-      // It lets the node go on first, if it has stopped it meanwhile.
+      // The holder first resumes the node if it has paused it meanwhile.
       holder.kill('SIGTERM');
       why = `it does not stand still after ${BEGUN_WITHIN_MS / 1000} s`;
     }
@@ -77,13 +77,13 @@ export async function pauseOf(folder: NodeFolder): Promise<ActiveFault | null> {
   return held && activeOf(held);
 }
 
-/** As `pauseOf`, of a process whose pid is known. */
+/** Like `pauseOf`, for a process whose pid is known. */
 export function pauseOfProcess(pid: number): ActiveFault | null {
   const held = heldOn(identify(pid));
   return held && activeOf(held);
 }
 
-/** Ends the node's pause, also one that is only about to begin; false when there is none, or not the one that is named. */
+/** Ends the node's pause, even one that is about to begin; false when there is none, or not the one that is named. */
 export async function endPause(folder: NodeFolder, faultId?: string): Promise<boolean> {
   const abandoned = await endAbandoned(folder);
   if (abandoned && (faultId ?? abandoned.faultId) === abandoned.faultId) return true;
@@ -92,7 +92,7 @@ export async function endPause(folder: NodeFolder, faultId?: string): Promise<bo
   if (!held || (faultId !== undefined && held.faultId !== faultId)) return false;
   signalProcess(held.holder, 'SIGTERM');
   await waitWhile(() => isAlive(held.holder));
-  // The holder lets the node go on before it ends, unless it is stuck.
+  // The holder resumes the node before it exits, unless it is stuck.
   signalProcess(held.holder, 'SIGKILL');
   signalProcess(held.node, 'SIGCONT');
   await waitWhile(() => isStopped(held.node));
@@ -104,7 +104,7 @@ async function waitWhile(ask: () => boolean): Promise<void> {
   while (ask() && performance.now() < deadline) await delay(POLL_MS);
 }
 
-/** Ends a pause whose holder has died. If systemd keeps the node, its watchdog does that instead. */
+/** Ends a pause whose holder has died. If systemd runs the node, its watchdog does that instead. */
 async function endAbandoned(folder: NodeFolder): Promise<HeldPause | null> {
   const pause = folder.keeper === 'supervisor' ? await endAbandonedPause(folder.nodeDir) : null;
   if (pause) await waitWhile(() => isStopped(pause.node));
@@ -112,7 +112,7 @@ async function endAbandoned(folder: NodeFolder): Promise<HeldPause | null> {
 }
 
 interface Looked {
-  /** null: it does not run, or nobody can tell. */
+  /** null: the node is not running, or that cannot be determined. */
   readonly node: ProcessIdentity | null;
   readonly whyUnknown: string | null;
 }
@@ -124,7 +124,7 @@ async function processOf(folder: NodeFolder): Promise<Looked> {
   return { node: pid === null ? null : identify(pid), whyUnknown: state === 'unknown' ? reason : null };
 }
 
-/** The process table is searched only for a process that stands still. */
+/** The process table is searched only for a process that is stopped. */
 function heldOn(node: ProcessIdentity | null): HeldPause | null {
   return node && isStopped(node) ? findPause(node) : null;
 }

@@ -1,7 +1,7 @@
 /**
- * Removes what belongs to one stopped node, and nothing else. The configuration goes last and is first renamed away in one step: a
- * removal that is cut short leaves a node that is still there, and is done by asking again, or one that is gone, whose rest
- * is cleared by the next one.
+ * Removes what belongs to one stopped node, and nothing else. The configuration is removed last, starting with an
+ * atomic rename. So an interrupted removal leaves either a node that still exists and can be removed again, or
+ * leftovers that the next removal clears.
  */
 import { existsSync } from 'node:fs';
 import { readdir, realpath, rename, rm, rmdir } from 'node:fs/promises';
@@ -51,7 +51,7 @@ async function openIfThere(place: HostPlace, nodeId: string): Promise<NodeFolder
   }
 }
 
-/** Not by way of a link to elsewhere, and with its data where Synod puts data. */
+/** Checks that the folder is not reached through a symbolic link, and that its data is where Synod puts data. */
 async function assertOwnFolder(place: HostPlace, { nodeId, nodeDir, dataDir }: NodeFolder): Promise<void> {
   const { configDir, stateDir } = place.node(nodeId);
   const above = dirname(place.roots.find((root) => isInside(root, configDir)) as string);
@@ -74,7 +74,7 @@ function isInside(folder: string, path: string): boolean {
   return way !== '..' && !way.startsWith(`..${sep}`);
 }
 
-/** Whether the last three names say that it is this node's alone. */
+/** Whether the last three path components show that the folder belongs to this node alone. */
 function isChosenDataDir(nodeId: string, dataDir: string): boolean {
   return dataDir.endsWith(dataDirOn('/', nodeId));
 }
@@ -90,7 +90,7 @@ async function assertStopped(folder: NodeFolder): Promise<void> {
   if (alive) throw failCall('refused', `node ${nodeId} is not stopped (pid ${alive.pid})`, 'stop it first');
 }
 
-/** Before anything else: a node half removed must not be started by the next boot. */
+/** Done first: the next boot must not start a half-removed node. */
 async function removeUnit({ scope, name, path }: NodeUnit): Promise<void> {
   if (!existsSync(path)) return;
   const systemctl = (...words: readonly string[]) =>
@@ -98,19 +98,19 @@ async function removeUnit({ scope, name, path }: NodeUnit): Promise<void> {
   try {
     await systemctl('disable', name);
   } catch (error) {
-    // The login's service manager may be gone by now; its next one reads the folders anew.
+    // The login's service manager may be gone by now; the next one rereads the folders.
     if (scope === 'system') throw error;
     await rm(join(dirname(path), 'default.target.wants', name), { force: true });
   }
   await rm(path);
   await systemctl('daemon-reload').catch(() => '');
-  // A unit that has failed would be listed on.
+  // A failed unit would otherwise stay listed.
   await systemctl('reset-failed', name).catch(() => '');
 }
 
-/** What the place keeps of a node outside of the folder of its configuration. */
+/** Removes the node's files outside its configuration folder. */
 async function removeOutside({ configDir, stateDir, runDir, versionLinks }: NodePlace, dataDir: string): Promise<void> {
-  // Links inside are removed, not followed: rm(2) of Node does so.
+  // Links inside are removed, not followed; that is how Node's `rm` works.
   for (const path of [dataDir, stateDir, runDir, versionLinks.dir])
     if (!isInside(configDir, path)) await rm(path, { recursive: true, force: true });
   for (const path of [dirname(dataDir), dirname(dirname(dataDir)), dirname(versionLinks.dir)])

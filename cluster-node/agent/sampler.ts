@@ -19,7 +19,7 @@ import { stateOfFound } from './service.ts';
 
 const NODE_TIMEOUT_MS = 700;
 const FOLDERS_TIMEOUT_MS = 300;
-/** Longer than a supervisor is given to answer: what hangs beyond is the disk. */
+/** Longer than the supervisor's timeout, so anything that hangs beyond it is the disk. */
 const STATE_TIMEOUT_MS = 800;
 
 /** How far a node's events have been sent. */
@@ -32,7 +32,7 @@ export interface SamplerOptions {
   readonly place: HostPlace;
   readonly intervalMs: number;
   readonly outbox: Outbox;
-  /** For people, on standard error. */
+  /** Writes a message for people to standard error. */
   readonly log: (message: string) => void;
 }
 
@@ -70,7 +70,7 @@ export class Sampler {
 
   async #round(): Promise<void> {
     this.#folders = await within(this.#listFolders(), FOLDERS_TIMEOUT_MS, this.#folders).catch((error) => {
-      // The host's figures matter most when its disk is sick.
+      // The host's figures matter most when its disk is failing.
       this.#options.log(`the node folders could not be listed: ${String(error)}`);
       return this.#folders;
     });

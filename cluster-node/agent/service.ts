@@ -1,4 +1,4 @@
-/** The service of a node by what keeps it. */
+/** Selects a node's service implementation: supervisor or systemd. */
 import type { ServiceState } from '../contract/sample.ts';
 import { unknownState } from './answering.ts';
 import type { FoundFolder, NodeFolder } from './node-folders.ts';

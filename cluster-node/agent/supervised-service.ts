@@ -1,6 +1,6 @@
 /**
- * Start, stop and state of the nodes that supervisors keep, as these tell. A supervisor is started by the
- * login's systemd or in a session of its own, and is never this agent's to end: the agent dies with its SSH session, nodes do not.
+ * Starts, stops and queries nodes through their supervisors. A supervisor is started by the login's systemd or in a
+ * session of its own, and does not end with this agent: the agent dies with its SSH session, nodes do not.
  */
 import { closeSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -28,7 +28,7 @@ import { runSystemctl } from './systemctl.ts';
 
 /** For a sample, which is due every second. */
 const STATUS_TIMEOUT_MS = 500;
-/** Before something is changed: a supervisor on a busy host may be late. */
+/** Timeout before a change: a supervisor on a busy host may answer late. */
 const ASK_TIMEOUT_MS = 5_000;
 /** Longer than the supervisor's grace from SIGTERM to SIGKILL. */
 const STOP_TIMEOUT_MS = 15_000;
@@ -89,7 +89,7 @@ async function stateWithoutSupervisor(folder: SupervisedFolder): Promise<Service
   return { ...absent, state: 'failed', reason: `${why} without the node having been stopped; start it again` };
 }
 
-/** Left down, or started again and again in vain: waiting for it is of no use. */
+/** The node was left down or keeps crashing, so waiting for it is pointless. */
 function isFailing({ state, isFailing }: SupervisorStatus): boolean {
   return state === 'failed' || (state === 'restarting' && isFailing);
 }
@@ -105,18 +105,21 @@ async function restartNode(folder: SupervisedFolder): Promise<ServiceState> {
   return waitUntilAnswering(folder, restarted ? () => SUPERVISOR_LEFT : await startSupervisor(folder));
 }
 
-/** Gives back a function that says why the supervisor could not be started; null as long as nothing is known against it. */
+/** Returns a function that says why the supervisor could not be started, or null while no failure is known. */
 async function startSupervisor(folder: SupervisedFolder): Promise<() => string | null> {
   return (await startUserUnit(folder)) ? () => null : spawnSupervisor(folder);
 }
 
-/** false: there is none, or the login's service manager is of no help; the node runs all the same, until the next start of the host. */
+/**
+ * Returns false if there is no user unit or the login's service manager cannot start it. The node still runs then,
+ * until the host reboots.
+ */
 async function startUserUnit({ userUnit, logPath }: SupervisedFolder): Promise<boolean> {
   if (userUnit === null) return false;
   const ask = (words: readonly string[]) =>
     runSystemctl({ scope: 'user', arguments: words, timeoutMs: UNIT_TIMEOUT_MS });
   try {
-    // What is counted against the unit is forgotten: an operator has asked.
+    // Clear the unit's failure count, since an operator requested this start.
     await ask(['reset-failed', userUnit]).catch(() => '');
     await ask(['start', userUnit]);
     return true;
@@ -140,7 +143,7 @@ function spawnSupervisor(folder: SupervisedFolder): () => string | null {
       why = `the supervisor cannot be started: ${error.message}`;
     });
     supervisor.once('exit', (code, signal) => {
-      // Another agent's supervisor was faster: that one is as good.
+      // Another agent's supervisor started first, which is just as good.
       if (code !== ALREADY_SUPERVISED_EXIT_CODE) why = `the supervisor ended with ${signal ?? `exit code ${code}`}`;
     });
     supervisor.unref();
@@ -150,7 +153,7 @@ function spawnSupervisor(folder: SupervisedFolder): () => string | null {
   return () => why;
 }
 
-/** A supervisor on a busy host listens before it gets round to answering: while one waits for it, that tells nothing yet. */
+/** A supervisor on a busy host listens before it can answer, so a timeout while waiting for it means "unknown". */
 function lateAsUnknown(error: unknown): undefined {
   if (error instanceof CallFailedError && error.callError.kind === 'timeout') return undefined;
   throw error;
@@ -174,7 +177,7 @@ async function waitUntilAnswering(
     if (performance.now() > deadline) {
       // It may have to wait for a snapshot from a peer, and says so.
       if (status && admin) return { ...stateOfStatus(folder, status), reason: admin.starting };
-      // A long log takes its time to read; only then does the admin socket open.
+      // A long log takes time to read; the admin socket opens only afterwards.
       const pid = status?.state === 'running' ? status.node?.pid : undefined;
       if (status && pid !== undefined && pid === firstPid && (await isStillWorking(pid, WORKING_FOR_MS)))
         return { ...stateOfStatus(folder, status), reason: STILL_READING };
@@ -190,7 +193,7 @@ async function startFailure(
   kind: 'failed' | 'timeout',
   why: string,
 ): Promise<CallFailedError> {
-  // The supervisor's reason ends with the node's last words, if it had any.
+  // The supervisor's reason ends with the node's last log lines, if it had any.
   const lines = why.includes('\n') ? [] : await tailLogFile(folder.logPath, REASON_LINES).catch(() => []);
   const log = lines.length > 0 ? ['last lines of its log:', ...lines.map(lineInWords)] : [];
   const message = [`node ${folder.nodeId} did not start: ${why}`, ...log].join('\n');

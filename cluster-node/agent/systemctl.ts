@@ -1,4 +1,4 @@
-/** The host's systemctl, each call with an end: a service manager that hangs costs one answer, never the agent. */
+/** Runs the host's systemctl with a timeout: a hanging service manager costs one answer, never the whole agent. */
 import { execFile } from 'node:child_process';
 import { CallFailedError, failCall } from '../supervisor/socket-call.ts';
 
@@ -13,8 +13,8 @@ export interface SystemctlCall {
 }
 
 /**
- * Its standard output. Throws CallFailedError: `timeout` when it has not ended in time (what it asked for may still be done), else
- * `failed` with what it said.
+ * Returns its standard output. Throws CallFailedError: `timeout` if it did not exit in time (the request may still be
+ * carried out), otherwise `failed` with its message.
  */
 export function runSystemctl(call: SystemctlCall): Promise<string> {
   const words = call.scope === 'user' ? ['--user', ...call.arguments] : call.arguments;
@@ -33,7 +33,7 @@ export function runSystemctl(call: SystemctlCall): Promise<string> {
   });
 }
 
-/** Where the login's service manager is found; sudo, su and some sessions do not say. */
+/** Where the login's service manager is found; sudo, su and some sessions do not set it. */
 function runtimeDir(): string {
   return process.env['XDG_RUNTIME_DIR'] || `/run/user/${process.getuid?.() ?? 0}`;
 }

@@ -1,6 +1,6 @@
 /**
- * Start, stop and state of a node that the host's systemd keeps: the same calls as of a supervised one. What systemd is asked for goes
- * on by itself when this agent dies.
+ * Starts, stops and queries a node that the host's systemd runs, with the same calls as for a supervised node. systemd
+ * finishes a request even if this agent dies.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { ServiceState } from '../contract/sample.ts';
@@ -20,14 +20,14 @@ const ASK_TIMEOUT_MS = 5_000;
 /** Longer than the unit's TimeoutStopSec, after which systemd kills. */
 const STOP_TIMEOUT_MS = 15_000;
 const START_TIMEOUT_MS = 20_000;
-/** A node that systemd has started again so often since it was asked to start it is failing. */
+/** A node counts as failing once systemd has restarted it this many times since the start request. */
 const FAILING_RESTARTS = 3;
 const WORKING_FOR_MS = 500;
-/** Asked more often, systemd would cost a busy host as much as the start that is waited for. */
+/** Polling systemd more often would load a busy host as much as the start itself. */
 const ASK_WHILE_STARTING_EVERY_MS = 1_000;
 const ASK_WHILE_ENDING_EVERY_MS = 200;
 const ASK_NODE_EVERY_MS = 100;
-/** Systemd may have given up a unit whose process does not end, as on a disk that hangs. */
+/** systemd may have given up on a unit whose process does not exit, for example on a hanging disk. */
 const ASK_OF_RUNNING_EVERY_MS = 10_000;
 const REASON_LINES = 5;
 const FAILURE_LINES = 12;
@@ -106,13 +106,13 @@ async function restartNode(folder: UnitFolder): Promise<ServiceState> {
   return waitUntilAnswering(folder, { restarts: 0, endedLife: before.invocation || null });
 }
 
-/** Whatever systemd counts against the unit is forgotten: an operator has asked. */
+/** Clears the unit's failure count, since an operator requested this start. */
 async function takeUpAgain(folder: UnitFolder, { state }: UnitStatus): Promise<void> {
   if (state === 'absent') throw failCall('failed', `systemd knows no unit ${folder.unit}`, 'provision the node again');
   if (state === 'failed' || state === 'restarting') await ask('reset-failed', folder);
 }
 
-/** Returns when systemd has taken the request in. */
+/** Returns when systemd has queued the request. */
 async function ask(verb: 'start' | 'restart' | 'reset-failed', { unit }: UnitFolder): Promise<void> {
   running.delete(unit);
   const words = verb === 'reset-failed' ? [verb, unit] : [verb, '--no-block', unit];
@@ -121,7 +121,7 @@ async function ask(verb: 'start' | 'restart' | 'reset-failed', { unit }: UnitFol
 
 interface Before {
   readonly restarts: number;
-  /** The life that must have ended first. */
+  /** The invocation of the unit that must have ended first. */
   readonly endedLife: string | null;
 }
 
@@ -142,18 +142,18 @@ async function waitUntilAnswering(folder: UnitFolder, before: Before): Promise<S
       const running = serviceStateOf(folder.nodeId, folder.unit, status);
       // It may have to wait for a snapshot from a peer, and says so.
       if (admin?.starting) return { ...running, reason: admin.starting };
-      // A long log takes its time to read; only then does the admin socket open.
+      // A long log takes time to read; the admin socket opens only afterwards.
       if (mainPid !== null && mainPid === firstPid && (await isStillWorking(mainPid, WORKING_FOR_MS)))
         return { ...running, reason: STILL_READING };
       const waited = `it did not answer on ${folder.adminSocket} within ${START_TIMEOUT_MS / 1000} s`;
       throw await startFailure(folder, 'timeout', status.reason ? `${waited}; ${status.reason}` : waited);
     }
-    // The life that ends may still answer.
+    // The process that is stopping may still answer.
     await (isNewLife ? untilAnswering(folder) : pause(ASK_WHILE_ENDING_EVERY_MS));
   }
 }
 
-/** Or until it is time to ask systemd again. */
+/** Waits until the node answers, or until it is time to poll systemd again. */
 async function untilAnswering(folder: UnitFolder): Promise<void> {
   const until = performance.now() + ASK_WHILE_STARTING_EVERY_MS;
   do await pause(ASK_NODE_EVERY_MS);
@@ -183,7 +183,7 @@ async function stopNode(folder: UnitFolder): Promise<ServiceState> {
   const { unit } = folder;
   if ((await showUnit(folder, ASK_TIMEOUT_MS)).state !== 'absent') {
     await systemctl(['stop', unit], STOP_TIMEOUT_MS);
-    // However it ended: it was asked to.
+    // The stop was requested, so do not leave the unit marked as failed.
     if ((await showUnit(folder, ASK_TIMEOUT_MS)).state === 'failed') await ask('reset-failed', folder);
   }
   return serviceState(folder);

@@ -3,7 +3,7 @@ import { parseUnitStatus, serviceStateOf } from './unit-status.ts';
 
 const unit = 'synod-n-aaaaaaaa.service';
 
-/** As systemd 252 writes it, with what a test is about. */
+/** Output as systemd 252 writes it, with the fields that a test overrides. */
 function shown(change: Record<string, string | number>): string {
   const healthy = {
     Restart: 'always',

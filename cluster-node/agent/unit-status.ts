@@ -1,4 +1,4 @@
-/** What systemd says of a node's unit, read and put into words. Pure. */
+/** Parses systemd's status of a node's unit and describes it in words. Pure. */
 import { constants } from 'node:os';
 import { restartIsFutile } from '../contract/exit-codes.ts';
 import type { ServiceState } from '../contract/sample.ts';
@@ -25,15 +25,15 @@ export interface UnitStatus {
   readonly state: 'absent' | 'stopped' | 'starting' | 'running' | 'stopping' | 'restarting' | 'failed';
   readonly mainPid: number | null;
   readonly restarts: number;
-  /** Why it is not running, or what it is at while it starts, in words. */
+  /** Why it is not running, or what it is doing while it starts. */
   readonly reason: string | null;
-  /** Names one life of the unit; empty before the first. */
+  /** Identifies one run of the unit; empty before the first. */
   readonly invocation: string;
 }
 
 /**
- * `text` is what `systemctl show -p …` wrote about one unit. Throws CallFailedError where it does not say how the unit is: that must not
- * pass for a stopped one.
+ * `text` is what `systemctl show -p …` wrote about one unit. Throws CallFailedError if it does not give the unit's
+ * state, which must not be mistaken for a stopped unit.
  */
 export function parseUnitStatus(text: string): UnitStatus {
   const shown = new Map(text.split('\n').map((line) => [line.slice(0, line.indexOf('=')), afterEqual(line)]));
@@ -110,7 +110,10 @@ function signalName(number: number): string {
   return Object.entries(constants.signals).find(([, value]) => value === number)?.[0] ?? `signal ${number}`;
 }
 
-/** Exit codes from 200 on are systemd's own, of what goes wrong before the program starts (systemd.exec(5), "Process exit codes"). */
+/**
+ * Exit codes from 200 on are systemd's own, for failures before the program starts (systemd.exec(5), "Process exit
+ * codes").
+ */
 function whyExited(status: number): string {
   if (status === EXIT_NAMESPACE) return 'a folder that the unit names is not there: is the data disk mounted?';
   if (status === EXIT_EXEC) return 'the program that the unit names is not there or cannot be executed';

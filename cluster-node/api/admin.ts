@@ -1,7 +1,7 @@
 /**
- * The admin API: line-delimited JSON on a unix socket that only the node's own user can open (the folder is 0700, the socket
- * 0600). Calls and their schemas are contract/admin.ts; every line is parsed before anything is done with it. The socket is there
- * before the node is: until `serve` every call is answered with what the node is doing.
+ * The admin API: line-delimited JSON on a unix socket that only the node's own user can open (the folder is 0700, the
+ * socket 0600). Calls and their schemas are contract/admin.ts; every line is parsed before anything is done with it.
+ * The socket opens before the node is ready: until `serve` every call is answered with what the node is doing.
  */
 import { chmodSync, lstatSync, mkdirSync, rmSync } from 'node:fs';
 import { createServer, type Socket } from 'node:net';
@@ -20,16 +20,16 @@ import { LineSplitter } from './line-splitter.ts';
 
 const MAX_LINE_BYTES = 1 << 20;
 const MAX_UNREAD_BYTES = 4 << 20;
-/** The agent opens one for each call; several consoles may be at work. */
+/** The agent opens one for each call; several consoles may be connected. */
 const CONNECTIONS_AT_MOST = 64;
-/** Longer than any call takes, so that forgotten connections do not shut out the rest. */
+/** Longer than any call takes, so that forgotten connections do not lock out others. */
 const IDLE_MS = 60_000;
 
 export type AdminHandlers = {
   readonly [C in AdminCall]: (params: AdminParams<C>) => AdminResult<C> | Promise<AdminResult<C>>;
 };
 
-/** Thrown by a handler: the caller's mistake or an expected failure, told as it is. */
+/** Thrown by a handler: the caller's mistake or an expected failure, passed to the caller unchanged. */
 export class AdminCallError extends Error {
   override readonly name = 'AdminCallError';
   readonly callError: CallError;
@@ -45,11 +45,11 @@ export class AdminSocketError extends Error {
 
 export interface AdminServer {
   /**
-   * Takes the path over: whoever calls this holds the lock of the data folder, so a socket that is there is a dead one's. Throws
-   * AdminSocketError when something else is there.
+   * Takes over the path. The caller holds the data folder's lock, so an existing socket belongs to a dead process.
+   * Throws AdminSocketError if something else is at the path.
    */
   listen(): Promise<void>;
-  /** The node is there: calls are answered from now on. */
+  /** The node is ready: calls are answered from now on. */
   serve(handlers: AdminHandlers): void;
   close(): Promise<void>;
 }
@@ -68,7 +68,7 @@ export function createAdminServer(options: {
     socket.setTimeout(IDLE_MS, () => socket.destroy());
     const reply = async (line: string) => {
       const text = JSON.stringify(await answer({ ...options, handlers }, line));
-      // Who asks without end and reads nothing is not waited for.
+      // Disconnect a client that keeps sending requests without reading the answers.
       if (socket.writableLength > MAX_UNREAD_BYTES) socket.destroy();
       else socket.write(`${text}\n`);
     };
@@ -100,7 +100,7 @@ export function createAdminServer(options: {
   };
 }
 
-/** The configuration names the path, and nothing but a socket is removed at its word. */
+/** The path comes from the configuration, so remove it only if it is a socket. */
 function removeOldSocket(path: string): void {
   const found = lstatSync(path, { throwIfNoEntry: false });
   if (found !== undefined && !found.isSocket())

@@ -8,7 +8,7 @@ import { explain, fail } from './calls.ts';
 import type { Call } from './grpc-server.ts';
 import type { NodePort } from './port.ts';
 
-/** False: everything was as asked already. Rejects with GrpcError. */
+/** Resolves with false if nothing had to change. Rejects with GrpcError. */
 export async function administer(port: NodePort, change: AdminChange, { caller, timeoutMs }: Call): Promise<boolean> {
   // An entry that cannot be decoded would stop every node, and protobuf lets any number pass for an enum.
   if (!adminChangeSchema.safeParse(change).success) fail(authErrors.invalidManagement);
@@ -30,7 +30,8 @@ export async function administer(port: NodePort, change: AdminChange, { caller, 
 function refuseWhileUpgrading(port: NodePort): void {
   const reasons = port.members.flatMap(({ memberSlot, name, role }) => {
     const release = port.releaseOf(memberSlot);
-    // A learner may not have been started yet. If it comes with an older release it is turned away, and no quorum misses it.
+    // A learner may not have been started yet. If it connects with an older release it is refused, which affects no
+    // quorum.
     if (release === 'current' || (release === null && role === 'learner')) return [];
     return release === 'older'
       ? `${name} runs an older release of Synod`

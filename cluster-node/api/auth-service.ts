@@ -1,4 +1,7 @@
-/** etcdserverpb.Auth: users, roles and logins. The node that takes a password hashes it, so no password reaches the log. */
+/**
+ * etcdserverpb.Auth: users, roles and logins. The node that receives a password hashes it, so no password reaches the
+ * log.
+ */
 import { CONSOLE_USER } from '../contract/console-user.ts';
 import * as pb from '../contract/etcd/rpc.ts';
 import type { AuthChange } from '../machine/admin/admin-change.ts';

@@ -1,4 +1,6 @@
-/** How many bytes may be kept at once. What is taken must be given back. A part takes from itself and from all that it is a part of. */
+/**
+ * A limit on the bytes held at once. Callers must return what they take. A sub-budget also takes from all its parents.
+ */
 export class ByteBudget {
   readonly #wholes: readonly ByteBudget[];
   readonly #bytes: number;
@@ -10,14 +12,14 @@ export class ByteBudget {
     this.#wholes = wholes;
   }
 
-  /** The share that is taken, 0 to 1: of this budget or of one that it is a part of, whichever is fuller. */
+  /** The used share, 0 to 1, of this budget or of a parent, whichever is fuller. */
   get usedRatio(): number {
     let ratio = 1 - this.#left / this.#bytes;
     for (const whole of this.#wholes) ratio = Math.max(ratio, whole.usedRatio);
     return ratio;
   }
 
-  /** False, and nothing is taken, when so many are not left. */
+  /** Returns false and takes nothing if fewer bytes are left. */
   take(bytes: number): boolean {
     if (bytes > this.#left) return false;
     for (const whole of this.#wholes) {
@@ -37,7 +39,10 @@ export class ByteBudget {
   }
 }
 
-/** What one stream has taken of a budget. When the stream is over, the rest goes back and nothing more is to be had. */
+/**
+ * The bytes that one stream has taken from a budget. When the stream ends, the rest is returned and no more can be
+ * taken.
+ */
 export class ByteAccount {
   readonly #budget: ByteBudget;
   #taken = 0;
@@ -52,7 +57,7 @@ export class ByteAccount {
     return this.#budget.usedRatio < 0.5;
   }
 
-  /** Less than a quarter of the budget is free. Streams that last leave that quarter to calls. */
+  /** Less than a quarter of the budget is free. Long-lived streams leave that quarter to calls. */
   get isScarce(): boolean {
     return this.#budget.usedRatio > 0.75;
   }
@@ -63,7 +68,7 @@ export class ByteAccount {
     return true;
   }
 
-  /** Whether so many could be taken now. */
+  /** Whether this many bytes could be taken now. */
   has(bytes: number): boolean {
     const isThere = this.take(bytes);
     if (isThere) this.give(bytes);

@@ -1,4 +1,7 @@
-/** Who makes a call: the user of its token or, without a token, the user named by the common name of the client's certificate. */
+/**
+ * The identity of a caller: the user of its token or, without a token, the user named by the common name of the
+ * client's certificate.
+ */
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { CONSOLE_USER } from '../contract/console-user.ts';
@@ -59,7 +62,7 @@ export class Caller {
     return this.#name() ?? refuse(authErrors.invalidToken);
   }
 
-  /** Judges by what this node has applied; null: permitted. */
+  /** Decides by this node's applied state; null: permitted. */
   denial(need: Need): EtcdError | null {
     const { admin } = this.#connection.port.machine;
     if (!admin.auth.isEnabled) return null;
@@ -81,7 +84,8 @@ export class Caller {
       this.#login ??= tokens.read(this.#token);
       return this.#login !== null && tokens.holds(this.#login) ? this.#login.user : null;
     }
-    // Every client has a certificate. If it names no user, the answer is "user name is empty", on which libraries log in.
+    // Every client has a certificate. If it names no user, the answer is "user name is empty", which makes libraries
+    // log in.
     const name = commonName();
     return name === CONSOLE_USER || auth.users.get(name) !== undefined ? name : '';
   }

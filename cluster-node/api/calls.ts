@@ -38,7 +38,7 @@ export function fail(error: EtcdError): never {
   throw new GrpcError(error.code, error.message);
 }
 
-/** What etcd's clients are told when the node cannot do what they ask now. Other errors pass as they are. */
+/** Converts "node unavailable" into the error that etcd's clients expect. Other errors pass unchanged. */
 export function explain(cause: unknown): never {
   if (!(cause instanceof NodeUnavailableError)) throw cause;
   const { code, message } = cause.mayHaveHappened ? outcomeUnknown[cause.reason] : unavailable[cause.reason];
@@ -62,7 +62,7 @@ const outcomeUnknown: Record<NodeUnavailableError['reason'], EtcdError> = {
   stopping: etcdErrors.timeoutConnectionLost,
 };
 
-/** Fills in what the machine does not know of a response's header. */
+/** Fills in the fields of a response's header that the state machine does not know. */
 export class Headers {
   readonly #port: NodePort;
   readonly #clusterId: bigint;

@@ -1,7 +1,7 @@
 /**
- * What clients connect to: etcd's v3 API on the client port. With TLS only clients with a certificate of the cluster's CA
- * come in; without, the port speaks HTTP/2 in the clear (h2c). Services fill one table of methods; a new call is one entry. Beside
- * them stands what is asked for in plain HTTP, over HTTP/1.1 too (plain/endpoint.ts).
+ * Serves etcd's v3 API on the client port. With TLS only clients with a certificate of the cluster's CA are admitted;
+ * without TLS, the port speaks HTTP/2 in the clear (h2c). Services fill one table of methods; a new call is one entry.
+ * Plain HTTP requests, including HTTP/1.1, go to plain/endpoint.ts.
  */
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import tls from 'node:tls';
@@ -40,36 +40,36 @@ export interface ClientTls {
 }
 
 export interface ClientServer {
-  /** Resolves with the port once it accepts connections; 0 asks for any. Rejects when the address cannot be had. */
+  /** Resolves with the port once it accepts connections; 0 asks for any. Rejects if the address is unavailable. */
   listen(address: { readonly host: string; readonly port: number }): Promise<number>;
-  /** Stops accepting and ends open connections; calls under way get `graceMs` to finish. */
+  /** Stops accepting and ends open connections; calls in progress get `graceMs` to finish. */
   close(graceMs?: number): Promise<void>;
 }
 
-/** As etcd: 1.5 MiB for a request and half a MiB for what surrounds it; seven seconds and no more for a call. */
+/** As in etcd: 1.5 MiB for a request plus 0.5 MiB of overhead, and at most seven seconds for a call. */
 const limits: GrpcLimits = { maxMessageBytes: 2 * 1024 * 1024, maxTimeoutMs: 7000 };
-/** A client whose host is gone says nothing more, not even that it is: after a minute of silence the system asks whether it is there. */
+/** A client whose host has died sends nothing, so the kernel probes it after a minute of silence. */
 const socketOptions = { noDelay: true, keepAlive: true, keepAliveInitialDelay: 60_000 } as const;
-/** How often stalled streams are looked for within `stalledMs`. */
+/** Number of checks for stalled streams within `stalledMs`. */
 const STALL_ROUNDS = 4;
 /** Share of the byte budget that long-lived streams may use; the rest is left to calls. */
 const LASTING_SHARE = 0.5;
 
 export interface ClientBounds {
   /**
-   * Most bytes of unanswered requests and unsent answers. Beyond it calls are refused with "too many requests" before
-   * their answer is built. One answer is built at a time, and needs up to twice its size while it is.
+   * Byte limit on unanswered requests and unsent answers. Beyond it calls are refused with "too many requests" before
+   * their answer is built. One answer is built at a time, and needs up to twice its size while it is being built.
    */
   readonly keptBytes: number;
   /** Budget of a single connection, so that one client cannot take everything. */
   readonly keptBytesOfOne: number;
-  /** After so long, and at most half as long again, a call is reset whose client neither sends nor takes anything. */
+  /** A call whose client neither sends nor reads anything is reset after 1 to 1.5 times this long. */
   readonly stalledMs: number;
   readonly connections: number;
-  /** Connections on which HTTP/2 has not begun. */
+  /** Limit on connections that have not begun HTTP/2 yet. */
   readonly newcomers: number;
   readonly newcomerMs: number;
-  /** How often idle watchers that wish so are told how far they are. */
+  /** Interval of progress notifications to idle watchers that request them. */
   readonly progressMs: number;
 }
 
@@ -115,7 +115,7 @@ export function createClientServer(
   const budget = new ByteBudget(bounds.keptBytes);
   const turnsOfClients = new Turns(new TalkTime());
   const lasting = new ByteBudget(bounds.keptBytes * LASTING_SHARE);
-  /** What one client may have kept for it. */
+  /** The byte budgets of one client. */
   const budgetsOfOne = () => {
     const own = new ByteBudget(bounds.keptBytesOfOne, budget);
     return { budget: own, lasting: new ByteBudget(bounds.keptBytesOfOne * LASTING_SHARE, own, lasting) };
@@ -144,7 +144,7 @@ export function createClientServer(
   const newcomers = new Newcomers(server, { atMost: bounds.newcomers, deadlineMs: bounds.newcomerMs });
   server.maxConnections = bounds.connections;
   const rounds = setInterval(() => {
-    // A removed node hears of nothing any more.
+    // A removed node receives no more changes.
     if (port.members.some(({ memberSlot }) => memberSlot === port.self.memberSlot)) openConversations.look(hasLeader());
     else openConversations.endAll();
     for (const connection of connections) connection.resetStalled(STALL_ROUNDS);
@@ -177,10 +177,13 @@ interface Spoken {
   readonly onHttp2: (socket: Socket) => void;
 }
 
-/** Sockets come once the client is known and has shown what it speaks; over TLS that must be what was agreed on. */
+/**
+ * Hands over a socket once the client is authenticated and its protocol is known. Over TLS, that must be the negotiated
+ * protocol.
+ */
 function createSocketServer(tlsTexts: ClientTls | null, { onHttp1, onHttp2 }: Spoken): Server {
   const onSocket = (socket: Socket, agreed: 'h2' | 'http/1.1' | null): void => {
-    // A lost connection is nothing to report; without a listener it would end the process.
+    // A lost connection needs no report, but without a listener the error would end the process.
     socket.on('error', () => {});
     readPreface(socket, {
       isHttp2: () => (agreed === 'http/1.1' ? socket.destroy() : onHttp2(socket)),
@@ -195,7 +198,7 @@ function createSocketServer(tlsTexts: ClientTls | null, { onHttp1, onHttp2 }: Sp
     ALPNProtocols: ['h2', 'http/1.1'],
   } as const;
   return tls.createServer({ ...tlsTexts, ...options, ...socketOptions }, (socket) => {
-    // A client that agrees on nothing is one of HTTP/1.1.
+    // A client that negotiates no protocol speaks HTTP/1.1.
     onSocket(socket, socket.alpnProtocol === 'h2' ? 'h2' : 'http/1.1');
   });
 }

@@ -1,4 +1,4 @@
-/** etcdserverpb.Maintenance/Status and grpc.health.v1: how this node is. */
+/** etcdserverpb.Maintenance/Status and grpc.health.v1: this node's status. */
 import { HealthCheckRequest, HealthCheckResponse, HealthCheckResponse_ServingStatus } from '../contract/etcd/health.ts';
 import * as pb from '../contract/etcd/rpc.ts';
 import { grpcCode } from '../machine/errors.ts';
@@ -34,7 +34,7 @@ function statusOf(port: NodePort, headers: Headers): pb.StatusResponse {
   const status = port.status();
   const leader = port.members.find((member) => member.memberSlot === status.believedLeader);
   const { totalBytes, unusedBytes } = port.machine.held;
-  // Worded as by etcd, with the space at the end.
+  // Same wording as etcd, including the trailing space.
   const alarms = alarmsOf(port).map(
     ({ memberID, alarm }) => `memberID:${memberID} alarm:${pb.alarmTypeToJSON(alarm)} `,
   );

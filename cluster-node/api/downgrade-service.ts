@@ -1,4 +1,6 @@
-/** etcdserverpb.Maintenance/Downgrade. Synod keeps the behaviour of one version of etcd, so no target is valid and no downgrade runs. */
+/**
+ * etcdserverpb.Maintenance/Downgrade. Synod emulates one version of etcd, so no target is valid and no downgrade runs.
+ */
 import * as pb from '../contract/etcd/rpc.ts';
 import { downgradeErrors } from '../machine/errors.ts';
 import { fail, unary } from './calls.ts';

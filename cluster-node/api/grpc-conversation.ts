@@ -1,4 +1,7 @@
-/** A gRPC call in which both sides send as many messages as they like, for as long as they like. */
+/**
+ * A bidirectional streaming gRPC call (a "conversation"): both sides send any number of messages, for any length of
+ * time.
+ */
 import { grpcCode } from '../machine/errors.ts';
 import type { ByteAccount } from './byte-budget.ts';
 import type { Caller } from './caller.ts';
@@ -7,33 +10,33 @@ import type { AnswerEnds } from './grpc-stream.ts';
 import type { Http2Stream, StreamListener } from './http2/stream.ts';
 import type { Talker, Turns } from './turns.ts';
 
-/** What a service does with one call. An error that it throws ends the call. */
+/** A service's handler for one call. An error that it throws ends the call. */
 export interface Conversation {
   onMessage(message: Uint8Array): void;
-  /** All that was said has left. */
+  /** All sent messages have left the send queue. */
   onDrained?(): void;
-  /** The client says nothing more; the service ends the call once it has said all itself. */
+  /** The client has finished sending. The service ends the call once it has sent everything itself. */
   onEnd(): void;
-  /** The call is over. Called once, and nothing after it. */
+  /** The call is over. Called once; no other callback follows. */
   onClose(): void;
 }
 
 /** The service's side of one call. */
 export interface Speaker {
   readonly caller: Caller;
-  /** False once the call is over, or its end is on the way. */
+  /** False once the call has ended or is ending. */
   readonly isOpen: boolean;
-  /** What the client has not taken yet costs so much. */
+  /** The cost in bytes of the messages that the client has not read yet. */
   readonly unsentBytes: number;
   say(message: Uint8Array): void;
   end(): void;
-  /** With the status of a GrpcError; others are internal errors. */
+  /** Ends the call with a GrpcError's status; any other error becomes an internal error. */
   fail(error: unknown): void;
-  /** Pays for what is kept while something is under way. */
+  /** The account for memory held while a request is in progress. */
   readonly room: ByteAccount;
-  /** Pays for what may stay as long as the client likes. */
+  /** The account for memory that the client may hold indefinitely. */
   readonly lastingRoom: ByteAccount;
-  /** Whether so many messages, with so many bytes together, could be said now. */
+  /** Whether this many messages, with this total size, could be sent now. */
   hasRoomFor(messages: number, bytes: number): boolean;
 }
 
@@ -50,12 +53,15 @@ export interface ConversationParts {
   readonly onClose: () => void;
 }
 
-/** What a message that waits to be taken costs besides itself, its frame included. */
+/** Overhead in bytes of one queued message, including its frame. */
 const UNSENT_BYTES = 256;
-/** So many unread request bytes count as under way, so that a client is heard even when its watchers fill the lasting room. */
+/**
+ * Up to this many unread request bytes are charged to `room`, so that a client is served even when its watchers fill
+ * `lastingRoom`.
+ */
 const SMALL_BYTES = 12 * 1024;
 
-/** As "too many requests" it would be the end for etcd's clients; after this they go on with another node. */
+/** etcd's clients treat "too many requests" as fatal; after this error they continue with another node. */
 export function noRoom(): GrpcError {
   return new GrpcError(grpcCode.unavailable, 'etcdserver: no room for more of what this client says or is told');
 }
@@ -68,7 +74,7 @@ function settle(account: ByteAccount, bytes: number): void {
 
 export class ConversationCall implements StreamListener, Speaker, Talker {
   unsentBytes = 0;
-  /** The client has said more than was heard. */
+  /** The client has sent messages that are not processed yet. */
   isBehind = false;
   readonly room: ByteAccount;
   readonly lastingRoom: ByteAccount;
@@ -76,7 +82,7 @@ export class ConversationCall implements StreamListener, Speaker, Talker {
   readonly #parts: ConversationParts;
   readonly #reader: FrameReader;
   readonly #conversation: Conversation;
-  /** Paid for. */
+  /** Unprocessed bytes that are charged to the budget. */
   #unheardBytes = 0;
   #isEnded = false;
 
@@ -112,7 +118,7 @@ export class ConversationCall implements StreamListener, Speaker, Talker {
     const bytes = message.length + UNSENT_BYTES;
     if (!this.room.take(bytes)) return this.fail(noRoom());
     this.unsentBytes += bytes;
-    // `onDrained` may come before it returns.
+    // `onDrained` may be called before this returns.
     this.#stream.write(framed);
   }
 
@@ -134,7 +140,7 @@ export class ConversationCall implements StreamListener, Speaker, Talker {
   }
 
   onData(chunk: Buffer): void {
-    // What comes after the end is nothing to us.
+    // Ignore data that arrives after the end.
     if (!this.isOpen) return;
     this.isBehind = true;
     this.#try(() => this.#reader.push(chunk));
@@ -154,7 +160,7 @@ export class ConversationCall implements StreamListener, Speaker, Talker {
     return false;
   }
 
-  /** True: there may be more. */
+  /** Returns true if more messages may be waiting. */
   #hearUntil(untilMs: number): boolean {
     while (this.isOpen) {
       const message = this.#reader.next();

@@ -21,7 +21,7 @@ export function tooManyRequests(): GrpcError {
   return new GrpcError(etcdErrors.tooManyRequests.code, etcdErrors.tooManyRequests.message);
 }
 
-/** The prefix and the message behind it. */
+/** The prefix followed by the message. */
 export function frame(message: Uint8Array): Buffer {
   const framed = Buffer.allocUnsafe(PREFIX_BYTES + message.length);
   writePrefix(framed, message);
@@ -29,7 +29,7 @@ export function frame(message: Uint8Array): Buffer {
   return framed;
 }
 
-/** For a message that is too large to be copied: it follows by itself. */
+/** The prefix alone, for a message that is too large to copy and is written separately. */
 export function prefixOf(message: Uint8Array): Buffer {
   return writePrefix(Buffer.allocUnsafe(PREFIX_BYTES), message);
 }
@@ -45,7 +45,7 @@ const nothing = Buffer.alloc(0);
 /** Cuts a body that comes in chunks into messages of at most `maxMessageBytes`. */
 export class FrameReader {
   readonly #maxMessageBytes: number;
-  /** What came and was not read: a part of a chunk, or of `#memory`. */
+  /** Bytes received but not read yet: a part of a chunk, or of `#memory`. */
   #unread: Buffer = nothing;
   #memory: Buffer = nothing;
 
@@ -53,18 +53,18 @@ export class FrameReader {
     this.#maxMessageBytes = maxMessageBytes;
   }
 
-  /** They take at most twice as much memory, however they came. */
+  /** They occupy at most twice this much memory, however they arrived. */
   get unreadBytes(): number {
     return this.#unread.length;
   }
 
-  /** To be followed by calls of `next`. */
+  /** Call `next` afterwards to get the messages. */
   push(chunk: Buffer): void {
     if (this.#unread.length === 0) this.#unread = chunk;
     else this.#append(chunk);
   }
 
-  /** The next message that has come whole, or null. It may share memory with its chunk. Throws GrpcError. */
+  /** The next complete message, or null. It may share memory with its chunk. Throws GrpcError. */
   next(): Uint8Array | null {
     const end = this.#endOfNext();
     if (end <= this.#unread.length) {
@@ -72,7 +72,7 @@ export class FrameReader {
       this.#unread = this.#unread.subarray(end);
       return message;
     }
-    // What waits for more must not keep much else alive with which it came.
+    // An incomplete message must not keep alive the much larger chunk that it arrived in.
     if (this.#unread.length === 0) this.#unread = this.#memory = nothing;
     else if (this.#unread.buffer !== this.#memory.buffer || this.#unread.byteOffset > 0)
       this.#move(this.#unread.length);
@@ -92,14 +92,14 @@ export class FrameReader {
     this.#unread = this.#memory.subarray(from, from + length);
   }
 
-  /** Into memory of its own. */
+  /** Moves the unread bytes into a buffer of their own. */
   #move(bytes: number): void {
     this.#memory = Buffer.allocUnsafeSlow(bytes);
     this.#memory.set(this.#unread);
     this.#unread = this.#memory.subarray(0, this.#unread.length);
   }
 
-  /** Infinity: its length has not come whole. */
+  /** Infinity if its length prefix is incomplete. */
   #endOfNext(): number {
     const unread = this.#unread;
     if (unread.length < PREFIX_BYTES) return Infinity;
@@ -122,7 +122,7 @@ export function encodeGrpcMessage(text: string): string {
 
 const timeoutUnitsMs: Record<string, number> = { H: 3_600_000, M: 60_000, S: 1000, m: 1, u: 1e-3, n: 1e-6 };
 
-/** The header grpc-timeout in milliseconds; null when absent or not of its form. */
+/** The header grpc-timeout in milliseconds; null when absent or malformed. */
 export function parseGrpcTimeout(header: string | undefined): number | null {
   const match = header === undefined ? null : /^(\d{1,8})([HMSmun])$/.exec(header);
   return match ? Number(match[1]) * (timeoutUnitsMs[match[2] ?? ''] ?? 1) : null;

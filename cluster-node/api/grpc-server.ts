@@ -1,7 +1,8 @@
 /**
  * A thin gRPC server over HTTP/2: routes a stream to its method, reads the framed request, answers with one framed
- * message (grpc-stream.ts: with many) and the status in the trailers. Methods come from a table by path ("/etcdserverpb.KV/Put"); what is not in it is
- * Unimplemented. Compression is not offered. Tried against etcd's Go client and grpc-js.
+ * message (grpc-stream.ts: with many) and the status in the trailers. Methods come from a table by path
+ * ("/etcdserverpb.KV/Put"); any other path is Unimplemented. Compression is not offered. Tested against etcd's Go
+ * client and grpc-js.
  */
 import { ETCD_SNAPSHOT, OWN_SNAPSHOT } from '../contract/snapshot-preamble.ts';
 import { type EtcdError, etcdErrors, grpcCode } from '../machine/errors.ts';
@@ -29,8 +30,8 @@ export interface Call {
   /** Milliseconds left for this call at its start, the caller's deadline bounded by the server's. */
   readonly timeoutMs: number;
   /**
-   * To be called before an answer is made that may be large, with its bytes, about: false when so much cannot be kept for this client,
-   * or when it has gone. What is taken is given back with the stream.
+   * Call this with the estimated size before building an answer that may be large. Returns false if the client's budget
+   * cannot hold it or the client is gone. The bytes are returned when the stream closes.
    */
   readonly keepAnswer: (bytes: number) => boolean;
 }
@@ -41,7 +42,7 @@ export type UnaryMethod = (request: Uint8Array, call: Call) => Uint8Array | Prom
 export interface GrpcLimits {
   /** Largest request message. */
   readonly maxMessageBytes: number;
-  /** The deadline of a call that brings none, and the longest that is honoured. */
+  /** The deadline of a call that sets none, and the longest that is honoured. */
   readonly maxTimeoutMs: number;
 }
 
@@ -50,28 +51,31 @@ export interface GrpcService {
   readonly streams: ReadonlyMap<string, StreamingMethod>;
   readonly conversations: ReadonlyMap<string, ConversationMethod>;
   readonly openConversations: OpenConversations;
-  /** Turns of this client's calls. */
+  /** Schedules this client's calls. */
   readonly turns: Turns;
   readonly limits: GrpcLimits;
   readonly callerOf: CallerOf;
-  /** Says why a call with these headers is not even looked at, or null. */
+  /** Returns why a call with these headers is refused outright, or null. */
   readonly refuse: (headers: RequestHeaders) => EtcdError | null;
-  /** Pays for what is kept for a stream until it is closed. */
+  /** The budget for memory that a stream holds until it is closed. */
   readonly budget: ByteBudget;
-  /** A part of it: for what may stay as long as the client likes. */
+  /** The part of `budget` for memory that the client may hold indefinitely. */
   readonly lasting: ByteBudget;
 }
 
-/** What a stream keeps besides large bodies, roughly, and a chunk besides its bytes. */
+/** Approximate overhead of a stream besides large bodies, and of a chunk besides its bytes. */
 const STREAM_BYTES = 16 * 1024;
 const CHUNK_BYTES = 256;
-/** What an idle conversation keeps. It pays for all its messages itself. */
+/** Overhead of an idle conversation. Its messages are charged separately. */
 const CONVERSATION_BYTES = 4 * 1024;
 /** Largest request for a stream of answers; the stream's own share of the budget covers it. */
 const SMALL_REQUEST_BYTES = 4 * 1024;
-/** So much of an answer is paid for with the stream, so that a change that was taken in can be answered whatever others keep. */
+/**
+ * This much of an answer is reserved with the stream, so that an admitted change can always be answered, whatever other
+ * calls hold.
+ */
 const SMALL_ANSWER_BYTES = 4 * 1024;
-/** A larger answer is sent from where it is. */
+/** A larger answer is sent without copying. */
 const COPIED_BYTES = 64 * 1024;
 
 const answerHeaders = { ':status': '200', 'content-type': 'application/grpc' };
@@ -82,7 +86,7 @@ const notGrpcBlock = headerBlock({ ':status': '415' });
 /** Calls that go through the whole store. Only the client's deadline limits them. */
 const longCalls = new Set(['Defragment', 'Hash', 'HashKV'].map((name) => `/etcdserverpb.Maintenance/${name}`));
 
-/** The most time that the server gives to a call. */
+/** The longest time that the server allows for a call. */
 export function longestMsOf(path: string, limits: GrpcLimits): number {
   return longCalls.has(path) ? Infinity : limits.maxTimeoutMs;
 }
@@ -196,7 +200,10 @@ class UnaryCall implements StreamListener {
     }
   }
 
-  /** A cancelled call keeps its room while the node works on it, so a client cannot pile up work by cancelling (CVE-2023-44487). */
+  /**
+   * A cancelled call keeps its budget while the node works on it, so a client cannot pile up work by cancelling
+   * (CVE-2023-44487).
+   */
   onClose(): void {
     if (!this.#isWorking) this.#room.close();
   }
@@ -209,7 +216,8 @@ class UnaryCall implements StreamListener {
   #answer(response: Uint8Array): void {
     const stream = this.#stream;
     if (!stream.isOpen) return;
-    // Made without having been asked about in full: what it tells may have happened, so it must not look refused.
+    // The answer is larger than what was reserved. The change may have happened, so the error must not look like a
+    // refusal.
     if (!this.#keepAnswer(Math.max(0, response.length - this.#answerBytes)))
       return endWithStatus(stream, etcdErrors.timeout.code, etcdErrors.timeout.message);
     stream.respond(answerBlock);

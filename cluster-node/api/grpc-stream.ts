@@ -1,6 +1,7 @@
 /**
- * A gRPC call with one request and a stream of answers, taken from its source only as fast as the client takes them: nothing is asked
- * of the source while an earlier answer waits, no two in one turn of the event loop, and never so fast that other calls would wait long.
+ * A gRPC call with one request and a stream of answers, pulled from the source only as fast as the client reads. The
+ * source is never polled while an earlier answer is queued, twice in one turn of the event loop, or so fast that other
+ * calls would wait long.
  */
 
 import { grpcCode } from '../machine/errors.ts';
@@ -9,7 +10,7 @@ import type { Caller } from './caller.ts';
 import { FrameReader, frame, GrpcError } from './grpc-frame.ts';
 import type { Http2Stream, StreamListener } from './http2/stream.ts';
 
-/** Answers one after the other, until `next` gives null. `close` is called once, whatever the end. */
+/** Yields answers until `next` returns null. `close` is called once, however the call ends. */
 export interface AnswerSource {
   readonly next: () => Uint8Array | null;
   readonly close: () => void;
@@ -34,7 +35,7 @@ export interface StreamingParts {
   readonly maxMessageBytes: number;
 }
 
-/** Half of what a node writes its own snapshots with: making them costs the event loop more here. */
+/** Half the rate at which a node writes its own snapshots, because producing them costs the event loop more here. */
 const BYTES_PER_MS = (32 << 20) / 1000;
 
 export class StreamingCall implements StreamListener {
@@ -81,7 +82,7 @@ export class StreamingCall implements StreamListener {
     );
   }
 
-  /** All that was written has left. */
+  /** Everything written has left the send queue. */
   onDrained(): void {
     if (this.#isTurnDue || this.#source === null) return;
     this.#isTurnDue = true;

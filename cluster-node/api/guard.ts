@@ -1,6 +1,7 @@
 /**
- * Stands before every method, whether it is called by gRPC or through the gateway. A method needs root unless it is listed here, so a new
- * one is closed by default. A call whose token is newer than this node's state waits until the node has caught up.
+ * Checks permissions before every method, whether it is called by gRPC or through the gateway. A method needs root
+ * unless it is listed here, so a new one is closed by default. A call whose token is newer than this node's state waits
+ * until the node has caught up.
  */
 import { rootOnly } from '../machine/admin/rights.ts';
 import { explain } from './calls.ts';
@@ -27,7 +28,7 @@ const OPEN = new Set([
 ]);
 
 const CATCH_UP_MS = 7000;
-/** What a waiting message costs besides its bytes. */
+/** Overhead in bytes of one waiting message. */
 const MESSAGE_BYTES = 256;
 
 type Methods = Pick<GrpcService, 'methods' | 'streams' | 'conversations'>;
@@ -68,7 +69,7 @@ function wrap<Method>(
   return new Map([...table].map(([path, method]) => [path, OPEN.has(path) ? method : guard(method, needsRoot(path))]));
 }
 
-/** Holds back what the client says, in order, until `ready` resolves. */
+/** Holds back the client's messages, in order, until `ready` resolves. */
 function heardAfter(ready: Promise<void>, speaker: Speaker, conversation: Conversation): Conversation {
   let waiting: (() => void)[] | null = [];
   ready

@@ -32,7 +32,7 @@ export function kvMethods(port: NodePort): [string, UnaryMethod][] {
     return proposePermitted(port, operation, call).then((result) => {
       port.observe('write', performance.now() - startedMs);
       const response = responseIn(result);
-      // It has happened, so it must not look refused.
+      // The change has happened, so the error must not look like a refusal.
       if (!call.keepAnswer(responseBytes(response))) fail(etcdErrors.timeout);
       return headers.complete(response);
     }, explain);
@@ -92,7 +92,9 @@ export function kvMethods(port: NodePort): [string, UnaryMethod][] {
   ];
 }
 
-/** Asked before the pairs of an answer are made: thousands of large answers that nobody takes must not even come to be. */
+/**
+ * Checks the budget before an answer's pairs are built, so that thousands of large unread answers are never allocated.
+ */
 function admitting(call: Call): Admit {
   return (bytes) => (call.keepAnswer(bytes) ? null : etcdErrors.tooManyRequests);
 }

@@ -1,17 +1,17 @@
 /**
- * Renewals go through the log: so they hold whoever leads, and need no word between nodes. To cost it little, those of all clients of this
- * node share slots, a few of them a second.
+ * Renewals go through the log, so they survive leader changes and need no other messages between nodes. To keep that
+ * cheap, the renewals of all this node's clients share a few slots per second.
  */
 import type { LeaseRenewals as Renewed } from '../machine/machine.ts';
 import type { NodePort } from './port.ts';
 
-/** From the beginning of one proposal to the next. */
+/** Interval between the starts of two proposals. */
 const GAP_MS = 100;
 const LEASES_AT_ONCE = 10_000;
 const PROPOSAL_MS = 5000;
 
 export interface Renewal {
-  /** What it lasts from now on; null: the lease is not there. */
+  /** The lease's remaining time; null: it does not exist. */
   readonly seconds: number | null;
   readonly revision: bigint;
 }

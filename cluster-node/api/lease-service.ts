@@ -1,6 +1,6 @@
 /**
- * etcdserverpb.Lease. What is put under a lease is deleted when the lease is over: revoked, or not renewed for its time. Locks and elections
- * of etcd's clients stand on it.
+ * etcdserverpb.Lease. Keys attached to a lease are deleted when it is revoked or expires. Locks and elections of etcd's
+ * clients are built on it.
  */
 import { randomBytes } from 'node:crypto';
 import { encodeMessage } from '../basics/encode-message.ts';
@@ -16,9 +16,9 @@ import { LeaseRenewals } from './lease-renewals.ts';
 import type { NodePort } from './port.ts';
 import { proposePermitted } from './propose-permitted.ts';
 
-/** What a key comes to in an answer besides its bytes, and what it takes to make that, about. */
+/** Approximate overhead per key in an answer, including the memory needed to build it. */
 const KEY_OVERHEAD_BYTES = 128;
-/** As etcd answers for a lease that is not there. */
+/** etcd's answer for a lease that does not exist. */
 const NO_LEASE_SECONDS = -1n;
 
 export function leaseMethods(port: NodePort): [string, UnaryMethod][] {
@@ -106,7 +106,7 @@ interface KeepAliveParts {
   readonly renewals: LeaseRenewals;
 }
 
-/** What a renewal takes while it is under way, about. */
+/** Approximate memory of a renewal in progress. */
 const RENEWAL_BYTES = 512;
 
 class KeepAliveStream implements Conversation {
@@ -151,7 +151,10 @@ class KeepAliveStream implements Conversation {
   }
 }
 
-/** A lease counts from when it was renewed, its holder from when it hears of that: whole seconds between are taken off. 0: there is none. */
+/**
+ * A lease counts from its renewal, but its holder counts from the answer, so the whole seconds in between are
+ * subtracted. 0: no such lease.
+ */
 function leftOf(seconds: number | null, askedAtMs: number): number {
   return Math.max(0, (seconds ?? 0) - Math.floor((performance.now() - askedAtMs) / 1000));
 }

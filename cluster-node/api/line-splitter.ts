@@ -1,4 +1,4 @@
-/** Lines out of chunks of bytes, each line bounded: whoever sends an endless line cannot fill the memory. */
+/** Splits chunks of bytes into lines of bounded length, so that an endless line cannot fill the memory. */
 export class LineTooLongError extends Error {
   override readonly name = 'LineTooLongError';
 }

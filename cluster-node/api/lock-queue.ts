@@ -1,6 +1,7 @@
 /**
- * etcd's recipe for locks and elections (client/v3/concurrency), carried out by the node for clients that have only the calls: everybody
- * puts a key below the lock's name under a lease, and whose key was created first has the lock. Who waits watches the key before its own.
+ * etcd's recipe for locks and elections (client/v3/concurrency), carried out by the node for clients that use the lock
+ * and election services. Each client puts a key below the lock's name, attached to a lease. The key that was created
+ * first holds the lock, and each waiter watches the key before its own.
  */
 import { randomBytes } from 'node:crypto';
 import { encodeMessage } from '../basics/encode-message.ts';
@@ -17,7 +18,7 @@ import type { NodePort } from './port.ts';
 import { proposePermitted } from './propose-permitted.ts';
 
 const PROPOSAL_MS = 7000;
-/** Length of the lease for a client that brought none. Nobody renews it. */
+/** Length of the lease for a client that supplied none. Nobody renews it. */
 const OWN_LEASE_SECONDS = 60n;
 
 export interface Place {
@@ -38,8 +39,8 @@ export class LockQueue {
   }
 
   /**
-   * Resolves once the place is the first. Aborted, it is given up if it still waits. A lease that has a place already keeps it, with
-   * the new `value` if there is one. Throws GrpcError.
+   * Resolves once the caller's place is first in the queue. An abort gives up the place if it is still waiting. A lease
+   * that already has a place keeps it, with the new `value` if there is one. Throws GrpcError.
    */
   async enter(
     { name, lease, value }: { name: Uint8Array; lease: bigint; value?: Uint8Array },
@@ -60,7 +61,8 @@ export class LockQueue {
     try {
       if (known && value && Buffer.compare(known.value, value) !== 0) await this.proclaim(place, value);
       const hasWaited = await this.#waitForTurn(name, createRevision, signal);
-      // A node that catches up sees the turn come, though the lease may have ended since and another client has the lock.
+      // A lagging node may see the caller's turn come although the lease has since ended and another client holds the
+      // lock.
       if (hasWaited) await this.catchUp();
       signal.throwIfAborted();
     } catch (error) {
@@ -94,7 +96,7 @@ export class LockQueue {
     return this.#port.readBarrier(PROPOSAL_MS).catch(explain);
   }
 
-  /** Who has it, as this node knows it; null: nobody. */
+  /** The holder's key, according to this node's state; null: there is none. */
   first(name: Uint8Array): KeyValue | null {
     const [first = null] = this.#range({
       ...rangeBelow(name),
@@ -113,13 +115,16 @@ export class LockQueue {
   async txn(request: pb.TxnRequest): Promise<pb.TxnResponse> {
     if (encodeMessage(pb.TxnRequest, request).length > MAX_REQUEST_BYTES) fail(etcdErrors.requestTooLarge);
     const result = await this.#propose({ kind: 'txn', request }).catch(explain);
-    // etcd passes on only the message of what its store refuses.
+    // etcd passes on only the message of an error from its store.
     if (result.kind === 'error') fail({ ...result.error, code: grpcCode.unknown });
     if (result.kind !== 'txn') throw new Error(`a transaction was answered with the result of a ${result.kind}`);
     return result.response;
   }
 
-  /** A place that is the first stays: the client may have repeated its call at another node, and hold the lock by now. */
+  /**
+   * A place that is first in the queue is kept: the client may have repeated its call at another node, and hold the
+   * lock by now.
+   */
   async #stopWaiting(name: Uint8Array, { key, createRevision }: Place): Promise<void> {
     const noneIsEarlier = pb.Compare.fromPartial({
       ...rangeBelow(name),
@@ -157,7 +162,7 @@ export class LockQueue {
     }
   }
 
-  /** The last of those that came earlier. */
+  /** The key just before this one in the queue. */
   #before(name: Uint8Array, createRevision: bigint): KeyValue | null {
     const [last = null] = this.#range({
       ...rangeBelow(name),
@@ -188,7 +193,7 @@ export class LockQueue {
       };
       const stop = this.#watch({ key, rangeEnd: new Uint8Array(0) }, end);
       signal.addEventListener('abort', end);
-      // It may have gone before anybody watched it.
+      // The key may have been deleted before the watch began.
       if (signal.aborted || this.#range({ key }).length === 0) end();
     });
   }
@@ -202,7 +207,7 @@ export class LockQueue {
       range,
       hasRoom: true,
       tell: () => {
-        // Watchers must not come or go while they are told.
+        // Watchers must not be added or removed while they are being notified.
         queueMicrotask(onChange);
         return true;
       },

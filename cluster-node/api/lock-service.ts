@@ -1,4 +1,7 @@
-/** v3lockpb.Lock and v3electionpb.Election: locks and elections as calls, for client libraries that have no others. */
+/**
+ * v3lockpb.Lock and v3electionpb.Election: locks and elections as services, for client libraries that do not implement
+ * them on the client.
+ */
 import { encodeMessage } from '../basics/encode-message.ts';
 import * as election from '../contract/etcd/election.ts';
 import type { KeyValue } from '../contract/etcd/kv.ts';
@@ -87,7 +90,7 @@ function electionMethods(headers: Headers, queueOf: QueueOf): [string, Conversat
   ];
 }
 
-/** Tells who leads, now and whenever that or what it proclaims changes. */
+/** Reports the election's leader, now and whenever the leader or its proclaimed value changes. */
 function observation(speaker: Speaker, headers: Headers, queueOf: QueueOf): Conversation {
   let stop = (): void => {};
   let toldRevision = 0n;

@@ -1,4 +1,4 @@
-/** What of etcdserverpb.Maintenance does something: it hands leadership over, gives memory back, and compares nodes. */
+/** The active calls of etcdserverpb.Maintenance: they hand leadership over, free memory, and compare nodes. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { crc32 } from 'node:zlib';
 import * as pb from '../contract/etcd/rpc.ts';
@@ -27,7 +27,7 @@ export function maintenanceMethods(port: NodePort): [string, UnaryMethod][] {
     return { header: headers.now() };
   };
 
-  /** Goes through all keys bit by bit. One call at a time: each slows the node down. */
+  /** Scans all keys in small steps. One call at a time: each slows the node down. */
   async function inSteps<T>({ timeoutMs, keepAnswer }: Call, steps: Iterator<void, T>): Promise<T> {
     if (isBusy) fail(etcdErrors.tooManyRequests);
     isBusy = true;
@@ -45,7 +45,7 @@ export function maintenanceMethods(port: NodePort): [string, UnaryMethod][] {
     }
   }
 
-  /** There are no files that could be made smaller; what compactions left in memory is given back at once. */
+  /** There are no files to shrink; this frees at once the memory that compactions left behind. */
   const defragment = async (_: pb.DefragmentRequest, call: Call): Promise<pb.DefragmentResponse> => {
     await inSteps(call, sweeping(port));
     return { header: headers.now() };

@@ -26,7 +26,7 @@ export function memberMethods(port: NodePort, clientScheme: 'http' | 'https'): [
     if (linearizable) await port.readBarrier(timeoutMs).catch(explain);
     return listOf(port.members);
   };
-  /** Judges a request by the newest members and permissions. */
+  /** Checks a request against the newest members and permissions. */
   const changing =
     <Request>(act: (port: NodePort, request: Request, call: Call) => Promise<readonly Member[]>) =>
     async (request: Request, call: Call) => {

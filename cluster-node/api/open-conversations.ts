@@ -1,14 +1,17 @@
-/** Conversations would go on for ever; these are the reasons for which the node ends them, so that clients go on with another one. */
+/**
+ * Tracks open conversations, which would otherwise last for ever, and ends them when their clients should move to
+ * another node.
+ */
 import { etcdErrors } from '../machine/errors.ts';
 import type { Speaker } from './grpc-conversation.ts';
 import { GrpcError } from './grpc-frame.ts';
 import type { RequestHeaders } from './http2/header-decoder.ts';
 
-/** A leader that is missing for only a moment is no reason. */
+/** A leader that is missing only briefly does not end conversations. */
 const LOOKS_WITHOUT_LEADER = 2;
 
 export class OpenConversations {
-  /** Whether each is worth nothing to its client without a leader. */
+  /** For each conversation, whether its client requires a leader. */
   readonly #needsLeader = new Map<Speaker, boolean>();
   #looksWithoutLeader = 0;
 
@@ -20,7 +23,7 @@ export class OpenConversations {
     this.#needsLeader.delete(speaker);
   }
 
-  /** To be called every few seconds. */
+  /** Call this every few seconds. */
   look(hasLeader: boolean): void {
     this.#looksWithoutLeader = hasLeader ? 0 : this.#looksWithoutLeader + 1;
     if (this.#looksWithoutLeader < LOOKS_WITHOUT_LEADER) return;
@@ -28,7 +31,7 @@ export class OpenConversations {
     for (const [speaker, isUseless] of this.#needsLeader) if (isUseless) speaker.fail(new GrpcError(code, message));
   }
 
-  /** The node stops, or is no member any more. */
+  /** The node is stopping or is no longer a member. */
   endAll(): void {
     const { code, message } = etcdErrors.stopped;
     for (const speaker of this.#needsLeader.keys()) speaker.fail(new GrpcError(code, message));

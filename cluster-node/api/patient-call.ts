@@ -34,7 +34,7 @@ export function patient<Request, Response>(
   };
 }
 
-/** For a conversation in which the client says one thing. The request is paid for until the call is over. */
+/** For a conversation with a single request. The request is charged to the budget until the call ends. */
 export function oneRequest(
   speaker: Speaker,
   hear: (request: Uint8Array) => void,

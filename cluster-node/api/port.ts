@@ -1,6 +1,6 @@
 /**
- * What the client API needs of the node that it stands in front of. `cluster-node/node.ts` implements it over the real core;
- * tests of the API may implement it over a single machine.
+ * What the client API needs from the node. `cluster-node/node.ts` implements it over the real core; tests of the API
+ * may implement it over a single machine.
  */
 import type { Ballot, MemberSlot, Slot } from '../contract/ballot.ts';
 import type { ConfigurationChange, Member } from '../contract/configuration.ts';
@@ -22,13 +22,16 @@ export class NodeUnavailableError extends Error {
   }
 }
 
-/** The state at one slot, to be read out while the node goes on. Holds memory until it is read or closed. */
+/** The state at one slot, which can be read while the node keeps running. Holds memory until it is read or closed. */
 export interface SnapshotSource {
   readonly slot: Slot;
   readonly revision: number;
-  /** A snapshot file (storage/snapshot-file.ts) in pieces of some 256 KiB, most of them empty because little work is done for each. */
+  /**
+   * A snapshot file (storage/snapshot-file.ts) in pieces of about 256 KiB. Most pieces are empty, because each step
+   * does only a little work.
+   */
   readonly bytes: Iterable<Uint8Array>;
-  /** May be called at any time, and again. */
+  /** May be called at any time, and more than once. */
   readonly close: () => void;
 }
 
@@ -51,18 +54,18 @@ export interface NodePort {
   /** Watchers of keys. They stay when the machine is replaced. */
   readonly watches: Watches;
   readonly passwords: Passwords;
-  /** What the member ran when it last spoke to this node; null: it has not. */
+  /** The release that the member ran when it last connected to this node; null if it never has. */
   releaseOf(member: MemberSlot): 'current' | 'older' | null;
-  /** Leases last so long at the least. */
+  /** The minimum duration of a lease. */
   readonly minLeaseSeconds: number;
-  /** Whole seconds; null: unknown yet. Where another node leads the lease may be over sooner. */
+  /** Whole seconds; null: unknown yet. If another node leads, the lease may end sooner. */
   leaseSecondsLeft(id: bigint): number | null;
-  /** That this node follows or leads under now; 0: none. */
+  /** The ballot that this node follows or leads under; 0: none. */
   readonly leaderBallot: Ballot;
   /**
    * Replicates the operation and gives its result once it is applied on this node: exactly once, however often the
-   * leader changes meanwhile. Rejects with NodeUnavailableError. Here and below it may wait for a tenth of a second or a tick of the
-   * node (a fifth of a heartbeat) longer than it is to.
+   * leader changes meanwhile. Rejects with NodeUnavailableError. This and the following calls may exceed their timeout
+   * by 100 ms or one tick of the node (a fifth of a heartbeat).
    */
   propose(operation: Operation, timeoutMs: number, user?: string): Promise<OperationResult>;
   /** Resolves when this node's machine has applied everything that was acknowledged anywhere before the call. */
@@ -72,7 +75,7 @@ export interface NodePort {
     readonly decidedUpTo: Slot;
     readonly appliedUpTo: Slot;
   };
-  /** `failed`: for certain; `unknown`: it may still happen. */
+  /** `failed`: it certainly did not happen; `unknown`: it may still happen. */
   handOver(to: MemberSlot, timeoutMs: number): Promise<'transferred' | 'notLeader' | 'failed' | 'unknown'>;
   /** Problems of every member that this node knows of: a full disk, or a state that differs from the majority's. */
   troubles(): readonly { readonly nodeId: string; readonly noSpace: boolean; readonly corrupt: boolean }[];

@@ -1,6 +1,7 @@
 /**
- * etcdserverpb.Maintenance/Snapshot: everything that was acknowledged before the call. etcd's clients get etcd's database; Synod's consoles
- * get a snapshot file (storage/snapshot-file.ts). Behind either stand zeros up to a multiple of 512, and the SHA-256 of all before.
+ * etcdserverpb.Maintenance/Snapshot: everything that was acknowledged before the call. etcd's clients get etcd's
+ * database; Synod's consoles get a snapshot file (storage/snapshot-file.ts). Either is padded with zeros to a multiple
+ * of 512 bytes and followed by the SHA-256 of everything before.
  */
 import { createHash } from 'node:crypto';
 import { encodeMessage } from '../basics/encode-message.ts';
@@ -12,7 +13,7 @@ import { explain, fail, Headers } from './calls.ts';
 import type { AnswerSource, StreamingMethod } from './grpc-stream.ts';
 import type { NodePort, SnapshotSource } from './port.ts';
 
-/** A view of the past keeps memory until it is read. */
+/** A snapshot view holds memory until it has been read. */
 const AT_ONCE = 2;
 const READ_BARRIER_MS = 7000;
 const ALIGNED_BYTES = 512;
@@ -38,7 +39,7 @@ export function snapshotMethods(port: NodePort): [string, StreamingMethod][] {
   return [
     [ETCD_SNAPSHOT, () => send(acknowledged, () => databaseOf(port))],
     [OWN_SNAPSHOT, () => send(acknowledged, own)],
-    // For a cluster that has lost its majority for good.
+    // For a cluster that has lost its majority permanently.
     [KNOWN_SNAPSHOT, () => send(() => Promise.resolve(), own)],
   ];
 }
@@ -67,7 +68,10 @@ function answersOf(
   };
 }
 
-/** How much is left is known only once the file is whole: 0 before, and with its last piece the length of what follows. */
+/**
+ * The remaining size is known only once the file is complete. It is 0 until the last piece, which carries the length of
+ * what follows.
+ */
 type Piece = Pick<pb.SnapshotResponse, 'blob' | 'remainingBytes'>;
 
 function* withDigest(chunks: Iterable<Uint8Array>): Generator<Piece, void, void> {

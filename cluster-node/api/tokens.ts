@@ -1,15 +1,16 @@
 /**
- * Tokens that every node accepts. A node signs them with a key that exists only in its memory, and puts the public key into the log.
- * So a login costs no write, and neither the log nor a backup holds anything that a token can be made from.
+ * Tokens that every node accepts. A node signs them with a key that exists only in its memory, and puts the public key
+ * into the log. So a login costs no write, and neither the log nor a backup holds anything that a token can be made
+ * from.
  *
- * A token is `slot.issued.user.signer.signature`. The signature also covers the cluster and the user's password hash, so a new password
- * ends the user's tokens.
+ * A token is `slot.issued.user.signer.signature`. The signature also covers the cluster and the user's password hash,
+ * so a new password invalidates the user's tokens.
  */
 import { createPublicKey, generateKeyPairSync, type KeyObject, sign, verify } from 'node:crypto';
 import type { Slot } from '../contract/ballot.ts';
 import type { NodePort } from './port.ts';
 
-/** Every node accepts a token for so long after the login. */
+/** Every node accepts a token for this long after the login. */
 const LIFE_MS = 24 * 3_600_000;
 /** After that, a node accepts it for as long as its client pauses no longer than this, as etcd does. */
 const IDLE_MS = 300_000;
@@ -32,7 +33,7 @@ interface SigningKey {
 
 type TokenPort = Pick<NodePort, 'clusterId' | 'machine' | 'propose'>;
 
-/** The slot that a node must have applied to judge the token; 0 for what is no token. */
+/** The slot that a node must have applied to judge the token; 0 for a malformed token. */
 export function slotOf(token: string): Slot {
   return Number.parseInt(token, 10) || 0;
 }
@@ -62,7 +63,7 @@ export class Tokens {
     return `${claims}.${sign(null, this.#signed(claims, passwordHash), privateKey).toString('base64url')}`;
   }
 
-  /** null: the token is not this cluster's, or has expired. Ask `holds`, too. */
+  /** null: the token is not this cluster's, or has expired. Also check `holds`. */
   read(token: string): Login | null {
     const login = this.#verified.get(token) ?? this.#verify(token);
     const nowUnixMs = this.#clock();

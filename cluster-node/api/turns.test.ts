@@ -12,7 +12,7 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-/** Has so many messages; each takes `costMs`. */
+/** A talker with `messages` messages; each takes `costMs`. */
 function talker(messages: number, costMs: number) {
   return {
     heard: 0,

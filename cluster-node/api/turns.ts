@@ -1,18 +1,21 @@
 /**
- * Shares out the time for what clients say in conversations: client by client, and for each stream by stream. Whoever talks without end is
- * heard a little at a time, so that the node has time for everything else.
+ * Shares processing time fairly among the messages of conversations: client by client, and within a client stream by
+ * stream. A client that sends without pause is served a little at a time, so that the node has time for everything
+ * else.
  */
 export interface Talker {
-  /** Hears at least one message, and more until `untilMs` (performance.now). True: there may be others. */
+  /**
+   * Processes at least one message, and more until `untilMs` (performance.now). Returns true if more may be waiting.
+   */
   hear(untilMs: number): boolean;
 }
 
-/** Who can be asked for a turn; the talker may be heard before `ask` returns. */
+/** Grants turns. The talker may be served before `ask` returns. */
 interface Listener {
   ask(talker: Talker): void;
 }
 
-/** Those who wait, heard one after the other when it is the turn of all of them. */
+/** A queue of talkers, served one after the other whenever the queue itself gets a turn. */
 export class Turns implements Talker, Listener {
   readonly #listener: Listener;
   readonly #waiting = new Set<Talker>();
@@ -41,13 +44,16 @@ export class Turns implements Talker, Listener {
 }
 
 const TURN_MS = 1;
-/** So many times as long as it listened the node does something else, but not for long: it may have been held up by something else. */
+/**
+ * After processing messages, the node does other work for this many times as long. The rest is capped, since something
+ * else may have inflated the measured time.
+ */
 const REST = 2;
 const MAX_REST_MS = 20;
 
-/** Listens to one, with rests between. */
+/** Serves one talker, with rests in between. */
 export class TalkTime implements Listener {
-  /** Since the last rest. */
+  /** Processing time since the last rest. */
   #heardMs = 0;
   #isResting = false;
 

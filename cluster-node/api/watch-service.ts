@@ -1,6 +1,6 @@
 /**
- * etcdserverpb.Watch: many watchers on one stream, each with a number. Events come from this node's own state as it is executed, so a node
- * that is cut off tells late, but nothing wrong and nothing twice.
+ * etcdserverpb.Watch: many watchers on one stream, each with a number. Events come from this node's own state as slots
+ * are applied, so a node that is cut off reports late, but never wrongly and never twice.
  */
 import { encodeMessage } from '../basics/encode-message.ts';
 import { type Event, Event_EventType as EventType } from '../contract/etcd/kv.ts';
@@ -16,23 +16,26 @@ import { Headers } from './calls.ts';
 import type { Conversation, ConversationMethod, Speaker } from './grpc-conversation.ts';
 import type { NodePort } from './port.ts';
 
-/** Past it a client is told nothing more until it has taken what there is: what it missed is looked up then. */
+/**
+ * Beyond this, a client gets no more events until it has read the queued ones. The events that it missed are then read
+ * from the history.
+ */
 const MAX_UNSENT_BYTES = 1024 * 1024;
 /** One revision may delete millions of keys. */
 const MAX_NEWS_BYTES = 64 * 1024 * 1024;
-/** A watcher costs about so much besides its keys. */
+/** Approximate memory of a watcher besides its keys. */
 const WATCHER_BYTES = 1024;
 /** Largest response for clients that ask for fragments; the same limit as etcd's. */
 const MAX_FRAGMENT_BYTES = 2 * 1024 * 1024;
-/** What an event comes to besides keys and values, and a response besides its events, at the most. */
+/** Upper bounds on the overhead of an event besides keys and values, and of a response besides its events. */
 const EVENT_BYTES = 80;
 const RESPONSE_BYTES = 128;
-/** Stands for all watchers of a stream, and for one that did not come to be. */
+/** Stands for all watchers of a stream, and for a watcher that could not be created. */
 const NO_WATCH_ID = -1n;
 
 const everythingFrom = new Uint8Array(1);
 
-/** `progressMs`: how often idle watchers that wish so are told how far they are. */
+/** `progressMs`: interval of progress notifications to idle watchers that request them. */
 export function watchMethods(port: NodePort, progressMs: number): [string, ConversationMethod][] {
   const headers = new Headers(port);
   return [['/etcdserverpb.Watch/Watch', (speaker) => new WatchStream({ port, headers, speaker, progressMs })]];
@@ -78,7 +81,7 @@ class WatchStream implements Conversation {
     this.#parts.port.watches.resume();
   }
 
-  /** Who wants nothing more may still be listening. */
+  /** A client that has finished sending may still be listening. */
   onEnd(): void {}
 
   onClose(): void {
@@ -108,7 +111,7 @@ class WatchStream implements Conversation {
     if (!speaker.lastingRoom.take(watcher.keptBytes)) return this.#refuse(etcdErrors.tooManyRequests.message);
     this.#watchers.set(watchId, watcher);
     this.#say({ watchId, created: true });
-    // There may have been no room for that, and the call is over.
+    // That may have exceeded the budget and ended the call.
     if (!this.#watchers.has(watchId)) return;
     const next = port.machine.revision + 1;
     port.watches.add(watcher, request.startRevision === 0n ? next : Number(request.startRevision));
@@ -150,14 +153,14 @@ class WatchStream implements Conversation {
     this.#tellProgressSoon();
   }
 
-  /** Not in the middle of telling the watchers, one after the other, of the same changes. */
+  /** Deferred, so that it does not run while the watchers are being notified of the same changes one by one. */
   #tellProgressSoon(): void {
     if (!this.#isProgressAskedFor || this.#isProgressDue) return;
     this.#isProgressDue = true;
     queueMicrotask(() => this.#tellProgress());
   }
 
-  /** Once all of the stream were told of everything up to now. */
+  /** Reports progress once all watchers of the stream have received everything up to now. */
   #tellProgress(): void {
     const { watches } = this.#parts.port;
     this.#isProgressDue = false;
@@ -195,7 +198,7 @@ const allTypes = [EventType.PUT, EventType.DELETE];
 interface WatcherParts {
   readonly watchId: bigint;
   readonly range: KeyRange;
-  /** Who created it; undefined: the cluster had no users then. */
+  /** The user who created it; undefined: the cluster had no users then. */
   readonly user: string | undefined;
   readonly prevKv: boolean;
   readonly fragment: boolean;
@@ -230,7 +233,7 @@ class StreamWatcher implements Watcher {
     return isOpen && (unsentBytes === 0 || (unsentBytes < MAX_UNSENT_BYTES && room.isAmple));
   }
 
-  /** Whether it wishes to be told how far it is, and has heard nothing since the last call. */
+  /** Whether it requested progress notifications and has received nothing since the last call. */
   takeIdleness(): boolean {
     const isIdle = !this.#hasHeard;
     this.#hasHeard = false;
@@ -292,7 +295,7 @@ class StreamWatcher implements Watcher {
   }
 }
 
-/** What the events come to, at the most. */
+/** Upper bound on the size of the events. */
 function newsBytes(versions: Versions, changes: readonly KeyChange[], withPrevious: boolean): number {
   let bytes = 0;
   for (const { ref, key } of changes) {
@@ -303,7 +306,7 @@ function newsBytes(versions: Versions, changes: readonly KeyChange[], withPrevio
   return bytes;
 }
 
-/** Into parts that are not too large, as long as one event is not. */
+/** Splits events into fragments within the size limit; a single event may exceed it. */
 function cut(events: readonly Event[]): Event[][] {
   const parts: Event[][] = [[]];
   let bytes = 0;

@@ -1,10 +1,10 @@
 /**
  * A map from whole numbers (0 to 2^53 - 1), for entries that come and go with every request.
  *
- * A `Map` is unsuitable for that. Whenever its table is full of deleted entries, V8 replaces it and leaves a pointer
- * to the new table in the old one. Once an old table has been promoted to the old generation, it keeps all later
- * tables and their entries alive until the next full collection (docs/performance.md). This is a single table with
- * linear probing, where get, set and delete allocate only when it grows or shrinks.
+ * A `Map` is unsuitable for that. Whenever its table is full of deleted entries, V8 replaces it and leaves a pointer to
+ * the new table in the old one. Once an old table has been promoted to the old generation, it keeps all later tables
+ * and their entries alive until the next full collection (docs/performance.md). This is a single table with linear
+ * probing, where get, set and delete allocate only when it grows or shrinks.
  */
 const FREE = -1;
 const LEAST_ROOM = 16;
@@ -31,7 +31,7 @@ export class NumberMap<Value> {
     return this.#values[this.#placeOf(key)];
   }
 
-  /** Throws RangeError when the key is below 0 or no number. */
+  /** Throws RangeError when the key is below 0 or not a number. */
   set(key: number, value: Value): void {
     let place = this.#placeOf(key);
     if (this.#keys[place] === FREE) {
@@ -88,7 +88,7 @@ export class NumberMap<Value> {
     return Math.imul(key, SPREAD) >>> (Math.clz32(this.#keys.length) + 1);
   }
 
-  /** Moves up the entries that could no longer be found behind the new gap. */
+  /** Moves up the entries that could no longer be found after the new gap. */
   #free(place: number): void {
     const keys = this.#keys;
     const last = keys.length - 1;

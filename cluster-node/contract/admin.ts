@@ -13,7 +13,7 @@ export const ALARM_OVER = 'over: ';
 
 const nothing = z.object({});
 export const nodeEventSchema = z.object({
-  /** From 1, by one, over one life of the node. */
+  /** Consecutive from 1 within one run of the node. */
   sequence: z.number().int(),
   atUnixMs: z.number(),
   kind: z.enum([
@@ -46,7 +46,10 @@ export const adminCalls = {
   /** Events after `afterSequence`, oldest first, at most 500. */
   events: {
     params: z.object({ boot: z.number().nullable(), afterSequence: z.number().int().min(0) }),
-    /** `boot` differs from the asked one when the node restarted: then events are given from its first on. */
+    /**
+     * `boot` differs from the requested one if the node restarted; events are then returned from the first of the new
+     * run.
+     */
     result: z.object({ boot: z.number(), events: z.array(nodeEventSchema) }),
   },
   /** Answers once another member leads or the attempt is over. */
@@ -74,10 +77,10 @@ export const adminCalls = {
     }),
   },
   injectFault: { params: nodeLeaseSchema, result: activeNodeFaultSchema },
-  /** Heals one fault; healing what is not there is no error. */
+  /** Heals one fault; healing an unknown fault is not an error. */
   healFault: { params: z.object({ faultId: z.string() }), result: z.object({ healed: z.boolean() }) },
   listFaults: { params: nothing, result: z.object({ faults: z.array(activeNodeFaultSchema) }) },
-  /** What this node's disk holds in these slots, and how far the node is. */
+  /** What this node's disk holds in these slots, and the node's progress. */
   heldSlots: { params: slotWindowSchema, result: heldSlotsSchema },
   /** The value of one slot, decoded. */
   heldValue: { params: z.object({ slot: z.number().int().min(1) }), result: heldValueSchema },
@@ -92,7 +95,7 @@ export const adminRequestSchema = z.object({ id: z.number().int(), call: z.strin
 export type AdminRequest = z.infer<typeof adminRequestSchema>;
 
 export const callErrorSchema = z.object({
-  /** `starting`: the node reads its data folder and answers no call yet; the message says how far it is. */
+  /** `starting`: the node reads its data folder and answers no call yet; the message reports its progress. */
   kind: z.enum(['badRequest', 'notFound', 'notRunning', 'starting', 'refused', 'timeout', 'failed']),
   message: z.string(),
   nextStep: z.string().optional(),

@@ -20,7 +20,7 @@ interface AdminCallSchemas<Params, Result> {
   readonly result: Result;
 }
 
-/** The agent passes the call on to a node. The call's parameters stand beside `nodeId`. */
+/** The agent passes the call on to a node. The call's parameters are next to `nodeId`. */
 function passedOn<Shape extends z.ZodRawShape, Result>({
   params,
   result,
@@ -51,7 +51,7 @@ export type NodeCall = keyof typeof nodeCalls;
 export const agentCalls = {
   /** The host's clock, to compare it with another. */
   clock: { params: z.object({}), result: z.object({ unixMs: z.number() }) },
-  /** Which nodes have a folder here, and how their service is. */
+  /** The nodes that have a folder here, and the state of their service. */
   nodes: { params: z.object({}), result: z.object({ nodes: z.array(serviceStateSchema) }) },
   /** Starts the supervisor if needed and waits until the node answers its admin socket, or says why not. */
   start: { params: ofNode, result: serviceStateSchema },
@@ -69,11 +69,14 @@ export const agentCalls = {
   },
   /** A page of the node's log, to follow it or to go back in it. */
   logPage: { params: z.object({ nodeId, ...logPageRequestSchema.shape }), result: logPageSchema },
-  /** A page of the node's flight record. The last page also has the first sample and the first start after the stretch. */
+  /**
+   * A page of the node's flight record. The last page also has the first sample and the first start after the requested
+   * range.
+   */
   recording: { params: recordingRequestSchema.extend({ nodeId }), result: recordingPageSchema },
-  /** Holds a fault: in the node, or on its host where the node cannot hold it. Answers when it works. */
+  /** Holds a fault: in the node, or on its host where the node cannot hold it. Answers once the fault is in effect. */
   injectFault: { params: z.object({ nodeId, lease: faultLeaseSchema }), result: activeFaultSchema },
-  /** Heals one fault; healing what is not there is no error. */
+  /** Heals one fault; healing an unknown fault is not an error. */
   healFault: { params: z.object({ nodeId, faultId: z.string() }), result: z.object({ healed: z.boolean() }) },
   /** `isComplete` false: the node cannot answer, so these are only the faults that its host holds. */
   listFaults: {

@@ -25,7 +25,7 @@ export type AutoCompaction = z.infer<typeof autoCompactionSchema>;
 export const clusterSettingsSchema = z.object({
   /** How much history the leader keeps when it compacts. Absent: only clients compact. */
   autoCompaction: autoCompactionSchema.optional(),
-  /** Most memory for keys, history and leases. Absent: what the host can spare, which also caps a higher quota. */
+  /** Memory limit for keys, history and leases. Absent: what the host can spare, which also caps a higher quota. */
   quotaBytes: z
     .number()
     .int()

@@ -1,7 +1,8 @@
 /**
- * The members of a cluster at one stretch of its log. A configuration is itself a decided value, a *stop entry*: the slot that
- * holds configuration c+1 is the last one that configuration c decides, and c+1 governs every slot after it (Lamport et al.,
- * "Reconfiguring a State Machine", section on stoppable state machines). The first one comes from the configuration file.
+ * The members of a cluster for one range of its log. A configuration is itself a decided value, a *stop entry*: the
+ * slot that holds configuration c+1 is the last one that configuration c decides, and c+1 governs every slot after it
+ * (Lamport et al., "Reconfiguring a State Machine", section on stoppable state machines). The first one comes from the
+ * configuration file.
  */
 import * as z from 'zod';
 import { MAX_MEMBER_SLOT, type MemberSlot } from './ballot.ts';
@@ -20,12 +21,12 @@ export const quorumSizesSchema = z.object({ phase1: quorumSize, phase2: quorumSi
 export type QuorumSizes = z.infer<typeof quorumSizesSchema>;
 
 export const configurationSchema = z.object({
-  /** From 1, by one. */
+  /** Consecutive from 1. */
   configId: z.number().int().min(1),
   /** Ordered by member slot, ascending. */
   members: z.array(memberSchema).min(1).max(63),
   quorumSizes: quorumSizesSchema,
-  /** Higher than every member slot ever given in this cluster. */
+  /** Higher than every member slot ever assigned in this cluster. */
   nextMemberSlot: z
     .number()
     .int()
@@ -48,7 +49,10 @@ export type ConfigurationChange = z.infer<typeof configurationChangeSchema>;
 
 /** First byte of a decided value that is a configuration; client commands begin with 1, a no-op is empty. */
 const CONFIGURATION_VALUE = 2;
-/** Written as JSON's escapes, so that the text is one byte a character with no coder of the platform at hand. */
+/**
+ * These characters are written as JSON escapes, so that the text has one byte per character and needs no platform
+ * encoder.
+ */
 const NOT_ASCII = /[\u0080-\uffff]/g;
 const escaped = (character: string) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
 
@@ -92,7 +96,7 @@ export function votersOf(configuration: Configuration): MemberSlot[] {
   return configuration.members.filter(({ role }) => role === 'voter').map(({ memberSlot }) => memberSlot);
 }
 
-/** More than half of so many. */
+/** The smallest number that is more than half of `count`. */
 export function majorityOf(count: number): number {
   return Math.floor(count / 2) + 1;
 }

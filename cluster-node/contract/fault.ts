@@ -1,6 +1,7 @@
 /**
- * Faults are leases: whoever holds one ends it at its deadline by its own monotonic clock, whatever happens to the console. A process of its
- * own on the node's host holds a pause; the node holds all others. They end when an operator restarts the node.
+ * Faults are leases: the holder ends it at its deadline by its own monotonic clock, whatever happens to the console. A
+ * separate process on the node's host holds a pause; the node holds all others. They end when an operator restarts the
+ * node.
  */
 import * as z from 'zod';
 import { type PlaceName, WATCHDOG_SECONDS } from './host-layout.ts';
@@ -15,8 +16,8 @@ export type Link = z.infer<typeof linkSchema>;
 export const MAX_FAULT_TTL_MS = 60 * 60 * 1000;
 
 /**
- * In `system`, systemd's watchdog restarts a node that stands still for too long. The last sign of life may be a third of its time old when
- * the pause begins, so half of its time is safe.
+ * In `system`, systemd's watchdog restarts a node that is stopped for too long. The last keep-alive may be a third of
+ * the watchdog interval old when the pause begins, so half the interval is safe.
  */
 export const LONGEST_PAUSE_MS: Readonly<Record<PlaceName, number>> = {
   home: MAX_FAULT_TTL_MS,
@@ -86,7 +87,10 @@ export function endsProcess(kind: Fault['kind']): boolean {
 
 function leaseOf<F extends z.ZodType>(fault: F) {
   return z.object({
-    /** "f-" and 8 letters or digits, given by whoever injects. Injecting a partition with the same id again renews its lease. */
+    /**
+     * "f-" and 8 letters or digits, chosen by the caller. Injecting a partition with the same id again renews its
+     * lease.
+     */
     faultId: z.string().regex(/^f-[a-z0-9]{8}$/),
     fault,
     ttlMs: z.number().int().min(100).max(MAX_FAULT_TTL_MS),
@@ -100,7 +104,9 @@ function activeOf<F extends z.ZodType>(fault: F) {
     remainingMs: z.number().min(0),
     /** Messages that this fault has dropped on this node. */
     droppedMessages: z.number().int().min(0),
-    /** The fault has had an effect on a message, a write or the process. Pauses and earlier releases do not say. */
+    /**
+     * The fault has had an effect on a message, a write or the process. Pauses and earlier releases do not report this.
+     */
     hasBitten: z.boolean().optional(),
   });
 }

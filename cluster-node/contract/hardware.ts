@@ -1,10 +1,13 @@
-/** What a host's hardware says of itself: sensors, memory, arrays, drives. What cannot be read says why, and is never "fine". */
+/**
+ * What a host's hardware reports: sensors, memory, arrays, drives. Anything that cannot be read has a reason and never
+ * counts as healthy.
+ */
 import * as z from 'zod';
 
 const section = <T extends z.ZodType>(item: T) =>
   z.object({
     found: z.array(item),
-    /** Why nothing, or not everything, could be read, in words; null: all there is was read. */
+    /** Why some or all of it could not be read; null: everything was read. */
     unknown: z.string().nullable(),
   });
 
@@ -12,7 +15,7 @@ export const temperatureSchema = z.object({
   /** "coretemp Core 0". */
   sensor: z.string(),
   celsius: z.number(),
-  /** At which the hardware calls it critical; null: it does not say. */
+  /** The temperature that the hardware calls critical; null: it reports none. */
   criticalCelsius: z.number().nullable(),
 });
 
@@ -52,7 +55,7 @@ export const driveAttributeSchema = z.object({
   /** As the drive calls it. */
   name: z.string(),
   value: z.number(),
-  /** The maker's own scale, where there is one: failing at or below `threshold`. */
+  /** The vendor's own scale, where there is one: failing at or below `threshold`. */
   normalised: z.number().nullable(),
   threshold: z.number().nullable(),
   /** Below the threshold the drive is about to fail; false: it is only old or out of bounds. null: not known. */
@@ -60,7 +63,7 @@ export const driveAttributeSchema = z.object({
 });
 
 export const driveSchema = z.object({
-  /** As smartctl is to be asked for it. */
+  /** The device argument for smartctl. */
   device: z.string(),
   type: z.string(),
   protocol: z.string().nullable(),
@@ -69,12 +72,12 @@ export const driveSchema = z.object({
   capacityBytes: z.number().nullable(),
   powerOnHours: z.number().nullable(),
   celsius: z.number().nullable(),
-  /** It has cells and nothing that rotates; null: not known. */
+  /** The drive is solid-state; null: unknown. */
   isFlash: z.boolean().nullable().default(null),
   /** The drive's own verdict; null: it gives none. */
   passed: z.boolean().nullable(),
   attributes: z.array(driveAttributeSchema).max(64),
-  /** Why nothing is known of it, in words; null: something is. */
+  /** Why nothing is known about the drive; null: something is known. */
   unknown: z.string().nullable(),
 });
 export type Drive = z.infer<typeof driveSchema>;

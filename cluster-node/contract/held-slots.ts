@@ -1,11 +1,11 @@
 /**
- * What one acceptor holds in the slots of its log, read from its own disk, and how far it is. It tells nothing about the other
- * members: whether a value is chosen follows only from several of these answers.
+ * What one acceptor holds in the slots of its log, read from its own disk, and its progress. It says nothing about the
+ * other members: whether a value is chosen follows only from several of these answers.
  */
 import * as z from 'zod';
 import { isConfigurationValue, quorumSizesSchema } from './configuration.ts';
 
-/** The most slots of one window; a node reads at most 8 MiB for it. */
+/** The maximum number of slots in one window; a node reads at most 8 MiB for it. */
 export const MAX_WINDOW_SLOTS = 512;
 
 const slot = z.number().int().min(1);
@@ -25,9 +25,9 @@ export const heldSlotSchema = z.discriminatedUnion('state', [
   z.object({
     slot,
     state: z.literal('value'),
-    /** Under which it was accepted here; a later one may have found it decided and left it. */
+    /** The ballot under which it was accepted here. A later ballot may have found it decided and left it unchanged. */
     ballot,
-    /** CRC-32 of the value, fixed by who proposed it first. */
+    /** CRC-32 of the value, computed by its first proposer. */
     digest: z.number().int().min(0),
     kind: valueKindSchema,
     valueBytes: z.number().int().min(0),
@@ -37,7 +37,7 @@ export const heldSlotSchema = z.discriminatedUnion('state', [
 ]);
 export type HeldSlot = z.infer<typeof heldSlotSchema>;
 
-/** How far an acceptor is, at one moment. A slot of 0 is "none yet". */
+/** An acceptor's progress at one moment. A slot of 0 is "none yet". */
 export const acceptorFrontiersSchema = z.object({
   promised: ballot,
   acceptedUpTo: slotOrNone,
@@ -45,7 +45,7 @@ export const acceptorFrontiersSchema = z.object({
   appliedUpTo: slotOrNone,
   /** Entries of lower slots have left the log: a snapshot covers them. */
   firstSlot: slot,
-  /** The lowest slot without a sound value on disk, though a higher one has one; null: there is none. */
+  /** The lowest slot without an intact value on disk, though a higher one has one; null: there is none. */
   firstHole: slot.nullable(),
   /** In force here, certainly for every slot from `fromSlot` on; which one governed earlier slots this node does not know. */
   configuration: z.object({
@@ -57,7 +57,10 @@ export const acceptorFrontiersSchema = z.object({
 });
 export type AcceptorFrontiers = z.infer<typeof acceptorFrontiersSchema>;
 
-/** So many slots from `fromSlot` on; null: up to the newest one in which this acceptor holds something. */
+/**
+ * `count` slots from `fromSlot` on; if that is null, the window ends at the newest slot in which this acceptor holds
+ * something.
+ */
 export const slotWindowSchema = z.object({
   fromSlot: slot.nullable(),
   count: z.number().int().min(1).max(MAX_WINDOW_SLOTS),
@@ -72,7 +75,7 @@ export const heldSlotsSchema = z.object({
 
 /** Bytes that a client chose, safe to show: no control characters but line feeds and tabs. */
 export const shownBytesSchema = z.object({
-  /** The first of them: as text, or two hexadecimal digits a byte. */
+  /** The first bytes, as text or as two hexadecimal digits per byte. */
   text: z.string(),
   form: z.enum(['text', 'hex']),
   /** Number of all bytes, shown or not. */
@@ -85,7 +88,7 @@ export const shownOperationSchema = z.discriminatedUnion('kind', [
     kind: z.literal('put'),
     key: shownBytesSchema,
     value: shownBytesSchema,
-    /** On which the key was to hang; left out: on none. */
+    /** The lease that the key is attached to; absent: none. */
     lease: z.string().optional(),
   }),
   /** `rangeEnd` null: this one key. */
@@ -105,12 +108,12 @@ export const shownValueSchema = z.discriminatedUnion('kind', [
   }),
   z.object({
     kind: z.literal('command'),
-    /** The member that took it in, in which of its lives, and its number there. */
+    /** The member that received the request, the run of that member, and the request's number in that run. */
     request: z.object({ origin: z.number().int(), boot: z.number().int(), sequence: z.number().int() }),
     /** A transaction's condition in words; null when it has none. */
     condition: z.string().nullable(),
     operations: z.array(z.object({ branch: z.enum(['always', 'then', 'else']), operation: shownOperationSchema })),
-    /** How many there are in all; only the first are told. */
+    /** The total number of operations; only the first few are listed. */
     operationCount: z.number().int(),
   }),
   z.object({ kind: z.literal('unreadable'), reason: z.string(), bytes: shownBytesSchema }),

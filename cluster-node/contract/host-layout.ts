@@ -1,5 +1,5 @@
 /**
- * Where Synod keeps its things on a host. There are two places; nothing else on the host is written.
+ * Where Synod keeps its files on a host. There are two places; nothing else on the host is written.
  *
  * `home`, below the login's home folder, with no rights beyond the login:
  *   ~/.synod/runtime/<version>/node                    the Node runtime, verified by digest
@@ -7,7 +7,7 @@
  *   ~/.synod/nodes/<nodeId>/config.json  born.json  tls/  data/  log/node.log  run/{admin.sock,supervisor.sock}
  *   ~/.config/systemd/user/synod-<nodeId>.service      only where the login's systemd keeps the node
  *
- * `system`, for nodes that run as the user `synod` and are kept by the host's systemd; root's but for the state:
+ * `system`, for nodes that run as the user `synod` and are kept by the host's systemd; owned by root except for the state:
  *   /opt/synod/{runtime,releases}/<version>/…          as above
  *   /opt/synod/nodes/<nodeId>/{runtime,release}        links to the versions that this node runs
  *   /etc/synod/nodes/<nodeId>/config.json  tls/
@@ -34,7 +34,7 @@ export const nodeLayout = {
   launch: 'launch.json',
   /** Written by the node at its first start: an empty data folder is lost data from then on. */
   birth: 'born.json',
-  /** Exists while a fault keeps the node down or crashing. It lies beside `birth` in both places. */
+  /** Exists while a fault keeps the node down or crashing. It is next to `birth` in both places. */
   downtime: 'downtime.json',
   tlsDir: 'tls',
   dataDir: 'data',
@@ -46,7 +46,7 @@ export const nodeLayout = {
   supervisorPid: 'run/supervisor.json',
   nodePid: 'run/node.json',
   supervisorLock: 'run/supervisor.lock',
-  /** Who holds the node paused, and until when. */
+  /** The process that holds the node paused, and its deadline. */
   pause: 'run/pause.json',
 } as const;
 
@@ -74,11 +74,13 @@ export interface NodePlace {
    * (`runtime`/node, `release`/synod-node.cjs).
    */
   readonly versionLinks: { readonly dir: string; readonly runtime: string; readonly release: string };
-  /** In `home` the file is there only where systemd keeps the node; else the supervisor does. */
+  /** In `home` the file exists only if systemd starts the node; otherwise the supervisor runs alone. */
   readonly unit: NodeUnit;
 }
 
-/** In `system`, systemd restarts a node that has given no sign of life for this long. The node gives three in that time. */
+/**
+ * In `system`, systemd restarts a node that has sent no keep-alive for this long. The node sends three in that time.
+ */
 export const WATCHDOG_SECONDS = 30;
 
 export interface NodeUnit {
@@ -91,7 +93,7 @@ export interface NodeUnit {
 /** One place, with absolute paths. */
 export interface HostPlace {
   readonly name: PlaceName;
-  /** Folders that are Synod's alone: gone when nothing of it is left. */
+  /** Folders that belong to Synod alone. They are removed when nothing of Synod is left. */
   readonly roots: readonly string[];
   runtime(version: string): string;
   release(version: string): string;
@@ -109,7 +111,7 @@ export function hostPlace(name: PlaceName, home = '/'): HostPlace {
   return name === 'system' ? systemPlace : homePlace(home);
 }
 
-/** Where the data of a node goes on a disk that was chosen for it by a folder. */
+/** The node's data folder when the operator chose `folder`, on another disk, for it. */
 export function dataDirOn(folder: string, nodeId: string): string {
   return `${folder === '/' ? '' : folder}/synod/${nodeId}/data`;
 }

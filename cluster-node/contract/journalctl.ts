@@ -1,10 +1,11 @@
-/** Pages of the host's journal by journalctl(1), whoever runs it: what to ask for, and what its lines mean. Pure. */
+/** Builds the arguments of journalctl(1) for a page of the host's journal, and parses its lines. Pure. */
 import * as z from 'zod';
 import type { LogEntry, LogPageRequest } from './log-page.ts';
 
 /**
- * Arguments that make journalctl write the page and then more, oldest last where `take` is `before`: whoever reads stops when there is
- * enough, since what `--lines` means beside a place differs between versions. With a `before` an entry the first one is that entry.
+ * Arguments that make journalctl write the page and continue beyond it, newest first if `take` is `before`. The reader
+ * stops when it has enough, because the meaning of `--lines` with a start position differs between versions. With
+ * `before` and an entry as the position, the first line is that entry.
  */
 export function journalctlArguments({ from, take }: Pick<LogPageRequest, 'from' | 'take'>): string[] {
   // Without --all a field of more than 4096 bytes comes as null.
@@ -18,7 +19,7 @@ function placeArguments(from: LogPageRequest['from'], time: string, cursor: stri
   return from.kind === 'entry' ? [`${cursor}=${from.position}`] : [];
 }
 
-/** Bytes that are no printable text come as numbers. */
+/** Bytes that are not printable text come as numbers. */
 const valueSchema = z.union([
   z.string(),
   z.array(z.number()).transform((bytes) => new TextDecoder().decode(Uint8Array.from(bytes))),
@@ -37,14 +38,14 @@ const recordSchema = z.looseObject({
 });
 
 export interface JournalRecord extends LogEntry {
-  /** Who wrote it; null: unknown. */
+  /** The program that wrote it; null: unknown. */
   readonly identifier: string | null;
 }
 
 /** pino's level of each priority of syslog(3), from 0 (emerg) to 7 (debug). */
 const levels = [60, 60, 60, 50, 40, 30, 30, 20];
 
-/** One JSON object of journalctl's output; one that says something else than expected is shown as it came. Throws where it has no cursor. */
+/** Parses one JSON object of journalctl's output; an unexpected one is shown as it came. Throws if it has no cursor. */
 export function journalRecord(text: string): JournalRecord {
   const json: unknown = JSON.parse(text);
   const { __CURSOR: position } = placeSchema.parse(json);

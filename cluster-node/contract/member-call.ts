@@ -1,4 +1,4 @@
-/** How a node asks the leader for a change of the members, and the answer. These are no messages of Paxos. */
+/** How a node asks the leader for a change of the members, and the answer. These are not Paxos messages. */
 import * as z from 'zod';
 import { configurationChangeSchema, memberSchema } from './configuration.ts';
 

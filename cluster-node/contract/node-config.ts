@@ -6,10 +6,10 @@ import { clusterSettingsSchema } from './cluster-settings.ts';
 import { nodeLayout } from './host-layout.ts';
 
 const port = z.number().int().min(1).max(65535);
-/** Whatever names a file of the node: absolute, or relative to the folder of the configuration file. */
+/** A path to one of the node's files: absolute, or relative to the folder of the configuration file. */
 const filePath = z.string().min(1);
 
-/** A host name or an IP address, as it can be connected to; what is decided about members reaches every node. */
+/** A host name or an IP address that can be connected to. It is validated because decided members reach every node. */
 export const hostAddressSchema = z.string().regex(/^[A-Za-z0-9._:%-]{1,253}$/);
 
 export const memberAddressSchema = z.object({
@@ -36,11 +36,12 @@ export const nodeConfigSchema = z
     nodeId: z.string().regex(/^n-[a-z0-9]{8}$/),
     /** The voters of the cluster's first configuration, by member slot: equal on all nodes, and never changed afterwards. */
     members: z.array(memberAddressSchema).min(1).max(31),
-    /** This node, where it joined later and so is not among `members`: as the cluster's configuration has it. */
+    /** This node's entry in the cluster's configuration, if it joined later and so is not among `members`. */
     joining: memberAddressSchema.nullable().default(null),
     /**
-     * Members to speak to at first beside `members`, because some of those may be gone by now; and where those are that have moved since they
-     * joined, this node included. What is said here of a member's address wins over `members` and the log.
+     * Members to contact at startup in addition to `members`, some of which may be gone by now. It also has the current
+     * addresses of members that moved after joining, including this node. An address here overrides `members` and the
+     * log.
      */
     contacts: z.array(memberAddressSchema).max(63).default([]),
     /** The log and everything that must survive. */
@@ -50,15 +51,15 @@ export const nodeConfigSchema = z
     /** The unix socket of the admin API; at most 100 bytes when resolved. */
     adminSocket: filePath,
     /**
-     * A node of a cluster that begins with the content of a backup: the snapshot file of that slot, which must be there with this
-     * SHA-256 (hex) at the first start. All first members have the same. It may be etcd's database instead.
+     * For a cluster restored from a backup: the snapshot file of that slot, which must be present with this SHA-256
+     * (hex) at the first start. All founding members have the same file. It may be etcd's database instead.
      */
     seed: z
       .object({
         file: filePath,
         slot: z.number().int().min(0),
         sha256: z.string().regex(/^[0-9a-f]{64}$/),
-        /** Raises the seed's revision by so much and marks all earlier ones as compacted. */
+        /** Raises the seed's revision by this much and marks all earlier ones as compacted. */
         revisionBump: z.number().int().min(0).default(0),
       })
       .optional(),
@@ -82,8 +83,8 @@ export const nodeConfigSchema = z
       .nullable()
       .default(null),
     /**
-     * Whether the leader may answer reads on the strength of a lease; meant to be the same on all members. Clocks may differ in
-     * rate by `driftRatio` at most.
+     * Whether the leader may answer reads under a lease; meant to be the same on all members. Clocks may differ in rate
+     * by `driftRatio` at most.
      */
     leaseReads: z
       .object({ driftRatio: z.number().min(0).max(0.5) })
@@ -105,7 +106,7 @@ export const nodeConfigSchema = z
   });
 export type NodeConfig = z.infer<typeof nodeConfigSchema>;
 
-/** All members that the file names, some twice: the first one of a node is where it is by now. */
+/** All members that the file names, some twice. A node's first entry has its current address. */
 export function namedIn({ contacts, members, joining }: NodeConfig): MemberAddress[] {
   return [...contacts, ...members, ...(joining ? [joining] : [])];
 }

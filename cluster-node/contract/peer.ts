@@ -1,6 +1,7 @@
 /**
- * What nodes say to each other. Plain values: the core steps on them, the simulator delays them, `cluster-node/peer`
- * writes them as length-framed binary. docs/protocol.md tells, message by message, what must be durable before it is sent.
+ * The messages between nodes. Plain values: the core steps on them, the simulator delays them, `cluster-node/peer`
+ * writes them as length-framed binary. docs/protocol.md states, message by message, what must be durable before it is
+ * sent.
  */
 import type { Ballot, MemberSlot, Slot } from './ballot.ts';
 
@@ -14,12 +15,15 @@ export interface Entry {
   readonly digest: number;
 }
 
-/** Identifies one client request: which node took it in (`origin`), in which life of that node (`boot`), and its number there. */
+/**
+ * Identifies one client request: the node that received it (`origin`), the run of that node (`boot`), and its number in
+ * that run.
+ */
 export interface RequestId {
   readonly origin: MemberSlot;
-  /** Random 48-bit integer drawn at each start of the origin. */
+  /** Random 48-bit integer chosen at each start of the origin. */
   readonly boot: number;
-  /** From 1, by one. */
+  /** Consecutive from 1. */
   readonly sequence: number;
 }
 
@@ -46,7 +50,7 @@ export interface Prepare {
   /** The configuration that the candidate knows of at `fromSlot`; an acceptor that knows a later one refuses. */
   readonly configId: number;
   readonly fromSlot: Slot;
-  /** The leader of this ballot handed over to the candidate and uses its lease no more; 0: none did. */
+  /** The leader of this ballot handed over to the candidate and no longer uses its lease; 0: none did. */
   readonly leaseReleased: Ballot;
 }
 
@@ -61,9 +65,9 @@ export interface FaultySlot {
 export const MORE_ON_REQUEST = 2 ** 32 - 1;
 
 /**
- * Phase 1b, durable before it is sent. Tells everything this acceptor has accepted from the prepare's `fromSlot` on, in
- * pages; the promise counts once the page with `last: true` has come and no page is missing. Slots up to `decidedUpTo`
- * may be left out: the proposer must learn them by catch-up before it proposes anything.
+ * Phase 1b, durable before it is sent. Reports everything this acceptor has accepted from the prepare's `fromSlot` on,
+ * in pages; the promise counts once the page with `last: true` has come and no page is missing. Slots up to
+ * `decidedUpTo` may be left out: the proposer must learn them by catch-up before it proposes anything.
  */
 export interface PromiseMessage {
   readonly kind: 'promise';
@@ -74,7 +78,9 @@ export interface PromiseMessage {
   readonly page: number;
   readonly last: boolean;
   readonly entries: readonly Entry[];
-  /** On the last page: every undecided slot that is neither present nor empty, also below this prepare's `fromSlot`. */
+  /**
+   * On the last page: every undecided slot whose value the disk lost, including those below this prepare's `fromSlot`.
+   */
   readonly faulty: readonly FaultySlot[];
   readonly decidedUpTo: Slot;
 }
@@ -117,7 +123,7 @@ export interface Heartbeat {
   readonly sequence: number;
   /** The ballot this node follows (its promised ballot). */
   readonly promised: Ballot;
-  /** The member this node believes to lead and is content with; 0 when it has none. */
+  /** The believed leader, if this node is content with it; 0 when it has none. */
   readonly believedLeader: MemberSlot;
   /** The ballot under which `believedLeader` leads, as this node knows it. */
   readonly leaderBallot: Ballot;
@@ -136,7 +142,7 @@ export interface NodeHealth {
   readonly syncMs: number;
   /** How late timers fire. */
   readonly loopLagMs: number;
-  /** True while nothing can be written, for want of space. */
+  /** True while nothing can be written, because the disk is full. */
   readonly isDiskFull: boolean;
 }
 

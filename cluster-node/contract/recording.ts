@@ -32,7 +32,7 @@ export const nodeFigures = {
   isDiskFull: 'max',
   /** 1: the node refuses puts to save its memory. */
   isMemoryShort: 'max',
-  /** Keyed by how much the event loop's ticks came late: in all, and the worst one. */
+  /** Total and maximum lateness of the event loop's ticks. */
   lateMs: 'sum',
   longestPauseMs: 'max',
   /** How long the main thread ran, and how long it was ready and got no CPU. */
@@ -81,7 +81,7 @@ export function mapFigures<Name extends string, Value>(
   return Object.fromEntries(namesOf(figures).map((name, at) => [name, valueFor(name, at)])) as Record<Name, Value>;
 }
 
-/** Covers the `spanMs` that end at `atUnixMs`: a second, ten seconds, or longer if the process stood still. */
+/** Covers the `spanMs` that end at `atUnixMs`: a second, ten seconds, or longer if the process was stalled. */
 export const recordedSampleSchema = z.object({
   atUnixMs: z.number(),
   spanMs: z.number(),
@@ -115,7 +115,7 @@ export function unpack(atUnixMs: number, [spanMs, values, peers]: Packed): Recor
   };
 }
 
-/** How a run of the node ended. `failed`: it ended itself with an error. `killed`: it ended without a word. */
+/** How a run of the node ended. `failed`: it exited with an error. `killed`: it ended without recording an exit. */
 export const runEndSchema = z.object({
   way: z.enum(['stopped', 'failed', 'killed', 'outOfMemory', 'hostRestarted']).catch('killed'),
   /** Follows the node's name: "was killed". */
@@ -138,7 +138,7 @@ export type RecorderEventKind =
   | 'recordLost';
 
 export const recordedEventSchema = z.object({
-  /** For what took a while: its end. */
+  /** For an event with a duration, this is its end. */
   atUnixMs: z.number(),
   /** A `RecorderEventKind`, a kind of `NodeEvent`, or a kind of a later release. */
   kind: z.string(),
@@ -168,7 +168,7 @@ export const recordingPageSchema = z.object({
   events: z.array(recordedEventSchema),
   /** Where the next page begins; null: this is the last one. */
   nextUnixMs: z.number().nullable(),
-  /** How the newest run ended; null: its process is still there, or nothing tells. */
+  /** How the newest run ended; null: its process is still there, or the record does not say. */
   lastRun: runEndSchema.nullable(),
 });
 export type RecordingPage = z.infer<typeof recordingPageSchema>;

@@ -21,7 +21,7 @@ export const peerSampleSchema = z.object({
   /** A transport connection in the direction this node → peer is up. */
   connected: z.boolean(),
   roundTripMs: z.number().min(0).nullable(),
-  /** Milliseconds since anything was heard of this peer; null: never. */
+  /** Milliseconds since anything was received from this peer; null: never. */
   heardMsAgo: z.number().min(0).nullable(),
   decidedUpTo: z.number().int().min(0),
 });
@@ -42,7 +42,10 @@ export const nodeSampleSchema = z.object({
   decidedUpTo: z.number().int().min(0),
   appliedUpTo: z.number().int().min(0),
   quorumConnected: z.boolean(),
-  /** It promises and accepts; false: its disk takes nothing, as an alarm says. Not told by nodes of earlier releases. */
+  /**
+   * It promises and accepts; false: its disk accepts no writes, as an alarm says. Nodes of earlier releases do not
+   * report this.
+   */
   votes: z.boolean().default(true),
   /** In force at this node. */
   configuration: z.object({
@@ -52,7 +55,7 @@ export const nodeSampleSchema = z.object({
   }),
   /** Why this node does not keep up with what is decided, in words; null when it does. */
   behind: z.string().nullable(),
-  /** Slots whose value the disk lost and that are still to be had from peers. */
+  /** Slots whose value the disk lost and that must still be fetched from peers. */
   faultySlots: z.number().int().min(0),
   /** The newest snapshot on disk covers everything up to this slot; 0: there is none. */
   snapshotSlot: z.number().int().min(0),
@@ -61,11 +64,11 @@ export const nodeSampleSchema = z.object({
   /** Revision of the key-value machine. */
   revision: z.number().int().min(0),
   keys: z.number().int().min(0),
-  /** From a client's request to its answer, of writes taken in by this node. */
+  /** Time from request to answer, for writes received by this node. */
   commitLatency: latencySchema,
   /** Duration of a group commit: write and fdatasync. */
   fsyncLatency: latencySchema,
-  /** Writes taken in by this node and answered, since its start. */
+  /** Writes received by this node and answered since its start. */
   writesTotal: z.number().int().min(0),
   readsTotal: z.number().int().min(0),
   queues: z.object({
@@ -95,16 +98,16 @@ export const diskSampleSchema = z.object({
   writeBytesPerSecond: nullableCount,
   busyRatio: ratio.nullable(),
   holdsData: z.boolean(),
-  // What follows is not told by agents of earlier releases.
-  /** The kernel's name of the device, such as "sda1"; null: it is none that the kernel counts. */
+  // Agents of earlier releases do not report the following fields.
+  /** The kernel's name of the device, such as "sda1"; null: the kernel has no counters for it. */
   name: z.string().nullable().default(null),
-  /** It takes no writes: mounted so, or since an error. */
+  /** It accepts no writes: it was mounted read-only, or became so after an error. */
   readOnly: z.boolean().nullable().default(null),
   inodesTotal: nullableCount.default(null),
   inodesFree: nullableCount.default(null),
   /** Mean milliseconds of a cache flush of the device; null when there was none, or where the kernel does not count them. */
   flushLatencyMs: z.number().min(0).nullable().default(null),
-  /** Mean number of requests under way. */
+  /** Mean number of requests in flight. */
   queueDepth: z.number().min(0).nullable().default(null),
 });
 export type DiskSample = z.infer<typeof diskSampleSchema>;
@@ -122,7 +125,7 @@ export const hostSampleSchema = z.object({
   networkReceiveBytesPerSecond: nullableCount,
   networkSendBytesPerSecond: nullableCount,
   disks: z.array(diskSampleSchema),
-  /** Read every ten seconds; null: not anew since it was last told. */
+  /** Read every ten seconds; null: no new reading since the last one was sent. */
   hardware: hardwareSchema.nullable().default(null),
   /** Read every ten minutes; likewise. */
   drives: drivesSchema.nullable().default(null),
@@ -134,7 +137,7 @@ export const serviceStateSchema = z.object({
   nodeId: z.string(),
   state: z.enum(['running', 'stopped', 'restarting', 'failed', 'unknown']),
   pid: z.number().int().nullable(),
-  /** How often the service manager has started it again since it was last asked to. */
+  /** How often the service manager has started it again since the last requested start. */
   restarts: z.number().int().min(0),
   /** Why it is not running, or runs but does not answer yet, in words; null when it does or when it was stopped on request. */
   reason: z.string().nullable(),

@@ -1,4 +1,7 @@
-/** What smartctl is asked and answers (smartctl(8), --json, from 7.0 on), read into one shape for all kinds of drives. Pure. */
+/**
+ * The arguments and output of smartctl (smartctl(8), --json, from 7.0 on), parsed into one shape for all kinds of
+ * drives. Pure.
+ */
 import * as z from 'zod';
 import type { Drive } from './hardware.ts';
 
@@ -9,7 +12,7 @@ export interface DriveAddress {
   readonly type: string;
 }
 
-/** A drive that sleeps is not woken. SAS drives tell errors and wear in logs of their own. */
+/** Sleeping drives are not woken. SAS drives report errors and wear in logs of their own. */
 export const smartctlQuestion: readonly string[] = [
   '--json=c',
   '--nocheck=standby',
@@ -33,7 +36,7 @@ const answerSchema = z.object({
   scsi_model_name: z.string().optional(),
   serial_number: z.string().optional(),
   user_capacity: z.object({ bytes: z.number() }).optional(),
-  /** Nought: it has nothing that rotates. */
+  /** Zero for a solid-state drive. */
   rotation_rate: count,
   power_on_time: z.object({ hours: z.number() }).partial().optional(),
   temperature: z.object({ current: z.number() }).partial().optional(),
@@ -67,7 +70,7 @@ type Answer = z.infer<typeof answerSchema>;
 
 const MOST_ATTRIBUTES = 64;
 
-/** Never throws: what is not understood is a drive of which nothing is known, and why. */
+/** Never throws: output that cannot be parsed yields an unknown drive, with the reason. */
 export function parseDrive(json: string, at: DriveAddress): Drive {
   const answer = parse(answerSchema, json, inOneSpelling);
   if (!answer) return unknownDrive(at, 'smartctl gave an answer that is not understood');
@@ -121,8 +124,8 @@ function ofAta({ ata_smart_attributes }: Answer): Drive['attributes'] {
 }
 
 /**
- * Many drives pack several numbers into the six bytes of a raw value: a count beside others, a temperature with its extremes. smartctl knows
- * how, and writes the one that is meant first ("35 (Min/Max 20/45)").
+ * Many drives pack several numbers into the six bytes of a raw value: a count beside others, a temperature with its
+ * extremes. smartctl decodes them and writes the main one first ("35 (Min/Max 20/45)").
  */
 function countIn({ value, string = '' }: { value: number; string?: string | undefined }): number {
   const [first] = /^\d+(?![\dx])/.exec(string) ?? [];
@@ -161,7 +164,7 @@ export function parseScan(json: string): DriveAddress[] {
   return (parse(scanSchema, json)?.devices ?? []).map(({ name, type }) => ({ device: name, type }));
 }
 
-/** smartctl 7.3 has blanks and capitals in some names that have underscores and small letters since. */
+/** smartctl 7.3 has spaces and capitals in some names; later versions use underscores and lower case. */
 function inOneSpelling(answer: unknown): unknown {
   const named = z.record(z.string(), z.unknown()).parse(answer);
   return Object.fromEntries(

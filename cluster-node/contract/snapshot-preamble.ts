@@ -1,5 +1,5 @@
 /**
- * How a snapshot of a node begins, for whoever passes one on without reading it; the whole format stands in
+ * The first bytes of a node's snapshot, for code that passes one on without reading it; the whole format is in
  * storage/snapshot-file.ts. Integers are little-endian: "SYNODSNP", format u32, length u32, CRC-32 u32, slot u64.
  */
 import type { Slot } from './ballot.ts';
@@ -16,7 +16,7 @@ export const SNAPSHOT_FILE_FORMAT = 1;
 export const SNAPSHOT_PREAMBLE_BYTES = 20;
 const SLOT_BYTES = 8;
 
-/** The slot of a snapshot by its first bytes; null when they are none of one, or too few. */
+/** The slot of a snapshot, from its first bytes; null if they are too few or not a snapshot's. */
 export function snapshotSlotIn(bytes: Uint8Array): Slot | null {
   if (bytes.length < SNAPSHOT_PREAMBLE_BYTES + SLOT_BYTES) return null;
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
@@ -34,12 +34,12 @@ const TRAILER_BYTES = 48;
 const REVISION_AT = 12;
 const STORED_BYTES_AT = 32;
 
-/** About how long a snapshot is, by its first bytes; null when they do not tell. */
+/** The approximate length of a snapshot, from its first bytes; null if they do not say. */
 export function snapshotSizeIn(bytes: Uint8Array): number | null {
   return headerNumberIn(bytes, STORED_BYTES_AT);
 }
 
-/** The revision of a snapshot by its first bytes; null when they do not tell. */
+/** The revision of a snapshot, from its first bytes; null if they do not say. */
 export function snapshotRevisionIn(bytes: Uint8Array): number | null {
   return headerNumberIn(bytes, REVISION_AT);
 }

@@ -18,7 +18,7 @@ import {
 
 const PAGE_BYTES = 4096;
 const FREE_LIST_PAGE = 2;
-/** So many of etcd's revision keys fit into one page. */
+/** This many of etcd's revision keys fit into one page. */
 const MAX_CHILDREN = 120;
 /** Pages that are counted or filled in one step. */
 const PAGES_AT_ONCE = 16;
@@ -41,7 +41,7 @@ interface TreeNode {
   readonly flags: number;
 }
 
-/** The file in pieces. Each takes little work, and those of the first reading are empty. */
+/** The file in pieces. Each takes little work, and those of the first pass are empty. */
 export function* writeBolt(buckets: Buckets): Generator<Uint8Array, void, void> {
   let root = { id: 0, pages: 0 };
   for (const batch of inBatches(new Layout().nodes(buckets))) {

@@ -1,6 +1,7 @@
 /**
- * A machine as etcd's database, read out while the machine goes on. The store orders versions by key and etcd by revision, so they are
- * listed and sorted first. That takes 32 bytes for each version; values stay in the store until they are sent.
+ * Exports a machine as etcd's database while the machine keeps running. The store orders versions by key and etcd by
+ * revision, so they are listed and sorted first. That takes 32 bytes for each version; values stay in the store until
+ * they are sent.
  */
 import { encodeMessage } from '../basics/encode-message.ts';
 import { KeyValue } from '../contract/etcd/kv.ts';

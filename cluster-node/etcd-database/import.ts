@@ -1,6 +1,6 @@
 /**
- * etcd's database as the stream of a machine (machine/snapshot-format.ts), the same bytes on every node. A first reading notes where the
- * versions of each key stand in the file, and a second one fetches them key by key.
+ * Converts etcd's database into a machine's stream (machine/snapshot-format.ts), with the same bytes on every node. A
+ * first pass notes where each key's versions are in the file, and a second one reads them key by key.
  */
 import { KeyValue } from '../contract/etcd/kv.ts';
 import { BoltReader, type ReadableFile } from '../contract/etcd-database/bolt-reader.ts';
@@ -40,7 +40,9 @@ interface Source {
   readonly leaseIds: ReadonlySet<bigint>;
 }
 
-/** A chunk is good until the next is asked for; some are empty. Throws an error that says what is wrong with the file. */
+/**
+ * A chunk is valid until the next is requested; some are empty. Throws an error that says what is wrong with the file.
+ */
 export function* importDatabase(
   file: ReadableFile,
   { keepsHistory }: { keepsHistory: boolean },

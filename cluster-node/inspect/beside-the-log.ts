@@ -1,4 +1,4 @@
-/** What else stands in a data folder beside the log: snapshots, and the notes that a start acts upon. Each is read and checked. */
+/** Reads and checks the rest of a data folder besides the log: snapshots, and the notes that a start acts on. */
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Slot } from '../contract/ballot.ts';
@@ -17,7 +17,7 @@ import { verifySnapshotFile } from '../storage/snapshot-file.ts';
 export interface SnapshotReport {
   readonly file: string;
   readonly sizeBytes: number;
-  /** As its name says. */
+  /** According to the file's name. */
   readonly slot: Slot;
   /** Digest of the machine's state in the snapshot; null when the file is damaged. */
   readonly sha256: string | null;
@@ -25,7 +25,7 @@ export interface SnapshotReport {
   readonly damage: string | null;
 }
 
-/** A note that is there: what it says, or what is wrong with it. */
+/** A note that exists: its contents, or what is wrong with it. */
 export type NoteReport<T> =
   | { readonly contents: T; readonly damage: null }
   | { readonly contents: null; readonly damage: string };
@@ -33,14 +33,14 @@ export type NoteReport<T> =
 export interface BesideTheLog {
   /** Newest first. */
   readonly snapshots: readonly SnapshotReport[];
-  /** Begun to be fetched from a peer. */
+  /** Snapshots that were partly fetched from a peer. */
   readonly incoming: readonly { readonly file: string; readonly sizeBytes: number }[];
-  /** null when there is none, as for the next one. */
+  /** null if the file does not exist; likewise for the next field. */
   readonly knownDisks: NoteReport<DisksByMember> | null;
   readonly quarantine: NoteReport<Quarantine> | null;
 }
 
-/** `clusterId` null: it is not known whose they should be. */
+/** `clusterId` is null if the folder's cluster is unknown. */
 export async function besideTheLog(dataDir: string, clusterId: string | null): Promise<BesideTheLog> {
   const names = existing(() => readdirSync(join(dataDir, 'snapshots'))) ?? [];
   const snapshots: SnapshotReport[] = [];
@@ -113,7 +113,7 @@ function sized(dataDir: string, name: string): { file: string; sizeBytes: number
   return { file, sizeBytes: statSync(join(dataDir, file)).size };
 }
 
-/** null for what is not there, or not any more. */
+/** null if the file does not exist, or no longer does. */
 function existing<T>(look: () => T): T | null {
   try {
     return look();

@@ -1,4 +1,7 @@
-/** The `inspect` command: text for people, `--json` for programs. Exit code 0: sound; 1: would start with damage; 5: would refuse to start. */
+/**
+ * The `inspect` command: text for people, `--json` for programs. Exit code 0: intact; 1: would start with damage; 5:
+ * would refuse to start.
+ */
 import { statSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { formatBallot } from '../contract/ballot.ts';
@@ -94,7 +97,7 @@ export function inWords(report: InspectReport, owner: number | null): string {
         `${payloadBytes} bytes  life ${life}${isWhole ? '' : '  payload damaged'}`,
     );
   lines.push(`verdict       ${report.verdict}: ${report.reason}`);
-  // A folder in which there was a node, not one that is merely wrong.
+  // The folder once held a node; it is not merely a wrong path.
   if (report.verdict === 'refuses' && (superblock.contents !== null || segments.length > 0))
     lines.push('              replace the node: the other nodes have its data, and the new one may be on this host');
   return lines.join('\n');
@@ -129,7 +132,7 @@ function segmentLine({
   slots,
   ballots,
 }: SegmentReport): string {
-  // Even an empty segment has a beginning.
+  // Even an empty segment has a header.
   if (usedBytes === 0)
     return `  ${file}  ${sizeBytes} bytes, not read: only the superblock tells which records are whole`;
   if (firstRecord === null) return `  ${file}  prepared, no records`;

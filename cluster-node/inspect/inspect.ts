@@ -1,7 +1,6 @@
 /**
- * `synod-node inspect --data DIR`: what stands in a node's data folder, what is wrong with it, and what the node would make of
- * it at its next start. Only reads. While the node runs, the end of its log may be on the move: it then looks torn, or longer
- * a moment later.
+ * `synod-node inspect --data DIR`: what is in a node's data folder, what is wrong with it, and what the node would do
+ * with it at its next start. Only reads. While the node runs, the end of its log may be changing, so it can look torn.
  */
 import { closeSync, existsSync, openSync, readdirSync, readFileSync, readSync, statSync } from 'node:fs';
 import { join } from 'node:path';
@@ -49,7 +48,7 @@ export interface InspectReport extends BesideTheLog {
   readonly faulty: RecoveredLog['faulty'];
   readonly verdict: 'sound' | 'faulty' | 'refuses';
   readonly reason: string;
-  /** Asked for by number. */
+  /** The records that were requested by number. */
   readonly records: readonly RecordReport[];
 }
 
@@ -136,7 +135,7 @@ function judge(log: RecoveredLog): Judgement {
   const { damages, faulty, amnesia, promised, decidedUpTo, accepted, baseSlot, index } = log;
   const state = { promised, decidedUpTo, undecided: accepted.length, baseSlot, firstSlot: index.firstSlot };
   if (amnesia !== null) return { state: null, damages, faulty: [], verdict: 'refuses', reason: amnesia };
-  // Decided but lost: not above the decided slot, so recovery has taken it back; all of them are repaired from peers.
+  // Decided but lost slots: recovery has lowered the decided slot below them, and peers repair all of them.
   const count = faulty.length;
   if (count > 0)
     return {

@@ -1,6 +1,6 @@
 /**
- * What can be said against a request without looking at the keys (etcd, server/etcdserver/api/v3rpc/key.go). The API asks
- * before it proposes, the machine again before it applies.
+ * Validates a request without looking at the keys (etcd, server/etcdserver/api/v3rpc/key.go). The API checks before it
+ * proposes, and the machine again before it applies.
  */
 import {
   RangeRequest_SortOrder as Order,
@@ -15,7 +15,7 @@ import { type EtcdError, etcdErrors } from './errors.ts';
 import { type KeyText, keyText } from './ordered-map.ts';
 import { isFromKeyOn, type KeyRange } from './store.ts';
 
-/** Most operations in each list of a transaction, including nested ones. */
+/** Maximum number of operations in each list of a transaction, including nested ones. */
 const MAX_TXN_OPS = 128;
 /** Largest request that changes anything. */
 export const MAX_REQUEST_BYTES = 1.5 * 1024 * 1024;
@@ -95,8 +95,8 @@ interface Touched {
 }
 
 /**
- * What one list of operations may change, or null when a put overlaps another put or a deletion. The two branches of a
- * nested transaction exclude each other and may put the same key.
+ * The keys that one list of operations may change, or null when a put overlaps another put or a deletion. The two
+ * branches of a nested transaction exclude each other and may put the same key.
  */
 function touched(ops: readonly RequestOp[]): Touched | null {
   const puts = new Set<KeyText>();

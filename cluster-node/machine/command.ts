@@ -26,7 +26,7 @@ import { type AdminChange, adminChangeSchema } from './admin/admin-change.ts';
 import { decodeLeaseEnds, decodeRenewals, encodeLeaseEnds, encodeRenewals, type LeaseEnd } from './lease-request.ts';
 import { decodePut, encodePut } from './put-request.ts';
 
-/** A change of keys or leases, as a client asked for it or, for leases that are over, a clock. */
+/** A change of keys or leases, requested by a client or, for expired leases, by a node's clock. */
 export type Operation =
   | { readonly kind: 'put'; readonly request: PutRequest }
   | { readonly kind: 'deleteRange'; readonly request: DeleteRangeRequest }
@@ -34,7 +34,7 @@ export type Operation =
   | { readonly kind: 'compact'; readonly request: CompactionRequest }
   | { readonly kind: 'leaseGrant'; readonly request: LeaseGrantRequest }
   | { readonly kind: 'leaseRevoke'; readonly request: LeaseRevokeRequest }
-  /** Ids of leases that all last their whole time from now on. */
+  /** Ids of leases whose full time starts again now. */
   | { readonly kind: 'leaseRenew'; readonly request: readonly bigint[] }
   | { readonly kind: 'leaseEnd'; readonly request: readonly LeaseEnd[] }
   | { readonly kind: 'admin'; readonly request: AdminChange };
@@ -43,7 +43,9 @@ export interface Envelope {
   readonly request: RequestId;
   /** Every sequence of this (origin, boot) below it is finished at the origin: integer in [0, 2^48), not above `sequence`. */
   readonly acknowledgedBelow: number;
-  /** Whose permissions apply; empty: nobody has logged in. Absent until the log has had an `admin` operation. */
+  /**
+   * The user whose permissions apply; empty: nobody has logged in. Absent until the log has had an `admin` operation.
+   */
   readonly user?: string | undefined;
 }
 
@@ -51,7 +53,7 @@ export interface Command extends Envelope {
   readonly operation: Operation;
 }
 
-/** A decided value that is no command: the log of this node and this program do not fit together. */
+/** A decided value that is not a valid command: this node's log is incompatible with this program. */
 export class CommandFormatError extends Error {
   override readonly name = 'CommandFormatError';
 }
@@ -119,7 +121,10 @@ function writeEnvelope<Bytes extends Uint8Array>(
   return bytes;
 }
 
-/** Big-endian, from `start` to before `end`. Throws RangeError for what does not fit: these numbers name a request. */
+/**
+ * Big-endian, from `start` to before `end`. Throws RangeError if the value does not fit, since these numbers identify a
+ * request.
+ */
 function putNumber(bytes: Uint8Array, start: number, end: number, value: number): void {
   let rest = value;
   for (let at = end - 1; at >= start; at--) {
@@ -155,7 +160,7 @@ export function decodeCommand(bytes: Uint8Array): Command {
 
 function decodeRequest(kind: Operation['kind'] | undefined, bytes: Uint8Array, start: number): Operation {
   try {
-    // Most are puts, and a part of the bytes that only this one asks for would be one object more.
+    // Most commands are puts. Decoding them in place saves allocating a subarray.
     if (kind === 'put') return { kind, request: decodePut(bytes, start) };
     const body = bytes.subarray(start);
     switch (kind) {

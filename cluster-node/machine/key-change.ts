@@ -1,4 +1,4 @@
-/** One change of one key, as those hear of it who watch. */
+/** One change of one key, as it is reported to watchers. */
 import { type Event, Event_EventType as EventType } from '../contract/etcd/kv.ts';
 import type { KeyText } from './ordered-map.ts';
 import { NO_VERSION, type VersionRef, type Versions } from './versions.ts';
@@ -6,11 +6,13 @@ import { NO_VERSION, type VersionRef, type Versions } from './versions.ts';
 export interface KeyChange {
   readonly revision: number;
   readonly key: KeyText;
-  /** What it became. Good until the next `sweep`, and for a reader that was open before until it is closed. */
+  /**
+   * The new version. Valid until the next `sweep` or, for a reader that was already open, until that reader is closed.
+   */
   readonly ref: VersionRef;
 }
 
-/** The bytes in it are the store's own: do not change them. What was before is left out where it is compacted. */
+/** The event's bytes belong to the store: do not change them. The previous value is omitted if it was compacted. */
 export function eventOf(versions: Versions, { revision, key, ref }: KeyChange, withPrevious: boolean): Event {
   const before = withPrevious ? versions.at(versions.previous(ref), revision - 1) : NO_VERSION;
   const prevKv = before === NO_VERSION || versions.isDeletion(before) ? undefined : versions.pair(before);

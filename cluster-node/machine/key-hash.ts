@@ -6,7 +6,9 @@ import { NO_VERSION } from './versions.ts';
 const KEYS_AT_ONCE = 2000;
 const BYTES_AT_ONCE = 4 * 1024 * 1024;
 
-/** Stops now and then, so that the node can do something else. `revision`: from compactedUpTo to the present one. */
+/**
+ * Yields regularly, so that the node can do other work. `revision` ranges from compactedUpTo to the current revision.
+ */
 export function* hashKeys(store: Store, revision: number): Generator<void, number, void> {
   const view = store.openView();
   const { versions } = view;

@@ -1,10 +1,12 @@
 /**
- * What etcd has no messages for in its log: leases that are renewed, eight bytes each, and leases whose time is over, sixteen. Numbers
- * are big-endian.
+ * Log entries for which etcd has no message: lease renewals (eight bytes each) and lease expiries (sixteen bytes each).
+ * Numbers are big-endian.
  */
 import type { Slot } from '../contract/ballot.ts';
 
-/** A clock's word that a lease is over, if the log has not renewed it since this slot. */
+/**
+ * A node's claim that a lease has expired. It takes effect only if the log has not renewed the lease since this slot.
+ */
 export interface LeaseEnd {
   readonly id: bigint;
   readonly renewedAt: Slot;
@@ -19,7 +21,7 @@ export function encodeRenewals(ids: readonly bigint[]): Uint8Array {
   return bytes;
 }
 
-/** Throws RangeError for bytes that are none; likewise `decodeLeaseEnds`. */
+/** Throws RangeError for malformed bytes; likewise `decodeLeaseEnds`. */
 export function decodeRenewals(bytes: Uint8Array): bigint[] {
   const view = viewOf(bytes, ID_BYTES);
   return Array.from({ length: bytes.length / ID_BYTES }, (_, at) => view.getBigInt64(at * ID_BYTES));

@@ -1,23 +1,23 @@
 /**
- * The leases that the log has granted, and the keys that hang on them. Every node must come to the same state, so there is no time in here:
- * when a lease has run out, clocks say (runtime/clients/lease-clock.ts), and their word counts only if the log has renewed the lease no
- * more since the slot that they reckon from.
+ * The leases that the log has granted, and the keys attached to them. Every node must reach the same state, so there is
+ * no time in here. The nodes' clocks decide when a lease has expired (runtime/clients/lease-clock.ts), and that counts
+ * only if the log has not renewed the lease since the slot that the clock counted from.
  */
 import type { Slot } from '../contract/ballot.ts';
 import type { KeyText } from './ordered-map.ts';
 
-/** Until when a lease lasts by one node's clock: that node's own, and no part of the state. */
+/** When a lease expires by this node's clock. This is local to the node and not part of the replicated state. */
 export interface Reckoning {
-  /** The renewal that it counts from, and since when that clock counts as it does now. */
+  /** The slot of the renewal that it counts from. `epoch` changes whenever the clock restarts all leases. */
   readonly renewedAt: Slot;
   readonly epoch: number;
   readonly endsAtMs: number;
 }
 
 export interface Lease {
-  /** Not 0; a signed number of 64 bits. */
+  /** A signed 64-bit number, never 0. */
   readonly id: bigint;
-  /** For so many seconds it lasts from each renewal on, at least. */
+  /** The minimum number of seconds that it lasts after each renewal. */
   readonly ttl: number;
   /** The slot that granted it or renewed it last. */
   readonly renewedAt: Slot;
@@ -30,7 +30,7 @@ export interface HeldLease extends Lease {
   keyBytes: number;
 }
 
-/** What a lease takes, and a key that hangs on it besides its bytes (measured, Node 24). */
+/** Heap bytes of a lease, and of an attached key besides its own bytes (measured, Node 24). */
 const LEASE_BYTES = 500;
 const KEY_OVERHEAD_BYTES = 60;
 
@@ -41,7 +41,7 @@ export class Leases {
   get size(): number {
     return this.#leases.size;
   }
-  /** What all of it takes of the heap, about. */
+  /** Approximate heap size of all leases. */
   get heldBytes(): number {
     return this.#leases.size * LEASE_BYTES + this.#keyBytes;
   }
@@ -60,12 +60,12 @@ export class Leases {
     return Array.from(this.#leases.values(), ({ id, ttl, renewedAt }) => ({ id, ttl, renewedAt }));
   }
 
-  /** There must be none of this id. */
+  /** No lease with this id may exist. */
   grant({ id, ttl, renewedAt }: Lease): void {
     this.#leases.set(id, { id, ttl, renewedAt, reckoning: null, keys: new Set(), keyBytes: 0 });
   }
 
-  /** Gives its seconds; null: there is no such lease. */
+  /** Returns its time to live in seconds; null: there is no such lease. */
   renew(id: bigint, slot: Slot): number | null {
     const lease = this.#leases.get(id);
     if (lease === undefined) return null;
@@ -73,7 +73,7 @@ export class Leases {
     return lease.ttl;
   }
 
-  /** Nothing may hang on it any more. */
+  /** No keys may be attached to it any more. */
   remove(id: bigint): void {
     this.#leases.delete(id);
   }

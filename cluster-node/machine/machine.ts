@@ -1,7 +1,7 @@
 /**
- * The replicated key-value machine. It executes the decided slots in order and nothing else changes it, so that nodes that
- * applied the same slots are in the same state: no clock, no randomness, no input but the log. A command that fails does so
- * on every node alike; its error is its result.
+ * The replicated key-value machine. It executes the decided slots in order and nothing else changes it, so that nodes
+ * that applied the same slots are in the same state: no clock, no randomness, no input except the log. A command that
+ * fails does so on every node alike; its error is its result.
  */
 import type { Slot } from '../contract/ballot.ts';
 import { isConfigurationValue } from '../contract/configuration.ts';
@@ -38,7 +38,7 @@ import { type Held, Store, type StoreView } from './store.ts';
 import type { KeyHistory } from './watches.ts';
 import { deleteRange, deletionBytes, isReadOnly, put, putError, transact } from './transaction.ts';
 
-/** What became of one operation. Headers carry the revision only; the API fills in the rest. */
+/** The result of one operation. Headers carry the revision only; the API fills in the rest. */
 export type OperationResult =
   | { readonly kind: 'put'; readonly response: PutResponse }
   | { readonly kind: 'deleteRange'; readonly response: DeleteRangeResponse }
@@ -67,8 +67,8 @@ export interface Applied {
 }
 
 /**
- * What a change may read. Every node executes it, also those that answer nobody, so what one client asks
- * for must not be more than all of them can hold.
+ * Limit on the bytes that one change may read. Every node executes it, even those that answer no client, so one
+ * client's request must fit into the memory of all of them.
  */
 const MAX_READ_IN_LOG_BYTES = 64 * 1024 * 1024;
 
@@ -77,7 +77,7 @@ const admitAll: Admit = () => null;
 
 export class KeyValueMachine {
   readonly #store = new Store();
-  /** Users, roles and alarms. Others only read them. */
+  /** Users, roles and alarms. Read-only outside this class. */
   readonly admin = new AdminState(this.#store.leases);
   readonly #sessions = new Sessions();
   readonly #schedule: SnapshotSchedule;
@@ -89,8 +89,8 @@ export class KeyValueMachine {
   }
 
   /**
-   * The machine that gave these bytes (`MachineSnapshot.chunks`), however they are cut. Throws SnapshotFormatError when they
-   * are damaged, and whatever reading them throws.
+   * Restores the machine that produced these bytes (`MachineSnapshot.chunks`), however they are split. Throws
+   * SnapshotFormatError if they are damaged, and anything that reading them throws.
    */
   static async restore(
     chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
@@ -111,7 +111,10 @@ export class KeyValueMachine {
   get revision(): number {
     return this.#store.revision;
   }
-  /** Compacted at the latest change: what was deleted with it stays in memory until there is a later one. */
+  /**
+   * Whether the history is compacted up to the latest change. Keys deleted by that change stay in memory until there is
+   * a later one.
+   */
   get isCompactedWhole(): boolean {
     return this.#store.compactedUpTo === this.#store.revision;
   }
@@ -119,14 +122,14 @@ export class KeyValueMachine {
   get keyCount(): number {
     return this.#store.liveKeys;
   }
-  /** For those who watch keys. It belongs to this machine, which may be replaced. */
+  /** The history for watchers. It belongs to this machine, which may be replaced. */
   get history(): KeyHistory {
     return this.#store;
   }
   get leases(): Pick<Leases, 'all' | 'get' | 'keysOf' | 'size'> {
     return this.#store.leases;
   }
-  /** What is in memory: compaction and `sweep` lower it. */
+  /** Memory usage; compaction and `sweep` lower it. */
   get held(): Held {
     return this.#store.held;
   }
@@ -136,8 +139,9 @@ export class KeyValueMachine {
   }
 
   /**
-   * Executes the decided value of the next slot (`appliedUpTo + 1`). null for a no-op (0 bytes), for a configuration, and for
-   * a command that was applied before. Copies what it keeps. Throws CommandFormatError, and then the node must not go on.
+   * Executes the decided value of the next slot (`appliedUpTo + 1`). null for a no-op (0 bytes), for a configuration,
+   * and for a command that was applied before. Copies what it keeps. Throws CommandFormatError, and then the node must
+   * stop.
    */
   apply(slot: Slot, value: Uint8Array): Applied | null {
     if (slot !== this.#appliedUpTo + 1) throw new Error(`slot ${slot} cannot follow slot ${this.#appliedUpTo}`);
@@ -162,7 +166,10 @@ export class KeyValueMachine {
     return this.#execute({ kind: 'txn', request }, admit);
   }
 
-  /** Eight hex digits, equal on all nodes at equal `appliedUpTo`. Kept up to date with every change, so free to ask. */
+  /**
+   * Eight hex digits, equal on all nodes at equal `appliedUpTo`. Kept up to date with every change, so reading it costs
+   * nothing.
+   */
   stateHash(): string {
     return this.#store.hash.toString(16).padStart(8, '0');
   }
@@ -180,7 +187,10 @@ export class KeyValueMachine {
     return this.#appliedUpTo > 0 && this.#schedule.lastDueSlot === this.#appliedUpTo;
   }
 
-  /** The machine at `appliedUpTo`, to be read out while it goes on. Holds memory until it is read or closed. */
+  /**
+   * The machine at `appliedUpTo`, which can be read while the machine keeps applying. Holds memory until it is read or
+   * closed.
+   */
   snapshot(): MachineSnapshot {
     return new MachineSnapshot({
       slot: this.#appliedUpTo,
@@ -192,7 +202,7 @@ export class KeyValueMachine {
     });
   }
 
-  /** What clients have stored, to be read out while the machine goes on. Holds memory until the view is closed. */
+  /** The clients' data, which can be read while the machine keeps applying. Holds memory until the view is closed. */
   openContent(): MachineContent {
     return {
       view: this.#store.openView(),
@@ -201,15 +211,15 @@ export class KeyValueMachine {
     };
   }
 
-  /** Only for the seed of a restored cluster, on all first members alike: see `Store.raiseRevision`. */
+  /** Only for the seed of a restored cluster, identically on all founding members: see `Store.raiseRevision`. */
   raiseRevision(by: number): void {
     this.#store.raiseRevision(by);
   }
 
   /**
-   * Gives back memory that compactions freed, looking at up to `maxVersions` versions (about 0.2 µs each); true while there
-   * is more to do now: what a snapshot still sees is kept until it is closed. Changes nothing that can be seen, so it is to be
-   * called now and then, whenever there is time.
+   * Frees the memory of compacted versions, examining up to `maxVersions` versions (about 0.2 µs each). Returns true
+   * while there is more to do now; versions that an open snapshot sees are kept until it is closed. It has no visible
+   * effect, so call it whenever there is time.
    */
   sweep(maxVersions: number): boolean {
     return this.#store.sweep(maxVersions);
@@ -278,7 +288,7 @@ export class KeyValueMachine {
     return { kind: 'leaseRevoke', response: { header: revisionHeader(this.#store.visibleRevision) } };
   }
 
-  /** Each in a transaction of its own. */
+  /** Ends each lease in a transaction of its own. */
   #endLeases(ends: readonly LeaseEnd[]): OperationResult {
     for (const { id, renewedAt } of ends) {
       if (this.#store.leases.get(id)?.renewedAt !== renewedAt) continue;

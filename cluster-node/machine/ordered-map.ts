@@ -12,7 +12,7 @@ const MAX_BLOCK_KEYS = 512;
 
 interface Block<Value> {
   readonly keys: KeyText[];
-  /** The value of the key at the same place. */
+  /** The value of the key at the same index. */
   readonly values: Value[];
 }
 
@@ -28,7 +28,7 @@ export interface MapEntry<Value> {
 export class OrderedMap<Value> {
   /** Ascending, none empty except when it is the only one. */
   readonly #blocks: Block<Value>[] = [{ keys: [], values: [] }];
-  /** Not above any key of the block at the same place, above every key of the blocks before it. */
+  /** For each block, a lower bound of its keys that is above every key of the earlier blocks. */
   readonly #lowest: KeyText[] = [''];
   #size = 0;
   #keyBytes = 0;
@@ -47,7 +47,7 @@ export class OrderedMap<Value> {
     return keys[place] === key ? values[place] : undefined;
   }
 
-  /** Gives the value that was there before. */
+  /** Returns the previous value. */
   set(key: KeyText, value: Value): Value | undefined {
     const at = this.#blockOf(key);
     const { keys, values } = this.#block(at);
@@ -87,8 +87,8 @@ export class OrderedMap<Value> {
   }
 
   /**
-   * Gives `look` what stands in [from, end), by key ascending, until it says false; `end` null: to the last key. The map must not change
-   * meanwhile.
+   * Calls `look` for each entry in [from, end), by ascending key, until it returns false; `end` null: to the last key.
+   * The map must not change meanwhile.
    */
   forEachIn(from: KeyText, end: KeyText | null, look: (value: Value, key: KeyText) => unknown): void {
     let at = this.#blockOf(from);
@@ -104,15 +104,15 @@ export class OrderedMap<Value> {
   }
 
   /**
-   * A walk over all keys, ascending, that goes on while the map changes: each call gives the first key above the one before.
-   * null at the end.
+   * An ascending walk over all keys that tolerates changes to the map: each call returns the first key above the
+   * previous one, or null at the end.
    */
   walk(): () => MapEntry<Value> | null {
     let last: KeyText | null = null;
     let at = 0;
     let place = -1;
     return () => {
-      // Where the last key still stands where it stood, the next one is beside it.
+      // If the last key has not moved, the next one is right after it.
       if (last !== null && this.#blocks[at]?.keys[place] !== last) {
         at = this.#blockOf(last);
         const { keys } = this.#block(at);
@@ -146,7 +146,7 @@ export class OrderedMap<Value> {
     return this.#blocks[at] as Block<Value>;
   }
 
-  /** The block that has the key if any has. */
+  /** The only block that can contain the key. */
   #blockOf(key: KeyText): number {
     let low = 0;
     let high = this.#lowest.length - 1;

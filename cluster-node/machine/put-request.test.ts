@@ -3,10 +3,10 @@ import { PutRequest } from '../contract/etcd/rpc.ts';
 import { decodePut, encodePut } from './put-request.ts';
 
 const decodeGenerally = (bytes: Uint8Array) => PutRequest.decode(bytes);
-/** Behind something else, as it stands in a command. */
+/** At an offset, as in a command. */
 const decodeQuickly = (bytes: Uint8Array) => decodePut(Buffer.concat([Buffer.from([0x0a, 1, 9]), bytes]), 3);
 
-/** What became of it: the request in a form that compares, or that it was refused. */
+/** The decoded request in a comparable form, or the fact that it was refused. */
 function outcome(decode: (bytes: Uint8Array) => PutRequest, bytes: Uint8Array): unknown {
   try {
     const { key, value, ...others } = decode(bytes);

@@ -1,6 +1,7 @@
 /**
- * A PutRequest in protobuf, the request that there are most of, written and read without the general codec's objects: a third of what
- * applying one costs otherwise. What is more than a key and a value is left to that codec.
+ * A fast path for PutRequest, the most common request. It encodes and decodes without the general codec's objects,
+ * which otherwise make up a third of the cost of applying a put. A request with more than a key and a value is left to
+ * that codec.
  */
 import { PutRequest } from '../contract/etcd/rpc.ts';
 import { allocateValue } from '../basics/value-memory.ts';
@@ -12,7 +13,10 @@ const MAX_LENGTH_BYTES = 4;
 
 const nothing = new Uint8Array(0);
 
-/** A value for the log: `prefixBytes` that are left to the caller, and behind them the same as `PutRequest.encode` writes; null: it is more than a key and a value. */
+/**
+ * Encodes a value for the log: `prefixBytes` for the caller to fill, followed by the same bytes as `PutRequest.encode`
+ * writes. null if the request has more than a key and a value.
+ */
 export function encodePut(request: PutRequest, prefixBytes: number): Uint8Array | null {
   const { key, value, lease, prevKv, ignoreValue, ignoreLease } = request;
   if (lease !== 0n || prevKv || ignoreValue || ignoreLease) return null;
@@ -29,7 +33,7 @@ function fieldBytes({ length }: Uint8Array): number {
   return bytes;
 }
 
-/** Gives the offset behind the field. */
+/** Returns the offset after the field. */
 function writeField(bytes: Uint8Array, tag: number, field: Uint8Array, offset: number): number {
   if (field.length === 0) return offset;
   let at = offset;
@@ -41,7 +45,10 @@ function writeField(bytes: Uint8Array, tag: number, field: Uint8Array, offset: n
   return at + field.length;
 }
 
-/** The same as `PutRequest.decode` of what stands from `start` on; that still reads every request that is more than a key and a value. */
+/**
+ * Equivalent to `PutRequest.decode` of the bytes from `start` on, and falls back to it for a request with more than a
+ * key and a value.
+ */
 export function decodePut(bytes: Uint8Array, start: number): PutRequest {
   let key: Uint8Array = nothing;
   let value: Uint8Array = nothing;

@@ -17,7 +17,7 @@ export type RangeResult =
 
 const noValue = new Uint8Array(0);
 
-/** A header that knows the revision only; the API fills in the rest. */
+/** A header with only the revision; the API fills in the rest. */
 export function revisionHeader(revision: number): ResponseHeader {
   return { clusterId: 0n, memberId: 0n, revision: BigInt(revision), raftTerm: 0n };
 }
@@ -29,13 +29,16 @@ export function revisionError(store: Store, revision: bigint): EtcdError | null 
   return revision < store.compactedUpTo ? etcdErrors.compacted : null;
 }
 
-/** Says why an answer of so many bytes is not to be made, or null. */
+/** Returns why an answer of this many bytes must not be built, or null. */
 export type Admit = (bytes: number) => EtcdError | null;
 
-/** What a pair comes to in an answer besides its key and value, at the most. */
+/** Upper bound on the overhead of a pair in an answer, besides its key and value. */
 const PAIR_BYTES = 64;
 
-/** Reads inside the open transaction, or outside one. The request was checked. `admit` is asked before the pairs are made. */
+/**
+ * Reads inside the open transaction, or outside one. The request must have been checked. `admit` is called before the
+ * pairs are built.
+ */
 export function range(store: Store, request: RangeRequest, admit: Admit): RangeResult {
   const error = revisionError(store, request.revision);
   if (error) return { kind: 'error', error };
@@ -50,7 +53,7 @@ export function range(store: Store, request: RangeRequest, admit: Admit): RangeR
   return { kind: 'range', response: { header, kvs, more, count: BigInt(count.existing) } };
 }
 
-/** What the answer to this request comes to. The revision was checked. */
+/** The size of the answer to this request. The revision must have been checked. */
 export function answerBytes(store: Store, request: RangeRequest): number {
   return bytesOf(store.versions, select(store, request).refs, request.keysOnly);
 }
@@ -66,7 +69,7 @@ export function pairsBytes(pairs: readonly KeyValue[]): number {
 }
 
 interface Selection {
-  /** Those that are answered with, in their order. */
+  /** The versions to return, in order. */
   readonly refs: readonly VersionRef[];
   readonly count: { readonly existing: number; readonly filtered: number };
 }
@@ -92,7 +95,7 @@ function filtered(versions: Versions, refs: VersionRef[], request: RangeRequest)
   );
 }
 
-/** A bound of 0 does not bind. */
+/** A bound of 0 means no bound. */
 function isWithin(revision: number, min: bigint, max: bigint): boolean {
   return (min === 0n || revision >= min) && (max === 0n || revision <= max);
 }

@@ -1,4 +1,7 @@
-/** What one change may read: the pairs before its puts and deletions count as those of its ranges do (machine.test.ts). */
+/**
+ * The limit on what one change may read: previous values of puts and deletions count like the results of ranges
+ * (machine.test.ts).
+ */
 import { expect, test } from 'vitest';
 import * as pb from '../contract/etcd/rpc.ts';
 import { encodeCommand, type Operation } from './command.ts';
@@ -17,7 +20,7 @@ function run(machine: KeyValueMachine, operation: Operation): OperationResult | 
 const putOf = (number: number, more: Partial<pb.PutRequest>) =>
   pb.PutRequest.create({ key: Buffer.from(`k${number}`), ...more });
 
-/** So many keys of 1 MiB each. */
+/** A machine with `keys` keys of 1 MiB each. */
 function filled(keys: number): KeyValueMachine {
   const machine = new KeyValueMachine();
   const value = Buffer.alloc(MIB);

@@ -1,9 +1,10 @@
 /**
- * Which requests were applied already. A request may stand in several slots, because its origin proposes it again when the
- * leader changes; only the first counts. No result is kept: the origin applies every slot itself and answers at the first.
+ * Tracks which requests were already applied. A request may appear in several slots, because its origin proposes it
+ * again when the leader changes; only the first counts. No result is kept: the origin applies every slot itself and
+ * answers at the first.
  *
- * An origin has one session per boot. Boots are random and not ordered, so a late command of an earlier life must not end
- * the present one; the least recently used sessions beyond a bound are forgotten instead.
+ * An origin has one session per boot. Boots are random and not ordered, so a late command from an earlier boot must not
+ * end the current session. The least recently used sessions beyond a bound are forgotten instead.
  */
 import { NumberMap } from '../basics/number-map.ts';
 import type { RequestId } from '../contract/peer.ts';
@@ -32,7 +33,7 @@ export interface SessionState {
   readonly applied: Float64Array;
 }
 
-/** Lives of one origin that are remembered. A command of a life further back cannot be on its way any more. */
+/** Boots remembered per origin. A command from an older boot can no longer be in flight. */
 export const MAX_BOOTS_PER_ORIGIN = 64;
 
 export class Sessions {
@@ -87,10 +88,13 @@ export class Sessions {
   }
 }
 
-/** Numbers of reads, which stand between those of requests, are passed over one by one up to this many. */
+/**
+ * Reads use sequence numbers too, which leaves gaps between requests. Up to this many numbers are stepped through one
+ * by one.
+ */
 const NEAR = 256;
 
-/** Costs little more than the sequences that are there, however far the floor moves. */
+/** The cost depends on the number of stored sequences, not on how far the floor moves. */
 function finishBelow(session: Session, floor: number): void {
   const { applied } = session;
   if (floor - session.floor <= NEAR)

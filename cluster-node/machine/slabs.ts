@@ -5,7 +5,7 @@
 const ALIGNMENT = 8;
 const SLAB_BYTES = 256 * 1024;
 const PLACES_PER_SLAB = SLAB_BYTES / ALIGNMENT;
-/** What is larger gets a slab of its own, so that the rest of a slab is never much. */
+/** Larger records get a slab of their own, so that little of a slab is wasted. */
 const MAX_SHARED_BYTES = SLAB_BYTES / 8;
 /** Gaps are closed when they exceed this share of all slabs. One pass copies at most this share, too. */
 const GAP_RATIO = 1 / 8;
@@ -19,7 +19,7 @@ interface Slab {
   isLeaving: boolean;
 }
 
-/** A slab without versions, and the newest of the readers that may still stand in it. */
+/** A slab without versions, and the newest reader that may still use it. */
 interface EmptySlab {
   readonly number: number;
   readonly reader: number;
@@ -39,7 +39,7 @@ export class Slabs {
   /** Numbers of the open readers, ascending. */
   readonly #readers = new Set<number>();
   #lastReader = 0;
-  /** The slab that is being filled, and up to where it is. */
+  /** The slab that is being filled, and how far it is filled. */
   #filling = 0;
   #end = SLAB_BYTES;
 
@@ -76,7 +76,7 @@ export class Slabs {
     return this.slabBytes - this.#usedBytes;
   }
 
-  /** Empty slabs wait for a reader to close. */
+  /** Whether empty slabs are waiting for a reader to close. */
   get isHeldBack(): boolean {
     return this.#emptySlabs.length > 0;
   }
@@ -102,7 +102,7 @@ export class Slabs {
     return true;
   }
 
-  /** From now on what is dropped can still be read, until `closeReader` is given the same number. */
+  /** Keeps versions that are dropped from now on readable, until `closeReader` is called with the returned number. */
   openReader(): number {
     this.#lastReader += 1;
     this.#readers.add(this.#lastReader);
@@ -131,13 +131,13 @@ export class Slabs {
     return number;
   }
 
-  /** No version stands in the slab, and none will. */
+  /** Call this when the slab holds no version and never will again. */
   #leave(number: number): void {
     this.#emptySlabs.push({ number, reader: this.#lastReader });
     this.#freeSlabs();
   }
 
-  /** Whoever answers with bytes of a slab still has them. */
+  /** An answer that still refers to a freed slab's bytes keeps them alive. */
   #freeSlabs(): void {
     const [oldestReader = Number.POSITIVE_INFINITY] = this.#readers;
     const kept = this.#emptySlabs.findIndex(({ reader }) => reader >= oldestReader);

@@ -1,4 +1,6 @@
-/** Building a machine from the stream of snapshot-format.ts. Whatever does not check is refused, and says what and where. */
+/**
+ * Builds a machine from the stream of snapshot-format.ts. Anything invalid is refused, with what is wrong and where.
+ */
 import { crc32 } from 'node:zlib';
 import type { Slot } from '../contract/ballot.ts';
 import { readSafeInteger as u64 } from '../storage/safe-integer.ts';
@@ -33,7 +35,7 @@ export interface MachineParts {
   readonly admin: AdminState;
 }
 
-/** Fills the parts; gives the slot. Throws SnapshotFormatError, and whatever reading the chunks throws. */
+/** Fills the parts and returns the slot. Throws SnapshotFormatError, and whatever reading the chunks throws. */
 export async function restoreParts(
   parts: MachineParts,
   chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
@@ -43,7 +45,7 @@ export async function restoreParts(
   for await (const chunk of chunks) {
     const bytes = Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength);
     const present = rest.length === 0 ? bytes : Buffer.concat([rest, bytes]);
-    // What is left over is copied: the chunk is the caller's.
+    // Copy the remainder: the chunk belongs to the caller.
     rest = Buffer.from(present.subarray(builder.take(present)));
   }
   return builder.finish(rest.length);
@@ -72,7 +74,7 @@ class Builder {
     this.#parts = parts;
   }
 
-  /** Takes all whole records; gives how many bytes they are. */
+  /** Consumes all complete records; returns their total size in bytes. */
   take(bytes: Buffer): number {
     let at = 0;
     let summed = 0;
@@ -107,7 +109,7 @@ class Builder {
     if (flaw !== null) this.#refuse(flaw, at);
   }
 
-  /** Takes the record, or says what is wrong with it. */
+  /** Consumes the record, or returns what is wrong with it. */
   #flawOf(kind: number, payload: Buffer): string | null {
     switch (kind) {
       case recordKind.header:
@@ -282,7 +284,7 @@ class Builder {
   }
 }
 
-/** Whether a pair can be what came of a change of `before`. */
+/** Whether `pair` can be the result of a change to `before`. */
 function follows(versions: Versions, pair: VersionRef, before: VersionRef): boolean {
   return versions.isDeletion(before)
     ? versions.version(pair) === 1 && versions.createRevision(pair) === versions.revision(pair)

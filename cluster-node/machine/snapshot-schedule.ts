@@ -1,6 +1,6 @@
 /**
- * When all nodes take a snapshot of the same slot, and at which slots they compare themselves. It follows from the log alone,
- * so that nobody needs to agree on it: bytes applied are counted, and the count is part of the snapshot.
+ * Decides at which slots all nodes take a snapshot, and at which they compare their states. Both follow from the log
+ * alone, so that nobody needs to agree on it: bytes applied are counted, and the count is part of the snapshot.
  */
 import type { Slot } from '../contract/ballot.ts';
 
@@ -11,9 +11,12 @@ export const AGREED_SLOT_INTERVAL = 1024;
 export interface SnapshotRule {
   /** A multiple of AGREED_SLOT_INTERVAL; snapshots fall on its multiples. */
   readonly slotInterval: number;
-  /** Applied since the last one; as much as half of what the machine held then is asked for too. */
+  /**
+   * Minimum bytes applied since the last snapshot. At least half of the machine's size at that snapshot is required
+   * too.
+   */
   readonly minBytes: number;
-  /** After so many slots a snapshot is due whatever they held. */
+  /** After this many slots a snapshot is due, whatever their size. */
   readonly maxSlots: number;
 }
 

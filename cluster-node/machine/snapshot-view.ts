@@ -1,6 +1,6 @@
 /**
- * Reading a machine out while it goes on applying. Nothing is copied beforehand but sessions and leases: the store keeps versions,
- * so the past of a moment ago is still there, and compaction leaves it until the view is closed.
+ * Reads a machine's state while it keeps applying. Only sessions and leases are copied up front: the store keeps
+ * versions, so the state of a moment ago is still there, and compaction spares it until the view is closed.
  */
 import { crc32 } from 'node:zlib';
 import type { Slot } from '../contract/ballot.ts';
@@ -27,7 +27,7 @@ import type { StoreView } from './store.ts';
 import { NO_VERSION, type VersionRef, type Versions } from './versions.ts';
 
 export const MAX_CHUNK_BYTES = 64 * 1024;
-/** Looked at between two chunks: with many keys that are newer than the view there is little to write. */
+/** Limit on the versions examined per chunk: if many keys are newer than the view, there is little to write. */
 const MAX_VERSIONS_PER_CHUNK = 1024;
 const NOTHING = Buffer.alloc(0);
 
@@ -57,10 +57,10 @@ export class MachineSnapshot {
   }
 
   /**
-   * The stream of snapshot-format.ts in chunks of at most 64 KiB, some short or empty because the work for one is bounded
-   * too; where it is cut means nothing. A chunk is good until the next is asked for: its memory is used again, since fresh
-   * memory for all of it would have the garbage collector go through the whole store every 32 MB. Closes the snapshot at the end,
-   * also when it is left early. To be read once.
+   * The stream of snapshot-format.ts in chunks of at most 64 KiB. Some are short or empty, because the work per chunk
+   * is bounded too; chunk boundaries have no meaning. A chunk is valid until the next is requested: its memory is
+   * reused, since fresh buffers would make the garbage collector scan the whole store every 32 MB. Closes the snapshot
+   * at the end, even if iteration stops early. It can be read only once.
    */
   *chunks(): Generator<Uint8Array, void, void> {
     const out = new ChunkWriter();
@@ -82,12 +82,12 @@ export class MachineSnapshot {
     }
   }
 
-  /** About as long as all chunks together. */
+  /** Approximate total size of all chunks. */
   get estimatedBytes(): number {
     return this.#view.storedBytes;
   }
 
-  /** Lets go of it: for a snapshot that is not read. */
+  /** Releases a snapshot that will not be read. */
   close(): void {
     this.#view.close();
   }

@@ -55,7 +55,7 @@ class History {
       pb.PutRequest.create({
         key: this.#key(),
         value: new Uint8Array(this.#random(300)).fill(dice),
-        // Often there is none of this number, and the put fails.
+        // Often no lease has this id, and the put fails.
         lease: this.#random(3) === 0 ? this.#lease() : 0n,
       });
     if (dice < 40) return { kind: 'put', request: put() };
@@ -129,7 +129,7 @@ function observable(machine: KeyValueMachine) {
 const collect = (chunks: Iterable<Uint8Array>) => Buffer.concat(Array.from(chunks, (chunk) => Buffer.from(chunk)));
 const streamOf = (machine: KeyValueMachine) => collect(machine.snapshot().chunks());
 
-/** Cuts anew, at random. */
+/** Splits the bytes again, at random. */
 function* recut(bytes: Buffer, random: (below: number) => number): Generator<Uint8Array> {
   for (let at = 0; at < bytes.length; ) {
     const end = at + random(random(2) ? 20 : 40_000);
@@ -171,7 +171,7 @@ test.each([1, 2, 3, 4, 5, 6])(
       const restored = await KeyValueMachine.restore(recut(bytes, random), rule);
       expect(observable(restored)).toEqual(then);
       expect(streamOf(restored).equals(bytes)).toBe(true);
-      // Sessions and the schedule show in what becomes of the same slots.
+      // Sessions and the schedule are checked by applying the same slots to both machines.
       for (const value of after) restored.apply(restored.appliedUpTo + 1, value);
       while (machine.sweep(1000));
       while (restored.sweep(1000));

@@ -1,7 +1,7 @@
 /**
  * The keys with their history (multi-version concurrency control, as in etcd's mvcc).
  *
- * Every key has the chain of its versions; a deletion is a version too. A read at revision r sees of each key its last
+ * Every key has the chain of its versions; a deletion is a version too. A read at revision r sees each key's last
  * version with revision ≤ r. All changes between two `commit` calls share one revision, the next one; a commit without
  * changes does not raise it. Compaction drops versions that no permitted read sees.
  */
@@ -22,16 +22,16 @@ export function isFromKeyOn(rangeEnd: Uint8Array): boolean {
   return rangeEnd.length === 1 && rangeEnd[0] === 0;
 }
 
-/** Revisions, both ends included, and how many changes of them are wanted at most. */
+/** A range of revisions, both ends inclusive, and the maximum number of changes to return. */
 export interface Stretch {
   readonly from: number;
   readonly upTo: number;
   readonly atMost: number;
 }
 
-/** What takes memory, in bytes and numbers. */
+/** Memory usage, in bytes and counts. */
 export interface Held {
-  /** Deleted ones too, until their last version is swept away. */
+  /** Includes deleted keys until their last version is swept away. */
   readonly keys: number;
   readonly versions: number;
   /** Total size of the slabs that hold the versions. */
@@ -53,12 +53,12 @@ export interface StoreState {
   readonly storedBytes: number;
 }
 
-/** The store as it was when the view was opened, while it goes on changing. */
+/** The store as it was when the view was opened, while the store keeps changing. */
 export interface StoreView extends StoreState {
   readonly versions: Versions;
   /** All keys, ascending, each with its newest version, which may be newer than the view; see OrderedMap.walk. */
   walk(): () => MapEntry<VersionRef> | null;
-  /** Until then no version that the view can see is taken out of memory, and refs that it came by stay good. */
+  /** Until it is closed, no version that the view can see is freed, and the refs that it returned stay valid. */
   close(): void;
 }
 
@@ -68,10 +68,10 @@ const KEY_OVERHEAD_BYTES = 45;
 export const VERSION_OVERHEAD_BYTES = 48;
 
 export class Store {
-  /** To read what `latest`, `existing` and `deleteRange` give; good until the next `sweep`. */
+  /** Resolves the refs that `latest`, `existing` and `deleteRange` return, which are valid until the next `sweep`. */
   readonly versions = new Versions();
   readonly leases = new Leases();
-  /** The newest version of each. */
+  /** The newest version of each key. */
   readonly #keys = new OrderedMap<VersionRef>();
   readonly #sweeper = new Sweeper(this.#keys, this.versions);
   readonly #views = new Set<StoreView>();
@@ -83,7 +83,7 @@ export class Store {
   #storedBytes = 0;
   #hash = 0;
   readonly #hashFrame = Buffer.alloc(32);
-  /** What `takeChanges` gives next; null: nobody wants to know. */
+  /** The changes for the next `takeChanges`; null: nobody is watching. */
   #recent: VersionRef[] | null = null;
 
   /** Revision of the last commit; 1 before the first. */
@@ -105,14 +105,14 @@ export class Store {
   get hash(): number {
     return this.#hash;
   }
-  /** What is in memory now, which depends on how far `sweep` has come. */
+  /** Current memory usage, which depends on the progress of `sweep`. */
   get held(): Held {
     const { size: keys, keyBytes } = this.#keys;
     const { count: versions, slabBytes: versionBytes, unusedBytes } = this.versions.slabs;
     const heapBytes = keys * KEY_OVERHEAD_BYTES + keyBytes + this.leases.heldBytes;
     return { keys, versions, versionBytes, unusedBytes, heapBytes, totalBytes: versionBytes + heapBytes };
   }
-  /** What all versions come to, an estimate that is the same on every node: see `compact`. */
+  /** The total size of all versions, as an estimate that is the same on every node: see `compact`. */
   get storedBytes(): number {
     return this.#storedBytes;
   }
@@ -124,8 +124,8 @@ export class Store {
   }
 
   /**
-   * What exists in the range at `revision` (compactedUpTo or later), by key ascending. As versions, since there may be a million and
-   * a pair of each would take half a kilobyte.
+   * The keys that exist in the range at `revision` (compactedUpTo or later), ascending. Returned as version refs, since
+   * there may be a million and each pair would take half a kilobyte.
    */
   existing(range: KeyRange, revision: number): VersionRef[] {
     const text = keyText(range.key);
@@ -147,12 +147,12 @@ export class Store {
     this.#recent = isFollowed ? (this.#recent ?? []) : null;
   }
 
-  /** How many changes `takeChanges` would tell. */
+  /** How many changes `takeChanges` would report. */
   get recentChanges(): number {
     return this.#recent?.length ?? 0;
   }
 
-  /** Tells all changes since the last call, or since they are kept, in the order in which they were made. */
+  /** Reports all changes since the last call, or since recording began, in the order in which they were made. */
   takeChanges(hear: (key: KeyText, ref: VersionRef) => void): void {
     const recent = this.#recent ?? [];
     if (recent.length === 0) return;
@@ -162,8 +162,8 @@ export class Store {
   }
 
   /**
-   * What was changed in the range at the revisions from `from` (compactedUpTo or later) up to `upTo`, in their order; within one, by key
-   * ascending. null: that is more than `atMost`.
+   * The changes in the range from revision `from` (compactedUpTo or later) to `upTo`, ordered by revision and then by
+   * key. null if there are more than `atMost`.
    */
   changesIn(range: KeyRange, { from, upTo, atMost }: Stretch): KeyChange[] | null {
     const { versions } = this;
@@ -193,20 +193,20 @@ export class Store {
     this.#noteChange(ref, ref);
   }
 
-  /** Deletes what exists in the range; gives what was deleted, by key ascending. */
+  /** Deletes the keys that exist in the range; returns their versions, by ascending key. */
   deleteRange(range: KeyRange): VersionRef[] {
     const deleted = this.existing(range, this.visibleRevision);
     for (const pair of deleted) this.#delete(keyText(this.versions.key(pair)), pair);
     return deleted;
   }
 
-  /** Deletes what hangs on the lease, and forgets it. */
+  /** Deletes the keys attached to the lease, and removes the lease. */
   endLease(id: bigint): void {
     for (const key of this.leases.keysOf(id)) this.#delete(key, this.#keys.get(key) as VersionRef);
     this.leases.remove(id);
   }
 
-  /** Ends the open transaction; gives the revision that it left the store at. */
+  /** Ends the open transaction; returns the store's resulting revision. */
   commit(): number {
     this.#revision = this.visibleRevision;
     this.#changes = 0;
@@ -214,9 +214,9 @@ export class Store {
   }
 
   /**
-   * From now on only reads at `revision` or later are permitted; `sweep` takes the versions that they do not see out of
-   * memory. How much that will be is not known before, so `storedBytes` takes all revisions for equally large. The caller
-   * checked the bounds.
+   * From now on only reads at `revision` or later are permitted; `sweep` frees the versions that they do not see. How
+   * much that will be is not known in advance, so `storedBytes` assumes that all revisions are equally large. The
+   * caller checked the bounds.
    */
   compact(revision: number): void {
     const share = (this.#revision - revision) / (this.#revision - Math.max(this.#compactedUpTo, 0));
@@ -230,14 +230,14 @@ export class Store {
     this.compact(this.#revision);
   }
 
-  /** Looks at up to `maxVersions` versions for what compactions dropped; true while there is more to do. */
+  /** Examines up to `maxVersions` versions and frees compacted ones; true while there is more to do. */
   sweep(maxVersions: number): boolean {
     let horizon = this.#compactedUpTo;
     for (const view of this.#views) horizon = Math.min(horizon, view.compactedUpTo);
     return this.#sweeper.step(horizon, maxVersions);
   }
 
-  /** Not inside a transaction. */
+  /** Must not be called inside a transaction. */
   openView(): StoreView {
     const reader = this.versions.slabs.openReader();
     const view: StoreView = {

@@ -1,24 +1,27 @@
 /**
- * Takes away what a compaction left behind. A compaction counts at once, because readers look at `compactedUpTo`; the memory
- * comes back afterwards, in steps that look at a bounded number of versions: a first pass over all keys drops versions, and where that
- * left holes in the slabs further ones move what stands between them. Nobody can tell how far it has come.
+ * Frees the versions that a compaction dropped. A compaction takes effect at once, because readers check
+ * `compactedUpTo`. The memory is freed afterwards, in steps that examine a bounded number of versions. A first pass
+ * over all keys drops versions; if that leaves holes in the slabs, further passes move the remaining versions. Its
+ * progress has no visible effect.
  */
 import type { KeyText, MapEntry, OrderedMap } from './ordered-map.ts';
 import { NO_VERSION, type VersionRef, type Versions } from './versions.ts';
 
-/** Where a pass over all keys stands: `newer` is the version after `version`, `NO_VERSION` when that was the newest. */
+/**
+ * The position of a pass over all keys: `newer` is the version after `version`, `NO_VERSION` when that was the newest.
+ */
 interface Place {
   readonly key: KeyText;
   readonly newer: VersionRef;
   readonly version: VersionRef;
-  /** `version` and all before it go. */
+  /** `version` and all earlier ones are dropped. */
   readonly isDropping: boolean;
 }
 
 export class Sweeper {
   readonly #keys: OrderedMap<VersionRef>;
   readonly #versions: Versions;
-  /** What a compaction at this revision drops has been taken away, but for the pass under way. */
+  /** The versions dropped by a compaction at this revision have been freed, apart from the pass in progress. */
   #sweptUpTo = -1;
   #pass: 'none' | 'dropping' | 'moving' = 'none';
   /** The last pass moved versions, and may have left more to move. */
@@ -31,7 +34,9 @@ export class Sweeper {
     this.#versions = versions;
   }
 
-  /** Looks at up to `maxVersions` versions; true while there is more to do. `horizon`: nobody reads below this revision. */
+  /**
+   * Examines up to `maxVersions` versions; true while there is more to do. `horizon`: nobody reads below this revision.
+   */
   step(horizon: number, maxVersions: number): boolean {
     for (let left = maxVersions; left > 0; left--) {
       if (this.#pass === 'none' && !this.#beginNext(horizon)) return false;
@@ -71,7 +76,7 @@ export class Sweeper {
     return { key: next.key, newer: NO_VERSION, version: next.value, isDropping: false };
   }
 
-  /** Like `#move` it gives the next version of the key, or null after its last. */
+  /** Like `#move`, returns the key's next version, or null after its last. */
   #drop(place: Place): Place | null {
     const { newer, version } = place;
     const versions = this.#versions;
@@ -104,7 +109,7 @@ export class Sweeper {
     return placeAt(place, { newer: moved, version: versions.previous(moved), isDropping: false });
   }
 
-  /** False when it was the newest of its key, and is no more. */
+  /** False if it was its key's newest version and no longer is. */
   #isStillThere({ key, newer, version }: Place): boolean {
     return newer !== NO_VERSION || this.#keys.get(key) === version;
   }

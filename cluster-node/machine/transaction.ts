@@ -53,8 +53,8 @@ export function hasPut(request: TxnRequest): boolean {
 }
 
 /**
- * True when the caller settles for this node's own state, however old, in every range. A transaction that only compares has
- * settled for nothing, so it reads like a linearizable one (etcd answers it from the node's own state).
+ * True when the caller accepts this node's own state, however old, in every range. A transaction that only compares has
+ * no such range, so it reads like a linearizable one (etcd answers it from the node's own state).
  */
 export function isSerializable(request: TxnRequest): boolean {
   const operations = [...request.success, ...request.failure];
@@ -64,10 +64,10 @@ export function isSerializable(request: TxnRequest): boolean {
   );
 }
 
-/** What a response, also one inside another, comes to besides its pairs, at the most. */
+/** Upper bound on the overhead of a response, nested or not, besides its pairs. */
 const RESPONSE_BYTES = 64;
 
-/** What a response comes to when it is encoded, at the most. */
+/** Upper bound on the encoded size of a response. */
 export function responseBytes(response: AnyResponse): number {
   if ('responses' in response)
     return response.responses.reduce(
@@ -91,7 +91,7 @@ export function putError(store: Store, request: PutRequest): EtcdError | null {
   return store.latest(request.key) === NO_VERSION ? etcdErrors.keyNotFound : null;
 }
 
-/** The request was checked, also by `putError`. Leaves the transaction open. */
+/** The request must have been checked, including by `putError`. Leaves the transaction open. */
 export function put(store: Store, request: PutRequest): PutResponse {
   const isAskedFor = request.prevKv || request.ignoreValue || request.ignoreLease;
   const latest = isAskedFor ? store.latest(request.key) : NO_VERSION;
@@ -104,7 +104,7 @@ export function put(store: Store, request: PutRequest): PutResponse {
   return { header: revisionHeader(store.visibleRevision), prevKv: request.prevKv ? previous : undefined };
 }
 
-/** What the pairs come to that a deletion is to answer with. */
+/** The size of the pairs that a deletion will return. */
 export function deletionBytes(store: Store, request: DeleteRangeRequest): number {
   if (!request.prevKv) return 0;
   return bytesOf(store.versions, store.existing(request, store.visibleRevision), false);
@@ -121,8 +121,8 @@ export function deleteRange(store: Store, request: DeleteRangeRequest): DeleteRa
 }
 
 /**
- * The request was checked. Leaves the transaction open when it succeeds and changes nothing when it fails. `admit` is asked before
- * anything is done about all that will be read.
+ * The request must have been checked. Leaves the transaction open if it succeeds, and changes nothing if it fails.
+ * `admit` is called once, before anything is executed, with the total size of all reads.
  */
 export function transact(store: Store, request: TxnRequest, admit: Admit): TxnResponse | { readonly error: EtcdError } {
   const path = evaluate(store, request);
@@ -139,7 +139,7 @@ function evaluate(store: Store, request: TxnRequest): Path {
   return { succeeded, ops, nested };
 }
 
-/** Puts anywhere in the path are looked at before ranges, as etcd does: it decides which of two errors a client sees. */
+/** Puts anywhere in the path are checked before ranges, as etcd does: it decides which of two errors a client sees. */
 function pathError(store: Store, path: Path): EtcdError | null {
   const ops = opsOf(path);
   for (const { request } of ops) {
@@ -153,7 +153,7 @@ function pathError(store: Store, path: Path): EtcdError | null {
   return null;
 }
 
-/** As the store is before the transaction: what it puts itself comes on top. */
+/** Measured on the store before the transaction, so its own puts are not included. */
 function readBytes(store: Store, path: Path): number {
   let bytes = 0;
   for (const { request } of opsOf(path)) {
@@ -171,7 +171,7 @@ function opsOf(path: Path): RequestOp[] {
   return [...path.ops, ...path.nested.flatMap(opsOf)];
 }
 
-/** It was asked for all of the transaction. */
+/** `admit` was already called for the whole transaction. */
 const admitted: Admit = () => null;
 
 function execute(store: Store, path: Path): TxnResponse {
@@ -224,12 +224,13 @@ function satisfies(result: Comparison, order: number): boolean {
 }
 
 /**
- * How a version (`NO_VERSION`: zeros) stands to the operand: below it negative, above it positive. Makes nothing for each, since there may be
- * a million. An operand that is absent, or of another target than the compare's, counts as zero.
+ * Compares a version (`NO_VERSION`: zeros) with the operand: negative if below it, positive if above. It allocates
+ * nothing per version, since there may be a million. An operand that is absent, or has a different target than the
+ * compare, counts as zero.
  */
 function comparatorOf(versions: Versions, { target, targetUnion: operand }: Compare): (ref: VersionRef) => number {
   const toNumber = (numberOf: (ref: VersionRef) => number, wanted: bigint) => {
-    // Beyond 2^53 it is rounded, and no number of a version is that large.
+    // Values beyond 2^53 are rounded, but no field of a version is that large.
     const number = Number(wanted);
     return (ref: VersionRef) => (ref === NO_VERSION ? 0 : numberOf(ref)) - number;
   };

@@ -33,7 +33,7 @@ test('what a compaction drops gives its memory back, also where single versions 
   expect(store.held).toMatchObject({ keys: 61, versions: 61 });
   expect(store.held.versionBytes).toBeLessThan(3 * SLAB_BYTES);
   expect(read(store)).toEqual(before);
-  // The same memory does again, however often.
+  // The same memory is reused in every round.
   for (let round = 0; round < 5; round++) {
     for (let number = 0; number < 3000; number++) put(store, 'often', 1000);
     expect(store.held.versionBytes).toBeLessThan(full + 2 * SLAB_BYTES);

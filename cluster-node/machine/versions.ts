@@ -1,7 +1,7 @@
 /**
- * What the store holds of its keys: their versions, each linked to the one before it. A version is no object but a record in a
- * slab of 256 KiB, and is named by the number that says where it stands: whatever a million versions come to, the garbage collector has
- * nothing to do with them. Numbers are little-endian, a record begins at a multiple of eight.
+ * The versions of the store's keys, each linked to the one before it. A version is not an object but a record in a slab
+ * of 256 KiB, identified by a number that encodes its position, so the garbage collector never visits versions. Numbers
+ * are little-endian, and a record begins at a multiple of eight.
  *
  * A record is a head, the key, and the value. A deletion has only a head, with 0 as its create revision and version. The
  * short head serves versions without a lease whose numbers fit into it.
@@ -11,16 +11,18 @@
  *   length of the key                             8-9                        8-11, with the bit LONG
  *   length of the value                           10-11                      12-15
  *   revision of the transaction that made it      12-15                      24-31
- *   revision that created the key's present life  16-19                      32-39
- *   changes in the key's present life             20-23                      40-47
+ *   revision that last created the key            16-19                      32-39
+ *   changes since the key was created             20-23                      40-47
  *   lease                                                                    16-23
  */
 import type { KeyValue } from '../contract/etcd/kv.ts';
 import { aligned, offsetOf, Slabs } from './slabs.ts';
 
-/** Where a version stands. Good until `Versions.drop`, and for a reader that was there then until it is closed. */
+/**
+ * A version's position. Valid until `Versions.drop` or, for a reader that was open then, until that reader is closed.
+ */
 export type VersionRef = number;
-/** What stands before the first version of a key, and before the last that a compaction kept. */
+/** The predecessor of a key's first version, and of the oldest one that a compaction kept. */
 export const NO_VERSION: VersionRef = 0;
 
 const PREVIOUS = 0;
@@ -40,7 +42,7 @@ const MAX_SHORT_LENGTH = 2 ** 15 - 1;
 /** The other two counters are never above the revision. */
 const MAX_SHORT_REVISION = 2 ** 32 - 1;
 
-/** A version that is to be held. */
+/** A version to be stored. */
 export interface NewVersion {
   readonly revision: number;
   readonly createRevision: number;
@@ -55,7 +57,7 @@ const nothing = new Uint8Array(0);
 export class Versions {
   readonly slabs = new Slabs();
 
-  /** Copies the bytes. Nothing stands before it yet. */
+  /** Copies the bytes. The new version has no predecessor yet. */
   add({ revision, createRevision, version, lease, key, value }: NewVersion): VersionRef {
     const length = key.length + value.length;
     const isShort = lease === 0n && revision <= MAX_SHORT_REVISION && length <= MAX_SHORT_LENGTH;
@@ -84,12 +86,12 @@ export class Versions {
     return this.add({ revision, createRevision: 0, version: 0, lease: 0n, key: nothing, value: nothing });
   }
 
-  /** The version is needed no more, and `ref` is no name any longer. */
+  /** Frees the version; `ref` becomes invalid. */
   drop(ref: VersionRef): void {
     this.slabs.release(ref, this.#recordBytes(ref));
   }
 
-  /** The same version once more, somewhere else. */
+  /** Copies the version to a new position. */
   copy(ref: VersionRef): VersionRef {
     const length = this.#recordBytes(ref);
     const copy = this.slabs.allocate(length);
@@ -106,7 +108,7 @@ export class Versions {
     return this.#counter(ref, CREATE_REVISION);
   }
 
-  /** Changes in the key's present life, this one too; 0 for a deletion. */
+  /** The number of changes since the key was last created, including this one; 0 for a deletion. */
   version(ref: VersionRef): number {
     return this.#counter(ref, VERSION);
   }
@@ -151,13 +153,16 @@ export class Versions {
     this.slabs.of(ref).numbers.setFloat64(offsetOf(ref) + PREVIOUS, previous, true);
   }
 
-  /** Makes a pair one more change in the life that `previous`, a pair too, belongs to. */
+  /** Makes a pair the next change after `previous`, also a pair, so that both have the same create revision. */
   continueLife(ref: VersionRef, previous: VersionRef): void {
     this.#setCounter(ref, CREATE_REVISION, this.createRevision(previous));
     this.#setCounter(ref, VERSION, this.version(previous) + 1);
   }
 
-  /** Not of a deletion. The bytes are the store's own: do not change them. Likewise the next three. */
+  /**
+   * Not valid for a deletion. The bytes belong to the store: do not change them. The same holds for the next three
+   * methods.
+   */
   pair(ref: VersionRef): KeyValue {
     return {
       key: this.key(ref),
@@ -177,7 +182,7 @@ export class Versions {
     return this.#part(ref, this.keyBytes(ref), this.valueBytes(ref));
   }
 
-  /** The key, and behind it the value. */
+  /** The key followed by the value. */
   keyAndValue(ref: VersionRef): Uint8Array {
     return this.#part(ref, 0, this.keyBytes(ref) + this.valueBytes(ref));
   }

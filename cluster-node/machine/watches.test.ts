@@ -1,6 +1,7 @@
 /**
- * Random histories, seeded: clients that watch on one of two nodes, take no more for a while, change the node, and meet compactions and a
- * state that was replaced. Each must hear of every change once and in order, by an account that is kept apart.
+ * Random histories, seeded: clients watch on one of two nodes, stop reading for a while, switch nodes, and run into
+ * compactions and replaced states. Each must receive every change once and in order, checked against an independent
+ * record.
  */
 import { describe, expect, test } from 'vitest';
 import * as pb from '../contract/etcd/rpc.ts';
@@ -70,7 +71,7 @@ function numberIn(value: Uint8Array = new Uint8Array(0)): number {
 class Node {
   machine = new KeyValueMachine();
   nowMs = 0;
-  /** How long a look at the clock takes: a look into the history is two of them. */
+  /** The time that each clock reading takes; a history lookup makes two of them. */
   lookMs = 0;
   readonly delays: number[] = [];
   #tasks: { readonly atMs: number; readonly run: () => void }[] = [];
@@ -113,9 +114,9 @@ class Client implements Watcher {
   readonly heard: string[] = [];
   hasRoom = true;
   isLost = false;
-  /** After so many more times it takes nothing more for a while. */
+  /** It stops reading for a while after this many more deliveries. */
   patience = Number.POSITIVE_INFINITY;
-  /** It does not take what it is told next. */
+  /** It refuses the next delivery. */
   isPicky = false;
   next: number;
   lastRevision = 0;
@@ -165,7 +166,7 @@ test.each(Array.from({ length: 25 }, (_, seed) => seed + 1))('seed %i', async (s
 
   const change = (): Operation => {
     const key = Buffer.from(KEYS.charAt(random(KEYS.length)));
-    // Large ones stand alone in memory, which is gone as soon as nobody needs them.
+    // Large values get a slab of their own, which is freed as soon as nobody needs them.
     const value = Buffer.from(String(values.length).padEnd(random(20) === 0 ? 40_000 : 0));
     const put = pb.PutRequest.create({ key, value });
     if (random(300) === 0) {
@@ -214,7 +215,7 @@ test.each(Array.from({ length: 25 }, (_, seed) => seed + 1))('seed %i', async (s
       if (random(20) === 0) client.isPicky = true;
       if (client.hasRoom) at.watches.resume();
       if (random(100) > 0) continue;
-      // It goes on with another node, which may be behind.
+      // It continues with another node, which may be behind.
       at.watches.remove(client);
       clients.set(client, node);
       node.watches.add(client, client.next);
@@ -239,7 +240,7 @@ test.each(Array.from({ length: 25 }, (_, seed) => seed + 1))('seed %i', async (s
   for (const { watches, machine } of nodes) expect([watches.size, machine.history.isFollowed]).toEqual([0, false]);
 });
 
-/** Within a revision by key: in which order it is told of one is not promised. */
+/** Sorts by key within a revision, since the order of delivery there is not guaranteed. */
 function inOrder(events: readonly string[]): string[] {
   return [...events].sort((a, b) => parseInt(a, 10) - parseInt(b, 10) || (a < b ? -1 : 1));
 }

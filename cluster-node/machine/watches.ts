@@ -1,14 +1,15 @@
 /**
- * Who watches which keys, and up to which revision each watcher has been told. Most are in step: they are told of a change when it is
- * executed. A watcher that starts at an old revision, or takes nothing for a while, is behind: it is told from the history until it is in
- * step again. Every watcher is told of each change in its range once, in order, and always of whole revisions.
+ * Tracks who watches which keys, and up to which revision each watcher has been notified. Most watchers are in step:
+ * they get a change when it is executed. A watcher that starts at an old revision, or stops reading for a while, is
+ * behind: it is served from the history until it is in step again. Every watcher gets each change in its range once, in
+ * order, and always in whole revisions.
  */
 import type { KeyChange } from './key-change.ts';
 import { type KeyText, keyText } from './ordered-map.ts';
 import { isFromKeyOn, type KeyRange, type Store } from './store.ts';
 import type { Versions } from './versions.ts';
 
-/** What of the store is needed here. */
+/** The part of the store that is needed here. */
 export type KeyHistory = Pick<
   Store,
   'revision' | 'compactedUpTo' | 'versions' | 'isFollowed' | 'recentChanges' | 'takeChanges' | 'changesIn'
@@ -16,13 +17,16 @@ export type KeyHistory = Pick<
 
 export interface Watcher {
   readonly range: KeyRange;
-  /** Whether it may take more now. Once it does again, `Watches.resume` is to be called. */
+  /** Whether it can take more now. Call `Watches.resume` when this becomes true again. */
   readonly hasRoom: boolean;
-  /** Whole revisions in their order; what changed is to be read at once. False: it does not take them now, and is told again later. */
+  /**
+   * Delivers whole revisions in order; the changes must be read at once. Returns false to refuse them now; they are
+   * delivered again later.
+   */
   tell(changes: readonly KeyChange[], versions: Versions): boolean;
-  /** It was told of everything up to now. */
+  /** It has received everything up to now. */
   onInStep(): void;
-  /** What it would be told next is compacted, or (null) one revision is more than can be told. It hears nothing more. */
+  /** Its next revision is compacted, or (null) a single revision is too large to deliver. It receives nothing more. */
   onLost(compactedUpTo: number | null): void;
 }
 
@@ -37,35 +41,35 @@ export interface WatchParts {
 interface Place {
   readonly watcher: Watcher;
   readonly from: KeyText;
-  /** null: to the last key; that of a single key is `from` itself. */
+  /** null: up to the last key. For a single key it is `from` itself. */
   readonly end: KeyText | null;
-  /** The first revision that it is to be told of; looked at only while it is behind, or before it has begun. */
+  /** The first revision that it must receive next; used only while it is behind or has not begun. */
   next: number;
 }
 
 /** How many revisions are searched for changes at once. A smaller number is tried when the larger one finds too many changes. */
 const REVISIONS_AT_ONCE = [50_000, 2000, 50, 1];
-/** Each takes memory until it is told. */
+/** Each change takes memory until it is delivered. */
 const CHANGES_AT_ONCE = 250_000;
 /** Size at which a batch of changes ends, always with a whole revision; and the overhead of a change besides its key and value. */
 const PIECE_BYTES = 64 * 1024;
 const CHANGE_BYTES = 64;
-/** So many times as long as a look into the history takes the node does something else. */
+/** After a history lookup, the node does other work for this many times as long. */
 const REST = 4;
-/** Before somebody is asked again who took nothing. */
+/** Wait before retrying a watcher that accepted nothing. */
 const PAUSE_MS = 100;
 
 export class Watches {
   readonly #parts: WatchParts;
   readonly #places = new Map<Watcher, Place>();
-  /** In step, by the one key that they watch. */
+  /** Watchers in step that watch a single key, by that key. */
   readonly #ofKey = new Map<KeyText, Set<Place>>();
-  /** In step, of more than one key. */
+  /** Watchers in step that watch a range. */
   readonly #ofRange = new Set<Place>();
-  /** In the order in which it is their turn. */
+  /** Watchers that are behind, in the order in which they are served. */
   readonly #behind = new Set<Place>();
   #history: KeyHistory | null = null;
-  /** Those in step were told of everything up to this revision. */
+  /** The watchers in step have received everything up to this revision. */
   #toldUpTo = 0;
   #isTurnDue = false;
 
@@ -77,7 +81,7 @@ export class Watches {
     return this.#places.size;
   }
 
-  /** `from`: the first revision that it is to be told of, in the past or in the future. */
+  /** `from`: the first revision to deliver, in the past or in the future. */
   add(watcher: Watcher, from: number): void {
     this.onApplied();
     const { key, rangeEnd } = watcher.range;
@@ -90,7 +94,7 @@ export class Watches {
     else this.#putBehind(place);
   }
 
-  /** No effect on one that is not there. */
+  /** No effect on an unknown watcher. */
   remove(watcher: Watcher): void {
     const place = this.#places.get(watcher);
     if (place === undefined) return;
@@ -102,18 +106,18 @@ export class Watches {
     this.#history = null;
   }
 
-  /** Whether it has begun, and was told of everything up to now. */
+  /** Whether it has begun and has received everything up to now. */
   isUpToDate(watcher: Watcher): boolean {
     const place = this.#places.get(watcher);
     return place !== undefined && !this.#behind.has(place) && place.next <= this.#toldUpTo + 1;
   }
 
-  /** One or another takes more again. */
+  /** Call this when some watcher can take more again. */
   resume(): void {
     if (this.#behind.size > 0) this.#turn(0);
   }
 
-  /** Slots were executed, or the machine was replaced. To be called in the same turn. */
+  /** Call this in the same turn in which slots were executed or the machine was replaced. */
   onApplied(): void {
     const before = this.#history;
     if (before === null) return;
@@ -137,7 +141,10 @@ export class Watches {
     history.isFollowed = true;
   }
 
-  /** The watchers in step are to be told from the history: too much has changed at once, or a peer's state has replaced the machine. */
+  /**
+   * Switches the watchers in step to the history: too much has changed at once, or a peer's state has replaced the
+   * machine.
+   */
   #startOver(history: KeyHistory): void {
     const next = this.#toldUpTo + 1;
     history.isFollowed = false;
@@ -170,7 +177,7 @@ export class Watches {
     return heard;
   }
 
-  /** In pieces, as long as they are taken. Gives how many changes were. */
+  /** Delivers the changes in pieces while the watcher accepts them. Returns how many were delivered. */
   #tell({ watcher }: Place, changes: readonly KeyChange[], versions: Versions): number {
     let at = 0;
     while (at < changes.length && watcher.hasRoom) {
@@ -204,14 +211,14 @@ export class Watches {
     if (this.#isTurnDue) return;
     this.#isTurnDue = true;
     this.#parts.later(delayMs, () => {
-      // Whoever takes more meanwhile has its turn after the pause.
+      // A watcher that becomes ready meanwhile is served after the pause.
       const pauseMs = this.#catchUpNext();
       this.#isTurnDue = false;
       if (pauseMs !== null) this.#turn(pauseMs);
     });
   }
 
-  /** Gives for how long the node should do something else before the next turn; null: nobody takes anything. */
+  /** Returns how long the node should do other work before the next turn; null: no watcher is ready. */
   #catchUpNext(): number | null {
     this.onApplied();
     const place = this.#firstWithRoom();
@@ -230,7 +237,7 @@ export class Watches {
     return null;
   }
 
-  /** Together with all others behind who watch the same keys. */
+  /** Serves `first` together with all other lagging watchers of the same keys. */
   #catchUp(first: Place, history: KeyHistory): void {
     const { next, from, end, watcher } = first;
     if (next < history.compactedUpTo) return this.#lose(first, history.compactedUpTo);
@@ -260,11 +267,11 @@ export class Watches {
 
 interface Found {
   readonly changes: readonly KeyChange[];
-  /** There are no others up to this revision. */
+  /** The changes are complete up to this revision. */
   readonly upTo: number;
 }
 
-/** As many revisions as are not too many changes; null: one is. */
+/** Looks up as many revisions as fit the limit on changes; null if even one revision exceeds it. */
 function lookUp(history: KeyHistory, range: KeyRange, from: number): Found | null {
   for (const revisions of REVISIONS_AT_ONCE) {
     const upTo = Math.min(history.revision, from + revisions - 1);
@@ -274,7 +281,7 @@ function lookUp(history: KeyHistory, range: KeyRange, from: number): Found | nul
   return null;
 }
 
-/** Not inside a revision. */
+/** A piece never ends inside a revision. */
 function endOfPiece(changes: readonly KeyChange[], from: number, versions: Versions): number {
   let bytes = 0;
   for (let at = from; at < changes.length; at++) {

@@ -15,7 +15,7 @@ export class Exposition {
     this.samples({ name, help, type: 'counter' }, [{ labels: {}, value }]);
   }
 
-  /** A family of several series; what is unknown (null) is left out, and so is a family of which nothing is known. */
+  /** A family of several series. Unknown (null) values are omitted, and so is a family without any known value. */
   samples(
     family: { readonly name: string; readonly help: string; readonly type: 'gauge' | 'counter' },
     samples: readonly { readonly labels: Labels; readonly value: number | null }[],

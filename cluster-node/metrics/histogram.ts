@@ -1,17 +1,20 @@
-/** Durations counted since the start, by upper bounds: what Prometheus computes percentiles from. Memory is fixed. */
+/**
+ * Durations counted since the start, in buckets by upper bound, from which Prometheus computes percentiles. Memory is
+ * fixed.
+ */
 
 /** As etcd's histogram of its log's syncs: 1 ms, doubled 13 times (seconds), so that the same dashboards fit. */
 const BOUNDS_SECONDS: readonly number[] = Array.from({ length: 14 }, (_, power) => 0.001 * 2 ** power);
 
 export interface HistogramReading {
-  /** How many took at most so long, ascending; without the last, which takes all. */
+  /** Cumulative counts by upper bound, ascending, without the last bucket, which holds everything. */
   readonly buckets: readonly { readonly atMostSeconds: number; readonly count: number }[];
   readonly count: number;
   readonly sumSeconds: number;
 }
 
 export class Histogram {
-  /** The last one takes what is longer than every bound. */
+  /** The last bucket holds the durations above every bound. */
   readonly #counts = new Float64Array(BOUNDS_SECONDS.length + 1);
   #sumSeconds = 0;
 

@@ -84,7 +84,7 @@ export function parseMounts(mountinfo: string): Mount[] {
   });
 }
 
-/** Blank, tab, newline and backslash stand in the table as octal numbers. */
+/** Space, tab, newline and backslash appear in the table as octal escapes. */
 function unescapePath(path: string): string {
   return path.replace(/\\([0-7]{3})/g, (_, octal: string) => String.fromCharCode(Number.parseInt(octal, 8)));
 }
@@ -115,9 +115,9 @@ export interface DiskCounters {
   readonly writes: number;
   readonly writtenBytes: number;
   readonly writeMs: number;
-  /** Milliseconds with at least one request under way. */
+  /** Milliseconds with at least one request in flight. */
   readonly busyMs: number;
-  /** The sum over all requests of how long each was under way. */
+  /** The sum over all requests of how long each was in flight. */
   readonly waitedMs: number;
   /** Cache flushes; null: kernels before 5.5 do not count them. */
   readonly flushes: number | null;

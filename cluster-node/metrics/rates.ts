@@ -1,4 +1,4 @@
-/** Two readings of the kernel's totals, made into figures of the interval between them. Pure. */
+/** Turns two readings of the kernel's totals into figures for the interval between them. Pure. */
 import type { CpuTimes, DiskCounters, InterfaceBytes } from './proc.ts';
 
 /** Busy share of all CPUs, 0 to 1; null without two readings. */
@@ -28,7 +28,7 @@ export interface NetworkRates {
   readonly sendBytesPerSecond: number | null;
 }
 
-/** Only interfaces in both readings count: one that has come or gone would show as a leap. */
+/** Only interfaces in both readings count: one that has come or gone would show as a spike. */
 export function networkRates(
   before: readonly InterfaceBytes[],
   now: readonly InterfaceBytes[],
@@ -67,7 +67,7 @@ export const unknownDiskRates: DiskRates = {
   queueDepth: null,
 };
 
-/** Unknown without two readings, and when a total went back: the device is another one. */
+/** Unknown without two readings, and when a total decreased, which means that the device was replaced. */
 export function diskRates(
   before: DiskCounters | undefined,
   now: DiskCounters | undefined,

@@ -1,4 +1,7 @@
-/** Keeps what a stranger can cause at will from filling the log: so many lines in so much time, the rest only counted. */
+/**
+ * Rate-limits log lines that an outsider can trigger at will: at most `atMost` lines in `perMs`; the rest are only
+ * counted.
+ */
 export class LineLimit {
   readonly #atMost: number;
   readonly #perMs: number;

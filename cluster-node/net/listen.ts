@@ -1,7 +1,7 @@
-/** Listening with an error that says what to do. */
+/** Listens on a port, with errors that say what to do. */
 import type { Server } from 'node:net';
 
-/** The address of a port that another process has, or that this host does not have. */
+/** Another process has the port, or this host does not have the address. */
 export class ListenError extends Error {
   override readonly name = 'ListenError';
 }

@@ -1,12 +1,12 @@
 /**
- * Connections that have not yet shown who they are. Each holds a file descriptor of the node, so they are few and soon gone:
- * one that takes too long is closed, and where there are too many the oldest goes, because an honest newcomer is quick.
+ * Limits connections that have not authenticated yet. Each holds one of the node's file descriptors, so a slow one is
+ * closed, and if there are too many the oldest is closed, because a legitimate client is quick.
  *
  * Raw connections are watched, not TLS sockets: node:tls reports a handshake that takes too long but leaves it open.
  */
 import type { Server, Socket } from 'node:net';
 
-/** What names a connection both before and after TLS is laid over it. */
+/** Identifies a connection both before and after the TLS handshake. */
 interface RemoteEnd {
   readonly remoteAddress?: string | undefined;
   readonly remotePort?: number | undefined;
@@ -14,7 +14,7 @@ interface RemoteEnd {
 
 export interface NewcomersOptions {
   readonly atMost: number;
-  /** From the connection to `admit`. */
+  /** Time allowed from connecting until `admit`. */
   readonly deadlineMs: number;
   readonly onTurnedAway?: (remoteAddress: string, reason: string) => void;
 }
@@ -28,7 +28,7 @@ export class Newcomers {
     server.on('connection', (socket) => this.#watch(socket));
   }
 
-  /** Its other end is known: it may stay. */
+  /** The remote end is authenticated, so the connection may stay. */
   admit(connection: RemoteEnd): void {
     this.#forget(nameOf(connection));
   }

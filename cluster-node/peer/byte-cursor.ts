@@ -1,7 +1,7 @@
 /** Writing and reading of a frame's bytes, with every bound checked. */
 import { readSafeInteger, SAFE_INTEGER_BYTES, writeSafeInteger } from '../storage/safe-integer.ts';
 
-/** The peer broke the protocol; the connection cannot go on. */
+/** The peer broke the protocol; the connection cannot continue. */
 export class FrameError extends Error {
   override readonly name = 'FrameError';
 }

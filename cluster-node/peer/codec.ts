@@ -1,7 +1,7 @@
 /**
- * Messages between nodes as bytes. A frame is a length (u32, of what follows), a type (u8) and the fields of the message in
- * the order of contract/peer.ts, little-endian; ballots, slots and sequences take eight bytes. Written by hand, because it is
- * the hottest code on the wire and each field's bound is a decision.
+ * Messages between nodes as bytes. A frame is a length (u32, of what follows), a type (u8) and the fields of the
+ * message in the order of contract/peer.ts, little-endian; ballots, slots and sequences take eight bytes. Written by
+ * hand, because it is the hottest code on the wire and each field needs a deliberate bound.
  */
 import type { MemberCallFrame } from '../contract/member-call.ts';
 import type { MemberAddress } from '../contract/node-config.ts';
@@ -24,7 +24,7 @@ export interface Hello {
   readonly clusterId: string;
   readonly nodeId: string;
   readonly memberSlot: number;
-  /** What the connection is for. A snapshot's takes snapshot-frames.ts from here on. */
+  /** What the connection is for. A snapshot connection continues with the frames of snapshot-frames.ts. */
   readonly purpose: Purpose;
   /** Where the sender listens, so that a node that has not heard of it yet can answer. */
   readonly address: string;
@@ -35,7 +35,7 @@ export interface Hello {
   readonly syncedUpTo: number;
 }
 
-/** What this node says first on every connection for messages. */
+/** The first frame that this node sends on every message connection. */
 export function helloOf(
   { nodeId, memberSlot, address, peerPort }: MemberAddress,
   { clusterId, incarnation, log }: Pick<Hello, 'clusterId' | 'incarnation'> & { log: Pick<Hello, 'syncedUpTo'> },
@@ -57,7 +57,7 @@ export function helloOf(
 }
 
 export type Purpose = 'messages' | 'snapshot';
-/** Digest of the sender's state at an agreed slot. It is no message of Paxos; see runtime/state/state-audit.ts. */
+/** Digest of the sender's state at an agreed slot. It is not a Paxos message; see runtime/state/state-audit.ts. */
 export interface DigestFrame {
   readonly kind: 'stateDigest';
   readonly of: 'changes' | 'content';
@@ -65,12 +65,15 @@ export interface DigestFrame {
   /** Lower-case hex. */
   readonly digest: string;
 }
-/** Last frame before a connection is closed by the one who was called. */
+/** The last frame that the accepting side sends before it closes a connection. */
 export interface Refused {
   readonly kind: 'refused';
   readonly reason: string;
 }
-/** Keep-alive of one connection, apart from Paxos: shows that the path still carries bytes, and what the sender has on disk by now. */
+/**
+ * Keep-alive of one connection, separate from Paxos: shows that the path still carries bytes, and what the sender has
+ * on disk by now.
+ */
 export interface Ping {
   readonly kind: 'ping';
   /** As in the hello. */
@@ -319,7 +322,7 @@ function readEntries(reader: ByteReader): Entry[] {
   return entries;
 }
 
-/** A ballot of 0 stands for one that is lost. */
+/** A ballot of 0 stands for an unknown one. */
 function writeFaulty(writer: ByteWriter, faulty: readonly FaultySlot[]): void {
   writer.u32(faulty.length);
   for (const { slot, ballot } of faulty) writer.integer(slot).integer(ballot ?? 0);

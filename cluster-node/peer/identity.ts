@@ -1,4 +1,4 @@
-/** Who is at the other end: the node id stands in the certificate as the URI `synod:<nodeId>` (SAN). */
+/** Identifies the other end: the node id is in the certificate as the URI `synod:<nodeId>` (SAN). */
 import type { PeerCertificate, TLSSocket } from 'node:tls';
 
 /** PEM texts. */

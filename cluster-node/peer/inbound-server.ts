@@ -1,7 +1,8 @@
 /**
- * Where peers connect to send. A connection counts only after three checks: its certificate is the cluster's, the certificate
- * names the node that the hello says, and that node may speak here. One connection a member: a newer one ends the older. A
- * connection for a snapshot is passed on after the hello and does not count.
+ * The server that peers connect to in order to send. A connection counts only after three checks: its certificate is
+ * the cluster's, the certificate names the node that the hello says, and that node is allowed to connect. There is one
+ * connection per member: a newer one ends the older. A connection for a snapshot is passed on after the hello and does
+ * not count.
  */
 import type { Socket } from 'node:net';
 import tls from 'node:tls';
@@ -17,25 +18,28 @@ import { type PeerTls, peerNodeIds } from './identity.ts';
 import { helloMismatch } from './outbound-link.ts';
 import { type PeerRelease, releaseAt, releaseOffer } from './release.ts';
 
-/** Handshake and hello together. */
+/** Timeout for handshake and hello together. */
 const HELLO_TIMEOUT_MS = 4000;
-/** Connections that have not said a valid hello. A cluster has a handful of members. */
+/** Connections that have not sent a valid hello. A cluster has a handful of members. */
 const NEWCOMERS_AT_MOST = 64;
-/** A peer pings twice a second; without that its connection is dead, whatever the system says. */
+/** A peer pings twice a second; without that its connection is dead, whatever the kernel says. */
 const SILENCE_MS = 3000;
 const MAX_UNREAD_BYTES = 64 * 1024;
 const PONG = encodeFrame({ kind: 'pong' });
 
 export interface InboundServerOptions {
   readonly hello: Hello;
-  /** Whom this hello is from; a string when it must be turned away, and why. Its certificate has been checked. */
+  /** The sender of this hello, or a string with the reason to refuse it. Its certificate has been checked. */
   readonly knownAs: (hello: Hello) => MemberAddress | string;
-  /** Why this node may not speak here although it is who it says; null when it may. */
+  /** Why this authenticated node must be refused; null if it is allowed. */
   readonly flawOf: (hello: Hello, release: PeerRelease) => string | null;
-  /** Why a member with so many records on its disk may not go on speaking; null when it may. Asked in the order in which it says so. */
+  /**
+   * Why a member with this many records on its disk must be disconnected; null if it may stay. Called in the order of
+   * the member's reports.
+   */
   readonly flawOfLog: (from: MemberSlot, syncedUpTo: number) => string | null;
   readonly tls: PeerTls;
-  /** This member calls, and may speak. */
+  /** This member has connected and was accepted. */
   readonly onWelcome: (from: MemberAddress, hello: Hello) => void;
   readonly onMessage: (from: MemberSlot, message: PeerMessage | DigestFrame | MemberCallFrame) => void;
   readonly onSnapshotConnection: (from: MemberSlot, socket: Socket) => void;
@@ -56,8 +60,8 @@ export class InboundServer {
         ...options.tls,
         ...releaseOffer,
         requestCert: true,
-        // Whoever is not authorized is turned away in #accept, where the reason can be told and logged; node:tls would drop
-        // the connection without a word.
+        // Unauthorized peers are refused in #accept, where the reason can be sent and logged; node:tls would drop the
+        // connection silently.
         rejectUnauthorized: false,
         minVersion: 'TLSv1.3',
         noDelay: true,
@@ -70,7 +74,7 @@ export class InboundServer {
       onTurnedAway: options.onRefused,
     });
     this.#server.on('tlsClientError', (error, socket) => {
-      // Someone who hangs up during the handshake, such as a port scan, is not worth a line.
+      // Someone who hangs up during the handshake, such as a port scan, is not worth a log line.
       if ((error as NodeJS.ErrnoException).code !== 'ECONNRESET')
         options.onRefused(socket.remoteAddress ?? 'unknown address', error.message);
     });
@@ -107,7 +111,7 @@ export class InboundServer {
           const frame = decodeFrame(body);
           if (member !== 0) this.#onFrame(socket, member, frame);
           else if (frame.kind === 'hello' && frame.purpose === 'snapshot') {
-            // Its owner says nothing before our hello, so nothing of the next protocol can stand in this chunk.
+            // The peer sends nothing before our hello, so this chunk cannot contain bytes of the next protocol.
             socket.off('data', onData).setTimeout(0);
             return this.#options.onSnapshotConnection(this.#welcome(socket, frame).memberSlot, socket);
           } else member = this.#welcome(socket, frame).memberSlot;
@@ -127,7 +131,7 @@ export class InboundServer {
     socket.destroySoon();
   }
 
-  /** The member that is calling. Throws Refusal for whoever may not. */
+  /** Returns the connecting member. Throws Refusal if it is not allowed. */
   #welcome(socket: tls.TLSSocket, frame: Frame): MemberAddress {
     const { hello, knownAs, flawOf } = this.#options;
     if (frame.kind !== 'hello') throw new Refusal(`a ${frame.kind} came before the hello`);
@@ -158,7 +162,7 @@ export class InboundServer {
   }
 
   #onFrame(socket: tls.TLSSocket, member: MemberSlot, frame: Frame): void {
-    // A peer that pings without end and reads nothing gets no more answers.
+    // A peer that keeps pinging and reads nothing gets no more answers.
     if (frame.kind === 'ping') {
       this.#checkLog(member, frame);
       if (socket.writableLength < MAX_UNREAD_BYTES) socket.write(PONG);

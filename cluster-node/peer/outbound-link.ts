@@ -1,7 +1,7 @@
 /**
- * The connection on which this node sends to one peer; what the peer has to say comes on a connection of its own. It is kept
- * up for ever: lost, it is made again after 20 ms, then ever later, at most 1 s. A path that carries nothing is found by pings,
- * because after a cut the system's own retransmissions may pause for many seconds after the path has healed.
+ * The connection on which this node sends to one peer; the peer sends on a connection of its own. A lost connection is
+ * retried for ever: after 20 ms, then with a back-off of up to 1 s. Pings detect a dead path, because after a cut the
+ * kernel's retransmissions may pause for many seconds after the path has healed.
  */
 import tls from 'node:tls';
 import type { MemberAddress } from '../contract/node-config.ts';
@@ -16,7 +16,7 @@ const LAST_RETRY_MS = 1000;
 const CONNECT_TIMEOUT_MS = 1500;
 const PING_MS = 500;
 const SILENCE_MS = 2000;
-/** One write at most, so that the system's taking of it tells progress even on a slow path. */
+/** Size limit of one write, so that completed writes show progress even on a slow path. */
 const WRITE_BYTES = 256 * 1024;
 
 export interface PeerAddress extends MemberAddress {
@@ -27,7 +27,7 @@ export interface PeerAddress extends MemberAddress {
 export interface OutboundLinkOptions {
   readonly peer: PeerAddress;
   readonly hello: Hello;
-  /** Why nobody may speak with whoever answers this; null when all is well. */
+  /** Why the node that answered with this hello must be refused; null if it is fine. */
   readonly flawOf: (hello: Hello, release: PeerRelease) => string | null;
   readonly tls: PeerTls;
   readonly onUp: () => void;
@@ -42,7 +42,7 @@ export class OutboundLink {
   readonly #queue = new OutboundQueue();
   #socket: tls.TLSSocket | null = null;
   #isUp = false;
-  /** The next attempt goes to where the peer was before it moved. */
+  /** The next attempt goes to the peer's previous address. */
   #isAtBefore = false;
   #isClosed = false;
   #isFlushDue = false;
@@ -62,7 +62,7 @@ export class OutboundLink {
     if (!this.#isClosed) this.#connect();
   }
 
-  /** The peer is known to live now: what waits for the next attempt waits no longer. */
+  /** The peer is known to be up: start a pending reconnection now. */
   hurry(): void {
     if (this.#isClosed || this.#timer === null) return;
     clearTimeout(this.#timer);
@@ -120,7 +120,7 @@ export class OutboundLink {
     const splitter = new FrameSplitter();
     socket.on('secureConnect', () => socket.write(encodeFrame(hello)));
     socket.on('drain', () => {
-      // A slow path that still takes bytes is not a dead one, though pongs are late on it.
+      // A slow path that still accepts bytes is not dead, even if its pongs are late.
       heardAtMs = performance.now();
       this.flush();
     });
@@ -171,7 +171,7 @@ export class OutboundLink {
     if (wasUp) this.#options.onDown(reason);
     else {
       if (!this.#isAtBefore && reason !== this.#lastFailure) this.#options.onFailure((this.#lastFailure = reason));
-      // Where a connection stood the next one is tried first.
+      // After a working connection, the next attempt tries the same address first.
       this.#isAtBefore = this.#options.peer.before !== undefined && !this.#isAtBefore;
     }
     const delayMs = Math.min(LAST_RETRY_MS, FIRST_RETRY_MS * 2 ** this.#failures++);

@@ -1,4 +1,7 @@
-/** Frames on their way to one peer, bounded in bytes. Paxos tolerates loss, so past the bound old frames go, heartbeats first. */
+/**
+ * Frames on their way to one peer, bounded in bytes. Paxos tolerates loss, so past the bound old frames are dropped,
+ * heartbeats first.
+ */
 export const MAX_QUEUED_BYTES = 8 * 1024 * 1024;
 
 interface QueuedFrame {
@@ -41,7 +44,7 @@ export class OutboundQueue {
     this.#bytes = 0;
   }
 
-  /** To half the bound, so that a full queue is not gone through at every message. */
+  /** Shrinks to half the limit, so that a full queue is not scanned for every message. */
   #shrink(): void {
     const kept = this.#frames.filter((frame) => frame.isEssential);
     let bytes = kept.reduce((total, frame) => total + frame.bytes.length, 0);

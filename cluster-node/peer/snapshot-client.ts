@@ -1,4 +1,4 @@
-/** Gets a snapshot file from a peer, over a connection of its own, going on where an earlier attempt was cut off. */
+/** Gets a snapshot file from a peer, over a connection of its own, resuming where an earlier attempt was cut off. */
 import tls from 'node:tls';
 import type { Slot } from '../contract/ballot.ts';
 import type { MemberAddress } from '../contract/node-config.ts';
@@ -9,20 +9,20 @@ import { releaseOffer } from './release.ts';
 import { helloMismatch } from './outbound-link.ts';
 import { decodeSnapshotFrame, encodeSnapshotFrame, type SnapshotOffer } from './snapshot-frames.ts';
 
-/** Nothing came for so long: the attempt ends, and what came is kept for the next one. */
+/** After this long without data the attempt ends; the received part is kept for the next one. */
 const SILENCE_MS = 10_000;
-/** A peer that gives less than this, after a while, holds up more than it helps: another one is asked. */
+/** A peer that stays below this rate is too slow to be useful, so another one is asked. */
 const LEAST_BYTES_PER_MS = 64;
 const PATIENCE_MS = 15_000;
 
-/** Where the bytes go. Calls follow one another. */
+/** Receives the bytes. Calls never overlap. */
 export interface SnapshotSink {
-  /** Makes ready for this file; gives how much of it is here already. */
+  /** Prepares for this file; returns how many of its bytes are already here. */
   begin(offer: Pick<SnapshotOffer, 'slot' | 'sha256' | 'fileBytes'>): Promise<number>;
   append(bytes: Uint8Array): Promise<void>;
-  /** All bytes are there: verifies and keeps the snapshot. Throws when it is damaged, and then forgets it. */
+  /** All bytes have arrived: verifies and keeps the snapshot. If it is damaged, discards it and throws. */
   finish(): Promise<void>;
-  /** The attempt ended before that; what came is kept for the next one. */
+  /** The attempt ended early; the received part is kept for the next one. */
   leave(): Promise<void>;
 }
 

@@ -1,6 +1,7 @@
 /**
- * What is said on a snapshot connection after the hello: a request, an offer (or the reason why there is none), from where the
- * receiver takes it, and then the bytes of the snapshot file. Framed like everything between nodes: a length (u32), a type (u8), the fields, little-endian.
+ * The frames of a snapshot connection after the hello: a request, an offer (or the reason why there is none), the
+ * offset at which the receiver starts, and then the bytes of the snapshot file. Framed like everything between nodes: a
+ * length (u32), a type (u8), the fields, little-endian.
  */
 import type { Slot } from '../contract/ballot.ts';
 import { ByteReader, ByteWriter, FrameError } from './byte-cursor.ts';
@@ -9,11 +10,11 @@ const FRAME_LENGTH_BYTES = 4;
 const DIGEST = /^[0-9a-f]{64}$/;
 const MAX_REASON_BYTES = 500;
 
-/** Asks for the peer's newest snapshot from `minSlot` to `maxSlot`; null: however new. */
+/** Asks for the peer's newest snapshot from `minSlot` to `maxSlot`; null: no upper limit. */
 export interface SnapshotRequest {
   readonly kind: 'request';
   readonly minSlot: Slot;
-  /** Not on the wire when null, as nodes before it expect. */
+  /** Omitted on the wire when null, as older nodes expect. */
   readonly maxSlot: Slot | null;
 }
 
@@ -26,7 +27,7 @@ export interface SnapshotOffer {
   readonly fileBytes: number;
 }
 
-/** Send it from here on: what comes before is there already, from an attempt that was cut off. */
+/** Asks for the file from this offset on; the receiver has the earlier bytes from an interrupted attempt. */
 export interface SnapshotTake {
   readonly kind: 'take';
   readonly offset: number;

@@ -1,7 +1,7 @@
 /**
- * Gives a snapshot file to a peer that is too far behind for the log, over a connection of its own, so that no heartbeat waits
- * behind megabytes. It is paced: a chunk is read when the system has taken the one before, and never more than
- * BYTES_PER_SECOND, because the disk and the event loop are needed by the cluster that goes on meanwhile.
+ * Gives a snapshot file to a peer that is too far behind for the log, over a connection of its own, so that no
+ * heartbeat waits behind megabytes. It is paced: a chunk is read when the kernel has accepted the previous one, at no
+ * more than BYTES_PER_SECOND, because the running cluster needs the disk and the event loop too.
  */
 import { once } from 'node:events';
 import type { Socket } from 'node:net';
@@ -12,7 +12,7 @@ import { decodeSnapshotFrame, encodeSnapshotFrame, type SnapshotFrame } from './
 
 const CHUNK_BYTES = 128 * 1024;
 const BYTES_PER_SECOND = 128 * 1024 * 1024;
-/** The receiver takes nothing: it is dead or its disk is full. */
+/** Timeout for a receiver that reads nothing: it is dead or its disk is full. */
 const STALLED_MS = 30_000;
 
 export interface SnapshotFile {
@@ -25,10 +25,12 @@ export interface SnapshotFile {
   close(): Promise<void>;
 }
 
-/** Opens the newest snapshot up to this slot, or of all (null); gives null when there is none. */
+/** Opens the newest snapshot up to this slot (null: no limit); resolves with null if there is none. */
 export type OpenNewest = (maxSlot: Slot | null) => Promise<SnapshotFile | null>;
 
-/** Answers the one request of this connection and ends it. Never rejects; `onEnd` is told how it went, in words. */
+/**
+ * Answers the one request of this connection and ends it. Never rejects; `onEnd` receives a description of the outcome.
+ */
 export async function serveSnapshot(socket: Socket, open: OpenNewest, onEnd: (how: string) => void): Promise<void> {
   socket.on('error', () => undefined);
   socket.setTimeout(STALLED_MS, () => socket.destroy());
@@ -91,7 +93,7 @@ async function next<K extends SnapshotFrame['kind']>(
   return value as Extract<SnapshotFrame, { kind: K }>;
 }
 
-/** Leaves the socket open when it is left. */
+/** Leaves the socket open when iteration stops. */
 async function* frames(socket: Socket): AsyncGenerator<SnapshotFrame> {
   const splitter = new FrameSplitter();
   for await (const chunk of socket.iterator({ destroyOnReturn: false }))

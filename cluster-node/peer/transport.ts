@@ -1,10 +1,11 @@
 /**
- * How nodes reach each other: for every ordered pair one TLS connection, from the sender to the receiver, with certificates
- * on both sides. Messages may be lost (a connection is down, a queue is full, a fault drops them) but never altered, and
- * those that arrive on one connection arrive in order. Nothing is ever resent here: Paxos does that.
+ * How nodes reach each other: for every ordered pair one TLS connection, from the sender to the receiver, with
+ * certificates on both sides. Messages may be lost (a connection is down, a queue is full, a fault drops them) but
+ * never altered, and those that arrive on one connection arrive in order. Nothing is ever resent here: Paxos does that.
  *
- * Whom to reach changes with the configuration (`reach`), and where when a member says that it has moved. A node of the cluster that is not known here yet is answered at the
- * address that its hello tells: it may be a member of a configuration that this node has still to learn.
+ * The set of peers changes with the configuration (`reach`), and a peer's address changes when it reports that it has
+ * moved. A node of the cluster that is not known here yet is answered at the address in its hello: it may be a member
+ * of a configuration that this node has yet to learn.
  */
 import type { Socket } from 'node:net';
 import type { Logger } from 'pino';
@@ -25,24 +26,27 @@ const REFUSAL_LINES = { atMost: 20, perMs: 10_000 };
 const STRANGERS_AT_MOST = 8;
 
 export interface TransportOptions {
-  /** What this node says of itself. */
+  /** This node's own hello. */
   readonly hello: Hello;
   readonly self: MemberAddress;
   readonly peers: readonly PeerAddress[];
   readonly tls: PeerTls;
   readonly filter: LinkFilter;
   readonly logger: Logger;
-  /** Why nobody may speak with whoever says this, although its certificate is right; null when all is well. */
+  /** Why the sender of this hello must be refused although its certificate is valid; null if it is fine. */
   readonly flawOf: (hello: Hello, release: PeerRelease) => string | null;
-  /** Likewise for a member that has so many records on its disk now. */
+  /** Likewise for a member that has this many records on its disk now. */
   readonly flawOfLog: (from: MemberSlot, syncedUpTo: number) => string | null;
   readonly onMessage: (from: MemberSlot, message: PeerMessage) => void;
   readonly onDigest: (from: MemberSlot, digest: DigestFrame) => void;
   readonly onMemberCall: (from: MemberSlot, frame: MemberCallFrame) => void;
   readonly onLink: (member: MemberSlot, isUp: boolean) => void;
-  /** A member calls and says where it is: answered with `reach` where that is news. */
+  /** A member connected and reported its address. If the address is new, the handler calls `reach`. */
   readonly onPlace: (nodeId: string, place: Pick<Hello, 'address' | 'peerPort'>) => unknown;
-  /** A peer opened a connection for a snapshot: it is the receiver's from here on, bytes read beyond the hello included. */
+  /**
+   * A peer opened a connection for a snapshot. The handler owns the socket from here on, including any bytes read
+   * beyond the hello.
+   */
   readonly onSnapshotConnection: (from: MemberSlot, socket: Socket) => void;
 }
 
@@ -91,7 +95,7 @@ export class Transport {
     });
   }
 
-  /** Listens, then starts to connect. Rejects with the system's error when the port cannot be had. */
+  /** Listens, then starts to connect. Rejects with the system's error if the port is unavailable. */
   async open(): Promise<void> {
     const { address, peerPort } = this.#options.self;
     await this.#server.listen({ host: address, port: peerPort });
@@ -99,7 +103,9 @@ export class Transport {
     this.#connect();
   }
 
-  /** From now on connections are kept to exactly these (this node itself is left out), and to strangers that called. */
+  /**
+   * From now on connections are kept to exactly these (this node itself is left out), and to strangers that connected.
+   */
   reach(peers: readonly PeerAddress[]): void {
     this.#wanted = peers;
     for (const { memberSlot } of peers) this.#strangers.delete(memberSlot);
@@ -119,12 +125,12 @@ export class Transport {
     this.#options.filter.delay(to, frame.length, () => this.#links.get(to)?.link.send(frame, isEssential));
   }
 
-  /** Sends what would leave at the end of the turn. */
+  /** Sends now what would otherwise be sent at the end of the turn. */
   flush(): void {
     for (const { link } of this.#links.values()) link.flush();
   }
 
-  /** A message for several members comes several times running, and is put into bytes once. */
+  /** A message for several members is passed in several times in a row, and is encoded only once. */
   #frameOf(message: PeerMessage | DigestFrame | MemberCallFrame): Buffer {
     if (this.#encoded?.message !== message) this.#encoded = { message, frame: encodeFrame(message) };
     return this.#encoded.frame;
@@ -140,7 +146,7 @@ export class Transport {
     await this.#server.close();
   }
 
-  /** The address of the node that says this; a string when it must be turned away, and why. */
+  /** The address of the hello's sender, or a string with the reason to refuse it. */
   #recognize({ nodeId, memberSlot, address, peerPort, clusterId }: Hello): MemberAddress | string {
     const { self } = this.#options;
     const known = this.#wanted.find((peer) => peer.nodeId === nodeId);
@@ -200,7 +206,7 @@ export class Transport {
     });
   }
 
-  /** A stranger that cannot be answered has to call again. */
+  /** A stranger that cannot be answered has to connect again. */
   #forget(member: MemberSlot): void {
     this.#strangers.delete(member);
     setImmediate(() => this.#connect());

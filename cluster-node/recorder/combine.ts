@@ -1,4 +1,4 @@
-/** Makes one measurement of several that follow each other. */
+/** Combines consecutive measurements into one. */
 import { type Combination, type Measurement, mapFigures, nodeFigures, peerFigures } from '../contract/recording.ts';
 
 const sum = (values: readonly number[]) => values.reduce((total, value) => total + value, 0);

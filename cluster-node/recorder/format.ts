@@ -1,7 +1,7 @@
 /**
- * The files of the flight recorder, in `recorder/` of the data folder. Each track is a row of numbered files of which
- * the oldest is deleted. A line is one JSON array: the three parts of a `Stamp`, then a sample or an event. Readers
- * skip lines that do not parse, so a torn write costs one line.
+ * The files of the flight recorder, in `recorder/` of the data folder. Each track is a series of numbered files of
+ * which the oldest is deleted. A line is one JSON array: the three parts of a `Stamp`, then a sample or an event.
+ * Readers skip lines that do not parse, so a torn write costs one line.
  */
 import { readdir } from 'node:fs/promises';
 import { uptime } from 'node:os';

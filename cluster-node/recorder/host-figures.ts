@@ -1,4 +1,7 @@
-/** What the kernel counts of this process and its host. The node reads it itself, because no agent runs without a console. */
+/**
+ * The kernel's counters for this process and its host. The node reads them itself, because no agent runs without a
+ * console.
+ */
 import { stat, statfs } from 'node:fs/promises';
 import { getHeapStatistics } from 'node:v8';
 import * as proc from '../metrics/proc.ts';
@@ -16,7 +19,7 @@ export class HostFigures {
     this.#dataDir = dataDir;
   }
 
-  /** Reads what may wait for the disk, for the next `take`. Throws the system's error. */
+  /** Reads the figures that may block on the disk, for the next `take`. Throws the system's error. */
   async lookAtDisk(): Promise<void> {
     this.#device ??= devicePattern((await stat(this.#dataDir)).dev);
     const { bavail, blocks } = await statfs(this.#dataDir);
@@ -49,7 +52,7 @@ export class HostFigures {
     };
   }
 
-  /** Counters that only grow. NaN: the kernel does not tell. */
+  /** Counters that only grow. NaN: the kernel does not report it. */
   #totals() {
     const cpus = readProc('stat');
     // This file covers only the main thread: Documentation/scheduler/sched-stats.rst.

@@ -1,4 +1,7 @@
-/** How a node's newest run ended. A killed process cannot say so; its last lines and the kernel's counters tell. */
+/**
+ * How a node's newest run ended. A killed process cannot record that, so it is inferred from its last lines and the
+ * kernel's counters.
+ */
 import { nodeExitCodes } from '../contract/exit-codes.ts';
 import { type RunEnd, unpack } from '../contract/recording.ts';
 import { type Stamp, stampNow } from './format.ts';

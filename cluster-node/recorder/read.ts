@@ -1,4 +1,4 @@
-/** Reads a flight record from its files. The node may run or not. */
+/** Reads a flight record from its files. The node need not be running. */
 import { readFile, stat } from 'node:fs/promises';
 import {
   packedSchema,
@@ -20,7 +20,7 @@ import {
   unlessMissing,
 } from './format.ts';
 
-/** The two clocks of a stamp are not read at the same moment. A smaller difference is no step. */
+/** The two clocks of a stamp are not read at the same moment. A smaller difference is not a clock step. */
 const SAME_CLOCK_MS = 250;
 const eventSchema = recordedEventSchema.omit({ atUnixMs: true });
 
@@ -38,7 +38,9 @@ interface ReadOptions {
   readonly now?: Stamp;
 }
 
-/** Gives seconds as far back as there are any, and tens before that. Throws the system's error. */
+/**
+ * Returns one-second samples as far back as they exist, and ten-second samples before that. Throws the system's error.
+ */
 export async function readRecording(
   dataDir: string,
   { fromUnixMs, toUnixMs }: RecordingRequest,
@@ -50,7 +52,8 @@ export async function readRecording(
   const tens = firstSecond > fromUnixMs ? (await read('tens')).filter(({ atUnixMs }) => atUnixMs < firstSecond) : [];
   const samples = [...tens, ...seconds];
   const events = await read('events');
-  // A pause is told by the sample after it, and the end of a run by the start of the next. Both may come long after the stretch.
+  // A pause shows in the sample after it, and the end of a run in the start of the next. Both may come long after the
+  // requested range.
   const after = [samples, events.filter(({ text }) => text.includes('"runBegan"'))].flatMap(
     (lines) => lines.find(({ atUnixMs }) => atUnixMs > toUnixMs) ?? [],
   );

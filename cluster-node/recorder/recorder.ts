@@ -1,6 +1,7 @@
 /**
- * The flight recorder: keeps a node's samples and events in its data folder, whether a console looks or not. The running
- * node never waits for it. It has one request at the disk at a time, so a disk that hangs holds one thread of the pool.
+ * The flight recorder: keeps a node's samples and events in its data folder, whether or not a console is connected. The
+ * running node never waits for it. It has one request at the disk at a time, so a disk that hangs holds one thread of
+ * the pool.
  */
 import type { Logger } from 'pino';
 import type { NodeEvent } from '../contract/admin.ts';
@@ -94,7 +95,7 @@ export class Recorder {
         await this.host.lookAtDisk();
         await this.#tracks.events.write({ sync });
         await this.#tracks.seconds.write({ sync });
-        // The seconds cover what a power cut takes from the tens.
+        // The one-second samples cover any ten-second samples that a power cut loses.
         await this.#tracks.tens.write({ sync: false });
         this.#noteDropped();
       }

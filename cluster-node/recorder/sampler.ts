@@ -9,7 +9,7 @@ const SAMPLE_MS = 1000;
 const SLOW_SYNC_MS = 250;
 const LONG_PAUSE_MS = 250;
 const CLOCK_STEP_MS = 500;
-/** A lasting trouble gets one event in this time. The samples have the rest. */
+/** A lasting problem gets one event in this time. The samples have the rest. */
 const REPEAT_MS = 10_000;
 
 interface SamplerParts {
@@ -80,7 +80,7 @@ export class RecorderSampler {
   #watchClock(): void {
     const beforeMs = performance.now();
     const gapMs = Date.now() - beforeMs;
-    // The process stood still between the two readings.
+    // The process was stalled between the two readings.
     if (performance.now() - beforeMs > CLOCK_STEP_MS / 10) return;
     const ms = Math.round(gapMs - (this.#clockGapMs ?? gapMs));
     this.#clockGapMs = gapMs;

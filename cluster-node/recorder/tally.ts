@@ -36,7 +36,7 @@ export class Tally {
     this.counts.longestSyncMs = Math.max(this.counts.longestSyncMs, tookMs);
   }
 
-  /** `tickMs` is the interval at which this should be called. `syncingForMs` is the age of the sync under way. */
+  /** `tickMs` is the interval at which this should be called. `syncingForMs` is the age of the sync in progress. */
   onTick(nowMs: number, tickMs: number, syncingForMs: number): void {
     const { counts } = this;
     const lateMs = Math.round(nowMs - (this.#tickedAtMs ?? nowMs) - tickMs);

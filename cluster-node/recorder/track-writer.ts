@@ -1,9 +1,9 @@
-/** Appends lines to the files of one track. Lines that the disk does not take wait in memory, up to a limit. */
+/** Appends lines to the files of one track. Lines that the disk does not accept wait in memory, up to a limit. */
 import { appendFileSync } from 'node:fs';
 import { appendFile, mkdir, rm, stat, statfs } from 'node:fs/promises';
 import { FILE_BYTES, fileNumbers, filePath, keptFiles, type Track } from './format.ts';
 
-/** About a quarter of an hour of seconds. Beyond it the oldest lines are dropped. */
+/** About 15 minutes of one-second samples. Beyond it the oldest lines are dropped. */
 const MOST_WAITING_BYTES = FILE_BYTES / 2;
 /** With less free space than four segments of the log, a track shrinks to two files. */
 const SCARCE_BYTES = 64 * 2 ** 20;
@@ -16,7 +16,7 @@ export class TrackWriter {
   readonly #track: Track;
   readonly #waiting: Buffer[] = [];
   #waitingBytes = 0;
-  /** null: the folder must be looked at first. */
+  /** null: the folder must be scanned first. */
   #file: { readonly path: string; bytes: number } | null = null;
   #isSynced = true;
 
@@ -56,7 +56,7 @@ export class TrackWriter {
     try {
       if (this.#file !== null && this.#waitingBytes > 0) appendFileSync(this.#file.path, Buffer.concat(this.#waiting));
     } catch {
-      // The node must end with its own exit code, also on a bad disk.
+      // The node must end with its own exit code, even on a bad disk.
     }
   }
 
@@ -80,7 +80,7 @@ export class TrackWriter {
     const kept = bavail * bsize < SCARCE_BYTES ? FILES_WHEN_SCARCE : keptFiles[this.#track];
     for (const number of numbers.slice(0, 1 - kept)) await rm(pathOf(number), { force: true });
     const path = pathOf((newest ?? 0) + 1);
-    // Fails if something that is no file has this name. Opening a pipe would block for ever.
+    // Fails if something other than a file has this name. Opening a pipe would block for ever.
     await appendFile(path, '', { flag: 'ax', mode: 0o600 });
     return { path, bytes: 0 };
   }

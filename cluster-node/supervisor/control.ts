@@ -1,4 +1,4 @@
-/** What may be asked of a supervisor on its unix socket, by the line protocol of contract/admin.ts. */
+/** The calls that a supervisor serves on its unix socket, using the line protocol of contract/admin.ts. */
 import { createServer, type Server, type Socket } from 'node:net';
 import * as z from 'zod';
 import { LineSplitter } from '../api/line-splitter.ts';
@@ -7,8 +7,8 @@ import { processIdentitySchema } from './process-identity.ts';
 import { CallFailedError, callSocket } from './socket-call.ts';
 
 /**
- * Longest path of a unix socket in bytes: sun_path holds 108 on Linux and 104 on macOS with the closing zero (unix(7)), and
- * the contract asks for at most 100, so that a folder that works on one host works on all.
+ * Longest path of a unix socket in bytes: sun_path holds 108 on Linux and 104 on macOS with the terminating zero
+ * (unix(7)), and the contract asks for at most 100, so that a folder that works on one host works on all.
  */
 export const SOCKET_PATH_MAX_BYTES = 100;
 
@@ -17,7 +17,10 @@ export const supervisorStatusSchema = z.object({
   state: z.enum(['running', 'restarting', 'failed', 'stopping']),
   node: processIdentitySchema.nullable(),
   restarts: z.number().int().min(0),
-  /** It has ended right after its start many times in a row: trying on, but in need of an operator. */
+  /**
+   * The node has exited right after its start many times in a row. The supervisor keeps trying, but an operator is
+   * needed.
+   */
   isFailing: z.boolean().default(false),
   reason: z.string().nullable(),
 });
@@ -28,7 +31,7 @@ export const supervisorCalls = {
   status: { params: nothing, result: supervisorStatusSchema },
   /** Answers when the node is gone; the supervisor then ends too. */
   stop: { params: nothing, result: nothing },
-  /** Answers when the new process is started. Also takes a failed node up again, and ends a pause. */
+  /** Answers when the new process is started. This also restarts a failed node, and ends a back-off delay. */
   restart: { params: nothing, result: supervisorStatusSchema },
   /** SIGKILL to the node, which is then started again at once. */
   kill: { params: nothing, result: z.object({ killedPid: z.number().int() }) },
@@ -39,7 +42,7 @@ type ResultOf<C extends SupervisorCall> = z.infer<SupervisorCalls[C]['result']>;
 
 export type SupervisorActions = { readonly [C in SupervisorCall]: () => ResultOf<C> | Promise<ResultOf<C>> };
 
-/** Asks a supervisor; errors as of callSocket. */
+/** Calls a supervisor; throws the same errors as callSocket. */
 export function askSupervisor<C extends SupervisorCall>(
   socketPath: string,
   call: C,
@@ -49,7 +52,7 @@ export function askSupervisor<C extends SupervisorCall>(
   return callSocket({ socketPath, call, params: {}, result, timeoutMs });
 }
 
-/** Throws with the path when it cannot name a unix socket everywhere. */
+/** Throws, naming the path, if it is not a valid unix socket path on every system. */
 export function assertSocketPath(path: string): void {
   const bytes = Buffer.byteLength(path);
   if (bytes > SOCKET_PATH_MAX_BYTES) {
@@ -86,7 +89,7 @@ export class ControlServer {
     this.#sockets = sockets;
   }
 
-  /** Lets answers under way reach their askers, then closes; removes the socket's file. */
+  /** Lets pending answers reach their callers, then closes and removes the socket's file. */
   async close(): Promise<void> {
     for (const socket of this.#sockets) socket.end();
     const impatience = setTimeout(() => {

@@ -1,6 +1,6 @@
 /**
- * The lease of a fault that ends the node's process, as a file beside the node's note of birth. Only the node writes
- * it. It counts until its deadline or the host's next boot, and removing it heals the fault.
+ * The lease of a fault that ends the node's process, as a file beside the node's `born.json`. Only the node writes it.
+ * It is valid until its deadline or the host's next boot, and removing it heals the fault.
  *
  * Only the node compares the boot id. In a container, a hardened unit has a /proc of its own, with another boot id than
  * the agent sees.
@@ -16,7 +16,7 @@ import { processIdentitySchema } from './process-identity.ts';
 const noteSchema = z.object({
   faultId: z.string(),
   fault: nodeFaultSchema,
-  /** The process that took the fault. */
+  /** The process that received the fault. */
   node: processIdentitySchema,
   /** Both by `hostClockMs`. */
   fromMs: z.number(),
@@ -33,7 +33,7 @@ export function downtimePathOf(birthPath: string): string {
   return join(dirname(birthPath), nodeLayout.downtime);
 }
 
-/** null: there is no note that counts. A note that cannot be read keeps no node down. */
+/** null: there is no valid note. An unreadable note never keeps a node down. */
 export function readDowntime(path: string): Promise<DowntimeNote | null> {
   return readFile(path, 'utf8')
     .then(inForce)

@@ -1,7 +1,7 @@
 /**
- * The node's side of faults that end its process. The node notes the deadline and ends. Its supervisor or systemd starts
- * another process as always, and that one waits for the deadline before it opens a port or its data. So the cure needs
- * nobody who would have to remember to start the node.
+ * The node's side of faults that end its process. The node records the deadline and exits. Its supervisor or systemd
+ * starts a new process as usual, and that one waits for the deadline before it opens a port or its data. So the fault
+ * ends without anybody having to start the node.
  */
 import { rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -21,7 +21,7 @@ const LAST_CRASH_MS = 1000;
 
 interface DowntimeOptions {
   readonly notePath: string;
-  /** null: systemd keeps the node. */
+  /** null: systemd runs the node. */
   readonly supervisorSocket: string | null;
   readonly logger: Logger;
 }
@@ -50,7 +50,7 @@ export class Downtime implements DowntimePort {
 
   endProcess(signal: 'SIGTERM' | 'SIGKILL'): void {
     const { supervisorSocket, logger } = this.#options;
-    // The answer to the injection leaves first.
+    // Send the answer to the injection first.
     setImmediate(() => {
       if (supervisorSocket === null) return void process.kill(process.pid, signal);
       // A supervisor does not back off after its own signal. If it is gone, the node lives on.
@@ -75,7 +75,7 @@ export class Downtime implements DowntimePort {
     logger.info(`fault ${note.faultId} ended: ${remainingMsOf(note) > 0 ? 'healed' : 'expired'}`);
   }
 
-  /** Continues a crash loop, if there is one. To be called when the node has started. */
+  /** Continues a crash loop, if there is one. Call this once the node has started. */
   async crashWhenDue(): Promise<void> {
     const note = this.#note();
     if (note?.fault.kind !== 'crashLoop') return;
@@ -86,7 +86,7 @@ export class Downtime implements DowntimePort {
     }
   }
 
-  /** Removes a note that counts no longer. */
+  /** Returns the note, and removes it if it is no longer valid. */
   #note(): DowntimeNote | null {
     const note = readDowntimeSync(this.#options.notePath);
     if (note?.node.bootId === currentBootId()) return note;

@@ -1,4 +1,4 @@
-/** Which program a node's folder says is to be started, and with which words. */
+/** Reads from a node's folder which program to start, and with which arguments. */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -9,7 +9,7 @@ import { failCall } from './socket-call.ts';
 const launchSchema = z.object({ runtime: z.string().startsWith('/'), release: z.string().startsWith('/') });
 export type Launch = z.infer<typeof launchSchema>;
 
-/** Read anew at each start, so that an upgrade is a changed file and a restart. Throws CallFailedError with the cause. */
+/** Reread at each start, so that an upgrade is a changed file and a restart. Throws CallFailedError with the cause. */
 export function readLaunch(nodeDir: string): Launch {
   const path = join(nodeDir, nodeLayout.launch);
   try {
@@ -32,7 +32,7 @@ export function supervisorArguments(nodeDir: string): string[] {
 /** Names of variables that may hold a secret or that belong to the SSH session, which ends before the node does. */
 const notInherited = /PASSWORD|PASSPHRASE|PASSWD|SECRET|TOKEN|CREDENTIAL|PRIVATE_KEY|API_KEY|^SSH_/i;
 
-/** The environment for what outlives a session: everything but secrets and the session's own. */
+/** The environment for processes that outlive a session: everything except secrets and the session's own variables. */
 export function inheritedEnvironment(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   return Object.fromEntries(Object.entries(env).filter(([name]) => !notInherited.test(name)));
 }

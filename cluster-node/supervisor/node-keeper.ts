@@ -1,6 +1,7 @@
 /**
- * Keeps one node process running: starts it, notices its end, decides by the restart policy, stops it. Everything happens
- * on one thread and in answer to three things: a request, the end of a process, a pause that is over.
+ * Keeps one node process running: starts it, notices its end, decides by the restart policy, stops it. Everything
+ * happens on one thread and in response to three events: a request, the exit of a process, or the end of a back-off
+ * delay.
  */
 import type { ChildProcess } from 'node:child_process';
 import { closeSync } from 'node:fs';
@@ -22,27 +23,27 @@ import {
 import { removeRecord, writeRecord } from './run-records.ts';
 import { failCall } from './socket-call.ts';
 
-/** How often an adopted node, which is nobody's child here, is looked for. */
+/** Polling interval for an adopted node, which is not a child of this process. */
 const ADOPTED_POLL_MS = 100;
 const REASON_LINES = 5;
-/** Why a process could not be started that passes: no memory, no process, no file descriptor to be had. */
+/** Temporary reasons why a process could not be started: out of memory, processes or file descriptors. */
 const passingCodes: ReadonlySet<unknown> = new Set(['EAGAIN', 'ENOMEM', 'EMFILE', 'ENFILE']);
 
 /** One process from its start to its end. */
 interface Life {
   readonly identity: ProcessIdentity;
   readonly startedAtMs: number;
-  /** Size of the log when it started: what stands after it is from this life. */
+  /** Size of the log when the process started; everything after it is from this run. */
   readonly logOffset: number;
   readonly ended: Promise<void>;
-  /** Its coming end was asked for. */
+  /** Its exit was requested. */
   endRequested: boolean;
 }
 
 export interface NodeKeeperOptions {
   readonly nodeDir: string;
   readonly policy: RestartPolicy;
-  /** From SIGTERM to SIGKILL. */
+  /** Time from SIGTERM to SIGKILL. */
   readonly stopGraceMs: number;
 }
 
@@ -86,7 +87,10 @@ export class NodeKeeper {
     this.#begin(identity, ended, () => ({ code: null, signal: null }));
   }
 
-  /** Starts the node. A program that cannot be started leaves the state `failed` with the reason, unless that may pass. */
+  /**
+   * Starts the node. A program that cannot be started leaves the state `failed` with the reason, unless the cause is
+   * temporary.
+   */
   start(): void {
     const { nodeDir } = this.#options;
     this.#pause = null;
@@ -119,7 +123,7 @@ export class NodeKeeper {
     return life.identity.pid;
   }
 
-  /** Ends the node if it runs and starts it anew, with all counters at zero. */
+  /** Stops the node if it runs and starts it again, with all counters at zero. */
   async restart(): Promise<SupervisorStatus> {
     if (this.#state === 'stopping') throw failCall('refused', 'the node is being stopped', 'start it afterwards');
     this.#cancelPause();
@@ -131,7 +135,7 @@ export class NodeKeeper {
     return this.status();
   }
 
-  /** Ends the node for good. */
+  /** Stops the node permanently. */
   async stop(): Promise<void> {
     this.#state = 'stopping';
     this.#cancelPause();
@@ -147,7 +151,7 @@ export class NodeKeeper {
       });
     });
     child.once('error', (error) => {
-      // What goes wrong with a running child, such as a signal, is told where it is asked for.
+      // Errors with a running child, such as a failed signal, are reported where the action was requested.
       if (child.pid === undefined) this.#failToStart(error);
     });
     if (child.pid === undefined) return;

@@ -1,14 +1,14 @@
 /**
  * The node's log file. Node and supervisor both append to the file itself: the node keeps a place to write to when its
- * supervisor is killed, which a pipe would not give it. It is bounded by copying it away and cutting it to nothing in place;
- * what is written between the two, within about a millisecond, is lost.
+ * supervisor is killed, which a pipe would not give it. The file is rotated by copying it and truncating it in place;
+ * lines written between the two steps, about a millisecond, are lost.
  */
 import { closeSync, constants, mkdirSync, openSync, readSync, statSync, writeSync } from 'node:fs';
 import { copyFile, rename, rm, stat, truncate } from 'node:fs/promises';
 import { dirname } from 'node:path';
 
 export interface LogBounds {
-  /** The file is turned over when it is found larger than this. */
+  /** The file is rotated when it is found to be larger than this. */
   readonly fileBytes: number;
   /** How many files there are at most, the current one included. */
   readonly files: number;
@@ -44,7 +44,7 @@ export function appendSupervisorLine(path: string, level: 'info' | 'warn' | 'err
     };
     writeSync(fd, `${JSON.stringify(line)}\n`);
   } catch {
-    // There is nowhere left to say it.
+    // There is nowhere left to report the error.
   } finally {
     closeSync(fd);
   }
@@ -61,7 +61,7 @@ export function logSize(path: string): number {
 /** The last lines written after `offset`, at most `lines` of them and out of at most the last 8 KiB. */
 export function lastLinesSince(path: string, offset: number, lines: number): string[] {
   const size = logSize(path);
-  // A log that was turned over meanwhile is shorter than the offset: then all of it is later.
+  // A log that was rotated meanwhile is shorter than the offset; then all of it is newer.
   const from = Math.max(size < offset ? 0 : offset, size - 8192);
   const buffer = Buffer.alloc(Math.max(0, size - from));
   try {
@@ -77,7 +77,7 @@ export function lastLinesSince(path: string, offset: number, lines: number): str
   }
 }
 
-/** What a line of the log says, without the fields around it; a line of another kind as it is. */
+/** The message of a log line, without the surrounding fields. Other kinds of lines are returned unchanged. */
 export function lineInWords(line: string): string {
   try {
     const { msg } = JSON.parse(line) as { msg?: unknown };
@@ -87,7 +87,7 @@ export function lineInWords(line: string): string {
   }
 }
 
-/** Turns the log over if it has grown beyond its bound. */
+/** Rotates the log if it has grown beyond its limit. */
 export async function turnLogOver(path: string, bounds: LogBounds): Promise<boolean> {
   const size = await stat(path).then(
     (found) => found.size,

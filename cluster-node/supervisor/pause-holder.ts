@@ -1,7 +1,7 @@
 /**
- * `synod-node pause`: stops a node's process (SIGSTOP) and lets it go on at a deadline. This process holds the pause: it is started in a
- * session of its own and needs neither the agent nor the SSH session nor the console. If it is killed, the node's supervisor lets the node
- * go on (`pause-note.ts`), or systemd's watchdog restarts it.
+ * `synod-node pause`: stops a node's process (SIGSTOP) and resumes it at a deadline. This process holds the pause: it
+ * is started in a session of its own and needs neither the agent nor the SSH session nor the console. If it is killed,
+ * the node's supervisor resumes the node (`pause-note.ts`), or systemd's watchdog restarts it.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -13,11 +13,11 @@ import { currentBootId, identify, isAlive, type ProcessIdentity, signalProcess }
 /** How often the holder checks that the node still exists. */
 const LOOK_EVERY_MS = 500;
 
-/** The exit code where the pause cannot be noted: the node was not stopped. */
+/** The exit code if the pause's note cannot be written: the node was not stopped. */
 export const NOT_NOTED_EXIT_CODE = 3;
 
 export interface Pause extends Omit<HeldPause, 'holder'> {
-  /** Where the node's supervisor finds the note; null: systemd keeps the node. */
+  /** Where the node's supervisor finds the note; null: systemd runs the node. */
   readonly nodeDir: string | null;
 }
 
@@ -49,7 +49,10 @@ function parsePause(argv: readonly string[]): Pause | null {
   }
 }
 
-/** `argv` is what follows `pause`. Exit codes: 0 the node goes on, 1 there was no such process, 2 wrong use, 3 `NOT_NOTED_EXIT_CODE`. */
+/**
+ * `argv` is what follows `pause`. Exit codes: 0 the node was resumed, 1 there was no such process, 2 usage error, 3
+ * `NOT_NOTED_EXIT_CODE`.
+ */
 export async function holdPause(argv: readonly string[]): Promise<number> {
   const pause = parsePause(argv);
   if (pause === null) {
@@ -59,7 +62,8 @@ export async function holdPause(argv: readonly string[]): Promise<number> {
     return 2;
   }
   const healed = new AbortController();
-  // The host shuts down, the login's processes are ended, or somebody heals: in each case the node must go on first.
+  // The host shuts down, the login's processes are ended, or somebody heals: in each case the node must be resumed
+  // first.
   for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP'] as const) process.on(signal, () => healed.abort());
   const leftMs = () => pause.untilUptimeMs - uptimeMs();
   const { nodeDir, ...noted } = pause;
@@ -80,7 +84,7 @@ export async function holdPause(argv: readonly string[]): Promise<number> {
   return 0;
 }
 
-/** Who holds this process paused, or is about to; null: nobody. */
+/** The holder that has paused this process or is about to; null: there is none. */
 export function findPause(node: ProcessIdentity): HeldPause | null {
   for (const entry of readdirSync('/proc')) {
     if (!/^\d+$/.test(entry)) continue;

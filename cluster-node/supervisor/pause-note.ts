@@ -1,6 +1,7 @@
 /**
- * A pause's note in the node's run folder. What holds a pause may be killed, and a stopped node can do nothing for itself: by the note its
- * supervisor knows that it must let the node go on. Without a note, somebody else has stopped the node (a debugger, say), and it stays stopped.
+ * A pause's note in the node's run folder. The pause's holder may be killed, and a stopped node cannot resume itself,
+ * so the note tells its supervisor to resume it. Without a note, somebody else has stopped the node (a debugger, say),
+ * and it stays stopped.
  */
 import { readFileSync, rmSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
@@ -11,7 +12,7 @@ import { nodeLayout } from '../contract/host-layout.ts';
 import { isAlive, isStopped, processIdentitySchema, signalProcess } from './process-identity.ts';
 import { replaceJson } from './run-records.ts';
 
-/** A holder that is in order lets the node go on well within this time after the deadline. */
+/** A healthy holder resumes the node well within this time after the deadline. */
 const LATE_MS = 500;
 
 const heldPauseSchema = z.object({
@@ -32,7 +33,7 @@ function notePath(nodeDir: string): string {
   return join(nodeDir, nodeLayout.pause);
 }
 
-/** To be written before the node is stopped. */
+/** Must be written before the node is stopped. */
 export function writePauseNote(nodeDir: string, pause: HeldPause): void {
   replaceJson(notePath(nodeDir), pause);
 }
@@ -44,7 +45,7 @@ export function removePauseNote(nodeDir: string, { holder }: Pick<HeldPause, 'ho
     const noted = parseNote(readFileSync(path, 'utf8'))?.holder;
     if (noted?.pid === holder.pid && noted.startTime === holder.startTime) rmSync(path, { force: true });
   } catch {
-    // There is none, or the disk refuses: a note whose processes have ended changes nothing.
+    // There is no note, or the disk failed. A leftover note whose processes have ended is harmless.
   }
 }
 
@@ -57,8 +58,8 @@ function parseNote(text: string): HeldPause | null {
 }
 
 /**
- * Lets the node go on if Synod paused it and its holder is gone or has missed the deadline. Returns the pause that was ended so; null: there
- * was none.
+ * Resumes the node if Synod paused it and the holder is gone or has missed the deadline. Returns the pause that it
+ * ended; null: there was none.
  */
 export async function endAbandonedPause(nodeDir: string): Promise<HeldPause | null> {
   const pause = parseNote(await readFile(notePath(nodeDir), 'utf8').catch(() => ''));

@@ -1,6 +1,6 @@
 /**
- * A pid alone is no name: the kernel gives it to somebody else later. A process is named here by its pid together with the
- * moment it started and the boot it started in, and nothing is ever signalled under a name that no longer fits.
+ * A pid alone does not identify a process, because the kernel reuses it. A process is identified here by its pid, start
+ * time and boot id, and no signal is ever sent to an identity that no longer matches.
  */
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -36,7 +36,7 @@ export function currentBootId(): string {
   return readTextOrNull('/proc/sys/kernel/random/boot_id')?.trim() ?? '';
 }
 
-/** When the live process with this pid started; null when there is none. A zombie has ended: it is none. */
+/** When the live process with this pid started; null when there is none. A zombie does not count as live. */
 function startTimeOf(pid: number): string | null {
   if (process.platform === 'linux') {
     const stat = parseProcessStat(readTextOrNull(`/proc/${pid}/stat`) ?? '');
@@ -56,7 +56,7 @@ function startTimeOf(pid: number): string | null {
   }
 }
 
-/** The full name of the live process with this pid; null when there is none. */
+/** The identity of the live process with this pid; null when there is none. */
 export function identify(pid: number): ProcessIdentity | null {
   const startTime = startTimeOf(pid);
   return startTime === null ? null : { pid, startTime, bootId: currentBootId() };
@@ -66,7 +66,7 @@ export function isAlive(identity: ProcessIdentity): boolean {
   return identity.bootId === currentBootId() && startTimeOf(identity.pid) === identity.startTime;
 }
 
-/** Whether the named process lives and stands still by a signal (SIGSTOP). */
+/** Whether the process is alive and stopped by a signal (SIGSTOP). */
 export function isStopped(identity: ProcessIdentity): boolean {
   const stat = parseProcessStat(readTextOrNull(`/proc/${identity.pid}/stat`) ?? '');
   return stat?.state === 'T' && isAlive(identity);

@@ -1,14 +1,15 @@
 /**
- * When a node that ended by itself is started again. The first restart is at once, because after a crash every millisecond
- * counts; then the pauses double. It is never given up, because what ends nodes from outside (no memory, no disk, a port in
- * use) passes, and a cluster must heal by itself; only a node that says that starting it again cannot help is left down.
+ * Decides when to restart a node that exited by itself. The first restart is immediate, because after a crash every
+ * millisecond counts; then the delays double. The supervisor never gives up, because external causes (no memory, no
+ * disk space, a port in use) are temporary and a cluster must heal by itself. Only a node whose exit code says that a
+ * restart cannot help is left down.
  */
 import { nodeExitCodes, restartIsFutile } from '../contract/exit-codes.ts';
 
 export interface RestartPolicy {
-  /** A life shorter than this counts as a fast exit. */
+  /** A run shorter than this counts as a fast exit. */
   readonly fastExitMs: number;
-  /** From this many fast exits in a row on the node counts as failing, not as recovering from a crash. */
+  /** After this many consecutive fast exits the node counts as failing, not as recovering from a crash. */
   readonly failingFrom: number;
   readonly firstPauseMs: number;
   readonly longestPauseMs: number;
@@ -28,7 +29,7 @@ export interface NodeExit {
   readonly code: number | null;
   readonly signal: string | null;
   readonly livedMs: number;
-  /** The operator asked for this very exit: it says nothing about the node's health. */
+  /** The operator asked for this exit: it says nothing about the node's health. */
   readonly onRequest: boolean;
 }
 
@@ -42,7 +43,7 @@ export type RestartDecision =
     }
   | { readonly kind: 'giveUp'; readonly why: string };
 
-/** `fastExits` is how many lives in a row before this one were fast exits. */
+/** `fastExits` is how many consecutive runs before this one were fast exits. */
 export function decideRestart(policy: RestartPolicy, fastExits: number, exit: NodeExit): RestartDecision {
   const why = describeExit(exit);
   if (exit.onRequest) return { kind: 'restart', afterMs: 0, fastExits: 0, isFailing: false, why };
@@ -65,7 +66,7 @@ export function restartAfterFastExit(policy: RestartPolicy, inARow: number, why:
 export function describeExit(exit: Pick<NodeExit, 'code' | 'signal'>): string {
   if (exit.signal !== null) return `the node was ended by ${exit.signal}`;
   if (exit.code === null) return 'the node ended in an unknown way';
-  // The name says what is wrong also where a full disk has swallowed the log.
+  // The exit code's name says what is wrong even if a full disk lost the log.
   const name = Object.entries(nodeExitCodes).find(([, code]) => code === exit.code)?.[0];
   return `the node exited with code ${exit.code}${name ? ` (${name})` : ''}`;
 }

@@ -1,4 +1,6 @@
-/** The notes in a node's run folder of which processes belong to it, so that they are found again after a crash. */
+/**
+ * Files in a node's run folder that record which processes belong to it, so that they are found again after a crash.
+ */
 import { mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -16,7 +18,7 @@ export function writeRecord(nodeDir: string, name: RecordName, identity: Process
   replaceJson(recordPath(nodeDir, name), identity);
 }
 
-/** At once or not at all, so that no reader finds half of it. */
+/** Replaces the file atomically, so that no reader finds half of it. */
 export function replaceJson(path: string, value: unknown): void {
   mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
   writeFileSync(`${path}.new`, JSON.stringify(value), { mode: 0o600 });
@@ -27,7 +29,7 @@ export function removeRecord(nodeDir: string, name: RecordName): void {
   rmSync(recordPath(nodeDir, name), { force: true });
 }
 
-/** null when there is no record or what there is cannot be read as one. */
+/** null if there is no record or it cannot be parsed. */
 export async function readRecord(nodeDir: string, name: RecordName): Promise<ProcessIdentity | null> {
   try {
     return processIdentitySchema.parse(JSON.parse(await readFile(recordPath(nodeDir, name), 'utf8')));

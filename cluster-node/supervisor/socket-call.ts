@@ -26,7 +26,7 @@ export interface SocketCall<R extends z.ZodType> {
   readonly call: string;
   readonly params: unknown;
   readonly result: R;
-  /** From connecting to the whole answer. */
+  /** Timeout from connecting until the complete answer. */
   readonly timeoutMs: number;
 }
 

@@ -1,11 +1,11 @@
 /**
- * `synod-node supervise --node-dir DIR`: keeps the node of one folder running where the host has no service manager that
- * an ordinary user may use. It belongs to nobody: started in a session of its own, it outlives the SSH session and the
- * console, and is spoken to on a unix socket in the node's folder.
+ * `synod-node supervise --node-dir DIR`: keeps the node of one folder running where the host has no service manager
+ * that an ordinary user may use. Started in a session of its own, it outlives the SSH session and the console, and is
+ * controlled through a unix socket in the node's folder.
  *
- * Two nodes on one data folder would break their promises, so: one supervisor a folder, held by a lock that the kernel
- * drops with the process; and a supervisor that starts first looks for a node that an earlier one left running, and
- * watches that one instead of starting another.
+ * Two nodes on one data folder would break their promises, so there is one supervisor per folder, enforced by a lock
+ * that the kernel drops with the process. A starting supervisor also looks for a node that an earlier one left running,
+ * and watches that one instead of starting another.
  */
 import { realpathSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -22,12 +22,14 @@ import { defaultRestartPolicy } from './restart-policy.ts';
 import { findNode, removeRecord, writeRecord } from './run-records.ts';
 
 const LOG_CHECK_MS = 2_000;
-/** How long a node may stand still at most after what held its pause was killed. */
+/** The longest time that a node stays paused after its pause's holder was killed. */
 const PAUSE_CHECK_MS = 1_000;
-/** A node that leads hands over and syncs in far less. */
+/** A leader needs far less than this to hand over and sync. */
 const STOP_GRACE_MS = 5_000;
 
-/** Exit codes of the supervisor: 0 stopped on request, 1 failed, 2 wrong use, 3 another one supervises this folder. */
+/**
+ * Exit codes of the supervisor: 0 stopped on request, 1 failed, 2 usage error, 3 another one supervises this folder.
+ */
 export const ALREADY_SUPERVISED_EXIT_CODE = 3;
 
 /** `argv` is what follows `supervise`. Resolves with the exit code when the supervisor was stopped. */
@@ -56,7 +58,7 @@ function recordSelf(nodeDir: string): void {
   try {
     if (self) writeRecord(nodeDir, 'supervisor', self);
   } catch (error) {
-    // On a full disk the node's own reason is worth more than this one: it says so on the socket.
+    // Keep running: on a full disk the node's own error is more useful than this one, and it is reported on the socket.
     appendSupervisorLine(join(nodeDir, nodeLayout.logFile), 'warn', `its pid could not be recorded: ${String(error)}`);
   }
 }
@@ -65,13 +67,13 @@ async function serveUntilStopped(nodeDir: string, socketPath: string, keeper: No
   const stopped = Promise.withResolvers<void>();
   const stop = async () => {
     await keeper.stop();
-    // After the answer is written: closing comes next.
+    // Close only after the answer is written.
     setImmediate(stopped.resolve);
     return {};
   };
-  // Before anyone can ask for anything: a `stop` must find the node that is there, a `restart` must not start a second one.
+  // Do this before serving any call: a `stop` must find the existing node, and a `restart` must not start a second one.
   const leftRunning = await findNode(nodeDir);
-  // The lock is held: a socket file that is here is a dead supervisor's.
+  // We hold the lock, so an existing socket file belongs to a dead supervisor.
   rmSync(socketPath, { force: true });
   const control = await serveControl(socketPath, {
     status: () => keeper.status(),
@@ -79,7 +81,7 @@ async function serveUntilStopped(nodeDir: string, socketPath: string, keeper: No
     kill: () => ({ killedPid: keeper.kill() }),
     stop,
   });
-  // In the same turn as it listens: no call comes in between.
+  // In the same turn as listening begins, so that no call comes in between.
   if (leftRunning) keeper.adopt(leftRunning);
   else keeper.start();
   for (const signal of ['SIGTERM', 'SIGINT'] as const) process.on(signal, () => void stop());

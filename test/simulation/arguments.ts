@@ -3,11 +3,11 @@ import { parseArgs } from 'node:util';
 import { CONTROLS, type ControlName } from './controls.ts';
 
 export interface Arguments {
-  /** null: the default of what is asked for. */
+  /** null: the default for the selected mode. */
   readonly seeds: number | null;
   readonly firstSeed: number;
   readonly minutes: number | null;
-  /** Every control is to be found. */
+  /** Run the negative controls, each of which must be caught. */
   readonly controls: boolean;
   readonly control: ControlName | null;
   /** Only these of the seed's faults happen. */

@@ -1,6 +1,6 @@
 /**
- * What one node has yet to take in or to finish: inputs that came while its process stood still, and work that takes a while. A
- * node that comes to rest gets on with both.
+ * A node's pending work: inputs that arrived while its process was paused, and work that takes a while. Both continue
+ * once the node's faults end.
  */
 import type { Input } from '../../cluster-node/paxos/interface.ts';
 import type { Random } from '../../electron/engine/checker/random.ts';
@@ -24,13 +24,13 @@ export class Backlog {
     this.#take = take;
   }
 
-  /** The process stands still for so long. */
+  /** Pauses the process for `ms`. */
   pause(ms: number): void {
     this.#pausedUntilMs = Math.max(this.#pausedUntilMs, this.#world.nowMs + ms);
     this.#world.after(ms, () => this.#resume());
   }
 
-  /** Whether this input comes while the process stands still, and is taken afterwards. */
+  /** Whether this input arrived during a pause and is queued for later. */
   keeps(input: Input): boolean {
     if (this.#world.nowMs >= this.#pausedUntilMs) return false;
     if (input.kind === 'tick') this.#isTickDue = true;
@@ -38,7 +38,7 @@ export class Backlog {
     return true;
   }
 
-  /** After about so long, if the node lives that long. */
+  /** Runs after about `meanMs`, unless the node dies first. */
   later(meanMs: number, run: () => void): void {
     const work = () => {
       if (this.#work.delete(work)) run();
@@ -61,7 +61,7 @@ export class Backlog {
     this.#work.clear();
   }
 
-  /** As the product does it (core-loop.ts): everything else before the tick, and that once. */
+  /** As in the product (core-loop.ts): all other inputs first, then a single tick. */
   #resume(): void {
     if (this.#world.nowMs < this.#pausedUntilMs) return;
     const inputs = this.#inputs;

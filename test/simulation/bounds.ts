@@ -1,11 +1,11 @@
-/** What one node keeps is bounded by its options, whatever happens to it: looked up every now and then. */
+/** Checks periodically that a node's queues stay within the limits of its options, whatever happens to it. */
 import type { Ballot } from '../../cluster-node/contract/ballot.ts';
 import type { CoreOptions, CoreStatus } from '../../cluster-node/paxos/interface.ts';
 import type { Control } from './controls.ts';
 import type { Mix } from './swarm.ts';
 import { Violation } from './violation.ts';
 
-/** What a core is told of its bounds. */
+/** The limits that a core is configured with. */
 export function boundsOf(
   mix: Mix,
   { isUnbounded, sendsAll }: Control,
@@ -19,7 +19,7 @@ export function boundsOf(
   };
 }
 
-/** Messages that wait for a disk that stands still for seconds: a few for each heartbeat and each batch that came. */
+/** Messages that wait for a disk that is stalled for seconds: a few for each heartbeat and each batch that came. */
 const MAX_HELD_MESSAGES = 5000;
 
 export class Bounds {
@@ -28,12 +28,12 @@ export class Bounds {
 
   check(status: CoreStatus, held: number, maxUndecidedSlots: number): void {
     const { role, promised, undecidedSlots, pendingRequests } = status;
-    // Writes and reads are counted apart.
+    // Writes and reads are counted separately.
     if (pendingRequests > 2 * maxUndecidedSlots)
       throw new Violation('bounded queues', `${pendingRequests} requests wait`);
     if (held > MAX_HELD_MESSAGES) throw new Violation('bounded queues', `${held} messages wait for the disk`);
     if (role !== 'leader') return;
-    // It must take over what others left, and a stop entry comes on top; but it takes in nothing more until that is decided.
+    // A new leader must take over what others left, plus a stop entry, but admits nothing more until that is decided.
     const isFirst = promised !== this.#ballot;
     if (!isFirst && undecidedSlots > Math.max(maxUndecidedSlots + 1, this.#undecidedSlots))
       throw new Violation(

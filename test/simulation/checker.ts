@@ -16,15 +16,18 @@ const SLOTS_CHECKED_PER_ANSWER = 32;
 
 /** What the checker remembers of one member. */
 interface Acceptor {
-  /** As the process has promised; after a crash, as the disk has it. */
+  /** The process's promised ballot; after a crash, the one on disk. */
   promised: Ballot;
   /** On disk. */
   durablePromise: Ballot;
-  /** The highest ballot accepted by vote that is or was on disk, by slot. What it only learned as decided is not in here. */
+  /**
+   * The highest ballot accepted by vote that is or was on disk, by slot. Values that it only learned as decided are not
+   * included.
+   */
   readonly acceptedAt: Ballot[];
   /** The ballot of what it learned as decided after it had promised a higher one, by slot. */
   readonly learnedAt: Ballot[];
-  /** Its disk has lost some of it. */
+  /** Its disk has lost some of these. */
   isDamaged: boolean;
   /** A snapshot has everything up to here, whatever the log has. */
   snapshotUpTo: Slot;
@@ -90,7 +93,10 @@ export class Checker {
     this.#acceptor(member).isDamaged = true;
   }
 
-  /** A snapshot is on this node's disk. What is in it may have been in the log's way to the disk, or never in the log. */
+  /**
+   * A snapshot is on this node's disk. Its slots may still have been waiting for the log's disk, or may never have been
+   * in the log.
+   */
   onSnapshot(member: MemberSlot, slot: Slot): void {
     const acceptor = this.#acceptor(member);
     acceptor.snapshotUpTo = Math.max(acceptor.snapshotUpTo, slot);
@@ -180,10 +186,11 @@ export class Checker {
       if (accepted === undefined || accepted >= ballot) continue;
       while (at < entries.length && (entries[at] as Entry).slot < slot) at += 1;
       const told = entries[at];
-      // Lost, and says so; or says so with the last page.
+      // A damaged acceptor reports the slot as lost, but only on the last page.
       if (!last && isDamaged) continue;
       if (faulty.some((lost) => lost.slot === slot && (lost.ballot === null || lost.ballot >= accepted))) continue;
-      // A log that ends before what it once called decided has the chosen value, if not every ballot that it came under.
+      // A log that ends before its former decided slot still has the chosen value, though perhaps not under every
+      // ballot that it was accepted under.
       if (told?.slot === slot && (told.ballot >= accepted || this.votes.wasChosenBy(told))) continue;
       throw new Violation(
         'a promise tells everything accepted',

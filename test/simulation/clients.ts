@@ -1,6 +1,6 @@
 /**
- * The clients of one node: what they asked in this life of it and were not told yet. What they see goes into the history of the
- * whole cluster, which must be linearizable; a request whose node died or that timed out has an unknown outcome.
+ * The clients of one node, and their unanswered requests since its last restart. What they see goes into the history of
+ * the whole cluster, which must be linearizable. A request whose node died or that timed out has an unknown outcome.
  */
 import type { MemberSlot, Slot } from '../../cluster-node/contract/ballot.ts';
 import type { RequestId } from '../../cluster-node/contract/peer.ts';
@@ -19,7 +19,7 @@ export interface ClientOperation {
   /** The number to write; null: a read. */
   readonly writes: number | null;
   readonly calledAtMs: number;
-  /** null while, or for ever, unknown. */
+  /** null while the outcome is unknown, which may be for ever. */
   returned: { readonly atMs: number; readonly value: number } | null;
   /** It certainly had and will have no effect. */
   isRefused: boolean;
@@ -36,7 +36,7 @@ interface Waiting {
 export class Clients {
   acknowledged = 0;
   readsAnswered = 0;
-  /** Requests of the liveness phase that were given back for want of a leader. */
+  /** Requests of the liveness phase that were refused because there was no leader. */
   refusedInCalm = 0;
   readonly #waiting = new Map<number, Waiting>();
   #sequence = 0;
@@ -56,7 +56,7 @@ export class Clients {
     return this.#waiting.size;
   }
 
-  /** A life of the node begins: nobody will tell what became of earlier requests. */
+  /** The node has restarted: the outcomes of earlier requests will never be known. */
   reset(life: number): void {
     this.#life = life;
     this.#sequence = 0;
@@ -107,7 +107,7 @@ export class Clients {
     this.#answerRead(waiting, machine);
   }
 
-  /** The machine went on: reads that waited for it get their answers. */
+  /** The machine advanced: answers the reads that waited for it. */
   answerReads(machine: RegisterMachine): void {
     for (const waiting of this.#waiting.values()) if (waiting.readSlot !== null) this.#answerRead(waiting, machine);
   }
@@ -122,7 +122,7 @@ export class Clients {
     if (reason === 'noLeader' && waiting.operation.calledAtMs >= this.#world.calmSinceMs) this.refusedInCalm += 1;
   }
 
-  /** It may be inside a snapshot: nobody can tell. */
+  /** The request may be inside a snapshot, so its outcome is unknown. */
   onLost(request: RequestId): void {
     this.locks.onGivenBack(request);
     this.#waiting.delete(request.sequence);

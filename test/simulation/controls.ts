@@ -1,6 +1,6 @@
 /**
- * Negative controls: known bugs, each of which the checker must catch. They replace a rule, or the simulated runtime's
- * obedience, from outside; the product has no switch for them.
+ * Negative controls: known bugs, each of which the checker must catch. They replace a rule, or part of the simulated
+ * runtime, from outside; the product has no switch for them.
  */
 import { nextBallot, type Slot } from '../../cluster-node/contract/ballot.ts';
 import type { Configuration } from '../../cluster-node/contract/configuration.ts';
@@ -17,13 +17,13 @@ export interface Control extends MachineRules {
   readonly readsBeforeApplied: boolean;
   /** How fast the clocks run that end leases. */
   readonly leaseClockRate: number;
-  /** How far the log is decided stands apart from the log, and is on disk before it. */
+  /** The decided slot is stored separately from the log, and reaches the disk first. */
   readonly decidedApart: boolean;
-  /** Nodes are told that nothing they keep has a bound. */
+  /** Nodes are configured without limits. */
   readonly isUnbounded: boolean;
   /** Acceptors answer each prepare with all that they have. */
   readonly reportsAll: boolean;
-  /** Whoever sends something long sends it at once, whatever the other side can take. */
+  /** Senders ignore flow control and send large data all at once. */
   readonly sendsAll: boolean;
   /** The last record that a crash cut short counts as whole. */
   readonly takesTornRecord: boolean;
@@ -74,7 +74,7 @@ function machineSnapshot(change: (machine: MachineSnapshot) => MachineSnapshot):
   return runtime({ snapshot: (snapshot) => ({ ...snapshot, machine: change(snapshot.machine) }) });
 }
 
-/** Quorums of which one phase's is smaller than it may be. */
+/** Quorums in which one phase's size is too small. */
 function smallQuorums(less: { readonly phase1: number; readonly phase2: number }): Control {
   return rule({
     quorums: (voters) => {
@@ -170,7 +170,7 @@ export const CONTROLS = {
 
   // The machine.
   'applies a retried request twice': runtime({ retried: 'applied' }),
-  // All nodes alike, and telling nobody: only what clients see is wrong.
+  // All nodes do it alike and silently, so only what clients see is wrong.
   'writes again for a retried request': runtime({ retried: 'applied in silence' }),
 } satisfies Record<string, Control>;
 

@@ -1,12 +1,13 @@
 /**
- * How much may be lost on disks at once, so that what was chosen can still be found and the cluster goes on. For the
- * configuration in force, for the one before it until one whose disk is left has on disk that it ended, and for every one that
- * may follow:
+ * Limits how much disks may lose at once, so that chosen values can still be found and the cluster keeps working. Two
+ * conditions hold for the configuration in force, for every possible successor, and for the previous one until a member
+ * with a surviving disk has its end on disk:
  * - the voters whose disks are not lost are enough for both phases,
  * - for each slot, a phase 1 quorum of them has an undamaged copy of whatever it accepted there.
- * Each phase 2 quorum has a member in the latter, of this configuration for its own slots, and for earlier ones of the one before,
- * whose stop entry came after everything else that it chose. So a chosen value is intact somewhere, and enough members remain
- * to tell that nothing was chosen where nothing is.
+ *
+ * Each phase 2 quorum has a member in that phase 1 quorum. This holds in the current configuration for its own slots,
+ * and for earlier slots in the previous configuration, whose stop entry came after everything else that it chose. So
+ * every chosen value is intact somewhere, and enough members remain to show that an empty slot has no chosen value.
  */
 import type { MemberSlot, Slot } from '../../cluster-node/contract/ballot.ts';
 import {
@@ -20,7 +21,7 @@ import type { SimulatedNode } from './node.ts';
 import type { Votes } from './votes.ts';
 
 export class DamageBudget {
-  /** May follow the configuration in force: its leader was asked to bring them about. */
+  /** Configurations that may follow the one in force, because its leader was asked for them. */
   #successors: Configuration[] = [];
   readonly #votes: Votes;
   readonly #nodes: ReadonlyMap<MemberSlot, SimulatedNode>;
@@ -73,7 +74,7 @@ export class DamageBudget {
     return [...damaged].every((slot) => this.#soundAt(electorate, slot, lost) >= phase1);
   }
 
-  /** Voters, but for this node, whose copy of the slot is good, if they have one. */
+  /** Voters other than `except` whose copy of the slot, if they have one, is intact. */
   #soundAt(electorate: Configuration, slot: Slot, except: SimulatedNode | null): number {
     return this.#withDisk(electorate, except).filter(({ disk }) => !disk.damagedSlots.has(slot)).length;
   }

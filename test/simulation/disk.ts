@@ -1,7 +1,7 @@
 /**
- * One node's disk as a list of records of which a prefix is synced. A crash keeps that prefix and, by chance, some of what
- * followed, since a record may reach the platter without anyone having been told. A synced record may rot: what it said is
- * gone, and of what was accepted there only the slot, and perhaps the ballot, can still be told.
+ * One node's disk as a list of records of which a prefix is synced. A crash keeps that prefix and, by chance, some of
+ * what followed, since a record may reach the platter without anyone having been told. A synced record may rot: its
+ * content is lost, and only the slot of an acceptance, and perhaps its ballot, can still be identified.
  */
 import type { Ballot, Slot } from '../../cluster-node/contract/ballot.ts';
 import type { Entry, FaultySlot } from '../../cluster-node/contract/peer.ts';
@@ -58,7 +58,7 @@ export class Disk implements SimulatedDisk {
     return lucky;
   }
 
-  /** After bit rot its ballot can still be told. */
+  /** After bit rot its ballot can still be identified. */
   damage(slot: Slot, how: Damage): void {
     const entry = this.#entries[slot];
     if (entry === undefined) return;
@@ -83,7 +83,7 @@ export class Disk implements SimulatedDisk {
   }
 
   recover(): RecoveredState {
-    // A snapshot may have been quicker to the disk than what is in it.
+    // A snapshot may have reached the disk before the entries that it covers.
     for (let slot = this.firstSlot; slot <= this.#decidedUpTo; slot++)
       if (this.#entries[slot] === undefined && !this.#rotten.has(slot)) this.#rotten.set(slot, null);
     const decidedUpTo = this.recoverableUpTo();

@@ -1,9 +1,9 @@
-/** What the size of things costs one node: how much its disk writes at once, and how long its event loop works. */
+/** Models the cost of data size for one node: how much its disk writes at once, and how long its event loop works. */
 import type { DurableRecord, Effect, Input } from '../../cluster-node/paxos/interface.ts';
 import { bytesOf, entriesBytes } from './pace.ts';
 import type { Mix } from './swarm.ts';
 
-/** A loop that has worked for so long takes nothing else meanwhile; less is not worth an event. */
+/** The loop is blocked once its work adds up to this long; less is not worth an event. */
 const WORK_MS = 1;
 
 export class Effort {
@@ -34,7 +34,7 @@ export class Effort {
     return { count, bytes };
   }
 
-  /** What was read and what was sent takes the loop so many milliseconds, in which everything else waits. */
+  /** Milliseconds that the loop spends on this input and its effects, during which everything else waits. */
   workMs(input: Input, effects: readonly Effect[]): number {
     const { pace } = this.#mix;
     if (pace === null) return 0;

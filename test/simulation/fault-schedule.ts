@@ -1,6 +1,6 @@
 /**
- * The faults of a seed, drawn before anything runs: a list of events, each of which ends by itself and owes nothing to another
- * one. So a failing history can be run again with only some of them (minimise.ts).
+ * The faults of a seed, drawn before anything runs: a list of events, each of which ends by itself and is independent
+ * of the others. So a failing history can be run again with only some of them (minimise.ts).
  */
 import type { MemberSlot } from '../../cluster-node/contract/ballot.ts';
 import type { Random } from '../../electron/engine/checker/random.ts';
@@ -9,7 +9,7 @@ import type { Mix } from './swarm.ts';
 export interface FaultEvent {
   readonly atMs: number;
   readonly kind: FaultKind;
-  /** Whom it strikes; `other` is the far end where it strikes a link. */
+  /** The member that it hits; for a link fault, `other` is the far end. */
   readonly member: MemberSlot;
   readonly other: MemberSlot;
   readonly forMs: number;
@@ -20,7 +20,7 @@ export interface FaultEvent {
 }
 
 interface Kind {
-  /** How likely a seed has any of it. */
+  /** The probability that a seed has this kind of fault. */
   readonly share: number;
   /** Range of the mean gap between two of them; null: once, for the whole safety phase. */
   readonly gapMs: readonly [from: number, end: number] | null;
@@ -273,7 +273,7 @@ export function drawSchedule(random: Random, mix: Mix): FaultEvent[] {
   const faults: FaultEvent[] = [];
   for (const kind of FAULT_KINDS) {
     const { share, gapMs } = KINDS[kind];
-    // Drawn whether it is needed or not: a new kind must not change the others.
+    // Always drawn, even if unused, so that adding a kind does not change the others.
     const own = random.fork();
     if (!own.chance(share)) continue;
     const meanGapMs = gapMs === null ? Number.POSITIVE_INFINITY : own.between(gapMs[0], gapMs[1]);

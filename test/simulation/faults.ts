@@ -10,10 +10,10 @@ import type { World } from './world.ts';
 /** Share of the disks that are full at the same time. */
 const MOST = 0.7;
 const MEAN_AGE_OF_ROT_SLOTS = 10;
-/** Long before anyone misses it. */
+/** So short that no peer notices. */
 const QUICK_RESTART_MS = 30;
 const SLOW_SYNC_MS = 100;
-/** How often an operator looks who leads. */
+/** How often the operator checks who leads. */
 const LOOK_MS = 5;
 const CHANGES = ['addLearner', 'addLearner', 'promote', 'remove', 'setQuorums'] as const;
 const DAMAGES = ['bitRot', 'bitRot', 'lostWrite', 'misdirectedWrite'] as const;
@@ -29,7 +29,7 @@ export class Faults {
     this.#budget = new DamageBudget(world.checker.votes, nodes);
   }
 
-  /** Has every fault happen at its time. */
+  /** Schedules every fault at its time. */
   schedule(faults: readonly FaultEvent[]): void {
     for (const fault of faults)
       this.#world.after(fault.atMs, () => {
@@ -122,7 +122,7 @@ export class Faults {
     }
   }
 
-  /** Who no longer hears someone may be told so by its transport, or find out by itself. */
+  /** A node that loses a link may be notified by its transport, or may have to find out by itself. */
   #cut(fault: FaultEvent, isCut: (from: MemberSlot, to: MemberSlot) => boolean): void {
     const { nowMs, network, mix } = this.#world;
     const random = new Random(fault.draw);
@@ -139,7 +139,7 @@ export class Faults {
     if (links > 0) this.#world.count(fault.kind);
   }
 
-  /** Nothing that others send reaches the leader, and nothing of it them; with `amount` they crash as well. */
+  /** Cuts all links to and from the leader; with `leaderAlone`, the other nodes also crash for `amount` ms. */
   #cutOffLeader(fault: FaultEvent): void {
     const leader = this.#leader();
     if (leader === undefined) return;
@@ -148,7 +148,7 @@ export class Faults {
     for (const node of this.#nodes.values()) if (node !== leader && node.isUp) node.crashAfter(0, fault.amount);
   }
 
-  /** What is proposed meanwhile piles up: where there is room it is accepted, and nowhere is it chosen. */
+  /** Proposals pile up meanwhile: nodes with free space accept them, but none is chosen. */
   #fillDisks({ draw, forMs, amount }: FaultEvent): void {
     const random = new Random(draw);
     for (const node of this.#nodes.values()) if (random.chance(MOST)) node.strain.fillDisk(forMs, amount);
@@ -181,7 +181,7 @@ export class Faults {
     }
   }
 
-  /** One member at a time may have to ask another one for what its log begins with. */
+  /** Only one member at a time may lack the snapshot that its log begins with. */
   #damageSnapshots({ member, replica, disk, hasLostDisk }: SimulatedNode, count: number): void {
     const others = [...this.#nodes.values()].filter((node) => node.member !== member && !node.hasLostDisk);
     const { snapshots } = replica;
@@ -203,7 +203,7 @@ export class Faults {
     node.loseDisk();
   }
 
-  /** Asks the leader, which may refuse; what comes of it is counted when it is chosen. */
+  /** Asks the leader, which may refuse; the change is counted when it is chosen. */
   #reconfigure(fault: FaultEvent, leader: SimulatedNode | undefined): void {
     if (leader === undefined || !this.#world.mix.changesMembers) return;
     const { configuration } = this.#world.checker.votes;
@@ -213,8 +213,8 @@ export class Faults {
   }
 
   /**
-   * Two leaders of one configuration each propose its end. The first takes in everybody's requests while nothing comes of it, so
-   * its own stop entry may lie in a later slot than the one that is chosen, and be told to whoever leads next.
+   * Two leaders of one configuration each propose its end. The first one accepts all requests but gets nothing chosen,
+   * so its stop entry may be in a later slot than the chosen one, and may be reported to the next leader.
    */
   #rivalChanges(fault: FaultEvent): void {
     const first = this.#leader();
@@ -241,8 +241,8 @@ export class Faults {
   }
 
   /**
-   * One node has what the leader proposed and forgot, and its answer comes when that leader leads again, under another ballot,
-   * and has proposed otherwise. The disks are slow, so that this finds it undecided.
+   * One node accepted a value that the leader proposed and then forgot. Its answer arrives when that leader leads again
+   * under another ballot and has proposed a different value. The disks are slow, so the slot is still undecided then.
    */
   #leaderForgets(fault: FaultEvent): void {
     const leader = this.#leader();

@@ -1,7 +1,7 @@
 /**
- * Judges what the clients of a whole seed saw by a checker that knows nothing of the protocol (test/checker): each key is a
- * register, and every write writes another value. What became of a request whose node died, whose client gave up or that is
- * still under way is unknown.
+ * Checks what the clients of a whole seed saw, with a checker that knows nothing of the protocol
+ * (electron/engine/checker): each key is a register, and every write writes another value. The outcome of a request
+ * whose node died, whose client gave up or that is still in progress is unknown.
  */
 import type { Operation } from '../../electron/engine/checker/history.ts';
 import type { RegisterInput, RegisterOutput } from '../../electron/engine/checker/register.ts';

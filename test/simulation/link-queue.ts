@@ -1,4 +1,4 @@
-/** What waits to be carried by one link, message after message. */
+/** The messages that wait to cross one link, one after the other. */
 import type { PeerMessage } from '../../cluster-node/contract/peer.ts';
 import { bytesOf, type Pace } from './pace.ts';
 
@@ -6,7 +6,7 @@ interface Parts {
   readonly pace: Pace;
   readonly after: (delayMs: number, run: () => void) => void;
   readonly onDropped: () => void;
-  /** It has left the link's near end. */
+  /** Called when the message has left the link's near end. */
   readonly carry: (message: PeerMessage) => void;
 }
 
@@ -46,7 +46,7 @@ export class LinkQueue {
     });
   }
 
-  /** To half the bound: heartbeats first, then what is oldest. */
+  /** Drops messages down to half the limit: heartbeats first, then the oldest. */
   #shrink(): void {
     this.#waiting = this.#waiting.filter(({ kind }) => kind !== 'heartbeat' && kind !== 'heartbeatReply');
     this.#bytes = this.#waiting.reduce((total, message) => total + bytesOf(message), 0);

@@ -5,7 +5,7 @@
 import type { Slot } from '../../cluster-node/contract/ballot.ts';
 import { type Lease, Leases } from '../../cluster-node/machine/leases.ts';
 
-/** What is done about a lock. A lease has the number of the request that took the lock. */
+/** An operation on a lock. A lease's id is the number of the request that took the lock. */
 export type LockAction =
   | { readonly kind: 'take'; readonly lock: number; readonly ttlMs: number }
   | { readonly kind: 'renew'; readonly lease: number }
@@ -19,7 +19,7 @@ export interface EndedLock {
 
 export interface LockState {
   readonly leases: readonly Lease[];
-  /** Keyed by lock: its lease, and the slot in which it was taken, the fencing token. */
+  /** For each lock: its lease, and the slot in which it was taken, which is the fencing token. */
   readonly holders: ReadonlyMap<number, Holder>;
 }
 
@@ -50,7 +50,7 @@ export class LockTable {
     return this.#holders.get(lock) ?? null;
   }
 
-  /** `request`: its number. Gives a number that tells what came of it. */
+  /** `request`: the request's number. Returns a number that encodes the outcome. */
   apply(slot: Slot, request: number, action: LockAction): number {
     this.ended = null;
     switch (action.kind) {

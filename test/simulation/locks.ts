@@ -1,4 +1,6 @@
-/** Clients that take locks and renew them, the clocks that end what is not renewed, and whether what holders believe is true. */
+/**
+ * Clients that take and renew locks, the clocks that expire their leases, and checks that each holder's belief is true.
+ */
 import type { MemberSlot, Slot } from '../../cluster-node/contract/ballot.ts';
 import type { RequestId } from '../../cluster-node/contract/peer.ts';
 import { LeaseClock } from '../../cluster-node/runtime/clients/lease-clock.ts';
@@ -13,7 +15,7 @@ interface Belief {
   readonly untilMs: number;
 }
 
-/** What the clients of the whole cluster believe to hold, and until when. */
+/** Which locks the clients of the whole cluster believe they hold, and until when. */
 export class LockBeliefs {
   readonly #beliefs = new Map<number, Belief>();
 
@@ -52,7 +54,7 @@ export interface LockClientParts {
 }
 
 const LOCKS = 3;
-/** Closer looks than the product's: more ends race with renewals. */
+/** Checks more often than the product, so that more expiries race with renewals. */
 const CLOCK_PASS_MS = 20;
 const GIVE_UP_MS = 3000;
 
@@ -60,7 +62,7 @@ const GIVE_UP_MS = 3000;
 export class LockClient {
   readonly #parts: LockClientParts;
   #clock = new LeaseClock(CLOCK_PASS_MS);
-  /** Under way, by sequence. */
+  /** Requests in flight, by sequence. */
   readonly #sent = new Map<number, Sent>();
   #held: { readonly lock: number; readonly lease: number; renewalsLeft: number } | null = null;
   #renewsAtMs = 0;
@@ -69,14 +71,14 @@ export class LockClient {
     this.#parts = parts;
   }
 
-  /** A life of the node begins. Its client may still believe that it has the lock, but renews it no more. */
+  /** The node has restarted. Its client may still believe that it has the lock, but no longer renews it. */
   reset(): void {
     this.#clock = new LeaseClock(CLOCK_PASS_MS);
     this.#sent.clear();
     this.#held = null;
   }
 
-  /** Often. `localMs`: the node's clock. */
+  /** Call this often. `localMs`: the node's clock. */
   tick(machine: RegisterMachine, leads: () => boolean, localMs: number): void {
     const { world } = this.#parts;
     const { lockTtlMs } = world.mix;
@@ -92,7 +94,7 @@ export class LockClient {
     return old.map(({ request }) => request);
   }
 
-  /** It was refused, or nobody will tell what became of it. */
+  /** The request was refused, or its outcome will never be known. */
   onGivenBack({ sequence }: RequestId): void {
     this.#sent.delete(sequence);
   }
@@ -120,7 +122,7 @@ export class LockClient {
     for (const { id, renewedAt } of ends) this.#send({ kind: 'end', lease: Number(id), renewedAt });
   }
 
-  /** Takes a lock now and then, renews it a few times, and lets it go by renewing it no more. */
+  /** Takes a lock now and then, renews it a few times, and releases it by letting it expire. */
   #want(ttlMs: number): void {
     const { world, random } = this.#parts;
     const held = this.#held;
@@ -134,12 +136,12 @@ export class LockClient {
     }
   }
 
-  /** Often in the last moment, when a clock may propose the end already. */
+  /** Often at the last moment, when a clock may already be proposing the lease's end. */
   #setRenewal(lastMs: number, ttlMs: number): void {
     this.#renewsAtMs = lastMs + ttlMs * this.#parts.random.between(0.3, 1.1);
   }
 
-  /** It has the lock for the lease's time since it asked, less what clocks may differ by. */
+  /** The client holds the lock for the lease's time from its request, minus the possible clock drift. */
   #believe(machine: RegisterMachine, askedAtMs: number): void {
     const { world } = this.#parts;
     const { lockTtlMs, driftRatio } = world.mix;

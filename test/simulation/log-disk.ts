@@ -1,7 +1,8 @@
 /**
- * One node's disk under the product's log: the real planner and the real recovery over files in memory. A crash loses what was
- * not synced, except for some of it, sector by sector. Synced records are damaged (one bit, lost, or overwritten by another
- * record) only once a later write vouches for them: what one write alone did, nobody can tell from a torn one.
+ * One node's disk under the product's log: the real planner and the real recovery over files in memory. A crash loses
+ * what was not synced, except for some of it, sector by sector. Synced records are damaged (one bit, lost, or
+ * overwritten by another record) only once a later write vouches for them: damage to the last write cannot be told from
+ * a torn write.
  */
 import type { Slot } from '../../cluster-node/contract/ballot.ts';
 import type { Entry } from '../../cluster-node/contract/peer.ts';
@@ -23,7 +24,7 @@ const MAX_VOUCHES = 10;
 const SECTOR_BYTES = 512;
 const DAMAGED_PAYLOAD_BYTES = 8;
 const SALT = saltOf('00c0ffee00c0ffee');
-/** Nothing was ever written: what a first start makes. */
+/** The state of a first start, when nothing was ever written. */
 const FIRST = { position: emptyPosition(SALT) };
 
 export class LogDisk implements SimulatedDisk {
@@ -60,7 +61,7 @@ export class LogDisk implements SimulatedDisk {
     const last = synced.findLast(({ record }) => record !== null)?.sequence ?? 0;
     if (this.#planner.durableUpTo < last)
       throw new Error(`the log has record ${this.#planner.durableUpTo} of ${last} durable when it has nothing to do`);
-    // It may have been damaged before anyone was told that it is there.
+    // It may have been damaged before it was reported as durable.
     for (const slot of this.#damaged) if (this.entry(slot) !== undefined) this.#damaged.delete(slot);
     return synced;
   }
@@ -128,7 +129,7 @@ export class LogDisk implements SimulatedDisk {
     if (place === null || entry === undefined) return;
     this.#damaged.add(slot);
     const file = this.#file(segmentFile(place.segment));
-    // Never of the record behind it.
+    // Never damages the following record.
     const payloadBytes = Math.min(DAMAGED_PAYLOAD_BYTES, entry.value.length);
     const bytes = file.subarray(place.offset, place.offset + RECORD_HEADER_BYTES + payloadBytes);
     const other = this.#index.find(slot - 1);
@@ -159,7 +160,7 @@ export class LogDisk implements SimulatedDisk {
     else this.#file(command.file).set(command.bytes, command.offset);
   }
 
-  /** Some of what was to be written is, and of the last write some sectors. */
+  /** Completes some of the pending writes, and some sectors of the last one. */
   #tear(random: Random): void {
     this.#planner.flush();
     for (let whole = random.integer(0, 2); ; whole--) {

@@ -1,7 +1,7 @@
 /**
- * The simulator's command: `npm run sim -- --seeds 1000`. Exits 0 when no invariant broke (with `--controls`: when every known
- * bug was found), 1 otherwise, 2 on wrong use. A seed that fails is reported with the command that replays it and with as
- * few of its faults as still break the same invariant.
+ * The simulator's command: `npm run sim -- --seeds 1000`. Exits 0 when no invariant broke (with `--controls`: when
+ * every known bug was found), 1 otherwise, 2 on a usage error. A seed that fails is reported with the command that
+ * replays it and with as few of its faults as still break the same invariant.
  */
 import { type Arguments, parseArguments, USAGE } from './arguments.ts';
 import { CONTROLS, CORRECT, type ControlName } from './controls.ts';
@@ -12,7 +12,7 @@ import { faultsOf, type Outcome, simulate } from './simulation.ts';
 
 const DEFAULT_SEEDS = 200;
 const MAX_FAILURES = 5;
-/** Each known bug must be found within so many seeds. */
+/** Each known bug must be found within this many seeds. */
 const CONTROL_SEEDS = 2000;
 
 process.exitCode = await main();
@@ -75,7 +75,7 @@ async function resultsOf(given: Arguments): Promise<SeedResults> {
   }
 }
 
-/** In this thread, in words if asked for. */
+/** Runs the seeds in this thread, with a trace if requested. */
 function runHere(given: Arguments): SeedResults {
   const startedMs = performance.now();
   const listener = given.trace ? (line: string) => process.stderr.write(`${line}\n`) : null;

@@ -1,15 +1,15 @@
-/** Draws changes of the members, and tells what kind one was. */
+/** Draws membership changes, and classifies them. */
 import type { MemberSlot } from '../../cluster-node/contract/ballot.ts';
 import { type Configuration, type ConfigurationChange, votersOf } from '../../cluster-node/contract/configuration.ts';
 import { exampleMember } from '../../cluster-node/paxos/under-test/member-example.ts';
 import { Random } from '../../electron/engine/checker/random.ts';
 import type { FaultEvent, FaultKind } from './fault-schedule.ts';
 
-/** Members that a simulated cluster ever has at most: the checker counts them in the bits of a number. */
+/** Limit on the members that a simulated cluster ever has: the checker counts them in the bits of a number. */
 const MEMBER_LIMIT = 20;
 const MAX_LEARNERS = 2;
 
-/** What the fault asks of the leader, as far as the configuration has room for it; null: nothing. */
+/** The change that the fault requests from the leader, if the configuration allows one; otherwise null. */
 export function drawChange(
   { kind, draw }: FaultEvent,
   configuration: Configuration,
@@ -29,7 +29,7 @@ export function drawChange(
       return learners.length === 0 ? null : { kind, memberSlot: random.pick(learners).memberSlot };
     case 'remove': {
       const others = configuration.members.filter(({ memberSlot }) => memberSlot !== leader);
-      // Whoever lost its disk is replaced first.
+      // A member that lost its disk is replaced first.
       const lost = others.filter(({ memberSlot }) => isLost(memberSlot));
       const removable = lost.length > 0 && random.chance(0.7) ? lost : others;
       return removable.length === 0 ? null : { kind, memberSlot: random.pick(removable).memberSlot };

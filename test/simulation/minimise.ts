@@ -5,7 +5,7 @@
 import type { Control } from './controls.ts';
 import { faultsOf, type Outcome, simulate } from './simulation.ts';
 
-/** Runs of the seed at most; what is found by then is given. */
+/** Limit on the runs of the seed; the best result by then is returned. */
 const MAX_RUNS = 400;
 
 export interface Minimised {

@@ -1,6 +1,7 @@
 /**
- * The network between the members. Links are directed, and in some seeds carry only so many bytes a millisecond, one message after
- * the other. A cut link loses everything, also what is under way on it. A cut ends by itself at its time. Loss, duplication, reordering and delay strike single messages at the ratios that are in force.
+ * The network between the members. Links are directed, and in some seeds have limited bandwidth and carry one message
+ * after the other. A cut link loses everything, including the messages in flight. A cut ends by itself at its time.
+ * Loss, duplication, reordering and delay hit single messages at the ratios that are in force.
  */
 import type { MemberSlot } from '../../cluster-node/contract/ballot.ts';
 import type { Entry, PeerMessage } from '../../cluster-node/contract/peer.ts';
@@ -8,7 +9,7 @@ import type { Random } from '../../electron/engine/checker/random.ts';
 import { LinkQueue } from './link-queue.ts';
 import type { Pace } from './pace.ts';
 
-/** More than any member slot that a simulated cluster gives. */
+/** More than any member slot that a simulated cluster assigns. */
 const MEMBER_LIMIT = 64;
 /** A calm network delivers within about this. */
 const CALM_DELAY_MS = 1;
@@ -53,7 +54,7 @@ export class Network {
     this.#pace = pace;
   }
 
-  /** A node died, and with it what it had still to send. */
+  /** A node died; its unsent messages are lost. */
   forget(from: MemberSlot): void {
     for (const [link, queue] of this.#queues) if (Math.floor(link / MEMBER_LIMIT) === from) queue.clear();
   }
@@ -64,7 +65,7 @@ export class Network {
     if (from !== to) this.#cutUntilMs[link] = Math.max(this.#cutUntilMs[link] as number, untilMs);
   }
 
-  /** What is sent in this direction arrives at virtual time `untilMs` at the soonest: nothing is lost, all of it is late. */
+  /** Messages in this direction arrive no earlier than virtual time `untilMs`: none is lost, all are late. */
   stall(from: MemberSlot, to: MemberSlot, untilMs: number): void {
     const link = linkOf(from, to);
     this.#lastArrivalMs[link] = Math.max(this.#lastArrivalMs[link] as number, untilMs);
@@ -79,8 +80,8 @@ export class Network {
   }
 
   /**
-   * What is cut now stays cut until it is healed. Messages are delivered in bounded time from now on, those under way among
-   * them: what came to rest is partially synchronous (Dwork, Lynch & Stockmeyer, 1988).
+   * Existing cuts stay until they are healed. From now on messages, including those in flight, are delivered in bounded
+   * time: the stable part of the cluster is partially synchronous (Dwork, Lynch & Stockmeyer, 1988).
    */
   freeze(): void {
     for (const [link, untilMs] of this.#cutUntilMs.entries())

@@ -27,10 +27,10 @@ export const ELECTION_TIMEOUT_MS = 500;
 const TICK_MS = 10;
 /** Applying a batch takes about this long. */
 const APPLY_MS = 0.5;
-/** A node tells its core how it does once in so many ticks. */
+/** A node reports its health to its core once in this many ticks. */
 const TICKS_PER_HEALTH = 20;
 const RESTART_MS = 50;
-/** Looked at once in so many. */
+/** Leases are checked once in this many ticks. */
 const TICKS_PER_LEASE_LOOK = 3;
 const FIRST_NODE_STREAM = 100;
 
@@ -49,7 +49,7 @@ export class SimulatedNode {
   /** Delivered by the core and not applied yet. */
   #delivered: Extract<Effect, { kind: 'deliver' }>[] = [];
   #durable = 0;
-  /** Records that the fsync under way covers; 0 when there is none. */
+  /** Records that the fsync in progress covers; 0 when there is none. */
   #syncing = 0;
   #syncBeganMs = 0;
   #syncNumber = 0;
@@ -57,7 +57,7 @@ export class SimulatedNode {
   #clock = { offsetMs: 0, rate: 1 };
   readonly #held = new HeldMessages();
   readonly #effort: Effort;
-  /** After so many more effects the node crashes, perhaps in the middle of a step; null: not planned. */
+  /** After this many more effects the node crashes, perhaps in the middle of a step; null: not planned. */
   #crashAfterEffects: number | null = null;
   #syncFails = false;
   #downForMs = 0;
@@ -131,18 +131,18 @@ export class SimulatedNode {
     this.#downForMs = downForMs;
   }
 
-  /** The process stands still; what comes meanwhile is taken afterwards. */
+  /** Pauses the process; inputs that arrive meanwhile are processed afterwards. */
   pause(ms: number): void {
     this.#backlog.pause(ms);
   }
 
-  /** The process dies of it: what is on disk is not known any more. */
+  /** The failure kills the process, since the disk's contents are no longer known. */
   failNextSync(downForMs: number): void {
     this.#syncFails = true;
     this.#downForMs = downForMs;
   }
 
-  /** Its disk is gone for good. It must never vote again under this name, so it does not start again. */
+  /** Its disk is gone permanently. It must never vote again under this name, so it does not start again. */
   loseDisk(): void {
     this.#hasLostDisk = true;
     this.#downForMs = RESTART_MS;
@@ -151,7 +151,7 @@ export class SimulatedNode {
     this.replica.forget();
   }
 
-  /** Nothing befalls this node any more. */
+  /** No more faults hit this node. */
   calm(): void {
     this.#crashAfterEffects = null;
     this.#syncFails = false;
@@ -245,7 +245,7 @@ export class SimulatedNode {
     const status = this.status();
     if (status !== null) this.#bounds.check(status, this.#held.count, mix.maxUndecidedSlots);
     const pendingMs = this.#syncing > 0 ? nowMs - this.#syncBeganMs : 0;
-    // A leader outside of those at rest may have a disk that hangs.
+    // A leader outside the stable core may have a hanging disk.
     if (mix.tellsHealth || isCalm) this.#give({ kind: 'health', health: this.strain.health(pendingMs) });
   }
 
@@ -253,7 +253,7 @@ export class SimulatedNode {
     const { nowMs, trace } = this.#world;
     if (this.#core === null || this.#backlog.keeps(input)) return;
     if (input.kind === 'snapshotInstalled') this.#install(input.slot);
-    // A crash that was due in the middle of that.
+    // A planned crash may have happened meanwhile.
     if (this.#core === null) return;
     const effects = this.#core.step(input, this.#localMs());
     trace.step(this.member, nowMs, input, effects);
@@ -297,7 +297,7 @@ export class SimulatedNode {
     }
   }
 
-  /** A damaged entry that no snapshot covers ends the process: the next start tells what is damaged, and it is repaired. */
+  /** A damaged entry that no snapshot covers ends the process: the next start finds the damage, and it is repaired. */
   #readLog({ to, fromSlot, maxBytes }: { to: MemberSlot; fromSlot: Slot; maxBytes: number }): void {
     const isTrimmed = fromSlot < this.disk.firstSlot;
     const entries = isTrimmed ? [] : this.disk.read(fromSlot, maxBytes);
@@ -320,7 +320,7 @@ export class SimulatedNode {
     network.send(this.member, to, message);
   }
 
-  /** The page and all behind it, as if each were asked for. */
+  /** Sends this page and all later ones, as if each had been requested. */
   #reportAll(to: MemberSlot, report: Extract<PeerMessage, { kind: 'promise' }>): void {
     this.#send({ to, message: { ...report, page: 0 } });
     const fromSlot = (report.entries.at(-1)?.slot ?? 0) + 1;
@@ -388,8 +388,8 @@ export class SimulatedNode {
   }
 
   /**
-   * The machine skips to the snapshot in the moment in which the core does. The product executes what is delivered before, so
-   * nothing of it may be left: its clients would never hear of it.
+   * The machine skips to the snapshot at the same moment as the core. The product first executes all delivered entries,
+   * so none may be left here: their clients would never get an answer.
    */
   #install(slot: Slot): void {
     const { decidedUpTo } = this;

@@ -1,5 +1,5 @@
 /**
- * What takes time because of its size: bytes on a link, on a disk and in an event loop. The figures are small ones, so that the few
+ * Models the time that bytes take on a link, on a disk and in an event loop. The figures are small, so that the few
  * hundred bytes of a simulated value weigh as much as megabytes do in the product.
  */
 import type { Entry, PeerMessage } from '../../cluster-node/contract/peer.ts';
@@ -9,16 +9,19 @@ export interface Pace {
   readonly linkBytesPerMs: number;
   readonly diskBytesPerMs: number;
   readonly loopBytesPerMs: number;
-  /** What waits for one link at most; of more the oldest is dropped, as the product does it (outbound-queue.ts). */
+  /** Queue limit of one link. Beyond it the oldest messages are dropped, as in the product (outbound-queue.ts). */
   readonly queueBytes: number;
 }
 
 const MESSAGE_BYTES = 60;
 const ENTRY_BYTES = 24;
-/** As the product has it: 8 MiB beside batches of 1 MiB. */
+/** As in the product: 8 MiB for batches of 1 MiB. */
 const QUEUED_BATCHES = 8;
 const LEAST_QUEUE_BYTES = 16_384;
-/** How often one value may cross a link, and be looked at, until a cluster is back: told to two candidates, proposed again, and fetched by who missed that. */
+/**
+ * How often one value may cross a link and be processed before a cluster recovers: it is reported to two candidates,
+ * proposed again, and fetched by a node that missed that.
+ */
 const CROSSINGS = 4;
 
 export function drawPace(random: Random, maxBatchBytes: number): Pace | null {
@@ -40,7 +43,10 @@ export function entriesBytes(entries: readonly Entry[]): number {
   return entries.reduce((total, { value }) => total + ENTRY_BYTES + value.length, 0);
 }
 
-/** How long a cluster may take for `slots` values of so many bytes, beside all else, and for what waits for its links already. */
+/**
+ * The extra time that a cluster may need for `slots` values of `valueBytes` each, and for the data already queued on
+ * its links.
+ */
 export function sizesMs(pace: Pace | null, { slots, valueBytes }: { slots: number; valueBytes: number }): number {
   if (pace === null) return 0;
   const { linkBytesPerMs, diskBytesPerMs, loopBytesPerMs, queueBytes } = pace;

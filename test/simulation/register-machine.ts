@@ -16,7 +16,7 @@ export interface Command {
   readonly action: { readonly kind: 'write'; readonly key: number } | LockAction;
 }
 
-/** A command as bytes to propose, with `fillBytes` more that mean nothing. */
+/** A command as bytes to propose, with `fillBytes` of padding. */
 export function encodeCommand({ action, request }: Command, fillBytes: number): Uint8Array {
   const isWrite = action.kind === 'write';
   const value = new Uint8Array(HEADER_BYTES + (isWrite ? 0 : LOCK_BYTES) + fillBytes);
@@ -35,7 +35,7 @@ export function encodeCommand({ action, request }: Command, fillBytes: number): 
   return value;
 }
 
-/** null for a no-op and for whatever is not a client's. */
+/** null for a no-op and for any value that is not a client's command. */
 export function decodeCommand(value: Uint8Array): Command | null {
   if (value.length < HEADER_BYTES || value[0] !== COMMAND) return null;
   const request = { origin: value[2] as number, boot: read32(value, 4), sequence: read32(value, 8) };
@@ -68,17 +68,17 @@ function lockAction(kind: LockAction['kind'], value: Uint8Array): LockAction {
   }
 }
 
-/** One number for one request of one life of one member. */
+/** A unique number for one request of one run of one member. */
 export function numberOf({ origin, boot, sequence }: RequestId): number {
   return (boot * 64 + origin) * 0x1000000 + sequence;
 }
 
-/** What becomes of a request that was decided before. All but the first are for negative controls. */
+/** How a request that was already decided is handled. All but the first are for negative controls. */
 export type RetriedRequests = 'ignored' | 'applied' | 'applied in silence';
 
 export interface MachineRules {
   readonly retried: RetriedRequests;
-  /** A lease ends when a clock says so, whatever the log has renewed since. */
+  /** A lease ends when a clock says so, even if the log has renewed it since. */
   readonly endsRenewedLeases: boolean;
 }
 

@@ -1,7 +1,7 @@
 /**
- * What one simulated node makes of decided slots: the machine and the configuration after them, and snapshots of both, as the
- * product does it. One is taken at slots on which all agree, while the node goes on; then the log is trimmed up to the one
- * before. A node too far behind for any log gets a peer's, which may come to nothing.
+ * One simulated node's state from decided slots: the machine, the configuration, and snapshots of both, as in the
+ * product. A snapshot is taken at agreed slots while the node keeps running; then the log is trimmed up to the previous
+ * one. A node too far behind for any log fetches a peer's snapshot, which may fail.
  */
 import type { MemberSlot, Slot } from '../../cluster-node/contract/ballot.ts';
 import {
@@ -25,7 +25,7 @@ export interface ReplicaParts {
   readonly disk: () => SimulatedDisk;
   /** About how long a disk access takes now. */
   readonly diskMs: () => number;
-  /** After about so long, if this life of the node lasts. */
+  /** Runs after about `meanMs`, unless the node dies first. */
   readonly later: (meanMs: number, run: () => void) => void;
   readonly give: (input: Input) => void;
 }
@@ -35,7 +35,7 @@ export class Replica {
   snapshots = new SnapshotFiles();
   #configuration: Configuration;
   #isTaking = false;
-  /** On disk, and about to be told to the core. */
+  /** A fetched snapshot that is on disk and about to be reported to the core. */
   #fetched: Snapshot | null = null;
   /** Slot of the partly fetched snapshot; 0: none. */
   #begunSlot: Slot = 0;
@@ -52,7 +52,10 @@ export class Replica {
     return this.#parts.disk().firstSlot > (this.snapshots.newest?.slot ?? 0) + 1;
   }
 
-  /** With what the disk has; what the core is to know, and the configuration after it. Not while there is a gap. */
+  /**
+   * Restarts from the disk. Returns the core's recovered state and the configuration after it. Must not be called while
+   * there is a gap.
+   */
   restart(recovered: RecoveredState): { readonly recovered: RecoveredState; readonly configuration: Configuration } {
     const { world, member, disk } = this.#parts;
     this.#isTaking = false;
@@ -74,7 +77,7 @@ export class Replica {
     return { recovered: { ...recovered, decidedUpTo, accepted, faulty }, configuration: this.#configuration };
   }
 
-  /** Executes the next decided entry; the request that it carried out, if any. */
+  /** Executes the next decided entry; returns the request that it carried out, if any. */
   apply(entry: Entry): RequestId | null {
     const { world, member } = this.#parts;
     const request = this.#carryOut(entry);
@@ -84,7 +87,10 @@ export class Replica {
     return request;
   }
 
-  /** A snapshot of this slot or a later one from that peer, or the one that was begun before from anybody, and then `snapshotInstalled` or `snapshotFailed`. */
+  /**
+   * Fetches a snapshot of this slot or a later one from that peer, or resumes an earlier fetch from any peer. Then
+   * reports `snapshotInstalled` or `snapshotFailed`.
+   */
   fetch(from: MemberSlot, slot: Slot): void {
     const { world, member, later, diskMs, give } = this.#parts;
     const meanMs = world.isCalm ? Math.min(world.mix.fetchMsMean, CALM_FETCH_MS) : world.mix.fetchMsMean;
@@ -107,7 +113,7 @@ export class Replica {
     });
   }
 
-  /** The core is about to be told. `decidedUpTo`: of this node until now. */
+  /** Call this just before the core is told. `decidedUpTo`: this node's decided slot until now. */
   install(decidedUpTo: Slot): void {
     const { world, member } = this.#parts;
     const snapshot = this.#fetched;
@@ -117,7 +123,7 @@ export class Replica {
     world.checker.onApplied(member, snapshot.slot, this.machine.hash);
   }
 
-  /** Closes a gap before a start, by any peer that can; whether that worked. */
+  /** Closes a gap before a start with a snapshot from any peer; returns whether that worked. */
   closeGap(): boolean {
     const { world, member, disk } = this.#parts;
     if (!this.snapshots.isDamaged)
@@ -138,7 +144,7 @@ export class Replica {
     this.#begunSlot = 0;
   }
 
-  /** Finishes what was cut off, if that still brings news. */
+  /** Finishes an interrupted fetch if that snapshot is still ahead of this node. */
   #resume(begun: Slot): Snapshot | null {
     const { world } = this.#parts;
     if (begun <= this.machine.appliedUpTo) return null;

@@ -1,6 +1,6 @@
 /**
- * Runs many seeds on all cores. A worker takes the next seed when it has done one; the outcomes are put in the order of their
- * seeds, so that what is reported does not depend on who was faster.
+ * Runs many seeds on all cores. A worker takes the next seed when it has done one; the outcomes are put in the order of
+ * their seeds, so that what is reported does not depend on which worker was faster.
  */
 import { availableParallelism } from 'node:os';
 import { Worker } from 'node:worker_threads';
@@ -13,7 +13,7 @@ export interface SeedRange {
   /** No seed is begun after this many milliseconds; null: all are run. */
   readonly forMs: number | null;
   readonly control: ControlName | null;
-  /** No seed is begun any more once so many have failed. */
+  /** No more seeds are started once this many have failed. */
   readonly maxFailures: number;
 }
 

@@ -9,7 +9,7 @@ test('nothing of the simulator and none of its known bugs are in the shipped pro
   const folder = await mkdtemp(join(tmpdir(), 'synod-shipped-'));
   try {
     const whole = await readFile(await buildNodeBundle(folder, { hasSourceMap: true }), 'utf8');
-    // The map of the sources repeats them, encoded; its list of files is looked through instead.
+    // The source map repeats the sources, encoded, so its list of files is searched instead.
     const [program = '', map = ''] = whole.split('//# sourceMappingURL=data:application/json;base64,');
     expect(program).toContain('mayAcknowledge');
     const switches = Object.keys(CORRECT).filter(

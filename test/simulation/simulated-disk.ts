@@ -1,4 +1,7 @@
-/** What a simulated node asks of its disk: either the product's log over bytes (log-disk.ts), or a cheap list of records (disk.ts). */
+/**
+ * The disk interface of a simulated node: either the product's log over bytes (log-disk.ts), or a cheap list of records
+ * (disk.ts).
+ */
 import type { Slot } from '../../cluster-node/contract/ballot.ts';
 import type { Entry } from '../../cluster-node/contract/peer.ts';
 import type { DurableRecord, RecoveredState } from '../../cluster-node/paxos/interface.ts';
@@ -6,7 +9,7 @@ import type { Random } from '../../electron/engine/checker/random.ts';
 
 export interface WrittenRecord {
   readonly sequence: number;
-  /** null: the runtime kept it to itself. */
+  /** null: the runtime did not write it. */
   readonly record: DurableRecord | null;
 }
 
@@ -21,9 +24,9 @@ export interface SimulatedDisk {
   sync(count: number): readonly WrittenRecord[];
   /** Loses what was not synced, except for some of it; returns the records that survived by luck. */
   crash(random: Random): readonly WrittenRecord[];
-  /** What a start finds. */
+  /** The state that a restart recovers. */
   recover(): RecoveredState;
-  /** How far a start would find the log decided at least; changes nothing. */
+  /** A lower bound on the decided slot that a restart would find; changes nothing. */
   recoverableUpTo(): Slot;
   /** Entries of lower slots were trimmed. */
   readonly firstSlot: Slot;

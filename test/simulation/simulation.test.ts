@@ -6,10 +6,10 @@ import { SeedRunner } from './seeds.ts';
 import { faultsOf, type Outcome, simulate } from './simulation.ts';
 
 const SEEDS = 80;
-/** Where disks lose things in some while members change. */
+/** Some seeds from here on have disks that lose data while members change. */
 const FIRST_SEED = 121;
 const CONTROL_SEEDS = 90;
-/** Found later than that; the command finds them: `npm run sim -- --controls`. */
+/** These controls need more seeds than that; `npm run sim -- --controls` finds them. */
 const RARE: readonly ControlName[] = [
   'binds the lowest ballot',
   'counts a learner as a voter',
@@ -37,7 +37,7 @@ const BEGINS_AT: ReadonlyMap<string, number> = new Map([
   ['leaves the sessions out of a snapshot', 90],
   ['forgets its promise when the log is trimmed', 700],
 ]);
-/** Nothing that they do is unsafe: what is wrong is that the cluster does not come back in time. */
+/** These controls break liveness only: the cluster does not recover in time. */
 const ONLY_SLOW: ReadonlySet<string> = new Set(['never tells a follower to stop']);
 
 describe('the simulator', () => {
@@ -111,7 +111,7 @@ describe('negative controls', () => {
     const first = BEGINS_AT.get(name) ?? 1;
     for (let seed = first; seed < first + CONTROL_SEEDS && caught === null; seed++) {
       const { violation } = simulate(seed, { control });
-      // As unsafe: that it is slow in some seeds does not count.
+      // It must be caught as unsafe; being slow in some seeds does not count.
       if (violation?.invariant !== 'liveness' || ONLY_SLOW.has(name)) caught = violation;
     }
     expect(caught).not.toBeNull();

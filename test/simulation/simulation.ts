@@ -1,8 +1,8 @@
 /**
- * One seed, one history. First the safety phase: clients, and the faults that the seed draws, while the checker watches every
- * step. Then the liveness phase: a quorum-connected core comes to rest, the rest of the world stays broken as it is, and
- * every request taken in by the core must end in bounded virtual time. At last everything heals, and all nodes must become
- * level.
+ * One seed, one history. First the safety phase: clients, and the faults that the seed draws, while the checker watches
+ * every step. Then the liveness phase: a quorum-connected core stabilizes, the rest of the world stays broken as it is,
+ * and every request received by the core must end in bounded virtual time. Finally everything heals, and all nodes must
+ * catch up.
  */
 import type { MemberSlot } from '../../cluster-node/contract/ballot.ts';
 import { type Configuration, votersOf } from '../../cluster-node/contract/configuration.ts';
@@ -18,11 +18,11 @@ import { drawMix, type Mix } from './swarm.ts';
 import { Violation } from './violation.ts';
 import { World } from './world.ts';
 
-/** Why so long: docs/protocol.md. */
+/** docs/protocol.md explains this bound. */
 const LIVENESS_BOUND_MS = 4 * ELECTION_TIMEOUT_MS;
 /** A node far behind may need a round trip and a disk read for each slot when pages are small. */
 const CATCH_UP_MS_PER_SLOT = 5;
-/** A node far behind in small pages needs some time; it must only ever end. */
+/** A node that is far behind needs some time with small pages; it only has to finish eventually. */
 const LEVEL_BOUND_MS = 60 * ELECTION_TIMEOUT_MS;
 
 const SEED_STREAM = 0;
@@ -45,7 +45,7 @@ export interface SimulationOptions {
   readonly control?: Control;
   /** Which of the seed's faults happen; all when left out. */
   readonly only?: readonly number[] | null;
-  /** Is told protocol events and faults in words. */
+  /** Receives descriptions of protocol events and faults. */
   readonly listener?: ((line: string) => void) | null;
 }
 
@@ -120,10 +120,10 @@ class Simulation {
     this.#again(readGapMs, () => node.read(chance.integer(1, keys)));
   }
 
-  /** A configuration is chosen: a new member comes to life. */
+  /** A configuration is chosen: a new member starts. */
   #onConfiguration(next: Configuration, previous: Configuration): void {
     this.#world.count(kindOfChange(next, previous));
-    // It may have been under way when the world came to rest, and those at rest need not be a quorum of it.
+    // The change may have been in flight when the faults stopped, and the stable nodes need not be a quorum of it.
     if (this.#world.isCalm) this.#world.after(0, () => this.#healAll());
     for (const { memberSlot } of next.members) {
       if (this.#nodes.has(memberSlot)) continue;
@@ -155,7 +155,7 @@ class Simulation {
       node.write(1, 0);
       node.read(1);
     }
-    // One that was just added may not be told before the leader knows it; until then no leader is its own.
+    // A newly added member may not know yet that it is one; until then it has no leader.
     const aware = core.filter(knowsItself);
     // Nobody may lead before the grants to the last leader have ended.
     const grantedMs = this.#mix.leaseReads?.durationMs ?? 0;
@@ -164,18 +164,18 @@ class Simulation {
       core.every((node) => node.clients.waitingCount === 0 || !this.#isMember(node)),
     );
     const isGivenBack = aware.some((node) => node.clients.refusedInCalm > 0 && this.#isMember(node));
-    // Where size takes time, so may an election, and requests do not wait for ever.
+    // When size takes time, an election may be slow too, and requests do not wait for ever.
     if (isGivenBack && this.#mix.pace !== null) this.#expectLeader(aware, boundMs);
     else if (isGivenBack) throw new Violation('liveness', 'a request was given back: no leader');
     this.#healAll();
     const levelMs = LEVEL_BOUND_MS + this.#sizesMs(nodes);
     this.#expectWithin(levelMs, 'all nodes level', () => areLevel(nodes.filter((node) => this.#isMember(node))));
-    // Level nodes may still have a backlog of undecided values, and full links.
+    // Nodes that have caught up may still have a backlog of undecided values, and full links.
     const members = nodes.filter((node) => this.#isMember(node));
     this.#expectLeader(members, LIVENESS_BOUND_MS + grantedMs + this.#sizesMs(members));
   }
 
-  /** Somebody leads, and a write through each of them succeeds; one that is given back meanwhile is sent again. */
+  /** Somebody leads, and a write through each of them succeeds; one that is refused meanwhile is sent again. */
   #expectLeader(nodes: readonly SimulatedNode[], boundMs: number): void {
     const owed = new Map(nodes.map((node) => [node, node.clients.acknowledged + 1]));
     this.#expectWithin(boundMs, 'a leader, and a write through each node', () => {
@@ -202,7 +202,7 @@ class Simulation {
   }
 
   /**
-   * Members that can make progress by themselves. What a disk lost may need every other one to be told; and so may a
+   * Members that can make progress by themselves. Repairing a disk's loss may need all the others, and so may a
    * configuration that not everyone knows of.
    */
   #drawCore(nodes: readonly SimulatedNode[]): readonly SimulatedNode[] {
@@ -224,7 +224,7 @@ class Simulation {
     throw new Violation('liveness', `not within ${Math.round(boundMs)} ms of virtual time: ${what}`);
   }
 
-  /** How long they may take for what they have to learn. */
+  /** The time that they may need for the data that they have to learn. */
   #sizesMs(core: readonly SimulatedNode[]): number {
     const slots = this.#lagSlots(core);
     return slots * CATCH_UP_MS_PER_SLOT + sizesMs(this.#mix.pace, { slots, valueBytes: this.#mix.maxValueBytes });
@@ -232,7 +232,7 @@ class Simulation {
 
   /** How many slots the slowest node of the core may have to learn: what is decided anywhere, and what is about to be. */
   #lagSlots(core: readonly SimulatedNode[]): number {
-    // One outside of it may lead.
+    // A node outside the core may lead.
     const waiting = sum([...this.#nodes.values()], (node) => node.clients.waitingCount);
     const end = this.#world.checker.votes.lastAccepted + waiting;
     return end - Math.min(...core.map((node) => node.decidedUpTo));
@@ -250,7 +250,7 @@ function knowsItself(node: SimulatedNode): boolean {
   return node.status()?.configuration.members.some(({ memberSlot }) => memberSlot === node.member) === true;
 }
 
-/** Leases that nobody renews must be over, too. */
+/** Leases that nobody renews must have expired, too. */
 function areLevel(nodes: readonly SimulatedNode[]): boolean {
   const first = nodes[0]?.machine.appliedUpTo;
   return nodes.every(

@@ -14,7 +14,7 @@ export interface Snapshot {
 }
 
 export class SnapshotFiles {
-  /** Something was damaged that was not made up for since. */
+  /** A snapshot was damaged and has not been replaced yet. */
   isDamaged = false;
   #sound: Snapshot[] = [];
 
@@ -32,7 +32,7 @@ export class SnapshotFiles {
     return this.#sound.length;
   }
 
-  /** Durably. */
+  /** Stores the snapshot durably. */
   add(snapshot: Snapshot): void {
     if (snapshot.slot <= (this.newest?.slot ?? 0)) return;
     this.#sound.push(snapshot);
@@ -40,7 +40,7 @@ export class SnapshotFiles {
     if (this.#sound.length === KEPT) this.isDamaged = false;
   }
 
-  /** The newest so many are lost, or do not check. */
+  /** Loses or corrupts the newest `count` snapshots. */
   damage(count: number): void {
     this.#sound = this.#sound.slice(0, Math.max(0, this.#sound.length - count));
     this.isDamaged = true;

@@ -1,4 +1,4 @@
-/** How slow one node's disk and event loop are just now, and what the node measures of that. */
+/** How slow one node's disk and event loop currently are, and the node's measurements of that. */
 import type { NodeHealth } from '../../cluster-node/contract/peer.ts';
 import type { World } from './world.ts';
 
@@ -23,19 +23,19 @@ export class Strain {
     this.#slowUntilMs = this.#world.nowMs + forMs;
   }
 
-  /** Nothing becomes durable for want of space, once `roomBytes` more are written. */
+  /** The disk is full once `roomBytes` more are written; nothing becomes durable then. */
   fillDisk(forMs: number, roomBytes = 0): void {
     this.#fullUntilMs = this.#world.nowMs + forMs;
     this.#roomBytes = roomBytes;
   }
 
-  /** How long so many bytes take the disk beside `diskMs`. */
+  /** The time that the disk needs for this many bytes, in addition to `diskMs`. */
   writingMs(bytes: number): number {
     this.#roomBytes = Math.max(0, this.#roomBytes - bytes);
     return bytes / (this.#world.mix.pace?.diskBytesPerMs ?? Number.POSITIVE_INFINITY);
   }
 
-  /** The node measures that its event loop is late by so much. */
+  /** Makes the node measure an event-loop lag of `lagMs`. */
   slowLoop(lagMs: number, forMs: number): void {
     this.#lagMs = lagMs;
     this.#lagUntilMs = this.#world.nowMs + forMs;
@@ -52,12 +52,12 @@ export class Strain {
     return nowMs < this.#slowUntilMs ? mix.syncMsMean * this.#slowFactor : mix.syncMsMean;
   }
 
-  /** Until the disk has room again; 0 when it has. */
+  /** Time until the disk has free space again; 0 if it has. */
   get fullForMs(): number {
     return this.#roomBytes > 0 ? 0 : Math.max(0, this.#fullUntilMs - this.#world.nowMs);
   }
 
-  /** `pendingMs`: how long the fsync under way has lasted. */
+  /** `pendingMs`: how long the fsync in progress has lasted. */
   health(pendingMs: number): NodeHealth {
     const loopLagMs = this.#world.nowMs < this.#lagUntilMs ? this.#lagMs : USUAL_LAG_MS;
     return { syncMs: Math.max(this.diskMs, pendingMs), loopLagMs, isDiskFull: this.fullForMs > 0 };

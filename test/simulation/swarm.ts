@@ -1,12 +1,13 @@
 /**
- * Swarm testing (Groce et al., 2012): each seed draws its own mix of faults, because a mix of everything hides what only shows
- * under a few of them. Here is what holds for the whole of a seed; single faults are drawn in fault-schedule.ts.
+ * Swarm testing (Groce et al., 2012): each seed draws its own mix of faults, because a mix of everything hides what
+ * only shows under a few of them. This file draws what holds for a whole seed; single faults are drawn in
+ * fault-schedule.ts.
  */
 import { DEFAULT_UNDECIDED_BYTES, type LeaseReads } from '../../cluster-node/paxos/interface.ts';
 import type { Random } from '../../electron/engine/checker/random.ts';
 import { drawPace, type Pace } from './pace.ts';
 
-/** What operators may rely on of any two clocks; lease reads do. */
+/** The maximum drift between two clocks that operators may assume; lease reads rely on it. */
 const MAX_DRIFT_RATIO = 0.02;
 
 export interface Mix {
@@ -29,14 +30,14 @@ export interface Mix {
   /** Each node's clock runs faster or slower by up to this share; 0: all alike. */
   readonly driftRatio: number;
   readonly leaseReads: LeaseReads | null;
-  /** Learners come, vote, and go; members are removed; quorums get other sizes. */
+  /** Learners are added and promoted, members are removed, and quorum sizes change. */
   readonly changesMembers: boolean;
   /** Nodes have the product's log over bytes, not a list of records. */
   readonly hasRealLog: boolean;
   readonly safetyMs: number;
-  /** A snapshot every so many slots; null: none, and logs are never trimmed. */
+  /** A snapshot is taken at this interval of slots; null: never, and logs are never trimmed. */
   readonly snapshotSlots: number | null;
-  /** About how long one takes from a peer. */
+  /** Mean time to fetch one from a peer. */
   readonly fetchMsMean: number;
   /** Nodes tell their cores how slow they are, so that leaders hand over by themselves. */
   readonly tellsHealth: boolean;

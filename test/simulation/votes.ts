@@ -1,4 +1,4 @@
-/** Which values have how many durable acceptances, counted from the disks and by nobody's word. */
+/** Counts each value's durable acceptances from the disks, without trusting any node's claims. */
 import type { Ballot, MemberSlot, Slot } from '../../cluster-node/contract/ballot.ts';
 import {
   type Configuration,
@@ -16,7 +16,7 @@ interface Vote {
   durableAt: number;
 }
 
-/** Who votes, from one slot on. */
+/** The voters from one slot on. */
 interface Electorate {
   readonly configuration: Configuration;
   readonly fromSlot: Slot;
@@ -31,7 +31,7 @@ export class Votes {
   #bySlot: (Vote[] | undefined)[] = [undefined];
   #chosen: (Uint8Array | undefined)[] = [];
 
-  /** Is told every configuration that is chosen, with the one before. */
+  /** Called with every chosen configuration and its predecessor. */
   onConfiguration: (next: Configuration, previous: Configuration) => void = () => undefined;
 
   constructor(configuration: Configuration) {
@@ -48,7 +48,7 @@ export class Votes {
     return (this.#electorates.at(-1) as Electorate).fromSlot;
   }
 
-  /** The one before that of this number; the first has none but itself. */
+  /** The predecessor of the configuration with this id; the first configuration is its own predecessor. */
   configurationBefore(configId: number): Configuration {
     const at = this.#electorates.findIndex(({ configuration }) => configuration.configId === configId);
     return (this.#electorates[Math.max(0, at - 1)] as Electorate).configuration;
@@ -103,8 +103,8 @@ export class Votes {
   }
 
   /**
-   * A stop entry ends its configuration. What its members accepted after it is void: nobody can have been told that it is
-   * decided, since nothing is before the stop entry is.
+   * A stop entry ends its configuration. What its members accepted after it is void: nobody can have been told that it
+   * is decided, since no later slot is decided before the stop entry.
    */
   #onStop(slot: Slot, value: Uint8Array): void {
     const next = decodeConfiguration(value);

@@ -1,6 +1,6 @@
 /**
- * The simulated world: virtual time, chance, and what everything in it shares. Each concern draws from its own stream of chance,
- * so that leaving one fault out of a history disturbs the rest as little as possible.
+ * The simulated world: virtual time, randomness and shared state. Each concern draws from its own random stream, so
+ * that leaving one fault out of a history disturbs the rest as little as possible.
  */
 import type { MemberSlot } from '../../cluster-node/contract/ballot.ts';
 import { type Configuration, firstConfiguration, votersOf } from '../../cluster-node/contract/configuration.ts';
@@ -21,8 +21,7 @@ import { Trace } from './trace.ts';
 
 interface Receiver {
   receive(from: MemberSlot, message: PeerMessage): void;
-  /** The newest that it can give away; null while it is down, too. */
-  /** Those that it can give away, the newest first. */
+  /** The snapshots that it can serve, newest first; none while it is down. */
   snapshots(): readonly Snapshot[];
 }
 
@@ -81,7 +80,7 @@ export class World {
     return { ...rules, voters: earlier, quorums: majorityQuorums };
   }
 
-  /** Chance for one concern: the same number gives the same draws, whatever others draw. */
+  /** The random stream for one concern: the same number gives the same draws, whatever others draw. */
   stream(concern: number): Random {
     return World.stream(this.#seed, concern);
   }

@@ -5,7 +5,7 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
-/** Where drives may be behind a controller: each list is tried up to where nothing answers any more. */
+/** A place where drives may be behind a controller. Each list is tried until nothing answers any more. */
 export interface BehindController {
   readonly device: string;
   readonly types: readonly (readonly string[])[];
@@ -13,7 +13,9 @@ export interface BehindController {
 
 const upTo = (last: number, make: (n: number) => string) => Array.from({ length: last + 1 }, (_, n) => make(n));
 
-/** What to try where a disk hides its drives, by what the kernel calls its maker and model. */
+/**
+ * The smartctl types to try for a disk that hides its drives, chosen by the vendor and model that the kernel reports.
+ */
 export function typesBehind(vendor: string, model: string): readonly string[] {
   const named = `${vendor} ${model}`;
   if (/megaraid|perc|lsi|avago|broadcom|\bsmc\b|serveraid/i.test(named)) return upTo(31, (n) => `megaraid,${n}`);
@@ -22,7 +24,7 @@ export function typesBehind(vendor: string, model: string): readonly string[] {
   return ['sat', 'scsi'];
 }
 
-/** A volume of a controller that is asked under a device of its own. */
+/** Whether the disk is a volume of a controller that is queried through a device of its own. */
 export function isAskedElsewhere({ vendor, model }: { readonly vendor: string; readonly model: string }): boolean {
   return /3ware|amcc|areca/i.test(`${vendor} ${model}`);
 }
@@ -32,7 +34,10 @@ const threeWare: Readonly<Record<string, string>> = { '3w-xxxx': 'twe', '3w-9xxx
 /** SCSI type of the device that Areca's controllers show beside their volumes (SPC: "processor"). */
 const PROCESSOR = '3';
 
-/** Those that are asked under a device of their own: 3ware by its driver's, Areca by the generic one of the controller itself. */
+/**
+ * Finds the controllers that are queried through a device of their own: 3ware through its driver's device, Areca
+ * through the controller's generic SCSI device.
+ */
 export async function controllersIn(sys: string): Promise<BehindController[]> {
   const hosts = await inOrder(join(sys, 'class/scsi_host'));
   const drivers = await Promise.all(hosts.map((host) => text(join(sys, 'class/scsi_host', host, 'proc_name'))));

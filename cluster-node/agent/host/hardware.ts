@@ -1,10 +1,10 @@
-/** Sensors, memory errors and arrays, as the kernel tells them in /sys and /proc. What is missing says so. */
+/** Reads sensors, memory errors and RAID arrays from /sys and /proc. Anything missing is reported as missing. */
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Hardware } from '../../contract/hardware.ts';
 import { parseMdstat } from './mdstat.ts';
 
-/** Where the kernel's folders are: elsewhere in tests. */
+/** Paths of the kernel's folders; tests override them. */
 export interface KernelRoots {
   readonly sys: string;
   readonly proc: string;
@@ -34,7 +34,7 @@ export async function readHardware(roots: KernelRoots = { sys: '/sys', proc: '/p
   };
 }
 
-/** Documentation/hwmon/sysfs-interface.rst: millidegrees; a sensor without a label goes by its file. */
+/** Documentation/hwmon/sysfs-interface.rst: millidegrees; a sensor without a label is named after its file. */
 async function readTemperatures(sys: string): Promise<Hardware['temperatures']['found']> {
   const chips = await names(join(sys, 'class/hwmon'));
   const ofChips = await Promise.all(chips.map((chip) => temperaturesOf(join(sys, 'class/hwmon', chip))));
@@ -70,7 +70,7 @@ async function temperatureOfZone(zone: string): Promise<Hardware['temperatures']
   return celsius === null ? [] : [{ sensor: type ?? 'thermal zone', celsius, criticalCelsius: null }];
 }
 
-/** Chips that have no limit show nought or some thousand degrees. */
+/** Chips without a limit report zero or several thousand degrees. */
 function sane(celsius: number | null): number | null {
   return celsius !== null && celsius > 0 && celsius < 200 ? celsius : null;
 }

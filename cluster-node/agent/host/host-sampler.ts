@@ -1,6 +1,7 @@
 /**
- * Figures of the host. Files under /proc are read directly: the kernel answers them from memory. What touches a disk goes
- * through the thread pool with a deadline, one such job at a time. Where there is no /proc every figure is unknown.
+ * Figures of the host. Files under /proc are read directly: the kernel answers them from memory. Anything that touches
+ * a disk goes through the thread pool with a deadline, one such job at a time. Where there is no /proc every figure is
+ * unknown.
  */
 import { existsSync } from 'node:fs';
 import { realpath, statfs } from 'node:fs/promises';
@@ -55,7 +56,7 @@ export class HostSampler {
     this.#drives = new SlowReader({ read: () => readDrives(), everyMs: DRIVES_EVERY_MS, nowMs, log });
   }
 
-  /** The sample is on its way: what is told once need not be told again. */
+  /** Called once the sample has been sent, so that one-time readings are not sent again. */
   given({ hardware, drives }: HostSample): void {
     this.#hardware.given(hardware);
     this.#drives.given(drives);
@@ -130,7 +131,7 @@ async function spaceOf(mountPoint: string): Promise<Space> {
   return {
     totalBytes: found.blocks * found.bsize,
     freeBytes: found.bavail * found.bsize,
-    // btrfs and others count none.
+    // btrfs and some others do not count inodes.
     inodesTotal: found.files > 0 ? found.files : null,
     inodesFree: found.files > 0 ? found.ffree : null,
   };
@@ -166,7 +167,10 @@ async function findMounts(dataPaths: readonly string[]): Promise<WatchedMount[]>
   return [...watched].slice(0, MOST_DISKS).map((mount) => ({ mount, holdsData: data.has(mount) }));
 }
 
-/** Each device once, by its first mount point: more mounts of it are the same disk. Images that are mounted (snaps) are no disks. */
+/**
+ * Lists each device once, by its first mount point; further mounts are the same disk. Mounted images (snaps) are not
+ * disks.
+ */
 function otherDevices(mounts: readonly proc.Mount[], named: ReadonlySet<proc.Mount>): proc.Mount[] {
   const taken = new Set([...named].map(({ deviceNumber }) => deviceNumber));
   return mounts.filter(({ source, fileSystem, deviceNumber }) => {

@@ -4,8 +4,8 @@ import type { Hardware } from '../../contract/hardware.ts';
 type Raid = Hardware['raids']['found'][number];
 
 /**
- * Arrays of Intel's and of DDF's kind lie in a container, which md lists beside them: it only holds their metadata, and is never active. An
- * array in one names it ("external:/md127/0").
+ * Intel and DDF arrays live in a container, which md lists next to them. It holds only their metadata and is never
+ * active. An array in a container names it ("external:/md127/0").
  */
 function isContainer(block: string): boolean {
   return /\bsuper external:(?!\/)/.test(block);

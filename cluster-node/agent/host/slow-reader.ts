@@ -1,6 +1,6 @@
 /**
- * What is read seldom, beside the samples: a drive may take seconds to answer, and a sample must not wait for it. Each reading is
- * given out once; if its sample was dropped, it is given again.
+ * Takes infrequent readings outside the sampling loop: a drive may take seconds to answer, and a sample must not wait
+ * for it. Each reading is returned once, or again if its sample was dropped.
  */
 import { singleFlight } from '../bounded.ts';
 
@@ -24,7 +24,7 @@ export class SlowReader<T> {
     });
   }
 
-  /** What was read since it was last given out; null: nothing new. Begins to read anew when it is time. */
+  /** The reading that has not been delivered yet; null: nothing new. Starts the next reading when it is due. */
   get news(): T | null {
     const { everyMs, nowMs, log } = this.#options;
     if (nowMs() >= this.#dueMs) {
@@ -34,7 +34,7 @@ export class SlowReader<T> {
     return this.#news;
   }
 
-  /** It has arrived, or is on its way for certain. */
+  /** Marks the reading as delivered, or certain to be. */
   given(news: T | null): void {
     if (news !== null && this.#news === news) this.#news = null;
   }

@@ -1,6 +1,6 @@
 /**
- * Asks every drive of the host by smartctl, once each, and those behind RAID controllers by trying the types that reach them. A drive that
- * sleeps is not woken. Each question has an end, and all of them together, too.
+ * Queries each drive of the host once with smartctl, and finds drives behind RAID controllers by trying the matching
+ * types. Sleeping drives are not woken. Each query has a timeout, and so does the whole run.
  */
 import { execFile } from 'node:child_process';
 import { readdir, readFile } from 'node:fs/promises';
@@ -11,7 +11,7 @@ import { type BehindController, controllersIn, isAskedElsewhere, typesBehind } f
 const QUESTION_MS = 10_000;
 const ALL_MS = 90_000;
 const MOST_DRIVES = 64;
-/** Numbers of a controller may have holes; after so many empty ones in a row there are no more. */
+/** A controller's drive numbers may have gaps; stop after this many empty ones in a row. */
 const EMPTY_IN_A_ROW = 4;
 const OUTPUT_BYTES_AT_MOST = 1 << 20;
 
@@ -26,7 +26,7 @@ interface Disk {
 
 export interface SmartParts {
   readonly run: RunSmartctl;
-  /** Disks as the kernel has them: name, maker, model. */
+  /** Disks as the kernel lists them: name, vendor, model. */
   readonly disks: () => Promise<readonly Disk[]>;
   readonly controllers: () => Promise<readonly BehindController[]>;
   readonly nowMs: () => number;
@@ -46,7 +46,7 @@ export async function readDrives(parts: SmartParts = realParts): Promise<Drives>
   const found: Drive[] = [];
   const isOver = () => found.length >= MOST_DRIVES || parts.nowMs() >= endMs;
   const [disks, controllers] = await Promise.all([parts.disks(), parts.controllers()]);
-  // Volumes of these controllers tell nothing: their drives are asked under the controller.
+  // Volumes of these controllers report nothing; their drives are queried through the controller.
   const elsewhere = new Set(disks.filter(isAskedElsewhere).map(({ name }) => `/dev/${name}`));
   const scanned = parseScan(scan).filter(({ device }) => !elsewhere.has(device));
   for (const address of scanned) if (!isOver()) found.push(await ask(parts, address));
@@ -56,7 +56,7 @@ export async function readDrives(parts: SmartParts = realParts): Promise<Drives>
   const hasNumbered = scanned.some(({ type }) => /,\d/.test(type));
   for (const disk of disks) {
     const device = `/dev/${disk.name}`;
-    // A controller that was scanned has shown its drives; its volume is none.
+    // A scanned controller has already listed its drives; its volume is not a drive.
     const isShown = known.has(device) || known.has(controllerOf(device)) || (isVolume(disk) && hasNumbered);
     if (!isShown && !elsewhere.has(device) && !isOver()) found.push(...(await askHidden(parts, disk, isOver)));
   }
@@ -85,7 +85,7 @@ async function ask({ run }: SmartParts, address: DriveAddress): Promise<Drive> {
   return parseDrive((await run([...smartctlQuestion, ...type, address.device])) ?? '', address);
 }
 
-/** A disk that smartctl did not find by itself: as it is, else by the types that may be behind it. */
+/** Queries a disk that smartctl's scan missed: directly first, then with the controller types that may be behind it. */
 async function askHidden(parts: SmartParts, disk: Disk, isOver: () => boolean): Promise<Drive[]> {
   const device = `/dev/${disk.name}`;
   const plain = await ask(parts, { device, type: 'auto' });
@@ -116,7 +116,7 @@ function isVolume({ vendor, model }: Disk): boolean {
 }
 
 function runSmartctl(args: readonly string[]): Promise<string | null> {
-  // Ordinary logins do not look where it is.
+  // smartctl is not on the PATH of ordinary logins.
   const env = {
     ...process.env,
     LC_ALL: 'C.UTF-8',
@@ -130,7 +130,10 @@ function runSmartctl(args: readonly string[]): Promise<string | null> {
   });
 }
 
-/** Whole disks with a device behind them, virtual ones included; no loops, no arrays, no memory, and of NVMe no single paths. */
+/**
+ * Whole disks backed by a device, virtual ones included. Excludes loop devices, arrays, RAM disks and individual NVMe
+ * paths.
+ */
 export async function disksIn(sys: string): Promise<Disk[]> {
   const names = await readdir(`${sys}/block`).catch(() => []);
   const read = (path: string) =>

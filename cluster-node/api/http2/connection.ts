@@ -1,11 +1,11 @@
 /**
- * The server's side of one HTTP/2 connection (RFC 9113), as small as gRPC allows: no push, no priorities, no informational
- * answers. It keeps the connection's rules and hands each request to its owner as a stream.
+ * The server's side of one HTTP/2 connection (RFC 9113), as small as gRPC allows: no push, no priorities, no
+ * informational answers. It enforces the connection's rules and hands each request to its owner as a stream.
  *
- * A client can make it keep little: one unfinished frame, one header block, `MAX_UNSENT_BYTES` that it does not read, its
- * streams. What streams keep is counted by their listeners. Each way to make it work for nothing ends in a GOAWAY with
- * ENHANCE_YOUR_CALM: streams broken one after the other, header blocks without end, acknowledgements that nobody reads.
- * A client may cancel any number of streams: a listener pays for its work until the work ends, so cancelling gains nothing.
+ * A client can make it hold only a little memory: one unfinished frame, one header block, `MAX_UNSENT_BYTES` of unread
+ * output, and its streams. The streams' listeners account for stream memory. Each way to cause useless work ends in a
+ * GOAWAY with ENHANCE_YOUR_CALM: repeated stream errors, endless header blocks, unread acknowledgements. A client may
+ * cancel any number of streams: a listener holds its budget until its work ends, so cancelling gains nothing.
  */
 import type { Socket } from 'node:net';
 import { NumberMap } from '../../basics/number-map.ts';
@@ -30,15 +30,18 @@ import {
   withoutPadding,
 } from './wire.ts';
 
-/** More than a connection's byte budget pays for. The budget refuses a call at once; at this limit clients would wait in silence. */
+/**
+ * More streams than a connection's byte budget allows. The budget refuses a call at once; at this limit clients would
+ * wait in silence.
+ */
 export const MAX_STREAMS = 32_768;
 const CONNECTION_WINDOW = 4 << 20;
 /** Largest list of headers, and largest block from which one is decoded. */
 const MAX_HEADER_BYTES = 32 * 1024;
 const MAX_UNSENT_BYTES = 1 << 20;
-/** So many of the streams that we have ended are known, because the client may not have heard of it. */
+/** How many of the streams that we ended are remembered, because the client may not know of their end yet. */
 const MAX_ENDED = 1024;
-/** A connection that was told to go may read why for so long. */
+/** Time that a client gets to read the GOAWAY before its connection is closed. */
 const LINGER_MS = 1000;
 /** Resets with these codes are our own decision, not a client's breach of the protocol. */
 const BLAMELESS = new Set<number>([
@@ -50,7 +53,7 @@ const BLAMELESS = new Set<number>([
 const NOTHING = Buffer.alloc(0);
 
 export interface ConnectionOptions {
-  /** HTTP/2 has begun: the client's settings have come. */
+  /** HTTP/2 has begun: the client's settings have arrived. */
   readonly onReady: () => void;
   readonly onStream: (stream: Http2Stream, headers: RequestHeaders) => void;
 }
@@ -66,9 +69,9 @@ export class Http2Connection implements StreamHost {
   readonly #decoder = new HeaderDecoder(MAX_HEADER_BYTES);
   readonly #resets = new ResetAllowance();
   readonly #streams = new NumberMap<Http2Stream>();
-  /** They have more to send than may be sent now. */
+  /** Streams with more data than flow control allows now. */
   #waiting = new Set<Http2Stream>();
-  /** Ended by us before the client had sent all. */
+  /** Streams that we ended before the client finished sending. */
   readonly #ended = new Set<number>();
   #lastStreamId = 0;
   #receiveWindow = CONNECTION_WINDOW;
@@ -89,12 +92,12 @@ export class Http2Connection implements StreamHost {
     socket.on('close', () => this.#end());
   }
 
-  /** Nothing comes of it any more; its socket may still have something to send. */
+  /** No more input is processed; the socket may still have output to send. */
   get isOver(): boolean {
     return this.#isOver;
   }
 
-  /** No new streams; the connection ends once those under way are answered. */
+  /** No new streams; the connection ends once those in progress are answered. */
   close(): void {
     if (this.#isClosing || this.#isOver) return;
     this.#isClosing = true;
@@ -108,8 +111,8 @@ export class Http2Connection implements StreamHost {
   }
 
   /**
-   * Resets streams on which nothing has moved since more than so many calls, and ends a connection that reads nothing. Streams that may
-   * wait for their client stay, and so does their connection.
+   * Resets streams that made no progress for more than `rounds` calls of this method, and ends a connection that reads
+   * nothing. Streams that may wait for their client are kept, and so is their connection.
    */
   resetStalled(rounds: number): void {
     this.round++;
@@ -176,7 +179,7 @@ export class Http2Connection implements StreamHost {
       case frameType.windowUpdate:
         return this.#onWindowUpdate(frame);
     }
-    // Other types are extensions: not understood, and therefore nothing (4.1).
+    // Other frame types are extensions and are ignored (4.1).
   }
 
   #onData(frame: Frame): void {
@@ -187,7 +190,7 @@ export class Http2Connection implements StreamHost {
     const data = withoutPadding(frame);
     const stream = this.#streams.get(streamId);
     if (!stream) {
-      // The client may not have heard of its end yet.
+      // The client may not know yet that the stream has ended.
       if (!this.#ended.has(streamId)) this.#sendReset(streamId, errorCode.streamClosed);
       return;
     }
@@ -272,7 +275,7 @@ export class Http2Connection implements StreamHost {
       throw new ConnectionError(errorCode.flowControlError, 'the window of the connection is too large');
   }
 
-  /** Given back at half: what streams keep is counted elsewhere. */
+  /** The window is refilled when half is used; stream memory is accounted for elsewhere. */
   #takeWindow(bytes: number): void {
     this.#receiveWindow -= bytes;
     if (this.#receiveWindow < 0)
@@ -320,7 +323,7 @@ export class Http2Connection implements StreamHost {
     this.#pump();
   }
 
-  /** Each in turn, and the ones that still have more at the end of the queue. */
+  /** Serves the waiting streams in turn; those with more to send go to the end of the queue. */
   #pump(): void {
     this.#mayPump = false;
     if (this.#waiting.size === 0 || this.#isOver) return;

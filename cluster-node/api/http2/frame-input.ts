@@ -1,6 +1,6 @@
 /**
- * Cuts what comes into frames. A header block that comes in several frames is given on as one HEADERS frame: nothing may
- * come between them, so nobody else need know. What is kept meanwhile is bounded: one frame and one block.
+ * Splits the input into frames. A header block that spans several frames is passed on as one HEADERS frame: no other
+ * frame may come between them, so no other code needs to know. At most one frame and one block are buffered.
  */
 import {
   broken,
@@ -38,7 +38,7 @@ export class FrameInput {
     this.#onFrame = onFrame;
   }
 
-  /** Throws ConnectionError, also what `onFrame` throws. */
+  /** Throws ConnectionError, and anything that `onFrame` throws. */
   push(chunk: Buffer): void {
     const bytes = this.#rest.length === 0 ? chunk : Buffer.concat([this.#rest, chunk]);
     let at = 0;
@@ -54,11 +54,11 @@ export class FrameInput {
       at = from + length;
       this.#take({ type, flags, streamId, payload: bytes.subarray(from, at) });
     }
-    // A copy: it must not keep the much larger block alive in which it came.
+    // Copy it, so that it does not keep alive the much larger block that it arrived in.
     this.#rest = at === bytes.length || this.#isStopped ? NOTHING : Buffer.from(bytes.subarray(at));
   }
 
-  /** Nothing is given on any more. */
+  /** Stops passing on frames. */
   stop(): void {
     this.#isStopped = true;
     this.#rest = NOTHING;

@@ -1,12 +1,12 @@
 /**
- * Writes header blocks for answers: literals that the peer does not index. They depend on nothing that went before, so a
- * block can be made once and sent on any connection; it costs a few bytes more than HPACK could.
+ * Writes header blocks for answers: literals that the peer does not index. They depend on no earlier block, so a block
+ * can be made once and sent on any connection; it costs a few bytes more than HPACK could.
  */
 const LITERAL = 0x00;
 const STATUS_200 = 0x88;
 const LENGTH_MASK = 0x7f;
 
-/** Said once after a peer has set the size of our table: we use none of it (RFC 7541, 4.2). */
+/** Sent once after a peer sets the size of our table, to say that we use none of it (RFC 7541, 4.2). */
 export const noTable = Buffer.from([0x20]);
 
 /** Names in lower case, pseudo-headers first. Strings hold one byte a character. */

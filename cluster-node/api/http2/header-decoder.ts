@@ -1,17 +1,17 @@
 /**
- * Reads header blocks (HPACK, RFC 7541) and makes requests of them (RFC 9113, 8.2 and 8.3). Blocks of one connection build
- * on each other, so each must be read, and one that cannot be read ends the connection.
+ * Decodes header blocks (HPACK, RFC 7541) into requests (RFC 9113, 8.2 and 8.3). Blocks of one connection build on each
+ * other, so each must be read, and one that cannot be read ends the connection.
  */
 import { type HeaderField, HeaderTable, sizeOf } from './header-table.ts';
 import { decodeHuffman } from './huffman.ts';
 import { ConnectionError, errorCode } from './wire.ts';
 
-/** Names are in lower case; ":path" and the like are among them. What came twice is joined by ", ". */
+/** Names are in lower case; ":path" and the like are among them. Repeated headers are joined by ", ". */
 export type RequestHeaders = ReadonlyMap<string, string>;
 
-/** What a peer may assume before it is told otherwise; we never tell otherwise. */
+/** The default table size that a peer may assume; we never change it. */
 const TABLE_BYTES = 4096;
-/** Clients send few blocks again and again: so many are remembered with what they mean. */
+/** Clients repeat a few blocks, so this many are cached in decoded form. */
 const REMEMBERED_BLOCKS = 4;
 const MAX_INTEGER = 2 ** 28;
 
@@ -28,12 +28,12 @@ export class HeaderDecoder {
   #remembered: Remembered[] = [];
   #rememberedAtChange = 0;
 
-  /** `maxListBytes` is of one list, as RFC 7541 counts. */
+  /** `maxListBytes` limits one header list, counted as in RFC 7541. */
   constructor(maxListBytes: number) {
     this.#maxListBytes = maxListBytes;
   }
 
-  /** Null when the block is sound but no request. Throws ConnectionError. */
+  /** Null if the block decodes but is not a valid request. Throws ConnectionError. */
   request(block: Buffer): RequestHeaders | null {
     const known = this.#recall(block);
     if (known) return known.headers;
@@ -53,7 +53,7 @@ export class HeaderDecoder {
       const field = this.#field(fields.length === 0);
       if (!field) continue;
       bytes += sizeOf(field);
-      // Its one byte may stand for 4 kB of the table. What follows would have to be read all the same.
+      // One byte may expand to 4 kB from the table. The rest of the block would still have to be decoded.
       if (bytes > this.#maxListBytes)
         throw new ConnectionError(errorCode.enhanceYourCalm, `headers of more than ${this.#maxListBytes} bytes`);
       fields.push(field);

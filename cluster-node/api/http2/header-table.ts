@@ -80,7 +80,7 @@ www-authenticate`
   });
 
 export class HeaderTable {
-  /** The latest last. */
+  /** Newest last. */
   readonly #seen: HeaderField[] = [];
   #bytes = 0;
   #maxBytes: number;

@@ -1,9 +1,9 @@
 /**
- * HPACK's Huffman code (RFC 7541, appendix B). It is canonical: codes of one length follow each other in the order of their
- * symbols, and those of the next length go on where they ended. So the lengths say everything.
+ * HPACK's Huffman code (RFC 7541, appendix B). It is canonical: codes of one length follow each other in the order of
+ * their symbols, and those of the next length continue from there. So the lengths alone define the code.
  */
 
-/** Bits of the code of each byte. */
+/** Length in bits of each byte's code. */
 // biome-ignore format: sixteen a line
 const codeBits = [
   13, 23, 28, 28, 28, 28, 28, 28, 28, 24, 30, 28, 28, 30, 28, 28,
@@ -25,7 +25,10 @@ const codeBits = [
 ];
 const MAX_PADDING_BITS = 7;
 
-/** A binary tree: at 2n and 2n + 1 what follows node n with bit 0 and 1. Above 0 a node, below a leaf: -1 - byte. */
+/**
+ * A binary tree: the children of node n for bits 0 and 1 are at 2n and 2n + 1. A positive value is a node; a negative
+ * one is a leaf, -1 - byte.
+ */
 const tree = buildTree();
 
 function buildTree(): Int16Array {
@@ -55,7 +58,9 @@ function bitsOf(symbol: number): number {
   return codeBits[symbol] as number;
 }
 
-/** Null when the bytes are no such code: they hold the end-of-string symbol, or end in anything but a few ones. */
+/**
+ * Null when the bytes are not a valid code: they contain the end-of-string symbol, or end in anything but a few ones.
+ */
 export function decodeHuffman(bytes: Uint8Array): string | null {
   const decoded = Buffer.allocUnsafe(Math.floor((bytes.length * 8) / 5));
   let length = 0;

@@ -1,14 +1,14 @@
 /**
- * What goes out on one connection. Frames are laid one behind the other and leave together, with one write at the end of the
- * turn in which they were made: a write costs more than all else about a small answer.
+ * The output buffer of one connection. Frames are appended and sent together, with one write at the end of the turn
+ * that produced them, because a write is the most expensive part of a small answer.
  */
 import type { Socket } from 'node:net';
 import { FRAME_HEAD_BYTES, type FrameHead } from './wire.ts';
 
 const FIRST_BYTES = 4096;
-/** More is not laid but written, and a buffer that has grown beyond is not kept. */
+/** Beyond this size the buffer is written at once, and a buffer that has grown larger is not reused. */
 const WRITE_BYTES = 32 * 1024;
-/** With so much unsent, streams wait. */
+/** Streams wait while this many bytes are unsent. */
 const ROOM_BYTES = 64 * 1024;
 
 export class Output {
@@ -30,13 +30,13 @@ export class Output {
     return this.#used + this.#socket.writableLength;
   }
 
-  /** False while a stream should keep what it has to send. */
+  /** False while streams should hold back their data. */
   hasRoom(): boolean {
     if (this.#used >= WRITE_BYTES) this.flush();
     return this.unsent < ROOM_BYTES;
   }
 
-  /** Lays a frame; the payload is copied. */
+  /** Appends a frame; the payload is copied. */
   frame({ type, flags, streamId }: FrameHead, payload: Uint8Array): void {
     const at = this.#used;
     const end = at + FRAME_HEAD_BYTES + payload.length;
@@ -55,7 +55,7 @@ export class Output {
     this.#used = end;
     if (this.#isFlushDue) return;
     this.#isFlushDue = true;
-    // After all promises that are ready: many answers come from one turn.
+    // Flush after all ready promises have run: one turn produces many answers.
     process.nextTick(this.#flush);
   }
 
@@ -65,7 +65,7 @@ export class Output {
     const bytes = this.#bytes.subarray(0, this.#used);
     this.#used = 0;
     this.#socket.write(bytes, this.#onWritten);
-    // Where the kernel has taken all, the memory is ours again.
+    // The buffer can be reused once the kernel has taken all of it.
     if (this.#socket.writableLength > 0 || this.#bytes.length > WRITE_BYTES)
       this.#bytes = Buffer.allocUnsafeSlow(FIRST_BYTES);
   }

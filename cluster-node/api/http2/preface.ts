@@ -1,8 +1,10 @@
-/** What a client speaks shows in its first bytes (RFC 9113, 3.4). This is the one place that looks at them. */
+/** Detects a client's protocol from its first bytes (RFC 9113, 3.4). No other code looks at them. */
 import type { Socket } from 'node:net';
 import { PREFACE } from './wire.ts';
 
-/** Calls one of them; the socket then is as it was, without HTTP/2's preface but with every byte of anything else. */
+/**
+ * Calls one of the handlers. HTTP/2's preface is consumed; for any other protocol every byte is still in the socket.
+ */
 export function readPreface(
   socket: Socket,
   then: { readonly isHttp2: () => void; readonly isOther: () => void },

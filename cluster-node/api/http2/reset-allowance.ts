@@ -1,6 +1,6 @@
 /**
- * How many streams a client may make us reset by breaking the protocol (CVE-2025-8671). So many at once, and a few a second
- * for ever, as nghttp2 allows.
+ * How many streams a client may make us reset by breaking the protocol (CVE-2025-8671). As in nghttp2, it allows a
+ * burst and then a steady rate.
  */
 import { ConnectionError, errorCode } from './wire.ts';
 

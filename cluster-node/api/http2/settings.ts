@@ -1,4 +1,4 @@
-/** SETTINGS (RFC 9113, 6.5): what we tell a client, and what of its own we heed. */
+/** SETTINGS (RFC 9113, 6.5): the ones we send, and the client's that we use. */
 import { broken, ConnectionError, errorCode, MAX_FRAME_BYTES, MAX_WINDOW } from './wire.ts';
 
 const setting = {
@@ -30,13 +30,16 @@ export function encodeSettings({ streams, streamWindow, headerBytes }: OwnSettin
 }
 
 export interface ClientSettings {
-  /** What it takes on a stream at first; null when it does not say. */
+  /** The client's initial stream window; null if it does not set one. */
   readonly streamWindow: number | null;
-  /** It has said how large our table of headers may be. */
+  /** The client has set a size limit for our header table. */
   readonly hasTableSize: boolean;
 }
 
-/** We send no frame larger than every client takes, and never push, so the rest is only checked. Throws ConnectionError. */
+/**
+ * We send no frame larger than every client accepts, and never push, so the rest is only checked. Throws
+ * ConnectionError.
+ */
 export function readSettings(payload: Buffer): ClientSettings {
   let streamWindow: number | null = null;
   let hasTableSize = false;

@@ -1,24 +1,27 @@
 /**
- * One stream of a connection: what the client sends comes to its listener, what is answered waits here for room in the
- * client's windows. Any number of messages may go either way; a unary call is the case of one each.
+ * One stream of a connection. The client's data goes to its listener; answers wait here for room in the client's
+ * flow-control windows. Any number of messages may go either way; a unary call has one each way.
  */
 import type { Output } from './output.ts';
 import { errorCode, frameType, MAX_FRAME_BYTES, MAX_WINDOW } from './wire.ts';
 
 export interface StreamListener {
-  /** The chunk is part of the block in which it was received; keep a copy where little is kept for long. */
+  /** The chunk is part of the block in which it was received; copy it if you keep a small part for long. */
   onData(chunk: Buffer): void;
-  /** True while nothing is expected of the client, though it has not sent all. */
+  /** True while nothing is expected of the client, though it has not finished sending. */
   readonly isContent?: boolean;
-  /** True while the client should send no more than it may already; `takeMore` follows. */
+  /** True while the client's window should not be extended; `takeMore` extends it later. */
   readonly isBehind?: boolean;
-  /** Only on streams that last, such as watches: true while what was written may wait for the client without a time limit. */
+  /**
+   * Only on long-lived streams, such as watches: true while what was written may wait for the client without a time
+   * limit.
+   */
   readonly mayWait?: boolean | undefined;
-  /** The client has sent all. */
+  /** The client has finished sending. */
   onEnd(): void;
-  /** All that was written has left. */
+  /** Everything written has left the send queue. */
   onDrained?(): void;
-  /** The stream is over: answered in full, reset, or its connection lost. Called once, and nothing after it. */
+  /** The stream is over: answered in full, reset, or its connection lost. Called once; no other callback follows. */
   onClose(): void;
 }
 
@@ -27,19 +30,22 @@ export interface StreamHost {
   readonly output: Output;
   /** Grows by one each time stalled streams are looked for. */
   readonly round: number;
-  /** Bytes that the client takes on the connection. */
+  /** The connection's send window in bytes. */
   sendWindow: number;
-  /** What the client takes on any stream before it grants more; it may change that meanwhile. */
+  /** The send window that each stream starts with; the client may change it at any time. */
   readonly initialSendWindow: number;
   sendHeaders(streamId: number, block: Buffer, isLast: boolean): void;
   grant(streamId: number, bytes: number): void;
-  /** It has more to send than may be sent now. */
+  /** The stream has more to send than flow control allows now. */
   wait(stream: Http2Stream): void;
-  /** It is over; `code` goes to the client, null when there is nothing to say. */
+  /** The stream is over. `code` is sent to the client as a reset; null sends none. */
   leave(stream: Http2Stream, code: number | null): void;
 }
 
-/** What we take on a stream; given back as soon as it has come if the listener is not behind: it pays for what it keeps. */
+/**
+ * Our receive window for a stream. It is refilled as data arrives unless the listener is behind, since the listener
+ * accounts for what it keeps.
+ */
 export const STREAM_WINDOW = 1 << 20;
 
 const nobody: StreamListener = { onData: () => {}, onEnd: () => {}, onClose: () => {} };
@@ -49,7 +55,7 @@ export class Http2Stream {
   readonly #host: StreamHost;
   #listener: StreamListener = nobody;
   #receiveWindow = STREAM_WINDOW;
-  /** Granted less sent. */
+  /** Bytes granted minus bytes sent. */
   #credit = 0;
   #queue: Buffer[] = [];
   /** The first part of the queue, reversed: removing the last element of an array moves no others. */
@@ -72,12 +78,12 @@ export class Http2Stream {
   get isOpen(): boolean {
     return this.#isOpen;
   }
-  /** The client has sent all. */
+  /** The client has finished sending. */
   get hasRequest(): boolean {
     return this.#hasRequest;
   }
 
-  /** Headers have gone out: what ends the answer are trailers. */
+  /** Headers have been sent, so the answer must end with trailers. */
   get hasResponded(): boolean {
     return this.#hasResponded;
   }
@@ -90,23 +96,23 @@ export class Http2Stream {
     this.#listener = listener;
   }
 
-  /** Sends headers that more will follow. Blocks come from `headerBlock`. */
+  /** Sends headers without ending the stream. Blocks come from `headerBlock`. */
   respond(headers: Buffer): void {
     if (!this.#isOpen) return;
     this.#hasResponded = true;
     this.#host.sendHeaders(this.id, headers, false);
   }
 
-  /** Sends a chunk, now or when the client takes it. It must not change and must not be empty. */
+  /** Sends a chunk, now or when flow control allows. It must not change and must not be empty. */
   write(chunk: Buffer): void {
     if (!this.#isOpen) return;
-    // Before, there was nothing for the client to take.
+    // The queue was empty until now, so the client has not been stalling.
     if (this.#first() === undefined) this.#movedAt = this.#host.round;
     this.#queue.push(chunk);
     this.#pumpOrWait();
   }
 
-  /** Ends the answer after all that was written. Without `respond` before it, the block is all of the answer. */
+  /** Ends the answer after everything written. Without an earlier `respond`, this block is the whole answer. */
   end(trailers: Buffer): void {
     if (!this.#isOpen || this.#isAnswered) return;
     this.#isAnswered = true;
@@ -128,7 +134,7 @@ export class Http2Stream {
     this.takeMore();
   }
 
-  /** Lets the client send more, if it may not send much. */
+  /** Extends the client's window if little of it is left. */
   takeMore(): void {
     if (!this.#isOpen || this.#listener.isBehind === true) return;
     this.#movedAt = this.#host.round;
@@ -138,14 +144,14 @@ export class Http2Stream {
     this.#host.grant(this.id, used);
   }
 
-  /** For the connection: the client has sent all. */
+  /** For the connection: the client has finished sending. */
   receiveEnd(): void {
     if (!this.#isOpen) return;
     this.#hasRequest = true;
     this.#listener.onEnd();
   }
 
-  /** For the connection: the client takes more. */
+  /** For the connection: the client extended the send window. */
   credit(bytes: number): void {
     this.#credit += bytes;
     if (bytes === 0) return this.reset(errorCode.protocolError);
@@ -170,7 +176,10 @@ export class Http2Stream {
     return true;
   }
 
-  /** For the connection: resets the stream if the client has neither sent nor taken anything for more than so many rounds. */
+  /**
+   * For the connection: resets the stream if the client has neither sent nor read anything for more than `rounds`
+   * rounds.
+   */
   resetIfStalled(rounds: number): void {
     if (this.#host.round - this.#movedAt <= rounds) return;
     if (!this.#hasRequest && this.#listener.isContent !== true) return this.reset(errorCode.cancel);

@@ -36,7 +36,7 @@ export const MAX_FRAME_BYTES = 16_384;
 export const DEFAULT_WINDOW = 65_535;
 export const MAX_WINDOW = 2 ** 31 - 1;
 
-/** The connection cannot go on: it is told so (GOAWAY) and closed. */
+/** The connection cannot continue: the client gets a GOAWAY and is disconnected. */
 export class ConnectionError extends Error {
   override readonly name = 'ConnectionError';
   /** One of `errorCode`. */
@@ -66,7 +66,10 @@ export function withoutPadding({ flags, payload }: Frame): Buffer {
   return payload.subarray(1, payload.length - padding);
 }
 
-/** Throws ConnectionError when the frame is of the connection instead of a stream, or the reverse, or of another length. */
+/**
+ * Throws ConnectionError if the frame addresses the connection instead of a stream, or the reverse, or has the wrong
+ * length.
+ */
 export function expectForm(
   { streamId, payload }: Frame,
   form: { readonly isOfStream: boolean; readonly bytes: number },

@@ -1,4 +1,4 @@
-/** Everything on the client port that is no gRPC, over HTTP/1.1 and HTTP/2: the gateway and the status pages. */
+/** Everything on the client port that is not gRPC, over HTTP/1.1 and HTTP/2: the gateway and the status pages. */
 import { createServer } from 'node:http';
 import type { Socket } from 'node:net';
 import { ByteAccount } from '../byte-budget.ts';
@@ -15,11 +15,11 @@ const MAX_HEADER_BYTES = 8192;
 
 export interface PlainEndpointOptions {
   readonly node: ObservedNode;
-  /** Who makes and what pays for the requests of one connection. */
+  /** The caller identity and the budgets for one connection's requests. */
   readonly gatewayFor: (socket: Socket) => GatewayParts;
-  /** A connection of HTTP/1.1 has brought a whole request. */
+  /** An HTTP/1.1 connection has delivered a complete request. */
   readonly onRequest: (socket: Socket) => void;
-  /** After so long, and at most as long again, a request of HTTP/1.1 is ended whose client neither sends nor takes anything. */
+  /** An HTTP/1.1 request whose client neither sends nor reads anything is ended after 1 to 2 times this long. */
   readonly stalledMs: number;
 }
 
@@ -50,7 +50,7 @@ export class PlainEndpoint {
     this.#http1.keepAliveTimeout = IDLE_MS;
   }
 
-  /** Whether a request over HTTP/2 is one for here. */
+  /** Whether an HTTP/2 request belongs to this endpoint. */
   static wants(headers: RequestHeaders): boolean {
     const path = pathOf(headers.get(':path'));
     return STATUS_PATHS.has(path) || gatewayCalls.has(path);
@@ -67,7 +67,7 @@ export class PlainEndpoint {
     );
   }
 
-  /** Takes over a connection that speaks something else than HTTP/2; what is no HTTP/1.1 ends it. */
+  /** Takes over a connection that does not speak HTTP/2. Anything but HTTP/1.1 closes it. */
   serveSocket(socket: Socket): void {
     this.#sockets.set(socket, this.#options.gatewayFor(socket));
     socket.on('close', () => this.#sockets.delete(socket));

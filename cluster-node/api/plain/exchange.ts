@@ -1,6 +1,6 @@
 /**
- * A request and its answer in plain HTTP, whether it came over HTTP/1.1 or HTTP/2. Whoever answers it sees the whole request at once and
- * may go on answering for as long as the client listens.
+ * A request and its answer in plain HTTP, whether it came over HTTP/1.1 or HTTP/2. The handler sees the whole request
+ * at once and may keep answering for as long as the client listens.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { ByteAccount } from '../byte-budget.ts';
@@ -19,7 +19,7 @@ export interface PlainRequest {
 }
 
 export interface PlainAnswer {
-  /** Pays for what is kept until the answer is over. */
+  /** The account for memory held until the answer ends. */
   readonly room: ByteAccount;
   readonly isOpen: boolean;
   /** Set it for an answer that may wait for its client without a time limit, as that of a watch. */
@@ -30,7 +30,7 @@ export interface PlainAnswer {
   end(): void;
   /** The whole answer. */
   whole(status: number, type: string, text: Buffer): void;
-  /** All that was written has left. */
+  /** Everything written has left the send queue. */
   onDrained: () => void;
   /** The client has its answer, or is gone. Called once. */
   onClose: () => void;
@@ -45,7 +45,7 @@ export interface Serving {
   readonly handle: PlainHandler;
 }
 
-/** The chunks of a request's body, paid for as they come. */
+/** The chunks of a request's body, charged to the budget as they arrive. */
 class Body {
   readonly #serving: Serving;
   #chunks: Buffer[] = [];
@@ -55,7 +55,7 @@ class Body {
     this.#serving = serving;
   }
 
-  /** The status with which it is refused; null: it is kept. */
+  /** Returns the HTTP status that refuses the chunk; null: it was stored. */
   add(chunk: Buffer): number | null {
     this.#bytes += chunk.length;
     if (this.#bytes > this.#serving.maxBytes) return 413;
@@ -72,7 +72,7 @@ class Body {
   }
 }
 
-/** What a stream of HTTP/2 keeps besides its bodies, roughly. */
+/** Approximate overhead of an HTTP/2 stream besides its bodies. */
 const STREAM_BYTES = 8 * 1024;
 const NOTHING = (): void => {};
 
@@ -82,7 +82,7 @@ export function answerHttp1(
 ): void {
   const body = new Body(serving);
   const answer = new Http1Answer(response, serving.room);
-  // The rule of HTTP/2's streams. The timer runs out only if the client has neither sent nor taken anything.
+  // The same rule as for HTTP/2 streams: the timer expires only if the client has neither sent nor read anything.
   response.setTimeout(serving.stalledMs, () => {
     const mayWait = answer.isLasting && !serving.room.isScarce;
     if (!request.complete || (response.writableLength > 0 && !mayWait)) response.destroy();

@@ -40,7 +40,7 @@ function closingQuote(text: string, opening: number): number {
   return at;
 }
 
-/** Fields whose names in the protocol files are no small letters. */
+/** Fields whose names in the protocol files are not lower case. */
 const AS_THEY_ARE = new Set([
   'ID',
   'TTL',

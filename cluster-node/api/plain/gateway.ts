@@ -16,7 +16,7 @@ import { parseJson, splitObjects } from './gateway-json.ts';
 import { asConversation } from './gateway-stream.ts';
 
 const TYPE = 'application/json';
-/** An answer is there as protobuf, as an object and as text. */
+/** An answer exists as protobuf, as an object and as text. */
 const COPIES = 4;
 const UNSENT_BYTES = 256;
 /** A header with this prefix stands for gRPC's metadata of the remaining name. */
@@ -83,7 +83,10 @@ function answerOnce({ call, method, messages, headers, answer, room, parts }: An
   else send(response);
 }
 
-/** The client says everything at once and is told `{"result": …}`, one a line, until either ends it. */
+/**
+ * The client sends all its messages at once and receives `{"result": …}`, one per line, until either side ends the
+ * call.
+ */
 function converse({ call, method, messages, headers, answer, room, parts }: Answering<ConversationMethod>): void {
   const lastingRoom = new ByteAccount(parts.lasting);
   const { openConversations } = parts.service;
@@ -140,7 +143,7 @@ function converse({ call, method, messages, headers, answer, room, parts }: Answ
     lastingRoom.close();
   };
   openConversations.add(speaker, headers);
-  // An unread snapshot must not last: it keeps old versions in memory, and other backups out.
+  // An unread snapshot must time out: it keeps old versions in memory and blocks other backups.
   answer.isLasting = !call.hasOneAnswer && !parts.service.streams.has(call.rpc);
   if (answer.isLasting) begin();
   try {

@@ -4,7 +4,10 @@ import { ETCD_VERSION } from '../etcd-version.ts';
 import type { NodePort } from '../port.ts';
 import type { PlainAnswer, PlainRequest } from './exchange.ts';
 
-/** Prometheus' text is made at most so often, whoever asks, so that scraping costs the node next to nothing. */
+/**
+ * Prometheus' text is rebuilt at most once in this interval, for all callers, so that scraping costs the node almost
+ * nothing.
+ */
 const KEPT_MS = 1000;
 const JSON_TYPE = 'application/json';
 const TEXT_TYPE = 'text/plain; charset=utf-8';
@@ -69,14 +72,17 @@ export class StatusPages {
 
 const hasLeader = (node: ObservedNode) => node.status().believedLeader !== 0;
 
-/** In etcd's words and with its parameters, which liveness probes give so that a node is not restarted in vain. "": healthy. */
+/**
+ * Why the node is unhealthy, in etcd's words; "": healthy. Honours etcd's parameters, which liveness probes set to
+ * avoid needless restarts.
+ */
 function illnessOf(node: ObservedNode, query: URLSearchParams): string {
   const alarm = alarmsThatHinder(node).find((name) => !query.getAll('exclude').includes(name));
   if (alarm !== undefined) return `ALARM ${alarm}`;
   return hasLeader(node) || query.get('serializable') === 'true' ? '' : 'RAFT NO LEADER';
 }
 
-/** Those that concern this node's clients. Other members' own alarms do not, as long as the rest are a quorum. */
+/** The alarms that affect this node's clients. Other members' own alarms do not, as long as the rest form a quorum. */
 function alarmsThatHinder(node: ObservedNode): string[] {
   const troubles = new Map(node.troubles().map((trouble) => [trouble.nodeId, trouble]));
   const own = troubles.get(node.self.nodeId);

@@ -46,9 +46,9 @@ export interface DatabaseState {
 
 export interface StoredChange {
   readonly revision: number;
-  /** A deletion has only its key. The entry with which etcd's restore raises the revision has not even that. */
+  /** A deletion has only its key. The entry with which etcd's restore raises the revision does not even have a key. */
   readonly pair: KeyValue;
-  /** Where the encoded pair stands in the file. */
+  /** Position of the encoded pair in the file. */
   readonly position: number;
   readonly bytes: number;
 }
@@ -62,7 +62,7 @@ export function revisionKey(revision: number, change = 0, isDeletion = false): B
   return key;
 }
 
-/** In the order in which they were made. Throws an error that says what a node cannot take. */
+/** In the order in which they were made. Throws an error that names anything that a node cannot import. */
 export function* readChanges(bolt: BoltReader): Generator<StoredChange, void, void> {
   if (!bolt.has('key')) throw new Error('it has no bucket "key", so another program than etcd wrote it');
   for (const { key, value, valueAt } of bolt.entries('key')) {
@@ -110,7 +110,7 @@ export function stateBuckets({ compactedUpTo, leases, auth }: DatabaseState): Re
   };
 }
 
-/** Encodes one at a time: there may be so many that the node would stand still. Keys ascend as unsigned numbers. */
+/** Encodes one at a time: there may be so many that the node would stall. Keys ascend as unsigned numbers. */
 function* leaseEntries(leases: readonly StoredLease[]): Generator<BoltEntry, void, void> {
   const byId = leases.toSorted((a, b) => (a.id < b.id ? -1 : 1));
   for (const isNegative of [false, true])

@@ -1,6 +1,6 @@
 /**
- * What administrators change through the log besides keys, and how a snapshot holds the result. Both are JSON: these entries are rare.
- * Neither contains a password or anything that a token can be made from.
+ * Administrative changes in the log (everything besides keys), and their result as a snapshot stores it. Both are JSON:
+ * these entries are rare. Neither contains a password or anything that a token can be made from.
  */
 import * as z from 'zod';
 import { memberAddressSchema } from '../../contract/node-config.ts';
@@ -17,7 +17,7 @@ const signer = z.string();
 const permissionSchema = z.object({ type: z.literal([0, 1, 2]), ...range });
 export type Permission = z.infer<typeof permissionSchema>;
 
-/** A user whose `passwordHash` is null logs in by certificate only, for good. */
+/** A user whose `passwordHash` is null logs in by certificate only, permanently. */
 const userSchema = z.object({ name, passwordHash: passwordHash.nullable(), roles: z.array(name) });
 export type User = z.infer<typeof userSchema>;
 
@@ -28,7 +28,7 @@ export type Role = z.infer<typeof roleSchema>;
 const alarmSchema = z.object({ memberId: z.string().regex(/^\d{1,20}$/), type: z.literal([1, 2]) });
 export type Alarm = z.infer<typeof alarmSchema>;
 
-/** Where a member that does not run is expected. */
+/** The address of a member that is not running. */
 const placeSchema = memberAddressSchema.pick({ nodeId: true, address: true, peerPort: true });
 export type MemberPlace = z.infer<typeof placeSchema>;
 

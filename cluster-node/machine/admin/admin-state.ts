@@ -1,4 +1,7 @@
-/** The replicated state besides keys and leases, and what it forbids. Permissions of changes are checked here, in the order of the log. */
+/**
+ * The replicated state besides keys and leases, and the checks that depend on it. Permissions of changes are checked
+ * here, in the order of the log.
+ */
 import { CONSOLE_USER } from '../../contract/console-user.ts';
 import { AlarmType } from '../../contract/etcd/rpc.ts';
 import type { Operation } from '../command.ts';
@@ -37,7 +40,7 @@ export class AdminState {
     return this.#places;
   }
 
-  /** null: unused. Later changes leave the result as it is. */
+  /** null if the state is unused. Later changes do not affect the returned value. */
   content(): AdminContent | null {
     return this.#isUsed ? { auth: this.auth.content(), alarms: this.#alarms, places: this.#places } : null;
   }
@@ -112,7 +115,7 @@ export class AdminState {
   }
 }
 
-/** Operations that nodes propose in no user's name. */
+/** Operations that nodes propose on behalf of no user. */
 function isHousekeeping({ kind, request }: Operation): boolean {
   if (kind === 'admin') return request.verb === 'signer add';
   return kind === 'leaseRenew' || kind === 'leaseEnd' || kind === 'compact';

@@ -16,7 +16,7 @@ const MAX_NAME_BYTES = 1024;
 const MAX_BYTES = 8 * 1024 * 1024;
 const growing = new Set<AuthChange['verb']>(['user add', 'user grant-role', 'role add', 'role grant-permission']);
 
-/** True: the state has changed. False: it was as asked already. */
+/** True: the state has changed. False: nothing had to change. */
 export type Outcome = EtcdError | boolean;
 
 export class AuthStore {

@@ -1,7 +1,7 @@
 /** The union of key ranges. A request is permitted if the union covers it, even if no single permission does. */
 import type { KeyText } from '../ordered-map.ts';
 
-/** As in etcd's requests: an empty end means the key alone, and "\0" all keys from it on. */
+/** As in etcd's requests: an empty end means the key alone, and "\0" all keys from that one on. */
 interface TextRange {
   readonly key: KeyText;
   readonly rangeEnd: KeyText;

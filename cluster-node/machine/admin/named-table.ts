@@ -1,4 +1,4 @@
-/** Users or roles by name, with the room that they take in a snapshot. Entries are replaced, never changed. */
+/** Users or roles by name, with the space that they take in a snapshot. Entries are replaced, never changed. */
 export class NamedTable<Entry extends { readonly name: string }> {
   readonly #entries = new Map<string, Entry>();
   #bytes = 0;

@@ -8,7 +8,7 @@ import type { KeyRange } from '../store.ts';
 import type { Permission } from './admin-change.ts';
 import { KeySet } from './key-set.ts';
 
-/** What a call demands of a user who is not root. */
+/** What a call requires of a user other than root. */
 export type Need = (rights: Rights) => boolean;
 
 export const rootOnly: Need = () => false;

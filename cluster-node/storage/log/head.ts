@@ -1,7 +1,7 @@
 /**
- * Every batch begins with a head. It summarizes the state of the log before this batch, and repeats the headers of the votes made
- * since the previous head. So a record that the disk destroys is not forgotten, and any later head bounds what it
- * may have been. A segment begins with a head too, which is why old segments can be removed.
+ * Every batch begins with a head. It summarizes the state of the log before this batch, and repeats the headers of the
+ * votes made since the previous head. So a record that the disk destroys is not forgotten, and any later head bounds
+ * what it may have been. A segment begins with a head too, which is why old segments can be removed.
  *
  *   0   base slot        u64: everything up to it is in a snapshot
  *   8   kept from        u64: entries of lower slots may have been removed

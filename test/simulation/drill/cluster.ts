@@ -10,7 +10,7 @@ import { SimulatedNode } from '../node.ts';
 import type { Mix } from '../swarm.ts';
 import { World } from '../world.ts';
 
-/** Clients, faults and conditions are looked at this often. */
+/** Clients, faults and conditions are checked at this interval. */
 export const STEP_MS = 10;
 
 export class Cluster {

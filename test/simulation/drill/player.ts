@@ -68,7 +68,7 @@ export class Player {
     return this.waitUntil(this.#watch('healthy'), withinMs) && this.waitUntil(this.#watch('writes'), withinMs);
   }
 
-  /** Returns what came of the move. null: the simulator cannot make it. */
+  /** Returns the move's outcome. null: the simulator cannot make it. */
   make(move: Move): string | null {
     const { world } = this.#cluster;
     const beganMs = world.nowMs;
