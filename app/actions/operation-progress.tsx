@@ -10,7 +10,6 @@ import { Button } from '../ui/button.tsx';
 import { cn } from '../ui/class-names.ts';
 import { FailureNote } from '../ui/failure-note.tsx';
 import { formatSpan } from '../words/format.ts';
-import { withoutCommands } from '../words/next-step.ts';
 import { StepMark } from './step-mark.tsx';
 import { useWatching } from './watched.ts';
 
@@ -46,7 +45,7 @@ export function OperationProgress({ operation }: { operation: Operation }) {
         {isRunning(operation) && <StopButton operationId={operation.operationId} />}
       </div>
       <ProgressBar operation={operation} />
-      {operation.outcome !== null && <p>{withoutCommands(operation.outcome)}</p>}
+      {operation.outcome !== null && <p>{operation.outcome}</p>}
       {shown.map((failure) => (
         <FailureNote key={`${failure.host} ${failure.step} ${failure.message}`} failure={failure} />
       ))}

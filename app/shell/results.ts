@@ -4,7 +4,6 @@
 import { z } from 'zod';
 import type { Operation } from '../../electron/contract/model.ts';
 import { isRunning } from '../live/operations.ts';
-import { withoutCommands } from '../words/next-step.ts';
 
 const STORED_AS = 'synod.dismissed';
 const storedSchema = z.array(z.string()).nullable().catch(null);
@@ -38,7 +37,7 @@ export function resultsIn(operations: readonly Operation[], dismissed: ReadonlyS
 
 export function sayHow({ kind, state, steps, outcome, failure }: Operation): string {
   // A drill's outcome begins with its verdict.
-  if (kind === 'drillRun' && outcome !== null && state !== 'unknown') return withoutCommands(outcome);
+  if (kind === 'drillRun' && outcome !== null && state !== 'unknown') return outcome;
   const what = outcome ?? failure?.message ?? steps.find((step) => step.state === 'running')?.step;
-  return what === undefined ? state : `${state}: ${withoutCommands(what)}`;
+  return what === undefined ? state : `${state}: ${what}`;
 }

@@ -1,7 +1,7 @@
 import { ChevronRight, OctagonAlert } from 'lucide-react';
 import { useState } from 'react';
 import type { Failure } from '../../electron/contract/model.ts';
-import { nextStepOf, withoutCommands } from '../words/next-step.ts';
+import { nextStepOf } from '../words/next-step.ts';
 import { Button } from './button.tsx';
 import { cn } from './class-names.ts';
 import { ScrollRegion } from './scroll-region.tsx';
@@ -14,7 +14,7 @@ export function FailureNote({ failure, className }: { failure: Failure; classNam
     <div role="alert" className={cn('rounded-lg border border-bad/50 bg-badwash px-3 py-2.5', className)}>
       <p className="flex gap-2 font-medium">
         <OctagonAlert aria-hidden className="mt-0.5 size-4 shrink-0 text-bad" />
-        <span>{withoutCommands(failure.message)}</span>
+        <span>{failure.message}</span>
       </p>
       <dl className="mt-1.5 ml-6 grid grid-cols-[auto_1fr] gap-x-3 gap-y-0.5 text-xs text-dim">
         <Line term="host" value={failure.host} />
@@ -45,7 +45,13 @@ function Line(props: { term: string; value: string | null; mono?: boolean; stron
   return (
     <>
       <dt className="text-faint">{props.term}</dt>
-      <dd className={cn('break-words', props.mono === true && 'font-mono', props.strong === true && 'text-text')}>
+      <dd
+        className={cn(
+          'break-words',
+          props.mono === true && 'font-mono',
+          props.strong === true && 'whitespace-pre-line text-text',
+        )}
+      >
         {props.value}
       </dd>
     </>

@@ -1,5 +1,4 @@
 import { CircleX, OctagonAlert, TriangleAlert } from 'lucide-react';
-import { withoutCommands } from '../words/next-step.ts';
 import { cn } from './class-names.ts';
 
 const looks = {
@@ -8,9 +7,14 @@ const looks = {
   warning: { icon: TriangleAlert, mark: 'text-warn', box: 'border-warn/50 bg-warnwash' },
 } as const;
 
-/** Refusals or warnings, one sentence each. Renders nothing if there are none and no title. */
-export function Sentences(props: { items: readonly string[]; tone: keyof typeof looks; title?: string }) {
-  const { items, tone, title } = props;
+/** Refusals or warnings, one sentence each, with `hints` below. Renders nothing if there are none and no title. */
+export function Sentences(props: {
+  items: readonly string[];
+  tone: keyof typeof looks;
+  title?: string;
+  hints?: readonly string[];
+}) {
+  const { items, tone, title, hints = [] } = props;
   if (items.length === 0 && title === undefined) return null;
   const { icon: Icon, mark, box } = looks[tone];
   return (
@@ -20,10 +24,15 @@ export function Sentences(props: { items: readonly string[]; tone: keyof typeof 
         {items.map((item) => (
           <li key={item} className="flex gap-2">
             <Icon aria-label={tone} className={cn('mt-0.5 size-4 shrink-0', mark)} />
-            <span className="min-w-0 [overflow-wrap:anywhere]">{withoutCommands(item)}</span>
+            <span className="min-w-0 [overflow-wrap:anywhere]">{item}</span>
           </li>
         ))}
       </ul>
+      {hints.map((hint) => (
+        <p key={hint} className="mt-1 ml-6 [overflow-wrap:anywhere]">
+          {hint}
+        </p>
+      ))}
     </div>
   );
 }

@@ -1,42 +1,28 @@
+/** The window's hints for the engine's remedies: where to find them, or the command if the window has no form. */
 import type { Failure } from '../../electron/contract/model.ts';
+import type { Remedy } from '../../electron/contract/remedies.ts';
 
-/** Kinds of failures whose advice names a place in this window, instead of the engine's command. */
-const inThisWindow: Readonly<Record<string, string>> = {
-  backupFailed:
-    'Check that a majority of the nodes works and that this computer reaches their client ports. Then try again. If the other nodes are gone for good, save what one of them knows: synod cluster backup with --as-known-by.',
-  behind: 'Take over the current record on the cluster\'s tab "Changes". Then try again.',
-  hostInUse:
-    "Remove or replace the node first. If it is the cluster's only node, destroy the cluster. Then remove the host.",
-  hostsLeft:
-    'Bring back hosts that do not answer, and start stopped nodes. Then apply the rest of the plan on the cluster\'s tab "Changes". If writes stop before that, apply it at once.',
-  keyFileUnreadable:
-    "Check the path and whether you may read the file. If it works with ssh, change the host's connection to this computer's ssh.",
-  labUnreadable: 'Remove the trial cluster, which does not need that file. Then start it again.',
-  noAuthorityKey:
-    'On the console that has the key, export it: the cluster\'s tab "Changes", "Export keys". Then import the file here, in the menu of the fleet.',
-  notCleaned:
-    'Fix the cause, then remove the node again, which deletes its files. If the host is gone for good, remove the host from the fleet.',
-  otherAuthority:
-    'Find out which one is right. If the authority was replaced, take the cluster over from its hosts again, with the new fingerprint.',
-  pendingChanges: 'Apply the plan on the cluster\'s tab "Changes". Then try again.',
-  recordNotOurs:
-    'If another console replaced the certificate authority, take the cluster over from its hosts with the new fingerprint. Otherwise find out who changed the record.',
-  rotationUnderWay: 'Finish replacing the certificates on the other console. Then take the cluster over.',
-  wasRemoved: 'Remove the node, which deletes its files. Then add a new one.',
+const PLAN = "The plan is on the cluster's tab “Changes”.";
+
+/** Remedies without an entry are easy to find from the engine's sentence. */
+const hints: Readonly<Partial<Record<Remedy['kind'], (remedy: Remedy) => string>>> = {
+  showPlan: () => PLAN,
+  applyPlan: () => PLAN,
+  adoptCluster: () => '“Take over a cluster from its hosts” is in the menu of the fleet.',
+  exportKeys: () => "“Export keys” is on the cluster's tab “Changes”.",
+  importKeys: () => '“Import keys from another console” is in the menu of the fleet.',
+  rotateCertificates: () => "Certificates are replaced on the cluster's tab “Changes”.",
+  removeLab: () => 'In this window, the lab is called the trial cluster.',
+  backUpFromNode: ({ cluster = 'CLUSTER', node = 'NODE' }) =>
+    `This backup needs a terminal: synod cluster backup ${cluster} --to FILE --as-known-by ${node}`,
+  setPrometheus: () => 'The address is set at a terminal: synod history prometheus URL',
 };
 
-/** Synod's user and folders on a host are also called "synod", so the command's first word must follow. */
-const COMMAND = 'synod (?:cluster|drill|fault|history|host|lab|node) ';
-/** The two ways in which the engine adds a command to a sentence that is whole without it. */
-const COMMAND_BESIDE = new RegExp(String.raw` \(${COMMAND}[^()]*\)`, 'g');
-const COMMAND_AT_END = new RegExp(String.raw`: ${COMMAND}.*?(\.(?= )|\.?$)`, 'gm');
-
-/** A text of the engine for this window, which has buttons instead of commands. */
-export function withoutCommands(text: string): string {
-  return text.replace(COMMAND_BESIDE, '').replace(COMMAND_AT_END, '.');
+export function hintsFor(remedies: readonly Remedy[] = []): string[] {
+  return [...new Set(remedies.flatMap((remedy) => hints[remedy.kind]?.(remedy) ?? []))];
 }
 
-/** What the operator can do about a failure in this window. */
-export function nextStepOf({ kind, nextStep }: Pick<Failure, 'kind' | 'nextStep'>): string {
-  return inThisWindow[kind] ?? withoutCommands(nextStep);
+/** The engine's next step, then this window's hints, one a line. */
+export function nextStepOf({ nextStep, remedies }: Pick<Failure, 'nextStep' | 'remedies'>): string {
+  return [nextStep, ...hintsFor(remedies)].join('\n');
 }

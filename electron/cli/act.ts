@@ -39,7 +39,7 @@ export async function actAll(client: EngineClient, actions: readonly Action[], g
   return operations;
 }
 
-function checkRefusals({ refusals }: Consequence): void {
+function checkRefusals({ refusals, remedies }: Consequence): void {
   if (refusals.length > 0)
     throw new CommandFailure({
       kind: 'refused',
@@ -50,6 +50,7 @@ function checkRefusals({ refusals }: Consequence): void {
       exitCode: null,
       stderr: null,
       nextStep: 'Nothing was changed. Resolve the reason, then run the command again.',
+      remedies,
     });
 }
 

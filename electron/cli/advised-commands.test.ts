@@ -1,4 +1,4 @@
-/** Next steps name commands for people to copy: each must be one that there is, with options that it has. */
+/** Each command in a text must exist, with its options. `hints.test.ts` checks the commands for the engine's remedies. */
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Command } from 'commander';
@@ -14,7 +14,9 @@ const NO_COMMAND = 'cluster authority';
 const COMMAND = /(?<![\w/.-])synod ([a-z][^'"`;:,()\n\\|…]*)/g;
 
 function advised(): string[] {
-  const files = globSync(['electron/{engine,cli,serve}/**/*.ts', 'cluster-node/**/*.ts'], { cwd: ROOT });
+  const files = globSync(['electron/{engine,cli,serve}/**/*.ts', 'cluster-node/**/*.ts', 'app/words/*.ts'], {
+    cwd: ROOT,
+  });
   return files
     .filter((file) => !file.endsWith('.test.ts') && !file.includes('/completion/'))
     .flatMap((file) => {
@@ -40,7 +42,7 @@ function problemOf(program: Command, line: string): string | null {
 it('can be run', () => {
   const program = createProgram('', {});
   const lines = advised();
-  expect(lines.length).toBeGreaterThan(30);
+  expect(lines.length).toBeGreaterThan(20);
   expect(lines.flatMap((line) => problemOf(program, line) ?? [])).toEqual([]);
   expect(problemOf(program, 'cluster restart orders --hosts')).toMatch(/restart has no --hosts/);
   expect(problemOf(program, 'node logs node-1')).toMatch(/there is no logs/);

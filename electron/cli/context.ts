@@ -10,7 +10,7 @@ import { type Failure, failureSchema } from '../contract/model.ts';
 import { failureOf } from '../engine/failures/failure.ts';
 import type { EngineClient } from '../serve/engine-socket.ts';
 import { again, asCalled } from './again.ts';
-import { withHint } from './hints.ts';
+import { withHints } from './hints.ts';
 import { clearLive } from './live.ts';
 import { answerPrompts } from './prompts.ts';
 import { isUnknownFolder } from './state-dir.ts';
@@ -157,7 +157,7 @@ export function note(text: string): void {
 /** Turns any error into a failure. Commands in its next step can be copied and run. */
 export function failureIn(error: unknown): Failure {
   const failure = thrownFailure(error);
-  return { ...failure, nextStep: withHint({ kind: failure.kind, nextStep: asCalled(failure.nextStep) }) };
+  return { ...failure, nextStep: withHints({ ...failure, nextStep: asCalled(failure.nextStep) }) };
 }
 
 function thrownFailure(error: unknown): Failure {

@@ -2,6 +2,7 @@ import type { Operation, OperationStep } from '../contract/model.ts';
 import type { EngineClient } from '../serve/engine-socket.ts';
 import { again, commandLine } from './again.ts';
 import { CommandFailure, Interrupted, note, stopOf } from './context.ts';
+import { hintsFor } from './hints.ts';
 import { clearLive, showLive } from './live.ts';
 import { interrupt, isAsking, wasInterrupted } from './terminal.ts';
 
@@ -69,6 +70,11 @@ export async function follow(
   );
 }
 
+/** The outcome of an operation that succeeded, with the commands for what is left to do. */
+export function describeOutcome(operation: Operation): string {
+  return [operation.outcome ?? operation.title, ...hintsFor(operation)].join('\n');
+}
+
 const nowhere = { host: null, step: null, command: null, exitCode: null, stderr: null };
 
 function goesOn(operation: Operation | null): Interrupted {
@@ -95,6 +101,7 @@ export function stoppedBy(
     kind: 'interrupted',
     message: `"${title}" was stopped${during === '' ? '' : ` during ${during}`}.${isTold ? ` ${failure.message}` : ''}`,
     nextStep: `Completed steps are kept. To continue: ${goOn}`,
+    remedies: undefined,
   });
 }
 

@@ -1,8 +1,61 @@
-/** The options that help against a kind of failure. The engine knows no options: its advice is for the window, too. */
+/** Commands that people can copy, for the remedies that the engine recommends and for some kinds of failures. */
 import type { Failure } from '../contract/model.ts';
-import { again, type OtherOptions } from './again.ts';
+import type { Remedy } from '../contract/remedies.ts';
+import { again, commandLine, type OtherOptions } from './again.ts';
 
-const hints: Readonly<Record<string, readonly [lead: string, options: OtherOptions]>> = {
+/** A short lead, then either the words of a command, or options that are added to the typed command. */
+type Hint = readonly [lead: string, command: string[] | OtherOptions];
+
+/** A remedy with placeholders for the names that it lacks. */
+type Names = Remedy & Readonly<Record<'cluster' | 'node' | 'host', string>>;
+
+const option = (name: string, value: string | undefined): string[] => (value === undefined ? [] : [name, value]);
+
+const byRemedy: Readonly<Record<Remedy['kind'], (names: Names) => Hint>> = {
+  showStatus: ({ cluster }) => ['To see the status', ['cluster', 'status', cluster]],
+  showAccess: ({ cluster }) => ['To see the addresses for clients', ['cluster', 'access', cluster]],
+  showLog: ({ cluster, node }) => ['To see the log', ['node', 'log', node, '--cluster', cluster]],
+  showPlan: ({ cluster }) => ['To see the plan', ['cluster', 'plan', cluster]],
+  showDrillReport: ({ operationId = 'ID' }) => ['To see the report', ['drill', 'report', operationId]],
+  planNewCluster: ({ cluster }) => ['To plan it', ['cluster', 'plan', cluster, '--hosts', 'HOSTS']],
+  applyPlan: ({ cluster }) => ['To apply the plan', ['cluster', 'apply', cluster]],
+  destroyCluster: ({ cluster }) => ['To destroy the cluster', ['cluster', 'destroy', cluster]],
+  backUpFromNode: ({ cluster, node }) => [
+    `To back up what ${node} knows`,
+    ['cluster', 'backup', cluster, '--to', 'FILE', '--as-known-by', node],
+  ],
+  restoreBackup: () => ['To restore it', ['cluster', 'restore', 'FILE', '--name', 'NEW', '--hosts', 'HOSTS']],
+  adoptCluster: ({ host, authority }) => [
+    'To take it over',
+    ['cluster', 'adopt', '--host', host, ...option('--authority', authority)],
+  ],
+  exportKeys: ({ cluster }) => ['To export the keys there', ['cluster', 'export-keys', cluster, '--out', 'FILE']],
+  importKeys: () => ['To import them here', ['cluster', 'import-keys', 'FILE']],
+  rotateCertificates: ({ cluster }) => ['To replace the certificates', ['cluster', 'rotate-certificates', cluster]],
+  addNode: ({ cluster, host }) => ['To add the node', ['cluster', 'add-node', cluster, host]],
+  removeNode: ({ cluster, node }) => ['To remove the node', ['cluster', 'remove-node', cluster, node]],
+  replaceNode: ({ cluster, node, host }) => ['To replace the node', ['cluster', 'replace-node', cluster, node, host]],
+  replaceWithOtherPorts: ({ cluster, node, host }) => [
+    'To replace the node',
+    ['cluster', 'replace-node', cluster, node, host, '--peer-port', 'PORT', '--client-port', 'PORT'],
+  ],
+  moveNode: ({ cluster, node, folder }) => [
+    'To move the node',
+    ['cluster', 'move-node', cluster, node, ...option('--data-dir', folder)],
+  ],
+  restartNode: ({ cluster, node }) => ['To restart the node', ['node', 'restart', node, '--cluster', cluster]],
+  healFaults: ({ cluster }) => ['To heal all faults', ['fault', 'heal', '--cluster', cluster]],
+  checkHosts: ({ hosts = ['HOSTS'] }) => ['To check the hosts', ['host', 'check', ...hosts]],
+  removeHost: ({ host }) => ['To remove the host', ['host', 'remove', host]],
+  forgetHost: ({ host }) => ['If the host is gone for good', ['host', 'remove', host, '--gone']],
+  changeKeyFile: ({ host }) => ['To use another key file', ['host', 'change', host, '--key', 'FILE']],
+  useOpenSsh: ({ host }) => ["To use the system's ssh", ['host', 'way', host, '--transport', 'openssh']],
+  trustHostKey: () => ['To trust the key', { '--fingerprint': 'FINGERPRINT' }],
+  removeLab: () => ['To remove the lab', ['lab', 'down']],
+  setPrometheus: () => ['To set the address', ['history', 'prometheus', 'URL']],
+};
+
+const byFailure: Readonly<Record<string, Hint>> = {
   authoritiesDiffer: ['Run', { '--authority': 'FINGERPRINT' }],
   fileExists: ['To replace a regular file', { '--force': true }],
   notAgreed: ['To accept it', { '--accept-outage': true }],
@@ -10,8 +63,25 @@ const hints: Readonly<Record<string, readonly [lead: string, options: OtherOptio
   whichCluster: ['Run', { '--cluster': 'NAME' }],
 };
 
-/** The failure's next step, followed by the typed command with the option that helps. */
-export function withHint({ kind, nextStep }: Pick<Failure, 'kind' | 'nextStep'>, typed?: readonly string[]): string {
-  const hint = hints[kind];
-  return hint === undefined ? nextStep : `${nextStep}\n${hint[0]}: ${again(hint[1], typed)}`;
+function lineOf([lead, command]: Hint, typed?: readonly string[]): string {
+  return `${lead}: ${Array.isArray(command) ? commandLine(command, typed) : again(command, typed)}`;
+}
+
+/** One line for each remedy, without repetitions. */
+export function hintsFor({ remedies = [] }: Pick<Failure, 'remedies'>, typed?: readonly string[]): string[] {
+  // A running engine of a later release may know more kinds.
+  const known = remedies.filter(({ kind }) => Object.hasOwn(byRemedy, kind));
+  const lines = known.map((remedy) => {
+    const { kind, cluster = 'CLUSTER', node = 'NODE', host = 'HOST' } = remedy;
+    return lineOf(byRemedy[kind]({ ...remedy, cluster, node, host }), typed);
+  });
+  return [...new Set(lines)];
+}
+
+/** The failure's next step, followed by the hints that it does not contain yet. */
+export function withHints(failure: Pick<Failure, 'kind' | 'nextStep' | 'remedies'>, typed?: readonly string[]): string {
+  const lines = failure.nextStep.split('\n');
+  const own = byFailure[failure.kind];
+  const hints = [...(own === undefined ? [] : [lineOf(own, typed)]), ...hintsFor(failure, typed)];
+  return [...lines, ...hints.filter((hint) => !lines.includes(hint))].join('\n');
 }

@@ -1,17 +1,21 @@
 import { expect, it } from 'vitest';
-import type { ClusterView, HostView } from '../contract/model.ts';
+import type { ClusterView, Failure, HostView } from '../contract/model.ts';
 import { obstaclesIn } from './observed.ts';
 
 it('names the cluster in the next step, once for all hosts that need it', () => {
   const hosts = ['db1', 'db2'].map((hostId) => {
-    const failure = { message: `${hostId}: the agent ended`, nextStep: 'Apply it (synod cluster apply NAME).' };
+    const failure = {
+      message: `${hostId}: the agent ended`,
+      nextStep: 'Apply it.',
+      remedies: [{ kind: 'applyPlan' }] as Failure['remedies'],
+    };
     return { hostId, name: hostId, nodeIds: ['n'], reachability: { state: 'reachable', failure } } as HostView;
   });
   const clusters = [{ name: 'orders', nodes: hosts.map(({ hostId }) => ({ hostId })) } as ClusterView];
   expect(obstaclesIn({ hosts, clusters })).toEqual([
     '  note: db1: the agent ended.',
     '  note: db2: the agent ended.',
-    '  next: Apply it (synod cluster apply orders).',
+    '  next: Apply it.\n        To apply the plan: synod cluster apply orders',
   ]);
 });
 

@@ -5,6 +5,7 @@ import type { ClusterView, HostView } from '../contract/model.ts';
 import type { EngineClient } from '../serve/engine-socket.ts';
 import { note } from './context.ts';
 import { findCluster } from './find.ts';
+import { hintsFor } from './hints.ts';
 import { isAsking } from './terminal.ts';
 
 /** Time for connecting, logging in and starting the agent on a slow host. */
@@ -61,9 +62,10 @@ function silence(): (fleet: FleetSnapshot) => HostView[] {
 export function obstaclesIn({ hosts, clusters }: Pick<FleetSnapshot, 'hosts' | 'clusters'>): string[] {
   const found = hosts.flatMap(({ hostId, name, nodeIds, reachability: { failure } }) => {
     if (failure === null || nodeIds.length === 0) return [];
-    // The connection to a host does not know its clusters, so its advice has a placeholder.
+    // The connection to a host does not know its clusters, so its remedies do not name one.
     const cluster = clusters.find(({ nodes }) => nodes.some((node) => node.hostId === hostId));
-    const nextStep = failure.nextStep.replace('cluster apply NAME', `cluster apply ${cluster?.name ?? 'NAME'}`);
+    const remedies = failure.remedies?.map((remedy) => ({ cluster: cluster?.name, ...remedy }));
+    const nextStep = [failure.nextStep, ...hintsFor({ remedies })].join('\n        ');
     const message = failure.message.startsWith(name) ? failure.message : `${name}: ${failure.message}`;
     return [{ message: message.replace(/\.?$/, '.'), nextStep }];
   });

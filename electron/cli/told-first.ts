@@ -1,6 +1,9 @@
 /** Shows what a change would do before it runs. It runs after confirmation at a terminal or with `--yes`. */
+
+import { type Remedy } from '../contract/remedies.ts';
 import { again } from './again.ts';
 import { CommandFailure, type GlobalOptions, note, planExitCodes, printResult } from './context.ts';
+import { hintsFor } from './hints.ts';
 import { confirm, isAtTerminal } from './terminal.ts';
 
 interface Preview {
@@ -9,6 +12,7 @@ interface Preview {
   readonly runs: readonly string[];
   readonly warnings: readonly string[];
   readonly refusals: readonly string[];
+  readonly remedies?: readonly Remedy[] | undefined;
 }
 
 interface Telling {
@@ -26,9 +30,10 @@ interface Telling {
  */
 export async function tellFirst(preview: Preview, { options, isAgreed, more = [], ask }: Telling): Promise<boolean> {
   const { title, runs, warnings, refusals } = preview;
-  if (refusals.length > 0) throw refused(title, refusals);
+  if (refusals.length > 0) throw refused(preview);
   if (isAgreed) {
     for (const warning of warnings) note(`  note: ${warning}`);
+    for (const hint of hintsFor(preview)) note(`  ${hint}`);
     return true;
   }
   const lines = [
@@ -36,6 +41,7 @@ export async function tellFirst(preview: Preview, { options, isAgreed, more = []
     ...runs.map((line, at) => `  ${at + 1}. ${line}`),
     ...more,
     ...warnings.map((warning) => `note: ${warning}`),
+    ...hintsFor(preview),
   ];
   printResult(options, { ok: true, preview }, () => lines.join('\n'));
   if (!options.json && isAtTerminal() && (await (ask?.() ?? confirm('Do it?')))) return true;
@@ -44,7 +50,7 @@ export async function tellFirst(preview: Preview, { options, isAgreed, more = []
   return false;
 }
 
-function refused(title: string, refusals: readonly string[]): CommandFailure {
+function refused({ title, refusals, remedies }: Preview): CommandFailure {
   return new CommandFailure({
     kind: 'refused',
     message: `${title}: ${refusals.join(' ')}`,
@@ -54,5 +60,6 @@ function refused(title: string, refusals: readonly string[]): CommandFailure {
     exitCode: null,
     stderr: null,
     nextStep: 'Nothing was changed. Resolve the reason, then run the command again.',
+    remedies,
   });
 }

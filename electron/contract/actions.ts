@@ -4,6 +4,7 @@ import { faultSchemas, linkSchema, partitionFaultSchema } from '../../cluster-no
 import { call } from './call.ts';
 import { clusterIdSchema, faultIdSchema, nodeIdSchema } from './model.ts';
 import { startedSchema } from './operations.ts';
+import { remediesSchema } from './remedies.ts';
 
 const lease = { clusterId: clusterIdSchema, ttlMs: z.number().int().min(1000).max(3_600_000) };
 const leaseOnNodes = { ...lease, nodeIds: z.array(nodeIdSchema).min(1).max(31) };
@@ -75,6 +76,7 @@ export const consequenceSchema = z.object({
   /** Why the action is refused, one sentence each. Empty: it is allowed. */
   refusals: z.array(z.string()),
   warnings: z.array(z.string()),
+  remedies: remediesSchema,
   /** What will run on which host. */
   runs: z.array(z.object({ host: z.string(), what: z.string() })),
   before: quorumOutlookSchema,

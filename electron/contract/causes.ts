@@ -5,6 +5,7 @@ import { call } from './call.ts';
 import { faultSpanSchema } from './history.ts';
 import { incidentSchema } from './incidents.ts';
 import { clusterIdSchema, hostIdSchema, nodeIdSchema } from './model.ts';
+import { remediesSchema } from './remedies.ts';
 
 /** The last moment that a `Date` can hold. */
 const LATEST_UNIX_MS = 8.64e15;
@@ -24,6 +25,7 @@ export const nodeRecordingSchema = z.object({
   lastRun: runEndSchema.nullable(),
   /** Why the record could not be read whole, and what to do; null: it was read. */
   problem: z.string().nullable(),
+  remedies: remediesSchema,
 });
 export type NodeRecording = z.infer<typeof nodeRecordingSchema>;
 
@@ -90,6 +92,8 @@ export const explanationSchema = z.object({
   ruledOut: z.array(consideredSchema),
   /** What the figures do not tell, in sentences. */
   notKnown: z.array(z.string()),
+  /** For the records that could not be read. */
+  remedies: remediesSchema,
 });
 export type Explanation = z.infer<typeof explanationSchema>;
 

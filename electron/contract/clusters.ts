@@ -14,6 +14,7 @@ import { membersChangeSchema, membersPreviewSchema } from './members.ts';
 import { clusterIdSchema, folderSchema, hostIdSchema, nameSchema, placeSchema } from './model.ts';
 import { startedSchema } from './operations.ts';
 import { hostPlanSchema } from './plan.ts';
+import { remediesSchema } from './remedies.ts';
 import { seriesBatchSchema } from './series.ts';
 import { settingsChangeSchema } from './settings.ts';
 
@@ -33,6 +34,7 @@ export const clusterPlanSchema = z.object({
   puts: z.array(z.string()),
   refusals: z.array(z.string()),
   warnings: z.array(z.string()),
+  remedies: remediesSchema,
   /** Identifies the plan: a hash of the hosts' observed and desired state. null when there are refusals. */
   hash: z.string().nullable(),
   /** Empty when there are refusals. Hosts are changed in parallel, but running nodes are restarted one at a time. */

@@ -3,6 +3,7 @@ import * as z from 'zod';
 import { call } from './call.ts';
 import { clusterIdSchema, operationIdSchema } from './model.ts';
 import { startedSchema } from './operations.ts';
+import { remediesSchema } from './remedies.ts';
 
 export const MAX_SEED = 0xffffffff;
 export const MAX_DRILL_CHARACTERS = 100_000;
@@ -63,6 +64,7 @@ const drillPreviewSchema = z.object({
   /** Why it is refused. Empty: it may run. */
   refusals: z.array(z.string()),
   warnings: z.array(z.string()),
+  remedies: remediesSchema,
   /** Says which step takes the quorum, so that it needs `mayStopWrites`. null: none does. */
   stopsWrites: z.string().nullable(),
   /** Says which step deletes a node, so that it needs `confirmName`. null: none does. */

@@ -4,6 +4,7 @@ import { givenAddressSchema } from './address.ts';
 import { call } from './call.ts';
 import { givenJumpsSchema, hostAuthSchema, transportSchema } from './login.ts';
 import { hostAddressSchema, hostIdSchema, hostViewSchema, operationIdSchema } from './model.ts';
+import { remediesSchema } from './remedies.ts';
 
 const { name, port, user } = hostAddressSchema.shape;
 
@@ -33,6 +34,8 @@ export const hostChangePreviewSchema = z.object({
   warnings: z.array(z.string()),
   /** Why the change is refused. Empty: it is allowed. */
   refusals: z.array(z.string()),
+  /** For the refusals if there are any, otherwise for the warnings. */
+  remedies: remediesSchema,
   /** Writes stop while the change is made. */
   stopsWrites: z.boolean(),
 });
@@ -44,6 +47,7 @@ export const hostChangedSchema = z.object({
   operationIds: z.array(operationIdSchema),
   /** Clusters that cannot be updated yet: the reason and what to do. */
   waiting: z.array(z.string()),
+  remedies: remediesSchema,
 });
 
 /** In the contract's group `hosts`. */

@@ -1,6 +1,7 @@
 /** Changes of a cluster's members and their previews. */
 import * as z from 'zod';
 import { clusterIdSchema, folderSchema, hostIdSchema, nodeIdSchema } from './model.ts';
+import { remediesSchema } from './remedies.ts';
 
 const portSchema = z.number().int().min(1).max(65535).nullable();
 /** A new node. null: the engine chooses. */
@@ -39,6 +40,7 @@ export const membersPreviewSchema = z.object({
   /** Why the change is refused. */
   refusals: z.array(z.string()),
   warnings: z.array(z.string()),
+  remedies: remediesSchema,
   /** Steps in their order. */
   runs: z.array(z.string()),
   quorums: z.array(quorumAtSchema),

@@ -8,6 +8,7 @@ import { faultKindSchema, linkSchema } from '../../cluster-node/contract/fault.t
 import { hostSampleSchema, nodeSampleSchema, serviceStateSchema } from '../../cluster-node/contract/sample.ts';
 import { addressSchema, givenAddressSchema } from './address.ts';
 import { givenJumpsSchema, hostAuthSchema, jumpsSchema, transportSchema } from './login.ts';
+import { remediesSchema } from './remedies.ts';
 
 export { formatBallot } from '../../cluster-node/contract/ballot.ts';
 export type { Link } from '../../cluster-node/contract/fault.ts';
@@ -41,6 +42,7 @@ export const failureSchema = z.object({
   /** At most 4 KiB. */
   stderr: z.string().nullable(),
   nextStep: z.string(),
+  remedies: remediesSchema,
 });
 export type Failure = z.infer<typeof failureSchema>;
 
@@ -258,6 +260,8 @@ export const clusterViewSchema = z.object({
   certificatesExpireAtUnixMs: z.number().nullable(),
   /** Unfinished changes of members, one sentence each. */
   unfinished: z.array(z.string()),
+  /** For `unfinished`. */
+  remedies: remediesSchema,
   /** Members were changed elsewhere, so an apply has the record to write even if its plan is empty. */
   hasUnrecordedMembers: z.boolean().optional(),
   /** Nodes that the cluster has removed, but that are still on their hosts. */
@@ -312,6 +316,8 @@ export const operationSchema = z.object({
   steps: z.array(operationStepSchema),
   /** The result in one sentence. null while it runs. */
   outcome: z.string().nullable(),
+  /** For `outcome`, if something is left to do after a success. */
+  remedies: remediesSchema,
   failure: failureSchema.nullable(),
 });
 export type Operation = z.infer<typeof operationSchema>;
@@ -347,6 +353,7 @@ export const checkItemSchema = z.object({
   /** The finding behind the verdict. */
   found: z.string(),
   nextStep: z.string().nullable(),
+  remedies: remediesSchema,
   fix: checkFixSchema.nullable(),
 });
 export type CheckItem = z.infer<typeof checkItemSchema>;

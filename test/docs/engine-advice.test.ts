@@ -1,44 +1,52 @@
-/** The engine's advice is also for the window. So a command stands only where the window can leave it out. */
+/** The engine's texts appear in the window and at the terminal. So they name no command or option of `synod`. */
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Command } from 'commander';
 import { expect, it } from 'vitest';
-import { withoutCommands } from '../../app/words/next-step.ts';
+import { createProgram } from '../../electron/cli/program.ts';
 
 const engine = join(import.meta.dirname, '../../electron/engine');
 const COMMENT = /^\s*(?:\/\*\*?[^]*?\*\/|\/\/.*$)/gm;
-const PUT_IN = /\$\{(?:[^{}]|\{[^{}]*\})*\}/g;
-/** A string that is only a command. Its user puts it into a sentence. */
-const BARE_COMMAND = /`synod [^`]*`(?=[;)]| :)/g;
-const COMMAND = /(?<![\w.])synod [a-z]+ [a-z]|\b(?:add|remove|replace|move)-node\b|\bcluster apply\b/;
 
-/** Texts in which the command is the point, or that no window shows. */
-const exempt = [
-  // The window has no form for this way out.
-  'At a terminal, run',
-  // In a drill's report, which is read without the console.
-  'again: `synod drill run',
-  // In files on the disk.
-  'A lab of Synod',
-  "'synod cluster authority'",
-];
+/** Texts that are written into files, which are read without the console. */
+const inFiles = ['A lab of Synod', "'synod cluster authority'", 'again: `synod drill run'];
+/** Lines that run or recommend another program, which has an option with the same name as one of `synod`. */
+const OTHER_PROGRAM = /\b(?:systemctl|firewall-cmd|journalctl)\b|'inspect'|agent --place|\/\(--user\[|!== '--all'/;
 
-function commandsLeft(source: string): string[] {
+const withSubcommands = (command: Command): Command[] => [command, ...command.commands.flatMap(withSubcommands)];
+const program = createProgram('', {});
+const commands = withSubcommands(program);
+const groups = program.commands.map((command) => command.name());
+/** Subcommands that cannot be taken for English words. */
+const hyphenated = commands.map((command) => command.name()).filter((name) => name.includes('-'));
+const options = commands.flatMap((command) => command.options.flatMap(({ long }) => long ?? []));
+
+const COMMAND = new RegExp(
+  String.raw`(?<![\w./-])(?:synod (?:${groups.join('|')})|${hyphenated.join('|')})(?![\w-]|\.ts)`,
+);
+const OPTION = new RegExp(String.raw`(?<=[\s'"\x60(])(?<!var\()(?:${options.join('|')})(?![\w:-])`);
+
+function offending(source: string): string[] {
   return source
     .replace(COMMENT, '')
     .split('\n')
-    .filter((line) => !exempt.some((text) => line.includes(text)))
-    .filter((line) => COMMAND.test(withoutCommands(line.replace(PUT_IN, 'X').replace(BARE_COMMAND, ''))));
+    .filter((line) => !inFiles.some((text) => line.includes(text)))
+    .filter((line) => COMMAND.test(line) || (OPTION.test(line) && !OTHER_PROGRAM.test(line)));
 }
 
-it('names commands only in parentheses or after a colon', () => {
+it('names no command and no option', () => {
   const files = globSync('**/*.ts', { cwd: engine }).filter((file) => !file.endsWith('.test.ts'));
-  const left = files.flatMap((file) =>
-    commandsLeft(readFileSync(join(engine, file), 'utf8')).map((line) => `${file}: ${line.trim()}`),
+  const found = files.flatMap((file) =>
+    offending(readFileSync(join(engine, file), 'utf8')).map((line) => `${file}: ${line.trim()}`),
   );
-  expect(left).toEqual([]);
+  expect(found).toEqual([]);
 });
 
-it('notices a command in the middle of a sentence', () => {
-  expect(commandsLeft("'Run synod fault heal first.'\n'Take it away with remove-node.'")).toHaveLength(2);
-  expect(commandsLeft("'Heal it (synod fault heal).'\n'Heal it: synod fault heal'")).toEqual([]);
+it.each([
+  "'Heal it (synod fault heal).'",
+  "'Read its report: synod drill report'",
+  "'Take it away with remove-node.'",
+  "'Agree to that with --accept-outage.'",
+])('notices %s', (text) => {
+  expect(offending(text)).toHaveLength(1);
 });

@@ -8,6 +8,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { EngineResources } from '../../electron/engine/engine.ts';
 import { verifyRecord } from '../../electron/engine/provision/record/cluster-record.ts';
 import { buildResources, ended, snapshotWhere, succeeded, withSmallRuntime } from './engine-under-test.ts';
+import { printed } from './printed.ts';
 import { type Console, Consoles, trusted } from './two-consoles.ts';
 
 const ports = { peerPort: 17_580, clientPort: 17_579 };
@@ -145,7 +146,8 @@ describe.skipIf(process.platform !== 'linux')('a cluster with two consoles', { t
     expect(operation).toMatchObject({ state: 'succeeded' });
     expect(operation.steps.find(({ step }) => step === 'Record')).toMatchObject({ state: 'skipped' });
     const resumed = await ended(second.client, (await second.client.clusters.resume({ clusterId })).operationId);
-    expect(resumed.failure).toMatchObject({ kind: 'noAuthorityKey', nextStep: expect.stringContaining('export-keys') });
+    expect(resumed.failure).toMatchObject({ kind: 'noAuthorityKey' });
+    expect(printed(resumed.failure)).toContain('synod cluster export-keys');
     expect(await failureOf(second.client.clusters.access({ clusterId }))).toMatchObject({ kind: 'noAuthorityKey' });
     expect(existsSync(join(second.stateDir, 'clusters', clusterId, 'ca.key'))).toBe(false);
   });
@@ -174,9 +176,10 @@ describe.skipIf(process.platform !== 'linux')('a cluster with two consoles', { t
 
     const { failure } = await restart(first);
     expect(failure).toMatchObject({ kind: 'behind', message: expect.stringContaining('this console knows 2') });
-    expect(failure?.nextStep).toContain('synod cluster adopt --host a-1');
+    expect(printed(failure)).toContain('synod cluster adopt --host a-1');
     const plan = await first.client.clusters.plan({ clusterId });
     expect(plan).toMatchObject({ hash: null, refusals: [expect.stringContaining('Another console changed orders')] });
+    expect(printed(plan)).toContain('synod cluster adopt --host a-1');
     const applied = await first.client.clusters.apply({ name: 'orders', plan: null, why: 'not knowing' });
     expect((await ended(first.client, applied.operationId)).failure).toMatchObject({ kind: 'behind' });
     expect(consoles.namesAt('releases')).toEqual(

@@ -21,6 +21,7 @@ import {
   withSmallRuntime,
 } from './engine-under-test.ts';
 import { killAtStep } from './kill-engine.ts';
+import { printed } from './printed.ts';
 
 const everything = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
 
@@ -205,12 +206,12 @@ describe.skipIf(process.platform !== 'linux')('backup and restore', { timeout: 2
         under.client,
         (await under.client.actions.run({ kind: 'nodeStop', clusterId, nodeId })).operationId,
       );
-    const advice = expect.stringContaining(`--as-known-by ${left?.name}`) as string;
-    expect(await ended(under.client, (await take(true)).operationId)).toMatchObject({
-      failure: { kind: 'backupFailed', nextStep: advice },
-    });
+    const advice = `--as-known-by ${left?.name}`;
+    const { failure } = await ended(under.client, (await take(true)).operationId);
+    expect(failure).toMatchObject({ kind: 'backupFailed' });
+    expect(printed(failure)).toContain(advice);
     const removing = { kind: 'remove', clusterId, nodeId: gone[0]?.nodeId ?? '' } as const;
-    expect((await under.client.clusters.previewMembers(removing)).refusals.at(-1)).toEqual(advice);
+    expect(printed(await under.client.clusters.previewMembers(removing))).toContain(advice);
     const rescued = join(stateDir, 'rescued.backup');
     const order = { clusterId, path: rescued, force: false, asKnownBy: left?.nodeId ?? '', why: null };
     const { outcome } = await succeeded(under.client, (await under.client.backups.take(order)).operationId);

@@ -33,7 +33,7 @@ describe.skipIf(process.platform !== 'linux')('a damaged lab', { timeout: 60_000
     const problem = {
       kind: 'labUnreadable',
       message: expect.stringContaining(join(stateDir, 'lab', 'lab.json')),
-      nextStep: expect.stringContaining('synod lab down'),
+      remedies: [{ kind: 'removeLab' }],
     };
     await expect(client.lab.status()).rejects.toMatchObject({ code: 'FAILED', data: problem });
     expect(await ended(client, (await client.lab.up({ hosts: 1 })).operationId)).toMatchObject({ failure: problem });

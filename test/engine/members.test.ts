@@ -20,6 +20,7 @@ import {
   withSmallRuntime,
 } from './engine-under-test.ts';
 import { killAtStep } from './kill-engine.ts';
+import { printed } from './printed.ts';
 import { type Console, Consoles } from './two-consoles.ts';
 
 const ports = { peerPort: 17_780, clientPort: 17_779 };
@@ -167,10 +168,9 @@ describe.skipIf(process.platform !== 'linux')('the members of a cluster', { time
       for (const step of ['Remove from the cluster', 'Stop node', 'Remove programs'])
         await killAtStep(killed(change), step);
       at = await consoles.again(at, resources);
-      const { unfinished } = await cluster();
-      expect(unfinished.join(' ')).toMatch(
-        /was removed, but its host was not cleaned.*synod cluster remove-node orders /,
-      );
+      const view = await cluster();
+      expect(view.unfinished.join(' ')).toContain('was removed, but its host was not cleaned');
+      expect(printed(view)).toContain('synod cluster remove-node orders ');
       await done(change);
     });
     expect(await standings()).toMatchObject({ voters: 3 });
@@ -214,9 +214,9 @@ describe.skipIf(process.platform !== 'linux')('the members of a cluster', { time
       /replace the node: the other nodes have its data, and the new one may be on this host/,
     );
     const command = `synod cluster replace-node orders ${lost?.name} ${at.hosts[number - 1]?.name}`;
-    expect(failure?.nextStep).toContain(command);
+    expect(printed(failure)).toContain(command);
     const move: MembersChange = { kind: 'move', clusterId, nodeId, dataFolder: consoles.lab.hosts[0]?.home ?? '' };
-    expect((await refusals(move)).join(' ')).toContain(command);
+    expect(printed(await at.client.clusters.previewMembers(move))).toContain(command);
     const change = { ...add(number), kind: 'replace', nodeId } as MembersChange;
     expect(await at.client.clusters.previewMembers(change)).toMatchObject({
       refusals: [],
@@ -233,9 +233,8 @@ describe.skipIf(process.platform !== 'linux')('the members of a cluster', { time
       for (const step of ['Remove data', 'Catch up']) await killAtStep(killed, step);
       at = await consoles.again(at, resources);
       const goesOn = /is to replace .* there\. Replace it again .*synod cluster replace-node orders /;
-      await snapshotWhere(
-        at.client,
-        ({ clusters: [one] }) => one?.unfinished.some((text) => goesOn.test(text)) ?? false,
+      await snapshotWhere(at.client, ({ clusters: [one] }) =>
+        goesOn.test(`${one?.unfinished.join(' ')} ${printed(one)}`),
       );
       expect((await done(change)).outcome).toMatch(/votes in place of .*, on the same host .* 3 of them work/);
     });

@@ -224,7 +224,8 @@ describe.skipIf(process.platform !== 'linux')('a host with a new address', { tim
     expect(await ended(under.client, operationId)).toMatchObject({
       failure: {
         kind: 'wouldLoseQuorum',
-        nextStep: expect.stringContaining(`If host-3 is gone for good, take its node out first`),
+        nextStep: expect.stringContaining('If host-3 is gone for good, first remove node-'),
+        remedies: [{ kind: 'removeNode' }, { kind: 'replaceNode' }],
       },
     });
 

@@ -27,6 +27,7 @@ import {
   withSmallRuntime,
 } from './engine-under-test.ts';
 import { startJudgedLoad } from './judged-load.ts';
+import { printed } from './printed.ts';
 
 /** The same program in another version; `prologue` runs first in it. */
 function anotherVersion(resources: EngineResources, outDir: string, prologue: string): EngineResources {
@@ -129,8 +130,10 @@ describe.skipIf(process.platform !== 'linux')('changing a cluster that serves', 
       return ended(under.client, operationId);
     };
     await run({ kind: 'partition', clusterId, links, ttlMs: 60_000 });
-    const named = { message: expect.stringContaining('fault'), nextStep: expect.stringContaining('synod fault heal') };
-    expect(await restart()).toMatchObject({ state: 'failed', failure: named });
+    const named = { message: expect.stringContaining('fault') };
+    const refused = await restart();
+    expect(refused).toMatchObject({ state: 'failed', failure: named });
+    expect(printed(refused.failure)).toContain('synod fault heal');
     await run({ kind: 'healAll', clusterId });
     expect(await restart()).toMatchObject({ state: 'succeeded' });
   });

@@ -25,6 +25,7 @@ import {
 } from './engine-under-test.ts';
 import { startJudgedLoad } from './judged-load.ts';
 import { killAtStep } from './kill-engine.ts';
+import { printed } from './printed.ts';
 
 describe.skipIf(process.platform !== 'linux')('replacing certificates', { timeout: 240_000 }, () => {
   const stateDir = makeStateDir();
@@ -120,10 +121,12 @@ describe.skipIf(process.platform !== 'linux')('replacing certificates', { timeou
     await underLoad(async () => {
       const held = await succeeded(under.client, await rotate({ authority: true, hold: true }));
       expect(held.outcome).toContain('Give clients their new files now');
+      expect(printed(held)).toContain('synod cluster rotate-certificates');
     });
     expect(await refusals(old)).toEqual(['answered', 'answered', 'answered']);
     const plan = await under.client.clusters.plan({ clusterId });
-    expect(plan).toMatchObject({ changes: 0, warnings: [expect.stringContaining('rotate-certificates')] });
+    expect(plan).toMatchObject({ changes: 0, warnings: [expect.stringContaining('is not finished')] });
+    expect(printed(plan)).toContain('synod cluster rotate-certificates');
     await underLoad(async () => {
       await succeeded(under.client, await rotate({ authority: true }));
     });

@@ -181,7 +181,8 @@ describe('logging in', () => {
         kind: 'keyFileUnreadable',
         problem: `the key file ${path} on this computer cannot be used: ${why}; the host was not contacted`,
         // Only a key that is there can be converted.
-        nextStep: expect.stringMatching(path === noKey ? /ssh-keygen -p/ : /--key FILE\)\.$/) as string,
+        nextStep: expect.stringMatching(path === noKey ? /ssh-keygen -p/ : /another key file\.$/) as string,
+        remedies: [{ kind: 'changeKeyFile' }, ...(path === noKey ? [{ kind: 'useOpenSsh' }] : [])],
       });
   });
 

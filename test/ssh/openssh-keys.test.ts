@@ -11,12 +11,12 @@ import type { Prompt } from '../../electron/contract/login.ts';
 import { loginSecrets } from '../../electron/engine/hosts/login-secrets.ts';
 import { Prompts } from '../../electron/engine/hosts/prompts.ts';
 import { memorySecretStore } from '../../electron/engine/hosts/secrets.ts';
-import { newKeyPair } from '../../electron/engine/ssh/keys/key-pair.ts';
-import { Askpass } from '../../electron/engine/ssh/openssh/askpass.ts';
-import { SshPool } from '../../electron/engine/ssh/pool.ts';
 import { sh } from '../../electron/engine/ssh/basics/shell-command.ts';
 import type { SshError } from '../../electron/engine/ssh/basics/ssh-error.ts';
 import type { AuthChoice, LoginSecrets, SshTarget, Transport } from '../../electron/engine/ssh/basics/target.ts';
+import { newKeyPair } from '../../electron/engine/ssh/keys/key-pair.ts';
+import { Askpass } from '../../electron/engine/ssh/openssh/askpass.ts';
+import { SshPool } from '../../electron/engine/ssh/pool.ts';
 import { type ConfiguredHome, configuredHome, knownLines } from './configured-place.ts';
 import { eventually, hasSsh, hasSshd, makeFolder, nobody, type Place, startOpenSsh } from './places.ts';
 
@@ -78,7 +78,8 @@ describe.runIf(canRun)("logging in with the system's ssh", { timeout: 60_000 }, 
       );
       expect(await failure(await target({ transport: 'builtin' }))).toMatchObject({
         kind: 'authFailed',
-        nextStep: expect.stringContaining(`openssh): only that can use the certificate ${certificate}`) as string,
+        nextStep: expect.stringContaining(`ssh: only that can use the certificate ${certificate}`) as string,
+        remedies: [{ kind: 'useOpenSsh' }],
       });
       const connection = await pool.connection(await target({}));
       expect((await connection.exec(sh`echo certified`)).stdout).toBe('certified\n');

@@ -5,7 +5,6 @@ import type { AuditEntry } from '../../../electron/contract/audit.ts';
 import { isRunning, useOperations } from '../../live/operations.ts';
 import { cn } from '../../ui/class-names.ts';
 import { formatDateTime, formatSpan } from '../../words/format.ts';
-import { withoutCommands } from '../../words/next-step.ts';
 import { StepMark } from '../step-mark.tsx';
 import { AuditDetails } from './audit-details.tsx';
 
@@ -72,9 +71,7 @@ function EntryRow(props: { entry: AuditEntry; withTarget: boolean; isOpen: boole
           {entry.title}
         </button>
         {entry.outcome !== null && (
-          <span className="ml-4.5 block text-xs font-normal [overflow-wrap:anywhere] text-dim">
-            {withoutCommands(entry.outcome)}
-          </span>
+          <span className="ml-4.5 block text-xs font-normal [overflow-wrap:anywhere] text-dim">{entry.outcome}</span>
         )}
       </th>
       {props.withTarget && <td className="py-2 pr-3 whitespace-nowrap">{entry.cluster ?? entry.host ?? '–'}</td>}

@@ -2,12 +2,13 @@
 import type { MembersPreview, QuorumAt } from '../../../electron/contract/members.ts';
 import { cn } from '../../ui/class-names.ts';
 import { Sentences } from '../../ui/sentences.tsx';
+import { hintsFor } from '../../words/next-step.ts';
 import { InOrder } from '../in-order.tsx';
 
 export function MembersPreviewView({ preview }: { preview: MembersPreview }) {
   return (
     <div className="grid gap-3" data-testid="members-preview">
-      <Sentences items={preview.refusals} tone="refusal" />
+      <Sentences items={preview.refusals} hints={hintsFor(preview.remedies)} tone="refusal" />
       <Sentences items={preview.warnings} tone="warning" />
       <table className="w-full overflow-hidden rounded-lg border border-line bg-bg text-left">
         <thead className="text-xs text-faint">

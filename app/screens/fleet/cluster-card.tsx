@@ -18,7 +18,6 @@ import { Unknown } from '../../ui/figures.tsx';
 import { Swatch } from '../../ui/swatch.tsx';
 import { formatCount } from '../../words/format.ts';
 import { marginInWords } from '../../words/margin.ts';
-import { withoutCommands } from '../../words/next-step.ts';
 
 const notHeard = { leader: null, writesPerSecond: null };
 
@@ -74,7 +73,7 @@ export const ClusterCard = memo(function ClusterCard({ cluster }: { cluster: Clu
       )}
       {cluster.unfinished.map((sentence) => (
         <p key={sentence} className="mt-1 text-warn">
-          {withoutCommands(sentence)}
+          {sentence}
         </p>
       ))}
       <dl className="mt-3 grid grid-cols-3 gap-3">

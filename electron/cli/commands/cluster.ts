@@ -6,6 +6,7 @@ import { addConsentOption, agree, agreeToPlan, type Consent } from '../consent.t
 import { CommandFailure, type GlobalOptions, note, printResult, UsageError, withEngine } from '../context.ts';
 import { findCluster, parseName } from '../find.ts';
 import { follow } from '../follow.ts';
+import { hintsFor } from '../hints.ts';
 import { observedCluster } from '../observed.ts';
 import { joinByComma } from '../options.ts';
 import { assertSameSettings } from '../setting-options.ts';
@@ -145,7 +146,9 @@ async function create(client: Parameters<typeof follow>[0], request: NewCluster)
       exitCode: null,
       stderr: null,
       nextStep: 'Nothing was changed. Resolve the reason, then run the command again.',
+      remedies: plan.remedies,
     });
+  for (const hint of hintsFor(plan)) note(`  ${hint}`);
   return client.clusters.create(request);
 }
 

@@ -9,6 +9,7 @@ import {
   type Prediction,
 } from '../../contract/drills.ts';
 import { asCalled } from '../again.ts';
+import { hintsFor } from '../hints.ts';
 import { table } from '../table.ts';
 
 const indented = (lines: readonly string[]) => lines.map((line) => `  ${line}`);
@@ -25,6 +26,7 @@ export function describePreview(preview: DrillPreview): string {
     ...preview.warnings.map((one) => `Note: ${one}`),
     ...[preview.stopsWrites, preview.deletesData].flatMap((one) => (one ? `It needs confirmation. ${one}` : [])),
     ...preview.refusals.map((one) => `It cannot run now. ${one}`),
+    ...hintsFor(preview),
   ].join('\n');
 }
 

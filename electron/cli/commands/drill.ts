@@ -7,9 +7,18 @@ import type { Failure } from '../../contract/model.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { again } from '../again.ts';
 import { agree } from '../consent.ts';
-import { CommandFailure, type GlobalOptions, note, printResult, UsageError, withEngine } from '../context.ts';
+import {
+  CommandFailure,
+  failureIn,
+  type GlobalOptions,
+  note,
+  printResult,
+  UsageError,
+  withEngine,
+} from '../context.ts';
 import { findCluster } from '../find.ts';
 import { follow, waitingFor } from '../follow.ts';
+import { hintsFor } from '../hints.ts';
 import { localPath } from '../local-path.ts';
 import { observedCluster } from '../observed.ts';
 import { resolveStateDir } from '../state-dir.ts';
@@ -131,8 +140,11 @@ async function repeated<T extends { ok: boolean }>(
 async function run(client: EngineClient, given: string, options: Options): Promise<void> {
   const file = await seeded(client, given, options);
   const { clusterId, name } = await observedCluster(client, options.cluster);
-  const { refusals, warnings, stopsWrites, deletesData } = await client.drills.check({ ...file, clusterId });
+  const preview = await client.drills.check({ ...file, clusterId });
+  const { refusals, warnings, stopsWrites, deletesData } = preview;
   for (const warning of warnings) note(`warning: ${warning}`);
+  // A refusal comes back from the engine with its hints.
+  if (refusals.length === 0) for (const hint of hintsFor(preview)) note(hint);
   const what = [stopsWrites, deletesData].filter(Boolean).join(' ');
   const asks = refusals.length === 0 && what !== '';
   if (asks) await agree(options, { what, name, isTyped: deletesData !== null });
@@ -156,7 +168,7 @@ async function runOnce(client: EngineClient, order: DrillOrder): Promise<Reporte
   } catch (error) {
     const report = await client.drills.report(started).catch(() => null);
     if (report === null || !(error instanceof CommandFailure)) throw error;
-    return { ok: false, error: error.failure, report };
+    return { ok: false, error: failureIn(error), report };
   }
   return { ok: true, report: await client.drills.report(started) };
 }
@@ -189,7 +201,8 @@ async function printReport(client: EngineClient, result: Reported, options: Opti
   const { report } = result;
   const page = await client.drills.page({ operationId: report.operationId });
   if (options.html !== undefined) writePage(localPath(options.html), page.html, report);
-  printResult(options, result, () => describeReport(report, page));
+  const remedies = result.error?.remedies?.filter(({ kind }) => kind !== 'showDrillReport');
+  printResult(options, result, () => [describeReport(report, page), ...hintsFor({ remedies })].join('\n'));
 }
 
 function writePage(path: string, html: string, { operationId, summary }: DrillReport): void {

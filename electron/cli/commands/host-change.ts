@@ -6,6 +6,7 @@ import { again, commandLine } from '../again.ts';
 import { type GlobalOptions, planExitCodes, printResult, UsageError, withEngine } from '../context.ts';
 import { findHost, parseName } from '../find.ts';
 import { follow } from '../follow.ts';
+import { hintsFor } from '../hints.ts';
 import { secretFromStdin } from '../secret.ts';
 import { resolveStateDir } from '../state-dir.ts';
 import { tellFirst } from '../told-first.ts';
@@ -47,7 +48,7 @@ export function addHostChangeCommand(host: Command, program: Command): void {
         const restartsNodes = given.address !== undefined && preview.runs.length > 1;
         const isAgreed = given.yes === true || !restartsNodes;
         if (!(await tellFirst(preview, { options, isAgreed }))) return;
-        const { host: view, operationIds, waiting } = await client.hosts.change(change);
+        const { host: view, operationIds, waiting, remedies } = await client.hosts.change(change);
         const operations: Operation[] = [];
         const { clusters } = await client.fleet.get();
         for (const operationId of operationIds) {
@@ -57,11 +58,12 @@ export function addHostChangeCommand(host: Command, program: Command): void {
           operations.push(await follow(client, operationId, goOn));
         }
         if (waiting.length > 0) process.exitCode = planExitCodes.pending;
-        printResult(options, { ok: true, host: view, operations, waiting }, () =>
+        printResult(options, { ok: true, host: view, operations, waiting, remedies }, () =>
           [
             `${view.name}: ${view.user}@${view.address}, port ${view.port}, is ${view.reachability.state}.`,
             ...operations.map(({ title, outcome }) => outcome ?? title),
             ...waiting,
+            ...hintsFor({ remedies }),
           ].join('\n'),
         );
       });

@@ -9,6 +9,7 @@ import { commandLine } from '../again.ts';
 import { type GlobalOptions, note, printResult, UsageError, withEngine } from '../context.ts';
 import { findHost } from '../find.ts';
 import { follow, waitingFor } from '../follow.ts';
+import { hintsFor } from '../hints.ts';
 import { resolveStateDir } from '../state-dir.ts';
 import { table } from '../table.ts';
 import { confirm } from '../terminal.ts';
@@ -127,7 +128,7 @@ function describeHost({ host, items }: CheckedHost, isBrief: boolean): string {
   const passed = items.filter((item) => item.verdict === 'pass').length;
   const head = isBrief ? `${host.name}: ${passed} of ${items.length} checks passed\n` : '';
   const found = rows.length === 0 ? [] : [table(['check', 'verdict', 'found', 'next step'], rows)];
-  return head + [...found, ...fixes].join('\n');
+  return head + [...found, ...shown.flatMap((item) => hintsFor(item)), ...fixes].join('\n');
 }
 
 /**

@@ -5,6 +5,7 @@ import { concerns, type Happenings, type Incident, stretchAround, type Threshold
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { type GlobalOptions, printResult, UsageError, withEngine, withEngineAnew } from '../context.ts';
 import { findCluster } from '../find.ts';
+import { hintsFor } from '../hints.ts';
 import { localTime, type Span, since, stretchOf, upTo } from '../moment.ts';
 import { observedCluster, observedFleet } from '../observed.ts';
 import { resolveStateDir } from '../state-dir.ts';
@@ -129,7 +130,7 @@ function chronicle({ events, actions, notes }: Pick<Happenings, 'events' | 'acti
     .map(([atUnixMs, text]) => `${localTime(atUnixMs)}  ${text}`);
 }
 
-function describe({ sentence, causes, ruledOut, notKnown }: Explanation): string {
+function describe({ sentence, causes, ruledOut, notKnown, remedies }: Explanation): string {
   return [
     sentence,
     ...section(
@@ -142,7 +143,7 @@ function describe({ sentence, causes, ruledOut, notKnown }: Explanation): string
       'Ruled out',
       ruledOut.map(({ title, text }) => `${title}: ${text}`),
     ),
-    ...section('Not known', notKnown),
+    ...section('Not known', [...notKnown, ...hintsFor({ remedies })]),
   ].join('\n\n');
 }
 

@@ -7,7 +7,7 @@ import type { EngineClient } from '../../serve/engine-socket.ts';
 import { refuseOtherName } from '../consent.ts';
 import { type GlobalOptions, printResult, UsageError, withEngine } from '../context.ts';
 import { findHost } from '../find.ts';
-import { follow } from '../follow.ts';
+import { describeOutcome, follow } from '../follow.ts';
 import { observedCluster } from '../observed.ts';
 import { resolveStateDir } from '../state-dir.ts';
 import { confirmName } from '../terminal.ts';
@@ -179,7 +179,7 @@ async function carryOut(
     why: given.why ?? null,
   });
   const operation = await follow(client, operationId);
-  printResult(options, { ok: true, operation }, () => operation.outcome ?? preview.title);
+  printResult(options, { ok: true, operation }, () => describeOutcome(operation));
 }
 
 function describeQuorum({ voters, size, working, tolerates }: QuorumAt): string {

@@ -6,7 +6,7 @@ import { type Failure, folderSchema } from '../../contract/model.ts';
 import type { HostPlan } from '../../contract/plan.ts';
 import { newClusterSettings, type SettingsChange } from '../../contract/settings.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { asCalled, commandLine } from '../again.ts';
+import { commandLine } from '../again.ts';
 import { agreeToPlan } from '../consent.ts';
 import {
   CommandFailure,
@@ -19,6 +19,7 @@ import {
 } from '../context.ts';
 import { findHost, parseName } from '../find.ts';
 import { follow } from '../follow.ts';
+import { hintsFor } from '../hints.ts';
 import { observedCluster } from '../observed.ts';
 import { collect, joinByComma } from '../options.ts';
 import { addSettingOptions, assertSameSettings, type SettingOptions, settingsChangeOf } from '../setting-options.ts';
@@ -204,20 +205,29 @@ function refused(plan: ClusterPlan): CommandFailure {
     stderr: null,
   };
   const nextStep = 'Nothing was changed. Resolve the reason, then run the command again.';
-  return new CommandFailure({ ...nowhere, kind: 'planRefused', message: plan.refusals.join(' '), nextStep });
+  return new CommandFailure({
+    ...nowhere,
+    kind: 'planRefused',
+    message: plan.refusals.join(' '),
+    nextStep,
+    remedies: plan.remedies,
+  });
 }
 
 function describePlan(plan: ClusterPlan): string {
-  const warnings = plan.warnings.map((warning) => `note: ${asCalled(warning)}`);
-  if (plan.refusals.length > 0)
-    return [...warnings, ...plan.refusals.map((one) => `refused: ${asCalled(one)}`)].join('\n');
-  if (plan.changes === 0) return [...warnings, `Nothing to do: ${plan.name} needs no changes.`].join('\n');
+  const notes = [
+    ...plan.warnings.map((warning) => `note: ${warning}`),
+    ...plan.refusals.map((refusal) => `refused: ${refusal}`),
+    ...hintsFor(plan),
+  ];
+  if (plan.refusals.length > 0) return notes.join('\n');
+  if (plan.changes === 0) return [...notes, `Nothing to do: ${plan.name} needs no changes.`].join('\n');
   return [
-    ...warnings,
+    ...notes,
     ...plan.hosts.map(describeHost),
     `${plan.changes} changes on ${plan.hosts.filter((host) => host.steps.length > 0).length} hosts, plan ${plan.hash}.`,
     'Hosts are changed at the same time. Running nodes are restarted one by one, each after the previous one follows the leader.',
-    `To apply exactly this plan: ${asCalled(`synod cluster apply ${plan.name}`)} --plan ${plan.hash}`,
+    `To apply exactly this plan: ${commandLine(['cluster', 'apply', plan.name])} --plan ${plan.hash}`,
   ].join('\n');
 }
 

@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { addConsentOption, agreeToRestarts, type Consent } from '../consent.ts';
 import { type GlobalOptions, printResult, UsageError, withEngine } from '../context.ts';
 import { findCluster } from '../find.ts';
-import { follow } from '../follow.ts';
+import { describeOutcome, follow } from '../follow.ts';
 import { resolveStateDir } from '../state-dir.ts';
 
 const PHASES = `
@@ -41,7 +41,7 @@ export function addRotateCommand(program: Command, cluster: Command): void {
           why: given.why ?? null,
         });
         const operation = await follow(client, operationId);
-        printResult(options, { ok: true, operation }, () => operation.outcome ?? `${name} has new certificates.`);
+        printResult(options, { ok: true, operation }, () => describeOutcome(operation));
       });
     });
 }

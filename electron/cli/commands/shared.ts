@@ -3,6 +3,7 @@ import type { Command } from 'commander';
 import { hasMajorityAnswered, type SharedRecord } from '../../contract/adoption.ts';
 import { type GlobalOptions, printResult, withEngine } from '../context.ts';
 import { findCluster } from '../find.ts';
+import { withHints } from '../hints.ts';
 import { resolveStateDir } from '../state-dir.ts';
 
 export function addSharedCommand(program: Command, cluster: Command): void {
@@ -33,7 +34,7 @@ function describe(shared: SharedRecord): string {
     record === null
       ? 'no record was found'
       : `record ${record.sequence}: "${record.title}" by ${record.who} at ${new Date(record.startedAtUnixMs).toISOString()}: ${record.result}`,
-    behind === null ? upToDate : `${behind.message} ${behind.nextStep}`,
+    behind === null ? upToDate : `${behind.message} ${withHints(behind)}`,
     `${hosts - unreached.length} of ${hosts} hosts answered`,
     ...unreached,
   ].join('\n');

@@ -6,8 +6,9 @@ import { wholes } from '../../contract/changes.ts';
 import type { FleetSnapshot } from '../../contract/fleet.ts';
 import type { ClusterView } from '../../contract/model.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { asCalled } from '../again.ts';
+import { commandLine } from '../again.ts';
 import { type GlobalOptions, note, printResult, withEngine } from '../context.ts';
+import { hintsFor } from '../hints.ts';
 import { observedClusters } from '../observed.ts';
 import { outputGone } from '../output.ts';
 import { resolveStateDir } from '../state-dir.ts';
@@ -114,7 +115,7 @@ function describeClusters(clusters: readonly ClusterView[]): string {
 function certificatesLine({ certificatesExpireAtUnixMs: expireAt, name }: ClusterView): string[] {
   if (expireAt === null) return [];
   const isDue = expireAt - Date.now() < RENEW_CERTIFICATES_BEFORE_MS;
-  const next = isDue ? `; replace them: ${asCalled(`synod cluster rotate-certificates ${name}`)}` : '';
+  const next = isDue ? `; replace them: ${commandLine(['cluster', 'rotate-certificates', name])}` : '';
   return [`certificates: valid until ${new Date(expireAt).toISOString().slice(0, 10)}${next}`];
 }
 
@@ -141,6 +142,7 @@ function describeCluster(cluster: ClusterView): string {
     ...certificatesLine(cluster),
     ...commandsToStart(cluster).map((command) => `start the stopped node: ${command}`),
     ...cluster.unfinished.map((sentence) => `unfinished: ${sentence}`),
+    ...hintsFor(cluster).map((hint) => `  ${hint}`),
     table(['node', 'clients', 'condition', 'promised', 'decided', 'applied', 'behind'], rows),
   ].join('\n');
 }

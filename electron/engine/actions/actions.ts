@@ -41,12 +41,13 @@ export class Actions {
   /** What is there already succeeds at once. Throws FailureError `refused` with the reasons, or `notFound`. */
   run(action: Action): Operation {
     const picture = pictureOf(this.#options.faults.situation(action.clusterId));
-    const { refusals } = this.preview(action);
+    const { refusals, remedies } = this.preview(action);
     if (refusals.length > 0)
       throw new FailureError({
         kind: 'refused',
         message: refusals.join(' '),
-        nextStep: 'Nothing was changed. Look at what the cluster says now and choose again.',
+        nextStep: 'Nothing was changed. Check the state of the cluster, then try again.',
+        remedies,
       });
     const kind = kindOf(action);
     const { run: runs } = kind;

@@ -6,6 +6,7 @@
  * nothing to do, and that is said.
  */
 import type { Action, Consequence } from '../../contract/actions.ts';
+import { objections } from '../picture/advice.ts';
 import { courseNow, outlookAt, quorumOutlook } from '../picture/outlook.ts';
 import { type Picture, pictureOf } from '../picture/picture.ts';
 import type { Situation } from '../picture/situation.ts';
@@ -54,8 +55,7 @@ function completed(picture: Picture, draft: Draft): Omit<Consequence, 'words'> {
       `${listed(unheard)} ${unheard.length === 1 ? 'is' : 'are'} not heard of; the figures count on the others only.`,
     );
   return {
-    refusals: [...draft.refusals],
-    warnings,
+    ...objections(draft.refusals, warnings),
     runs: draft.runs,
     before,
     after,

@@ -1,9 +1,10 @@
 import type { Consequence } from '../../contract/actions.ts';
+import { type Advice } from '../picture/advice.ts';
 import type { Course } from '../picture/outlook.ts';
 
 /** What one kind of action says; the rest is the same for all. */
 export interface Draft {
-  readonly refusals: readonly string[];
+  readonly refusals: readonly Advice[];
   readonly warnings: readonly string[];
   readonly runs: Consequence['runs'];
   readonly after: Course;

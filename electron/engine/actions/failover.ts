@@ -1,4 +1,6 @@
 /** Moving leadership to a chosen node in an orderly way. */
+
+import { type Advice } from '../picture/advice.ts';
 import { courseNow, outlookAt } from '../picture/outlook.ts';
 import type { MemberPicture, Picture } from '../picture/picture.ts';
 import type { ActionKind, ActionOf } from './action-kind.ts';
@@ -41,7 +43,7 @@ export const failover: ActionKind<ActionOf<'failover'>> = {
   run: ({ nodes }, run, action) => runFailover(nodes, run, action),
 };
 
-function refusals(picture: Picture, target: MemberPicture, leader: MemberPicture | undefined): string[] {
+function refusals(picture: Picture, target: MemberPicture, leader: MemberPicture | undefined): Advice[] {
   if (!leader) return [nobodyLeads(picture)];
   if (target.alive === null) return [`${target.name} is not heard of, so it cannot be told whether it could lead.`];
   if (!target.alive) return [`${target.name} does not run.`];

@@ -1,5 +1,6 @@
 /** What the actions on one node have in common: which one it is, whether it can be asked, and what its going means for the rest. */
 import type { NodeView } from '../../contract/model.ts';
+import { type Advice, failureAsAdvice, joined } from '../picture/advice.ts';
 import { type Course, courseNow, outlookAt } from '../picture/outlook.ts';
 import { conditionOf, type MemberPicture, type Picture } from '../picture/picture.ts';
 import { listed } from '../picture/wording.ts';
@@ -78,11 +79,11 @@ function without(memberSlots: readonly number[], gone: number): number[] {
   return memberSlots.filter((one) => one !== gone);
 }
 
-export function unaskable(picture: Picture, member: MemberPicture): string[] {
+export function unaskable(picture: Picture, member: MemberPicture): Advice[] {
   const host = picture.situation.hosts.get(member.hostId);
   if (host?.agentConnected) return [];
-  const why = host?.failure ? ` ${host.failure.message.replace(/\.?$/, '.')} ${host.failure.nextStep}` : '';
-  return [`${host?.name ?? member.hostId} cannot be asked now, so nothing can be done to ${member.name} on it.${why}`];
+  const refusal = `${host?.name ?? member.hostId} cannot be asked now, so nothing can be done to ${member.name} on it.`;
+  return [host?.failure ? joined([refusal, failureAsAdvice(host.failure)]) : refusal];
 }
 
 /** The line that says what is run on a member's host. */

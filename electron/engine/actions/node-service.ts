@@ -8,9 +8,9 @@ import type { Operation } from '../../contract/model.ts';
 import { AgentError, isOutcomeUnknown } from '../agents/agent-error.ts';
 import { FailureError, failureOf } from '../failures/failure.ts';
 import type { OperationRun, StepName } from '../operations/operations.ts';
+import { asNextStep, seeLog } from '../picture/advice.ts';
 import type { MemberPicture } from '../picture/picture.ts';
 import { refusesData, wayOut } from '../picture/refused-data.ts';
-import { logOf } from '../picture/wording.ts';
 import { headNow, memberOf } from './follow.ts';
 import type { NodePort, ServicePort } from './node-port.ts';
 
@@ -111,7 +111,7 @@ function dataRefused(port: ServicePort, { clusterId, nodeId, hostId }: ServiceRe
     node: memberOf(picture, nodeId).name,
     host: hosts.get(hostId)?.name ?? hostId,
   };
-  return new FailureError({ ...failureOf(error), nextStep: wayOut(names) }, { cause: error });
+  return new FailureError({ ...failureOf(error), ...asNextStep(wayOut(names)) }, { cause: error });
 }
 
 /** What the next samples say of the service, once it is as wanted or has failed; null: nothing was heard in time. */
@@ -145,9 +145,11 @@ function notAsWanted(began: Began, found: ServiceState | null, wanted: ServiceSt
     kind: found ? 'notAsWanted' : 'unknown',
     host: began.host,
     message: `${began.member.name} should be ${wanted}, but its service is ${state}.`,
-    nextStep: found
-      ? `Read ${logOf({ cluster: began.cluster, node: began.member.name })}, then run it again.`
-      : 'Wait until the host is heard again, see what runs there, then run it again.',
+    ...asNextStep(
+      found
+        ? seeLog({ cluster: began.cluster, node: began.member.name }, ', then run it again')
+        : 'Wait until the host answers, check what runs there, then run it again.',
+    ),
   });
 }
 

@@ -1,6 +1,7 @@
 /** Pausing a node: its process stands still for a while, as on a host that hangs, and then goes on where it was. */
 import { LONGEST_PAUSE_MS } from '../../../cluster-node/contract/fault.ts';
 import type { FaultNature } from '../faults/plan/fault-state.ts';
+import { type Advice } from '../picture/advice.ts';
 import { courseNow } from '../picture/outlook.ts';
 import type { MemberPicture, Picture } from '../picture/picture.ts';
 import type { ActionKind, ActionOf, FaultKind } from './action-kind.ts';
@@ -79,7 +80,7 @@ function natureOf(name: string): FaultNature {
   return { kind: 'pause', links: [], pausesNodes: true, title: `${name} (paused)` };
 }
 
-function refusals(picture: Picture, member: MemberPicture, ttlMs: number): string[] {
+function refusals(picture: Picture, member: MemberPicture, ttlMs: number): Advice[] {
   const { cluster } = picture.situation;
   if (member.alive !== true) return [`${member.name} ${whyIdle(picture.situation, member)}, so it cannot be paused.`];
   const longestMs = LONGEST_PAUSE_MS[cluster.place];

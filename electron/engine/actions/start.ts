@@ -1,6 +1,7 @@
-/** Starting stopped nodes: one, or several at once, where a lost quorum needs all of them before any can catch up. */
+/** Starts one stopped node, or several at once. After a lost quorum, none can catch up until enough of them run. */
 
 import type { OperationRun } from '../operations/operations.ts';
+import { type Advice, advice } from '../picture/advice.ts';
 import { courseNow } from '../picture/outlook.ts';
 import type { MemberPicture, Picture } from '../picture/picture.ts';
 import { listed } from '../picture/wording.ts';
@@ -51,7 +52,7 @@ export const nodesStart: ActionKind<ActionOf<'nodesStart'>> = {
   run: ({ nodes }, run, action) => startSeveral(nodes, run, action),
 };
 
-/** With a reason it runs, but not as it should: without its supervisor, say. */
+/** A running service with a `reason` still needs a start, for example because its supervisor is missing. */
 function runsAlready({ members }: Picture, nodeId: string): string | null {
   const member = members.find((one) => one.nodeId === nodeId);
   if (member?.service?.state !== 'running' || member.service.reason !== null) return null;
@@ -64,17 +65,17 @@ function consequence(picture: Picture, nodeIds: readonly string[]): Draft {
   return missing === undefined ? start(picture, members) : refused(picture, noSuchNode(picture, missing));
 }
 
-function paused({ name, pausedBy }: MemberPicture): string[] {
-  return pausedBy === null
-    ? []
-    : [`${name} is paused, not stopped. Heal that fault to let it go on (synod fault heal).`];
+function paused({ situation }: Picture, { name, pausedBy }: MemberPicture): Advice[] {
+  if (pausedBy === null) return [];
+  const cluster = situation.cluster.name;
+  return [advice(`${name} is paused, not stopped. Heal that fault to resume it.`, { kind: 'healFaults', cluster })];
 }
 
 function start(picture: Picture, members: readonly MemberPicture[]): Draft {
   const now = courseNow(picture);
   const started = members.map((member) => member.memberSlot);
   return {
-    refusals: members.flatMap((member) => [...unaskable(picture, member), ...paused(member)]),
+    refusals: members.flatMap((member) => [...unaskable(picture, member), ...paused(picture, member)]),
     warnings: [],
     runs: members.map((member) => runsOn(picture, member, `start ${member.name} under its supervisor`)),
     after: {
@@ -99,7 +100,7 @@ async function startSeveral(
     nodes.map((began) => serve(port, run, { began, step: 'Start', call: 'start', wanted: 'running' })),
   );
   const started = nodes.filter((_, at) => starts[at]?.status === 'fulfilled');
-  // The first to answer is not to be told that too few run while the others are on their way.
+  // Waits for all of them. Otherwise the first one would report a missing quorum while the others are starting.
   const wait = { clusterId, timeoutMs: HEARD_WITHIN_MS, signal: run.signal };
   await follow(port, wait, (picture) => started.every(({ nodeId }) => memberOf(picture, nodeId).alive) || null);
   const outcomes = await Promise.all(

@@ -1,5 +1,6 @@
 /** Why a call to an agent failed. */
 import type { CallError } from '../../../cluster-node/contract/admin.ts';
+import { type Remedy } from '../../contract/remedies.ts';
 
 /**
  * `silent`: the channel is open, but no data arrives. The host may be frozen, or the network cut. `notStarted`: the
@@ -21,6 +22,7 @@ export interface AgentErrorFacts {
   readonly command: string;
   readonly message: string;
   readonly nextStep: string;
+  readonly remedies?: readonly Remedy[] | undefined;
   /** true: the call may have taken effect, so the caller must check. */
   readonly outcomeUnknown: boolean;
 }
@@ -31,6 +33,7 @@ export class AgentError extends Error {
   readonly host: string;
   readonly command: string;
   readonly nextStep: string;
+  readonly remedies: readonly Remedy[] | undefined;
   readonly outcomeUnknown: boolean;
 
   constructor(facts: AgentErrorFacts, options?: ErrorOptions) {
@@ -40,6 +43,7 @@ export class AgentError extends Error {
     this.host = facts.host;
     this.command = facts.command;
     this.nextStep = facts.nextStep;
+    this.remedies = facts.remedies;
     this.outcomeUnknown = facts.outcomeUnknown;
   }
 }

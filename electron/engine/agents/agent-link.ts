@@ -14,6 +14,7 @@ import {
   agentMessageSchema,
   MAX_AGENT_LINE_BYTES,
 } from '../../../cluster-node/contract/agent.ts';
+import { type Advice, advice, asNextStep } from '../picture/advice.ts';
 import { AgentError, type AgentErrorKind } from './agent-error.ts';
 import { LineReader } from './line-reader.ts';
 
@@ -210,7 +211,7 @@ export class AgentLink {
       host: this.#options.host,
       command: `synod-node agent: ${about.name} ${subject}`.trimEnd(),
       message: `${this.#options.host}: ${about.message}`,
-      nextStep: about.nextStep ?? nextStepFor(about.kind),
+      ...asNextStep(about.nextStep ?? nextStepFor(about.kind)),
       outcomeUnknown: lost && changing.has(about.name),
     });
   }
@@ -231,7 +232,7 @@ export class AgentLink {
         host: this.#options.host,
         command: 'synod-node agent',
         message: `${this.#options.host}: ${message}${said ? `; it said: ${said}` : ''}`,
-        nextStep: nextStepFor(kind),
+        ...asNextStep(nextStepFor(kind)),
         outcomeUnknown: false,
       },
       { cause },
@@ -246,21 +247,22 @@ export class AgentLink {
   }
 }
 
-function nextStepFor(kind: AgentErrorKind): string {
+function nextStepFor(kind: AgentErrorKind): Advice {
   switch (kind) {
     case 'notConnected':
     case 'connectionLost':
     case 'silent':
-      return 'Synod connects again by itself; look at how the host is reachable, then run it again.';
+      return 'Synod reconnects by itself. Check that the host is reachable, then run it again.';
     case 'notStarted':
-      return 'Apply the cluster (synod cluster apply NAME): that puts programs there that are missing.';
+      return advice("Apply the cluster's plan, which installs the missing programs.", { kind: 'applyPlan' });
     case 'timeout':
-      return 'Look at what the node says now, then run it again.';
+      return 'Check the state of the node, then run it again.';
     case 'wrongVersion':
-      return 'Apply the cluster from this console (synod cluster apply NAME): it puts its own release on the host.';
     case 'badAnswer':
-      return 'Apply the cluster (synod cluster apply NAME), so that the release on the host is the one of this console.';
+      return advice("Apply the cluster's plan, which installs this console's release on the host.", {
+        kind: 'applyPlan',
+      });
     default:
-      return 'Look at the log of the node (synod node log NODE), then run it again.';
+      return advice("Read the node's log, then run it again.", { kind: 'showLog' });
   }
 }

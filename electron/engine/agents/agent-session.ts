@@ -8,6 +8,7 @@ import type { NodeEvent } from '../../../cluster-node/contract/admin.ts';
 import type { AgentCall, AgentParams, AgentResult } from '../../../cluster-node/contract/agent.ts';
 import type { Sample } from '../../../cluster-node/contract/sample.ts';
 import { failureOf } from '../failures/failure.ts';
+import { asNextStep, nextStepOf } from '../picture/advice.ts';
 import type { ShellCommand } from '../ssh/basics/shell-command.ts';
 import { needsOperator, SshError } from '../ssh/basics/ssh-error.ts';
 import { AgentError } from './agent-error.ts';
@@ -223,7 +224,7 @@ export class AgentSession {
 
   /** Reconnects now instead of waiting, because the host is reachable again or the operator has answered a question. */
   retryNow(): void {
-    // What ended the last attempt may be mended.
+    // The cause of the last failure may have been fixed.
     if (this.#state.kind === 'lost') this.#state = { kind: 'connecting' };
     this.#retry.abort();
   }
@@ -251,10 +252,11 @@ export function notConnected(host: string, call: AgentCall, state: AgentState | 
       host,
       command: `synod-node agent: ${call}`,
       message: `${host}: the agent cannot be asked now${why}`,
-      nextStep:
+      ...asNextStep(
         state?.kind === 'lost'
-          ? failureOf(state.reason).nextStep
-          : 'Synod connects by itself; look at how the host is reachable, then run it again.',
+          ? nextStepOf(failureOf(state.reason))
+          : 'Synod connects by itself. Check that the host is reachable, then run it again.',
+      ),
       outcomeUnknown: false,
     },
     state?.kind === 'lost' ? { cause: state.reason } : undefined,

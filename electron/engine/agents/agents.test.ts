@@ -260,7 +260,7 @@ describe('a session with an agent', () => {
     await until(() => states.at(-1)?.kind === 'lost');
     await expect(agents.call(hostId, 'nodes', {})).rejects.toMatchObject({
       message: expect.stringContaining('not found'),
-      nextStep: expect.stringContaining('synod cluster apply'),
+      remedies: [{ kind: 'applyPlan' }],
     });
     await agents.close();
   });

@@ -12,6 +12,7 @@ import { EtcdClient } from '../etcd/client.ts';
 import { FailureError, failureOf } from '../failures/failure.ts';
 import type { StepReport } from '../operations/operations.ts';
 import { transferReport } from '../operations/transfer.ts';
+import { type Advice, advice, asNextStep } from '../picture/advice.ts';
 import { endpointOf, type StoredCluster, type StoredMember } from '../store/records.ts';
 import { BackupWriter } from './backup-file.ts';
 import { notWritten, putInPlace } from './backup-place.ts';
@@ -27,7 +28,7 @@ export interface BackupRequest {
   /** Only what the node knows, without asking a majority. */
   readonly isKnownOnly?: boolean;
   /** Called after a failure. Returns advice for a cluster that will never have a majority again, or null. */
-  readonly lastResort?: () => string | null;
+  readonly lastResort?: () => Advice | null;
   readonly nowUnixMs: number;
 }
 
@@ -52,15 +53,15 @@ export async function takeBackup(
       failures.push(`${member.name}: ${failureOf(error).message}`);
     }
   }
+  const check = advice(
+    'Check that a majority of the nodes works and that this computer reaches their client ports. Then run this again.',
+    { kind: 'showStatus', cluster: request.cluster.name },
+  );
+  const lastResort = request.lastResort?.() ?? null;
   throw new FailureError({
     kind: 'backupFailed',
     message: `No node of ${request.cluster.name} gave a whole snapshot: ${failures.join('; ')}. No file was written.`,
-    nextStep: [
-      `Check that a majority works (synod cluster status ${request.cluster.name}) and that this computer reaches the client ports, then run this again.`,
-      request.lastResort?.() ?? '',
-    ]
-      .join('\n')
-      .trimEnd(),
+    ...(lastResort === null ? asNextStep(check) : asNextStep(check, lastResort)),
   });
 }
 

@@ -3,6 +3,8 @@ import { X509Certificate } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { RENEW_CERTIFICATES_BEFORE_MS } from '../../contract/certificates.ts';
+import { type Remedy } from '../../contract/remedies.ts';
+import { type Advice, advice } from '../picture/advice.ts';
 import type { KeyRotation } from './key-rotation.ts';
 
 /** How long the dates are cached. */
@@ -46,17 +48,19 @@ function firstExpiry(folder: string): number | null {
 export async function certificateWarnings(
   cluster: { readonly name: string; readonly clusterId: string },
   at: { readonly dates: CertificateDates; readonly rotation: KeyRotation; readonly nowUnixMs: number },
-): Promise<string[]> {
-  const command = `synod cluster rotate-certificates ${cluster.name}`;
+): Promise<Advice[]> {
+  const rotate: Remedy = { kind: 'rotateCertificates', cluster: cluster.name };
   const rotation = await at.rotation.current();
   const expireAtUnixMs = at.dates.expireAtUnixMs(cluster.clusterId);
-  const warnings: string[] = [];
+  const warnings: Advice[] = [];
   if (rotation !== null)
-    warnings.push(`The replacement of its certificates is not finished (${rotation.phase}). Continue it (${command}).`);
+    warnings.push(
+      advice(`The replacement of its certificates is not finished (${rotation.phase}). Continue it.`, rotate),
+    );
   if (expireAtUnixMs !== null && expireAtUnixMs - at.nowUnixMs < RENEW_CERTIFICATES_BEFORE_MS) {
     const date = new Date(expireAtUnixMs).toISOString().slice(0, 10);
     const verb = expireAtUnixMs < at.nowUnixMs ? 'expired' : 'expires';
-    warnings.push(`The first of its certificates ${verb} on ${date}; replace them (${command}).`);
+    warnings.push(advice(`The first of its certificates ${verb} on ${date}. Replace them.`, rotate));
   }
   return warnings;
 }

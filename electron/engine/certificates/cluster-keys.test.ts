@@ -109,9 +109,12 @@ describe('the keys of a cluster', () => {
       );
     expect(await warningsAt(now)).toEqual([]);
     expect(await warningsAt(Date.parse('2030-12-15'))).toEqual([
-      'The first of its certificates expires on 2031-01-01; replace them (synod cluster rotate-certificates orders).',
+      {
+        text: 'The first of its certificates expires on 2031-01-01. Replace them.',
+        remedies: [{ kind: 'rotateCertificates', cluster: 'orders' }],
+      },
     ]);
     await open().rotation.begin({ authority: false });
-    expect(await warningsAt(now)).toEqual([expect.stringContaining('is not finished (renew)')]);
+    expect(await warningsAt(now)).toMatchObject([{ text: expect.stringContaining('is not finished (renew)') }]);
   });
 });

@@ -201,6 +201,7 @@ export function noAuthorityKey(cluster: string): FailureError {
   return new FailureError({
     kind: 'noAuthorityKey',
     message: `This console took ${cluster} over without the key of its authority: it can watch it, restart and stop nodes, move leadership and take it down, but not change what its nodes run, add nodes or let clients in. Nothing was changed.`,
-    nextStep: `On the console that has the key, export it (synod cluster export-keys ${cluster} --out FILE). Then import the file here: synod cluster import-keys FILE`,
+    nextStep: 'Export the keys on the console that has them. Then import that file here.',
+    remedies: [{ kind: 'exportKeys', cluster }, { kind: 'importKeys' }],
   });
 }

@@ -170,8 +170,12 @@ export class Drills {
     const { verdict, summary } = outcome;
     if (verdict === 'pass') return summary;
     if (verdict === 'unknown') return { state: 'unknown', outcome: summary };
-    const nextStep = `Read its report: synod drill report ${operationId}`;
-    throw new FailureError({ kind: FAILURE_KINDS[verdict], message: summary, nextStep });
+    throw new FailureError({
+      kind: FAILURE_KINDS[verdict],
+      message: summary,
+      nextStep: 'Read its report.',
+      remedies: [{ kind: 'showDrillReport', operationId }],
+    });
   }
 
   /** The simulator runs after the load, so that it takes no processor time from the clients. */
@@ -197,13 +201,13 @@ export class Drills {
 }
 
 function refuseUnlessAllowed(
-  { refusals, stopsWrites, deletesData }: DrillPreview,
+  { refusals, remedies, stopsWrites, deletesData }: DrillPreview,
   order: DrillOrder,
   cluster: string,
 ): void {
   const refusal = (kind: string, message: string, next: string) =>
-    new FailureError({ kind, message, nextStep: `Nothing was done. ${next}` });
-  if (refusals.length > 0) throw refusal('refused', refusals.join(' '), 'Mend that, then run the drill again.');
+    new FailureError({ kind, message, nextStep: `Nothing was done. ${next}`, remedies });
+  if (refusals.length > 0) throw refusal('refused', refusals.join(' '), 'Fix that, then run the drill again.');
   if (stopsWrites !== null && !order.mayStopWrites)
     throw refusal('notAgreed', stopsWrites, 'Accept that writes stop, or change the drill.');
   if (deletesData !== null && order.confirmName !== cluster)

@@ -1,6 +1,7 @@
 /** What a drill would do to a cluster as it is now. Each step is checked again when its turn comes. */
 import type { DrillPreview } from '../../contract/drills.ts';
 import { kindOf } from '../actions/registry.ts';
+import { type Advice, joined, objections } from '../picture/advice.ts';
 import { healthOf } from '../picture/cluster-health.ts';
 import { type Course, courseNow, outlookAt, quorumOutlook } from '../picture/outlook.ts';
 import type { Picture } from '../picture/picture.ts';
@@ -29,12 +30,11 @@ export function previewOf(drill: Drill, setting: Setting): DrillPreview {
     steps: drill.steps.map(({ name }) => name),
     expects: drill.expect.map(({ name, wanted }) => `${name}: ${wanted}`),
     aborts: drill.aborts.map(({ text }) => text),
-    refusals,
-    warnings: [
+    ...objections(refusals, [
       ...(hasQuorum && picture.working.length < picture.voters.length ? [detail] : []),
       ...holdingFaults(picture.situation.faults).map(({ title }) => `The drill's healing also ends ${title}.`),
       ...warnings,
-    ],
+    ]),
     stopsWrites: hasQuorum ? quorumLoss(drill, setting) : null,
     deletesData: deleting ? `Step "${deleting.name}" deletes a node with its data.` : null,
   };
@@ -43,13 +43,13 @@ export function previewOf(drill: Drill, setting: Setting): DrillPreview {
 /** Tries each step by itself on the present cluster. */
 function checkSteps({ steps, budgetMs }: Drill, { picture, seed, flawOf }: Setting) {
   const moves = new Moves(steps, seed);
-  const refusals: string[] = [];
-  const warnings: string[] = [];
+  const refusals: Advice[] = [];
+  const warnings: Advice[] = [];
   let hasOtherMembers = false;
   let waitedMs = 0;
   for (const [at, step] of steps.entries()) {
     const move = moves.of(step, stageOf(picture));
-    const object = (flaw: string) => (hasOtherMembers ? warnings : refusals).push(`Step ${at + 1}: ${flaw}`);
+    const object = (flaw: Advice) => (hasOtherMembers ? warnings : refusals).push(joined([`Step ${at + 1}:`, flaw]));
     if (typeof move === 'string') object(`${move}.`);
     else if (move.kind === 'wait') waitedMs += move.ms;
     else if (move.kind === 'act') kindOf(move.action).consequence(picture, move.action).refusals.forEach(object);
@@ -76,7 +76,7 @@ function quorumLoss({ steps }: Drill, { picture, seed }: Setting): string | null
   let held: { after: Course; untilMs: number }[] = [];
   let atMs = 0;
   const course = () =>
-    held.filter(({ untilMs }) => untilMs > atMs).reduce((sum, { after }) => joined(sum, after, now), now);
+    held.filter(({ untilMs }) => untilMs > atMs).reduce((sum, { after }) => combined(sum, after, now), now);
   for (const step of steps) {
     const move = moves.of(step, stageIn(picture, course()));
     if (typeof move === 'string') continue;
@@ -86,7 +86,7 @@ function quorumLoss({ steps }: Drill, { picture, seed }: Setting): string | null
     if (move.kind !== 'act') continue;
     const { action } = move;
     const { after } = kindOf(action).consequence(picture, action);
-    const { writable, working, voters, size } = quorumOutlook(joined(course(), after, now), picture);
+    const { writable, working, voters, size } = quorumOutlook(combined(course(), after, now), picture);
     if (writable !== true)
       return `Step "${step.name}" ${writable === null ? 'may stop' : 'stops'} writes: ${working} of ${voters} voters would work together, ${size} are needed.`;
     if ('ttlMs' in action) held.push({ after, untilMs: atMs + action.ttlMs });
@@ -95,7 +95,7 @@ function quorumLoss({ steps }: Drill, { picture, seed }: Setting): string | null
 }
 
 /** Adds to `sum` what an action changes between `now` and `after`. */
-function joined(sum: Course, after: Course, now: Course): Course {
+function combined(sum: Course, after: Course, now: Course): Course {
   return {
     ...sum,
     alive: sum.alive.filter((slot) => after.alive.includes(slot)),

@@ -3,6 +3,7 @@
  * `Failure` in it.
  */
 import type { Failure } from '../../contract/model.ts';
+import { remediesSchema } from '../../contract/remedies.ts';
 
 const MAX_STDERR_BYTES = 4096;
 
@@ -31,6 +32,7 @@ function completed(facts: FailureFacts): Failure {
     exitCode: facts.exitCode ?? null,
     stderr: stderr === null || stderr === '' ? null : bounded(stderr),
     nextStep: facts.nextStep,
+    ...(facts.remedies && { remedies: facts.remedies }),
   };
 }
 
@@ -70,13 +72,14 @@ export function failureOf(error: unknown, place: FailurePlace = {}): Failure {
     exitCode: fields.integer('exitCode'),
     stderr: fields.text('stderr'),
     nextStep: fields.text('nextStep') ?? nextStepAfter(error),
+    remedies: fields.remedies,
   });
 }
 
 function nextStepAfter(error: unknown): string {
-  if (isAbort(error)) return 'Run it again: what is done already is left as it is.';
-  if (isDiskFull(error)) return 'Make room on the disk of the state folder of this console, then run it again.';
-  return 'Look into the engine log, then run it again.';
+  if (isAbort(error)) return 'Run it again. Completed steps are kept.';
+  if (isDiskFull(error)) return "Free space on the disk of this console's state folder, then run it again.";
+  return 'Check the engine log, then run it again.';
 }
 
 /** SQLITE_FULL, or ENOSPC from the system. */
@@ -92,6 +95,7 @@ export function isAbort(error: unknown): boolean {
 function fieldsOf(error: unknown) {
   const record: Record<string, unknown> = typeof error === 'object' && error !== null ? { ...error } : {};
   return {
+    remedies: remediesSchema.safeParse(record['remedies']).data,
     text(name: string): string | null {
       const value = record[name];
       return typeof value === 'string' && value !== '' ? value : null;

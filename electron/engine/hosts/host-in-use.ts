@@ -1,5 +1,8 @@
 /** Nodes that prevent a host's removal, and what to do about them. */
+
+import { type Remedy } from '../../contract/remedies.ts';
 import { FailureError } from '../failures/failure.ts';
+import { type Advice, advice, asNextStep, joined } from '../picture/advice.ts';
 import type { StoredHost, StoredMember } from '../store/records.ts';
 import type { FleetStore } from '../store/store.ts';
 
@@ -9,19 +12,25 @@ export function isGivenUp(store: FleetStore, member: StoredMember): boolean {
 }
 
 /** Advice for a host that will never answer again. */
-export function wayToForget(host: string): string {
-  return `If ${host} is gone for good, forget it: synod host remove ${host} --gone --confirm ${host}`;
+export function wayToForget(host: string): Advice {
+  return advice(`If ${host} is gone for good, remove it from the fleet.`, { kind: 'forgetHost', host });
 }
 
 /** Advice for a running cluster if the host of one of its nodes will never answer again. */
-export function wayWithout({ cluster, node, host }: Readonly<Record<'cluster' | 'node' | 'host', string>>): string {
-  return `If ${host} is gone for good, take its node out first: synod cluster remove-node ${cluster} ${node}. Or replace the node on another host (synod cluster replace-node ${cluster} ${node} HOST).`;
+export function wayWithout({ cluster, node, host }: Readonly<Record<'cluster' | 'node' | 'host', string>>): Advice {
+  return advice(
+    `If ${host} is gone for good, first remove ${node} from the cluster, or replace it with a node on another host.`,
+    { kind: 'removeNode', cluster, node },
+    { kind: 'replaceNode', cluster, node },
+  );
 }
 
-/** Command that removes the files of such a node from its host. */
-export function commandToClean(store: FleetStore, { clusterId, name, isLeaving }: StoredMember): string {
+/** Advice that deletes the files of a node that is given up. */
+export function wayToClean(store: FleetStore, { clusterId, name: node, isLeaving }: StoredMember): Advice {
   const cluster = store.getCluster(clusterId)?.name ?? clusterId;
-  return isLeaving ? `synod cluster remove-node ${cluster} ${name}` : `synod cluster destroy ${cluster}`;
+  return isLeaving
+    ? advice(`Remove ${node} from ${cluster} again, which cleans the host.`, { kind: 'removeNode', cluster, node })
+    : advice(`Destroy ${cluster} again, which cleans the host.`, { kind: 'destroyCluster', cluster });
 }
 
 /** Why the host cannot be removed, and the steps after which it can. */
@@ -33,16 +42,20 @@ export function hostInUse(store: FleetStore, { name }: StoredHost, member: Store
     return new FailureError({
       ...facts,
       message: `${name} still carries ${member.name} of ${clusterName}, which was removed but not cleaned away.`,
-      nextStep: `Clean the host: ${commandToClean(store, member)}. ${wayToForget(name)}`,
+      ...asNextStep(joined([wayToClean(store, member), wayToForget(name)])),
     });
-  // This is refused until the cluster has removed the node.
-  const forget = `Then forget the host: synod host remove ${name}, with --gone if it will never answer again.`;
+  const names = { cluster: clusterName, node: member.name };
   const isOnly = store.listMembers(member.clusterId).length === 1;
+  const replace: Remedy = { kind: 'replaceNode', ...names };
+  const ways: Remedy[] = isOnly
+    ? [replace, { kind: 'destroyCluster', cluster: clusterName }]
+    : [{ kind: 'removeNode', ...names }, replace];
   return new FailureError({
     ...facts,
     message: `${name} carries ${member.name}, ${isOnly ? 'the only node' : 'a node'} of ${clusterName}.`,
     nextStep: isOnly
-      ? `To keep its data, let another host take the node over: synod cluster replace-node ${clusterName} ${member.name} HOST. Else destroy the cluster: synod cluster destroy ${clusterName}. ${forget}`
-      : `Take the node out of the cluster, which goes on: synod cluster remove-node ${clusterName} ${member.name}. Or replace the node on another host (synod cluster replace-node ${clusterName} ${member.name} HOST). ${forget}`,
+      ? 'To keep its data, replace the node with one on another host. Otherwise destroy the cluster. Then remove the host.'
+      : 'Remove the node from the cluster, which keeps running, or replace it with one on another host. Then remove the host.',
+    remedies: [...ways, { kind: 'removeHost', host: name }, { kind: 'forgetHost', host: name }],
   });
 }

@@ -101,6 +101,7 @@ function otherMachine({ before, wanted }: NewLogin, reason: string, also = ''): 
     kind: 'otherMachine',
     host: before.name,
     message: `Another machine than ${before.name} answers at ${wanted.address} port ${wanted.port}: ${reason}. Nothing was changed.`,
-    nextStep: `Add that machine as a host of its own. Then replace the nodes of ${before.name} with new ones there (synod cluster replace-node CLUSTER NODE HOST).${also}`,
+    nextStep: `Add that machine as a host of its own. Then replace the nodes of ${before.name} with new ones there.${also}`,
+    remedies: [{ kind: 'replaceNode' }],
   });
 }

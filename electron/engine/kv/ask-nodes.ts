@@ -6,6 +6,7 @@ import type { ConsoleTls } from '../certificates/cluster-keys.ts';
 import { EtcdCallError } from '../etcd/call-error.ts';
 import { EtcdClient } from '../etcd/client.ts';
 import { FailureError } from '../failures/failure.ts';
+import { advice, asNextStep, joined } from '../picture/advice.ts';
 import { endpointOf, type StoredMember } from '../store/records.ts';
 
 const TIMEOUTS = { callMs: 3000, connectMs: 2000 };
@@ -50,7 +51,7 @@ export async function askNodes<T>(
       isRepeated ||= error.outcomeIsUnknown;
       reasons.push(`${member.name}: ${error.message}`);
       if (error.kind !== 'refused') continue;
-      refused = refusal(member, error);
+      refused = refusal(cluster, member, error);
       // Only some nodes may be out of space. Any other refusal would be the same on the next node.
       if (!error.message.includes('database space exceeded')) break;
     } finally {
@@ -81,15 +82,15 @@ function unknownChange(cluster: string, reasons: readonly string[]): FailureErro
 /** gRPC's status OUT_OF_RANGE. etcd uses it for revisions that were compacted or do not exist yet. */
 const OUT_OF_RANGE = 11;
 
-function refusal({ name }: StoredMember, error: EtcdCallError): FailureError {
+function refusal(cluster: string, { name }: StoredMember, error: EtcdCallError): FailureError {
   if (error.code === OUT_OF_RANGE) {
     const why = error.message.includes('compacted') ? 'it was compacted away' : 'it is still to come';
     const message = `${name} does not have this revision: ${why}.`;
     return new FailureError({ kind: 'noSuchRevision', message, nextStep: 'Read another revision.' }, { cause: error });
   }
   const way = error.message.includes('database space exceeded')
-    ? 'The health of the cluster says which limit was reached and what to do (synod cluster status).'
-    : 'Put right what the node says.';
-  const nextStep = `Nothing was changed. ${way}`;
-  return new FailureError({ kind: 'refused', message: error.message, nextStep }, { cause: error });
+    ? advice("The cluster's health says which limit was reached and what to do.", { kind: 'showStatus', cluster })
+    : 'Fix the problem that the node reports.';
+  const next = asNextStep(joined(['Nothing was changed.', way]));
+  return new FailureError({ kind: 'refused', message: error.message, ...next }, { cause: error });
 }

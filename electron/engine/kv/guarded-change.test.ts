@@ -115,7 +115,7 @@ it('does not say that nothing was changed where one node refuses what another ma
     await expect(change()).rejects.toMatchObject({ failure: { kind: 'changeUnknown' } });
     losing.meanwhile = () => Promise.reject(new NodeUnavailableError('noSpace', false));
     await expect(change()).rejects.toMatchObject({
-      failure: { kind: 'refused', nextStep: expect.stringContaining('synod cluster status') },
+      failure: { kind: 'refused', remedies: [{ kind: 'showStatus' }] },
     });
   } finally {
     store.failure = null;

@@ -120,7 +120,8 @@ function parseState(path: string, text: string): LabState {
       {
         kind: 'labUnreadable',
         message: `${path}, which says what belongs to the lab, cannot be read: it is damaged. Nothing was changed.`,
-        nextStep: 'Take the lab down (synod lab down), which does not need that file, and bring it up again.',
+        nextStep: 'Remove the lab, which does not need that file. Then start it again.',
+        remedies: [{ kind: 'removeLab' }],
       },
       { cause: error },
     );

@@ -7,7 +7,9 @@
  */
 import type { Logger } from 'pino';
 import type { Operation, OperationStep } from '../../contract/model.ts';
+import { type Remedy } from '../../contract/remedies.ts';
 import { FailureError, failureOf, isAbort } from '../failures/failure.ts';
+import { remediesOf } from '../picture/advice.ts';
 import { newId } from '../store/ids.ts';
 import type { FleetStore } from '../store/store.ts';
 import { latest } from './latest.ts';
@@ -41,6 +43,8 @@ export interface OperationRun {
   readonly signal: AbortSignal;
   /** Sets the cluster that the operation concerns, if that is only known later. */
   concerns(clusterId: string): void;
+  /** Adds remedies for the operation's outcome or failure. */
+  recommend(remedies: readonly Remedy[] | undefined): void;
   /** Adds future steps as `pending`, so that the operator sees them. Existing steps stay. */
   announce(steps: readonly StepName[]): void;
   /** Runs one step. An error is recorded as the step's failure and thrown again as a FailureError. */
@@ -108,7 +112,8 @@ export class Operations {
     } catch (error) {
       // An aborted body may have stopped before, during or after a change. Nobody knows which.
       operation.state = signal.aborted && isAbort(error) ? 'unknown' : 'failed';
-      operation.failure = failureOf(error);
+      const failure = failureOf(error);
+      operation.failure = { ...failure, ...remediesOf([operation, failure]) };
       operation.outcome = operation.failure.message;
       // The caller gets the failure. Unexpected errors also go to the log.
       const level = operation.failure.kind === 'internal' ? 'warn' : 'info';
@@ -128,6 +133,7 @@ export class Operations {
         operation.clusterId = clusterId;
         this.#changed(operation);
       },
+      recommend: (remedies) => void Object.assign(operation, remediesOf([operation, { remedies }])),
       announce: (steps) => {
         for (const name of steps) this.#stepOf(operation, name);
         this.#changed(operation);

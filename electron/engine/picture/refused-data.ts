@@ -1,8 +1,8 @@
-/** What helps where a node does not start because it must not go on with the data that it has. */
+/** Advice for a node that refuses to start because its data is damaged or is not its own. */
 import { nodeExitCodes } from '../../../cluster-node/contract/exit-codes.ts';
-import { logOf } from './wording.ts';
+import { type Advice, advice } from './advice.ts';
 
-/** As the node's agent says it in the reason of a service. */
+/** How the agent writes that exit code in a service's `reason`. */
 const SAID = `code ${nodeExitCodes.dataRefused} (`;
 
 export interface Refusing {
@@ -15,6 +15,10 @@ export function refusesData(reason: string | null): boolean {
   return reason?.includes(SAID) ?? false;
 }
 
-export function wayOut({ cluster, node, host }: Refusing): string {
-  return `The end of ${logOf({ cluster, node })} says what is wrong with its data. Where that cannot be put right, replace the node, on its own host if that is sound: synod cluster replace-node ${cluster} ${node} ${host}`;
+export function wayOut({ cluster, node, host }: Refusing): Advice {
+  return advice(
+    `The end of the log of ${node} says what is wrong with its data. If that cannot be repaired, replace the node. The new one can use the same host if that is healthy.`,
+    { kind: 'showLog', cluster, node },
+    { kind: 'replaceNode', cluster, node, host },
+  );
 }

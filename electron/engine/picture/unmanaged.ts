@@ -1,4 +1,6 @@
 /** Members of the cluster for which this console has no node: an etcd client or another console has added them. */
+
+import { type Advice, advice } from './advice.ts';
 import { newestConfiguration, type Picture } from './picture.ts';
 
 /** Ascending. null: no configuration is known. */
@@ -19,16 +21,22 @@ export function hasUnrecordedMembers(picture: Picture): boolean {
 }
 
 /** Describes each unmanaged member, with what to do about it. */
-export function sayUnmanaged(picture: Picture): string[] {
+export function sayUnmanaged(picture: Picture): Advice[] {
   const cluster = picture.situation.cluster.name;
   return (unmanagedSlots(picture) ?? []).map((slot) => {
     const member = picture.situation.cluster.unmanaged?.find(({ memberSlot }) => memberSlot === slot);
     if (member === undefined)
-      return `Member ${slot} was added elsewhere. If an etcd client added it, apply the plan (synod cluster apply ${cluster}). If another console did, take over the record (synod cluster adopt --host HOST).`;
+      return advice(
+        `Member ${slot} was added elsewhere. If an etcd client added it, apply the plan. If another console did, take over the record.`,
+        { kind: 'applyPlan', cluster },
+        { kind: 'adoptCluster' },
+      );
     const { name, nodeId, address, peerPort, clientPort } = member;
-    const way = picture.voters.includes(slot)
-      ? ''
-      : ` If it has never run, add a node on that host with these ports to install it (synod cluster add-node ${cluster} HOST).`;
-    return `${name} (${nodeId}) at ${address}, ports ${peerPort} and ${clientPort}, was added by an etcd client and is not watched here.${way}`;
+    const added = `${name} (${nodeId}) at ${address}, ports ${peerPort} and ${clientPort}, was added by an etcd client and is not watched here.`;
+    if (picture.voters.includes(slot)) return added;
+    return advice(`${added} If it has never run, add a node on that host with these ports to install it.`, {
+      kind: 'addNode',
+      cluster,
+    });
   });
 }

@@ -4,6 +4,7 @@
  */
 import type { HostSample } from '../../../cluster-node/contract/sample.ts';
 import type { ClusterView, Failure, HostAddress, HostFacts, HostView, NodeView } from '../../contract/model.ts';
+import { remediesOf, textOf } from './advice.ts';
 import { healthOf } from './cluster-health.ts';
 import {
   behindOf,
@@ -15,7 +16,8 @@ import {
   pictureOf,
   writesPerSecondOf,
 } from './picture.ts';
-import { FRESH_MS, isObstacle, type MemberDesired, type Situation } from './situation.ts';
+import { FRESH_MS, isObstacle, type Situation } from './situation.ts';
+import { unfinishedOf } from './unfinished.ts';
 import { hasUnrecordedMembers, sayUnmanaged } from './unmanaged.ts';
 
 export interface HostObservation {
@@ -93,6 +95,7 @@ export function clusterView(situation: Situation): ClusterView {
   // The cluster's median cannot be computed from the nodes' medians. So this shows the median of the busiest node, and
   // the highest 99th percentile.
   const busiest = samples.toSorted((a, b) => b.commitLatency.count - a.commitLatency.count)[0];
+  const unfinished = [...unfinishedOf(picture), ...sayUnmanaged(picture)];
   return {
     clusterId: cluster.clusterId,
     name: cluster.name,
@@ -115,52 +118,11 @@ export function clusterView(situation: Situation): ClusterView {
     nodes: picture.members.map((member) => nodeView(member, picture)),
     faults: [...situation.faults],
     certificatesExpireAtUnixMs: situation.certificatesExpireAtUnixMs,
-    unfinished: [...unfinishedOf(picture), ...sayUnmanaged(picture)],
+    unfinished: unfinished.map(textOf),
+    ...remediesOf(unfinished),
     ...(hasUnrecordedMembers(picture) && { hasUnrecordedMembers: true }),
     leaving: situation.leaving.map(({ nodeId, name, hostId }) => ({ nodeId, name, hostId })),
   };
-}
-
-/** One sentence for each unfinished change, with the way to finish it. */
-function unfinishedOf({ members, situation }: Picture): string[] {
-  const { cluster, leaving, hosts } = situation;
-  const hostOf = ({ hostId }: MemberDesired) => hosts.get(hostId)?.name ?? hostId;
-  const on = (member: MemberDesired) => `${member.name} on ${hostOf(member)}`;
-  const { name } = cluster;
-  const isSettled = cluster.lifecycle === 'provisioned';
-  const comesFor = ({ nodeId, hostId }: MemberDesired) =>
-    [...members, ...leaving].find((one) => one.hostId === hostId && one.nodeId !== nodeId);
-  const unsettled = isSettled ? members.filter(({ standing }) => standing !== 'voter') : [];
-  const [inPlace, notVoting] = [unsettled.filter(comesFor), unsettled.filter((member) => !comesFor(member))];
-  return [
-    ...(cluster.lifecycle === 'incomplete'
-      ? [`The last change did not finish. Apply the plan to continue (synod cluster apply ${name}).`]
-      : []),
-    ...(cluster.lifecycle === 'destroying'
-      ? [`It is partly removed from its hosts. Destroy it again to continue (synod cluster destroy ${name}).`]
-      : []),
-    ...inPlace.map((member) => {
-      const old = comesFor(member)?.name;
-      return `${on(member)} is to replace ${old} there. Replace it again to continue (synod cluster replace-node ${name} ${old} ${hostOf(member)}).`;
-    }),
-    ...notVoting.map((member) =>
-      member.standing === 'learner'
-        ? `${on(member)} learns and does not vote. Add it again to continue (synod cluster add-node ${name} ${hostOf(member)}), or remove it (synod cluster remove-node ${name} ${member.name}).`
-        : `${on(member)} is not in the cluster. Add a new node there (synod cluster add-node ${name} ${hostOf(member)}), or remove what is left (synod cluster remove-node ${name} ${member.name}).`,
-    ),
-    ...members
-      .filter((member) => member.moving)
-      .map(
-        (member) =>
-          `The data of ${on(member)} are half moved. Move the node again with the same folder (synod cluster move-node ${name} ${hostOf(member)}).`,
-      ),
-    ...leaving
-      .filter(({ hostId }) => !inPlace.some((member) => member.hostId === hostId))
-      .map(
-        (member) =>
-          `${on(member)} was removed, but its host was not cleaned. Remove the node again (synod cluster remove-node ${name} ${member.name}). If the host is gone for good, forget it (synod host remove ${hostOf(member)} --gone).`,
-      ),
-  ];
 }
 
 function nodeView(member: MemberPicture, picture: Picture): NodeView {

@@ -16,11 +16,6 @@ export function asSentence(text: string): string {
   return text.replace(/(?<![.!?])$/, '.');
 }
 
-/** Command that shows a node's log, for a next step. */
-export function logOf({ cluster, node }: { readonly cluster: string; readonly node: string }): string {
-  return `the log of ${node} (synod node log ${node} --cluster ${cluster})`;
-}
-
 /**
  * "12 KiB", "1.5 MiB", "310 MiB", "8.2 GiB". Rounds down from 10 MiB on, so that it never shows more space than there
  * is.

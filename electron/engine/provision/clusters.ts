@@ -27,7 +27,7 @@ import type { PlanRecord } from './plan/plan-record.ts';
 import { type ClusterChange, ClusterChanges } from './record/cluster-changes.ts';
 import { KnownRecords } from './record/known-records.ts';
 import { SharedRecord } from './record/shared-record.ts';
-import { type ClusterRequest, Planning, refusedBy } from './rollout/planning.ts';
+import { type ClusterRequest, Planning, refusedBy, refusedPlan } from './rollout/planning.ts';
 import { type ProvisionRequest, provisionHosts, removeFromHosts, restartHosts } from './rollout/provisioning.ts';
 import { rotateCertificates } from './rollout/rotation.ts';
 
@@ -126,9 +126,7 @@ export class Clusters {
   /** A console that is behind would plan to undo the changes of another one. */
   async #planOf(cluster: StoredCluster): Promise<ClusterPlan> {
     const [plan, behind] = await Promise.all([this.#planning.ofCluster(cluster), this.#shared.whyBehind(cluster)]);
-    return behind === null
-      ? plan
-      : { ...plan, refusals: [...plan.refusals, behind], hash: null, hosts: [], changes: 0 };
+    return behind === null ? plan : refusedPlan(plan, [behind]);
   }
 
   /** Stores the wanted cluster and starts to create it. Throws FailureError `refused` with all reasons. */
@@ -145,7 +143,7 @@ export class Clusters {
   async #planned(request: ClusterRequest): Promise<PlanRecord> {
     const plan = await this.plan(request);
     const record = plan.hash === null ? null : this.#planning.find(request.name, plan.hash);
-    if (plan.refusals.length > 0 || record === null) throw refusedBy(plan.refusals);
+    if (plan.refusals.length > 0 || record === null) throw refusedBy(plan);
     return record;
   }
 
@@ -189,7 +187,8 @@ export class Clusters {
           request.plan === null
             ? `There is no cluster ${request.name}, and none was planned.`
             : `No plan ${request.plan} of ${request.name} is known here.`,
-        nextStep: `Plan it first: synod cluster plan ${request.name}${existing === null ? ' --hosts …' : ''}.`,
+        nextStep: 'Plan it first.',
+        remedies: [{ kind: existing === null ? 'planNewCluster' : 'showPlan', cluster: request.name }],
       });
     if (existing) this.#refuseWhileBusy(existing);
     const cluster = existing ?? this.#store(record as PlanRecord);

@@ -1,6 +1,7 @@
 import { implement } from '@orpc/server';
 import { hostChangeCalls } from '../../contract/host-change.ts';
 import type { HostView } from '../../contract/model.ts';
+import { remediesOf, textOf } from '../picture/advice.ts';
 import { type HostChangeParts, HostChanges } from './host-change.ts';
 
 const os = implement(hostChangeCalls);
@@ -18,7 +19,8 @@ export function hostChangeHandlers(parts: HostChangeCallParts) {
       return {
         host: parts.hostView(input.hostId),
         operationIds: operations.map(({ operationId }) => operationId),
-        waiting,
+        waiting: waiting.map(textOf),
+        ...remediesOf(waiting),
       };
     }),
   });

@@ -13,6 +13,7 @@ import { twinsOf } from '../hosts/duplicate-host.ts';
 import type { Hosts } from '../hosts/hosts.ts';
 import type { Privileges } from '../hosts/privileges.ts';
 import type { Operations } from '../operations/operations.ts';
+import { type Advice, advice, failureAsAdvice, joined, objections, remediesOf, textOf } from '../picture/advice.ts';
 import { listed } from '../picture/wording.ts';
 import { ConcurrencyLimit } from '../ssh/basics/concurrency-limit.ts';
 import type { StoredCluster, StoredHost } from '../store/records.ts';
@@ -50,7 +51,12 @@ interface Behind {
   readonly cluster: StoredCluster;
   /** true: the cluster is not changed now. false: only hosts that do not answer are left out. */
   readonly waits: boolean;
-  readonly why: string;
+  readonly why: Advice;
+}
+
+interface Begun {
+  readonly operations: readonly Operation[];
+  readonly waiting: readonly Advice[];
 }
 
 const ANSWERS_WITHIN_MS = 15_000;
@@ -76,21 +82,26 @@ export class HostChanges {
     const others = this.#parts.store.listHosts().filter(({ hostId }) => hostId !== before.hostId);
     const waiting = new Set(behind.filter(({ waits }) => waits).map(({ cluster }) => cluster));
     const clients = ({ name }: StoredCluster) =>
-      `Clients of ${name} that name ${before.address} need the new address: synod cluster access ${name}.`;
+      advice(`Clients of ${name} that use ${before.address} need the new address.`, {
+        kind: 'showAccess',
+        cluster: name,
+      });
+    const warnings = [
+      ...(refusals.length === 0 ? twinsOf(wanted, others).map((other) => sayStale(other, wanted)) : []),
+      ...behind.map(({ why }) => why),
+      ...(moves ? clusters.flatMap((cluster) => this.#stopped(cluster)) : []),
+      ...stopping.map(({ name }) => `Writes to ${name} stop while its nodes restart: it has none to spare.`),
+      ...(moves ? clusters.map(clients) : []),
+    ];
     return {
       title,
       runs: [
         `log in as ${sayLogin(wanted)}, and check by its host key that it is the same machine`,
         ...clusters.filter((cluster) => !waiting.has(cluster)).flatMap((cluster) => runsOf(cluster, wish)),
       ],
-      warnings: [
-        ...(refusals.length === 0 ? twinsOf(wanted, others).map((other) => sayStale(other, wanted)) : []),
-        ...behind.map(({ why }) => why),
-        ...(moves ? clusters.flatMap((cluster) => this.#stopped(cluster)) : []),
-        ...stopping.map(({ name }) => `Writes to ${name} stop while its nodes restart: it has none to spare.`),
-        ...(moves ? clusters.map(clients) : []),
-      ],
-      refusals,
+      warnings: warnings.map(textOf),
+      refusals: refusals.map(textOf),
+      ...remediesOf(refusals.length > 0 ? refusals : warnings),
       stopsWrites: stopping.length > 0,
     };
   }
@@ -99,17 +110,17 @@ export class HostChanges {
    * Starts the change. Returns the operations of the clusters, and why some do not follow yet. Throws FailureError
    * `refused` with all reasons.
    */
-  async begin(change: HostChange): Promise<{ operations: Operation[]; waiting: string[] }> {
+  async begin(change: HostChange): Promise<Begun> {
     const release = await this.#oneAtATime.enter();
     return this.#begin(change).finally(release);
   }
 
-  async #begin(change: HostChange): Promise<{ operations: Operation[]; waiting: string[] }> {
+  async #begin(change: HostChange): Promise<Begun> {
     const { hosts, privileges, audit, store, clusters } = this.#parts;
     const wish = this.#wishOf(change);
     const { before, wanted, moves, title } = wish;
     const refusals = await this.#refusals(wish, change);
-    if (refusals.length > 0) throw refusedBy(refusals);
+    if (refusals.length > 0) throw refusedBy(objections(refusals, []));
     const isOtherLogin = wanted.user !== before.user || JSON.stringify(wanted.auth) !== JSON.stringify(before.auth);
     const secret = change.secret ?? (isOtherLogin ? null : undefined);
     const also = () => {
@@ -151,9 +162,9 @@ export class HostChanges {
     };
   }
 
-  async #refusals({ before, wanted, clusters, moves }: Wish, change: HostChange): Promise<string[]> {
+  async #refusals({ before, wanted, clusters, moves }: Wish, change: HostChange): Promise<Advice[]> {
     const { hosts, operations, clusters: all } = this.#parts;
-    const reasons = clusters.flatMap(({ clusterId }) => {
+    const reasons: Advice[] = clusters.flatMap(({ clusterId }) => {
       const running = operations.runningOn(clusterId);
       return running ? [`"${running.title}" is still running; wait for its end.`] : [];
     });
@@ -175,10 +186,9 @@ export class HostChanges {
         );
     } catch (error) {
       const why = say(error);
-      const isNewKey = failureOf(error).kind === 'hostKeyUnknown';
-      reasons.push(
-        `${why.includes(wanted.address) ? '' : `${sayLogin(wanted)}: `}${why}${isNewKey ? ' To trust it, give its fingerprint with the change (synod host change HOST --fingerprint SHA256:…).' : ''}`,
-      );
+      const login = textOf(why).includes(wanted.address) ? [] : [`${sayLogin(wanted)}:`];
+      const trust = advice('To trust it, give its fingerprint with the change.', { kind: 'trustHostKey' });
+      reasons.push(joined([...login, why, ...(failureOf(error).kind === 'hostKeyUnknown' ? [trust] : [])]));
     }
     return reasons;
   }
@@ -194,7 +204,7 @@ export class HostChanges {
       const { pair } = await this.#parts.clusters.keysOf(cluster.clusterId).authorityHere();
       if (pair !== null) continue;
       const kept = `The hosts of ${cluster.name} keep their record of ${before.name} as it is`;
-      const why = `${kept}, so other consoles do not learn of this. ${say(noAuthorityKey(cluster.name))}`;
+      const why = joined([`${kept}, so other consoles do not learn of this.`, say(noAuthorityKey(cluster.name))]);
       found.push({ cluster, waits: true, why });
     }
     return found;
@@ -226,7 +236,7 @@ export class HostChanges {
           ? 'If it has moved, change its address too. Otherwise bring it back and apply the plan'
           : 'If they have moved, change their addresses too. Otherwise bring them back and apply the plan';
       const who = waits ? `The nodes of ${name} do not follow yet` : `Not all nodes of ${name} follow yet`;
-      found.push({ cluster, waits, why: `${who}: ${they}. ${what}: synod cluster apply ${name}.` });
+      found.push({ cluster, waits, why: advice(`${who}: ${they}. ${what}.`, { kind: 'applyPlan', cluster: name }) });
     });
     return found;
   }
@@ -262,7 +272,6 @@ function sayLogin({ user, address, port }: StoredHost): string {
   return `${user}@${address}, port ${port}`;
 }
 
-function say(error: unknown): string {
-  const { message, nextStep } = failureOf(error);
-  return `${/[.!?]$/.test(message) ? message : `${message}.`} ${nextStep}`;
+function say(error: unknown): Advice {
+  return failureAsAdvice(failureOf(error));
 }

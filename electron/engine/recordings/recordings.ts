@@ -5,6 +5,7 @@ import type { NodeRecording } from '../../contract/causes.ts';
 import { AgentError } from '../agents/agent-error.ts';
 import type { Agents } from '../agents/agents.ts';
 import { FailureError, failureOf } from '../failures/failure.ts';
+import { type Advice, advice, failureAsAdvice, remediesOf, textOf } from '../picture/advice.ts';
 import type { StoredMember } from '../store/records.ts';
 import type { FleetStore } from '../store/store.ts';
 
@@ -42,7 +43,7 @@ export class Recordings {
     const hostName = store.getHost(hostId)?.name ?? hostId;
     const pages: RecordingPage[] = [];
     let offsetMs = 0;
-    let problem: string | null = null;
+    let problem: Advice | null = null;
     try {
       for (let ms = 0; ms < CONNECT_MS && agents.stateOf(hostId)?.kind === 'connecting'; ms += LOOK_AGAIN_MS)
         await sleep(LOOK_AGAIN_MS);
@@ -70,7 +71,8 @@ export class Recordings {
       events: pages.flatMap(({ events }) => events.map((event) => ({ ...event, atUnixMs: event.atUnixMs - offsetMs }))),
       readAtUnixMs: clock(),
       lastRun: pages.at(-1)?.lastRun ?? null,
-      problem,
+      problem: problem === null ? null : textOf(problem),
+      ...remediesOf([problem]),
     };
   }
 
@@ -93,9 +95,10 @@ function inTime<T>(answer: Promise<T>, host: string): Promise<T> {
   return Promise.race([answer, late]);
 }
 
-function problemOf(error: unknown, host: string): string {
+function problemOf(error: unknown, host: string): Advice {
   if (error instanceof AgentError && error.kind === 'badRequest')
-    return `${host} runs an older release, which has no flight recorder. Apply the cluster to upgrade it.`;
-  const { message, nextStep } = failureOf(error, { host });
-  return `${message.replace(/\.$/, '')}. ${nextStep}`;
+    return advice(`${host} runs an older release, which has no flight recorder. Apply the cluster to upgrade it.`, {
+      kind: 'applyPlan',
+    });
+  return failureAsAdvice(failureOf(error, { host }));
 }

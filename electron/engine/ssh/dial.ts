@@ -38,9 +38,9 @@ function refused(target: SshTarget): SshError {
 function withPassedOver(target: SshTarget, error: SshError): SshError {
   const passedOver = target.passedOver ?? [];
   if (passedOver.length === 0) return error;
-  const { kind, host, problem, offeredKey } = error;
+  const { kind, host, problem, remedies, offeredKey } = error;
   const nextStep = `${error.nextStep} Synod passed over blocks of the SSH configuration that it does not know: ${passedOver.join('; ')}.`;
-  return new SshError({ kind, host, problem, nextStep, offeredKey: offeredKey ?? undefined, cause: error });
+  return new SshError({ kind, host, problem, nextStep, remedies, offeredKey: offeredKey ?? undefined, cause: error });
 }
 
 async function dialAllowed(target: SshTarget, options: DialOptions): Promise<Link> {

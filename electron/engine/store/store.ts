@@ -102,7 +102,8 @@ export class FleetStore {
         kind: 'storeCorrupt',
         message: `The fleet file ${this.#path} ${what}: ${cause instanceof Error ? cause.message : String(cause)}`,
         nextStep:
-          'Nothing was changed. Restore the file from a backup. If there is none, move it away, add a host of each cluster, and take the clusters over from there (synod cluster adopt --host HOST).',
+          'Nothing was changed. Restore the file from a backup. If there is none, move it away, add a host of each cluster, and take the clusters over from there.',
+        remedies: [{ kind: 'adoptCluster' }],
       },
       { cause },
     );

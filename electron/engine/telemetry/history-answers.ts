@@ -72,8 +72,9 @@ export class HistoryAnswers {
     if (url === null)
       throw new FailureError({
         kind: 'noPrometheus',
-        message: 'No Prometheus server is named from which history could come.',
-        nextStep: "Name one (synod history prometheus URL), or ask for this console's own history.",
+        message: 'No Prometheus server is set as a source of history.',
+        nextStep: "Set its address, or use this console's own history.",
+        remedies: [{ kind: 'setPrometheus' }],
       });
     return prometheusHistory(
       new PrometheusServer(url),

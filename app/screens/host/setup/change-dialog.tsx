@@ -16,6 +16,7 @@ import { Dialog } from '../../../ui/dialog.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { TextField } from '../../../ui/field.tsx';
 import { Sentences } from '../../../ui/sentences.tsx';
+import { hintsFor } from '../../../words/next-step.ts';
 
 export function ChangeDialog({ host, onClose }: { host: HostView; onClose: () => void }) {
   // The host from when the dialog was opened. `host` changes as soon as the change is done.
@@ -98,7 +99,9 @@ export function ChangeDialog({ host, onClose }: { host: HostView; onClose: () =>
         )}
         {preview.isAsking && <Busy className="justify-center py-10">Testing the login. Nothing is changed…</Busy>}
         {!isDone && preview.failure !== null && <FailureNote failure={preview.failure} />}
-        {!isDone && found !== null && found.refusals.length > 0 && <Sentences items={found.refusals} tone="refusal" />}
+        {!isDone && found !== null && found.refusals.length > 0 && (
+          <Sentences items={found.refusals} hints={hintsFor(found.remedies)} tone="refusal" />
+        )}
         {!isDone && found !== null && found.refusals.length === 0 && (
           <>
             <Sentences items={found.warnings} tone="warning" />
@@ -118,7 +121,10 @@ export function ChangeDialog({ host, onClose }: { host: HostView; onClose: () =>
   );
 }
 
-type HostChanged = Pick<Awaited<ReturnType<ReturnType<typeof engine>['hosts']['change']>>, 'operationIds' | 'waiting'>;
+type HostChanged = Pick<
+  Awaited<ReturnType<ReturnType<typeof engine>['hosts']['change']>>,
+  'operationIds' | 'waiting' | 'remedies'
+>;
 
 /** Each cluster with nodes on the host is updated by its own operation. */
 export function ChangedView({ name, done }: { name: string; done: HostChanged }) {
@@ -127,7 +133,7 @@ export function ChangedView({ name, done }: { name: string; done: HostChanged })
       {done.operationIds.map((operationId) => (
         <FollowedOperation key={operationId} operationId={operationId} />
       ))}
-      <Sentences items={done.waiting} tone="warning" />
+      <Sentences items={done.waiting} hints={hintsFor(done.remedies)} tone="warning" />
       {done.operationIds.length === 0 && <p>{name} is now reached this way.</p>}
     </>
   );

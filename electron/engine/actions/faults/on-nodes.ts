@@ -9,6 +9,7 @@ import {
 import type { FaultView } from '../../../contract/model.ts';
 import type { FaultNature } from '../../faults/plan/fault-state.ts';
 import type { OperationRun } from '../../operations/operations.ts';
+import { type Advice } from '../../picture/advice.ts';
 import { courseNow, outlookAt } from '../../picture/outlook.ts';
 import type { MemberPicture, Picture } from '../../picture/picture.ts';
 import { listed } from '../../picture/wording.ts';
@@ -135,7 +136,7 @@ function consequence(spec: Spec, picture: Picture, order: Order): Draft {
   };
 }
 
-function refusals(picture: Picture, member: MemberPicture, { kind }: Order): string[] {
+function refusals(picture: Picture, member: MemberPicture, { kind }: Order): Advice[] {
   if (member.alive !== true)
     return [`${member.name} ${whyIdle(picture.situation, member)}, so it cannot take the fault.`];
   const other = member.disabledBy.find(({ disables }) => disables === 'process');

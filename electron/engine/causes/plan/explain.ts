@@ -1,5 +1,6 @@
 /** Evaluates every registered cause for a period, and combines the results into one explanation. */
 import type { Explanation, Facts, Finding } from '../../../contract/causes.ts';
+import { remediesOf } from '../../picture/advice.ts';
 import type { Cause, Found } from './cause.ts';
 import { effectOf, leadership } from './effect.ts';
 import { causes } from './registry.ts';
@@ -45,6 +46,7 @@ export function explain(facts: Facts, timeZone?: string): Explanation {
     effect: effect && { ...effect, text: `${effect.text}.` },
     causes: found.map(findingOf),
     ruledOut: others.flatMap(({ text, ...other }) => (text === null ? [] : { ...other, text })),
+    ...remediesOf(scene.nodes),
     notKnown: [
       ...gaps,
       ...reserve,

@@ -89,7 +89,8 @@ async function runSteps(running: Running, run: OperationRun) {
         `${cause.message}. No step was done. Check that this computer reaches the nodes' client ports: ${commonest.text}`,
       );
     if (cause instanceof Ended) return cause;
-    const { host, message, nextStep } = failureOf(cause);
+    const { host, message, nextStep, remedies } = failureOf(cause);
+    run.recommend(remedies);
     return new Ended('notInjected', `step ${steps.length}${host ? ` on ${host}` : ''}: ${message} ${nextStep}`);
   };
   const record = (step: string, work: () => Promise<string>) =>

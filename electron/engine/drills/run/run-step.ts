@@ -1,6 +1,7 @@
 /** Carries out one step on a real cluster, with the refusals that an operator would get. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Action } from '../../../contract/actions.ts';
+import { type Remedy } from '../../../contract/remedies.ts';
 import { alreadyThere, consequenceOf } from '../../actions/consequence.ts';
 import { PROVE } from '../../actions/prove-cut.ts';
 import { kindOf } from '../../actions/registry.ts';
@@ -85,8 +86,8 @@ async function act(running: Running, action: Action, signal: AbortSignal): Promi
   await doubts.seekProofs();
   signal.throwIfAborted();
   const { picture } = watch;
-  const { refusals, after } = consequenceOf(picture.situation, action);
-  if (refusals.length > 0) throw refused(refusals.join(' '));
+  const { refusals, remedies, after } = consequenceOf(picture.situation, action);
+  if (refusals.length > 0) throw refused(refusals.join(' '), remedies);
   if (!order.mayStopWrites && after.writable !== true)
     throw refused('it would leave no quorum, and this drill was not allowed to stop writes.');
   const already = alreadyThere(picture, action);
@@ -101,10 +102,11 @@ async function act(running: Running, action: Action, signal: AbortSignal): Promi
   return outcome;
 }
 
-function refused(message: string): FailureError {
+function refused(message: string, remedies?: readonly Remedy[]): FailureError {
   return new FailureError({
     kind: 'refused',
     message,
     nextStep: 'Look at the status of the cluster, then run the drill again.',
+    remedies,
   });
 }

@@ -52,6 +52,7 @@ export function innerRun({ operationId }: Running, signal: AbortSignal): Operati
     signal,
     unknown,
     concerns: () => undefined,
+    recommend: () => undefined,
     announce: () => undefined,
     step: async (name, work) => {
       signal.throwIfAborted();

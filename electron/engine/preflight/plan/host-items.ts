@@ -1,6 +1,7 @@
 /** The results of a preflight on one host, in the order in which an operator reads them. Pure. */
 import type { CheckItem, HostView } from '../../../contract/model.ts';
 import type { GatheredFacts } from '../../hosts/facts.ts';
+import { remediesOf } from '../../picture/advice.ts';
 import { isSamePlace, overlaps, type PlannedHost } from '../../provision/plan/cluster-plan.ts';
 import type { DiskSync } from '../probes/disk-sync.ts';
 import type { HostProbe } from '../probes/probe.ts';
@@ -27,12 +28,12 @@ export function unreachableItems(host: HostView): CheckItem[] {
   const isReached = !['unknown', 'connecting', 'unreachable'].includes(state);
   const found = failure?.message ?? state;
   const nextStep = failure?.nextStep ?? 'Check the address and the port, then check again.';
-  if (failure?.kind === 'keyFileUnreadable')
-    return [unknown('reachable', 'not tried', null), fail('login', found, nextStep)];
-  if (!isReached) return [fail('reachable', found, nextStep)];
+  const failed = (check: string) => ({ ...fail(check, found, nextStep), ...remediesOf([failure]) });
+  if (failure?.kind === 'keyFileUnreadable') return [unknown('reachable', 'not tried', null), failed('login')];
+  if (!isReached) return [failed('reachable')];
   return [
     pass('reachable', `${host.address} port ${host.port} answers`),
-    fail(state === 'authFailed' ? 'login' : 'host key', found, nextStep),
+    failed(state === 'authFailed' ? 'login' : 'host key'),
   ];
 }
 

@@ -5,6 +5,7 @@ import { nameSchema } from '../../../contract/model.ts';
 import { settingTexts } from '../../../contract/settings.ts';
 import { certificatesIn } from '../../certificates/certificates.ts';
 import { FailureError } from '../../failures/failure.ts';
+import { type Advice } from '../../picture/advice.ts';
 import { type ClusterRecord, fingerprintOf, type SignedRecord, verifyRecord } from '../record/cluster-record.ts';
 import { orElse, wayToNewAuthority } from '../record/judge.ts';
 import type { FoundNode, FoundOnHost } from './found-on-host.ts';
@@ -110,8 +111,8 @@ function refuseDuringRotation(found: readonly FoundOnHost[], clusterId: string):
     kind: 'rotationUnderWay',
     host: at.host.name,
     message: `The authority of ${clusterId} is being replaced: its node on ${at.host.name} trusts two. Nothing was taken over.`,
-    nextStep:
-      'Finish the replacement on the console that began it (synod cluster rotate-certificates CLUSTER). Then take the cluster over.',
+    nextStep: 'Finish the replacement on the console that began it. Then take the cluster over.',
+    remedies: [{ kind: 'rotateCertificates', cluster: clusterId }],
   });
 }
 
@@ -137,7 +138,7 @@ export function newestRecord(
 ): NewestRecord {
   const valid: { host: string; signed: SignedRecord }[] = [];
   const bad: string[] = [];
-  let way: string | null = null;
+  let way: Advice | null = null;
   for (const { host, records } of found) {
     const text = records.get(clusterId);
     if (text === undefined) continue;
@@ -156,7 +157,7 @@ export function newestRecord(
     throw new FailureError({
       kind: 'recordNotOurs',
       message: `No host has a record of ${clusterId} that can be believed. ${bad.join(' ')} Nothing was taken over.`,
-      nextStep: orElse(way, 'find out who changed it, and ask other hosts of the cluster.'),
+      ...orElse(way, 'find out who changed it, and ask other hosts of the cluster.'),
     });
   const { sequence } = best.signed.record;
   const others = valid

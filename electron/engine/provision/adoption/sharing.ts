@@ -59,7 +59,8 @@ export class Sharing {
       throw new FailureError({
         kind: 'otherAuthority',
         message: `This file has the authority ${authority} of ${name}, and this console knows ${before.join(', ')} as that of ${clusterId}. Nothing was changed.`,
-        nextStep: `Find out which one is right. If the authority was renewed, take the cluster over from its hosts first (synod cluster adopt --host HOST --authority ${authority}).`,
+        nextStep: `Find out which one is right. If the authority was replaced, first take the cluster over from its hosts with the fingerprint ${authority}.`,
+        remedies: [{ kind: 'adoptCluster', authority }],
       });
     const dir = join(clustersDir, clusterId);
     await mkdir(dir, { recursive: true, mode: 0o700 });

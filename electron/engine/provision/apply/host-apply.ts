@@ -10,10 +10,10 @@ import type { Agents } from '../../agents/agents.ts';
 import { agentTarget } from '../../agents/agents.ts';
 import type { CommandLog } from '../../audit/command-log.ts';
 import { consoleIdOf } from '../../audit/this-console.ts';
-import { FailureError } from '../../failures/failure.ts';
+import { FailureError, type FailureFacts } from '../../failures/failure.ts';
 import type { OperationRun, StepName, StepReport, StepResult } from '../../operations/operations.ts';
 import { transferReport } from '../../operations/transfer.ts';
-import { logOf } from '../../picture/wording.ts';
+import { asNextStep, seeLog } from '../../picture/advice.ts';
 import { scriptFromStdin } from '../../ssh/basics/shell-command.ts';
 import { SshError } from '../../ssh/basics/ssh-error.ts';
 import type { Executor } from '../../ssh/elevation.ts';
@@ -256,7 +256,7 @@ export class HostApply {
         ...facts,
         kind: exitCode === NOT_OURS ? 'foreignFiles' : 'stepFailed',
         message: exitCode === NOT_OURS ? `${said}. Nothing was overwritten.` : `A step failed (${what}): ${said}.`,
-        nextStep: 'Put right what the host said, then run this again: it goes on there.',
+        nextStep: 'Fix the problem that the host reports, then run this again. It continues where it stopped.',
       },
       { cause: error },
     );
@@ -311,7 +311,7 @@ export class HostApply {
     throw this.#failure({
       kind: 'nodeNotRunning',
       message: `${member.name} does not run: ${service === null ? 'its host is not heard of' : (service.reason ?? service.state)}.`,
-      nextStep: `See ${logOf({ cluster: cluster.name, node: member.name })}, then run this again.`,
+      ...asNextStep(seeLog({ cluster: cluster.name, node: member.name }, ', then run this again')),
     });
   }
 
@@ -388,7 +388,7 @@ export class HostApply {
     return this.#run.step(stepName(this.#wish.host, step), action);
   }
 
-  #failure(facts: { kind: string; message: string; nextStep: string }): FailureError {
+  #failure(facts: FailureFacts): FailureError {
     return new FailureError({ ...facts, host: this.#wish.host.name });
   }
 }

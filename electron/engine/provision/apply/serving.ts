@@ -40,18 +40,23 @@ function agreedLeader(picture: Picture, including: Pick<StoredMember, 'memberSlo
   return picture.members.find((member) => member.memberSlot === picture.leader?.memberSlot) ?? null;
 }
 
-function noQuorum({ members }: Picture): FailureError {
+function noQuorum({ members, situation }: Picture): FailureError {
   const words = members.map(({ name, sample, service }) => {
     if (!sample) return `${name} does not answer${service?.reason ? ` (${service.reason})` : ''}`;
     const leader = members.find((other) => other.memberSlot === sample.believedLeader)?.name ?? 'no leader';
     const reached = sample.peers.filter((peer) => peer.connected).length;
     return `${name} believes in ${leader} and reaches ${reached} of ${members.length - 1} peers`;
   });
+  const hosts = members.map(({ hostId }) => situation.hosts.get(hostId)?.name ?? hostId);
   return new FailureError({
     kind: 'noQuorum',
     message: `The nodes did not agree on a leader within ${QUORUM_WITHIN_MS / 1000} s: ${words.join('; ')}.`,
     nextStep:
-      'Check that the hosts reach each other on the peer port, which a firewall may drop (synod host check HOSTS), and see the nodes’ logs (synod node log NODE); then run this again.',
+      "Check that the hosts reach each other on the peer port, which a firewall may block, and read the nodes' logs. Then run this again.",
+    remedies: [
+      { kind: 'checkHosts', hosts },
+      { kind: 'showLog', cluster: situation.cluster.name },
+    ],
   });
 }
 
@@ -119,7 +124,8 @@ function notServing(member: StoredMember, cause: unknown): FailureError {
       host: member.name,
       message: `${member.name} does not serve clients at ${endpointOf(member)}: ${(cause as Error).message}.`,
       nextStep:
-        'Check that this computer reaches the client port (firewall?) and see the node’s log (synod node log NODE), then run this again.',
+        "Check that this computer reaches the client port, which a firewall may block, and read the node's log. Then run this again.",
+      remedies: [{ kind: 'showLog', cluster: member.clusterId, node: member.name }],
     },
     { cause },
   );

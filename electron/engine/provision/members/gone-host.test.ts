@@ -93,10 +93,13 @@ const failureOf = (work: Promise<void>) =>
 it('keeps a host whose node a cluster counts on, and says how the cluster does without it', async () => {
   const failure = await failureOf(forget(2));
   expect(failure).toMatchObject({ kind: 'hostInUse' });
-  expect(failure?.nextStep).toContain('synod cluster remove-node orders node-2');
-  // The next step must first name what makes the refused command work.
-  expect(failure?.nextStep).toMatch(/remove-node orders node-2.* Then forget the host: synod host remove db2,/);
-  expect(failure?.nextStep).not.toContain('--confirm db2');
+  // The remedies must first name what makes the refused call work.
+  expect(failure?.remedies).toEqual([
+    { kind: 'removeNode', cluster: 'orders', node: 'node-2' },
+    { kind: 'replaceNode', cluster: 'orders', node: 'node-2' },
+    { kind: 'removeHost', host: 'db2' },
+    { kind: 'forgetHost', host: 'db2' },
+  ]);
   expect(failure?.nextStep).not.toContain('destroy');
 });
 

@@ -1,8 +1,8 @@
 /** Forgets a host that will never answer again, with its nodes, if no cluster needs them any longer. */
 import type { Agents } from '../../agents/agents.ts';
 import { FailureError } from '../../failures/failure.ts';
-import { commandToClean, hostInUse, isGivenUp } from '../../hosts/host-in-use.ts';
-import { listed } from '../../picture/wording.ts';
+import { hostInUse, isGivenUp, wayToClean } from '../../hosts/host-in-use.ts';
+import { advice, asNextStep, joined } from '../../picture/advice.ts';
 import type { StoredHost, StoredMember } from '../../store/records.ts';
 import type { FleetStore } from '../../store/store.ts';
 import { rememberLeft } from './returned-host.ts';
@@ -58,14 +58,15 @@ async function refuseWhereItAnswers(
     () => false,
   );
   if (!hasAnswered) return;
-  const commands = members.map((member) => commandToClean(store, member));
+  const ways = members.map((member) => wayToClean(store, member));
+  const remove = advice('It has no files of Synod. Remove it from the fleet in the usual way.', {
+    kind: 'removeHost',
+    host: name,
+  });
   throw new FailureError({
     kind: 'hostAnswers',
     host: name,
     message: `${name} answers: it is not gone, and what it carries can be taken off it. Nothing was changed.`,
-    nextStep:
-      commands.length === 0
-        ? `It carries nothing of Synod's: synod host remove ${name}`
-        : `Clean it: ${listed([...new Set(commands)])}. It goes on with this host.`,
+    ...asNextStep(ways.length === 0 ? remove : joined(ways)),
   });
 }

@@ -5,7 +5,7 @@
 import type { Configuration } from '../../../../cluster-node/contract/configuration.ts';
 import { follow, headNow, isLevel, memberOf } from '../../actions/follow.ts';
 import { FailureError } from '../../failures/failure.ts';
-import { logOf } from '../../picture/wording.ts';
+import { advice, asNextStep, seeLog } from '../../picture/advice.ts';
 import { loggedOf, type StoredMember } from '../../store/records.ts';
 import { HostApply, hostStepsOf, stepName } from '../apply/host-apply.ts';
 import { capture, WHOLE } from '../rollout/provisioning.ts';
@@ -55,7 +55,11 @@ export async function join(work: MembersWork, member: StoredMember): Promise<Sto
   } catch (error) {
     throw stopped(error, {
       done: `${member.name} does not vote, so the cluster is as safe as before.`,
-      goOn: `Run this again to continue, or remove the node (synod cluster remove-node ${work.cluster.name} ${member.name}).`,
+      goOn: advice('Run this again to continue, or remove the node.', {
+        kind: 'removeNode',
+        cluster: work.cluster.name,
+        node: member.name,
+      }),
     });
   }
 }
@@ -134,7 +138,7 @@ function standsStill(
     kind: 'notLevel',
     host: at.host,
     message: `${name} has decided ${Math.max(0, at.reached)} of ${at.head} slots and stood still for ${PROGRESS_WITHIN_MS / 1000} s: ${why}.`,
-    nextStep: `See ${logOf({ cluster: at.cluster.name, node: name })}.`,
+    ...asNextStep(seeLog({ cluster: at.cluster.name, node: name })),
   });
 }
 

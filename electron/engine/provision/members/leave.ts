@@ -3,6 +3,7 @@ import { follow } from '../../actions/follow.ts';
 import { runFailover } from '../../actions/hand-over.ts';
 import { FailureError, failureOf } from '../../failures/failure.ts';
 import { wayToForget } from '../../hosts/host-in-use.ts';
+import { advice, asNextStep, joined, nextStepOf } from '../../picture/advice.ts';
 import type { Picture } from '../../picture/picture.ts';
 import { asSentence } from '../../picture/wording.ts';
 import type { StoredMember } from '../../store/records.ts';
@@ -49,7 +50,7 @@ export async function handOver({ parts, claim: { run }, cluster }: MembersWork, 
   const wait = { clusterId, timeoutMs: SETTLED_WITHIN_MS, signal: run.signal };
   for (let tries = 1; leads(parts.nodes.picture(clusterId), member); tries++) {
     const before = parts.nodes.picture(clusterId);
-    // One that votes only since a moment ago may not have been heard to yet.
+    // A node that has just become a voter may not have reported that yet.
     const heir = await follow(parts.nodes, wait, (now) => heirIn(now, member));
     if (heir === null) throw noHeir(member);
     try {
@@ -103,14 +104,18 @@ export async function takeOff(work: MembersWork, member: StoredMember): Promise<
     if (claim.run.signal.aborted) throw error;
     const failure = failureOf(error);
     const { hostId, name } = wish.host;
-    const goOn = `Then remove the node again, which cleans the host (synod cluster remove-node ${cluster.name} ${member.name}).`;
-    const ways = parts.hosts.isReachable(hostId) ? [goOn] : [goOn, wayToForget(name)];
+    const again = advice('Then remove the node again, which cleans the host.', {
+      kind: 'removeNode',
+      cluster: cluster.name,
+      node: member.name,
+    });
+    const otherwise = parts.hosts.isReachable(hostId) ? [] : [wayToForget(name)];
     throw new FailureError(
       {
         ...failure,
         kind: 'notCleaned',
         message: `${member.name} is out of ${cluster.name}, and ${name} is not cleaned: ${asSentence(failure.message)}`,
-        nextStep: `${failure.nextStep} ${ways.join('\n')}`,
+        ...asNextStep(joined([nextStepOf(failure), again]), ...otherwise),
       },
       { cause: error },
     );

@@ -8,6 +8,7 @@ import type { Operation } from '../../../contract/model.ts';
 import { follow, isHeardSince } from '../../actions/follow.ts';
 import { FailureError, failureOf } from '../../failures/failure.ts';
 import type { Operations } from '../../operations/operations.ts';
+import { type Advice, failureAsAdvice, joined, remediesOf, textOf } from '../../picture/advice.ts';
 import { refusesData, wayOut } from '../../picture/refused-data.ts';
 import type { StoredCluster, StoredMember } from '../../store/records.ts';
 import type { ClusterChanges } from '../record/cluster-changes.ts';
@@ -25,8 +26,8 @@ export interface MembersParts {
   readonly provisioning: ProvisioningParts;
   readonly operations: Operations;
   readonly changes: ClusterChanges;
-  /** What another console has changed since, in a sentence; null: nothing, as far as the hosts can be reached. */
-  readonly whyBehind: (cluster: StoredCluster) => Promise<string | null>;
+  /** What another console has changed meanwhile. null: nothing, as far as the hosts answer. */
+  readonly whyBehind: (cluster: StoredCluster) => Promise<Advice | null>;
   /** Throws FailureError `noAuthorityKey`. */
   readonly refuseWithoutKey: (cluster: StoredCluster) => Promise<void>;
 }
@@ -76,17 +77,20 @@ export class Members {
         ...this.#moved(change, member),
       ],
     });
-    // What speaks against it may be over, and only this console does not know.
+    // The refusals may rest on outdated knowledge, if another console has changed the cluster.
     const behind = preview.refusals.length === 0 ? null : await this.#parts.whyBehind(cluster);
-    return behind === null ? preview : { ...preview, refusals: [behind] };
+    return behind === null
+      ? preview
+      : { ...preview, refusals: [textOf(behind)], remedies: remediesOf([behind]).remedies };
   }
 
   /** Throws FailureError `refused` with all reasons, `notConfirmed`, `notAgreed`, `notFound`, `noAuthorityKey`. */
   async begin({ change, confirmName, acceptOutage, why }: ChangeRequest, askedBy?: string): Promise<Operation> {
     const { changes, provisioning } = this.#parts;
     const cluster = provisioning.store.cluster(change.clusterId);
-    const { title, refusals, stopsWrites, warnings } = await this.preview(change, askedBy);
-    if (refusals.length > 0) throw refusedBy(refusals);
+    const preview = await this.preview(change, askedBy);
+    const { title, refusals, stopsWrites, warnings } = preview;
+    if (refusals.length > 0) throw refusedBy(preview);
     if (stopsWrites && !acceptOutage) throw notAgreed(warnings);
     this.#refuseUnconfirmed(cluster, change, confirmName);
     if (change.kind !== 'move') await this.#parts.refuseWithoutKey(cluster);
@@ -163,7 +167,7 @@ export class Members {
       ...stepsOfCleaning(left, cluster.place),
     ]);
     const member = await join(work, await newcomerOf(work, change));
-    // Else nobody would be left to vote.
+    // Otherwise no voter would be left.
     if (isOfLast({ change, picture: parts.nodes.picture(cluster.clusterId), member: leaving }))
       await promote(work, member);
     await leave(work, leaving);
@@ -180,8 +184,9 @@ export class Members {
       return `${member.name} is gone from ${name}.${await clean(work, member)}`;
     } catch (error) {
       if (work.claim.run.signal.aborted) throw error;
-      const { message, nextStep } = failureOf(error);
-      return `${message} ${nextStep}`;
+      const failure = failureOf(error);
+      work.claim.run.recommend(failure.remedies);
+      return textOf(failureAsAdvice(failure));
     }
   }
 
@@ -194,7 +199,7 @@ export class Members {
   }
 
   /** An unfinished move must first end at its original destination. */
-  #moved(change: MembersChange, member: StoredMember | null): string[] {
+  #moved(change: MembersChange, member: StoredMember | null): Advice[] {
     if (change.kind !== 'move' || member === null) return [];
     if (member.isLeaving) return [`${member.name} was removed from the cluster.`];
     const { moving, dataFolder, name } = member;
@@ -207,7 +212,9 @@ export class Members {
     const { members, situation } = nodes.picture(change.clusterId);
     const reason = members.find((one) => one.nodeId === member.nodeId)?.service?.reason ?? null;
     const names = { cluster: situation.cluster.name, node: name, host: hosts.get(member.hostId).name };
-    return refusesData(reason) ? [`${name} refuses its data, and would refuse a copy of them. ${wayOut(names)}.`] : [];
+    return refusesData(reason)
+      ? [joined([`${name} refuses its data, and would refuse a copy of them.`, wayOut(names)])]
+      : [];
   }
 
   /** Throws FailureError `notFound`. */

@@ -8,8 +8,8 @@ import type { HostPlace } from '../../../../cluster-node/contract/host-layout.ts
 import { follow, headNow, isLevel, memberOf } from '../../actions/follow.ts';
 import { askService, sayService } from '../../actions/node-service.ts';
 import { FailureError } from '../../failures/failure.ts';
+import { advice, asNextStep, seeLog } from '../../picture/advice.ts';
 import { refusesData } from '../../picture/refused-data.ts';
-import { logOf } from '../../picture/wording.ts';
 import { scriptFromStdin } from '../../ssh/basics/shell-command.ts';
 import { SshError } from '../../ssh/basics/ssh-error.ts';
 import { dataFoldersOf, type StoredMember } from '../../store/records.ts';
@@ -80,7 +80,12 @@ export async function moveData(work: MembersWork, member: StoredMember, to: stri
     if (error instanceof FailureError && refusesData(error.message)) throw error;
     throw stopped(error, {
       done: `No data of ${member.name} were lost; until it is level again the cluster does without it.`,
-      goOn: `Then move the node again with the same folder (synod cluster move-node ${cluster.name} ${host.name}): it goes on there.`,
+      goOn: advice('Then move the node again with the same folder, which continues where it stopped.', {
+        kind: 'moveNode',
+        cluster: cluster.name,
+        node: member.name,
+        folder: moving.to ?? undefined,
+      }),
     });
   }
 }
@@ -115,7 +120,7 @@ async function stop(work: MembersWork, member: StoredMember): Promise<void> {
       kind: 'nodeRuns',
       host: host.name,
       message: `${name} could not be stopped: ${service === null ? 'its host is not heard of' : sayService(service)}. Its data were not touched.`,
-      nextStep: `See ${logOf({ cluster: cluster.name, node: name })}.`,
+      ...asNextStep(seeLog({ cluster: cluster.name, node: name })),
     });
   });
 }
@@ -154,7 +159,7 @@ async function startOn(work: MembersWork, member: StoredMember): Promise<void> {
       kind: 'notLevel',
       host: wish.host.name,
       message: `${member.name} runs on the new folder and is not level with the others after ${LEVEL_WITHIN_MS / 1000} s.`,
-      nextStep: `See ${logOf({ cluster: cluster.name, node: member.name })}.`,
+      ...asNextStep(seeLog({ cluster: cluster.name, node: member.name })),
     });
   });
 }

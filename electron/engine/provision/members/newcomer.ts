@@ -2,6 +2,7 @@
 import { memberAddressSchema } from '../../../../cluster-node/contract/node-config.ts';
 import type { MembersChange } from '../../../contract/members.ts';
 import { FailureError } from '../../failures/failure.ts';
+import { type Advice, advice } from '../../picture/advice.ts';
 import { newId } from '../../store/ids.ts';
 import type { StoredCluster, StoredMember } from '../../store/records.ts';
 import type { FleetStore } from '../../store/store.ts';
@@ -56,14 +57,17 @@ export async function newcomerOf({ parts, cluster, claim }: MembersWork, change:
 }
 
 /** Reasons why the host cannot get a node of this cluster now. */
-export async function unfitFor(parts: ProvisioningParts, cluster: StoredCluster, change: Coming): Promise<string[]> {
+export async function unfitFor(parts: ProvisioningParts, cluster: StoredCluster, change: Coming): Promise<Advice[]> {
   const { hosts, store, planning } = parts;
   const { resources } = planning;
   const host = hosts.get(change.hostId);
   const present = carriedBeside(store, change);
   if (present?.isLeaving)
     return [
-      `${host.name} still carries ${present.name}, which was removed. Remove the node again first, which deletes its files (synod cluster remove-node ${cluster.name} ${present.name}).`,
+      advice(
+        `${host.name} still carries ${present.name}, which was removed. Remove the node again first, which deletes its files.`,
+        { kind: 'removeNode', cluster: cluster.name, node: present.name },
+      ),
     ];
   if (change.kind === 'add' && present?.joined === null)
     return [`${host.name} carries ${present.name} already: one failure would take both nodes. Name another host.`];
@@ -72,7 +76,7 @@ export async function unfitFor(parts: ProvisioningParts, cluster: StoredCluster,
   // A failure appears in the host's reachability, which is then the reason for the refusal.
   await Promise.allSettled([hosts.gather(change.hostId, undefined, { again: true })]);
   const planned = await hostFor(parts, change);
-  const { refusals } = planCluster({
+  const { refusals, remedies } = planCluster({
     name: cluster.name,
     hosts: [planned],
     place: cluster.place,
@@ -86,7 +90,7 @@ export async function unfitFor(parts: ProvisioningParts, cluster: StoredCluster,
   const same = others.filter((other) => isSamePlace(other, planned));
   const elsewhere = planning.otherPlace(change.hostId, cluster.place);
   return [
-    ...refusals,
+    ...refusals.map((text) => ({ text, remedies })),
     ...elsewhere,
     ...same.map(
       ({ view }) =>
@@ -138,6 +142,7 @@ function wasRemoved({ name }: StoredCluster, member: StoredMember): FailureError
   return new FailureError({
     kind: 'wasRemoved',
     message: `${member.name} was a member of ${name} and was removed; what it voted for must not count again. Nothing was changed.`,
-    nextStep: `Take it away first: synod cluster remove-node ${name} ${member.name}. Then add a new one.`,
+    nextStep: 'Remove the node first, which deletes its files. Then add a new one.',
+    remedies: [{ kind: 'removeNode', cluster: name, node: member.name }],
   });
 }

@@ -1,6 +1,7 @@
 /** Computes from current observations how a change of members affects the quorum, and what prevents it. Pure. */
 import { majorityOf } from '../../../../cluster-node/contract/configuration.ts';
 import type { MembersChange, MembersPreview, QuorumAt } from '../../../contract/members.ts';
+import { type Advice, objections } from '../../picture/advice.ts';
 import { wayAnew } from '../../picture/lost-quorum.ts';
 import type { Picture } from '../../picture/picture.ts';
 import { listed } from '../../picture/wording.ts';
@@ -14,7 +15,7 @@ export interface PreviewInput {
   /** Names of the host that gets a node, and of the host on which a node leaves or moves. null: there is none. */
   readonly hosts: { readonly coming: string | null; readonly present: string | null };
   /** Reasons against the new node's host. */
-  readonly unfit: readonly string[];
+  readonly unfit: readonly Advice[];
 }
 
 export function previewOf(input: PreviewInput): MembersPreview {
@@ -23,8 +24,7 @@ export function previewOf(input: PreviewInput): MembersPreview {
   const isMove = input.change.kind === 'move';
   return {
     title: titleOf(input),
-    refusals: [...input.unfit, ...refusalsOf(input, quorums)],
-    warnings: warningsOf(input, quorums),
+    ...objections([...input.unfit, ...refusalsOf(input, quorums)], warningsOf(input, quorums)),
     runs: runsOf(input),
     quorums,
     stopsWrites: isMove && worst < 0,
@@ -84,7 +84,7 @@ function quorumsOf(input: PreviewInput): QuorumAt[] {
   }
 }
 
-function refusalsOf({ change, picture, member }: PreviewInput, quorums: readonly QuorumAt[]): string[] {
+function refusalsOf({ change, picture, member }: PreviewInput, quorums: readonly QuorumAt[]): Advice[] {
   if (change.kind === 'move') return [];
   const { name } = picture.situation.cluster;
   const [now, ...later] = quorums;
@@ -140,13 +140,13 @@ function warningsOf({ change, picture, member }: PreviewInput, quorums: readonly
   return warnings;
 }
 
-/** The only voter gives way to a node on another host, which must vote before it goes. */
+/** True if the only voter is replaced on another host. The new node must then vote before the old one leaves. */
 export function isOfLast({ change, picture, member }: Pick<PreviewInput, 'change' | 'picture' | 'member'>): boolean {
   const isOnly = picture.voters.length === 1 && picture.voters[0] === member?.memberSlot;
   return change.kind === 'replace' && isOnly && !isInPlace(change, member);
 }
 
-/** The new node comes to the host of the one that goes. */
+/** True if the new node is on the same host as the one that it replaces. */
 function isInPlace(change: MembersChange, member: StoredMember | null): member is StoredMember {
   return change.kind === 'replace' && change.hostId === member?.hostId;
 }

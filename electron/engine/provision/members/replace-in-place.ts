@@ -3,7 +3,9 @@
  * one uses its ports. So the cluster has one voter less until the new one has caught up. The store contains both
  * until the end. So requesting the same change again continues it.
  */
+
 import { failureOf } from '../../failures/failure.ts';
+import { failureAsAdvice, textOf } from '../../picture/advice.ts';
 import type { StoredMember } from '../../store/records.ts';
 import { WHOLE } from '../rollout/provisioning.ts';
 import { join, PROMOTE, promote, stepsOfJoining } from './join.ts';
@@ -42,7 +44,8 @@ async function whatIsLeft(work: MembersWork, member: StoredMember): Promise<stri
     return null;
   } catch (error) {
     if (work.claim.run.signal.aborted) throw error;
-    const { message, nextStep } = failureOf(error);
-    return `${message} ${nextStep}`;
+    const failure = failureOf(error);
+    work.claim.run.recommend(failure.remedies);
+    return textOf(failureAsAdvice(failure));
   }
 }

@@ -2,6 +2,7 @@
 import { follow } from '../../actions/follow.ts';
 import type { CommandLog } from '../../audit/command-log.ts';
 import { FailureError, failureOf, isAbort } from '../../failures/failure.ts';
+import { type Advice, asNextStep, joined, nextStepOf, remediesOf, textOf } from '../../picture/advice.ts';
 import type { Picture } from '../../picture/picture.ts';
 import { asSentence, counted } from '../../picture/wording.ts';
 import { loggedOf, type StoredCluster, type StoredMember } from '../../store/records.ts';
@@ -64,17 +65,22 @@ export function leads(picture: Picture, member: StoredMember): boolean {
 }
 
 /** Adds to a failure what was already done and how to continue. */
-export function stopped(error: unknown, at: { done: string; goOn: string }): unknown {
+export function stopped(error: unknown, at: { done: string; goOn: Advice }): unknown {
   // Keeps an abort as it is, because then the operation ends as unknown.
   if (isAbort(error))
     return Object.assign(new Error(at.done, { cause: error }), {
       name: 'AbortError',
       kind: 'stoppedMidway',
-      nextStep: at.goOn.replace(/^Then run/, 'Run'),
+      nextStep: textOf(at.goOn).replace(/^Then (.)/, (_, first: string) => first.toUpperCase()),
+      ...remediesOf([at.goOn]),
     });
   const failure = failureOf(error);
   return new FailureError(
-    { ...failure, message: `${asSentence(failure.message)} ${at.done}`, nextStep: `${failure.nextStep} ${at.goOn}` },
+    {
+      ...failure,
+      message: `${asSentence(failure.message)} ${at.done}`,
+      ...asNextStep(joined([nextStepOf(failure), at.goOn])),
+    },
     { cause: error },
   );
 }

@@ -6,6 +6,7 @@ import { type ClusterSettings, metricsListenerOf } from '../../../../cluster-nod
 import { hostPlace } from '../../../../cluster-node/contract/host-layout.ts';
 import type { ClusterPlan } from '../../../contract/clusters.ts';
 import type { HostView } from '../../../contract/model.ts';
+import { type Advice, advice, joined, nextStepOf, objections } from '../../picture/advice.ts';
 import { listed } from '../../picture/wording.ts';
 import { OLDEST_GLIBC, runsRuntime } from './platform.ts';
 
@@ -59,12 +60,12 @@ export function planCluster(input: ClusterPlanInput): JudgedPlan {
   // Further problems would only be consequences of this one.
   const twice = namedTwice(input);
   if (twice.length > 0) return { name: input.name, members, puts: [], refusals: twice, warnings: [] };
+  const refusals = [...refusalsOfWhole(input), ...input.hosts.flatMap((host) => refusalsOfHost(host, input))];
   return {
     name: input.name,
     members,
     puts: putsOf(input),
-    refusals: [...refusalsOfWhole(input), ...input.hosts.flatMap((host) => refusalsOfHost(host, input))],
-    warnings: warningsOf(input),
+    ...objections(refusals, warningsOf(input)),
   };
 }
 
@@ -103,13 +104,12 @@ function refusalsOfWhole(input: ClusterPlanInput): string[] {
   return refusals;
 }
 
-function refusalsOfHost(host: PlannedHost, input: ClusterPlanInput): string[] {
+function refusalsOfHost(host: PlannedHost, input: ClusterPlanInput): Advice[] {
   const { name, reachability, facts } = host.view;
   if (reachability.state !== 'reachable') {
     const why = reachability.failure?.message ?? `it is ${reachability.state}`;
-    return [
-      `${name} cannot be used now: ${why.replace(/\.$/, '')}. ${reachability.failure?.nextStep ?? 'Check the host, then try again.'}`,
-    ];
+    const next = reachability.failure ? nextStepOf(reachability.failure) : 'Check the host, then try again.';
+    return [joined([`${name} cannot be used now: ${why.replace(/\.$/, '')}.`, next])];
   }
   if (facts === null) return [`${name} has not been checked yet; check it first.`];
   return [
@@ -177,21 +177,24 @@ export function overlaps(listening: string, wanted: string): boolean {
   return isWildcard || !isPlainAddress || listening === wanted;
 }
 
-function warningsOf(input: ClusterPlanInput): string[] {
-  const warnings: string[] = [];
+function warningsOf(input: ClusterPlanInput): Advice[] {
+  const warnings: Advice[] = [];
   const size = input.hosts.length;
   if (size < 3)
     warnings.push(`With ${size === 1 ? 'one node' : 'two nodes'} the cluster tolerates no failure; use three or more.`);
   else if (size % 2 === 0)
     warnings.push(`${size} nodes tolerate no more failures than ${size - 1} do; use an odd number.`);
-  for (const hosts of sharingMachineId(input.hosts))
+  for (const hosts of sharingMachineId(input.hosts).map((same) => same.map(({ view }) => view.name)))
     warnings.push(
-      `${listed(hosts.map(({ view }) => view.name))} have the same machine id: they are one machine, or copies of one image. A check of the hosts (synod host check) shows how to give one a new id.`,
+      advice(
+        `${listed(hosts)} have the same machine id: they are one machine, or copies of one image. A check of the hosts shows how to give one a new id.`,
+        { kind: 'checkHosts', hosts },
+      ),
     );
   for (const { view } of input.hosts)
     if (view.clockOffsetMs !== null && Math.abs(view.clockOffsetMs) > 60_000)
       warnings.push(
-        `The clock of ${view.name} is off by ${Math.round(view.clockOffsetMs / 1000)} s from this computer's: its log lies about when things were. Nodes bear it; set it and set up time synchronisation.`,
+        `The clock of ${view.name} is off by ${Math.round(view.clockOffsetMs / 1000)} s from this computer's: the times in its log are wrong. Nodes still work. Set the clock and turn on time synchronisation.`,
       );
   return warnings;
 }

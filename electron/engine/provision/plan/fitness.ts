@@ -2,6 +2,8 @@
  * Checks whether a host can run the node: rights, disk space, ports and service manager. Messages contain the
  * figures, then what to do.
  */
+
+import { type Remedy } from '../../../contract/remedies.ts';
 import type { GatheredFacts } from '../../hosts/facts.ts';
 import { NEEDED_FREE_BYTES, overlaps } from './cluster-plan.ts';
 import type { HostStep } from './host-plan.ts';
@@ -17,6 +19,7 @@ export interface Unfitness {
   readonly kind: 'noRights' | 'noexec' | 'readOnly' | 'noSpace' | 'portInUse' | 'noServiceManager' | 'noFolder';
   readonly message: string;
   readonly nextStep: string;
+  readonly remedies?: readonly Remedy[];
 }
 
 export interface FitnessInput {
@@ -80,7 +83,7 @@ function diskProblem({ observed, steps, disk, dataFolder }: FitnessInput): Unfit
         kind: 'readOnly',
         message: `${path} is on a file system that is mounted read-only. Nothing was changed.`,
         nextStep:
-          'See why (`dmesg`, `mount`): a disk with errors is remounted read-only. Put it right, then run this again.',
+          'See why (`dmesg`, `mount`): a disk with errors is remounted read-only. Fix that, then run this again.',
       };
     if (isRunFrom && found.isNoexec)
       return {
@@ -104,20 +107,20 @@ function isSeed(resource: Resource): resource is ShippedResource {
 }
 
 function portProblem({ member, gathered, hasData, names }: FitnessInput): Unfitness | null {
+  // Replacing the node keeps the cluster's data.
+  const otherwise = hasData
+    ? 'replace the node with one on other ports'
+    : 'destroy this cluster and create it with other ports';
   for (const port of [member.peerPort, member.clientPort]) {
     if (!gathered.listeners.some((one) => one.port === port && overlaps(one.address, member.address))) continue;
     return {
       kind: 'portInUse',
       message: `Something else listens on port ${port} of ${member.address}. Nothing was changed.`,
-      nextStep: `See what it is (\`ss -ltnp 'sport = :${port}'\` on the host) and stop it, or ${hasData ? withOtherPorts(names) : 'destroy this cluster and create it with other ports.'}`,
+      nextStep: `See what it is (\`ss -ltnp 'sport = :${port}'\` on the host) and stop it, or ${otherwise}.`,
+      ...(hasData && { remedies: [{ kind: 'replaceWithOtherPorts', ...names }] }),
     };
   }
   return null;
-}
-
-/** The cluster goes on, and keeps its data. */
-function withOtherPorts({ cluster, node, host }: FitnessInput['names']): string {
-  return `put a new node with other ports in its place: synod cluster replace-node ${cluster} ${node} ${host} --peer-port PORT --client-port PORT`;
 }
 
 function mebibytes(bytes: number): number {

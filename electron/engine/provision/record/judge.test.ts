@@ -133,7 +133,7 @@ describe('what hosts show to a console', () => {
         kind: 'behind',
         host: 'db2',
         message: expect.stringContaining('"Restart orders" by else@where'),
-        nextStep: expect.stringContaining('synod cluster adopt --host db2'),
+        remedies: [{ kind: 'adoptCluster', host: 'db2' }],
       });
     expect(refusal([on('db1', known)], judging(null))).toMatchObject({ kind: 'behind' });
     expect(refusal([on('db1', signRecord(record(9), other))], judging(known))).toMatchObject({
@@ -142,7 +142,8 @@ describe('what hosts show to a console', () => {
     });
     const replaced = signRecord(record(6), other);
     expect(refusal([on('db1', replaced)], judging(known))).toMatchObject({
-      nextStep: expect.stringContaining(`adopt --host db1 --authority ${fingerprintOf(other.certificate)}\nElse`),
+      nextStep: expect.stringContaining('\nOtherwise'),
+      remedies: [{ kind: 'adoptCluster', host: 'db1', authority: fingerprintOf(other.certificate) }],
     });
   });
 

@@ -1,6 +1,7 @@
 /** Judges whether a console may change a cluster, from the records and locks on its hosts. */
 import { hostPlace } from '../../../../cluster-node/contract/host-layout.ts';
 import { FailureError } from '../../failures/failure.ts';
+import { type Advice, advice, asNextStep } from '../../picture/advice.ts';
 import type { StoredCluster } from '../../store/records.ts';
 import type { LockAndRecord } from './ask-host.ts';
 import {
@@ -51,16 +52,21 @@ function isOutdated(text: string, { known }: Judging): boolean {
   return known !== null && sequence !== null && sequence < known.sequence;
 }
 
-/** Only a person can say whether it is the right one. null: no other authority than these has signed. */
-export function wayToNewAuthority(host: string, text: string, authorities: readonly string[]): string | null {
+/** Advice for a record that an unknown authority has signed. Only a person can decide to trust it. null: it is known. */
+export function wayToNewAuthority(host: string, text: string, authorities: readonly string[]): Advice | null {
   const authority = claimedAuthority(text);
   if (authority === null || authorities.some((one) => fingerprintOf(one) === authority)) return null;
-  return `If another console replaced the cluster's authority and says that it is ${authority} now, take that over: synod cluster adopt --host ${host} --authority ${authority}`;
+  return advice(
+    `If another console replaced the cluster's authority and shows ${authority} as the new one, take the cluster over with that fingerprint.`,
+    { kind: 'adoptCluster', host, authority },
+  );
 }
 
-/** Two ways on, the second as the end of a sentence; null: there is no first. */
-export function orElse(way: string | null, other: string): string {
-  return way === null ? `${other.charAt(0).toUpperCase()}${other.slice(1)}` : `${way}\nElse ${other}`;
+/** A next step with `way`, if there is one, and `other` as the alternative. `other` starts in lower case. */
+export function orElse(way: Advice | null, other: string) {
+  return way === null
+    ? asNextStep(`${other.charAt(0).toUpperCase()}${other.slice(1)}`)
+    : asNextStep(way, `Otherwise ${other}`);
 }
 
 function verified(host: string, text: string, { cluster, authorities }: Judging): SignedRecord {
@@ -73,7 +79,7 @@ function verified(host: string, text: string, { cluster, authorities }: Judging)
         kind: 'recordNotOurs',
         host,
         message: `The record of ${cluster.name} on ${host} cannot be believed: ${(cause as Error).message}. Nothing was changed.`,
-        nextStep: orElse(
+        ...orElse(
           wayToNewAuthority(host, text, authorities),
           `find out who changed ${path} there, remove it, and run this again.`,
         ),
@@ -89,7 +95,8 @@ function behind(host: string, { record }: SignedRecord, { cluster, known }: Judg
     kind: 'behind',
     host,
     message: `Another console changed ${cluster.name} since: "${title}" by ${who} at ${new Date(startedAtUnixMs).toISOString()} (record ${record.sequence} on ${host}; this console knows ${known?.sequence ?? 'none'}). Nothing was changed.`,
-    nextStep: `Take over what is there now: synod cluster adopt --host ${host}. Then run this again.`,
+    nextStep: 'Take over the current record from the hosts. Then run this again.',
+    remedies: [{ kind: 'adoptCluster', host }],
   });
 }
 

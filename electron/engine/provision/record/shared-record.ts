@@ -1,6 +1,7 @@
 /** Reads the record and lock on a cluster's hosts for this console. */
 import type { SharedRecord as SharedRecordView } from '../../../contract/adoption.ts';
 import { failureOf } from '../../failures/failure.ts';
+import { type Advice, failureAsAdvice } from '../../picture/advice.ts';
 import type { StoredCluster } from '../../store/records.ts';
 import { heldByOther } from './held-by-other.ts';
 import { lockedByOther } from './judge.ts';
@@ -34,13 +35,12 @@ export class SharedRecord {
   }
 
   /** Like `lookAtRecord`, but returns the reason as one sentence. null: up to date, as far as the hosts answer. */
-  async whyBehind(cluster: StoredCluster): Promise<string | null> {
+  async whyBehind(cluster: StoredCluster): Promise<Advice | null> {
     try {
       await lookAtRecord(this.#parts, cluster, { signal: AbortSignal.timeout(LOOK_WITHIN_MS), log: null });
       return null;
     } catch (error) {
-      const { message, nextStep } = failureOf(error);
-      return `${message} ${nextStep}`;
+      return failureAsAdvice(failureOf(error));
     }
   }
 }

@@ -9,15 +9,16 @@ import type { NodePort } from '../../actions/node-port.ts';
 import { type CertificateDates, certificateWarnings } from '../../certificates/certificate-dates.ts';
 import type { ClusterKeys } from '../../certificates/cluster-keys.ts';
 import type { EngineResources } from '../../computer/resources.ts';
-import { FailureError, failureOf } from '../../failures/failure.ts';
+import { FailureError, type FailureFacts, failureOf } from '../../failures/failure.ts';
 import { wayWithout } from '../../hosts/host-in-use.ts';
+import { type Advice, failureAsAdvice, joined, objections, remediesOf, textOf } from '../../picture/advice.ts';
 import { isServing } from '../../picture/picture.ts';
 import { newId } from '../../store/ids.ts';
 import { addressOf, asFounder, type StoredCluster, type StoredMember } from '../../store/records.ts';
 import { type HostWish, type LookedHost, type LookParts, lookAtHost, sha256 } from '../apply/look.ts';
 import { plannedHost } from '../apply/planned-host.ts';
 import type { Seeds } from '../apply/seeds.ts';
-import { planCluster } from '../plan/cluster-plan.ts';
+import { type JudgedPlan, planCluster } from '../plan/cluster-plan.ts';
 import { firewallHints } from '../plan/firewall.ts';
 import { targetOfStep } from '../plan/host-plan.ts';
 import {
@@ -70,7 +71,7 @@ export class Planning {
   /** Plans a new cluster. */
   async ofRequest(request: ClusterRequest): Promise<ClusterPlan> {
     const judged = await this.#judge(request);
-    if (judged.refusals.length > 0) return { ...judged, hash: null, hosts: [], changes: 0 };
+    if (judged.refusals.length > 0) return refusedPlan(judged, []);
     const draft = this.#draftOf(request, judged);
     const { cluster, members } = this.clusterOf(draft);
     return this.#planned(judged, { draft, wishes: await this.wishes(cluster, members) });
@@ -92,8 +93,7 @@ export class Planning {
         clientPort: member.clientPort,
       })),
       puts: [],
-      refusals: [],
-      warnings: await certificateWarnings(cluster, { dates, rotation, nowUnixMs: clock() }),
+      ...objections([], await certificateWarnings(cluster, { dates, rotation, nowUnixMs: clock() })),
     };
     return this.#planned(judged, { draft: null, wishes: await this.wishes(this.withVersions(cluster), members) });
   }
@@ -226,10 +226,10 @@ export class Planning {
   }
 
   async #planned(
-    judged: Omit<ClusterPlan, 'hash' | 'hosts' | 'changes'>,
+    judged: JudgedPlan,
     { draft, wishes }: { draft: ClusterDraft | null; wishes: readonly HostWish[] },
   ): Promise<ClusterPlan> {
-    const looked: { wish: HostWish; found: LookedHost | null; refusal: string | null }[] = [];
+    const looked: { wish: HostWish; found: LookedHost | null; refusal: Advice | null }[] = [];
     await allHosts(wishes, async (wish) => {
       looked.push(await this.#lookOrRefuse(wish, draft === null));
     });
@@ -238,11 +238,10 @@ export class Planning {
     const refusalsOf = (some: readonly HostWish[]) =>
       some.flatMap((wish) => {
         const refusal = foundOf(wish)?.refusal ?? null;
-        return refusal === null ? [] : [[refusal, ...(draft === null ? this.#wayWithout(wish) : [])].join(' ')];
+        return refusal === null ? [] : [joined([refusal, ...(draft === null ? this.#wayWithout(wish) : [])])];
       });
     const refusals = refusalsOf(wishes.filter((wish) => !left.includes(wish)));
-    if (refusals.length > 0)
-      return { ...judged, refusals: [...judged.refusals, ...refusals], hash: null, hosts: [], changes: 0 };
+    if (refusals.length > 0) return refusedPlan(judged, refusals);
     const inOrder = wishes.flatMap((wish) => {
       const found = foundOf(wish)?.found;
       return found ? [{ wish, found }] : [];
@@ -250,9 +249,11 @@ export class Planning {
     const planned = inOrder.map(({ wish, found }) => plannedOnHost(wish.host, found));
     const record = this.record(judged.name, draft, planned);
     this.#options.store.putDocument(PLANS, record.hash, record);
+    const later = refusalsOf(left);
     return {
       ...judged,
-      warnings: [...judged.warnings, ...refusalsOf(left).map((why) => `Left for a later apply: ${why}`)],
+      warnings: [...judged.warnings, ...later.map((why) => `Left for a later apply: ${textOf(why)}`)],
+      ...remediesOf([judged, ...later]),
       puts:
         judged.puts.length > 0
           ? judged.puts
@@ -271,7 +272,7 @@ export class Planning {
   }
 
   /** Advice for a host that does not answer and may never return, if the cluster works without it. */
-  #wayWithout({ cluster, member, host }: HostWish): string[] {
+  #wayWithout({ cluster, member, host }: HostWish): Advice[] {
     const { hosts, nodes } = this.#options;
     if (hosts.isReachable(host.hostId) || isServing(nodes.picture(cluster.clusterId)) !== true) return [];
     return [wayWithout({ cluster: cluster.name, node: member.name, host: host.name })];
@@ -291,14 +292,14 @@ export class Planning {
     return (await hasLostQuorum(nodes, first.cluster.clusterId, AbortSignal.timeout(LOOK_WITHIN_MS))) ? away : [];
   }
 
-  /** `anew`: the host's facts are not recent. */
+  /** `isStale`: the host's facts are not recent. */
   async #lookOrRefuse(
     wish: HostWish,
-    anew: boolean,
-  ): Promise<{ wish: HostWish; found: LookedHost | null; refusal: string | null }> {
+    isStale: boolean,
+  ): Promise<{ wish: HostWish; found: LookedHost | null; refusal: Advice | null }> {
     const { hosts } = this.#options;
     try {
-      const gathered = (anew ? null : hosts.gathered(wish.host.hostId)) ?? undefined;
+      const gathered = (isStale ? null : hosts.gathered(wish.host.hostId)) ?? undefined;
       const found = await lookAtHost(this.#options, wish, { gathered });
       return { wish, found, refusal: found.obstacle && sayRefusal(wish.host.name, found.obstacle) };
     } catch (error) {
@@ -312,16 +313,23 @@ export class Planning {
   }
 }
 
-function sayRefusal(host: string, { message, nextStep }: { message: string; nextStep: string }): string {
-  const sentence = /[.!?]$/.test(message) ? message : `${message}.`;
-  return `${sentence.includes(host) ? '' : `${host}: `}${sentence} ${nextStep}`;
+function sayRefusal(host: string, failure: FailureFacts): Advice {
+  const { message } = failure;
+  return failureAsAdvice({ ...failure, message: message.includes(host) ? message : `${host}: ${message}` });
 }
 
-/** Converts the refusals of a plan to one failure. */
-export function refusedBy(refusals: readonly string[]): FailureError {
+/** The plan without steps, with these refusals added. */
+export function refusedPlan(plan: JudgedPlan, more: readonly Advice[]): ClusterPlan {
+  const refusals = [...plan.refusals, ...more.map(textOf)];
+  return { ...plan, refusals, ...remediesOf([plan, ...more]), hash: null, hosts: [], changes: 0 };
+}
+
+/** Converts the refusals of a plan or preview to one failure. */
+export function refusedBy({ refusals, remedies }: Pick<ClusterPlan, 'refusals' | 'remedies'>): FailureError {
   return new FailureError({
     kind: 'refused',
     message: refusals.join(' '),
-    nextStep: 'Nothing was changed. Put right what is named, then run it again.',
+    nextStep: 'Nothing was changed. Resolve the reason, then run it again.',
+    remedies,
   });
 }

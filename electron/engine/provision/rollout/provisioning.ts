@@ -7,6 +7,7 @@ import type { ClusterKeys } from '../../certificates/cluster-keys.ts';
 import { FailureError, failureOf } from '../../failures/failure.ts';
 import { wayToForget, wayWithout } from '../../hosts/host-in-use.ts';
 import type { OperationRun } from '../../operations/operations.ts';
+import { type Advice, advice, asNextStep, joined, nextStepOf } from '../../picture/advice.ts';
 import { wayAnew } from '../../picture/lost-quorum.ts';
 import { isServing } from '../../picture/picture.ts';
 import { counted, listed } from '../../picture/wording.ts';
@@ -123,17 +124,20 @@ async function checkAll(
   return [...away.keys()];
 }
 
-function wayAround({ cluster, member, host }: HostWish, isServed: boolean): string {
+function wayAround({ cluster, member, host }: HostWish, isServed: boolean): Advice {
   return isServed
     ? wayWithout({ cluster: cluster.name, node: member.name, host: host.name })
-    : `If ${host.name} is gone for good, and ${cluster.name} has never served, create it anew without that host: synod cluster destroy ${cluster.name}`;
+    : advice(
+        `If ${host.name} is gone for good and ${cluster.name} has never served, destroy the cluster and create it again without that host.`,
+        { kind: 'destroyCluster', cluster: cluster.name },
+      );
 }
 
-/** The failure of a host that does not answer, with what helps where it never will. */
-function orElse(error: unknown, way: string | null): unknown {
+/** The failure of a host that does not answer, with advice in case it never answers again. */
+function orElse(error: unknown, way: Advice | null): unknown {
   if (way === null) return error;
   const failure = failureOf(error);
-  return new FailureError({ ...failure, nextStep: `${failure.nextStep}\n${way}` }, { cause: error });
+  return new FailureError({ ...failure, ...asNextStep(nextStepOf(failure), way) }, { cause: error });
 }
 
 function namesOf(work: readonly HostApply[]): string {
@@ -158,7 +162,8 @@ function hostsLeft(
       held === null
         ? `${name} serves, and the hosts that answer have all that is new.${missing}`
         : `The hosts that answer have all that is new, but not all nodes were restarted on it. ${held}${missing}`,
-    nextStep: `To do the rest, ${before.join(' and ')}, then apply the plan again (synod cluster apply ${name}).${held === null ? '' : ' If writes stop before that, apply it at once.'}`,
+    nextStep: `To do the rest, ${before.join(' and ')}, then apply the plan again.${held === null ? '' : ' If writes stop before that, apply it at once.'}`,
+    remedies: [{ kind: 'applyPlan', cluster: name }],
   });
 }
 
@@ -168,7 +173,7 @@ function refuseStale(work: readonly HostApply[], agreed: PlanRecord): void {
   throw new FailureError({
     kind: 'stalePlan',
     message: `The plan ${agreed.hash} is no longer what would be done: ${whatChanged(agreed.hosts, now)}. Nothing was changed.`,
-    nextStep: 'Plan again, look at what would be done now, and apply that.',
+    nextStep: 'Plan again, review the new plan, and apply it.',
   });
 }
 
@@ -249,7 +254,8 @@ export async function restartHosts(
     throw new FailureError({
       kind: 'pendingChanges',
       message: `Changes are pending on ${pending.join(', ')}: a restart would not leave what runs now. Nothing was restarted.`,
-      nextStep: `See them in the plan (synod cluster plan ${cluster.name}), and apply them: that restarts what it must.`,
+      nextStep: 'Review the plan and apply it. That restarts the nodes that need it.',
+      remedies: [{ kind: 'showPlan', cluster: cluster.name }],
     });
   await claim.take();
   const turns = work.map((one) => turnOf(one, () => one.restart()));
@@ -259,11 +265,11 @@ export async function restartHosts(
 
 function notRestarted({ name }: StoredCluster, away: readonly HostApply[]): FailureError {
   const hosts = listed(away.map(({ wish }) => wish.host.name));
-  const commands = away.map(({ wish }) => `synod node restart ${wish.member.name} --cluster ${name}`);
   return new FailureError({
     kind: 'notAllRestarted',
     message: `All nodes of ${name} were restarted but ${namesOf(away)}: ${hosts} ${away.length === 1 ? 'does' : 'do'} not answer.`,
-    nextStep: `Once ${hosts} ${away.length === 1 ? 'answers' : 'answer'}, restart the rest: ${commands.join('; ')}`,
+    nextStep: `Once ${hosts} ${away.length === 1 ? 'answers' : 'answer'}, restart ${namesOf(away)}.`,
+    remedies: away.map(({ wish }) => ({ kind: 'restartNode', cluster: name, node: wish.member.name })),
   });
 }
 
@@ -362,10 +368,10 @@ function incomplete(
       ...failure,
       kind: 'incomplete',
       message: `${cluster.name} is not gone everywhere: ${failure.message.replace(/\.?$/, '.')} Left on the hosts: ${left.join('; ')}.`,
-      nextStep: [
-        `${failure.nextStep} Then destroy it again: what is gone already is left alone.`,
+      ...asNextStep(
+        joined([nextStepOf(failure), 'Then destroy it again, which removes the rest.']),
         ...away.map(wayToForget),
-      ].join('\n'),
+      ),
     },
     { cause },
   );

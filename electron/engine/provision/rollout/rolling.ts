@@ -9,9 +9,9 @@ import type { NodePort } from '../../actions/node-port.ts';
 import { FailureError, failureOf } from '../../failures/failure.ts';
 import { wayWithout } from '../../hosts/host-in-use.ts';
 import type { OperationRun } from '../../operations/operations.ts';
+import { type Advice, advice, asNextStep, seeLog } from '../../picture/advice.ts';
 import { isCutByFault, losses } from '../../picture/cluster-health.ts';
 import type { MemberPicture, Picture } from '../../picture/picture.ts';
-import { logOf } from '../../picture/wording.ts';
 import type { StoredMember } from '../../store/records.ts';
 
 const LEVEL_WITHIN_MS = 60_000;
@@ -94,7 +94,7 @@ async function makeWay(
   const ready = await follow(port, wait, (now) => (others(now).length >= now.quorumSize ? now : null));
   const picture = ready ?? port.picture(clusterId);
   if (ready === null && !isUnavoidable(picture)) throw wouldLoseQuorum(picture, turn);
-  if (isKeptOut(picture, turn)) throw cutByFault(turn);
+  if (isKeptOut(picture, turn)) throw cutByFault(picture, turn);
   if (picture.leader?.memberSlot !== memberSlot) return true;
   const heirs = picture.members.filter((member) => others(picture).includes(member.memberSlot));
   const heir = heirs.toSorted((a, b) => (b.sample?.decidedUpTo ?? 0) - (a.sample?.decidedUpTo ?? 0))[0];
@@ -133,16 +133,18 @@ function wouldLoseQuorum(picture: Picture, { member, host }: Turn): FailureError
     kind: 'wouldLoseQuorum',
     host: host.name,
     message: `To restart ${member.name} now would leave fewer than ${picture.quorumSize} nodes working. ${losses(picture).join(' ')}`,
-    nextStep: isByFault
-      ? END_FAULT
-      : ['Bring back what is out, then run this again.', ...waysWithout(picture, out)].join('\n'),
+    ...(isByFault
+      ? asNextStep(healFirst(picture))
+      : asNextStep('Bring back the nodes that do not work, then run this again.', ...waysWithout(picture, out))),
   });
 }
 
-const END_FAULT = 'End the fault (synod fault heal), then run this again.';
+function healFirst({ situation }: Picture): Advice {
+  return advice('Heal the fault, then run this again.', { kind: 'healFaults', cluster: situation.cluster.name });
+}
 
 /** Advice for hosts that do not answer and may never return. */
-function waysWithout({ situation: { cluster, hosts } }: Picture, out: readonly MemberPicture[]): string[] {
+function waysWithout({ situation: { cluster, hosts } }: Picture, out: readonly MemberPicture[]): Advice[] {
   const unheard = out.filter(({ alive }) => alive === null);
   return unheard.map(({ name, hostId }) =>
     wayWithout({ cluster: cluster.name, node: name, host: hosts.get(hostId)?.name ?? hostId }),
@@ -157,12 +159,12 @@ function isKeptOut(picture: Picture, { member: { memberSlot, nodeId } }: Turn): 
   return !picture.working.includes(memberSlot) && isCutByFault(memberOf(picture, nodeId), picture);
 }
 
-function cutByFault({ member, host }: Turn): FailureError {
+function cutByFault(picture: Picture, { member, host }: Turn): FailureError {
   return new FailureError({
     kind: 'cutByFault',
     host: host.name,
     message: `An injected fault cuts ${member.name} off from the others, so it could not be seen to work after a restart.`,
-    nextStep: END_FAULT,
+    ...asNextStep(healFirst(picture)),
   });
 }
 
@@ -180,14 +182,14 @@ async function restart(port: NodePort, at: { clusterId: string; turn: Turn }, ru
     });
     if (level) return { state: 'succeeded', detail: `decided up to ${level.sample?.decidedUpTo ?? head}` };
     const picture = port.picture(clusterId);
-    if (isKeptOut(picture, turn)) throw cutByFault(turn);
+    if (isKeptOut(picture, turn)) throw cutByFault(picture, turn);
     const { sample, service } = memberOf(picture, turn.member.nodeId);
     const state = sample ? `decided up to ${sample.decidedUpTo} of ${head}` : (service?.reason ?? 'it does not answer');
     throw new FailureError({
       kind: 'notLevel',
       host: turn.host.name,
       message: `${turn.member.name} was restarted and is not level with the others after ${LEVEL_WITHIN_MS / 1000} s: ${state}.`,
-      nextStep: `See ${logOf({ cluster: picture.situation.cluster.name, node: turn.member.name })}.`,
+      ...asNextStep(seeLog({ cluster: picture.situation.cluster.name, node: turn.member.name })),
     });
   });
 }

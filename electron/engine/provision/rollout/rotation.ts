@@ -9,6 +9,7 @@ import type { ClusterKeys } from '../../certificates/cluster-keys.ts';
 import type { Rotation, RotationPhase } from '../../certificates/key-rotation.ts';
 import { FailureError, failureOf } from '../../failures/failure.ts';
 import type { OperationRun, StepName } from '../../operations/operations.ts';
+import { advice, asNextStep, joined, nextStepOf } from '../../picture/advice.ts';
 import type { StoredCluster } from '../../store/records.ts';
 import { HostApply, stepName } from '../apply/host-apply.ts';
 import { verifyServing, waitForQuorum } from '../apply/serving.ts';
@@ -62,7 +63,7 @@ export async function rotateCertificates(
     await keys.rotation.share(rotation);
     if (rotation.phase === 'settle') break;
     if (rotation.phase === 'handOut') {
-      if (hold) return sayHeld(work);
+      if (hold) return held(work);
     } else await inPhase(work, rotation, { isFresh });
     rotation = await keys.rotation.advance(rotation);
   }
@@ -150,26 +151,33 @@ function pendingChanges({ name }: StoredCluster, hosts: readonly string[]): Fail
   return new FailureError({
     kind: 'pendingChanges',
     message: `Other changes are pending on ${hosts.join(', ')}, and replacing certificates makes none of them. No certificate was changed.`,
-    nextStep: `See them in the plan (synod cluster plan ${name}), apply them, then run this again.`,
+    nextStep: 'Review the plan and apply it. Then run this again.',
+    remedies: [{ kind: 'showPlan', cluster: name }],
   });
 }
 
 function stopped({ cluster, run }: Work, phase: string, cause: unknown): unknown {
   if (run.signal.aborted) return cause;
   const failure = failureOf(cause);
+  const again = advice('Then replace the certificates again, which continues where it stopped.', {
+    kind: 'rotateCertificates',
+    cluster: cluster.name,
+  });
   return new FailureError(
     {
       ...failure,
       message: `${failure.message} The replacement of certificates stopped in "${phase}": nodes with the old ones and with the new ones work together.`,
-      nextStep: `${failure.nextStep} Then replace the certificates again (synod cluster rotate-certificates ${cluster.name}): it goes on there.`,
+      ...asNextStep(joined([nextStepOf(failure), again])),
     },
     { cause },
   );
 }
 
-function sayHeld({ cluster, keys }: Work): string {
+/** The outcome of a replacement that waits until clients have their new files. */
+function held({ cluster, keys, run }: Work): string {
+  run.recommend([{ kind: 'rotateCertificates', cluster: cluster.name }]);
   const { ca, cert, key } = keys.access();
-  return `Every node of ${cluster.name} trusts the new authority beside the old one. Give clients their new files now (${ca}, ${cert}, ${key}), then finish the replacement (synod cluster rotate-certificates ${cluster.name}): the old ones are refused afterwards.`;
+  return `Every node of ${cluster.name} trusts the new authority beside the old one. Give clients their new files now (${ca}, ${cert}, ${key}), then finish the replacement. After that, the old files are refused.`;
 }
 
 async function sayDone({ cluster, keys }: Work, { authority }: Rotation): Promise<string> {

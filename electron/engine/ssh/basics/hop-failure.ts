@@ -10,6 +10,7 @@ export function atTheHop(target: SshTarget, error: SshError): SshError {
     host: hostLabel(target),
     problem: said,
     nextStep: error.nextStep,
+    remedies: error.remedies,
     offeredKey: error.offeredKey ?? undefined,
     cause: error,
   });

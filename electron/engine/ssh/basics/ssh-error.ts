@@ -1,4 +1,6 @@
 /** All failures of SSH, as one typed error. It says where it happened, which command it was, and what to do next. */
+
+import { type Remedy } from '../../../contract/remedies.ts';
 import type { OfferedHostKey } from './known-hosts.ts';
 
 export type SshErrorKind =
@@ -51,6 +53,7 @@ export interface SshErrorDetails {
   /** "name (user@address:port)". */
   host: string;
   nextStep: string;
+  remedies?: readonly Remedy[] | undefined;
   command?: string | undefined;
   exitCode?: number | null | undefined;
   stderr?: string | undefined;
@@ -72,6 +75,7 @@ export class SshError extends Error {
   readonly stderr: string | null;
   /** What the operator should do, as an imperative. */
   readonly nextStep: string;
+  readonly remedies: readonly Remedy[] | undefined;
   /** The key that the host offered. Only with the `hostKey…` kinds. */
   readonly offeredKey: OfferedHostKey | null;
 
@@ -89,6 +93,7 @@ export class SshError extends Error {
     this.exitCode = details.exitCode ?? null;
     this.stderr = stderr;
     this.nextStep = details.nextStep;
+    this.remedies = details.remedies;
     this.offeredKey = details.offeredKey ?? null;
   }
 }

@@ -3,6 +3,7 @@
  * host.
  */
 import { readFile } from 'node:fs/promises';
+import { type Advice, advice, asNextStep, joined } from '../../picture/advice.ts';
 import { SshError } from '../basics/ssh-error.ts';
 import { hostLabel, type SshTarget } from '../basics/target.ts';
 import { openKey } from './private-key.ts';
@@ -32,20 +33,29 @@ export async function assertKeyFile(target: SshTarget): Promise<void> {
 }
 
 /** Advice for a key that ssh can read, but not Synod's own SSH. */
-export function waysWithKey(path: string): string {
-  return `if ssh logs in with it, write it anew in OpenSSH's own format (ssh-keygen -p -f ${path}), or reach the host with the system's ssh (synod host way HOST --transport openssh)`;
+export function waysWithKey({ name: host }: SshTarget, path: string): Advice {
+  return advice(
+    `If ssh logs in with that key, convert it to OpenSSH's own format (ssh-keygen -p -f ${path}), or reach the host with the system's ssh.`,
+    { kind: 'useOpenSsh', host },
+  );
+}
+
+/** Advice for a login that needs a `feature` which Synod's own SSH lacks. */
+export function needsOpenSsh({ name: host }: SshTarget, feature: string): Advice {
+  return advice(`Reach the host with the system's ssh: only that can use ${feature}.`, { kind: 'useOpenSsh', host });
 }
 
 function unreadable(target: SshTarget, path: string, at: { why: string; cause: Error }): SshError {
-  const otherwise = at.why === NOT_UNDERSTOOD ? `; ${waysWithKey(path)}` : '';
+  const otherFile = advice('Put a readable private key there and check the host again, or choose another key file.', {
+    kind: 'changeKeyFile',
+    host: target.name,
+  });
+  const ways = at.why === NOT_UNDERSTOOD ? [otherFile, waysWithKey(target, path)] : [otherFile];
   return new SshError({
     kind: 'keyFileUnreadable',
     host: hostLabel(target),
     problem: `the key file ${path} on this computer cannot be used: ${at.why}; the host was not contacted`,
-    nextStep:
-      target.onlyOpenSsh === undefined
-        ? `Put a private key there that you may read and check the host again, or name the right file (synod host change HOST --key FILE)${otherwise}.`
-        : `Reach the host with the system's ssh (synod host way HOST --transport openssh): only that can use ${target.onlyOpenSsh}.`,
+    ...asNextStep(target.onlyOpenSsh === undefined ? joined(ways) : needsOpenSsh(target, target.onlyOpenSsh)),
     cause: at.cause,
   });
 }

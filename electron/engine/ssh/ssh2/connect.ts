@@ -4,6 +4,7 @@
  */
 import type { Duplex } from 'node:stream';
 import ssh2, { type AnyAuthMethod, type AuthenticationType } from 'ssh2';
+import { type Advice, asNextStep } from '../../picture/advice.ts';
 import { type KnownHostLine, type OfferedHostKey, offeredHostKey } from '../basics/known-hosts.ts';
 import type { Link } from '../basics/link.ts';
 import { SshError } from '../basics/ssh-error.ts';
@@ -11,7 +12,7 @@ import { hostLabel, type SshTarget } from '../basics/target.ts';
 import { hostKeyAlgorithms } from '../keys/host-key-algorithms.ts';
 import { hostKeyError } from '../keys/host-key-errors.ts';
 import { readKnownHosts } from '../keys/host-keys.ts';
-import { assertKeyFile } from '../keys/key-file.ts';
+import { assertKeyFile, needsOpenSsh, waysWithKey } from '../keys/key-file.ts';
 import { judgeShownKey, type RevokedKeys, readRevokedKeys, type ShownKeyJudgement } from '../keys/revoked-keys.ts';
 import { Login } from './login.ts';
 import { ssh2Link } from './ssh2-link.ts';
@@ -203,19 +204,24 @@ class Attempt {
     if (locked !== null) return passphraseNeeded(this.#parts.target, locked);
     if (/Too many authentication failures/i.test(cause.message)) return tooManyKeys(this.#parts.target, cause);
     const tried = this.#login.tried.join('; ');
-    const { onlyOpenSsh } = this.#parts.target;
     return new SshError({
       kind: 'authFailed',
       host: hostLabel(this.#parts.target),
       problem: `the host refused the login of "${this.#parts.target.user}" (${tried === '' ? cause.message : tried})`,
-      nextStep:
-        onlyOpenSsh === undefined
-          ? this.#login.hadPassword
-            ? WRONG_PASSWORD
-            : 'Check the user name, and put the public key into ~/.ssh/authorized_keys on the host or give another key.'
-          : `Reach it with the system's ssh (synod host way HOST --transport openssh): only that can use ${onlyOpenSsh}, which is configured for it.`,
+      ...asNextStep(this.#loginAdvice()),
       cause,
     });
+  }
+
+  #loginAdvice(): Advice {
+    const { target } = this.#parts;
+    const { unsupportedKey, hadPassword } = this.#login;
+    if (target.onlyOpenSsh !== undefined)
+      return needsOpenSsh(target, `${target.onlyOpenSsh}, which is configured for it`);
+    if (unsupportedKey !== null) return waysWithKey(target, unsupportedKey);
+    return hadPassword
+      ? WRONG_PASSWORD
+      : 'Check the user name, and put the public key into ~/.ssh/authorized_keys on the host or give another key.';
   }
 }
 

@@ -3,7 +3,6 @@ import { readFile } from 'node:fs/promises';
 import type { AnyAuthMethod, AuthenticationType } from 'ssh2';
 import type { Questions, SecretCallback, SshAuth, SshTarget } from '../basics/target.ts';
 import { ChosenKeysAgent, chooseKeys, publicKeyOf } from '../keys/agent-keys.ts';
-import { waysWithKey } from '../keys/key-file.ts';
 import { type OpenedKey, openKey } from '../keys/private-key.ts';
 
 export interface LoginWatch {
@@ -22,6 +21,8 @@ export class Login {
   readonly tried: string[] = [];
   /** True if all methods were tried. */
   exhausted = false;
+  /** Path of an encrypted key whose format Synod's own SSH cannot read. */
+  unsupportedKey: string | null = null;
   #locked: { readonly path: string; readonly wasWrong: boolean } | null = null;
   #offered = false;
   readonly #target: SshTarget;
@@ -101,7 +102,10 @@ export class Login {
       if (passphrase === null || passphrase === last) break;
       const opened = openKey(text, passphrase);
       if (opened.kind === 'open') return this.#key(auth.path, opened);
-      if (opened.kind === 'unusable') return this.#skip(`key ${auth.path}: ${waysWithKey(auth.path)}`);
+      if (opened.kind === 'unusable') {
+        this.unsupportedKey = auth.path;
+        return this.#skip(`key ${auth.path}: its format is not supported`);
+      }
       last = passphrase;
     }
     return this.#skipLocked(auth.path, last !== null);

@@ -73,7 +73,8 @@ export class PrometheusServer {
         host: new URL(this.#url).host,
         command: `GET ${path}`,
         message: `The Prometheus server at ${this.#url} cannot be asked: ${why}.`,
-        nextStep: 'Look whether it answers there, and name it again (synod history prometheus URL).',
+        nextStep: 'Check that the server answers at that address, or set another address.',
+        remedies: [{ kind: 'setPrometheus' }],
       },
       { cause: error },
     );

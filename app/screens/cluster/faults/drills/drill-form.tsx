@@ -13,7 +13,6 @@ import { FailureNote } from '../../../../ui/failure-note.tsx';
 import { AreaField, TextField } from '../../../../ui/field.tsx';
 import { Fold } from '../../../../ui/fold.tsx';
 import { ScrollRegion } from '../../../../ui/scroll-region.tsx';
-import { withoutCommands } from '../../../../words/next-step.ts';
 import { SimulationDialog } from './simulation-dialog.tsx';
 
 export interface Draft {
@@ -127,11 +126,9 @@ function Preview({ preview }: { preview: DrillPreview }) {
       </ScrollRegion>
       <p className="text-xs text-faint">Expected: {preview.expects.join(' · ')}</p>
       <p className="text-xs text-faint">Aborted if {preview.aborts.join(', or ')}.</p>
-      {preview.warnings.length > 0 && (
-        <p className="text-xs text-warn">{withoutCommands(preview.warnings.join(' '))}</p>
-      )}
+      {preview.warnings.length > 0 && <p className="text-xs text-warn">{preview.warnings.join(' ')}</p>}
       {preview.refusals.length > 0 && (
-        <p className="text-xs text-bad">It cannot run now. {withoutCommands(preview.refusals.join(' '))}</p>
+        <p className="text-xs text-bad">It cannot run now. {preview.refusals.join(' ')}</p>
       )}
     </div>
   );

@@ -1,0 +1,53 @@
+/**
+ * A remedy is a step that one of the engine's texts recommends, as data. The texts name no commands or buttons. The
+ * command line turns each remedy into a command, and the window says where to find it.
+ */
+import * as z from 'zod';
+
+/** A name is missing if the operator chooses it, or if the engine does not know it at that point. */
+export const remedySchema = z.object({
+  kind: z.enum([
+    'showStatus',
+    'showAccess',
+    'showLog',
+    'showPlan',
+    'showDrillReport',
+    'planNewCluster',
+    'applyPlan',
+    'destroyCluster',
+    'backUpFromNode',
+    'restoreBackup',
+    'adoptCluster',
+    'exportKeys',
+    'importKeys',
+    'rotateCertificates',
+    'addNode',
+    'removeNode',
+    'replaceNode',
+    'replaceWithOtherPorts',
+    'moveNode',
+    'restartNode',
+    'healFaults',
+    'checkHosts',
+    'removeHost',
+    'forgetHost',
+    'changeKeyFile',
+    'useOpenSsh',
+    'trustHostKey',
+    'removeLab',
+    'setPrometheus',
+  ]),
+  cluster: z.string().optional(),
+  node: z.string().optional(),
+  host: z.string().optional(),
+  hosts: z.array(z.string()).readonly().optional(),
+  /** Fingerprint of a certificate authority. */
+  authority: z.string().optional(),
+  /** A node's data folder. */
+  folder: z.string().optional(),
+  operationId: z.string().optional(),
+});
+export type Remedy = z.infer<typeof remedySchema>;
+
+/** In the order of the texts beside them. Missing if there are none, and in everything from older releases. */
+export const remediesSchema = z.array(remedySchema).readonly().optional();
