@@ -21,9 +21,9 @@ export const nodeRecordingSchema = z.object({
   samples: z.array(recordedSampleSchema),
   events: z.array(recordedEventSchema),
   readAtUnixMs: z.number(),
-  /** How its newest run ended; null: its process was there at `readAtUnixMs`, or nothing tells. */
+  /** How its newest run ended. null: its process was running at `readAtUnixMs`, or it is unknown. */
   lastRun: runEndSchema.nullable(),
-  /** Why the record could not be read whole, and what to do; null: it was read. */
+  /** Why the record could not be read completely, and what to do. null: it was read. */
   problem: z.string().nullable(),
   remedies: remediesSchema,
 });
@@ -86,7 +86,7 @@ export const explanationSchema = z.object({
   sentence: z.string(),
   /** What clients noticed; null: nothing, as far as recorded. */
   effect: evidenceSchema.nullable(),
-  /** The weightiest first. */
+  /** Most important first. */
   causes: z.array(findingSchema),
   /** Causes that were considered, each with the figure that speaks against it. */
   ruledOut: z.array(consideredSchema),

@@ -87,7 +87,7 @@ describe.skipIf(process.platform !== 'linux')('a cluster with two consoles', { t
     expect(failure).toMatchObject({ kind: 'recordNotOurs', host: 'a-2' });
     expect(failure?.message).toContain('its signature does not match its content');
     const plan = await first.client.clusters.plan({ clusterId });
-    expect(plan).toMatchObject({ hash: null, refusals: [expect.stringContaining('cannot be believed')] });
+    expect(plan).toMatchObject({ hash: null, refusals: [expect.stringContaining('cannot be trusted')] });
     expect(consoles.namesAt('locks')).toEqual([[], [], []]);
     expect(readFileSync(consoles.pathAt(0, ...recordFile()), 'utf8')).toBe(text);
     writeFileSync(path, text);
@@ -132,7 +132,7 @@ describe.skipIf(process.platform !== 'linux')('a cluster with two consoles', { t
     const both = { ...askedOf(second), hostIds: second.hosts.map(({ hostId }) => hostId) };
     expect(await second.client.clusters.lookToAdopt(both)).toMatchObject({
       sequence: 2,
-      differences: [expect.stringContaining('The record on b-1 cannot be believed')],
+      differences: [expect.stringContaining('The record on b-1 cannot be trusted')],
     });
     writeFileSync(path, sound);
   });

@@ -1,7 +1,4 @@
-/**
- * Everything an operator can do to a cluster, in one place: its consequence is told, told again at the moment of execution,
- * refused with the reason or begun as an operation that is followed to its end.
- */
+/** Previews actions on a cluster, and runs them as operations. Each is checked again right before it runs. */
 import type { Action, Consequence, Offer } from '../../contract/actions.ts';
 import type { Operation } from '../../contract/model.ts';
 import { FailureError } from '../failures/failure.ts';
@@ -15,7 +12,7 @@ import { kindOf } from './registry.ts';
 
 export interface ActionsOptions extends ActionPort {
   readonly operations: Operations;
-  /** Throws where another console works on the cluster. */
+  /** Throws if another console is changing the cluster. */
   readonly refuseWhileHeld: (clusterId: string) => Promise<void>;
 }
 
@@ -26,7 +23,7 @@ export class Actions {
     this.#options = options;
   }
 
-  /** What is of use on this cluster now. Throws FailureError `notFound`. */
+  /** Actions that make sense in the cluster's present state. Throws FailureError `notFound`. */
   offers(clusterId: string): Offer[] {
     return offersOf(pictureOf(this.#options.faults.situation(clusterId)));
   }
@@ -38,7 +35,7 @@ export class Actions {
     return { ...consequence, refusals: [...consequence.refusals, ...this.#inTheWay(action, situation)] };
   }
 
-  /** What is there already succeeds at once. Throws FailureError `refused` with the reasons, or `notFound`. */
+  /** An action whose goal is already reached succeeds at once. Throws FailureError `refused` with the reasons, or `notFound`. */
   run(action: Action): Operation {
     const picture = pictureOf(this.#options.faults.situation(action.clusterId));
     const { refusals, remedies } = this.preview(action);
@@ -67,7 +64,7 @@ export class Actions {
     return this.#options.operations.begin(spec, body);
   }
 
-  /** Two operations must not pull one node, or the whole cluster, in two directions. */
+  /** Refusals because a running operation changes the same node, or the whole cluster. */
   #inTheWay(action: Action, situation: Situation): string[] {
     const kind = kindOf(action);
     if (kind.waitsForNobody) return [];
@@ -81,7 +78,7 @@ export class Actions {
   }
 }
 
-/** The whole cluster is being worked on, whatever else is asked for. */
+/** Operations on the whole cluster, which conflict with every action. */
 const makesOrRemoves: ReadonlySet<string> = new Set<Operation['kind']>([
   'clusterCreate',
   'clusterDestroy',

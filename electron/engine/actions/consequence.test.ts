@@ -29,7 +29,7 @@ describe('refusals', () => {
       'host lost',
       { voters: 3, change: { 2: { ageMs: 9000 } }, unaskable: [2] },
       onNode('nodeStop', 2),
-      'host-2 cannot be asked now, so nothing can be done to node-2 on it.',
+      'host-2 cannot be reached now, so nothing can be done to node-2 on it.',
     ],
     ['target down', { voters: 3, change: { 2: stopped } }, failover(2), 'node-2 does not run.'],
     [
@@ -204,7 +204,7 @@ describe('what would happen', () => {
     expect(told).toMatchObject({ before: { writable: true, working: 2 }, after: { writable: null }, refusals: [] });
     expect(told.warnings).toEqual([
       'Writes may stop: 1 of 3 voters would work together, 2 are needed.',
-      'node-3 is not heard of; the figures count on the others only.',
+      'node-3 is not reporting; the figures count only the other nodes.',
     ]);
   });
 
@@ -215,7 +215,7 @@ describe('what would happen', () => {
     expect(told.runs.filter((one) => one.host === 'host-2').map((one) => one.what)).toEqual([
       `stop node-2 and delete ~/.synod/nodes/${nodeIdOf(2)}`,
       'remove the programs (runtime, release) in ~/.synod that no other node there uses',
-      'look again that nothing of it is left',
+      'check that nothing of it is left',
     ]);
   });
 });

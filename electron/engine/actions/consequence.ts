@@ -1,9 +1,7 @@
 /**
- * What an action would do, told before it is done and computed again when it runs. A consequence is pure arithmetic over the
- * situation: which voters would still run, which links would be cut, and from that who can lead, who works, and how long
- * writes stop. Refused is what cannot be done or makes no sense; what is dangerous but possible is said loudly instead,
- * since breaking a cluster on purpose is one of the things that Synod is for. What is there already is no refusal: there is
- * nothing to do, and that is said.
+ * Computes what an action would do: which voters would still run, which links would be cut, who could lead, and how
+ * long writes would stop. Pure. Impossible actions are refused. Dangerous ones only get a warning, because Synod is
+ * also for breaking a cluster on purpose. An action whose goal is already reached is not refused; it does nothing.
  */
 import type { Action, Consequence } from '../../contract/actions.ts';
 import { objections } from '../picture/advice.ts';
@@ -21,7 +19,7 @@ export function consequenceOf(situation: Situation, action: Action): Consequence
   return { ...completed(picture, draft), words: wordsOf(picture, action) };
 }
 
-/** "node-2 leads already; nothing to do."; null: there is something to do, or it cannot be told. */
+/** "node-2 leads already; nothing to do." null: there is something to do, or that is unknown. */
 export function alreadyThere(picture: Picture, action: Action): string | null {
   const what = kindOf(action).already?.(picture, action) ?? null;
   return what === null ? null : `${what} already; nothing to do.`;
@@ -52,7 +50,7 @@ function completed(picture: Picture, draft: Draft): Omit<Consequence, 'words'> {
     warnings.push(`${draft.quorumBackMs === null ? 'Afterwards' : 'Until then'} no further failure is tolerated.`);
   if (unheard.length > 0)
     warnings.push(
-      `${listed(unheard)} ${unheard.length === 1 ? 'is' : 'are'} not heard of; the figures count on the others only.`,
+      `${listed(unheard)} ${unheard.length === 1 ? 'is' : 'are'} not reporting; the figures count only the other nodes.`,
     );
   return {
     ...objections(draft.refusals, warnings),

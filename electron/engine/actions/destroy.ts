@@ -24,14 +24,14 @@ function destruction(picture: Picture, confirmName: string): Draft {
         : [`Type the cluster's name, ${cluster.name}, to confirm: its data is deleted.`],
     warnings: [
       `The data of ${cluster.name} is deleted on every node${keys > 0 ? ` (${keys} ${keys === 1 ? 'key' : 'keys'})` : ''}.`,
-      ...unreachable.map((member) => `${member.name} cannot be asked now: what it has on its host stays there.`),
+      ...unreachable.map((member) => `${member.name} cannot be reached now: its files stay on its host.`),
     ],
     runs: picture.members.flatMap((member) => {
       const host = hosts.get(member.hostId)?.name ?? member.hostId;
       return [
         { host, what: `stop ${member.name} and delete ~/.synod/nodes/${member.nodeId}` },
         { host, what: 'remove the programs (runtime, release) in ~/.synod that no other node there uses' },
-        { host, what: 'look again that nothing of it is left' },
+        { host, what: 'check that nothing of it is left' },
       ];
     }),
     after: { alive: [], unheard: [], cut: [], impairments: [], leader: null },

@@ -2,15 +2,15 @@ import type { Consequence } from '../../contract/actions.ts';
 import { type Advice } from '../picture/advice.ts';
 import type { Course } from '../picture/outlook.ts';
 
-/** What one kind of action says; the rest is the same for all. */
+/** The part of a consequence that depends on the kind of action. */
 export interface Draft {
   readonly refusals: readonly Advice[];
   readonly warnings: readonly string[];
   readonly runs: Consequence['runs'];
   readonly after: Course;
-  /** How long writes stop though a quorum remains, milliseconds. */
+  /** How long writes stop although a quorum remains. */
   readonly interruptionMs: number;
-  /** How long until a lost quorum is back by itself, milliseconds; null: not by itself. */
+  /** How long until a lost quorum returns by itself. null: it does not. */
   readonly quorumBackMs: number | null;
   readonly undo: string | null;
   readonly cutLinks?: Consequence['cutLinks'];

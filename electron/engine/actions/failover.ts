@@ -1,4 +1,4 @@
-/** Moving leadership to a chosen node in an orderly way. */
+/** Hands leadership over to a chosen node. */
 
 import { type Advice } from '../picture/advice.ts';
 import { courseNow, outlookAt } from '../picture/outlook.ts';
@@ -45,7 +45,7 @@ export const failover: ActionKind<ActionOf<'failover'>> = {
 
 function refusals(picture: Picture, target: MemberPicture, leader: MemberPicture | undefined): Advice[] {
   if (!leader) return [nobodyLeads(picture)];
-  if (target.alive === null) return [`${target.name} is not heard of, so it cannot be told whether it could lead.`];
+  if (target.alive === null) return [`${target.name} is not reporting, so it is unknown whether it could lead.`];
   if (!target.alive) return [`${target.name} does not run.`];
   const candidates = outlookAt(courseNow(picture), picture.quorumSize).candidates;
   if (!target.sample?.quorumConnected || !candidates.includes(target.memberSlot))
@@ -62,7 +62,7 @@ function farBehind(picture: Picture, target: MemberPicture, leader: MemberPictur
     : [];
 }
 
-/** About two round trips between the two: bring the target up to date, and its phase 1. */
+/** About two round trips between the two: one brings the target up to date, the other is its phase 1. */
 function transferMs(leader: MemberPicture | undefined, target: MemberPicture): number {
   const seen = leader?.sample?.peers.find((peer) => peer.memberSlot === target.memberSlot)?.roundTripMs ?? 1;
   return Math.ceil(2 * seen + 10);

@@ -1,4 +1,4 @@
-/** What the actions on one node have in common: which one it is, whether it can be asked, and what its going means for the rest. */
+/** Shared by the actions on one node: finds the node, checks that its host answers, and predicts the effect of its loss. */
 import type { NodeView } from '../../contract/model.ts';
 import { type Advice, failureAsAdvice, joined } from '../picture/advice.ts';
 import { type Course, courseNow, outlookAt } from '../picture/outlook.ts';
@@ -6,10 +6,10 @@ import { conditionOf, type MemberPicture, type Picture } from '../picture/pictur
 import { listed } from '../picture/wording.ts';
 import type { Draft } from './draft.ts';
 
-/** From the end of a process to a node that answers again: its runtime starts and its log is read. */
+/** Time until a restarted node answers: its runtime starts, and it reads its log. */
 const RESTART_MS = 1500;
 
-/** Drafts for a node of the cluster; refuses where there is no such node. */
+/** Builds the draft for a node of the cluster. Refuses if there is no such node. */
 export function onNode(picture: Picture, nodeId: string, draft: (member: MemberPicture) => Draft): Draft {
   const member = picture.members.find((one) => one.nodeId === nodeId);
   return member ? draft(member) : refused(picture, noSuchNode(picture, nodeId));
@@ -28,7 +28,7 @@ export function nameOf({ members }: Picture, nodeId: string): string {
   return members.find((member) => member.nodeId === nodeId)?.name ?? nodeId;
 }
 
-/** Nodes in one of these conditions, as they are seen. */
+/** Nodes that were last observed in one of these conditions. */
 export function nodesThatAre({ members, leader }: Picture, ...conditions: NodeView['condition'][]): MemberPicture[] {
   return members.filter((member) => conditions.includes(conditionOf(member, leader)));
 }
@@ -39,7 +39,7 @@ export function nodesNotDown(picture: Picture): MemberPicture[] {
   return picture.members.filter((member) => !down.includes(member));
 }
 
-/** Until a node that was ended is level again. */
+/** Time until a restarted node has caught up. */
 export function backMs(picture: Picture): number {
   return RESTART_MS + picture.situation.cluster.electionTimeoutMs;
 }
@@ -48,7 +48,7 @@ export function backSeconds(picture: Picture): number {
   return Math.ceil(backMs(picture) / 1000);
 }
 
-/** How long writes stop when this node goes: nothing for a follower, an election for the leader. */
+/** How long writes stop if this node stops: not at all for a follower, one election for the leader. */
 export function interruptionMs(picture: Picture, member: MemberPicture): number {
   return picture.leader?.memberSlot === member.memberSlot ? electionMs(picture) : 0;
 }
@@ -82,7 +82,7 @@ function without(memberSlots: readonly number[], gone: number): number[] {
 export function unaskable(picture: Picture, member: MemberPicture): Advice[] {
   const host = picture.situation.hosts.get(member.hostId);
   if (host?.agentConnected) return [];
-  const refusal = `${host?.name ?? member.hostId} cannot be asked now, so nothing can be done to ${member.name} on it.`;
+  const refusal = `${host?.name ?? member.hostId} cannot be reached now, so nothing can be done to ${member.name} on it.`;
   return [host?.failure ? joined([refusal, failureAsAdvice(host.failure)]) : refusal];
 }
 

@@ -1,6 +1,6 @@
 /**
- * Asking the agent on a node's host for a state of the node's service. A call that got no answer is not a failure: what the service says
- * afterwards decides.
+ * Starts, stops and restarts a node's service through the agent on its host. A call without an answer is not a
+ * failure: the service's state afterwards decides.
  */
 import type { AgentCall, AgentParams, AgentResult } from '../../../cluster-node/contract/agent.ts';
 import type { ServiceState } from '../../../cluster-node/contract/sample.ts';
@@ -45,12 +45,12 @@ export function beginning(port: NodePort, { clusterId, nodeId }: { clusterId: st
   };
 }
 
-/** From this moment on nobody leads, if it was the leader: the gap to the next leader is measured from here. */
+/** If the node was the leader, the time without a leader is measured from here. */
 export function markEnd(port: NodePort, began: Began): void {
   if (began.led) port.leaders.markEnded(began.clusterId, began.member.memberSlot, port.clock());
 }
 
-/** Whether a running operation asks for a state of one of these nodes' services. Without a node it is about several. A kill asks for none. */
+/** True if the operation starts, stops or restarts one of these nodes. One without a node concerns several. Kills do not count. */
 export function isServiceWork({ kind, nodeId }: Operation, nodeIds: readonly string[]): boolean {
   const isService = kind === 'nodeStart' || kind === 'nodeStop' || kind === 'nodeRestart';
   return isService && (nodeId === null || nodeIds.includes(nodeId));
@@ -58,7 +58,7 @@ export function isServiceWork({ kind, nodeId }: Operation, nodeIds: readonly str
 
 type ServiceCall = Extract<AgentCall, 'start' | 'stop' | 'restart'>;
 
-/** Asks for a service state and makes sure of it, by reading back if the answer is missing. */
+/** Requests a state of the service. If the answer is lost, reads the state back. */
 export async function serve(
   port: NodePort,
   run: OperationRun,
@@ -83,8 +83,8 @@ export interface ServiceRequest {
 }
 
 /**
- * What the service is after the call: as the agent answers or, where its answer is missing, as the next samples say. null:
- * nothing was heard in time. Throws AgentError where the call certainly had no effect, and FailureError where the node refuses its data.
+ * The service's state after the call, from the agent's answer or else from the next samples. null: nothing arrived in
+ * time. Throws AgentError if the call certainly had no effect, and FailureError if the node refuses its data.
  */
 export async function askService(
   port: ServicePort,
@@ -98,7 +98,7 @@ export async function askService(
     throw error instanceof AgentError && refusesData(error.message) ? dataRefused(port, request, error) : error;
   });
   if (answer === 'unknown') return await readBack(port, request, signal);
-  // A sample from before would still show the node as it was, and the next action be judged by that.
+  // An older sample would show the node's previous state, and the next action would be judged by it.
   port.observations.takeAnswer(answer, port.clock());
   return answer;
 }
@@ -114,7 +114,7 @@ function dataRefused(port: ServicePort, { clusterId, nodeId, hostId }: ServiceRe
   return new FailureError({ ...failureOf(error), ...asNextStep(wayOut(names)) }, { cause: error });
 }
 
-/** What the next samples say of the service, once it is as wanted or has failed; null: nothing was heard in time. */
+/** The service's state in the next samples, once it is as wanted or has failed. null: no sample arrived in time. */
 async function readBack(port: ServicePort, request: ServiceRequest, signal: AbortSignal): Promise<ServiceState | null> {
   const askedAt = port.clock();
   const seen = () => memberOf(port.picture(request.clusterId), request.nodeId);
@@ -129,7 +129,7 @@ async function readBack(port: ServicePort, request: ServiceRequest, signal: Abor
   return settled ?? seen().service;
 }
 
-/** The result, or that it is unknown whether the call took effect. Throws what certainly had none. */
+/** The result, or `unknown` if the call may have taken effect. Throws if it certainly had none. */
 export async function orUnknown<T>(call: () => Promise<T>): Promise<T | 'unknown'> {
   try {
     return await call();
@@ -140,7 +140,7 @@ export async function orUnknown<T>(call: () => Promise<T>): Promise<T | 'unknown
 }
 
 function notAsWanted(began: Began, found: ServiceState | null, wanted: ServiceState['state']): FailureError {
-  const state = found ? sayService(found) : 'unknown: its host is not heard of';
+  const state = found ? sayService(found) : 'unknown: its host is not reporting';
   return new FailureError({
     kind: found ? 'notAsWanted' : 'unknown',
     host: began.host,

@@ -1,4 +1,4 @@
-/** Pausing a node: its process stands still for a while, as on a host that hangs, and then goes on where it was. */
+/** Pauses a node's process for a while, as on a host that hangs. Then the process resumes. */
 import { LONGEST_PAUSE_MS } from '../../../cluster-node/contract/fault.ts';
 import type { FaultNature } from '../faults/plan/fault-state.ts';
 import { type Advice } from '../picture/advice.ts';
@@ -66,7 +66,7 @@ export const pause: ActionKind<ActionOf<'pause'>> & FaultKind<'pause'> = {
       step: 'Set the deadline and stop the process',
       proofs: led ? [whole('Follow the leader')] : [],
       proven: async () => {
-        // Only now does it stand still: starting what ends the pause took its time.
+        // The pause begins only now, because starting the process that ends it took some time.
         markEnd(nodes, began);
         const otherwise = ' No other node leads: writes wait until it goes on.';
         const leader = led ? await followLeader(nodes, run, began, { withinMs: ttlMs, otherwise }) : '';

@@ -122,7 +122,7 @@ export class AgentLink {
         yield agentMessageSchema.parse(JSON.parse(line));
       }
     } catch (error) {
-      this.#end('badAnswer', 'the agent sent a line that is not of its protocol', error);
+      this.#end('badAnswer', 'the agent sent a line that violates its protocol', error);
     }
   }
 
@@ -169,10 +169,10 @@ export class AgentLink {
     const fail = (kind: AgentErrorKind, message: string) => this.#callError({ name, params, kind, message });
     if (this.#over || !this.#greeted) throw fail('notConnected', 'there is no agent to ask');
     if (this.#options.channel.stdin.writableLength > MAX_UNSENT_BYTES)
-      throw fail('notConnected', 'the host does not take in what is sent to it');
+      throw fail('notConnected', 'the host does not read what is sent to it');
     const result = await this.#exchange({ name, params, timeoutMs, fail });
     const parsed = agentCalls[name].result.safeParse(result);
-    if (!parsed.success) throw fail('badAnswer', `the answer is not what ${name} answers: ${parsed.error.message}`);
+    if (!parsed.success) throw fail('badAnswer', `the answer to ${name} is invalid: ${parsed.error.message}`);
     return parsed.data as AgentResult<C>;
   }
 

@@ -5,7 +5,7 @@ import type { NodePort } from '../actions/node-port.ts';
 import type { Audit } from '../audit/audit.ts';
 import type { ClusterKeys } from '../certificates/cluster-keys.ts';
 import type { Operations } from '../operations/operations.ts';
-import { wayAnew } from '../picture/lost-quorum.ts';
+import { wayToNewCluster } from '../picture/lost-quorum.ts';
 import { sayBytes } from '../picture/wording.ts';
 import type { StoredMember } from '../store/records.ts';
 import type { FleetStore } from '../store/store.ts';
@@ -61,7 +61,7 @@ export class Backups {
             members: this.#inOrder(clusterId).filter(({ nodeId }) => asKnownBy === null || nodeId === asKnownBy),
             tls: await keysOf(clusterId).consoleTls(),
             isKnownOnly: asKnownBy !== null,
-            lastResort: () => wayAnew(nodes.picture(clusterId)),
+            lastResort: () => wayToNewCluster(nodes.picture(clusterId)),
           };
           const made = await takeBackup(
             { ...request, path, force, nowUnixMs: clock() },

@@ -111,7 +111,7 @@ async function receive(
       continue;
     }
     slot ??= snapshotSlotIn(blob);
-    if (slot === null) throw new Error('what it sent does not begin as a snapshot');
+    if (slot === null) throw new Error('its data does not begin like a snapshot');
     aboutBytes ??= snapshotSizeIn(blob);
     revision = Number(header?.revision ?? 0n);
     digest.update(blob);
@@ -122,7 +122,7 @@ async function receive(
   }
   digest.update(proof.subarray(0, -DIGEST_BYTES));
   if (slot === null || !isWhole || !digest.digest().equals(proof.subarray(-DIGEST_BYTES)))
-    throw new Error('what came is not what it sent: the SHA-256 at its end is another');
+    throw new Error('the received data does not match the SHA-256 at its end');
   const { cluster, nowUnixMs } = request;
   return writer.finish({
     formatVersion: 1,

@@ -67,15 +67,15 @@ function noAnswer(cluster: string, reasons: readonly string[]): FailureError {
     kind: 'noAnswer',
     message: `No node of ${cluster} can answer for the cluster. ${reasons.join('; ')}. Nothing was changed.`,
     nextStep:
-      'It takes a majority of the nodes, and a way from this computer to their client ports. What a single node knows can still be read.',
+      'A majority of the nodes must work, and this computer must reach their client ports. What a single node knows can still be read.',
   });
 }
 
 function unknownChange(cluster: string, reasons: readonly string[]): FailureError {
   return new FailureError({
     kind: 'changeUnknown',
-    message: `No node of ${cluster} said what became of the change: it may have been made, or may yet be. ${reasons.join('; ')}.`,
-    nextStep: 'Look at the key once a majority works. To ask for the same again is safe: it is not made twice.',
+    message: `No node of ${cluster} confirmed the change: it may have been made, or may still be made. ${reasons.join('; ')}.`,
+    nextStep: 'Check the key once a majority works. Repeating the same change is safe: it is not made twice.',
   });
 }
 

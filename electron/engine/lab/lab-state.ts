@@ -108,7 +108,7 @@ export async function readLabState(root: string): Promise<LabState | null> {
   throw new FailureError({
     kind: 'labCopied',
     message: `${root} is a copy of the lab at ${state.root}, whose hosts run there. Nothing was changed.`,
-    nextStep: `Remove the folder ${root}; a lab of its own can then be made in its place.`,
+    nextStep: `Remove the folder ${root}; then you can start a new lab there.`,
   });
 }
 
@@ -119,7 +119,7 @@ function parseState(path: string, text: string): LabState {
     throw new FailureError(
       {
         kind: 'labUnreadable',
-        message: `${path}, which says what belongs to the lab, cannot be read: it is damaged. Nothing was changed.`,
+        message: `${path}, which describes the lab, is damaged and cannot be read. Nothing was changed.`,
         nextStep: 'Remove the lab, which does not need that file. Then start it again.',
         remedies: [{ kind: 'removeLab' }],
       },

@@ -284,7 +284,10 @@ export class Operations {
       try {
         listener(operation);
       } catch (error) {
-        this.#log.error({ operation: operation.operationId, err: error }, 'a change of an operation was not taken in');
+        this.#log.error(
+          { operation: operation.operationId, err: error },
+          'a listener failed on a change of an operation',
+        );
       }
   }
 
@@ -294,7 +297,7 @@ export class Operations {
         if (step.state === 'running') step.state = 'unknown';
         if (step.state === 'pending') step.state = 'skipped';
       }
-      const outcome = 'The engine ended in the middle of this; how far it came was not seen.';
+      const outcome = 'The engine ended during this operation. It is unknown how far it got.';
       this.#store.putOperation({ ...operation, state: 'unknown', endedAtUnixMs: this.#clock(), outcome });
     }
   }

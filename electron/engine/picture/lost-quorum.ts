@@ -4,7 +4,7 @@ import { type Advice, advice } from './advice.ts';
 import type { Picture } from './picture.ts';
 
 /** Advice to create a new cluster from the most advanced node that answers. null: no node answers, or a quorum does. */
-export function wayAnew({ members, quorumSize, situation }: Picture): Advice | null {
+export function wayToNewCluster({ members, quorumSize, situation }: Picture): Advice | null {
   const answering = members.filter(({ sample }) => sample !== null);
   const decided = ({ sample }: Picture['members'][number]) => sample?.decidedUpTo ?? 0;
   const [furthest] = answering.toSorted((one, other) => decided(other) - decided(one));

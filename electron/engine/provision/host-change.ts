@@ -255,7 +255,7 @@ function runsOf({ name }: StoredCluster, { before, wanted, moves }: Wish): strin
   return [
     `${name}: put certificates for ${wanted.address} on ${wanted.name}, and tell all nodes that its node ${wanted.address === before.address ? 'is there' : `has moved there from ${before.address}`}`,
     `${name}: restart its nodes one after the other, the leader last, and none without which writes would stop; other pending changes are applied with it`,
-    `${name}: see a leader with a quorum, and a write that every node reads`,
+    `${name}: check that a leader has a quorum, and that every node reads a test write`,
   ];
 }
 

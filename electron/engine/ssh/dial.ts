@@ -30,7 +30,7 @@ function refused(target: SshTarget): SshError {
     kind: 'badConfiguration',
     host: hostLabel(target),
     problem: `the SSH configuration of this computer forbids to log in there (RefuseConnection): ${target.refusal}`,
-    nextStep: 'Do as it says, or take the line out; the host was not contacted.',
+    nextStep: 'Follow that message, or remove the line; the host was not contacted.',
   });
 }
 

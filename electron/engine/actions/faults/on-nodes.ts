@@ -1,4 +1,4 @@
-/** Makes the action for a fault that each of some nodes holds on itself: on its disk, its processor time or its process. */
+/** Builds the action for a fault that nodes inject into themselves: into their disk, processor time or process. */
 import {
   endsProcess,
   type Fault,

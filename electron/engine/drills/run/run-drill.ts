@@ -1,6 +1,6 @@
 /**
- * Runs a drill: the steps happen in order while clients work, everything is healed whatever came of them, and the clients'
- * calls are judged. Nothing here holds a fault: the nodes do, and end it at its deadline if this console is gone.
+ * Runs a drill: executes the steps in order while clients work, always heals everything afterwards, and judges the
+ * clients' calls. The nodes hold the faults, and end them at their deadlines even if this console is gone.
  */
 import type { DrillOutcome, DrillReport } from '../../../contract/drills.ts';
 import type { Operation } from '../../../contract/model.ts';
@@ -150,7 +150,7 @@ function startGuard({ port, order, drill, probe, watch, doubts }: Running) {
     }
   };
   const timer = setInterval(check, GUARD_EVERY_MS);
-  // The drill would pass on faults that were cut short, and go on to inject more against the operator's will.
+  // Otherwise the drill would pass with shortened faults, and inject more against the operator's will.
   const unsubscribe = port.operations.onChange(({ kind, title, clusterId }) => {
     if (clusterId !== order.clusterId) return;
     if (kind === 'faultHeal' || (RENEWING.has(kind) && watch.heldFaults.length > 0))

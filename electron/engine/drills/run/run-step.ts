@@ -40,7 +40,7 @@ const events: Record<DrillEvent, (running: Running) => () => boolean> = {
   'new lock holder': (running) => () => running.probe.lock.hasNewHolder,
 };
 
-/** Returns what came of the step. Throws Ended or FailureError. */
+/** Returns the step's outcome. Throws Ended or FailureError. */
 export async function runStep(
   running: Running,
   { step, moves }: { step: DrillStep; moves: Moves },
@@ -106,7 +106,7 @@ function refused(message: string, remedies?: readonly Remedy[]): FailureError {
   return new FailureError({
     kind: 'refused',
     message,
-    nextStep: 'Look at the status of the cluster, then run the drill again.',
+    nextStep: 'Check the status of the cluster, then run the drill again.',
     remedies,
   });
 }

@@ -25,7 +25,7 @@ export function clusterIdIn(found: readonly FoundOnHost[], wanted: string | null
         named.size === 0
           ? 'The hosts that were asked have no record of a cluster.'
           : `The hosts that were asked have no record of ${wanted}; they have: ${say(named)}.`,
-      nextStep: 'Name hosts that carry its nodes. A cluster of an older version has a record once it was applied to.',
+      nextStep: 'Name hosts that carry its nodes. A cluster from an older version gets a record with its next apply.',
     });
   throw new FailureError({
     kind: 'whichCluster',
@@ -146,7 +146,7 @@ export function newestRecord(
       valid.push({ host: host.name, signed: verifyRecord(text, authorities) });
     } catch (error) {
       way ??= wayToNewAuthority(host.name, text, authorities);
-      bad.push(`The record on ${host.name} cannot be believed: ${(error as Error).message}.`);
+      bad.push(`The record on ${host.name} cannot be trusted: ${(error as Error).message}.`);
     }
   }
   const votes = (one: SignedRecord) => valid.filter(({ signed }) => signed.digest === one.digest).length;
@@ -156,7 +156,7 @@ export function newestRecord(
   if (best === undefined)
     throw new FailureError({
       kind: 'recordNotOurs',
-      message: `No host has a record of ${clusterId} that can be believed. ${bad.join(' ')} Nothing was taken over.`,
+      message: `No host has a record of ${clusterId} that can be trusted. ${bad.join(' ')} Nothing was taken over.`,
       ...orElse(way, 'find out who changed it, and ask other hosts of the cluster.'),
     });
   const { sequence } = best.signed.record;
@@ -164,7 +164,7 @@ export function newestRecord(
     .filter(({ signed }) => signed.digest !== best.signed.digest)
     .map(({ host, signed: { record } }) =>
       record.sequence === sequence
-        ? `The record on ${host} has the same number ${sequence} and is another one: two consoles wrote at once.`
+        ? `The record on ${host} has the same number ${sequence} but different content: two consoles wrote at once.`
         : `The record on ${host} is older (number ${record.sequence}, the newest is ${sequence}).`,
     );
   return { signed: best.signed, differences: [...bad, ...others] };

@@ -109,7 +109,7 @@ function keyFrom(passphrase: string, salt: Buffer): Promise<Buffer> {
 function badFile(why: string): FailureError {
   return new FailureError({
     kind: 'badKeyFile',
-    message: `This is no file with a cluster's keys that can be used: ${why}.`,
+    message: `This file cannot be used as a cluster's keys: ${why}.`,
     nextStep: 'Export the keys again on the console that has them.',
   });
 }

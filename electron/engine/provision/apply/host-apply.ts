@@ -236,8 +236,9 @@ export class HostApply {
         {
           ...facts,
           kind: 'diskFull',
-          message: `There was no space left on the disk for ${what}. No half file was put in place.`,
-          nextStep: 'Free some space on that file system (`df -h` shows it), then run this again: it goes on there.',
+          message: `There was no space left on the disk for ${what}. No partial file was installed.`,
+          nextStep:
+            'Free some space on that file system (`df -h` shows it), then run this again. It continues where it stopped.',
         },
         { cause: error },
       );
@@ -310,7 +311,7 @@ export class HostApply {
     if (service?.state === 'running') return service;
     throw this.#failure({
       kind: 'nodeNotRunning',
-      message: `${member.name} does not run: ${service === null ? 'its host is not heard of' : (service.reason ?? service.state)}.`,
+      message: `${member.name} does not run: ${service === null ? 'its host is not reporting' : (service.reason ?? service.state)}.`,
       ...asNextStep(seeLog({ cluster: cluster.name, node: member.name }, ', then run this again')),
     });
   }
@@ -363,11 +364,11 @@ export class HostApply {
           ? {
               kind: 'residue',
               message: `Something is left: ${shown.slice(0, 20).join(', ')}.`,
-              nextStep: 'Look at what it is and remove it if nothing else needs it.',
+              nextStep: 'Check what it is and remove it if nothing else needs it.',
             }
           : {
               kind: 'notAsWanted',
-              message: `Every step ended well, and yet these are not as they should be: ${shown.join(', ')}.`,
+              message: `All steps succeeded, but these still differ from the plan: ${shown.join(', ')}.`,
               nextStep: 'See who else changes them (a configuration manager?), then run this again.',
             },
       );

@@ -35,7 +35,7 @@ export async function forgetNodesOn(
     throw new FailureError({
       kind: 'notConfirmed',
       host: host.name,
-      message: `What ${host.name} still has stays there once it is forgotten; its name was not repeated.`,
+      message: `Files would stay on ${host.name} for good, and its name was not typed to confirm that.`,
       nextStep: `Type ${host.name} to confirm.`,
     });
   await refuseWhereItAnswers(parts, host, members);
@@ -66,7 +66,7 @@ async function refuseWhereItAnswers(
   throw new FailureError({
     kind: 'hostAnswers',
     host: name,
-    message: `${name} answers: it is not gone, and what it carries can be taken off it. Nothing was changed.`,
+    message: `${name} answers, so it is not gone and can be cleaned. Nothing was changed.`,
     ...asNextStep(ways.length === 0 ? remove : joined(ways)),
   });
 }

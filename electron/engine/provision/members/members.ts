@@ -114,7 +114,7 @@ export class Members {
     if (confirmName === name) return;
     throw new FailureError({
       kind: 'notConfirmed',
-      message: `${name} goes with its data; its name was not repeated.`,
+      message: `${name} would be deleted with its data, and its name was not typed to confirm that.`,
       nextStep: `Type ${name} to confirm.`,
     });
   }
@@ -195,7 +195,7 @@ export class Members {
     const host = work.parts.hosts.get(member.hostId);
     work.claim.run.announce([...stepsOfMoving(host, work.cluster.place), ...seen]);
     const where = await moveData(work, member, change.dataFolder);
-    return `${member.name} on ${host.name} is level on ${where}; the old copy is deleted.`;
+    return `${member.name} on ${host.name} has caught up on ${where}; the old copy is deleted.`;
   }
 
   /** An unfinished move must first end at its original destination. */
@@ -203,7 +203,7 @@ export class Members {
     if (change.kind !== 'move' || member === null) return [];
     if (member.isLeaving) return [`${member.name} was removed from the cluster.`];
     const { moving, dataFolder, name } = member;
-    const sayFolder = (folder: string | null) => folder ?? 'the place of its own';
+    const sayFolder = (folder: string | null) => folder ?? 'its default folder';
     if (moving !== null && moving.to !== change.dataFolder)
       return [`The data of ${name} are half moved to ${sayFolder(moving.to)}: end that first, with that folder.`];
     if (moving !== null) return [];

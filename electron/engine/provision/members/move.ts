@@ -79,7 +79,7 @@ export async function moveData(work: MembersWork, member: StoredMember, to: stri
     // Copying again would not help.
     if (error instanceof FailureError && refusesData(error.message)) throw error;
     throw stopped(error, {
-      done: `No data of ${member.name} were lost; until it is level again the cluster does without it.`,
+      done: `No data of ${member.name} were lost. The cluster runs without it until it has caught up.`,
       goOn: advice('Then move the node again with the same folder, which continues where it stopped.', {
         kind: 'moveNode',
         cluster: cluster.name,
@@ -119,7 +119,7 @@ async function stop(work: MembersWork, member: StoredMember): Promise<void> {
     throw new FailureError({
       kind: 'nodeRuns',
       host: host.name,
-      message: `${name} could not be stopped: ${service === null ? 'its host is not heard of' : sayService(service)}. Its data were not touched.`,
+      message: `${name} could not be stopped: ${service === null ? 'its host is not reporting' : sayService(service)}. Its data were not touched.`,
       ...asNextStep(seeLog({ cluster: cluster.name, node: name })),
     });
   });
@@ -158,7 +158,7 @@ async function startOn(work: MembersWork, member: StoredMember): Promise<void> {
     throw new FailureError({
       kind: 'notLevel',
       host: wish.host.name,
-      message: `${member.name} runs on the new folder and is not level with the others after ${LEVEL_WITHIN_MS / 1000} s.`,
+      message: `${member.name} runs on the new folder and has not caught up with the others after ${LEVEL_WITHIN_MS / 1000} s.`,
       ...asNextStep(seeLog({ cluster: cluster.name, node: member.name })),
     });
   });
@@ -203,7 +203,7 @@ function failureOfScript(error: unknown, { host, what }: { host: string; what: s
       stderr,
       command: `sh -s (${what})`,
       message: `${host}: ${said || 'it did not say why'}.`,
-      nextStep: 'Put that right on the host, then run this again: it goes on there.',
+      nextStep: 'Fix that on the host, then run this again. It continues where it stopped.',
     },
     { cause: error },
   );

@@ -2,7 +2,7 @@
 import { majorityOf } from '../../../../cluster-node/contract/configuration.ts';
 import type { MembersChange, MembersPreview, QuorumAt } from '../../../contract/members.ts';
 import { type Advice, objections } from '../../picture/advice.ts';
-import { wayAnew } from '../../picture/lost-quorum.ts';
+import { wayToNewCluster } from '../../picture/lost-quorum.ts';
 import type { Picture } from '../../picture/picture.ts';
 import { listed } from '../../picture/wording.ts';
 import type { StoredMember } from '../../store/records.ts';
@@ -91,7 +91,7 @@ function refusalsOf({ change, picture, member }: PreviewInput, quorums: readonly
   if (now === undefined || now.tolerates < 0)
     return [
       `${name} has no quorum now, and only a quorum can change its members. ${unheardOf(picture, member) ?? 'Bring nodes back first.'}`,
-      ...[wayAnew(picture)].filter((way) => way !== null),
+      ...[wayToNewCluster(picture)].filter((way) => way !== null),
     ];
   if (later.some(({ voters }) => voters === 0))
     return [
@@ -159,7 +159,7 @@ function sayFolder(folder: string | null): string {
 function unheardOf(picture: Picture, member: StoredMember | null): string | null {
   const unheard = picture.members.filter((one) => one.alive === null && one.nodeId !== member?.nodeId);
   if (unheard.length === 0) return null;
-  return `${listed(unheard.map((one) => one.name))} ${unheard.length === 1 ? 'is' : 'are'} not heard of now.`;
+  return `${listed(unheard.map((one) => one.name))} ${unheard.length === 1 ? 'is' : 'are'} not reporting.`;
 }
 
 function runsOf(input: PreviewInput): string[] {
@@ -172,7 +172,7 @@ function runsOf(input: PreviewInput): string[] {
   ];
   const go = [`hand leadership over if ${member?.name} leads`, `take ${member?.name} out of the configuration`];
   const clean = [`${present}: stop ${member?.name} and delete it with its data, if the host is within reach`];
-  const see = ['see a leader with a quorum, and a write that every working node reads'];
+  const see = ['check that a leader has a quorum, and that every working node reads a test write'];
   switch (change.kind) {
     case 'add':
       return [...come, 'make it a voter', ...see];
@@ -186,10 +186,10 @@ function runsOf(input: PreviewInput): string[] {
           : [...come, ...go, 'make the new one a voter', ...see, ...clean];
     case 'move':
       return [
-        `${present}: see that there is room`,
+        `${present}: check that there is enough space`,
         `hand leadership over if ${member?.name} leads`,
         `${present}: stop ${member?.name}, copy its data and compare the copy by SHA-256`,
-        `${present}: start it on the copy, and wait until it is level`,
+        `${present}: start it on the copy, and wait until it has caught up`,
         `${present}: delete the old copy`,
         ...see,
       ];

@@ -78,7 +78,7 @@ function verified(host: string, text: string, { cluster, authorities }: Judging)
       {
         kind: 'recordNotOurs',
         host,
-        message: `The record of ${cluster.name} on ${host} cannot be believed: ${(cause as Error).message}. Nothing was changed.`,
+        message: `The record of ${cluster.name} on ${host} cannot be trusted: ${(cause as Error).message}. Nothing was changed.`,
         ...orElse(
           wayToNewAuthority(host, text, authorities),
           `find out who changed ${path} there, remove it, and run this again.`,
@@ -108,7 +108,7 @@ export function lockedByOther({ host, kept }: SeenOn, cluster: Judging['cluster'
     return new FailureError({
       kind: 'foreignFiles',
       host,
-      message: `Where the operation lock of ${cluster.name} goes on ${host} there is something that is not such a lock: ${path}. Nothing was changed.`,
+      message: `${path} on ${host} is reserved for the operation lock of ${cluster.name}, but is something else. Nothing was changed.`,
       nextStep: 'See what it is, remove it if nobody needs it, then run this again.',
     });
   const by = owner === null ? 'an unknown console' : `${owner.who} (console ${owner.consoleId})`;

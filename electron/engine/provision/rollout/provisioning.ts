@@ -8,7 +8,7 @@ import { FailureError, failureOf } from '../../failures/failure.ts';
 import { wayToForget, wayWithout } from '../../hosts/host-in-use.ts';
 import type { OperationRun } from '../../operations/operations.ts';
 import { type Advice, advice, asNextStep, joined, nextStepOf } from '../../picture/advice.ts';
-import { wayAnew } from '../../picture/lost-quorum.ts';
+import { wayToNewCluster } from '../../picture/lost-quorum.ts';
 import { isServing } from '../../picture/picture.ts';
 import { counted, listed } from '../../picture/wording.ts';
 import { dataFoldersOf, type StoredCluster, type StoredMember } from '../../store/records.ts';
@@ -118,7 +118,8 @@ async function checkAll(
   const [first] = away;
   if (first === undefined) return [];
   const [{ wish }, error] = first;
-  if (!isMajority(all.length - away.size, all.length)) throw orElse(error, wayAnew(parts.nodes.picture(clusterId)));
+  if (!isMajority(all.length - away.size, all.length))
+    throw orElse(error, wayToNewCluster(parts.nodes.picture(clusterId)));
   if (!follows && !(await hasLostQuorum(parts.nodes, clusterId, signal)))
     throw orElse(error, wayAround(wish, isServing(parts.nodes.picture(clusterId)) === true));
   return [...away.keys()];
@@ -160,8 +161,8 @@ function hostsLeft(
     kind: 'hostsLeft',
     message:
       held === null
-        ? `${name} serves, and the hosts that answer have all that is new.${missing}`
-        : `The hosts that answer have all that is new, but not all nodes were restarted on it. ${held}${missing}`,
+        ? `${name} serves, and the hosts that answer have all changes.${missing}`
+        : `The hosts that answer have all changes, but not all nodes were restarted with them. ${held}${missing}`,
     nextStep: `To do the rest, ${before.join(' and ')}, then apply the plan again.${held === null ? '' : ' If writes stop before that, apply it at once.'}`,
     remedies: [{ kind: 'applyPlan', cluster: name }],
   });
@@ -253,7 +254,7 @@ export async function restartHosts(
   if (pending.length > 0)
     throw new FailureError({
       kind: 'pendingChanges',
-      message: `Changes are pending on ${pending.join(', ')}: a restart would not leave what runs now. Nothing was restarted.`,
+      message: `Changes are pending on ${pending.join(', ')}: a restart would change what runs there. Nothing was restarted.`,
       nextStep: 'Review the plan and apply it. That restarts the nodes that need it.',
       remedies: [{ kind: 'showPlan', cluster: cluster.name }],
     });
@@ -353,7 +354,7 @@ async function sayLeft(one: HostApply): Promise<string> {
   const { host, member, cluster } = one.wish;
   const left = await one.left();
   const where = cluster.place === 'home' ? `~/.synod/nodes/${member.nodeId}` : `/etc/synod/nodes/${member.nodeId}`;
-  if (left === null) return `${host.name}: ${where} as far as known, it cannot be looked at`;
+  if (left === null) return `${host.name}: ${where} as far as known; the host cannot be checked`;
   return `${host.name}: ${left.length === 0 ? 'nothing' : left.slice(0, 10).join(', ')}`;
 }
 

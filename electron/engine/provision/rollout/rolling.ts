@@ -188,7 +188,7 @@ async function restart(port: NodePort, at: { clusterId: string; turn: Turn }, ru
     throw new FailureError({
       kind: 'notLevel',
       host: turn.host.name,
-      message: `${turn.member.name} was restarted and is not level with the others after ${LEVEL_WITHIN_MS / 1000} s: ${state}.`,
+      message: `${turn.member.name} was restarted and has not caught up with the others after ${LEVEL_WITHIN_MS / 1000} s: ${state}.`,
       ...asNextStep(seeLog({ cluster: picture.situation.cluster.name, node: turn.member.name })),
     });
   });
@@ -218,7 +218,7 @@ async function allBack(
   }
   const said = [
     back.length > 0 ? ` What ${back.join(', ')} ran on before was put back.` : '',
-    failed.length > 0 ? ` To go back failed on ${failed.join(', ')}.` : '',
+    failed.length > 0 ? ` The rollback failed on ${failed.join(', ')}.` : '',
   ];
   return new FailureError({ ...failure, message: `${failure.message}${said.join('')}` }, { cause: at.error });
 }

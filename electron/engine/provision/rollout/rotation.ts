@@ -150,7 +150,7 @@ function inNamesOf(run: OperationRun, phase: string): OperationRun {
 function pendingChanges({ name }: StoredCluster, hosts: readonly string[]): FailureError {
   return new FailureError({
     kind: 'pendingChanges',
-    message: `Other changes are pending on ${hosts.join(', ')}, and replacing certificates makes none of them. No certificate was changed.`,
+    message: `Other changes are pending on ${hosts.join(', ')}, and replacing certificates does not apply them. No certificate was changed.`,
     nextStep: 'Review the plan and apply it. Then run this again.',
     remedies: [{ kind: 'showPlan', cluster: name }],
   });

@@ -63,7 +63,7 @@ export class PrometheusServer {
     const cause = error instanceof Error && error.cause instanceof Error ? error.cause : error;
     const why =
       error instanceof z.ZodError
-        ? 'its answer is not one of Prometheus'
+        ? 'its answer is not in the format of Prometheus'
         : cause instanceof Error
           ? cause.message
           : String(cause);
