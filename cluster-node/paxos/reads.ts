@@ -100,7 +100,8 @@ export interface ReadRoute {
 
 interface PendingRead {
   readonly request: RequestId;
-  readonly bornAtMs: number;
+  /** When it arrived, or last had a route to a leader. A leader with a backlog answers late, which is no reason to refuse. */
+  routedAtMs: number;
   attempts: number;
   retryAtMs: number;
   /** Its share of the send window to the leader, held until it is answered. */
@@ -138,7 +139,7 @@ export class ClientReads {
       out.emit({ kind: 'refuse', request, reason: 'busy' });
       return;
     }
-    const pending = { request, bornAtMs: out.nowMs, attempts: 0, retryAtMs: 0, parcel: null };
+    const pending = { request, routedAtMs: out.nowMs, attempts: 0, retryAtMs: 0, parcel: null };
     this.#bySequence.set(request.sequence, pending);
     this.#dispatch(pending);
   }
@@ -157,7 +158,7 @@ export class ClientReads {
     const { out, options } = this.#parts;
     const giveBackBeforeMs = out.nowMs - patienceMs(options);
     for (const pending of this.#bySequence.values()) {
-      if (pending.bornAtMs <= giveBackBeforeMs) {
+      if (pending.routedAtMs <= giveBackBeforeMs) {
         this.#remove(pending.request.sequence);
         out.emit({ kind: 'refuse', request: pending.request, reason: 'noLeader' });
       } else if (out.nowMs >= pending.retryAtMs) this.#dispatch(pending);
@@ -190,8 +191,10 @@ export class ClientReads {
   #dispatch(pending: PendingRead): void {
     const { out, options, route } = this.#parts;
     pending.retryAtMs = out.nowMs + options.electionTimeoutMs;
-    if (route.register(pending.request, options.self)) return;
-    const next = route.next(pending.request.sequence + pending.attempts++);
+    const isRegistered = route.register(pending.request, options.self);
+    const next = isRegistered ? options.self : route.next(pending.request.sequence + pending.attempts++);
+    if (next !== 0) pending.routedAtMs = out.nowMs;
+    if (isRegistered) return;
     const hasRoom = pending.parcel !== null || this.#questions.roomBytes > 0;
     if (next === 0 || !hasRoom) {
       pending.retryAtMs = out.nowMs + options.heartbeatMs;

@@ -59,6 +59,7 @@ describe('the simulator', () => {
     { seed: 85_555, only: [36, 39, 40, 43, 49, 55, 65], about: 'a read of a slot that the next leader drops' },
     { seed: 58_777, only: [18, 22, 39], about: 'long reports to two candidates that cannot hear each other' },
     { seed: 36_285, only: [2, 19, 34], about: 'two rivals that each lead for a moment' },
+    { seed: 40_981, only: [0, 1, 2, 59, 60, 69, 86, 87], about: 'reads that wait for a leader with a backlog' },
   ])('sees the cluster come back after $about', { timeout: 60_000 }, ({ seed, only }) => {
     expect(simulate(seed, { only }).violation).toBeNull();
   });
