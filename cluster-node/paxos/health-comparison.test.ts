@@ -59,6 +59,18 @@ describe('a leader that is ill', () => {
     expect(cluster.leader()).toBe(best);
   });
 
+  it('asks another member at once when its disk is full and the first one does not take over', () => {
+    const { cluster, leader, others } = led();
+    const [lost, other] = others;
+    cluster.give(lost, { kind: 'health', health: { ...WELL, syncMs: 1 } });
+    cluster.run(100);
+    cluster.cutBoth(leader, lost);
+    cluster.give(leader, { kind: 'health', health: { ...WELL, isDiskFull: true } });
+    cluster.run(800);
+    expect(events(cluster, leader)).toContainEqual({ kind: 'handingOver', target: lost, reason: 'diskFull' });
+    expect(cluster.leader()).toBe(other);
+  });
+
   it('stays when the others are no better, or not by what anyone would feel, or have measured nothing', () => {
     for (const [own, other] of [
       [60, 30],

@@ -20,7 +20,7 @@ const WORSE_LAG_MS = 150;
 const WORSE_HEARTBEATS = 20;
 /** Election timeouts between two hand-overs of this node. Two nodes that are slow by turns would otherwise keep swapping leadership. */
 const QUIET_TIMEOUTS = 40;
-/** The same for a full disk, with which a node cannot lead: it tries again sooner when no other node took over. */
+/** The same for a full disk, with which a node cannot lead: it asks the same node again sooner, and another one at once. */
 const QUIET_TIMEOUTS_DISK_FULL = 4;
 
 export const UNMEASURED: NodeHealth = { syncMs: 0, loopLagMs: 0, isDiskFull: false };
@@ -41,7 +41,7 @@ export class HealthComparison {
   /** This node's own figures. */
   own: NodeHealth = UNMEASURED;
   #worseRounds = 0;
-  #quietUntilMs = Number.NEGATIVE_INFINITY;
+  #last = { target: 0, atMs: Number.NEGATIVE_INFINITY };
   #parts: Parts;
 
   constructor(parts: Parts) {
@@ -58,11 +58,14 @@ export class HealthComparison {
     const { out, options } = this.#parts;
     const better = this.#better();
     this.#worseRounds = better === null ? 0 : this.#worseRounds + 1;
-    if (better === null || out.nowMs < this.#quietUntilMs) return null;
+    if (better === null) return null;
     const isFull = better.reason === 'diskFull';
     if (!isFull && this.#worseRounds < WORSE_HEARTBEATS) return null;
+    const quietMs = (isFull ? QUIET_TIMEOUTS_DISK_FULL : QUIET_TIMEOUTS) * options.electionTimeoutMs;
+    const isUrgent = isFull && better.target !== this.#last.target;
+    if (out.nowMs - this.#last.atMs < quietMs && !isUrgent) return null;
     this.#worseRounds = 0;
-    this.#quietUntilMs = out.nowMs + (isFull ? QUIET_TIMEOUTS_DISK_FULL : QUIET_TIMEOUTS) * options.electionTimeoutMs;
+    this.#last = { target: better.target, atMs: out.nowMs };
     return better;
   }
 
