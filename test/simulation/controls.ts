@@ -45,7 +45,7 @@ export interface Control extends MachineRules {
 export const CORRECT: Control = {
   rules: PAXOS_RULES,
   readsBeforeApplied: false,
-  retried: 'ignored',
+  retriedRequests: 'ignored',
   endsRenewedLeases: false,
   leaseClockRate: 1,
   decidedApart: false,
@@ -169,9 +169,9 @@ export const CONTROLS = {
   'never tells a follower to stop': runtime({ sendsAll: true }),
 
   // The machine.
-  'applies a retried request twice': runtime({ retried: 'applied' }),
+  'applies a retried request twice': runtime({ retriedRequests: 'applied' }),
   // All nodes do it alike and silently, so only what clients see is wrong.
-  'writes again for a retried request': runtime({ retried: 'applied in silence' }),
+  'writes again for a retried request': runtime({ retriedRequests: 'applied in silence' }),
 } satisfies Record<string, Control>;
 
 export type ControlName = keyof typeof CONTROLS;

@@ -77,7 +77,7 @@ export function numberOf({ origin, boot, sequence }: RequestId): number {
 export type RetriedRequests = 'ignored' | 'applied' | 'applied in silence';
 
 export interface MachineRules {
-  readonly retried: RetriedRequests;
+  readonly retriedRequests: RetriedRequests;
   /** A lease ends when a clock says so, even if the log has renewed it since. */
   readonly endsRenewedLeases: boolean;
 }
@@ -117,13 +117,13 @@ export class RegisterMachine {
     if (command === null) return null;
     const number = numberOf(command.request);
     const isRetried = this.#applied.has(number);
-    const { retried } = this.#rules;
-    if (isRetried && retried === 'ignored') return null;
+    const { retriedRequests } = this.#rules;
+    if (isRetried && retriedRequests === 'ignored') return null;
     const { request, action } = command;
     let outcome = 0;
     if (action.kind === 'write') this.#registers.set(action.key, number);
     else outcome = this.locks.apply(slot, number, action);
-    if (isRetried && retried === 'applied in silence') return null;
+    if (isRetried && retriedRequests === 'applied in silence') return null;
     this.#applied.add(number);
     this.hash = Math.imul(this.hash ^ number ^ (number / 0x1000000) ^ outcome, 0x01000193) | 0;
     return request;
