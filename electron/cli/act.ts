@@ -49,7 +49,7 @@ function checkRefusals({ refusals, remedies }: Consequence): void {
       command: null,
       exitCode: null,
       stderr: null,
-      nextStep: 'Nothing was changed. Resolve the reason, then run the command again.',
+      nextStep: 'Nothing was changed. Fix the problem, then run the command again.',
       remedies,
     });
 }

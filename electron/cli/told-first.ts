@@ -59,7 +59,7 @@ function refused({ title, refusals, remedies }: Preview): CommandFailure {
     command: null,
     exitCode: null,
     stderr: null,
-    nextStep: 'Nothing was changed. Resolve the reason, then run the command again.',
+    nextStep: 'Nothing was changed. Fix the problem, then run the command again.',
     remedies,
   });
 }

@@ -146,7 +146,7 @@ describe.skipIf(process.platform !== 'linux')('a host with a new address', { tim
     const to = await addresses.answersAt('host-3', '127.66.0.3');
     await underLoad('host-3', async () => {
       const operation = await move('host-3', to);
-      expect(operation.steps.filter(({ step }) => step === 'Level again')).toHaveLength(3);
+      expect(operation.steps.filter(({ step }) => step === 'Catch up')).toHaveLength(3);
     });
     expect(await membersByEachNode()).toContain('127.66.0.3');
     expect(await under.client.clusters.plan({ clusterId })).toMatchObject({ changes: 0, refusals: [] });
@@ -169,7 +169,7 @@ describe.skipIf(process.platform !== 'linux')('a host with a new address', { tim
     await underLoad('host-2', async () => {
       await under.engine.close();
       await killAtStep({ stateDir, resources, work: ['move', 'host-2', JSON.stringify(to)] }, 'Certificates');
-      await killAtStep({ stateDir, resources, work: ['apply', name] }, 'Level again');
+      await killAtStep({ stateDir, resources, work: ['apply', name] }, 'Catch up');
       under = await startEngine(stateDir, resources);
       // The same, asked for again.
       await move('host-2', to);

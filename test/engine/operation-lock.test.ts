@@ -117,10 +117,7 @@ describe.skipIf(process.platform !== 'linux')('the operation lock of a cluster',
     first = await consoles.again(first, resources, { lockSeconds });
     await adoptAt(first);
     await consoles.close(first.stateDir);
-    const asleep = await pauseAtStep(
-      { stateDir: first.stateDir, resources, work: ['restart', 'orders'] },
-      'Level again',
-    );
+    const asleep = await pauseAtStep({ stateDir: first.stateDir, resources, work: ['restart', 'orders'] }, 'Catch up');
     const takeOver = async () => {
       await adoptAt(second);
       await until('the other restarts', async () => (await restart(second)).state === 'succeeded', 60_000);

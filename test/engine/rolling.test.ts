@@ -81,7 +81,7 @@ describe.skipIf(process.platform !== 'linux')('changing a cluster that serves', 
   /** Node ids in the order in which they were restarted. */
   const turnsOf = (steps: readonly { step: string; hostId: string | null; endedAtUnixMs: number | null }[]) =>
     steps
-      .filter((step) => step.step === 'Level again' && step.endedAtUnixMs !== null)
+      .filter((step) => step.step === 'Catch up' && step.endedAtUnixMs !== null)
       .toSorted((a, b) => (a.endedAtUnixMs ?? 0) - (b.endedAtUnixMs ?? 0))
       .map((step) => step.hostId);
   const leader = async () => {

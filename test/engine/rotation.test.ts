@@ -105,7 +105,7 @@ describe.skipIf(process.platform !== 'linux')('replacing certificates', { timeou
     const before = { ...(await filesNow()), peers: await onHosts('tls/peer.pem') };
     await underLoad(async () => {
       const operation = await succeeded(under.client, await rotate({}));
-      expect(operation.steps.filter(({ step }) => step === 'New certificates: Level again')).toHaveLength(3);
+      expect(operation.steps.filter(({ step }) => step === 'New certificates: Catch up')).toHaveLength(3);
     });
     const after = { ...(await filesNow()), peers: await onHosts('tls/peer.pem') };
     expect(after.ca).toBe(before.ca);
@@ -146,9 +146,9 @@ describe.skipIf(process.platform !== 'linux')('replacing certificates', { timeou
       await under.engine.close();
       const killed = { stateDir, resources, work: ['rotate', name] };
       await killAtStep(killed, 'New certificates: Certificates');
-      await killAtStep(killed, 'New certificates: Level again');
+      await killAtStep(killed, 'New certificates: Catch up');
       await killAtStep(killed, 'Trust the new authority only: Connect');
-      await killAtStep(killed, 'Trust the new authority only: Level again');
+      await killAtStep(killed, 'Trust the new authority only: Catch up');
       under = await startEngine(stateDir, resources);
       await succeeded(under.client, await rotate({ authority: false }));
     });

@@ -99,7 +99,7 @@ export function addClusterCommands(program: Command): void {
   cluster
     .command('stop-operation')
     .argument('<cluster>')
-    .description('stop what a running console does to the cluster, at a point from which it can continue')
+    .description('stop the operation that a console is running on the cluster, at a point from which it can be resumed')
     .action(async (name: string) => {
       const options = program.opts<GlobalOptions>();
       await withEngine(stateDir(), async (client) => {
@@ -145,7 +145,7 @@ async function create(client: Parameters<typeof follow>[0], request: NewCluster)
       command: null,
       exitCode: null,
       stderr: null,
-      nextStep: 'Nothing was changed. Resolve the reason, then run the command again.',
+      nextStep: 'Nothing was changed. Fix the problem, then run the command again.',
       remedies: plan.remedies,
     });
   for (const hint of hintsFor(plan)) note(`  ${hint}`);

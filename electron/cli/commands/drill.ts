@@ -57,7 +57,11 @@ export function addDrillCommands(program: Command): void {
       .argument('<drill>', DRILL)
       .description(description)
       .option('--cluster <cluster>', 'the cluster, if there are several')
-      .option('--seed <number>', 'draw the targets and times of an earlier run', wholeNumber(0, MAX_SEED));
+      .option(
+        '--seed <number>',
+        'random seed; reuse that of an earlier run to get the same targets and times',
+        wholeNumber(0, MAX_SEED),
+      );
   const repeat = () =>
     new Option(
       '--repeat <times>',
@@ -84,7 +88,7 @@ export function addDrillCommands(program: Command): void {
   onCluster('simulate', 'run a drill in the simulator, on a model of the cluster')
     .addOption(repeat())
     .addOption(
-      new Option('--nodes <count>', `simulate so many nodes instead; ${SIMULATED_NODES} if there is no cluster`)
+      new Option('--nodes <count>', `simulate this many nodes instead; ${SIMULATED_NODES} if there is no cluster`)
         .argParser(wholeNumber(1, MAX_SIMULATED_NODES))
         .conflicts('cluster'),
     )

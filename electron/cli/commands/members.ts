@@ -70,7 +70,7 @@ export function addMemberCommands(program: Command, cluster: Command): void {
       .argument('<cluster>')
       .argument('<node>', 'name or id of the node, or its host, which may be dead')
       .argument('<host>', 'host for the new node; can be the same one if only the data is lost')
-      .description('replace a node that is dead or has damaged data by a new one'),
+      .description('replace a node that is dead or has damaged data with a new one'),
   ).action((name: string, node: string, host: string, given: NewNodeOptions) =>
     change(name, given, (at) => ({
       kind: 'replace',

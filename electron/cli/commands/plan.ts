@@ -204,7 +204,7 @@ function refused(plan: ClusterPlan): CommandFailure {
     exitCode: null,
     stderr: null,
   };
-  const nextStep = 'Nothing was changed. Resolve the reason, then run the command again.';
+  const nextStep = 'Nothing was changed. Fix the problem, then run the command again.';
   return new CommandFailure({
     ...nowhere,
     kind: 'planRefused',

@@ -41,9 +41,9 @@ const TRIES = 3;
 
 /** Names of the operation's steps on one host. */
 export function hostStepsOf(intent: HostWish['intent'], place: 'home' | 'system'): string[] {
-  if (intent === 'gone') return ['Connect', ...absentPhases, 'Look again'];
+  if (intent === 'gone') return ['Connect', ...absentPhases, 'Verify'];
   const phases = presentPhases.filter((phase) => place === 'system' || phase !== 'System user');
-  return ['Connect', 'Check host', ...phases, 'Look again'];
+  return ['Connect', 'Check host', ...phases, 'Verify'];
 }
 
 export function stepName(host: { hostId: string; name: string }, step: string): StepName {
@@ -323,7 +323,7 @@ export class HostApply {
   async goBack(wasRestarted: boolean): Promise<boolean> {
     const undo = this.#before === null ? [] : undoOf(this.#before.steps, this.#before.observed);
     if (undo.length === 0) return false;
-    await this.#step('Go back', async () => {
+    await this.#step('Roll back', async () => {
       await this.#script(undo);
       if (wasRestarted) await this.#ask('restart');
       return { state: 'succeeded', detail: `${undo.map(targetOfStep).join(', ')} as before` };
@@ -346,7 +346,7 @@ export class HostApply {
    * `notAsWanted`, `residue`.
    */
   async verify(): Promise<void> {
-    await this.#step('Look again', async () => {
+    await this.#step('Verify', async () => {
       if (this.#changed === 0 && this.looked.steps.length === 0)
         return { state: 'unchanged', detail: 'all is as it should be' };
       const { steps, gathered, observed, gone } = await this.#look();

@@ -28,7 +28,7 @@ export const MOVE_STEPS = {
   copy: 'Copy the data',
   forget: 'Delete the old copy',
 };
-const LEVEL = 'Level again';
+const LEVEL = 'Catch up';
 
 const COPY_TIMEOUT_MS = 6 * 3_600_000;
 const SCRIPT_TIMEOUT_MS = 60_000;

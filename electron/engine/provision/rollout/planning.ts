@@ -329,7 +329,7 @@ export function refusedBy({ refusals, remedies }: Pick<ClusterPlan, 'refusals' |
   return new FailureError({
     kind: 'refused',
     message: refusals.join(' '),
-    nextStep: 'Nothing was changed. Resolve the reason, then run it again.',
+    nextStep: 'Nothing was changed. Fix the problem, then run it again.',
     remedies,
   });
 }

@@ -241,7 +241,7 @@ export async function restartHosts(
   const { run } = claim;
   const wishes = await parts.planning.wishes(cluster, parts.store.listMembers(clusterId));
   run.announce(
-    ['Connect', 'Check host', 'Restart node', 'Level again'].flatMap((step) =>
+    ['Connect', 'Check host', 'Restart node', 'Catch up'].flatMap((step) =>
       wishes.map(({ host }) => stepName(host, step)),
     ),
   );

@@ -174,7 +174,7 @@ async function restart(port: NodePort, at: { clusterId: string; turn: Turn }, ru
   const exceptPid = memberOf(before, turn.member.nodeId).service?.pid ?? null;
   const head = headNow(before);
   await turn.restart();
-  await run.step({ ...turn.host, host: turn.host.name, step: 'Level again' }, async () => {
+  await run.step({ ...turn.host, host: turn.host.name, step: 'Catch up' }, async () => {
     const wait = { clusterId, timeoutMs: LEVEL_WITHIN_MS, signal: run.signal };
     const level = await follow(port, wait, (now) => {
       const member = memberOf(now, turn.member.nodeId);
