@@ -9,6 +9,7 @@ import { AnswerSizes } from './answer-sizes.ts';
 import type { LeaseGrant } from './lease.ts';
 import type { Membership } from './membership.ts';
 import type { Outbox } from './outbox.ts';
+import type { Peers } from './peers.ts';
 import type { ReplicaLog } from './replica-log.ts';
 import type { PaxosRules } from './rules.ts';
 
@@ -39,6 +40,7 @@ interface Parts {
   readonly log: ReplicaLog;
   readonly rules: PaxosRules;
   readonly membership: Membership;
+  readonly peers: Peers;
   readonly grant: LeaseGrant;
   readonly maxBatchBytes: number;
   readonly heartbeatMs: number;

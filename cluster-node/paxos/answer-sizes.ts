@@ -5,18 +5,23 @@
  * repeats a request.
  */
 import type { MemberSlot, Slot } from '../contract/ballot.ts';
+import type { Peers } from './peers.ts';
 
 /** Fractions of `maxBatchBytes`. */
 const FIRST_SHARE = 1 / 4;
 const LEAST_SHARE = 1 / 16;
+/** An answer may take one heartbeat longer than the link's latency, within these bounds. */
 const IN_TIME_HEARTBEATS = 2;
+const IN_TIME_HEARTBEATS_FAR = 4;
 
 interface Limits {
   readonly maxBatchBytes: number;
   readonly heartbeatMs: number;
+  readonly peers: Pick<Peers, 'get'>;
 }
 
 interface Answer {
+  readonly to: MemberSlot;
   readonly fromSlot: Slot;
   readonly atMs: number;
   readonly maxBytes: number;
@@ -37,13 +42,14 @@ export class AnswerSizes {
   next(to: MemberSlot, fromSlot: Slot, nowMs: number): number {
     const last = this.#last.get(to);
     const maxBytes = last === undefined ? FIRST_SHARE * this.#limits.maxBatchBytes : this.#after(last, fromSlot, nowMs);
-    this.#last.set(to, { fromSlot, atMs: nowMs, maxBytes });
+    this.#last.set(to, { to, fromSlot, atMs: nowMs, maxBytes });
     return maxBytes;
   }
 
-  #after({ fromSlot, atMs, maxBytes }: Answer, nextSlot: Slot, nowMs: number): number {
-    const { maxBatchBytes, heartbeatMs } = this.#limits;
-    const isInTime = nextSlot > fromSlot && nowMs - atMs <= IN_TIME_HEARTBEATS * heartbeatMs;
+  #after({ to, fromSlot, atMs, maxBytes }: Answer, nextSlot: Slot, nowMs: number): number {
+    const { maxBatchBytes, heartbeatMs, peers } = this.#limits;
+    const farMs = Math.min((peers.get(to)?.latencyMs ?? 0) + heartbeatMs, IN_TIME_HEARTBEATS_FAR * heartbeatMs);
+    const isInTime = nextSlot > fromSlot && nowMs - atMs <= Math.max(IN_TIME_HEARTBEATS * heartbeatMs, farMs);
     return isInTime ? Math.min(this.#largestBytes, maxBytes * 2) : Math.max(LEAST_SHARE * maxBatchBytes, maxBytes / 2);
   }
 }

@@ -21,6 +21,8 @@ const MAX_GAP_SLOTS = 2 ** 18;
  * request with all remaining pages, and its connection drops the first pages when two such answers are queued.
  */
 const PAGE_PATIENCE_HEARTBEATS = 4;
+/** The longest extra wait, in election timeouts, for the rest of a report. */
+const MAX_PAGING_TIMEOUTS = 3;
 
 interface Parts {
   readonly out: Outbox;
@@ -78,6 +80,19 @@ export class Candidacy {
     return Math.max(0, this.#pagedAtMs - this.#beganAtMs);
   }
 
+  /**
+   * Whether there has been no progress for too long. Giving up discards all pages, so the wait for the rest of a report
+   * grows with the time spent on it: a few lost messages in a row must not end a long campaign.
+   */
+  isStuck(electionTimeoutMs: number): boolean {
+    const extraMs = this.#isPaging() ? Math.min(this.pagingMs, MAX_PAGING_TIMEOUTS * electionTimeoutMs) : 0;
+    return this.#parts.out.nowMs - this.progressAtMs >= electionTimeoutMs + extraMs;
+  }
+
+  #isPaging(): boolean {
+    return [...this.#reports.values()].some(({ isComplete }) => !isComplete);
+  }
+
   /** Once a heartbeat interval: sends or resends the prepare to the members that have not promised yet. */
   sendPrepares(): void {
     const { self, quorums } = this.#parts.membership;
@@ -89,7 +104,7 @@ export class Candidacy {
     const { atMs } = this.#questions.get(member) ?? NEVER;
     const report = this.#reports.get(member);
     // A member that has reported everything is told that other reports are still coming. Otherwise it would start an election itself.
-    if (report?.isComplete) return this.#pagedAtMs > atMs;
+    if (report?.isComplete) return this.#pagedAtMs > atMs || this.#isPaging();
     // The other member probably holds the same undecided values.
     const isLong = report !== undefined || log.undecidedBytes > maxBatchBytes;
     // A short answer is requested at every heartbeat: an acceptor may refuse because of a read lease, which can end at any time.

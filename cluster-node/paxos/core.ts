@@ -80,7 +80,7 @@ export class PaxosCore {
     const { heartbeatMs } = options;
     this.#lease = new LeaderLease({ out, rules, lease, membership, peers, heartbeatMs });
     const bounds = { maxBatchBytes, maxUndecidedSlots, maxUndecidedBytes, heartbeatMs };
-    this.#acceptor = new Acceptor({ out, log, rules, membership, grant, ...bounds }, promised);
+    this.#acceptor = new Acceptor({ out, log, rules, membership, peers, grant, ...bounds }, promised);
     this.#health = new HealthComparison({ out, peers, membership, options });
     const jitter = new Jitter(options.seed ^ Math.imul(self, 0x9e3779b1));
     this.#election = new Election({ out, peers, options, jitter }, promised);
@@ -212,8 +212,7 @@ export class PaxosCore {
     const from = peer.member;
     switch (message.kind) {
       case 'prepare':
-        // Yield on every prepare: a long report takes many of them.
-        if (this.#acceptor.mayPromise(message)) this.#election.yieldToCandidate();
+        if (this.#acceptor.mayPromise(message)) this.#election.onPrepare(message);
         return this.#acceptor.onPrepare(from, message);
       case 'promise':
         return this.#proposer.onPromise(from, message);

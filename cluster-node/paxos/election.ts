@@ -7,13 +7,16 @@
  * scenario): any working leader shares a quorum member with this node, and that member says so. Waiting is jittered,
  * and longer after each failure, so that two proposers cannot duel forever.
  */
-import type { Ballot, MemberSlot } from '../contract/ballot.ts';
+import type { Ballot, MemberSlot, Slot } from '../contract/ballot.ts';
+import type { Prepare } from '../contract/peer.ts';
 import type { CoreOptions } from './interface.ts';
 import type { Jitter } from './jitter.ts';
 import type { Outbox } from './outbox.ts';
 import type { Peer, Peers } from './peers.ts';
 
 const MAX_BACK_OFF_DOUBLINGS = 4;
+/** The longest extra wait, in election timeouts, for a candidate that is reading this node's long report. */
+const MAX_REPORTING_TIMEOUTS = 1.5;
 /** A node that knows it lacks decided slots waits this much longer, so that a more up-to-date one goes first. */
 const BEHIND_PENALTY_HEARTBEATS = 2;
 /**
@@ -39,6 +42,8 @@ export class Election {
   #contactAtMs = 0;
   #dueAtMs: number | null = null;
   #failures = 0;
+  /** The first prepare of the latest campaign that this node has heard. */
+  #firstPrepare: { readonly ballot: Ballot; readonly fromSlot: Slot; readonly atMs: number } | null = null;
   #parts: Parts;
 
   constructor(parts: Parts, highestSeen: Ballot) {
@@ -81,10 +86,15 @@ export class Election {
     return this.leader === options.self || out.nowMs - this.#contactAtMs < options.electionTimeoutMs;
   }
 
-  /** Another node is campaigning: give it time to succeed. */
-  yieldToCandidate(): void {
-    const { out, options, jitter } = this.#parts;
-    this.#dueAtMs = out.nowMs + options.electionTimeoutMs * (1 + jitter.draw());
+  /**
+   * Another node is campaigning: give it time to succeed. A long report takes many prepares, and on a lossy link some
+   * get lost. The longer it has taken, the longer this node waits before it discards that work with a higher ballot.
+   */
+  onPrepare({ ballot, fromSlot }: Prepare): void {
+    const { out, options } = this.#parts;
+    if (this.#firstPrepare?.ballot !== ballot) this.#firstPrepare = { ballot, fromSlot, atMs: out.nowMs };
+    const reportingMs = fromSlot > this.#firstPrepare.fromSlot ? out.nowMs - this.#firstPrepare.atMs : 0;
+    this.#yield(Math.min(reportingMs, MAX_REPORTING_TIMEOUTS * options.electionTimeoutMs));
   }
 
   /**
@@ -105,7 +115,7 @@ export class Election {
    */
   failedBehind(): void {
     this.#failures += 1;
-    this.yieldToCandidate();
+    this.#yield(0);
   }
 
   succeeded(): void {
@@ -155,6 +165,11 @@ export class Election {
   #mayRelay(peer: Peer): boolean {
     const { out, peers, options } = this.#parts;
     return peer.believedLeader !== 0 && peer.believedLeader !== options.self && peers.isConnected(peer, out.nowMs);
+  }
+
+  #yield(extraMs: number): void {
+    const { out, options, jitter } = this.#parts;
+    this.#dueAtMs = out.nowMs + options.electionTimeoutMs * (1 + jitter.draw()) + extraMs;
   }
 
   #delayMs(): number {

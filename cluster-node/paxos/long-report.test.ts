@@ -77,4 +77,43 @@ describe('a long report', () => {
     expect(fromSlot).toBe(VALUES + 1);
     expect(rounds).toBeLessThan(10);
   });
+
+  it('is not discarded by its candidate when nothing arrives for two election timeouts near its end', () => {
+    const { cluster, others } = backlog();
+    const [candidate, acceptor] = others;
+    cluster.restart(candidate);
+    const order = { kind: 'transferLeadership', ballot: cluster.status(candidate).promised } as const;
+    cluster.give(candidate, { kind: 'message', from: acceptor, message: order });
+    const ballot = cluster.status(candidate).promised;
+    const accepted = [...cluster.disk(acceptor).accepted.values()];
+    const PAGE = VALUES / 3;
+    for (const [at, timeouts] of [0.8, 0.8, 2].entries()) {
+      cluster.run(timeouts * ELECTION_TIMEOUT_MS);
+      const entries = accepted.slice(at * PAGE, (at + 1) * PAGE);
+      const part = {
+        fromSlot: at * PAGE + 1,
+        page: MORE_ON_REQUEST,
+        last: at === 2,
+        entries,
+        faulty: [],
+        decidedUpTo: 0,
+      };
+      cluster.give(candidate, { kind: 'message', from: acceptor, message: { kind: 'promise', ballot, ...part } });
+    }
+    expect(cluster.events(candidate, 'becameLeader')).toEqual([{ kind: 'becameLeader', ballot, fromSlot: 1 }]);
+  });
+
+  it('keeps its acceptors from starting an election for longer than a short one does, but not for ever', () => {
+    const { cluster, gone, others } = backlog();
+    for (const member of others) cluster.restart(member);
+    const ballot = 1024 * 1000 + gone;
+    for (const [at, timeouts] of [0.8, 0.8, 2.4].entries()) {
+      const prepare = { kind: 'prepare', ballot, configId: 1, fromSlot: at * 10 + 1, leaseReleased: 0 } as const;
+      for (const member of others) cluster.give(member, { kind: 'message', from: gone, message: prepare });
+      cluster.run(timeouts * ELECTION_TIMEOUT_MS);
+    }
+    expect(others.map((member) => cluster.status(member).promised)).toEqual([ballot, ballot]);
+    cluster.run(1.5 * ELECTION_TIMEOUT_MS);
+    expect(others).toContain(cluster.leader());
+  });
 });

@@ -20,6 +20,8 @@ export interface Peer {
   heartbeatAtMs: number | null;
   repliedAtMs: number | null;
   roundTripMs: number | null;
+  /** The shortest recent round trip: the link's own latency, without the time spent in queues. */
+  latencyMs: number;
   /** Highest sequence of our heartbeats as leader of `repliedUnder` that it answered while it had promised that ballot. */
   repliedSequence: number;
   repliedUnder: Ballot;
@@ -38,6 +40,8 @@ export interface Peer {
 }
 
 const SENT_TIMES_KEPT = 64;
+/** `latencyMs` rises by at most this share of the elapsed time, so that a queue does not count as latency. */
+const LATENCY_RISE = 1 / 50;
 /** Beyond this number, the stranger that has been silent longest is forgotten. */
 const MAX_STRANGERS = 16;
 
@@ -127,8 +131,10 @@ export class Peers {
     // A sequence higher than any sent dates from before this node's restart; a very old one says nothing about the
     // present.
     if (message.sequence > this.sequence || this.sequence - message.sequence >= SENT_TIMES_KEPT) return;
-    peer.repliedAtMs = nowMs;
     peer.roundTripMs = nowMs - (this.#sentAtMs[message.sequence % SENT_TIMES_KEPT] as number);
+    const sinceMs = nowMs - (peer.repliedAtMs ?? Number.NEGATIVE_INFINITY);
+    peer.latencyMs = Math.min(peer.roundTripMs, peer.latencyMs + sinceMs * LATENCY_RISE);
+    peer.repliedAtMs = nowMs;
     peer.decidedUpTo = Math.max(peer.decidedUpTo, message.decidedUpTo);
     if (!this.#parts.rules.replyConfirms(message)) return;
     if (message.promised !== peer.repliedUnder) {
@@ -232,6 +238,7 @@ function unheard(member: MemberSlot): Peer {
     heartbeatAtMs: null,
     repliedAtMs: null,
     roundTripMs: null,
+    latencyMs: 0,
     repliedSequence: 0,
     repliedUnder: 0,
     grantSentAtMs: Number.NEGATIVE_INFINITY,

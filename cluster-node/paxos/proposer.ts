@@ -69,8 +69,7 @@ export class Proposer {
     const { out, peers, options } = this.#parts;
     if (this.leadership !== null && !peers.canDecide(out.nowMs)) this.#stepDown('noQuorum');
     this.leadership?.onTick();
-    const progressAtMs = this.#candidacy?.progressAtMs;
-    if (progressAtMs !== undefined && out.nowMs - progressAtMs >= options.electionTimeoutMs) this.#giveUp();
+    if (this.#candidacy?.isStuck(options.electionTimeoutMs)) this.#giveUp();
     if (this.leadership === null && this.#candidacy === null) this.#considerCampaign();
   }
 

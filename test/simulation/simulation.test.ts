@@ -35,7 +35,7 @@ const BEGINS_AT: ReadonlyMap<string, number> = new Map([
   ['takes a misdirected record for good', 320],
   ['proposes past a stop entry', 140],
   ['leaves the sessions out of a snapshot', 90],
-  ['forgets its promise when the log is trimmed', 700],
+  ['forgets its promise when the log is trimmed', 685],
 ]);
 /** These controls break liveness only: the cluster does not recover in time. */
 const ONLY_SLOW: ReadonlySet<string> = new Set(['never tells a follower to stop']);

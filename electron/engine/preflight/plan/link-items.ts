@@ -30,7 +30,8 @@ function judge({ call, listener, port, why }: LinkPlace): Judgement {
     return {
       verdict: 'warn',
       found: `open, ${sayMs(trip)}`,
-      nextStep: 'Set the timeouts of the cluster to several round trips, or use hosts that are closer together.',
+      nextStep:
+        "Set the cluster's heartbeat to at least this round trip and its election timeout to six times that, or use hosts that are closer together.",
     };
   if (call.state === 'open') return { verdict: 'pass', found: `open, ${sayMs(trip ?? 0)}`, nextStep: null };
   if (listener !== 'listening') return withoutListener(call.state, why);

@@ -1,0 +1,38 @@
+import { expect, it } from 'vitest';
+import { firstConfiguration } from '../contract/configuration.ts';
+import { AnswerSizes } from './answer-sizes.ts';
+import { Membership } from './membership.ts';
+import { type Peer, Peers } from './peers.ts';
+import { PAXOS_RULES } from './rules.ts';
+import { exampleMember } from './under-test/member-example.ts';
+
+const HEARTBEAT_MS = 50;
+
+/** The size in KiB of the sixth answer to a member with these heartbeat round trips, if each answer takes `tookMs`. */
+function sizeAfter(roundTripsMs: readonly number[], tookMs: number): number {
+  const membership = new Membership(1, firstConfiguration([1, 2].map(exampleMember)), PAXOS_RULES);
+  const peers = new Peers({ membership, rules: PAXOS_RULES, timeoutMs: 300 });
+  for (const [round, roundTripMs] of roundTripsMs.entries()) {
+    const sequence = peers.nextRound(round * HEARTBEAT_MS);
+    const reply = {
+      kind: 'heartbeatReply',
+      sequence,
+      promised: 0,
+      confirms: false,
+      decidedUpTo: 0,
+      leaseGrantedMs: 0,
+    } as const;
+    peers.onReply(peers.get(2) as Peer, reply, round * HEARTBEAT_MS + roundTripMs);
+  }
+  const sizes = new AnswerSizes({ maxBatchBytes: 1024, heartbeatMs: HEARTBEAT_MS, peers }, 1);
+  return [1, 2, 3, 4, 5, 6].map((slot) => sizes.next(2, slot, slot * tookMs)).at(-1) as number;
+}
+
+it.each([
+  { link: 'a near, fast link', roundTripsMs: [1, 1, 1], tookMs: 20, size: 1024 },
+  { link: 'a distant, fast link', roundTripsMs: [110, 110, 110], tookMs: 130, size: 1024 },
+  { link: 'a near link with a queue', roundTripsMs: [1, 110, 110], tookMs: 130, size: 64 },
+  { link: 'a distant, slow link', roundTripsMs: [110, 110, 110], tookMs: 190, size: 64 },
+])('sends answers of $size KiB over $link', ({ roundTripsMs, tookMs, size }) => {
+  expect(sizeAfter(roundTripsMs, tookMs)).toBe(size);
+});
