@@ -1,4 +1,5 @@
 /** Removing a cluster from its hosts, with its data. */
+import { hostPlace } from '../../../cluster-node/contract/host-layout.ts';
 import type { Picture } from '../picture/picture.ts';
 import type { ActionKind, ActionOf } from './action-kind.ts';
 import type { Draft } from './draft.ts';
@@ -17,6 +18,8 @@ function destruction(picture: Picture, confirmName: string): Draft {
   const { cluster, hosts } = picture.situation;
   const unreachable = picture.members.filter((member) => !hosts.get(member.hostId)?.agentConnected);
   const keys = Math.max(0, ...picture.members.map((member) => member.observation?.sample?.keys ?? 0));
+  const place = hostPlace(cluster.place, '~');
+  const programs = cluster.place === 'home' ? '~/.synod' : '/opt/synod';
   return {
     refusals:
       confirmName === cluster.name
@@ -28,9 +31,11 @@ function destruction(picture: Picture, confirmName: string): Draft {
     ],
     runs: picture.members.flatMap((member) => {
       const host = hosts.get(member.hostId)?.name ?? member.hostId;
+      const { configDir, stateDir } = place.node(member.nodeId);
+      const folders = configDir === stateDir ? configDir : `${configDir} and ${stateDir}`;
       return [
-        { host, what: `stop ${member.name} and delete ~/.synod/nodes/${member.nodeId}` },
-        { host, what: 'remove the programs (runtime, release) in ~/.synod that no other node there uses' },
+        { host, what: `stop ${member.name} and delete ${folders}` },
+        { host, what: `remove the programs (runtime, release) in ${programs} that no other node there uses` },
         { host, what: 'check that nothing of it is left' },
       ];
     }),
