@@ -49,5 +49,8 @@ export const remedySchema = z.object({
 });
 export type Remedy = z.infer<typeof remedySchema>;
 
-/** In the order of the texts beside them. Missing if there are none, and in everything from older releases. */
-export const remediesSchema = z.array(remedySchema).readonly().optional();
+/**
+ * In the order of the texts beside them. Missing if there are none, and in everything from older releases. A list with
+ * a kind from a later release is dropped, so that the failure or stored operation around it can still be read.
+ */
+export const remediesSchema = z.array(remedySchema).readonly().optional().catch(undefined);
