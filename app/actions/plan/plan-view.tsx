@@ -5,6 +5,7 @@ import { cn } from '../../ui/class-names.ts';
 import { Sentences } from '../../ui/sentences.tsx';
 import { Swatch } from '../../ui/swatch.tsx';
 import { plural } from '../../words/format.ts';
+import { hintsFor } from '../../words/next-step.ts';
 import { HostSteps } from './host-steps.tsx';
 
 export function PlanView({ plan }: { plan: ClusterPlan }) {
@@ -12,9 +13,10 @@ export function PlanView({ plan }: { plan: ClusterPlan }) {
   const busiest = plan.hosts.find((host) => host.steps.length > 0) ?? plan.hosts[0];
   const shown = plan.hosts.find((host) => host.hostId === shownId) ?? busiest;
   const isDone = plan.hash !== null && plan.changes === 0;
+  const elsewhere = plan.remedies?.filter(({ kind }) => kind !== 'showPlan' && kind !== 'applyPlan');
   return (
     <section aria-label="Plan" className="grid gap-3" data-testid="plan">
-      <Sentences items={plan.refusals} tone="refusal" />
+      <Sentences items={plan.refusals} hints={hintsFor(elsewhere)} tone="refusal" />
       <Sentences items={plan.warnings} tone="warning" />
       {plan.hash !== null && (
         <p>

@@ -1,0 +1,20 @@
+import { renderToStaticMarkup } from 'react-dom/server';
+import { expect, it } from 'vitest';
+import type { ClusterPlan } from '../../../electron/contract/clusters.ts';
+import { PlanView } from './plan-view.tsx';
+
+it('says where to find the remedies of a refusal, but not where the plan itself is', () => {
+  const plan: Partial<ClusterPlan> = {
+    hash: null,
+    hosts: [],
+    members: [],
+    puts: [],
+    changes: 0,
+    warnings: [],
+    refusals: ['Another console has changed the cluster.'],
+    remedies: [{ kind: 'adoptCluster' }, { kind: 'applyPlan' }],
+  };
+  const html = renderToStaticMarkup(<PlanView plan={plan as ClusterPlan} />);
+  expect(html).toContain('is in the menu of the fleet');
+  expect(html).not.toContain('The plan is on');
+});
