@@ -98,7 +98,7 @@ export function knownKeysOf(lines: readonly KnownHostLine[], place: HostKeyPlace
   return linesOf(lines, place).filter((line) => line.marker === 'none');
 }
 
-/** Types of these keys. */
+/** Types of this host's known keys, in file order. */
 export function knownKeyTypes(lines: readonly KnownHostLine[], place: HostKeyPlace): string[] {
   return [...new Set(knownKeysOf(lines, place).map((line) => line.keyType))];
 }

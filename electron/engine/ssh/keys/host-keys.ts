@@ -1,4 +1,7 @@
-/** Reads trusted host keys from known_hosts files. Adds keys that the operator has confirmed to Synod's own file. */
+/**
+ * Reads trusted host keys from known_hosts files. Adds keys that the operator has confirmed to Synod's own file. The
+ * check of an offered key is `judgeHostKey` in ../basics/known-hosts.ts.
+ */
 import { mkdir, open } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import {
