@@ -107,7 +107,8 @@ export class PaxosCore {
     const propose = (...what: Parameters<Proposer['propose']>) => this.#proposer.propose(...what);
     this.#requests = new ClientRequests({ out, options, route: { propose, next } });
     const register = (request: RequestId, replyTo: MemberSlot) => this.#proposer.registerRead(request, replyTo);
-    this.#reads = new ClientReads({ out, options, route: { register, next } });
+    const isConnected = (member: MemberSlot) => peers.isPresent(member, out.nowMs);
+    this.#reads = new ClientReads({ out, options, route: { register, next, isConnected } });
     this.#confirmation = new ReadConfirmation({
       rules,
       peers,

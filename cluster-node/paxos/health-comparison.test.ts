@@ -59,7 +59,7 @@ describe('a leader that is ill', () => {
     expect(cluster.leader()).toBe(best);
   });
 
-  it('asks another member at once when its disk is full and the first one does not take over', () => {
+  it('asks another member at once when its disk is full and the first one is cut off', () => {
     const { cluster, leader, others } = led();
     const [lost, other] = others;
     cluster.give(lost, { kind: 'health', health: { ...WELL, syncMs: 1 } });

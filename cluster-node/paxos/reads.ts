@@ -96,11 +96,13 @@ export interface ReadRoute {
   register(request: RequestId, replyTo: MemberSlot): boolean;
   /** Same as `ProposalRoute.next`. */
   next(turn: number): MemberSlot;
+  /** Whether messages travel both ways; true for this node itself. */
+  isConnected(member: MemberSlot): boolean;
 }
 
 interface PendingRead {
   readonly request: RequestId;
-  /** When it arrived, or last had a route to a leader. A leader with a backlog answers late, which is no reason to refuse. */
+  /** When it arrived, or last had a working route to a leader. A leader with a backlog answers late, which is no reason to refuse. */
   routedAtMs: number;
   attempts: number;
   retryAtMs: number;
@@ -193,7 +195,7 @@ export class ClientReads {
     pending.retryAtMs = out.nowMs + options.electionTimeoutMs;
     const isRegistered = route.register(pending.request, options.self);
     const next = isRegistered ? options.self : route.next(pending.request.sequence + pending.attempts++);
-    if (next !== 0) pending.routedAtMs = out.nowMs;
+    if (route.isConnected(next)) pending.routedAtMs = out.nowMs;
     if (isRegistered) return;
     const hasRoom = pending.parcel !== null || this.#questions.roomBytes > 0;
     if (next === 0 || !hasRoom) {

@@ -1,0 +1,12 @@
+import { expect, it } from 'vitest';
+import { DiskCluster, ELECTION_TIMEOUT_MS } from './under-test/disk-cluster.ts';
+
+it('refuses a read at a follower that hears the leader but reaches nobody', () => {
+  const cluster = new DiskCluster([1, 2, 3]);
+  cluster.run(1500);
+  const mute = cluster.leader() === 1 ? 2 : 1;
+  for (const member of [1, 2, 3]) cluster.cut.add(`${mute}-${member}`);
+  cluster.read(mute, 1);
+  cluster.run(6 * ELECTION_TIMEOUT_MS);
+  expect(cluster.effectsOf(mute, 'refuse')).toMatchObject([{ reason: 'noLeader' }]);
+});
