@@ -1,6 +1,6 @@
 import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { ApplyView } from '../../../actions/plan/apply-view.tsx';
-import { useApply } from '../../../actions/plan/use-apply.ts';
+import { ApplyView } from '../../../actions/rollout/apply-view.tsx';
+import { useApply } from '../../../actions/rollout/use-apply.ts';
 import { isRunning, useOperations } from '../../../live/operations.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';

@@ -1,7 +1,7 @@
 /** Creates a cluster: form, plan with all steps on each host, then progress. */
 import { useState } from 'react';
-import { ApplyView } from '../../../actions/plan/apply-view.tsx';
-import { useApply } from '../../../actions/plan/use-apply.ts';
+import { ApplyView } from '../../../actions/rollout/apply-view.tsx';
+import { useApply } from '../../../actions/rollout/use-apply.ts';
 import { useHosts } from '../../../live/fleet.ts';
 import { goTo } from '../../../route/router.ts';
 import { Button } from '../../../ui/button.tsx';

@@ -6,7 +6,7 @@ import { USUAL_REVISION_BUMP } from '../../../../electron/contract/backup.ts';
 import type { ClusterPlan, ClusterRequest } from '../../../../electron/contract/clusters.ts';
 import { FolderView, useFolder } from '../../../actions/backup/folder-view.tsx';
 import { useVerified, VerifiedView } from '../../../actions/backup/verified-view.tsx';
-import { PlanView } from '../../../actions/plan/plan-view.tsx';
+import { PlanView } from '../../../actions/rollout/plan-view.tsx';
 import { StartedView } from '../../../actions/started-view.tsx';
 import { useStart } from '../../../actions/use-start.ts';
 import { useHosts } from '../../../live/fleet.ts';
