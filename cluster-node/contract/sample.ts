@@ -66,7 +66,7 @@ export const nodeSampleSchema = z.object({
   keys: z.number().int().min(0),
   /** Time from request to answer, for writes received by this node. */
   commitLatency: latencySchema,
-  /** Duration of a group commit: write and fdatasync. */
+  /** Duration of a group commit: one synchronous write. */
   fsyncLatency: latencySchema,
   /** Writes received by this node and answered since its start. */
   writesTotal: z.number().int().min(0),

@@ -90,7 +90,9 @@ export class HostChanges {
       ...(refusals.length === 0 ? twinsOf(wanted, others).map((other) => sayStale(other, wanted)) : []),
       ...behind.map(({ why }) => why),
       ...(moves ? clusters.flatMap((cluster) => this.#stopped(cluster)) : []),
-      ...stopping.map(({ name }) => `Writes to ${name} stop while its nodes restart: it has none to spare.`),
+      ...stopping.map(
+        ({ name }) => `Writes to ${name} stop while its nodes restart, because its quorum needs all of them.`,
+      ),
       ...(moves ? clusters.map(clients) : []),
     ];
     return {
