@@ -6,6 +6,7 @@
 import { once } from 'node:events';
 import { chmodSync, existsSync, unlinkSync } from 'node:fs';
 import { createServer, get, type IncomingMessage } from 'node:http';
+import { connect } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { createORPCClient } from '@orpc/client';
@@ -114,7 +115,11 @@ export async function connectToEngine(stateDir: string): Promise<JoinedEngine | 
 export async function dialEngine(stateDir: string): Promise<WebSocket | null> {
   const path = engineSocketPath(stateDir);
   if (!existsSync(path)) return null;
-  const socket = new WebSocket(`ws+unix://${path}:/rpc`, { handshakeTimeout: HANDSHAKE_TIMEOUT_MS });
+  // The path is not put into the URL, which would change spaces and other characters in it.
+  const socket = new WebSocket('ws://localhost/rpc', {
+    createConnection: () => connect({ path, timeout: HANDSHAKE_TIMEOUT_MS }),
+    handshakeTimeout: HANDSHAKE_TIMEOUT_MS,
+  });
   const failed = await new Promise<NodeJS.ErrnoException | null>((resolve) => {
     socket.once('open', () => resolve(null));
     socket.once('error', resolve);
