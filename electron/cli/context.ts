@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ORPCError } from '@orpc/client';
 import { type Failure, failureSchema } from '../contract/model.ts';
+import { remedySchema } from '../contract/remedies.ts';
 import { failureOf } from '../engine/failures/failure.ts';
 import type { EngineClient } from '../serve/engine-socket.ts';
 import { again, asCalled } from './again.ts';
@@ -163,10 +164,16 @@ export function failureIn(error: unknown): Failure {
 function thrownFailure(error: unknown): Failure {
   if (error instanceof CommandFailure) return error.failure;
   if (error instanceof ORPCError) {
-    const parsed = failureSchema.safeParse(error.data);
+    const parsed = failureSchema.safeParse(withKnownRemedies(error.data));
     if (parsed.success) return parsed.data;
   }
   return failureOf(error);
+}
+
+/** A running engine of a later release may know more kinds of remedies. They must not hide the rest of its failure. */
+function withKnownRemedies(data: unknown): unknown {
+  if (typeof data !== 'object' || data === null || !('remedies' in data) || !Array.isArray(data.remedies)) return data;
+  return { ...data, remedies: data.remedies.filter((remedy) => remedySchema.safeParse(remedy).success) };
 }
 
 export function describeFailure(failure: Failure): string {
