@@ -121,6 +121,12 @@ describe.runIf(noTerminals === '')('at a terminal', { timeout: 60_000 }, () => {
       const words = ['host', 'add', 'db1', '--address', '127.0.0.1', '--port', String(host?.port), '--user', 'ops'];
       expect(await asked(...words)).toMatchObject({ ok: false, error: { kind: 'hostKeyUnknown' } });
     });
+
+    it('is not reached with a missing key file: the hint adds the host again, because it was not kept', async () => {
+      const words = ['host', 'add', 'db1', '--address', '127.0.0.1', '--port', String(host?.port), '--user', 'ops'];
+      const nextStep = expect.stringMatching(/\nTo use another key file: synod .*host add db1 .* ops --key FILE$/);
+      expect(await asked(...words, '--key', join(folder, 'none'))).toMatchObject({ error: { nextStep } });
+    });
   });
 
   describe('a password', () => {

@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
 import type { ConfiguredHost } from '../../contract/login.ts';
 import type { Failure, HostView, NewHost } from '../../contract/model.ts';
+import type { Remedy } from '../../contract/remedies.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { again, commandLine, type OtherOptions } from '../again.ts';
 import { addConsentOption, agree, type Consent, refuseOtherName } from '../consent.ts';
@@ -122,7 +123,29 @@ async function addAndTrust(
   const added = await withoutTrace(client, name, () => addHost(client, name, given));
   return await settleHostKey(client, added, { expected: given.fingerprint, withKey }).catch(async (error: unknown) => {
     await client.hosts.remove({ hostId: added.hostId });
-    throw isNameOnly(given) && added.address === name ? withoutAddress(error, name) : error;
+    const failed = withHintsToAddAgain(error, withKey);
+    throw isNameOnly(given) && added.address === name ? withoutAddress(failed, name) : failed;
+  });
+}
+
+/** The options of `host add` that do the same as a remedy for a host of the fleet. */
+const WHEN_ADDING: Partial<Record<Remedy['kind'], readonly [lead: string, options: OtherOptions]>> = {
+  changeKeyFile: ['To use another key file', { '--key': 'FILE' }],
+  useOpenSsh: ["To use the system's ssh", { '--transport': 'openssh' }],
+};
+
+/** The host was removed again, so commands that change it would fail. Replaces them with commands that add it. */
+function withHintsToAddAgain(error: unknown, addWith: (options: OtherOptions) => string): unknown {
+  if (!(error instanceof CommandFailure) || error.failure.remedies === undefined) return error;
+  const { nextStep, remedies } = error.failure;
+  const hints = remedies.flatMap(({ kind }) => {
+    const hint = WHEN_ADDING[kind];
+    return hint === undefined ? [] : [`${hint[0]}: ${addWith(hint[1])}`];
+  });
+  return new CommandFailure({
+    ...error.failure,
+    nextStep: [nextStep, ...hints].join('\n'),
+    remedies: remedies.filter(({ kind }) => WHEN_ADDING[kind] === undefined),
   });
 }
 
@@ -281,7 +304,7 @@ async function newHost(client: EngineClient, name: string, given: LoginOptions):
 interface HostKeyChoice {
   /** The expected fingerprint. undefined: asks the person at the terminal. */
   readonly expected: string | undefined;
-  /** Returns the same command with a fingerprint. */
+  /** Returns the same command with other options, such as a fingerprint. */
   readonly withKey: (option: OtherOptions) => string;
 }
 
