@@ -10,7 +10,10 @@ export function atTheHop(target: SshTarget, error: SshError): SshError {
     host: hostLabel(target),
     problem: said,
     nextStep: error.nextStep,
-    remedies: error.remedies,
+    // The jump host is no host of the fleet. It is reached with the SSH client of the host behind it.
+    remedies: error.remedies?.map((remedy) =>
+      remedy.kind === 'useOpenSsh' ? { ...remedy, host: target.name } : remedy,
+    ),
     offeredKey: error.offeredKey ?? undefined,
     cause: error,
   });
