@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { again, asCalled } from './again.ts';
+import { again, asCalled, commandLine } from './again.ts';
 
 it.each([
   ['adds an option', 'kv put a 2', { '--seen': '4' }, 'synod kv put a 2 --seen 4'],
@@ -39,4 +39,10 @@ it('leaves a complete command unchanged', () => {
   const told = `To confirm: ${again({ '--yes': true }, typed)}`;
   expect(told).toBe('To confirm: synod --state dir host remove a --gone --yes');
   expect(asCalled(told, typed)).toBe(told);
+});
+
+it('leaves a quoted word with an apostrophe unchanged', () => {
+  const typed = ['--state', "Ann's synod state"];
+  const hint = `To see it: ${commandLine(['cluster', 'status'], typed)}`;
+  expect(asCalled(hint, typed)).toBe(hint);
 });

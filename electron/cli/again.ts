@@ -38,7 +38,7 @@ function stateIn(typed: readonly string[]): { readonly at: number; readonly word
 }
 
 /** Matches `synod` before a subcommand, and quoted words, which must stay unchanged. */
-const QUOTED_OR_COMMAND = /(?<=\s)'[^']*'(?=\s|$)|(?<![\w/.-])synod (?=[a-z])/g;
+const QUOTED_OR_COMMAND = /(?<=\s)'[^']*'(?:\\''[^']*')*(?=\s|$)|(?<![\w/.-])synod (?=[a-z])/g;
 
 /** Replaces each `synod …` in a text by a command that can be copied and run here. */
 export function asCalled(text: string, typed?: readonly string[]): string {
