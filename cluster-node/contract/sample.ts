@@ -68,6 +68,8 @@ export const nodeSampleSchema = z.object({
   commitLatency: latencySchema,
   /** Duration of a group commit: one synchronous write. */
   fsyncLatency: latencySchema,
+  /** How long the log's current write has taken so far; 0: there is none. Nodes of earlier releases do not report this. */
+  writePendingMs: z.number().min(0).optional(),
   /** Writes received by this node and answered since its start. */
   writesTotal: z.number().int().min(0),
   readsTotal: z.number().int().min(0),

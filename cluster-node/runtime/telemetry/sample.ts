@@ -104,6 +104,7 @@ export function nodeSample(sources: SampleSources): NodeSample {
     revision: machine.revision,
     keys: machine.keyCount,
     ...meters.takeLatencies(),
+    writePendingMs: Math.round(storage.writingForMs(performance.now())),
     writesTotal: meters.writesTotal,
     readsTotal: meters.readsTotal,
     queues: {

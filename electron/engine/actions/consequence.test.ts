@@ -22,6 +22,14 @@ const cut = (links: Extract<Action, { kind: 'partition' }>['links']): Action => 
 const consequence = (example: Example, action: Action) =>
   consequenceSchema.parse(consequenceOf(situationExample(example), action));
 
+it('does not count a node whose disk hangs, and says so', () => {
+  expect(consequence({ voters: 3, change: { 3: { isDiskHanging: true } } }, onNode('nodeStop', 2))).toMatchObject({
+    before: { working: 2, tolerates: 0 },
+    after: { writable: false },
+    warnings: expect.arrayContaining([expect.stringContaining('node-3 is not voting, because its disk hangs')]),
+  });
+});
+
 describe('refusals', () => {
   it.each<[string, Example, Action, string]>([
     ['nothing to kill', { voters: 3, change: { 2: stopped } }, onNode('nodeKill', 2), 'node-2 has no process to kill.'],

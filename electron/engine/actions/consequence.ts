@@ -5,6 +5,7 @@
  */
 import type { Action, Consequence } from '../../contract/actions.ts';
 import { objections } from '../picture/advice.ts';
+import { hangingDisks } from '../picture/cluster-health.ts';
 import { courseNow, outlookAt, quorumOutlook } from '../picture/outlook.ts';
 import { type Picture, pictureOf } from '../picture/picture.ts';
 import type { Situation } from '../picture/situation.ts';
@@ -48,6 +49,7 @@ function completed(picture: Picture, draft: Draft): Omit<Consequence, 'words'> {
   if (before.writable !== false && after.writable !== true) warnings.unshift(quorumLoss(after));
   else if (after.writable && after.tolerates === 0 && before.tolerates > 0)
     warnings.push(`${draft.quorumBackMs === null ? 'Afterwards' : 'Until then'} no further failure is tolerated.`);
+  warnings.push(...hangingDisks(picture));
   if (unheard.length > 0)
     warnings.push(
       `${listed(unheard)} ${unheard.length === 1 ? 'is' : 'are'} not reporting; the figures count only the other nodes.`,

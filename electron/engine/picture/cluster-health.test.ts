@@ -130,8 +130,18 @@ const table: [string, Example, string, string, string][] = [
     'Only 1 of 3 nodes works, writes need 2. node-2 and node-3 are not voting. node-2 and node-3: no space left for the log.',
   ],
   [
+    'the disks of a quorum hang',
+    { voters: 3, change: { 2: { isDiskHanging: true }, 3: { isDiskHanging: true } } },
+    'bad',
+    'Writes have stopped.',
+    'Only 1 of 3 nodes works, writes need 2. node-2 and node-3 are not voting, because their disks hang: a write has been pending for more than 5 s.',
+  ],
+  [
     'a full disk of an earlier release',
-    { voters: 3, change: { 3: { sample: { alarms: ['this node votes for nothing until there is room'] } } } },
+    {
+      voters: 3,
+      change: { 3: { isDiskHanging: true, sample: { alarms: ['this node votes for nothing until there is room'] } } },
+    },
     'warn',
     'Serving writes.',
     '2 of 3 nodes work, writes need 2; tolerates 0 more. node-3 is not voting. node-3: this node votes for nothing until there is room.',

@@ -16,7 +16,7 @@ import {
   writesPerSecondOf,
 } from './picture.ts';
 import { refusesData } from './refused-data.ts';
-import { holdingFaults, isObstacle } from './situation.ts';
+import { DISK_HANGS_AFTER_MS, holdingFaults, isObstacle } from './situation.ts';
 import { listed } from './wording.ts';
 
 type Health = ClusterView['health'];
@@ -147,11 +147,28 @@ interface Reason {
 
 const be = (what: string): Reason => ({ one: `is ${what}`, many: `are ${what}` });
 
+const pending = `a write has been pending for more than ${DISK_HANGS_AFTER_MS / 1000} s`;
+const hangingDisk: Reason = {
+  one: `is not voting, because its disk hangs: ${pending}`,
+  many: `are not voting, because their disks hang: ${pending}`,
+};
+
+/** A sentence about the voters whose disks hang, unless an injected fault explains it. Empty if there are none. */
+export function hangingDisks({ members }: Picture): string[] {
+  const names = members
+    .filter(
+      ({ isDiskHanging, standing, disabledBy }) => isDiskHanging && standing === 'voter' && disabledBy.length === 0,
+    )
+    .map(({ name }) => name);
+  return names.length === 0 ? [] : [`${listed(names)} ${names.length === 1 ? hangingDisk.one : hangingDisk.many}.`];
+}
+
 function reasonOf(member: MemberPicture, picture: Picture): Reason {
   const [fault] = member.disabledBy;
   if (fault && member.fresh)
     return be(`disabled by an injected fault (${faultName(fault.kind)}) until ${timeOf(fault.healsAtUnixMs)}`);
   if (isSilent(member)) return { one: 'runs but does not answer', many: 'run but do not answer' };
+  if (member.isDiskHanging) return hangingDisk;
   if (member.sample !== null && !votes(member)) return { one: 'is not voting', many: 'are not voting' };
   switch (conditionOf(member, picture.leader)) {
     case 'paused':

@@ -24,6 +24,8 @@ export interface MemberPicture extends MemberDesired {
   readonly pausedBy: FaultView | null;
   /** Faults that end its process or keep it from writing its log. */
   readonly disabledBy: readonly FaultView[];
+  /** It does not vote because a write to its disk does not end. `votes` is then false in `sample`. */
+  readonly isDiskHanging: boolean;
 }
 
 export interface BelievedLeader {
@@ -108,7 +110,10 @@ function memberPicture(member: MemberDesired, situation: Situation, standing: St
   // The last sample may be older than a pause that the host has confirmed. A later one ends the fault in the ledger.
   const isConfirmed = pause?.nodes.some(({ nodeId, state }) => nodeId === member.nodeId && state === 'active');
   const pausedBy = heard === null || isConfirmed ? pause : null;
-  const sample = pausedBy === null ? heard : null;
+  const said = pausedBy === null ? heard : null;
+  // Writes also wait for a full disk, but then the node says so itself.
+  const isDiskHanging = said !== null && saysItVotes(said) && observation?.isDiskHanging === true;
+  const sample = isDiskHanging ? { ...said, votes: false } : said;
   return {
     ...member,
     standing,
@@ -119,6 +124,7 @@ function memberPicture(member: MemberDesired, situation: Situation, standing: St
     alive: fresh ? sample !== null : null,
     pausedBy,
     disabledBy,
+    isDiskHanging,
   };
 }
 
@@ -173,10 +179,15 @@ export function isSilentPeer(
   return heardMsAgo === null || heardMsAgo > Math.max(SHORTEST_SILENCE_MS, 2 * electionTimeoutMs);
 }
 
-/** True if the node answers and votes. Earlier releases report that they do not vote only as an alarm. */
+/** True if the node answers and votes. */
 export function votes({ sample, disabledBy }: MemberPicture): boolean {
   if (disabledBy.some(({ disables }) => disables === 'votes')) return false;
-  return sample?.votes === true && !sample.alarms.some((alarm) => alarm.includes('votes for nothing'));
+  return sample !== null && saysItVotes(sample);
+}
+
+/** Earlier releases report that they do not vote only as an alarm. */
+function saysItVotes(sample: NodeSample): boolean {
+  return sample.votes && !sample.alarms.some((alarm) => alarm.includes('votes for nothing'));
 }
 
 /**

@@ -17,6 +17,7 @@ export interface Change {
   readonly sample?: Partial<NodeSample> | false;
   readonly writesPerSecond?: number | null;
   readonly answeredPid?: number;
+  readonly isDiskHanging?: boolean;
 }
 
 export interface Example {
@@ -111,6 +112,7 @@ function observationExample(
     service,
     sample: change.sample === false ? null : { ...sampleExample(slot, slots, change.leader), ...change.sample },
     answeredPid: change.answeredPid ?? null,
+    isDiskHanging: change.isDiskHanging ?? false,
     observedAtUnixMs: NOW - (change.ageMs ?? 200),
     writesPerSecond: change.writesPerSecond === undefined ? 100 : change.writesPerSecond,
   };

@@ -19,6 +19,8 @@ export interface MemberDesired {
   readonly address: string;
   readonly peerPort: number;
   readonly clientPort: number;
+  /** null or missing: the place's own folder. */
+  readonly dataFolder?: string | null;
   /** Its data is being moved to another folder. */
   readonly moving?: { readonly to: string | null } | null;
 }
@@ -37,6 +39,9 @@ export interface ClusterDesired {
   readonly unmanaged?: MemberAddress[] | undefined;
 }
 
+/** A disk hangs if a write has been pending for this long. A slow or busy disk takes far less. */
+export const DISK_HANGS_AFTER_MS = 5000;
+
 /** The last observation of a node, even if it is old. */
 export interface NodeObservation {
   readonly service: ServiceState;
@@ -48,6 +53,8 @@ export interface NodeObservation {
   readonly observedAtUnixMs: number;
   /** Computed from two samples of the same process. null: unknown. */
   readonly writesPerSecond: number | null;
+  /** See `DISK_HANGS_AFTER_MS`. Missing without a sample. */
+  readonly isDiskHanging?: boolean;
 }
 
 export interface HostSituation {

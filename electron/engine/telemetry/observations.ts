@@ -1,8 +1,9 @@
 /** The last observation of each host and node, and a way to wait for a certain one. */
-import type { Sample, ServiceState } from '../../../cluster-node/contract/sample.ts';
+import type { NodeSample, Sample, ServiceState } from '../../../cluster-node/contract/sample.ts';
 import type { ReceivedSample } from '../agents/agent-session.ts';
 import type { NodeObservation } from '../picture/situation.ts';
 import type { HostObservation } from '../picture/views.ts';
+import { type DiskWait, diskWaitOf } from './disk-wait.ts';
 import { type CounterReading, ratePerSecond } from './rates.ts';
 
 export class Observations {
@@ -11,6 +12,7 @@ export class Observations {
   /** Keyed by node: when a call about its service was last answered. */
   readonly #answeredAtUnixMs = new Map<string, number>();
   readonly #writes = new Map<string, CounterReading>();
+  readonly #diskWaits = new Map<string, DiskWait>();
   readonly #listeners = new Set<(received: ReceivedSample) => void>();
 
   take(received: ReceivedSample): void {
@@ -25,6 +27,7 @@ export class Observations {
         answeredPid: node?.pid ?? this.#nodes.get(service.nodeId)?.answeredPid ?? null,
         observedAtUnixMs: atUnixMs,
         writesPerSecond: this.#writeRate(service.nodeId, node, sample.capturedAtUnixMs),
+        ...(node && { isDiskHanging: this.#isDiskHanging(node, atUnixMs) }),
       });
     }
     for (const listener of this.#listeners) listener(received);
@@ -52,6 +55,12 @@ export class Observations {
     const now = { life, total: node.writesTotal, atUnixMs: capturedAtUnixMs };
     this.#writes.set(nodeId, now);
     return ratePerSecond(before, now);
+  }
+
+  #isDiskHanging(node: NodeSample, atUnixMs: number): boolean {
+    const wait = diskWaitOf(this.#diskWaits.get(node.nodeId) ?? null, node, atUnixMs);
+    this.#diskWaits.set(node.nodeId, wait);
+    return wait.isHanging;
   }
 
   host(hostId: string): HostObservation | null {
@@ -112,6 +121,7 @@ export class Observations {
   forgetNode(nodeId: string): void {
     this.#nodes.delete(nodeId);
     this.#writes.delete(nodeId);
+    this.#diskWaits.delete(nodeId);
     this.#answeredAtUnixMs.delete(nodeId);
   }
 }
