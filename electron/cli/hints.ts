@@ -32,9 +32,15 @@ const byRemedy: Readonly<Record<Remedy['kind'], (names: Names) => Hint>> = {
   exportKeys: ({ cluster }) => ['To export the keys there', ['cluster', 'export-keys', cluster, '--out', 'FILE']],
   importKeys: () => ['To import them here', ['cluster', 'import-keys', 'FILE']],
   rotateCertificates: ({ cluster }) => ['To replace the certificates', ['cluster', 'rotate-certificates', cluster]],
-  addNode: ({ cluster, host }) => ['To add the node', ['cluster', 'add-node', cluster, host]],
+  addNode: ({ cluster, host, folder }) => [
+    'To add the node',
+    ['cluster', 'add-node', cluster, host, ...option('--data-dir', folder)],
+  ],
   removeNode: ({ cluster, node }) => ['To remove the node', ['cluster', 'remove-node', cluster, node]],
-  replaceNode: ({ cluster, node, host }) => ['To replace the node', ['cluster', 'replace-node', cluster, node, host]],
+  replaceNode: ({ cluster, node, host, folder }) => [
+    'To replace the node',
+    ['cluster', 'replace-node', cluster, node, host, ...option('--data-dir', folder)],
+  ],
   replaceWithOtherPorts: ({ cluster, node, host }) => [
     'To replace the node',
     ['cluster', 'replace-node', cluster, node, host, '--peer-port', 'PORT', '--client-port', 'PORT'],

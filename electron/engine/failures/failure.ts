@@ -44,6 +44,11 @@ function bounded(text: string): string {
     : `…${bytes.subarray(bytes.length - MAX_STDERR_BYTES + 3).toString('utf8')}`;
 }
 
+/** The failure of a check, for an operation that has changed something before: without "Nothing was changed". */
+export function afterChanges(facts: FailureFacts): FailureFacts {
+  return { ...facts, message: facts.message.replace(/(?:\. N|; n)othing was changed\.$/, '.') };
+}
+
 /** Where the failure happened. Used for what the error itself does not contain. */
 export interface FailurePlace {
   readonly host?: string | null;

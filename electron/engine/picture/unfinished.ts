@@ -23,6 +23,7 @@ function unfinishedMembers({ members, situation }: Picture): Advice[] {
   const { name: cluster, lifecycle } = situation.cluster;
   const hostOf = ({ hostId }: MemberDesired) => hosts.get(hostId)?.name ?? hostId;
   const on = (member: MemberDesired) => `${member.name} on ${hostOf(member)}`;
+  const folderOf = ({ dataFolder }: MemberDesired) => (dataFolder ? { folder: dataFolder } : {});
   const replacedBy = ({ nodeId, hostId }: MemberDesired) =>
     [...members, ...leaving].find((one) => one.hostId === hostId && one.nodeId !== nodeId);
   const joining = lifecycle === 'provisioned' ? members.filter(({ standing }) => standing !== 'voter') : [];
@@ -31,7 +32,7 @@ function unfinishedMembers({ members, situation }: Picture): Advice[] {
     ...replacing.map((member) => {
       const node = replacedBy(member)?.name;
       const text = `${on(member)} is to replace ${node} there. Replace it again to continue.`;
-      return advice(text, { kind: 'replaceNode', cluster, node, host: hostOf(member) });
+      return advice(text, { kind: 'replaceNode', cluster, node, host: hostOf(member), ...folderOf(member) });
     }),
     ...joining
       .filter((member) => !replacing.includes(member))
@@ -40,7 +41,7 @@ function unfinishedMembers({ members, situation }: Picture): Advice[] {
           member.standing === 'learner'
             ? `${on(member)} learns and does not vote. Add it again to continue, or remove it.`
             : `${on(member)} is not in the cluster. Add a new node there, or remove what is left.`,
-          { kind: 'addNode', cluster, host: hostOf(member) },
+          { kind: 'addNode', cluster, host: hostOf(member), ...folderOf(member) },
           { kind: 'removeNode', cluster, node: member.name },
         ),
       ),

@@ -10,7 +10,7 @@ import type { Agents } from '../../agents/agents.ts';
 import { agentTarget } from '../../agents/agents.ts';
 import type { CommandLog } from '../../audit/command-log.ts';
 import { consoleIdOf } from '../../audit/this-console.ts';
-import { FailureError, type FailureFacts } from '../../failures/failure.ts';
+import { afterChanges, FailureError, type FailureFacts } from '../../failures/failure.ts';
 import type { OperationRun, StepName, StepReport, StepResult } from '../../operations/operations.ts';
 import { transferReport } from '../../operations/transfer.ts';
 import { asNextStep, seeLog } from '../../picture/advice.ts';
@@ -56,13 +56,14 @@ export interface ApplyRun {
   readonly log: CommandLog;
   /** Shell lines that prevent a script from changing the host after the operation has lost its lock. */
   readonly fence: (place: HostPlace) => string;
+  /** The operation has changed something before. */
+  readonly isMidway?: boolean;
 }
 
 export class HostApply {
   readonly #parts: ApplyParts;
   readonly #run: OperationRun;
-  readonly #log: CommandLog;
-  readonly #fence: (place: HostPlace) => string;
+  readonly #at: ApplyRun;
   #wish: HostWish;
   #looked: LookedHost | null = null;
   /** The host before the first change. */
@@ -73,8 +74,7 @@ export class HostApply {
     this.#parts = parts;
     this.#wish = wish;
     this.#run = at.run;
-    this.#log = at.log;
-    this.#fence = at.fence;
+    this.#at = at;
   }
 
   get wish(): HostWish {
@@ -116,8 +116,9 @@ export class HostApply {
   async #look(): Promise<LookedHost> {
     const gathered = this.#looked?.gathered;
     this.#looked = await lookAtHost(this.#parts, this.#wish, { gathered, signal: this.#run.signal });
-    if (this.#looked.obstacle) throw new FailureError(this.#looked.obstacle);
-    return this.#looked;
+    const { obstacle } = this.#looked;
+    if (obstacle === null) return this.#looked;
+    throw new FailureError(this.#at.isMidway || this.#changed > 0 ? afterChanges(obstacle) : obstacle);
   }
 
   /** Plans again with keys that were created meanwhile. */
@@ -205,13 +206,13 @@ export class HostApply {
 
   async #executor(what: string): Promise<Executor> {
     const executor = await executorOn(this.#parts, this.#wish, this.#run.signal);
-    return this.#log.watch(executor, this.#wish.host.name, what);
+    return this.#at.log.watch(executor, this.#wish.host.name, what);
   }
 
   async #script(steps: readonly HostStep[]): Promise<void> {
     const { place, gathered } = this.looked;
     const { runDir } = place.node(this.#wish.member.nodeId);
-    const at = { place: place.name, runDir, fence: this.#fence(place) };
+    const at = { place: place.name, runDir, fence: this.#at.fence(place) };
     const what = steps.map((step) => `${step.change} ${shownPath(targetOfStep(step), gathered.facts.home)}`).join('; ');
     const executor = await this.#executor(what);
     const options = { stdin: stepScript(steps, at), timeoutMs: SCRIPT_TIMEOUT_MS, signal: this.#run.signal };
@@ -263,8 +264,7 @@ export class HostApply {
     );
   }
 
-  async #ship(step: HostStep, report: StepReport): Promise<void> {
-    const { resource } = step;
+  async #ship({ resource }: HostStep, report: StepReport): Promise<void> {
     if (resource.kind !== 'shipped') return;
     const executor = await this.#executor(`upload ${resource.source} to ${resource.path}`);
     await this.#parts.shipping.ship(executor, resource, {
@@ -305,7 +305,7 @@ export class HostApply {
   async #ask(call: 'start' | 'restart'): Promise<ServiceState> {
     const { cluster, member, host } = this.#wish;
     const at = { clusterId: cluster.clusterId, nodeId: member.nodeId, hostId: host.hostId };
-    const service = await this.#log.record(host.name, `agent: ${call} ${member.nodeId}`, () =>
+    const service = await this.#at.log.record(host.name, `agent: ${call} ${member.nodeId}`, () =>
       askService(this.#parts.nodes, { ...at, call, wanted: 'running' }, this.#run.signal),
     );
     if (service?.state === 'running') return service;

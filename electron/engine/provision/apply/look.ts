@@ -55,6 +55,10 @@ export interface HostWish {
   readonly seed: SeedFile | null;
   /** The node was stopped on purpose. Its files are updated, but it is not started. */
   readonly staysStopped?: boolean;
+  /** The node is being added to a running cluster. */
+  readonly isNewcomer?: boolean;
+  /** What another node, which is removed first, still takes up: its ports, and space on the disk for the data. */
+  readonly freed?: { readonly ports: readonly number[]; readonly bytes: number };
 }
 
 export interface LookedHost {
@@ -119,13 +123,14 @@ export async function lookAtHost(
   const steps = planHost(desired, observed);
   const at = { place, home: gathered.facts.home, clusterId: wish.cluster.clusterId, nodeId: wish.member.nodeId };
   const isRunning = observed.services.get(wish.member.nodeId)?.hasProcess === true;
+  const listeners = gathered.listeners.filter(({ port }) => !wish.freed?.ports.includes(port));
   const problem =
     obstacleIn({ ...at, dataDir: dataDirOf(input), desired, observed }) ??
     (isGone
       ? null
       : (unfitness({
           place: place.name,
-          gathered,
+          gathered: { ...gathered, listeners },
           observed,
           steps,
           disk,
@@ -133,11 +138,13 @@ export async function lookAtHost(
           member: wish.member,
           isRunning,
           hasData: observed.filled.has(dataDirOf(input)),
+          isNewcomer: wish.isNewcomer ?? false,
+          freedBytes: wish.freed?.bytes ?? 0,
           names: { cluster: wish.cluster.name, node: wish.member.name, host: wish.host.name },
         }) ??
         metricsPortProblem({
           ...wish,
-          listeners: gathered.listeners,
+          listeners,
           memberPorts: memberPortsAt(parts.store, wish.member.address),
           sharesNetwork: wish.cluster.origin === 'lab' && wish.members.length > 1,
           runningConfig: isRunning ? (observed.contents.get(place.node(wish.member.nodeId).config) ?? '') : null,

@@ -8,7 +8,9 @@ import { FailureError } from '../../failures/failure.ts';
 import { advice, asNextStep, seeLog } from '../../picture/advice.ts';
 import { loggedOf, type StoredMember } from '../../store/records.ts';
 import { HostApply, hostStepsOf, stepName } from '../apply/host-apply.ts';
+import type { HostWish } from '../apply/look.ts';
 import { capture, WHOLE } from '../rollout/provisioning.ts';
+import { enlist } from './enlist.ts';
 import { reconfigure } from './reconfigure.ts';
 import { clusterNow, type MembersWork, putMember, stopped } from './work.ts';
 
@@ -34,23 +36,11 @@ export function stepsOfJoining(host: { hostId: string; name: string }, place: 'h
 
 /** Waits until the node is a learner that has caught up. Throws FailureError with how to continue. */
 export async function join(work: MembersWork, member: StoredMember): Promise<StoredMember> {
-  const { parts, claim } = work;
-  const { clusterId } = work.cluster;
-  const apply = await newcomer(work, member);
-  await apply.check();
-  // Taken before the lock, because that is the first file that Synod creates there.
-  await capture(parts, [apply]);
-  putMember(work, member);
-  await claim.take();
+  // Before the lock, because that is the first file that Synod creates there.
+  const apply = await checked(work, member);
+  await enlist(work, member);
   try {
-    const keys = parts.keysOf(clusterId);
-    await keys.ensure();
-    await apply.useKeys(await keys.ofNode(member));
-    await apply.put();
-    await takeIn(work, member);
-    await apply.start();
-    await apply.verify();
-    await catchUp(work, member);
+    await bringIn(work, apply);
     return member;
   } catch (error) {
     throw stopped(error, {
@@ -64,16 +54,38 @@ export async function join(work: MembersWork, member: StoredMember): Promise<Sto
   }
 }
 
-async function newcomer(work: MembersWork, member: StoredMember): Promise<HostApply> {
+/** Checks the node's host, and records its state for the comparison after a removal. Throws FailureError. */
+export async function checked(work: MembersWork, member: StoredMember): Promise<HostApply> {
   const { parts, claim, log } = work;
-  const { store, planning } = parts;
+  const at = { run: claim.run, log, fence: claim.fence, isMidway: claim.isTaken };
+  const apply = new HostApply(parts, await newcomerWish(work, member), at);
+  await apply.check();
+  await capture(parts, [apply]);
+  return apply;
+}
+
+/** Installs the node, starts it as a learner, and waits until it has caught up. Throws FailureError. */
+export async function bringIn(work: MembersWork, apply: HostApply): Promise<void> {
+  const { member } = apply.wish;
+  const keys = work.parts.keysOf(member.clusterId);
+  await keys.ensure();
+  await apply.useKeys(await keys.ofNode(member));
+  await apply.put();
+  await takeIn(work, member);
+  await apply.start();
+  await apply.verify();
+  await catchUp(work, member);
+}
+
+export async function newcomerWish(work: MembersWork, member: StoredMember): Promise<HostWish> {
+  const { store, planning } = work.parts;
   const cluster = clusterNow(work);
   const others = store.listMembers(cluster.clusterId).filter((one) => one.nodeId !== member.nodeId);
   // Same as it will be stored: each node's configuration file contains the cluster's first members.
   const founders = cluster.founders.length > 0 ? cluster.founders : others.map(loggedOf);
   const [wish] = await planning.wishes({ ...cluster, founders }, [member]);
   if (wish === undefined) throw new Error('one member gives one wish');
-  return new HostApply(parts, wish, { run: claim.run, log, fence: claim.fence });
+  return { ...wish, isNewcomer: true };
 }
 
 async function takeIn(work: MembersWork, member: StoredMember): Promise<void> {

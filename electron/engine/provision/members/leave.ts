@@ -93,7 +93,7 @@ export async function clean(work: MembersWork, member: StoredMember): Promise<st
 export async function takeOff(work: MembersWork, member: StoredMember): Promise<string> {
   const { parts, claim, log, cluster } = work;
   const wish = goneWish(parts, clusterNow(work), member);
-  const apply = new HostApply(parts, wish, { run: claim.run, log, fence: claim.fenceOfLeaving });
+  const apply = new HostApply(parts, wish, { run: claim.run, log, fence: claim.fenceOfLeaving, isMidway: true });
   try {
     await apply.check();
     await apply.remove();

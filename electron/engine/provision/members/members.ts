@@ -17,7 +17,7 @@ import { type ProvisioningParts, WHOLE } from '../rollout/provisioning.ts';
 import { join, PROMOTE, promote, stepsOfJoining } from './join.ts';
 import { clean, leave, REMOVE, stepsOfCleaning } from './leave.ts';
 import { moveData, stepsOfMoving } from './move.ts';
-import { type Coming, newcomerOf, replacedOn, unfitFor } from './newcomer.ts';
+import { type Coming, carriedBeside, newcomerOf, replacedOn, unfitFor } from './newcomer.ts';
 import { isOfLast, previewOf } from './preview.ts';
 import { replaceInPlace } from './replace-in-place.ts';
 import { type MembersWork, sayTolerance, seeItServe, seen } from './work.ts';
@@ -67,6 +67,7 @@ export class Members {
       change,
       picture: nodes.picture(cluster.clusterId),
       member,
+      begun: 'hostId' in change ? carriedBeside(store, change) : null,
       hosts: {
         coming: 'hostId' in change ? hosts.get(change.hostId).name : null,
         present: member && hosts.get(member.hostId).name,

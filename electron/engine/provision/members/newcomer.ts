@@ -15,16 +15,19 @@ import type { MembersWork } from './work.ts';
 
 export type Coming = Extract<MembersChange, { hostId: string }>;
 
-/** The node of an interrupted change, the learner that an etcd client has registered at this address, or a new one. */
+/**
+ * The node of an interrupted change, the learner that an etcd client has registered at this address, or a new one.
+ * Until a node has joined, it gets the folder and ports of the latest request.
+ */
 export async function newcomerOf({ parts, cluster, claim }: MembersWork, change: Coming): Promise<StoredMember> {
   const { clusterId } = cluster;
   const at = { clusterId, signal: claim.run.signal };
   const configuration = await configurationNow(parts.nodes, at);
   const present = carriedBeside(parts.store, change);
   if (present !== null) {
-    const wasMember = !memberIn(configuration, present.nodeId) && present.memberSlot < configuration.nextMemberSlot;
-    if (wasMember) throw wasRemoved(cluster, present);
-    return present;
+    if (memberIn(configuration, present.nodeId)) return present;
+    if (present.memberSlot < configuration.nextMemberSlot) throw wasRemoved(cluster, present);
+    return { ...present, ...portsFor(present, change), dataFolder: change.dataFolder };
   }
   const planned = await hostFor(parts, change);
   const registered = configuration.members.find(
@@ -56,6 +59,15 @@ export async function newcomerOf({ parts, cluster, claim }: MembersWork, change:
   };
 }
 
+function portsFor(present: StoredMember, change: Coming): Pick<StoredMember, 'peerPort' | 'clientPort'> {
+  return { peerPort: change.peerPort ?? present.peerPort, clientPort: change.clientPort ?? present.clientPort };
+}
+
+export function hasOtherPorts(present: StoredMember, change: Coming): boolean {
+  const { peerPort, clientPort } = portsFor(present, change);
+  return peerPort !== present.peerPort || clientPort !== present.clientPort;
+}
+
 /** Reasons why the host cannot get a node of this cluster now. */
 export async function unfitFor(parts: ProvisioningParts, cluster: StoredCluster, change: Coming): Promise<Advice[]> {
   const { hosts, store, planning } = parts;
@@ -69,10 +81,10 @@ export async function unfitFor(parts: ProvisioningParts, cluster: StoredCluster,
         { kind: 'removeNode', cluster: cluster.name, node: present.name },
       ),
     ];
-  if (change.kind === 'add' && present?.joined === null)
+  if (present?.joined === null)
     return [`${host.name} carries ${present.name} already: one failure would take both nodes. Name another host.`];
   // This continues an interrupted change.
-  if (present !== null) return [];
+  if (present !== null && !hasOtherPorts(present, change)) return [];
   // A failure appears in the host's reachability, which is then the reason for the refusal.
   await Promise.allSettled([hosts.gather(change.hostId, undefined, { again: true })]);
   const planned = await hostFor(parts, change);
@@ -84,8 +96,7 @@ export async function unfitFor(parts: ProvisioningParts, cluster: StoredCluster,
     runtimeVersion: resources.runtimeVersion,
     releaseVersion: resources.nodeBundleVersion,
   });
-  const replaced = replacedOn(store, change);
-  const members = store.listMembers(cluster.clusterId).filter(({ nodeId }) => nodeId !== replaced?.nodeId);
+  const members = store.listMembers(cluster.clusterId).filter(({ hostId }) => hostId !== change.hostId);
   const others = await Promise.all(members.map((member) => plannedHost(parts, member.hostId, member)));
   const same = others.filter((other) => isSamePlace(other, planned));
   const elsewhere = planning.otherPlace(change.hostId, cluster.place);
@@ -109,7 +120,7 @@ export function replacedOn(store: FleetStore, change: MembersChange): StoredMemb
  * The host's other node of this cluster, apart from the replaced one. A removed node only counts if there is no
  * other.
  */
-function carriedBeside(store: FleetStore, change: Coming): StoredMember | null {
+export function carriedBeside(store: FleetStore, change: Coming): StoredMember | null {
   const replaced = replacedOn(store, change);
   const carried = store
     .listMembersOnHost(change.hostId)
@@ -117,11 +128,11 @@ function carriedBeside(store: FleetStore, change: Coming): StoredMember | null {
   return carried.find((member) => !member.isLeaving) ?? carried[0] ?? null;
 }
 
-/** Uses the requested ports. Otherwise those of the replaced node, or the common ports of the other nodes. */
+/** Uses the requested ports. Otherwise those of an earlier attempt, of the replaced node, or of all other nodes. */
 async function hostFor(parts: ProvisioningParts, change: Coming): Promise<PlannedHost> {
   const { store } = parts;
-  const replaced = replacedOn(store, change);
-  const members = replaced === null ? store.listMembers(change.clusterId) : [replaced];
+  const here = [carriedBeside(store, change), replacedOn(store, change)].filter((one) => one !== null);
+  const members = here.length === 0 ? store.listMembers(change.clusterId) : here.slice(0, 1);
   const common = (port: 'peerPort' | 'clientPort') => {
     const [first] = members;
     return first !== undefined && members.every((member) => member[port] === first[port]) ? first[port] : null;
@@ -130,7 +141,7 @@ async function hostFor(parts: ProvisioningParts, change: Coming): Promise<Planne
     peerPort: change.peerPort ?? common('peerPort'),
     clientPort: change.clientPort ?? common('clientPort'),
   });
-  const isFreed = ({ port }: { port: number }) => port === replaced?.peerPort || port === replaced?.clientPort;
+  const isFreed = ({ port }: { port: number }) => here.some((one) => port === one.peerPort || port === one.clientPort);
   return {
     ...planned,
     listeners: planned.listeners.filter((one) => !isFreed(one)),

@@ -2,16 +2,20 @@
 import { majorityOf } from '../../../../cluster-node/contract/configuration.ts';
 import type { MembersChange, MembersPreview, QuorumAt } from '../../../contract/members.ts';
 import { type Advice, objections } from '../../picture/advice.ts';
+import { hangingDisks } from '../../picture/cluster-health.ts';
 import { wayToNewCluster } from '../../picture/lost-quorum.ts';
 import type { Picture } from '../../picture/picture.ts';
 import { listed } from '../../picture/wording.ts';
 import type { StoredMember } from '../../store/records.ts';
+import { hasOtherPorts } from './newcomer.ts';
 
 export interface PreviewInput {
   readonly change: MembersChange;
   readonly picture: Picture;
   /** The member that leaves or moves. null: a node is only added. */
   readonly member: StoredMember | null;
+  /** The new node of an earlier attempt. null: there is none. */
+  readonly begun: StoredMember | null;
   /** Names of the host that gets a node, and of the host on which a node leaves or moves. null: there is none. */
   readonly hosts: { readonly coming: string | null; readonly present: string | null };
   /** Reasons against the new node's host. */
@@ -95,7 +99,7 @@ function refusalsOf({ change, picture, member }: PreviewInput, quorums: readonly
     ];
   if (later.some(({ voters }) => voters === 0))
     return [
-      `${member?.name} is the last voter, and its data would go with it: add a node on another host first, or destroy the cluster.`,
+      `${member?.name} is the last voter, and its data would go with it: ${change.kind === 'replace' ? 'replace it with a node on another host' : 'add a node on another host first'}.`,
     ];
   const short = later.find(({ tolerates }) => tolerates < 0);
   if (short === undefined) return [];
@@ -115,7 +119,8 @@ function refusalsOf({ change, picture, member }: PreviewInput, quorums: readonly
   ];
 }
 
-function warningsOf({ change, picture, member }: PreviewInput, quorums: readonly QuorumAt[]): string[] {
+function warningsOf(input: PreviewInput, quorums: readonly QuorumAt[]): string[] {
+  const { picture, member, change } = input;
   const [now] = quorums;
   const during = quorums.find(({ when }) => when === 'during');
   const after = quorums.find(({ when }) => when === 'after');
@@ -131,13 +136,28 @@ function warningsOf({ change, picture, member }: PreviewInput, quorums: readonly
     );
   if (after && after.voters % 2 === 0 && change.kind !== 'move')
     warnings.push(`${after.voters} voters tolerate no more failures than ${after.voters - 1} do; use an odd number.`);
-  if (change.kind === 'replace' && isInPlace(change, member) && member.dataFolder !== change.dataFolder)
-    warnings.push(
-      `The data of the new node go to ${sayFolder(change.dataFolder)}; those of ${member.name} were in ${sayFolder(member.dataFolder)}.`,
-    );
+  warnings.push(...optionsOf(input), ...hangingDisks(picture));
   const unheard = unheardOf(picture, member);
   if (unheard !== null) warnings.push(unheard);
   return warnings;
+}
+
+/** Says so if the new node's folder or ports are not those that the operator may expect. */
+function optionsOf({ change, picture, member, begun }: PreviewInput): string[] {
+  if (!('hostId' in change)) return [];
+  const hasJoined = picture.members.some(({ nodeId, standing }) => nodeId === begun?.nodeId && standing !== 'outside');
+  if (begun !== null && hasJoined)
+    return begun.dataFolder === change.dataFolder && !hasOtherPorts(begun, change)
+      ? []
+      : [
+          `${begun.name} has joined already, so it keeps its ports ${begun.peerPort} and ${begun.clientPort}, and its data stay in ${sayFolder(begun.dataFolder)}.`,
+        ];
+  const goTo = `The data of the new node go to ${sayFolder(change.dataFolder)}`;
+  if (begun !== null && begun.dataFolder !== change.dataFolder)
+    return [`${goTo}; the last attempt named ${sayFolder(begun.dataFolder)}.`];
+  return isInPlace(change, member) && member.dataFolder !== change.dataFolder
+    ? [`${goTo}; those of ${member.name} were in ${sayFolder(member.dataFolder)}.`]
+    : [];
 }
 
 /** True if the only voter is replaced on another host. The new node must then vote before the old one leaves. */

@@ -34,6 +34,10 @@ export interface FitnessInput {
   readonly isRunning: boolean;
   /** It has run there before. */
   readonly hasData: boolean;
+  /** It is being added to a running cluster. */
+  readonly isNewcomer: boolean;
+  /** Space that will be freed on the disk for the data before the node is installed. */
+  readonly freedBytes: number;
   readonly names: { readonly cluster: string; readonly node: string; readonly host: string };
 }
 
@@ -59,7 +63,7 @@ function rightsProblem({ place, gathered }: FitnessInput): Unfitness | null {
   return null;
 }
 
-function diskProblem({ observed, steps, disk, dataFolder }: FitnessInput): Unfitness | null {
+function diskProblem({ observed, steps, disk, dataFolder, freedBytes }: FitnessInput): Unfitness | null {
   const main = observed.disks.get(disk);
   const seedBytes = steps.reduce((sum, { resource: one }) => sum + (isSeed(one) ? one.bytes : 0), 0);
   const hasUploads = steps.some((step) => step.resource.kind === 'shipped');
@@ -75,7 +79,7 @@ function diskProblem({ observed, steps, disk, dataFolder }: FitnessInput): Unfit
       return {
         kind: 'noFolder',
         message: `There is no folder ${path} for the data. Nothing was changed.`,
-        nextStep: 'Mount the disk there or make the folder, then run this again.',
+        nextStep: 'Correct the path, mount the disk there or make the folder, then run this again.',
       };
     if (!found || steps.length === 0) continue;
     if (found.isReadOnly)
@@ -91,10 +95,11 @@ function diskProblem({ observed, steps, disk, dataFolder }: FitnessInput): Unfit
         message: `Programs may not be run from ${path}: its file system is mounted noexec. Nothing was changed.`,
         nextStep: 'Remount it with exec, or use the other place.',
       };
-    if (found.freeBytes < needed)
+    const freeBytes = found.freeBytes + (path === (dataFolder ?? disk) ? freedBytes : 0);
+    if (freeBytes < needed)
       return {
         kind: 'noSpace',
-        message: `${path} has ${mebibytes(found.freeBytes)} MiB free; ${mebibytes(needed)} are needed. Nothing was changed.`,
+        message: `${path} has ${mebibytes(freeBytes)} MiB free; ${mebibytes(needed)} are needed. Nothing was changed.`,
         nextStep: 'Free space on that file system (`df -h` shows it), then run this again.',
       };
   }
@@ -106,11 +111,11 @@ function isSeed(resource: Resource): resource is ShippedResource {
   return resource.kind === 'shipped' && resource.source === 'seed';
 }
 
-function portProblem({ member, gathered, hasData, names }: FitnessInput): Unfitness | null {
+function portProblem({ member, gathered, hasData, isNewcomer, names }: FitnessInput): Unfitness | null {
   // Replacing the node keeps the cluster's data.
-  const otherwise = hasData
-    ? 'replace the node with one on other ports'
-    : 'destroy this cluster and create it with other ports';
+  const replace = 'replace the node with one on other ports';
+  const anew = hasData ? '' : '. A cluster that has never run can be created anew with other ports';
+  const otherwise = isNewcomer && !hasData ? 'give the new node other ports' : `${replace}${anew}`;
   for (const port of [member.peerPort, member.clientPort]) {
     if (!gathered.listeners.some((one) => one.port === port && overlaps(one.address, member.address))) continue;
     return {
