@@ -253,7 +253,7 @@ describe.skipIf(process.platform !== 'linux')('the members of a cluster', { time
     const nodeId = node?.nodeId ?? '';
     await underLoad(async () => {
       const operation = await done({ kind: 'move', clusterId, nodeId, dataFolder });
-      expect(operation.outcome).toContain(`level on ${dataFolder}/synod/${nodeId}/data`);
+      expect(operation.outcome).toContain(`has caught up on ${dataFolder}/synod/${nodeId}/data`);
       expect(operation.steps.find(({ step }) => step === 'Copy the data')?.detail).toMatch(/files, equal by SHA-256/);
     });
     expect(readdirSync(join(dataFolder, 'synod', nodeId, 'data'))).toEqual(expect.arrayContaining(['log', 'recorder']));
