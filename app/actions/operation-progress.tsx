@@ -45,7 +45,7 @@ export function OperationProgress({ operation }: { operation: Operation }) {
         {isRunning(operation) && <StopButton operationId={operation.operationId} />}
       </div>
       <ProgressBar operation={operation} />
-      {operation.outcome !== null && <p>{operation.outcome}</p>}
+      {operation.outcome !== null && operation.outcome !== operation.failure?.message && <p>{operation.outcome}</p>}
       {shown.map((failure) => (
         <FailureNote key={`${failure.host} ${failure.step} ${failure.message}`} failure={failure} />
       ))}
