@@ -1,10 +1,13 @@
-/** If writes have stopped because nodes were stopped, returns the commands that start them. */
+/** If writes have stopped, the commands that undo what an operator did: stopped nodes and injected faults. */
 import type { ClusterView } from '../contract/model.ts';
 import { commandLine } from './again.ts';
 
-export function commandsToStart({ name, nodes, health }: ClusterView): string[] {
+/** One line for each command, with a lead in lower case. */
+export function waysOut({ name, nodes, faults, health }: ClusterView, typed?: readonly string[]): string[] {
   if (health.level !== 'bad') return [];
-  return nodes
+  const starts = nodes
     .filter(({ condition, standing }) => condition === 'stopped' && standing === 'voter')
-    .map((node) => commandLine(['node', 'start', node.name, '--cluster', name]));
+    .map((node) => `start the stopped node: ${commandLine(['node', 'start', node.name, '--cluster', name], typed)}`);
+  if (!faults.some(({ state }) => state === 'active' || state === 'unknown')) return starts;
+  return [...starts, `heal the injected faults: ${commandLine(['fault', 'heal', '--cluster', name], typed)}`];
 }

@@ -3,7 +3,7 @@ import type { EngineClient } from '../../serve/engine-socket.ts';
 import { again } from '../again.ts';
 import { CommandFailure, failureIn } from '../context.ts';
 import { observedCluster } from '../observed.ts';
-import { commandsToStart } from '../stopped.ts';
+import { waysOut } from '../stopped.ts';
 
 interface Key {
   readonly clusterId: string;
@@ -12,15 +12,15 @@ interface Key {
 
 const noPlace = { host: null, step: null, command: null, exitCode: null, stderr: null };
 
-/** If the cluster does not answer because nodes are stopped, the failure includes the commands that start them. */
+/** If the cluster does not answer because of stopped nodes or faults, the failure includes the commands that help. */
 async function answered<T>(client: EngineClient, clusterId: string, ask: () => Promise<T>): Promise<T> {
   try {
     return await ask();
   } catch (error) {
     const failure = failureIn(error);
     if (failure.kind !== 'noAnswer' && failure.kind !== 'changeUnknown') throw error;
-    const commands = commandsToStart(await observedCluster(client, clusterId));
-    const nextStep = [...commands.map((command) => `Start the stopped node: ${command}`), failure.nextStep].join('\n');
+    const ways = waysOut(await observedCluster(client, clusterId));
+    const nextStep = [...ways.map((way) => way.charAt(0).toUpperCase() + way.slice(1)), failure.nextStep].join('\n');
     throw new CommandFailure({ ...failure, nextStep });
   }
 }

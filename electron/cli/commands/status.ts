@@ -12,7 +12,7 @@ import { hintsFor } from '../hints.ts';
 import { observedClusters } from '../observed.ts';
 import { outputGone } from '../output.ts';
 import { resolveStateDir } from '../state-dir.ts';
-import { commandsToStart } from '../stopped.ts';
+import { waysOut } from '../stopped.ts';
 import { table } from '../table.ts';
 import { interrupted } from '../terminal.ts';
 
@@ -140,7 +140,7 @@ function describeCluster(cluster: ClusterView): string {
     head,
     second,
     ...certificatesLine(cluster),
-    ...commandsToStart(cluster).map((command) => `start the stopped node: ${command}`),
+    ...waysOut(cluster),
     ...cluster.unfinished.map((sentence) => `unfinished: ${sentence}`),
     ...hintsFor(cluster).map((hint) => `  ${hint}`),
     table(['node', 'clients', 'condition', 'promised', 'decided', 'applied', 'behind'], rows),
