@@ -182,7 +182,17 @@ describe('what would happen', () => {
   it('a bridge leaves the leader its quorum', () => {
     const told = consequence({ voters: 5 }, cut(bridge(3, [1, 2, 3, 4, 5])));
     expect(told).toMatchObject({ predictedLeader: nodeIdOf(1), expectedUnavailabilityMs: 0, after: { working: 3 } });
-    expect(told.warnings).toContain('node-4 and node-5 fall behind until it heals.');
+    expect(told.warnings).toContain(
+      'node-4 and node-5 are cut off from the leader until it heals, but keep up through other nodes.',
+    );
+  });
+
+  it('only nodes without any way to the leader fall behind', () => {
+    const told = consequence({ voters: 5 }, cut([...isolate(5, [1, 2, 3, 4, 5]), ...between([[1], [4]])]));
+    expect(told.warnings).toContain('node-5 falls behind until it heals.');
+    expect(told.warnings).toContain(
+      'node-4 is cut off from the leader until it heals, but keeps up through other nodes.',
+    );
   });
 
   it('all apart: nobody writes until it heals', () => {

@@ -4,6 +4,7 @@ import { isolate } from '../../contract/partitions.ts';
 import { type FaultNature, mustBite } from '../faults/plan/fault-state.ts';
 import { partitionTitle } from '../faults/plan/fault-title.ts';
 import type { OperationRun } from '../operations/operations.ts';
+import { CutLinks, reachOf } from '../picture/links.ts';
 import { type Course, courseNow, outlookAt } from '../picture/outlook.ts';
 import { type MemberPicture, type Picture, pictureOf } from '../picture/picture.ts';
 import { counted, listed } from '../picture/wording.ts';
@@ -143,16 +144,27 @@ function leaderCutWarning(picture: Picture, after: Course): string[] {
   ];
 }
 
-/** Running members that will not work, by name. */
+/** Running members that will not work, by name. Those that still reach the leader through other nodes keep up. */
 function unfollowedWarning(picture: Picture, after: Course): string[] {
-  const outlook = outlookAt(after, picture.quorumSize);
-  if (outlook.candidates.length === 0) return [];
-  const idle = picture.members.filter(
-    (member) => after.alive.includes(member.memberSlot) && !outlook.working.includes(member.memberSlot),
-  );
-  if (idle.length === 0 || outlook.leader === null) return [];
+  const { leader, working } = outlookAt(after, picture.quorumSize);
+  if (leader === null) return [];
+  const links = new CutLinks(after.cut);
+  const connected = new Set([leader]);
+  for (const one of connected) for (const other of reachOf(one, after.alive, links)) connected.add(other);
+  const idle = after.alive.filter((slot) => !working.includes(slot));
+  const sentence = (slots: number[], ofOne: string, ofSeveral: string): string[] => {
+    const names = listed(slots.map((slot) => nameOfSlot(picture, slot)));
+    return slots.length === 0 ? [] : [`${names} ${slots.length === 1 ? ofOne : ofSeveral}`];
+  };
+  const relayed = idle.filter((slot) => connected.has(slot));
+  const alone = idle.filter((slot) => !connected.has(slot));
   return [
-    `${listed(idle.map((member) => member.name))} fall behind until it heals.`.replace(/^(\S+) fall/, '$1 falls'),
+    ...sentence(alone, 'falls behind until it heals.', 'fall behind until it heals.'),
+    ...sentence(
+      relayed,
+      'is cut off from the leader until it heals, but keeps up through other nodes.',
+      'are cut off from the leader until it heals, but keep up through other nodes.',
+    ),
   ];
 }
 
