@@ -49,6 +49,7 @@ const byRemedy: Readonly<Record<Remedy['kind'], (names: Names) => Hint>> = {
     'To move the node',
     ['cluster', 'move-node', cluster, node, ...option('--data-dir', folder)],
   ],
+  startNode: ({ cluster, node }) => ['To start the node', ['node', 'start', node, '--cluster', cluster]],
   restartNode: ({ cluster, node }) => ['To restart the node', ['node', 'restart', node, '--cluster', cluster]],
   healFaults: ({ cluster }) => ['To heal all faults', ['fault', 'heal', '--cluster', cluster]],
   checkHosts: ({ hosts = ['HOSTS'] }) => ['To check the hosts', ['host', 'check', ...hosts]],

@@ -26,6 +26,7 @@ export const remedySchema = z.object({
     'replaceNode',
     'replaceWithOtherPorts',
     'moveNode',
+    'startNode',
     'restartNode',
     'healFaults',
     'checkHosts',

@@ -31,6 +31,11 @@ it('does not count a node whose disk hangs, and says so', () => {
 });
 
 describe('refusals', () => {
+  it('recommends starting a stopped node that should lead', () => {
+    const told = consequence({ voters: 3, change: { 2: stopped } }, failover(2));
+    expect(told.remedies).toMatchObject([{ kind: 'startNode', node: 'node-2' }]);
+  });
+
   it.each<[string, Example, Action, string]>([
     ['nothing to kill', { voters: 3, change: { 2: stopped } }, onNode('nodeKill', 2), 'node-2 has no process to kill.'],
     [

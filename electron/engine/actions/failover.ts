@@ -1,6 +1,6 @@
 /** Hands leadership over to a chosen node. */
 
-import { type Advice } from '../picture/advice.ts';
+import { type Advice, advice } from '../picture/advice.ts';
 import { courseNow, outlookAt } from '../picture/outlook.ts';
 import type { MemberPicture, Picture } from '../picture/picture.ts';
 import type { ActionKind, ActionOf } from './action-kind.ts';
@@ -46,7 +46,8 @@ export const failover: ActionKind<ActionOf<'failover'>> = {
 function refusals(picture: Picture, target: MemberPicture, leader: MemberPicture | undefined): Advice[] {
   if (!leader) return [nobodyLeads(picture)];
   if (target.alive === null) return [`${target.name} is not reporting, so it is unknown whether it could lead.`];
-  if (!target.alive) return [`${target.name} does not run.`];
+  const cluster = picture.situation.cluster.name;
+  if (!target.alive) return [advice(`${target.name} does not run.`, { kind: 'startNode', cluster, node: target.name })];
   const candidates = outlookAt(courseNow(picture), picture.quorumSize).candidates;
   if (!target.sample?.quorumConnected || !candidates.includes(target.memberSlot))
     return [`${target.name} does not reach a quorum: it is cut off.`];
