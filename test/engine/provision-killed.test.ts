@@ -22,7 +22,7 @@ describe.skipIf(process.platform !== 'linux')('an engine that is killed', { time
     const fleet = await first.client.fleet.get();
     const cluster = fleet.clusters[0];
     expect(cluster).toMatchObject({ lifecycle: 'incomplete' });
-    expect(fleet.operations).toMatchObject([{ state: 'unknown', outcome: expect.stringContaining('not seen') }]);
+    expect(fleet.operations).toMatchObject([{ state: 'unknown', outcome: expect.stringContaining('is unknown') }]);
     expect(await first.client.audit.list({ limit: 1 })).toMatchObject([{ result: 'unknown', endedAtUnixMs: null }]);
     const clusterId = cluster?.clusterId ?? '';
     const nodeIds = cluster?.nodes.map((node) => node.nodeId);

@@ -193,7 +193,7 @@ describe.skipIf(!hasEtcd || !hasEtcdctl)(
       const signed = (bytes: Buffer) => Buffer.concat([bytes, sha256(bytes)]);
       for (const [bytes, cause] of [
         [body, 'copied from a data folder'],
-        [whole.subarray(0, 10_000), 'cut off'],
+        [whole.subarray(0, 10_000), 'truncated'],
         [Buffer.from(whole).fill(1, 9000, 9001), 'SHA-256 is not the one'],
         [signed(body.subarray(0, -4096)), 'ends behind the file'],
         [signed(Buffer.from(body).fill(0, 3 * 4096)), 'is damaged'],
