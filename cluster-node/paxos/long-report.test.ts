@@ -20,6 +20,17 @@ function backlog(): { cluster: DiskCluster; gone: number; others: [number, numbe
   return { cluster, gone, others };
 }
 
+/** After a backlog, one node campaigns. The acceptor is down, so the test sends its pages. */
+function campaign() {
+  const { cluster, others } = backlog();
+  const [candidate, acceptor] = others;
+  cluster.restart(candidate);
+  const order = { kind: 'transferLeadership', ballot: cluster.status(candidate).promised } as const;
+  cluster.give(candidate, { kind: 'message', from: acceptor, message: order });
+  const ballot = cluster.status(candidate).promised;
+  return { cluster, candidate, acceptor, ballot };
+}
+
 const reports = (cluster: DiskCluster, member: number): PromiseMessage[] => cluster.messagesOf(member, 'promise');
 
 describe('a long report', () => {
@@ -38,12 +49,7 @@ describe('a long report', () => {
   });
 
   it('is not asked for page by page where the acceptor sends all of it at once, as version 0.1.0 does', () => {
-    const { cluster, others } = backlog();
-    const [candidate, acceptor] = others;
-    cluster.restart(candidate);
-    const order = { kind: 'transferLeadership', ballot: cluster.status(candidate).promised } as const;
-    cluster.give(candidate, { kind: 'message', from: acceptor, message: order });
-    const ballot = cluster.status(candidate).promised;
+    const { cluster, candidate, acceptor, ballot } = campaign();
     const asked = cluster.messagesOf(candidate, 'prepare').length;
     const accepted = [...cluster.disk(acceptor).accepted.values()];
     const PAGE = 30;
@@ -79,12 +85,7 @@ describe('a long report', () => {
   });
 
   it('is not discarded by its candidate when nothing arrives for two election timeouts near its end', () => {
-    const { cluster, others } = backlog();
-    const [candidate, acceptor] = others;
-    cluster.restart(candidate);
-    const order = { kind: 'transferLeadership', ballot: cluster.status(candidate).promised } as const;
-    cluster.give(candidate, { kind: 'message', from: acceptor, message: order });
-    const ballot = cluster.status(candidate).promised;
+    const { cluster, candidate, acceptor, ballot } = campaign();
     const accepted = [...cluster.disk(acceptor).accepted.values()];
     const PAGE = VALUES / 3;
     for (const [at, timeouts] of [0.8, 0.8, 2].entries()) {
