@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
@@ -48,6 +48,16 @@ it.each<[string, Partial<HeldPause>]>([
   expect(await endAbandonedPause(nodeDir)).toMatchObject({ faultId: 'f-aaaaaaaa' });
   await until('the end of the stop', () => !isStopped(node));
   expect(isNoted()).toBe(false);
+});
+
+it('lets a node go on when its holder was killed and is still giving back its memory', async () => {
+  // Freeing a large buffer keeps a process in this state for some tens of milliseconds.
+  const large = spawn('dd', ['if=/dev/zero', 'bs=400M'], { stdio: ['ignore', 'pipe', 'ignore'] });
+  await once(large.stdout, 'readable');
+  note({ holder: identify(large.pid as number) as ProcessIdentity });
+  large.kill('SIGKILL');
+  while (readFileSync(`/proc/${large.pid}/cmdline`).length > 0);
+  expect(await endAbandonedPause(nodeDir)).toMatchObject({ faultId: 'f-aaaaaaaa' });
 });
 
 it('leaves another process alone that has got the pid meanwhile', async () => {

@@ -9,7 +9,7 @@ import { uptime } from 'node:os';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { nodeLayout } from '../contract/host-layout.ts';
-import { isAlive, isStopped, processIdentitySchema, signalProcess } from './process-identity.ts';
+import { hasExited, isStopped, processIdentitySchema, signalProcess } from './process-identity.ts';
 import { replaceJson } from './run-records.ts';
 
 /** A healthy holder resumes the node well within this time after the deadline. */
@@ -64,7 +64,7 @@ function parseNote(text: string): HeldPause | null {
 export async function endAbandonedPause(nodeDir: string): Promise<HeldPause | null> {
   const pause = parseNote(await readFile(notePath(nodeDir), 'utf8').catch(() => ''));
   if (pause === null) return null;
-  if (isAlive(pause.holder) && uptimeMs() < pause.untilUptimeMs + LATE_MS) return null;
+  if (!hasExited(pause.holder) && uptimeMs() < pause.untilUptimeMs + LATE_MS) return null;
   const wasStopped = isStopped(pause.node) && signalProcess(pause.node, 'SIGCONT');
   removePauseNote(nodeDir, pause);
   return wasStopped ? pause : null;

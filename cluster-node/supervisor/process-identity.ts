@@ -15,13 +15,16 @@ export const processIdentitySchema = z.object({
 });
 export type ProcessIdentity = z.infer<typeof processIdentitySchema>;
 
-/** State letter and start time out of /proc/<pid>/stat; null when it is not such a line. */
-export function parseProcessStat(text: string): { state: string; startTime: string } | null {
+/** PF_EXITING in the kernel's include/linux/sched.h. */
+const EXITING_FLAG = 0x4;
+
+/** State letter, flags and start time out of /proc/<pid>/stat; null when it is not such a line. */
+export function parseProcessStat(text: string): { state: string; flags: number; startTime: string } | null {
   // The second field, the command in brackets, may itself hold spaces and brackets: fields are counted after its end.
   const fields = text.slice(text.lastIndexOf(')') + 2).split(' ');
   const state = fields[0];
   const startTime = fields[19];
-  return state && startTime && /^\d+$/.test(startTime) ? { state, startTime } : null;
+  return state && startTime && /^\d+$/.test(startTime) ? { state, flags: Number(fields[6]), startTime } : null;
 }
 
 function readTextOrNull(path: string): string | null {
@@ -70,6 +73,15 @@ export function isAlive(identity: ProcessIdentity): boolean {
 export function isStopped(identity: ProcessIdentity): boolean {
   const stat = parseProcessStat(readTextOrNull(`/proc/${identity.pid}/stat`) ?? '');
   return stat?.state === 'T' && isAlive(identity);
+}
+
+/**
+ * Whether the process is gone or will run none of its code again. While the kernel frees the memory of a killed process,
+ * it is still alive, but has no command line by which to find it.
+ */
+export function hasExited(identity: ProcessIdentity): boolean {
+  const flags = parseProcessStat(readTextOrNull(`/proc/${identity.pid}/stat`) ?? '')?.flags ?? 0;
+  return (flags & EXITING_FLAG) !== 0 || !isAlive(identity);
 }
 
 /** Sends the signal if, and only if, the named process still lives; false when it does not. */
