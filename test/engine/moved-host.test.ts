@@ -372,4 +372,13 @@ describe.skipIf(process.platform !== 'linux')('a host with a new address', { tim
     for (const { home } of hosts)
       expect(readFileSync(join(home, '.synod/clusters', `${clusterId}.json`), 'utf8')).toContain('"name": "db1"');
   });
+
+  it('leaves nothing to apply on the other hosts when its node is removed', async () => {
+    const { hostId } = await hostNamed('host-3');
+    const { nodeId = '', name = '' } = (await clusterNow()).nodes.find((node) => node.hostId === hostId) ?? {};
+    const change = { kind: 'remove', clusterId, nodeId } as const;
+    const asked = { change, confirmName: name, acceptOutage: false, why: null };
+    await succeeded(under.client, (await under.client.clusters.changeMembers(asked)).operationId);
+    expect(await under.client.clusters.plan({ clusterId })).toMatchObject({ changes: 0, refusals: [] });
+  });
 });

@@ -20,7 +20,7 @@ import {
   type StoredMember,
 } from '../../store/records.ts';
 import type { FleetStore } from '../../store/store.ts';
-import { dataDirOf, desiredOfHost, type NodeKeyFiles, type SeedFile } from '../plan/desired.ts';
+import { type DesiredInput, dataDirOf, desiredOfHost, type NodeKeyFiles, type SeedFile } from '../plan/desired.ts';
 import { unfitness } from '../plan/fitness.ts';
 import { type GoneInput, goneFromHost } from '../plan/gone.ts';
 import { type HostStep, planHost } from '../plan/host-plan.ts';
@@ -119,7 +119,7 @@ export async function lookAtHost(
   const observed = parse(stdout, { host: wish.host.name, known: seen });
   // When a node is removed, no digests are read, so the known ones must be kept.
   if (!isGone) rememberDigests(parts.store, hostId, { observed, known });
-  const desired = isGone ? goneFromHost({ ...gone, observed }) : asked;
+  const desired = isGone ? goneFromHost({ ...gone, observed }) : desiredGiven(parts.store, input, observed);
   const steps = planHost(desired, observed);
   const at = { place, home: gathered.facts.home, clusterId: wish.cluster.clusterId, nodeId: wish.member.nodeId };
   const isRunning = observed.services.get(wish.member.nodeId)?.hasProcess === true;
@@ -174,15 +174,22 @@ function versionsOfOthers(store: FleetStore, member: StoredMember): string[] {
 
 /** Plans again for a different wanted state, without examining the host again. */
 export async function planAgain(
-  parts: Pick<LookParts, 'shipping'>,
+  parts: Pick<LookParts, 'shipping' | 'store'>,
   wish: HostWish,
   looked: LookedHost,
 ): Promise<LookedHost> {
   const { place, observed, gathered } = looked;
   const shipped = await parts.shipping.describe(gathered.facts.architecture, wish.host.name);
   const input = { ...inputOf(wish, gathered), place, shipped };
-  const desired = desiredOfHost(input);
+  const desired = desiredGiven(parts.store, input, observed);
   return { ...looked, desired, steps: planHost(desired, observed) };
+}
+
+/** The wanted state, which keeps a configuration file that is as good as the one that would replace it. */
+function desiredGiven(store: FleetStore, input: DesiredInput, observed: ObservedHost): Resource[] {
+  const config = observed.contents.get(input.place.node(input.member.nodeId).config);
+  const nodeIds = store.listMembers(input.cluster.clusterId).map(({ nodeId }) => nodeId);
+  return desiredOfHost({ ...input, onHost: config === undefined ? undefined : { config, nodeIds } });
 }
 
 function inputOf(wish: HostWish, { userServices }: GatheredFacts) {

@@ -12,6 +12,7 @@ import {
   type NodeConfig,
   nodeConfigSchema,
 } from '../../../../cluster-node/contract/node-config.ts';
+import { equivalentContacts } from './former-contacts.ts';
 import type { Access, FileResource, Phase, Resource } from './resources.ts';
 import { unitOf } from './unit.ts';
 
@@ -33,6 +34,8 @@ export interface DesiredInput {
   readonly joined: { readonly contacts: readonly MemberAddress[] } | null;
   /** Members whose address has changed since they joined, with the present one. */
   readonly moved: readonly MemberAddress[];
+  /** The configuration file that the host has, and the cluster's present members. Missing: there is no file. */
+  readonly onHost?: { readonly config: string; readonly nodeIds: readonly string[] } | undefined;
   /** The chosen data folder. null: the place's default. */
   readonly dataFolder: string | null;
   /** For the home place: the login's systemd starts the node with the host. */
@@ -99,7 +102,7 @@ function homeResources(input: DesiredInput): Resource[] {
     file(input, { path: `${node.configDir}/${nodeLayout.launch}`, access: login(0o600), content: json(launch) }),
     ...(input.userUnit ? [...versionLinks(input), ...unit(input, login(0o644))] : []),
     // The configuration is written last, so a folder that has one is complete.
-    file(input, { path: node.config, access: login(0o600), content: json(nodeConfigOf(input)) }),
+    file(input, { path: node.config, access: login(0o600), content: configTextOf(input) }),
     ...service(input),
   ];
 }
@@ -124,7 +127,7 @@ function systemResources(input: DesiredInput): Resource[] {
     folder('Configuration', parentOf(node.versionLinks.dir), root(0o755)),
     folder('Configuration', node.versionLinks.dir, root(0o755)),
     ...versionLinks(input),
-    file(input, { path: node.config, access: shared(0o640), content: json(nodeConfigOf(input)) }),
+    file(input, { path: node.config, access: shared(0o640), content: configTextOf(input) }),
     folder('Configuration', parentOf(wantsOf(node.unit)), root(0o755)),
     ...unit(input, root(0o644)),
     ...service(input),
@@ -205,6 +208,14 @@ function dataFolders(input: DesiredInput, access: (mode: number) => Access): Res
     folder('Configuration', parentOf(dataDir), access(0o700)),
     folder('Configuration', dataDir, access(0o700)),
   ];
+}
+
+function configTextOf(input: DesiredInput): string {
+  const config = nodeConfigOf(input);
+  if (input.onHost === undefined) return json(config);
+  const { config: text, nodeIds } = input.onHost;
+  const contacts = equivalentContacts(text, { wanted: config.contacts, nodeIds });
+  return contacts !== null && json({ ...config, contacts }) === text ? text : json(config);
 }
 
 function nodeConfigOf(input: DesiredInput): NodeConfig {
