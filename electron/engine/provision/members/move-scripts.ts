@@ -50,10 +50,15 @@ echo "$((need / 1024)) MiB, $((free / 1024)) MiB free"
 
 const LEFTOVERS = `leftovers() { rm -f -- "$old/lock" "$old/lock-owner"; rmdir -- "$old" 2>/dev/null || true; }`;
 
+/** Syncs only the named files and folders: a plain `sync` would wait for every disk of the host, even a foreign one that hangs. */
+const FLUSH = `flush() { sync -- "$@" 2>/dev/null || sync; }
+flush_parents() { at=$1; while [ "$at" != "$(dirname "$at")" ]; do at=$(dirname "$at"); flush "$at"; done; }`;
+
 /** The node must be stopped. After a failure, restores the old folder. */
 export function copyScript(folders: MoveFolders): string {
   return `${head(folders)}
 ${LEFTOVERS}
+${FLUSH}
 part="$new.part"
 ${folders.isBegun ? 'rm -rf -- "$new"' : '[ ! -d "$new" ] || rmdir -- "$new" 2>/dev/null || true'}
 [ ! -e "$new" ] || { echo "$new already exists" >&2; exit ${THERE_IS_SOMETHING}; }
@@ -64,7 +69,7 @@ back() {
 }
 trap '[ $? -eq 0 ] || back' EXIT
 [ "$truth" = "$old.moved" ] || mv -T -- "$old" "$old.moved"
-sync
+flush "$(dirname "$old")"
 mkdir -p -m 0755 -- "$(dirname "$(dirname "$new")")"
 mkdir -p -m 0711 -- "$(dirname "$new")"
 rm -rf -- "$part"
@@ -72,9 +77,9 @@ rm -rf -- "$part"
 cp -a --sparse=never --reflink=never -- "$old.moved" "$part"
 sums() { (cd "$1" && find . -type f -exec sha256sum {} + | LC_ALL=C sort -k 2); }
 if [ "$(sums "$old.moved")" != "$(sums "$part")" ]; then echo 'the copy differs from the original' >&2; exit 1; fi
-sync
+find "$part" -exec sync -- {} + 2>/dev/null || sync
 mv -T -- "$part" "$new"
-sync
+flush_parents "$new"
 echo "$(find "$new" -type f | wc -l) files, equal by SHA-256"
 `;
 }
