@@ -106,7 +106,18 @@ const table: [string, Example, string, string, string][] = [
     { voters: 3, partition: [[1], [2], [3]], change: { 1: minority, 2: minority, 3: minority } },
     'bad',
     'Writes have stopped.',
-    'Only 1 of 3 nodes works, writes need 2. node-1, node-2 and node-3 are cut off by an injected fault.',
+    'No two of 3 nodes work together, writes need 2. node-1, node-2 and node-3 are cut off by an injected fault.',
+  ],
+  [
+    'five in three groups by a fault',
+    {
+      voters: 5,
+      partition: [[1, 2], [3, 4], [5]],
+      change: { 1: minority, 2: minority, 3: minority, 4: minority, 5: minority },
+    },
+    'bad',
+    'Writes have stopped.',
+    'At most 2 of 5 nodes work together, writes need 3. node-1, node-2, node-3, node-4 and node-5 are cut off by an injected fault.',
   ],
   [
     'two hosts lost',

@@ -68,12 +68,16 @@ function writesHeadline(picture: Picture): string {
   return (writesPerSecondOf(picture) ?? 0) === 0 ? 'Ready for writes.' : 'Serving writes.';
 }
 
-function margin({ working, voters, quorumSize }: Picture): string {
+function margin({ members, leader, working, voters, quorumSize }: Picture): string {
   const spare = working.length - quorumSize;
   const need = `writes need ${quorumSize}`;
   const nodes = `of ${voters.length} ${voters.length === 1 ? 'node' : 'nodes'}`;
   if (working.length === 0) return `None ${nodes} works, ${need}.`;
   const verb = working.length === 1 ? 'works' : 'work';
+  const voting = members.filter((member) => member.standing === 'voter' && votes(member));
+  // Several groups may be equally large, so none of them is the one that works.
+  if (spare < 0 && leader === null && voting.length > working.length)
+    return `${working.length === 1 ? 'No two' : `At most ${working.length}`} ${nodes} work together, ${need}.`;
   if (spare < 0) return `Only ${working.length} ${nodes} ${verb}, ${need}.`;
   return `${working.length} ${nodes} ${verb}, ${need}; tolerates ${spare}${working.length < voters.length ? ' more' : ''}.`;
 }
