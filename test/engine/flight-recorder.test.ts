@@ -116,6 +116,12 @@ describe('the flight recorder', { timeout: 180_000 }, () => {
 
   it('is read from a dead cluster, and names who stopped it', async () => {
     const fromUnixMs = Date.now();
+    const { nodeId: target } = await eventually(
+      'a leader',
+      async () => (await under.client.fleet.get()).clusters[0]?.leader,
+    );
+    const idle = await under.client.actions.run({ kind: 'failover', clusterId, target });
+    expect((await succeeded(under.client, idle.operationId)).outcome).toContain('nothing to do');
     for (const { nodeId } of [victim, sleeper, witness])
       await eventually('the node is stopped', async () =>
         succeeded(under.client, (await under.client.actions.run({ kind: 'nodeStop', clusterId, nodeId })).operationId),
@@ -123,6 +129,7 @@ describe('the flight recorder', { timeout: 180_000 }, () => {
     const { causes } = await explained({ fromUnixMs, toUnixMs: Date.now() + 5000 });
     const texts = causes.filter(({ cause }) => cause === 'stopped').map(({ text }) => text);
     expect(texts).toEqual(Array(3).fill(expect.stringMatching(/was stopped by .+ and has not started again/)));
+    expect(causes.map(({ cause }) => cause)).not.toContain('failover');
   });
 
   it('is printed by inspect', () => {

@@ -5,7 +5,7 @@ import type { Audit } from '../audit/audit.ts';
 import type { FaultLedger } from '../faults/ledger.ts';
 import type { Recordings } from '../recordings/recordings.ts';
 import type { FleetStore } from '../store/store.ts';
-import { actsWithin } from './plan/acts.ts';
+import { actsWithin, didNothing } from './plan/acts.ts';
 import { explain } from './plan/explain.ts';
 
 /** The time before the period provides the baseline. */
@@ -66,7 +66,7 @@ export class Causes {
       .during({ fromUnixMs, toUnixMs: untilUnixMs, limit: MOST_ACTS, cluster: store.cluster(clusterId).name })
       .flatMap(({ operationId, who, why }) => {
         const operation = store.getOperation(operationId);
-        if (operation?.clusterId !== clusterId) return [];
+        if (operation?.clusterId !== clusterId || didNothing(operation)) return [];
         const { kind, title, nodeId, steps, startedAtUnixMs, endedAtUnixMs } = operation;
         const span = { fromUnixMs: startedAtUnixMs, toUnixMs: endedAtUnixMs ?? untilUnixMs };
         const act: Facts['acts'][number] = { kind, title, nodeId, who, why, ...span };
