@@ -71,6 +71,7 @@ test('a refused connection is notSent, and the next call connects again', async 
   await etcd.put('a', '1');
   await first.close();
   await expect(etcd.put('a', '2')).rejects.toMatchObject({ kind: 'notSent' });
+  await expect(client(first.port).get('a')).rejects.toThrow('cannot connect: the connection was refused');
   await serve(new SingleMachinePort(), first.port);
   await etcd.put('a', '3');
 });

@@ -190,9 +190,20 @@ export class GrpcChannel {
   }
 
   #error(kind: EtcdCallError['kind'], text: string, cause?: Error): EtcdCallError {
-    const reason = cause ? `${text}: ${cause.message}` : text;
+    const reason = cause ? `${text}: ${inWords(cause)}` : text;
     return new EtcdCallError(kind, `${this.#endpoint.endpoint}: ${reason}`, { cause });
   }
+}
+
+const NETWORK_ERRORS: Readonly<Record<string, string>> = {
+  ECONNREFUSED: 'the connection was refused',
+  ECONNRESET: 'the connection was reset',
+  EHOSTUNREACH: 'there is no route to the host',
+  ENETUNREACH: 'there is no route to its network',
+};
+
+function inWords({ code, message }: NodeJS.ErrnoException): string {
+  return NETWORK_ERRORS[code ?? ''] ?? message;
 }
 
 function framed(message: Uint8Array): Buffer {
