@@ -2,6 +2,7 @@
 import * as z from 'zod';
 import { call } from './call.ts';
 import { stepStateSchema } from './model.ts';
+import { remediesSchema } from './remedies.ts';
 
 export const auditEntrySchema = z.object({
   operationId: z.string(),
@@ -22,6 +23,9 @@ export const auditEntrySchema = z.object({
   result: z.enum(['succeeded', 'failed', 'unknown']),
   /** One sentence. */
   outcome: z.string().nullable(),
+  /** What the failure recommended at that time. Missing if there was no failure, and in entries of older releases. */
+  nextStep: z.string().optional(),
+  remedies: remediesSchema,
   steps: z
     .array(
       z.object({

@@ -3,11 +3,12 @@ import type { AuditEntry } from '../../../electron/contract/audit.ts';
 import { breakable } from '../../ui/breakable.tsx';
 import { ScrollRegion } from '../../ui/scroll-region.tsx';
 import { formatDateTime, formatSpan } from '../../words/format.ts';
+import { nextStepOf } from '../../words/next-step.ts';
 import { StepMark } from '../step-mark.tsx';
 
 /** One audit entry in full: its steps, and each command with host and exit code. */
 export function AuditDetails({ entry }: { entry: AuditEntry }) {
-  const { steps, commands } = entry;
+  const { steps, commands, nextStep, remedies } = entry;
   return (
     <div className="grid gap-2.5 rounded-lg border border-line bg-bg px-3 py-2.5" data-testid="audit-details">
       <p className="flex flex-wrap gap-x-5 gap-y-1 text-xs text-dim">
@@ -17,6 +18,12 @@ export function AuditDetails({ entry }: { entry: AuditEntry }) {
         <span className="font-mono">{entry.operationId}</span>
         {entry.plan !== null && <span className="font-mono">plan {entry.plan}</span>}
       </p>
+      {nextStep && (
+        <div>
+          <p className="eyebrow mb-1">Advice at that time</p>
+          <p className="text-xs whitespace-pre-line [overflow-wrap:anywhere]">{nextStepOf({ nextStep, remedies })}</p>
+        </div>
+      )}
       {steps.length > 0 && (
         <Part title="Steps" of={entry}>
           {steps.map((step) => (
@@ -51,9 +58,7 @@ export function AuditDetails({ entry }: { entry: AuditEntry }) {
           ))}
         </Part>
       )}
-      {steps.length === 0 && commands.length === 0 && (
-        <p className="text-xs text-dim">This changed only the console. No commands ran on hosts.</p>
-      )}
+      {steps.length === 0 && commands.length === 0 && <p className="text-xs text-dim">No commands ran on hosts.</p>}
     </div>
   );
 }

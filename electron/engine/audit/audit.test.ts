@@ -49,6 +49,15 @@ describe('the audit', () => {
     ]);
   });
 
+  it('keeps what the failure of an operation recommended', async () => {
+    const advice = { nextStep: 'Start node-2.', remedies: [{ kind: 'startNode', node: 'node-2' }] } as const;
+    const { operationId } = operations.begin(failover, () =>
+      Promise.reject(new FailureError({ kind: 'refused', message: 'node-2 does not run.', ...advice })),
+    );
+    await operations.settled(operationId);
+    expect(audit.list({ limit: 10 })).toMatchObject([{ result: 'failed', ...advice }]);
+  });
+
   it('keeps the commands that were run for an operation, and a reason that is given while it runs', async () => {
     const about = {
       kind: 'clusterDestroy',
@@ -84,10 +93,10 @@ describe('the audit', () => {
     );
     const refused = new FailureError({ kind: 'x', message: 'It is another key.', nextStep: 'Look.' });
     await expect(audit.act(act, () => Promise.reject(refused))).rejects.toBe(refused);
-    expect(audit.list({ limit: 10 }).map(({ result, outcome }) => [result, outcome])).toEqual(
+    expect(audit.list({ limit: 10 }).map(({ result, outcome, nextStep }) => [result, outcome, nextStep])).toEqual(
       expect.arrayContaining([
-        ['succeeded', 'SHA256:abc'],
-        ['failed', 'It is another key.'],
+        ['succeeded', 'SHA256:abc', undefined],
+        ['failed', 'It is another key.', 'Look.'],
       ]),
     );
   });

@@ -4,7 +4,7 @@
  */
 
 import { type AuditEntry, type AuditQuestion, auditEntrySchema } from '../../contract/audit.ts';
-import type { Operation, OperationStep } from '../../contract/model.ts';
+import type { Failure, Operation, OperationStep } from '../../contract/model.ts';
 import { failureOf } from '../failures/failure.ts';
 import type { Operations } from '../operations/operations.ts';
 import { newId } from '../store/ids.ts';
@@ -86,7 +86,7 @@ export class Audit {
   ): Promise<T> {
     const startedAtUnixMs = this.#clock();
     const log = new CommandLog({ clock: this.#clock, onChange: () => put('unknown', null) });
-    const put = (result: AuditEntry['result'], outcome: string | null) =>
+    const put = (result: AuditEntry['result'], outcome: string | null, failure: Failure | null = null) =>
       this.#put(about.operationId, {
         ...about,
         why: about.why ?? this.#whys.get(about.operationId) ?? null,
@@ -96,6 +96,7 @@ export class Audit {
         endedAtUnixMs: result === 'unknown' ? null : this.#clock(),
         result,
         outcome,
+        ...adviceOf(failure),
         steps: [],
         commands: log.commands,
       });
@@ -105,8 +106,8 @@ export class Audit {
       put('succeeded', outcome);
       return outcome;
     } catch (error) {
-      const { kind, message } = failureOf(error);
-      put(kind === 'changeUnknown' ? 'unknown' : 'failed', message);
+      const failure = failureOf(error);
+      put(failure.kind === 'changeUnknown' ? 'unknown' : 'failed', failure.message, failure);
       throw error;
     }
   }
@@ -114,7 +115,7 @@ export class Audit {
   /** Makes a change that is not an operation, and records the result. `say` describes it in one sentence. */
   async act<T>(act: Act, work: () => T | Promise<T>, say: (result: T) => string | null = () => null): Promise<T> {
     const startedAtUnixMs = this.#clock();
-    const put = (result: AuditEntry['result'], outcome: string | null) => {
+    const put = (result: AuditEntry['result'], outcome: string | null, failure: Failure | null = null) => {
       const operationId = newId('a');
       this.#put(operationId, {
         ...emptyEntry(operationId, act),
@@ -124,13 +125,15 @@ export class Audit {
         endedAtUnixMs: this.#clock(),
         result,
         outcome,
+        ...adviceOf(failure),
       });
     };
     let done: T;
     try {
       done = await work();
     } catch (error) {
-      put('failed', failureOf(error).message);
+      const failure = failureOf(error);
+      put('failed', failure.message, failure);
       throw error;
     }
     put('succeeded', say(done));
@@ -139,7 +142,7 @@ export class Audit {
 
   /** Keeps what is already recorded: commands, reason, and the name of a cluster that may be gone now. */
   #entryOf(operation: Operation): AuditEntry {
-    const { operationId, clusterId, state, startedAtUnixMs, endedAtUnixMs, outcome } = operation;
+    const { operationId, clusterId, state, startedAtUnixMs, endedAtUnixMs, outcome, failure } = operation;
     const known = this.#get(operationId) ?? emptyEntry(operationId, operation);
     const cluster = clusterId === null ? null : (this.#store.getCluster(clusterId)?.name ?? null);
     const hosts = new Set(operation.steps.map(({ host }) => host));
@@ -152,6 +155,7 @@ export class Audit {
       endedAtUnixMs,
       result: state === 'succeeded' || state === 'failed' ? state : 'unknown',
       outcome,
+      ...adviceOf(failure),
     };
   }
 
@@ -181,6 +185,10 @@ function emptyEntry(operationId: string, { kind, title }: { kind: string; title:
     steps: [],
     commands: [],
   };
+}
+
+function adviceOf(failure: Failure | null): Pick<AuditEntry, 'nextStep' | 'remedies'> {
+  return failure === null ? {} : { nextStep: failure.nextStep, remedies: failure.remedies };
 }
 
 function stepOf({ host, step, state, detail, startedAtUnixMs, endedAtUnixMs }: OperationStep): AuditEntry['steps'][0] {

@@ -67,7 +67,13 @@ describe('what leaves the computer', () => {
 
   it('names keys only on demand, and never has the digest of a value', () => {
     const actions = [
-      { kind: 'keyPut', title: 'Write a b', outcome: 'SHA-256 ab12', why: 'a b was wrong' } as AuditEntry,
+      {
+        kind: 'keyPut',
+        title: 'Write a b',
+        outcome: 'SHA-256 ab12',
+        why: 'a b was wrong',
+        nextStep: 'Read a b.',
+      } as AuditEntry,
     ];
     expect(clean({ actions }).actions).toEqual([{ kind: 'keyPut', title: 'Write a key', outcome: null, why: null }]);
     expect(clean({ actions, keyNames: true }).actions).toMatchObject([{ title: 'Write a b', outcome: null }]);

@@ -42,8 +42,12 @@ function isHarmless({ sourceId, identifier, line }: JournalEntry): boolean {
   return sourceId.startsWith('n-') || (HARMLESS_PROGRAMS.test(identifier ?? '') && !QUOTES_A_COMMAND.test(line));
 }
 
-/** The outcome of a write holds the value's digest, from which a short value can be guessed. */
-function withoutData(entry: AuditEntry, keyNames: boolean): AuditEntry {
+/**
+ * The outcome of a write holds the value's digest, from which a short value can be guessed. A failure's advice may name
+ * keys and this computer's files.
+ */
+function withoutData(whole: AuditEntry, keyNames: boolean): AuditEntry {
+  const entry = { ...whole, nextStep: undefined, remedies: undefined };
   if (entry.kind !== 'keyPut' && entry.kind !== 'keyDelete') return entry;
   if (keyNames) return { ...entry, outcome: null };
   return { ...entry, title: `${entry.title.split(' ')[0]} a key`, outcome: null, why: null };
