@@ -1,6 +1,6 @@
 /** Runs the scripts on folders of this computer. */
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -42,6 +42,15 @@ describe.skipIf(process.platform !== 'linux')('moving the data of a node', () =>
     expect(segment(`${folders().old}.moved`)).toBe('votes');
     run(deleteScript(folders().old, { isChosen: false }));
     expect(existsSync(folders().old)).toBe(false);
+  });
+
+  it('gives up a copy that the disk cannot make durable', () => {
+    // Like the real program, this one reports errors only for files that it is given.
+    const failing = 'case "$*" in *.part/log/1*) echo "Input/output error" >&2; exit 1 ;; esac';
+    writeFileSync(at('sync'), `#!/bin/sh\n${failing}\n`, { mode: 0o755 });
+    expect(() => run(`PATH='${root}':$PATH\n${copyScript(folders())}`)).toThrow(/Input\/output error/);
+    expect(segment(folders().old)).toBe('votes');
+    expect(readdirSync(at('disk/synod/n-1'))).toEqual([]);
   });
 
   it('touches nothing that is in the new place, and puts the old one back where it cannot go on', () => {

@@ -50,7 +50,10 @@ echo "$((need / 1024)) MiB, $((free / 1024)) MiB free"
 
 const LEFTOVERS = `leftovers() { rm -f -- "$old/lock" "$old/lock-owner"; rmdir -- "$old" 2>/dev/null || true; }`;
 
-/** Syncs only the named files and folders: a plain `sync` would wait for every disk of the host, even a foreign one that hangs. */
+/**
+ * Syncs only the named folders, because a plain `sync` waits for every disk of the host, even an unrelated one that
+ * hangs. The plain one is the fallback for a parent folder that the login may not read.
+ */
 const FLUSH = `flush() { sync -- "$@" 2>/dev/null || sync; }
 flush_parents() { at=$1; while [ "$at" != "$(dirname "$at")" ]; do at=$(dirname "$at"); flush "$at"; done; }`;
 
@@ -77,7 +80,8 @@ rm -rf -- "$part"
 cp -a --sparse=never --reflink=never -- "$old.moved" "$part"
 sums() { (cd "$1" && find . -type f -exec sha256sum {} + | LC_ALL=C sort -k 2); }
 if [ "$(sums "$old.moved")" != "$(sums "$part")" ]; then echo 'the copy differs from the original' >&2; exit 1; fi
-find "$part" -exec sync -- {} + 2>/dev/null || sync
+# The comparison has read from memory, so only this reports a write that the disk has lost.
+find "$part" \\( -type f -o -type d \\) -exec sync -- {} +
 mv -T -- "$part" "$new"
 flush_parents "$new"
 echo "$(find "$new" -type f | wc -l) files, equal by SHA-256"
