@@ -10,14 +10,15 @@ import { launchRelease, readLaunch, supervisorArguments } from '../supervisor/la
 import { appendSupervisorLine, lineInWords, openLog } from '../supervisor/node-log.ts';
 import {
   currentBootId,
+  hasExited,
   identify,
   isAlive,
   type ProcessIdentity,
   signalProcess,
 } from '../supervisor/process-identity.ts';
 import { findNode, findRecorded, readRecord, removeRecord } from '../supervisor/run-records.ts';
-import { ALREADY_SUPERVISED_EXIT_CODE } from '../supervisor/supervise.ts';
 import { CallFailedError, failCall } from '../supervisor/socket-call.ts';
+import { ALREADY_SUPERVISED_EXIT_CODE } from '../supervisor/supervise.ts';
 import { lookAtAdmin, STILL_READING, unknownState } from './answering.ts';
 import { pageOfLogFile } from './log-file-pages.ts';
 import { tailLogFile } from './log-tail.ts';
@@ -84,7 +85,8 @@ async function stateWithoutSupervisor(folder: SupervisedFolder): Promise<Service
     return { ...absent, state: 'running', pid: node.pid, reason };
   }
   const supervisor = await readRecord(folder.nodeDir, 'supervisor');
-  if (!supervisor) return { ...absent, state: 'stopped', reason: null };
+  // A supervisor records its pid before it listens, and removes the record after it has closed its socket.
+  if (!supervisor || !hasExited(supervisor)) return { ...absent, state: 'stopped', reason: null };
   const why = supervisor.bootId === currentBootId() ? 'its supervisor was killed' : 'the host was started anew';
   return { ...absent, state: 'failed', reason: `${why} without the node having been stopped; start it again` };
 }

@@ -6,7 +6,8 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { nodeLayout } from '../../cluster-node/contract/host-layout.ts';
 import { askSupervisor } from '../../cluster-node/supervisor/control.ts';
-import { isAlive } from '../../cluster-node/supervisor/process-identity.ts';
+import { identify, isAlive, type ProcessIdentity } from '../../cluster-node/supervisor/process-identity.ts';
+import { writeRecord } from '../../cluster-node/supervisor/run-records.ts';
 import { until } from '../fixtures/until.ts';
 import type { AgentClient } from './agent-client.ts';
 import { HostHome, standInRelease } from './host-home.ts';
@@ -193,6 +194,13 @@ it('tells a node that was never stopped but is gone from a stopped one', async (
   await until('both gone', () => !isAlive(supervisor) && !isAlive(node));
   const { nodes } = await agent.call('nodes', {});
   expect(nodes).toMatchObject([{ state: 'failed', pid: null, reason: /its supervisor was killed/ }]);
+});
+
+it('does not call a supervisor killed that runs, but does not listen yet', async () => {
+  // This process stands in for a supervisor that has recorded its pid and still searches for its node.
+  const self = identify(process.pid) as ProcessIdentity;
+  writeRecord(home.nodeDir(nodeId), 'supervisor', self);
+  expect((await agent.call('nodes', {})).nodes).toMatchObject([{ state: 'stopped', reason: null }]);
 });
 
 it('lets one supervisor win when several agents start one node', async () => {
