@@ -64,7 +64,7 @@ describe('the channel', () => {
   it('closes on a line over 1 MiB', async () => {
     agent.sendLine('x'.repeat((1 << 20) + 1));
     expect(await agent.exited).toBe(1);
-    expect(agent.stderr).toMatch(/a line is longer than 1048576 bytes/);
+    await until('its reason', () => agent.stderr.includes('a line is longer than 1048576 bytes'));
   });
 
   it('drops samples, not replies, while nobody reads, and says how many', async () => {
@@ -138,7 +138,9 @@ describe('nodes', () => {
   it('shows a folder that cannot be used, with the reason', async () => {
     writeFileSync(join(home.addNode(nodeId), nodeLayout.config), '{"half');
     const { nodes } = await agent.call('nodes', {});
-    expect(nodes).toMatchObject([{ nodeId, state: 'unknown', reason: /config\.json cannot be used/ }]);
+    expect(nodes).toMatchObject([
+      { nodeId, state: 'unknown', reason: expect.stringMatching(/config\.json cannot be used/) },
+    ]);
     expect((await agent.refusal('start', { nodeId })).nextStep).toBe('provision the node again');
   });
 

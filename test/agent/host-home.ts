@@ -83,11 +83,13 @@ export class HostHome {
   /** Ends every process of this home and removes it. */
   async clear(): Promise<void> {
     for (const agent of this.#agents) agent.end();
-    // A supervisor killed after its node would start another: supervisors first.
-    for (const command of ['supervise', ''] as const) {
-      for (const pid of this.processes(command)) process.kill(pid, 'SIGKILL');
-    }
-    await until('the end of all processes', () => this.processes().length === 0);
+    // A process may end or start between the listing and its signal, so `until` repeats both, also after an error.
+    await until('the end of all processes', () => {
+      // A supervisor killed after its node would start another: supervisors first.
+      const pids = [...this.processes('supervise'), ...this.processes()];
+      for (const pid of pids) process.kill(pid, 'SIGKILL');
+      return pids.length === 0;
+    });
     rmSync(this.path, { recursive: true, force: true });
   }
 }

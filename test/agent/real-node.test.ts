@@ -80,6 +80,12 @@ async function writeNodeFolders(): Promise<void> {
 
 const figures = (nodeId: string) => agent.latest(nodeId)?.node ?? null;
 
+/** What the supervisor says about this process; null if it was too late for the newest sample. */
+function serviceOf({ nodeId, pid }: { nodeId: string; pid: number }) {
+  const service = agent.latest(nodeId)?.service;
+  return service?.pid === pid ? service : null;
+}
+
 /** The node that leads by its own word and by that of a second one. */
 function leader() {
   const nodes = nodeIds.flatMap((nodeId) => figures(nodeId) ?? []);
@@ -175,6 +181,8 @@ describe('a paused node', () => {
   it('goes on when its holder is asked to end, as by a shutdown of the host', async () => {
     const { nodeId, pid } = await until('a leader', leader);
     await pause(nodeId, 60_000);
+    // Until then, the newest sample is from before the pause, and shows the node as answering.
+    await until('the pause in a sample', () => agent.latest(nodeId)?.hostFaults.length === 1);
     const [holder] = home.processes('pause');
     process.kill(holder as number, 'SIGTERM');
     await answers(nodeId, pid);
@@ -190,7 +198,8 @@ describe('a paused node', () => {
     expect(restarted.pid).not.toBe(pid);
     await pause(nodeId, 60_000);
     process.kill(restarted.pid as number, 'SIGKILL');
-    await until('the next process', () => (figures(nodeId)?.pid ?? restarted.pid) !== restarted.pid, START_DEADLINE_MS);
+    const isNext = () => ![undefined, pid, restarted.pid].includes(figures(nodeId)?.pid);
+    await until('the next process', isNext, START_DEADLINE_MS);
     await until('the end of its holder', () => home.processes('pause').length === 0);
     expect(await agent.call('listFaults', { nodeId })).toEqual({ faults: [], isComplete: true });
   });
@@ -198,6 +207,8 @@ describe('a paused node', () => {
 
 it('has a killed leader back and level again', async () => {
   const before = await until('a leader', leader);
+  // An earlier test may have killed the same node.
+  const { restarts } = await until('its service', () => serviceOf(before));
   process.kill(before.pid, 'SIGKILL');
   const after = await until('the node in its next life', () => {
     const now = figures(before.nodeId);
@@ -205,12 +216,13 @@ it('has a killed leader back and level again', async () => {
     return now && leading && now.pid !== before.pid && now.decidedUpTo >= before.decidedUpTo && now;
   });
   expect(after.startedAtUnixMs).toBeGreaterThan(before.startedAtUnixMs);
-  expect(agent.latest(before.nodeId)?.service).toMatchObject({ state: 'running', restarts: 1 });
+  const service = await until('its service', () => serviceOf(after));
+  expect(service).toMatchObject({ state: 'running', restarts: restarts + 1 });
 });
 
 it('keeps a node through the death of its supervisor, and gives it a new one', async () => {
   const nodeId = nodeIds[0] as string;
-  const pid = figures(nodeId)?.pid;
+  const { pid } = await until('its figures', () => figures(nodeId));
   process.kill(home.recorded(nodeId, 'supervisor').pid, 'SIGKILL');
   expect(await agent.call('start', { nodeId })).toMatchObject({ state: 'running', pid });
   expect(home.processes('run')).toHaveLength(3);

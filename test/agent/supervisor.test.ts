@@ -23,7 +23,11 @@ beforeEach(async () => {
 });
 afterEach(() => home.clear());
 
-const answeringPid = () => agent.latest(nodeId)?.node?.pid;
+/** A sample asks node and supervisor separately, and either may be late. This takes only samples in which they agree. */
+function answeringPid(): number | undefined {
+  const now = agent.latest(nodeId);
+  return now?.node?.pid === now?.service.pid ? now?.node?.pid : undefined;
+}
 
 it('starts, restarts and stops a node, and leaves nothing running', async () => {
   const started = await agent.call('start', { nodeId });
@@ -60,13 +64,10 @@ it('passes the environment on to supervisor and node, but no secrets', async () 
 it('starts a killed node again at once, whoever killed it', async () => {
   const { pid } = await agent.call('start', { nodeId });
   expect(await agent.call('kill', { nodeId })).toEqual({ killedPid: pid });
-  const second = await until('another process', () => {
-    const now = agent.latest(nodeId);
-    return now?.node && now.node.pid !== pid ? now : null;
-  });
-  expect(second.service).toMatchObject({ state: 'running', restarts: 1 });
+  const second = await until('another process', () => answeringPid() !== pid && answeringPid());
+  expect(agent.latest(nodeId)?.service).toMatchObject({ state: 'running', restarts: 1 });
 
-  process.kill(second.node?.pid ?? 0, 'SIGKILL');
+  process.kill(second, 'SIGKILL');
   await until('a third process', () => agent.latest(nodeId)?.service.restarts === 2 && answeringPid());
   expect(home.processes('run')).toHaveLength(1);
   expect((await agent.call('logTail', { nodeId, lines: 50 })).lines.join('\n')).toMatch(/ended by SIGKILL/);
@@ -141,7 +142,7 @@ it('survives the death of its supervisor and is watched by the next one: never t
   process.kill(home.recorded(nodeId, 'supervisor').pid, 'SIGKILL');
   const orphan = await until('the loss in a sample', () => {
     const now = agent.latest(nodeId);
-    return now?.service.reason ? now : null;
+    return answeringPid() && now?.service.reason ? now : null;
   });
   expect(orphan).toMatchObject({ service: { state: 'running', pid }, node: { pid } });
   expect(orphan.service.reason).toMatch(/its supervisor is gone/);
@@ -193,7 +194,9 @@ it('tells a node that was never stopped but is gone from a stopped one', async (
   process.kill(node.pid, 'SIGKILL');
   await until('both gone', () => !isAlive(supervisor) && !isAlive(node));
   const { nodes } = await agent.call('nodes', {});
-  expect(nodes).toMatchObject([{ state: 'failed', pid: null, reason: /its supervisor was killed/ }]);
+  expect(nodes).toMatchObject([
+    { state: 'failed', pid: null, reason: expect.stringMatching(/its supervisor was killed/) },
+  ]);
 });
 
 it('does not call a supervisor killed that runs, but does not listen yet', async () => {
