@@ -93,8 +93,10 @@ export function deleteScript(old: string, { isChosen }: { isChosen: boolean }): 
   return `set -eu
 old=${shellQuote(old)}
 ${LEFTOVERS}
+${FLUSH}
 rm -rf -- "$old.moved"
 [ ! -d "$old" ] || leftovers
+[ ! -d "$(dirname "$old")" ] || flush "$(dirname "$old")"
 ${isChosen ? 'node=$(dirname "$old"); rmdir -- "$node" 2>/dev/null && rmdir -- "$(dirname "$node")" 2>/dev/null || true' : ''}
 echo "$old.moved is gone"
 `;
