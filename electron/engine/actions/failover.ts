@@ -1,8 +1,11 @@
 /** Hands leadership over to a chosen node. */
 
+import { faultName } from '../../../cluster-node/contract/fault.ts';
 import { type Advice, advice } from '../picture/advice.ts';
+import { healthOf, isCutByFault } from '../picture/cluster-health.ts';
 import { courseNow, outlookAt } from '../picture/outlook.ts';
-import type { MemberPicture, Picture } from '../picture/picture.ts';
+import { type MemberPicture, type Picture, votes } from '../picture/picture.ts';
+import { waysBack } from '../picture/ways-back.ts';
 import type { ActionKind, ActionOf } from './action-kind.ts';
 import { nobodyLeads, runFailover } from './hand-over.ts';
 import { nameOf, nodesNotDown, onNode, runsOn, unaskable } from './node-course.ts';
@@ -46,12 +49,25 @@ export const failover: ActionKind<ActionOf<'failover'>> = {
 function refusals(picture: Picture, target: MemberPicture, leader: MemberPicture | undefined): Advice[] {
   if (!leader) return [nobodyLeads(picture)];
   if (target.alive === null) return [`${target.name} is not reporting, so it is unknown whether it could lead.`];
-  const cluster = picture.situation.cluster.name;
-  if (!target.alive) return [advice(`${target.name} does not run.`, { kind: 'startNode', cluster, node: target.name })];
   const candidates = outlookAt(courseNow(picture), picture.quorumSize).candidates;
-  if (!target.sample?.quorumConnected || !candidates.includes(target.memberSlot))
-    return [`${target.name} does not reach a quorum: it is cut off.`];
+  if (!target.sample?.quorumConnected || !candidates.includes(target.memberSlot)) return [whyUnfit(picture, target)];
   return unaskable(picture, leader);
+}
+
+/** Why a node on a reporting host cannot lead. */
+function whyUnfit(picture: Picture, target: MemberPicture): Advice {
+  const { name } = target;
+  const cluster = picture.situation.cluster.name;
+  const heal = { kind: 'healFaults', cluster } as const;
+  const [fault] = target.disabledBy;
+  if (target.pausedBy !== null) return advice(`${name} is paused. Heal that fault first.`, heal);
+  if (fault)
+    return advice(`${name} is disabled by an injected fault (${faultName(fault.kind)}). Heal that fault first.`, heal);
+  if (!target.alive) return advice(`${name} does not run.`, { kind: 'startNode', cluster, node: name });
+  if (target.standing !== 'voter' || !votes(target)) return `${name} is not voting, so it cannot lead.`;
+  if (picture.working.length < picture.quorumSize)
+    return advice(`${name} cannot take over without a quorum. ${healthOf(picture).detail}`, ...waysBack(picture));
+  return advice(`${name} does not reach a quorum: it is cut off.`, ...(isCutByFault(target, picture) ? [heal] : []));
 }
 
 const FAR_BEHIND_SLOTS = 10_000;

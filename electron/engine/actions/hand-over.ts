@@ -7,8 +7,10 @@ import { formatBallot } from '../../../cluster-node/contract/ballot.ts';
 import { isOutcomeUnknown } from '../agents/agent-error.ts';
 import { FailureError } from '../failures/failure.ts';
 import type { OperationBody, OperationRun } from '../operations/operations.ts';
+import { type Advice, advice, remediesOf, textOf } from '../picture/advice.ts';
 import { healthOf } from '../picture/cluster-health.ts';
 import { isServing, type MemberPicture, type Picture } from '../picture/picture.ts';
+import { waysBack } from '../picture/ways-back.ts';
 import { follow, leaderChangeAfter, memberOf } from './follow.ts';
 import type { NodePort } from './node-port.ts';
 
@@ -53,19 +55,21 @@ export async function runFailover(
 }
 
 /** The refusal for a cluster without a leader. It names the missing nodes. */
-export function nobodyLeads(picture: Picture): string {
-  return `There is no leader that could hand over. ${healthOf(picture).detail}`;
+export function nobodyLeads(picture: Picture): Advice {
+  return advice(`There is no leader that could hand over. ${healthOf(picture).detail}`, ...waysBack(picture));
 }
 
 function noLeader(picture: Picture): FailureError {
   const { working, quorumSize } = picture;
+  const refusal = nobodyLeads(picture);
   return new FailureError({
     kind: 'refused',
-    message: nobodyLeads(picture),
+    message: textOf(refusal),
     nextStep:
       working.length < quorumSize
         ? `Bring nodes back until ${quorumSize} are working; they then elect a leader by themselves.`
         : 'Try again in a few seconds: an election should be over by then.',
+    ...remediesOf([refusal]),
   });
 }
 

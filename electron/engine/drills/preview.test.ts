@@ -36,6 +36,14 @@ it('refuses what cannot be done', () => {
   expect(preview(drill('pause: all, for: 2 s')).refusals.join()).toContain('takes one node');
 });
 
+it('recommends starting the stopped nodes of a cluster without a quorum', () => {
+  const stopped = { service: { state: 'stopped', pid: null }, sample: false } as const;
+  expect(preview(drill(KILL), { voters: 3, change: { 2: stopped, 3: stopped } }).remedies).toMatchObject([
+    { kind: 'startNode', node: 'node-2' },
+    { kind: 'startNode', node: 'node-3' },
+  ]);
+});
+
 it.each([3, 5])('lets all shipped drills run on %i nodes, and only two take the quorum', (voters) => {
   const previews = shippedDrills.map((text) => preview(text, { voters }));
   expect(previews.flatMap(({ refusals }) => refusals)).toEqual([]);

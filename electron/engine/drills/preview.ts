@@ -1,11 +1,12 @@
 /** What a drill would do to a cluster as it is now. Each step is checked again when its turn comes. */
 import type { DrillPreview } from '../../contract/drills.ts';
 import { kindOf } from '../actions/registry.ts';
-import { type Advice, joined, objections } from '../picture/advice.ts';
+import { type Advice, advice, joined, objections } from '../picture/advice.ts';
 import { healthOf } from '../picture/cluster-health.ts';
 import { type Course, courseNow, outlookAt, quorumOutlook } from '../picture/outlook.ts';
 import type { Picture } from '../picture/picture.ts';
 import { holdingFaults } from '../picture/situation.ts';
+import { waysBack } from '../picture/ways-back.ts';
 import type { Drill } from './file/drill-file.ts';
 import { inWords } from './file/duration.ts';
 import { type MoveOf, Moves, type Stage } from './file/moves.ts';
@@ -22,7 +23,9 @@ export function previewOf(drill: Drill, setting: Setting): DrillPreview {
   const { picture } = setting;
   const { detail } = healthOf(picture);
   const hasQuorum = picture.working.length >= picture.quorumSize;
-  const { refusals, warnings } = hasQuorum ? checkSteps(drill, setting) : { refusals: [detail], warnings: [] };
+  const { refusals, warnings } = hasQuorum
+    ? checkSteps(drill, setting)
+    : { refusals: [advice(detail, ...waysBack(picture))], warnings: [] };
   const deleting = drill.steps.find(({ verb }) => verb === 'remove' || verb === 'replace');
   return {
     name: drill.name,
