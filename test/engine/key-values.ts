@@ -64,6 +64,13 @@ export function describeKeyValues(cluster: () => ClusterToRead): void {
     expect(JSON.stringify(entries)).not.toContain('hunter');
   });
 
+  it('records a value of one byte in the singular', async () => {
+    const { put, remove } = at(cluster());
+    await remove('kv/one', (await put('kv/one', 'x')).revision);
+    const [, made] = await cluster().client.audit.list({ limit: 2, search: 'kv/one' });
+    expect(made?.outcome).toContain('Wrote 1 byte (');
+  });
+
   it('takes odd keys and values: binary, line ends, empty, 1 MiB', async () => {
     const { get, put, list } = at(cluster());
     const large = new Uint8Array(2 ** 20).fill(0xff);

@@ -5,6 +5,7 @@ import type { KeyDelete, KeyList, KeyListRequest, KeyPut, KeyRead, KeyReadReques
 import type { NodePort } from '../actions/node-port.ts';
 import type { Audit } from '../audit/audit.ts';
 import { FailureError } from '../failures/failure.ts';
+import { counted } from '../picture/wording.ts';
 import type { Clusters } from '../provision/clusters.ts';
 import { newId } from '../store/ids.ts';
 import type { StoredMember } from '../store/records.ts';
@@ -119,7 +120,7 @@ function answeredBy({ nodeId, name }: StoredMember) {
 /** For the audit log. A value may be a secret, so only its size and digest are recorded. */
 function describe(value: Uint8Array): string {
   const digest = createHash('sha256').update(value).digest('hex').slice(0, 16);
-  return `Wrote ${value.length} bytes (SHA-256 ${digest}…)`;
+  return `Wrote ${counted(value.length, 'byte')} (SHA-256 ${digest}…)`;
 }
 
 /** The contract has already checked that this is key text. */
