@@ -22,3 +22,12 @@ it('does not repeat the message of the failure as the outcome', () => {
 it('shows an outcome that says more than the failure', () => {
   expect(failedWith('One host was changed.')).toContain('One host was changed.');
 });
+
+it("keeps the lines of a node's log apart, in the failure and in its step", () => {
+  const lines = 'did not start\nthe port is in use';
+  const failure = { message: lines, nextStep: 'Try again.', exitCode: null, stderr: null } as Failure;
+  const step = { host: 'db1', step: 'Start', state: 'failed', detail: lines, failure } as Operation['steps'][number];
+  const operation = { state: 'failed', startedAtUnixMs: 0, outcome: null, failure } as Operation;
+  const html = renderToStaticMarkup(<OperationProgress operation={{ ...operation, steps: [step] }} />);
+  expect(html.match(/whitespace-pre-line[^>]*>did not start\n/g)).toHaveLength(2);
+});

@@ -28,3 +28,8 @@ it("gives a drill's verdict once", () => {
   expect(sayHow({ ...ended, kind: 'drillRun' })).toBe('Aborted: the drill was stopped.');
   expect(sayHow({ ...ended, kind: 'nodeStop', outcome: 'No answer.' })).toBe('failed: No answer.');
 });
+
+it("keeps the lines of a node's log apart within one line", () => {
+  const failed = { state: 'failed', outcome: 'did not start\nthe port is in use' } as Operation;
+  expect(sayHow(failed)).toBe('failed: did not start · the port is in use');
+});

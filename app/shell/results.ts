@@ -39,5 +39,5 @@ export function sayHow({ kind, state, steps, outcome, failure }: Operation): str
   // A drill's outcome begins with its verdict.
   if (kind === 'drillRun' && outcome !== null && state !== 'unknown') return outcome;
   const what = outcome ?? failure?.message ?? steps.find((step) => step.state === 'running')?.step;
-  return what === undefined ? state : `${state}: ${what}`;
+  return what === undefined ? state : `${state}: ${what.replaceAll('\n', ' · ')}`;
 }

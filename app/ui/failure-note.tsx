@@ -14,7 +14,7 @@ export function FailureNote({ failure, className }: { failure: Failure; classNam
     <div role="alert" className={cn('rounded-lg border border-bad/50 bg-badwash px-3 py-2.5', className)}>
       <p className="flex gap-2 font-medium">
         <OctagonAlert aria-hidden className="mt-0.5 size-4 shrink-0 text-bad" />
-        <span>{failure.message}</span>
+        <span className="min-w-0 whitespace-pre-line [overflow-wrap:anywhere]">{failure.message}</span>
       </p>
       <dl className="mt-1.5 ml-6 grid grid-cols-[auto_1fr] gap-x-3 gap-y-0.5 text-xs text-dim">
         <Line term="host" value={failure.host} />

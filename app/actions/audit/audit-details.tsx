@@ -30,11 +30,11 @@ export function AuditDetails({ entry }: { entry: AuditEntry }) {
             <tr key={`${step.host} ${step.step}`} className="align-top">
               <td className="pr-3 whitespace-nowrap text-dim">{step.host ?? 'cluster'}</td>
               <td className="w-full pr-3">
-                <span className="inline-flex items-center gap-1.5 font-medium">
+                <span className="inline-flex items-center gap-1.5 align-top font-medium">
                   <StepMark state={step.state} className="size-3" />
                   {step.step}
                 </span>{' '}
-                {step.detail !== null && <span className="text-dim">{breakable(step.detail)}</span>}
+                {step.detail !== null && <span className="whitespace-pre-line text-dim">{breakable(step.detail)}</span>}
               </td>
               <td className="text-right whitespace-nowrap text-faint">
                 {step.tookMs === null ? step.state : formatSpan(step.tookMs)}

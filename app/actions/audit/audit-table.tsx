@@ -71,7 +71,9 @@ function EntryRow(props: { entry: AuditEntry; withTarget: boolean; isOpen: boole
           {entry.title}
         </button>
         {entry.outcome !== null && (
-          <span className="ml-4.5 block text-xs font-normal [overflow-wrap:anywhere] text-dim">{entry.outcome}</span>
+          <span className="ml-4.5 block text-xs font-normal whitespace-pre-line [overflow-wrap:anywhere] text-dim">
+            {entry.outcome}
+          </span>
         )}
       </th>
       {props.withTarget && <td className="py-2 pr-3 whitespace-nowrap">{entry.cluster ?? entry.host ?? '–'}</td>}
