@@ -7,6 +7,7 @@ import { cn } from '../ui/class-names.ts';
 import { Sentences } from '../ui/sentences.tsx';
 import { Swatch } from '../ui/swatch.tsx';
 import { formatSpan } from '../words/format.ts';
+import { hintsFor } from '../words/next-step.ts';
 import { writeLossOf } from './write-loss.ts';
 
 export function ConsequenceView(props: { consequence: Consequence; cluster: ClusterView | null; compact?: boolean }) {
@@ -16,7 +17,7 @@ export function ConsequenceView(props: { consequence: Consequence; cluster: Clus
   const leader = props.cluster?.nodes.find((node) => node.nodeId === consequence.predictedLeader);
   return (
     <div className="grid gap-3">
-      <Sentences items={consequence.refusals} tone="refusal" />
+      <Sentences items={consequence.refusals} hints={hintsFor(consequence.remedies)} tone="refusal" />
       {loss === null ? (
         <Sentences items={consequence.warnings} tone="warning" />
       ) : (

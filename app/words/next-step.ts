@@ -3,11 +3,21 @@ import type { Failure } from '../../electron/contract/model.ts';
 import type { Remedy } from '../../electron/contract/remedies.ts';
 
 const PLAN = "The plan is on the cluster's tab “Changes”.";
+const MEMBERS = "Nodes are added, replaced, moved and removed on the cluster's tab “Changes”.";
 
 /** Remedies without an entry are easy to find from the engine's sentence. */
 const hints: Readonly<Partial<Record<Remedy['kind'], (remedy: Remedy) => string>>> = {
   showPlan: () => PLAN,
   applyPlan: () => PLAN,
+  destroyCluster: () => "“Destroy” is on the cluster's tab “Changes”.",
+  addNode: () => MEMBERS,
+  removeNode: () => MEMBERS,
+  replaceNode: () => MEMBERS,
+  replaceWithOtherPorts: () => MEMBERS,
+  moveNode: () => MEMBERS,
+  startNode: () => "Nodes are started on the cluster's tab “Nodes”, under “Actions”.",
+  checkHosts: () => '“Check hosts” is on the screen “Fleet”.',
+  forgetHost: () => "“Remove from the fleet” is on the host's tab “Setup”.",
   adoptCluster: () => '“Take over a cluster from its hosts” is in the menu of the fleet.',
   exportKeys: () => "“Export keys” is on the cluster's tab “Changes”.",
   importKeys: () => '“Import keys from another console” is in the menu of the fleet.',

@@ -1,15 +1,13 @@
 /** The preview of a change of members: refusals, warnings, the quorum at each stage, and the steps. */
 import type { MembersPreview, QuorumAt } from '../../../electron/contract/members.ts';
 import { cn } from '../../ui/class-names.ts';
-import { Sentences } from '../../ui/sentences.tsx';
-import { hintsFor } from '../../words/next-step.ts';
+import { Objections } from '../../ui/objections.tsx';
 import { InOrder } from '../in-order.tsx';
 
 export function MembersPreviewView({ preview }: { preview: MembersPreview }) {
   return (
     <div className="grid gap-3" data-testid="members-preview">
-      <Sentences items={preview.refusals} hints={hintsFor(preview.remedies)} tone="refusal" />
-      <Sentences items={preview.warnings} tone="warning" />
+      <Objections refusals={preview.refusals} warnings={preview.warnings} remedies={preview.remedies} />
       <table className="w-full overflow-hidden rounded-lg border border-line bg-bg text-left">
         <thead className="text-xs text-faint">
           <tr>

@@ -18,3 +18,19 @@ it('says where to find the remedies of a refusal, but not where the plan itself 
   expect(html).toContain('is in the menu of the fleet');
   expect(html).not.toContain('The plan is on');
 });
+
+it.each([[[]], [['A port is in use.']]])(
+  'says once where to find the remedy of a warning, beside refusals %j',
+  (refusals) => {
+    const plan: Partial<ClusterPlan> = {
+      hash: null,
+      hosts: [],
+      members: [],
+      puts: [],
+      warnings: ['db1 and db2 have the same machine id.'],
+      refusals,
+      remedies: [{ kind: 'checkHosts' }],
+    };
+    expect(renderToStaticMarkup(<PlanView plan={plan as ClusterPlan} />).match(/“Check hosts”/g)).toHaveLength(1);
+  },
+);

@@ -2,10 +2,9 @@
 import { useState } from 'react';
 import type { ClusterPlan } from '../../../electron/contract/clusters.ts';
 import { cn } from '../../ui/class-names.ts';
-import { Sentences } from '../../ui/sentences.tsx';
+import { Objections } from '../../ui/objections.tsx';
 import { Swatch } from '../../ui/swatch.tsx';
 import { plural } from '../../words/format.ts';
-import { hintsFor } from '../../words/next-step.ts';
 import { HostSteps } from './host-steps.tsx';
 
 export function PlanView({ plan }: { plan: ClusterPlan }) {
@@ -16,8 +15,7 @@ export function PlanView({ plan }: { plan: ClusterPlan }) {
   const elsewhere = plan.remedies?.filter(({ kind }) => kind !== 'showPlan' && kind !== 'applyPlan');
   return (
     <section aria-label="Plan" className="grid gap-3" data-testid="plan">
-      <Sentences items={plan.refusals} hints={hintsFor(elsewhere)} tone="refusal" />
-      <Sentences items={plan.warnings} tone="warning" />
+      <Objections refusals={plan.refusals} warnings={plan.warnings} remedies={elsewhere} />
       {plan.hash !== null && (
         <p>
           <b className="font-semibold" data-testid="plan-summary">

@@ -18,6 +18,7 @@ import { Unknown } from '../../ui/figures.tsx';
 import { Swatch } from '../../ui/swatch.tsx';
 import { formatCount } from '../../words/format.ts';
 import { marginInWords } from '../../words/margin.ts';
+import { Unfinished } from './unfinished.tsx';
 
 const notHeard = { leader: null, writesPerSecond: null };
 
@@ -71,11 +72,7 @@ export const ClusterCard = memo(function ClusterCard({ cluster }: { cluster: Clu
       {expiresSoon(cluster) && (
         <p className="mt-1 text-warn">The certificates expire soon. Replace them on the cluster's tab “Changes”.</p>
       )}
-      {cluster.unfinished.map((sentence) => (
-        <p key={sentence} className="mt-1 text-warn">
-          {sentence}
-        </p>
-      ))}
+      <Unfinished cluster={cluster} />
       <dl className="mt-3 grid grid-cols-3 gap-3">
         <div>
           <dt className="text-2xs text-faint">believed leader</dt>

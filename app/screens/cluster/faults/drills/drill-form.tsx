@@ -1,6 +1,6 @@
 /** Edits and previews one drill, and starts it on the cluster or in the simulator. */
 import { useState } from 'react';
-import { type DrillPreview, type GivenDrill, MAX_SEED } from '../../../../../electron/contract/drills.ts';
+import { type GivenDrill, MAX_SEED } from '../../../../../electron/contract/drills.ts';
 import type { ClusterView } from '../../../../../electron/contract/model.ts';
 import { useStart } from '../../../../actions/use-start.ts';
 import { WhyField } from '../../../../actions/why-field.tsx';
@@ -12,7 +12,7 @@ import { CheckField } from '../../../../ui/check-field.tsx';
 import { FailureNote } from '../../../../ui/failure-note.tsx';
 import { AreaField, TextField } from '../../../../ui/field.tsx';
 import { Fold } from '../../../../ui/fold.tsx';
-import { ScrollRegion } from '../../../../ui/scroll-region.tsx';
+import { DrillPreviewView } from './drill-preview.tsx';
 import { SimulationDialog } from './simulation-dialog.tsx';
 
 export interface Draft {
@@ -56,7 +56,7 @@ export function DrillForm(props: {
   };
   return (
     <div className="grid content-start gap-3">
-      {preview !== null && <Preview preview={preview} />}
+      {preview !== null && <DrillPreviewView preview={preview} />}
       {check.failure !== null && <FailureNote failure={check.failure} />}
       <Fold title="Edit the file, or paste your own" testId="drill-edit">
         <AreaField
@@ -108,28 +108,6 @@ export function DrillForm(props: {
       </div>
       {started.refused !== null && <FailureNote failure={started.refused} />}
       {isSimulating && <SimulationDialog given={given} onClose={() => setSimulating(false)} />}
-    </div>
-  );
-}
-
-function Preview({ preview }: { preview: DrillPreview }) {
-  return (
-    <div className="grid gap-2" data-testid="drill-preview">
-      <h3 className="font-semibold">{preview.name}</h3>
-      <p>{preview.about}</p>
-      <ScrollRegion label="Steps of the drill" className="max-h-72 overflow-y-auto">
-        <ol className="grid gap-0.5 text-xs text-dim">
-          {preview.steps.map((step) => (
-            <li key={step}>{step}</li>
-          ))}
-        </ol>
-      </ScrollRegion>
-      <p className="text-xs text-faint">Expected: {preview.expects.join(' · ')}</p>
-      <p className="text-xs text-faint">Aborted if {preview.aborts.join(', or ')}.</p>
-      {preview.warnings.length > 0 && <p className="text-xs text-warn">{preview.warnings.join(' ')}</p>}
-      {preview.refusals.length > 0 && (
-        <p className="text-xs text-bad">It cannot run now. {preview.refusals.join(' ')}</p>
-      )}
     </div>
   );
 }

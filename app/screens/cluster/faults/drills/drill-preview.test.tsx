@@ -1,0 +1,16 @@
+import { renderToStaticMarkup } from 'react-dom/server';
+import { expect, it } from 'vitest';
+import type { DrillPreview } from '../../../../../electron/contract/drills.ts';
+import { DrillPreviewView } from './drill-preview.tsx';
+
+it('says where to start the nodes that a drill needs', () => {
+  const preview: Partial<DrillPreview> = {
+    steps: [],
+    expects: [],
+    aborts: [],
+    warnings: [],
+    refusals: ['node-2 and node-3 are stopped.'],
+    remedies: [{ kind: 'startNode', node: 'node-2' }],
+  };
+  expect(renderToStaticMarkup(<DrillPreviewView preview={preview as DrillPreview} />)).toContain('tab “Nodes”');
+});
