@@ -71,8 +71,7 @@ export async function runNode(configPath: string): Promise<number> {
     },
     onTicked: () => serviceManager.alive(performance.now()),
     onDiskFailed: (error: unknown) => endForDisk(loaded.dataDir, error, end),
-    onStateDiverged: (reason: string) =>
-      end(nodeExitCodes.stateDiverged, null, `${reason}; starting again builds it anew`),
+    onStateDiverged: (reason: string) => end(nodeExitCodes.stateDiverged, null, `${reason}; a restart rebuilds it`),
     onEntryDamaged: (error: Error) =>
       end(nodeExitCodes.entryDamaged, error, `${error.message}; starting again repairs it from the peers`),
   };

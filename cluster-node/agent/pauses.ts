@@ -40,7 +40,7 @@ export async function pauseNode(folder: NodeFolder, lease: FaultLease): Promise<
 function alreadyStopped(nodeId: string, node: ProcessIdentity): CallFailedError {
   if (findPause(node)) return failCall('refused', `node ${nodeId} is paused already`, 'end that pause first');
   const message = `node ${nodeId} was stopped by a signal that Synod did not send`;
-  return failCall('refused', message, `let it go on with "kill -CONT ${node.pid}" on its host, then try again`);
+  return failCall('refused', message, `resume it with "kill -CONT ${node.pid}" on its host, then try again`);
 }
 
 async function holdIn(nodeId: string, node: ProcessIdentity, words: readonly string[]): Promise<void> {

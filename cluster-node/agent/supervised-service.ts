@@ -87,7 +87,7 @@ async function stateWithoutSupervisor(folder: SupervisedFolder): Promise<Service
   const supervisor = await readRecord(folder.nodeDir, 'supervisor');
   // A supervisor records its pid before it listens, and removes the record after it has closed its socket.
   if (!supervisor || !hasExited(supervisor)) return { ...absent, state: 'stopped', reason: null };
-  const why = supervisor.bootId === currentBootId() ? 'its supervisor was killed' : 'the host was started anew';
+  const why = supervisor.bootId === currentBootId() ? 'its supervisor was killed' : 'the host was restarted';
   return { ...absent, state: 'failed', reason: `${why} without the node having been stopped; start it again` };
 }
 
@@ -199,7 +199,7 @@ async function startFailure(
   const lines = why.includes('\n') ? [] : await tailLogFile(folder.logPath, REASON_LINES).catch(() => []);
   const log = lines.length > 0 ? ['last lines of its log:', ...lines.map(lineInWords)] : [];
   const message = [`node ${folder.nodeId} did not start: ${why}`, ...log].join('\n');
-  return failCall(kind, message, `look at ${folder.logPath}, put the cause right and start the node again`);
+  return failCall(kind, message, `look at ${folder.logPath}, fix the cause, then start the node again`);
 }
 
 async function stopNode(folder: SupervisedFolder): Promise<ServiceState> {

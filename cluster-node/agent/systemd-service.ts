@@ -162,7 +162,7 @@ async function untilAnswering(folder: UnitFolder): Promise<void> {
 
 function whyFailing({ reason, restarts }: UnitStatus, failedAgain: boolean): string {
   const why = reason ?? 'for an unknown reason';
-  return failedAgain ? `${why}; systemd has started it again ${restarts} times in a row and goes on` : why;
+  return failedAgain ? `${why}; systemd has started it again ${restarts} times in a row and keeps trying` : why;
 }
 
 async function startFailure(folder: UnitFolder, kind: 'failed' | 'timeout', why: string): Promise<CallFailedError> {
@@ -172,11 +172,7 @@ async function startFailure(folder: UnitFolder, kind: 'failed' | 'timeout', why:
     'last lines of its log:',
     ...lines.map(lineInWords),
   ].join('\n');
-  return failCall(
-    kind,
-    message,
-    `look at 'journalctl -u ${folder.unit}', put the cause right and start the node again`,
-  );
+  return failCall(kind, message, `look at 'journalctl -u ${folder.unit}', fix the cause, then start the node again`);
 }
 
 async function stopNode(folder: UnitFolder): Promise<ServiceState> {

@@ -101,7 +101,8 @@ export class Recorder {
       }
       this.#isFailing = false;
     } catch (error) {
-      if (!this.#isFailing) this.#logger.warn({ err: error }, 'the flight record cannot be written; the node goes on');
+      if (!this.#isFailing)
+        this.#logger.warn({ err: error }, 'the flight record cannot be written; the node keeps running');
       this.#isFailing = true;
     }
     this.#writing = null;

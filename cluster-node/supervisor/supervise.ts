@@ -105,7 +105,7 @@ async function watchPauses(nodeDir: string, signal: AbortSignal): Promise<void> 
     try {
       const pause = await endAbandonedPause(nodeDir);
       const why = 'what should have ended its pause was killed, or is late';
-      if (pause) appendSupervisorLine(join(nodeDir, nodeLayout.logFile), 'warn', `let the node go on: ${why}`);
+      if (pause) appendSupervisorLine(join(nodeDir, nodeLayout.logFile), 'warn', `resumed the node: ${why}`);
     } catch (error) {
       appendSupervisorLine(join(nodeDir, nodeLayout.logFile), 'warn', `a pause was not ended: ${String(error)}`);
     }

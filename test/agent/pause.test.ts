@@ -33,7 +33,7 @@ it('is ended by the supervisor when its holder and the agent are killed', async 
   killHolder();
   await until('the node goes on', () => !isStopped(node()));
   const log = join(home.nodeDir(nodeId), nodeLayout.logFile);
-  await until('a line in its log', () => readFileSync(log, 'utf8').includes('let the node go on'));
+  await until('a line in its log', () => readFileSync(log, 'utf8').includes('resumed the node'));
 });
 
 it('can be healed, and begun anew, when holder and supervisor are gone', async () => {

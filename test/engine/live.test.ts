@@ -229,7 +229,7 @@ describe('a running cluster', { timeout: 120_000 }, () => {
     expect(preview).toMatchObject({ refusals: [], after: { working: 2, writable: true }, words: { tone: 'fault' } });
     expect(preview.warnings[0]).toMatch(/leads\. Writes stop for about \d+ ms, until node-\d or node-\d leads\.$/);
     const paused = await run(action);
-    expect(paused.outcome).toMatch(/^node-\d is paused and goes on after 60 s\. node-\d leads under ballot /);
+    expect(paused.outcome).toMatch(/^node-\d is paused and resumes after 60 s\. node-\d leads under ballot /);
     const without = await until('the pause is seen', async () => {
       const view = await cluster();
       return view.nodes.find((node) => node.nodeId === nodeId)?.condition === 'paused' ? view : null;

@@ -41,7 +41,7 @@ describe.skipIf(obstacle !== null)(`the place 'home' (skipped: ${obstacle})`, { 
     await host.boot();
   };
 
-  it('is kept by a supervisor where the login has no systemd, and stays down when the host is started anew', async () => {
+  it('is kept by a supervisor where the login has no systemd, and stays down when the host is restarted', async () => {
     const node: InstalledNode = { host, place, user: 'plain', nodeId };
     await install(node);
     let agent = await agentOf(node);
@@ -49,7 +49,7 @@ describe.skipIf(obstacle !== null)(`the place 'home' (skipped: ${obstacle})`, { 
     agent.end();
     await reboot();
     agent = await agentOf(node);
-    expect(await service(agent)).toMatchObject({ state: 'failed', reason: expect.stringMatching(/started anew/) });
+    expect(await service(agent)).toMatchObject({ state: 'failed', reason: expect.stringMatching(/was restarted/) });
     expect(await agent.call('start', { nodeId })).toMatchObject({ state: 'running' });
     await remove(agent);
   });

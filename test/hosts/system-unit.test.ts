@@ -219,7 +219,7 @@ describe.skipIf(obstacle !== null)(`the place 'system' (skipped: ${obstacle})`, 
     await until('the squatter', async () => (await host.root('ss -Hltn sport = :2380')) !== '', PATIENCE_MS);
     const refusal = await agent.refusal('start', { nodeId });
     // A host on which three starts take longer than one waits for them gives the node's own words.
-    expect(refusal.message).toMatch(/portUnavailable.*3 times in a row and goes on|the peer port \S+ is in use/s);
+    expect(refusal.message).toMatch(/portUnavailable.*3 times in a row and keeps trying|the peer port \S+ is in use/s);
     await until('the reason', async () => /portUnavailable/.test((await service())?.reason ?? ''), PATIENCE_MS);
     await host.root('systemctl stop squatter');
     await until('the node', async () => (await service())?.state === 'running', PATIENCE_MS);

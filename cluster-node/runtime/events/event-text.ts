@@ -78,7 +78,7 @@ export function nodeEventOf(
         memberSlot: event.from,
         text:
           `the promise of ${nameOf(event.from)} was dropped: it names slot ${event.slot}, far above all others that it has. ` +
-          'Inspect its data folder; if this goes on, replace the node',
+          'Inspect its data folder; if this continues, replace the node',
       };
     case 'digestMismatch':
       return {

@@ -48,7 +48,7 @@ export const pause: ActionKind<ActionOf<'pause'>> & FaultKind<'pause'> = {
         after,
         interruptionMs: course.interruptionMs(picture, member),
         quorumBackMs: ttlMs + course.electionMs(picture),
-        undo: `Heal it. Its host lets ${name} go on after ${seconds(ttlMs)}, with or without this console.`,
+        undo: `Heal it. Its host resumes ${name} after ${seconds(ttlMs)}, with or without this console.`,
       };
     }),
   clashesWith: ({ nodeId }, running) => isServiceWork(running, [nodeId]),
@@ -68,9 +68,9 @@ export const pause: ActionKind<ActionOf<'pause'>> & FaultKind<'pause'> = {
       proven: async () => {
         // The pause begins only now, because starting the process that ends it took some time.
         markEnd(nodes, began);
-        const otherwise = ' No other node leads: writes wait until it goes on.';
+        const otherwise = ' No other node leads: writes wait until it resumes.';
         const leader = led ? await followLeader(nodes, run, began, { withinMs: ttlMs, otherwise }) : '';
-        return `${member.name} is paused and goes on after ${seconds(ttlMs)}.${leader}`;
+        return `${member.name} is paused and resumes after ${seconds(ttlMs)}.${leader}`;
       },
     });
   },

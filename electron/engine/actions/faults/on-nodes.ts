@@ -27,7 +27,11 @@ type Kind = Exclude<Fault, { links: unknown } | { kind: 'pause' }>['kind'];
 type Order = ActionOf<Kind>;
 
 /** An idle cluster writes nothing, so waiting for long would not help. */
-export const WRITE_MET: Proof = { withinMs: 300, seen: 'writes of the log meet it', unseen: 'nothing was written yet' };
+export const WRITE_MET: Proof = {
+  withinMs: 300,
+  seen: 'writes to the log are affected',
+  unseen: 'nothing was written yet',
+};
 export const PROCESS_ENDED: Proof = {
   withinMs: 10_000,
   seen: 'each process has ended',

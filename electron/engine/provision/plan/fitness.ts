@@ -114,8 +114,8 @@ function isSeed(resource: Resource): resource is ShippedResource {
 function portProblem({ member, gathered, hasData, isNewcomer, names }: FitnessInput): Unfitness | null {
   // Replacing the node keeps the cluster's data.
   const replace = 'replace the node with one on other ports';
-  const anew = hasData ? '' : '. A cluster that has never run can be created anew with other ports';
-  const otherwise = isNewcomer && !hasData ? 'give the new node other ports' : `${replace}${anew}`;
+  const recreate = hasData ? '' : '. A cluster that has never run can be created again with other ports';
+  const otherwise = isNewcomer && !hasData ? 'give the new node other ports' : `${replace}${recreate}`;
   for (const port of [member.peerPort, member.clientPort]) {
     if (!gathered.listeners.some((one) => one.port === port && overlaps(one.address, member.address))) continue;
     return {
