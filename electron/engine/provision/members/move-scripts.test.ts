@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { copyScript, deleteScript, roomScript, THERE_IS_SOMETHING } from './move-scripts.ts';
+import { copyScript, deleteScript, NO_ROOM, roomScript, THERE_IS_SOMETHING } from './move-scripts.ts';
 
 const run = (script: string) => execFileSync('/bin/sh', ['-s'], { input: script, encoding: 'utf8', stdio: 'pipe' });
 
@@ -51,6 +51,36 @@ describe.skipIf(process.platform !== 'linux')('moving the data of a node', () =>
     expect(() => run(`PATH='${root}':$PATH\n${copyScript(folders())}`)).toThrow(/Input\/output error/);
     expect(segment(folders().old)).toBe('votes');
     expect(readdirSync(at('disk/synod/n-1'))).toEqual([]);
+  });
+
+  it('refuses to take the copy of an earlier move for the data', () => {
+    writeFileSync(at('node/data/superblock'), '');
+    mkdirSync(at('node/data.moved/log'), { recursive: true });
+    writeFileSync(at('node/data.moved/log/1'), 'older votes');
+    for (const script of [roomScript(folders()), copyScript(folders()), copyScript(folders(true))])
+      expect(() => run(script)).toThrow(/data\.moved is an outdated copy/);
+    expect(segment(folders().old)).toBe('votes');
+    rmSync(at('node/data.moved'), { recursive: true });
+    run(copyScript(folders()));
+    expect(segment(folders().new)).toBe('votes');
+  });
+
+  it('syncs the deletion of the old copy', () => {
+    run(copyScript(folders()));
+    const said = run(
+      `sync() { echo "synced $2 with [$(ls "$2")]"; }\n${deleteScript(folders().old, { isChosen: true })}`,
+    );
+    expect(said).toContain(`synced ${at('node')} with []`);
+  });
+
+  it('says how much room is needed', () => {
+    const disk = `du() { echo 16384; }\ndf() { printf '\\nd 0 0 37888\\n'; }\n`;
+    expect(() => run(disk + roomScript(folders()))).toThrow(
+      expect.objectContaining({
+        status: NO_ROOM,
+        stderr: expect.stringMatching(/^37 MiB are free .* 50 MiB are needed/),
+      }),
+    );
   });
 
   it('touches nothing that is in the new place, and puts the old one back where it cannot go on', () => {

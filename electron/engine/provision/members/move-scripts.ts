@@ -4,6 +4,7 @@
  *
  * The old folder is renamed first. From then on, `OLD.moved` has the valid data until it is deleted. If the node is
  * started meanwhile, it finds no data and refuses to run. It only leaves a lock file in `OLD`.
+ * So if `OLD` has a superblock, an `OLD.moved` next to it is left from an earlier move and lacks the latest votes.
  */
 import { shellQuote } from '../../ssh/basics/shell-command.ts';
 
@@ -25,6 +26,9 @@ old=${shellQuote(old)}
 new=${shellQuote(wanted)}
 truth=$old
 [ ! -d "$old.moved" ] || truth=$old.moved
+if [ -d "$old.moved" ] && [ -e "$old/superblock" ]; then
+  echo "$old.moved is an outdated copy from an earlier move; delete it" >&2; exit ${THERE_IS_SOMETHING}
+fi
 case "$new/" in "$old"/*) echo "$new is inside of $old" >&2; exit ${THERE_IS_SOMETHING} ;; esac
 [ -d "$truth" ] && [ ! -L "$truth" ] || { echo "there is no folder $old" >&2; exit 1; }
 `;
@@ -41,8 +45,10 @@ while [ ! -d "$over" ]; do over=$(dirname "$over"); done
 need=$(du -sk "$truth" | cut -f 1)
 free=$(df -Pk "$over" | awk 'NR == 2 { print $4 }')
 # Two segments more than now may be prepared while the log goes on.
-if [ "$free" -lt $((need + need / 10 + 32768)) ]; then
-  echo "$((free / 1024)) MiB are free for $new, and the data takes $((need / 1024)) MiB" >&2; exit ${NO_ROOM}
+room=$((need + need / 10 + 32768))
+if [ "$free" -lt $room ]; then
+  echo "$((free / 1024)) MiB are free for $new, but $(((room + 1023) / 1024)) MiB are needed: $((need / 1024)) MiB for the data, the rest for the log to grow" >&2
+  exit ${NO_ROOM}
 fi
 echo "$((need / 1024)) MiB, $((free / 1024)) MiB free"
 `;
