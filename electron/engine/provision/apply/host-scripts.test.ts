@@ -215,6 +215,14 @@ describe.skipIf(process.platform !== 'linux')('scripts on a host', () => {
     expect(left()).toEqual([]);
   });
 
+  it('sync the deletion of data on another disk', () => {
+    put(`disk/synod/${nodeId}/data/superblock`);
+    const gone = goneFromHost({ ...goneInput(), dataFolders: [join(home, 'disk')] });
+    const script = stepScript(planHost(gone, observe(gone)).filter(isScripted), at());
+    const { stdout } = run(`sync() { echo "synced $1 with [$(ls "$1")]"; }\n${script}`);
+    expect(stdout).toContain(`synced ${home}/disk/synod/ with []`);
+  });
+
   it('remove only what was installed, and name what stays', () => {
     put('.synod/runtime/node-1/node');
     put('.synod/runtime/node-2/node');

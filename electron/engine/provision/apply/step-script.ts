@@ -117,6 +117,7 @@ remove_file() { [ ! -d "$1" ] || [ -L "$1" ] || in_the_way "$1 is a folder"; rm 
 remove_tree() {
   [ ! -L "$1" ] || in_the_way "$1 is a link"
   rm -rf -- "$1"
+  sync "\${1%/*}/" 2>/dev/null || true # otherwise a power cut brings it back
 }
 remove_empty() { [ -L "$1" ] || [ ! -d "$1" ] || rmdir -- "$1" 2>/dev/null || true; }`;
 }
