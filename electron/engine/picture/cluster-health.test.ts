@@ -251,6 +251,16 @@ const table: [string, Example, string, string, string][] = [
     'Serving writes.',
     '2 of 3 nodes work, writes need 2; tolerates 0 more. node-2 is being restarted: it has failed 6 times.',
   ],
+  [
+    'a reason that ends with a question',
+    {
+      voters: 3,
+      change: { 2: { service: { state: 'restarting', pid: null, reason: 'is the disk mounted?' }, sample: false } },
+    },
+    'warn',
+    'Serving writes.',
+    '2 of 3 nodes work, writes need 2; tolerates 0 more. node-2 is being restarted: is the disk mounted?',
+  ],
 ];
 
 describe('is it fine?', () => {

@@ -108,8 +108,8 @@ export function losses(picture: Picture): string[] {
     group.names.push(member.name);
     groups.set(reason.many, group);
   }
-  const sentences = [...groups.values()].map(
-    ({ reason, names }) => `${listed(names)} ${names.length === 1 ? reason.one : reason.many}.`,
+  const sentences = [...groups.values()].map(({ reason, names }) =>
+    sentenceOf(`${listed(names)} ${names.length === 1 ? reason.one : reason.many}`),
   );
   const isUnseen = holdingFaults(picture.situation.faults).length > 0 && groups.size === 0;
   return isUnseen ? ['An injected fault is active.'] : sentences;
@@ -135,7 +135,8 @@ function alarmsOf({ members }: Picture): string[] {
 }
 
 function sentenceOf(text: string): string {
-  return `${withoutLog(text)}.`;
+  const line = withoutLog(text);
+  return line.endsWith('?') ? line : `${line}.`;
 }
 
 /** Keeps the first line, which has the reason. The others are from the node's log. */
