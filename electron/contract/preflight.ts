@@ -12,7 +12,7 @@ export const preflightRequestSchema = z.object({
   /** null: 2380 and 2379. */
   peerPort: port.nullable(),
   clientPort: port.nullable(),
-  /** Planned timeouts; the disk must be fast enough for them. null: the defaults. */
+  /** Planned timeouts; disk and links must be fast enough for them. null: the defaults. */
   heartbeatMs: z.number().int().min(1).max(10_000).nullable(),
   electionTimeoutMs: z.number().int().min(10).max(60_000).nullable(),
 });

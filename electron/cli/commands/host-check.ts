@@ -41,12 +41,12 @@ export function addHostCheckCommand(host: Command, program: Command): void {
     .option('--client-port <port>', 'port for clients (default: 2379)', port)
     .option(
       '--heartbeat <ms>',
-      "the cluster's heartbeat, to judge the disk's latency (default: 50)",
+      "the cluster's heartbeat, to judge round trips and the disk's latency (default: 50)",
       wholeNumber(1, 10_000),
     )
     .option(
       '--election-timeout <ms>',
-      "the cluster's election timeout, for the same purpose (default: 300)",
+      "the cluster's election timeout, to judge the disk's latency (default: 300)",
       wholeNumber(10, 60_000),
     )
     .option('--fix <check>', 'fix this problem: shows the commands that will run as root, and asks')

@@ -48,7 +48,11 @@ const noInterpreter = 'it has neither python3 nor perl';
 /**
  * Checks each pair of hosts in both directions, on each port. Never throws because of a host: unknown results say so.
  */
-export async function checkLinks(hosts: readonly LinkHost[], signal: AbortSignal): Promise<CheckLink[]> {
+export async function checkLinks(
+  hosts: readonly LinkHost[],
+  signal: AbortSignal,
+  heartbeatMs: number | null = null,
+): Promise<CheckLink[]> {
   if (hosts.length < 2) return [];
   const word = randomBytes(8).toString('hex');
   const machines = [...Map.groupBy(hosts, ({ address, machineId }) => `${address} ${machineId}`).values()];
@@ -65,7 +69,7 @@ export async function checkLinks(hosts: readonly LinkHost[], signal: AbortSignal
     );
     const called = await Promise.all(machines.map((logins) => callFrom({ logins, hosts, word, signal })));
     return called.flatMap(({ logins, calls, why }) =>
-      logins.flatMap((from) => linksFrom({ from, hosts, listeners, calls, why })),
+      logins.flatMap((from) => linksFrom({ from, hosts, listeners, calls, why, heartbeatMs })),
     );
   } finally {
     await Promise.all([...new Set(listeners.values())].map(({ end }) => end()));
@@ -159,6 +163,7 @@ function linksFrom(of: {
   listeners: ReadonlyMap<string, Listening>;
   calls: ReadonlyMap<string, Call>;
   why: string | null;
+  heartbeatMs: number | null;
 }): CheckLink[] {
   return of.hosts
     .filter((to) => to !== of.from)
@@ -173,6 +178,7 @@ function linksFrom(of: {
           listener: at?.why !== null ? 'none' : taken !== null ? 'taken' : 'listening',
           call: of.calls.get(placeOf({ address: to.address, port })) ?? null,
           why: of.why ?? at?.why ?? taken,
+          heartbeatMs: of.heartbeatMs,
         });
       }),
     );

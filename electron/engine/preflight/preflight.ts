@@ -60,7 +60,7 @@ export async function preflight(
   const machines: Machines = new Map();
   const looks = await Promise.all(hostIds.map((hostId) => lookAt(parts, { hostId, request, signal, machines })));
   const seen = looks.flatMap((look) => (Array.isArray(look) ? [] : [look]));
-  const links = await checkLinks(seen.map(asLinkHost), signal);
+  const links = await checkLinks(seen.map(asLinkHost), signal, request.heartbeatMs);
   const median = medianOffset(hostIds.map((hostId) => parts.hosts.view(hostId).clockOffsetMs));
   const hosts = await Promise.all(
     looks.map(async (look, at) => {

@@ -196,6 +196,12 @@ describe('judging calls', () => {
     });
   });
 
+  it('warns of a slow link to a running node, unless the heartbeat allows for it', () => {
+    const slow = { ...link, listener: 'taken', why: 'Address already in use', call: call('other', [400]) } as const;
+    expect(linkItem(slow)).toMatchObject({ verdict: 'warn', nextStep: expect.stringContaining('heartbeat') });
+    expect(linkItem({ ...slow, heartbeatMs: 410 })).toMatchObject({ verdict: 'pass' });
+  });
+
   it('does not blame a firewall where nothing could listen', () => {
     const taken = { ...link, listener: 'taken', why: 'Address already in use' } as const;
     expect(linkItem({ ...taken, call: call('other', [1]) })).toMatchObject({ verdict: 'pass' });

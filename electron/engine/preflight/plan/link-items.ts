@@ -12,6 +12,8 @@ export interface LinkPlace {
   readonly call: Call | null;
   /** Why there is no result or no listener. */
   readonly why: string | null;
+  /** The cluster's heartbeat, if it is known. Round trips up to it are not slow. */
+  readonly heartbeatMs?: number | null;
 }
 
 const SLOW_MS = 50;
@@ -23,10 +25,12 @@ export function linkItem(place: LinkPlace): CheckLink {
 
 type Judgement = Pick<CheckLink, 'verdict' | 'found' | 'nextStep'>;
 
-function judge({ call, listener, port, why }: LinkPlace): Judgement {
+function judge({ call, listener, port, why, heartbeatMs }: LinkPlace): Judgement {
   if (call === null) return { verdict: 'unknown', found: why ?? 'not tried', nextStep: null };
   const trip = median(call.roundTripMs);
-  if (call.state === 'open' && trip !== null && trip > SLOW_MS)
+  // Once a cluster runs, its nodes answer on the ports instead of the listener.
+  const isReached = call.state === 'open' || (listener !== 'listening' && isAnswered(call.state));
+  if (isReached && trip !== null && trip > Math.max(SLOW_MS, heartbeatMs ?? 0))
     return {
       verdict: 'warn',
       found: `open, ${sayMs(trip)}`,
@@ -40,8 +44,7 @@ function judge({ call, listener, port, why }: LinkPlace): Judgement {
 
 /** Judges the connection without our listener, by the answer of the other system or program. */
 function withoutListener(state: CallState, why: string | null): Judgement {
-  if (state === 'other' || state === 'reset')
-    return { verdict: 'pass', found: 'reached; another program has the port now', nextStep: null };
+  if (isAnswered(state)) return { verdict: 'pass', found: 'reached; another program has the port now', nextStep: null };
   if (state === 'refused')
     return {
       verdict: 'unknown',
@@ -49,6 +52,10 @@ function withoutListener(state: CallState, why: string | null): Judgement {
       nextStep: null,
     };
   return { verdict: 'fail', ...blocked(state, 0) };
+}
+
+function isAnswered(state: CallState): boolean {
+  return state === 'other' || state === 'reset';
 }
 
 function blocked(state: CallState, port: number): Pick<CheckLink, 'found' | 'nextStep'> {
