@@ -13,6 +13,7 @@ import { type PeerRelease, releaseAt, releaseOffer } from './release.ts';
 
 const FIRST_RETRY_MS = 20;
 const LAST_RETRY_MS = 1000;
+/** For each of the three round trips that make a connection: TCP, TLS and the hellos. */
 const CONNECT_TIMEOUT_MS = 1500;
 const PING_MS = 500;
 const SILENCE_MS = 2000;
@@ -118,7 +119,15 @@ export class OutboundLink {
         socket.write(encodeFrame({ kind: 'ping', syncedUpTo: hello.syncedUpTo }));
     }, PING_MS);
     const splitter = new FrameSplitter();
-    socket.on('secureConnect', () => socket.write(encodeFrame(hello)));
+    const onStep = () => {
+      heardAtMs = performance.now();
+      guard.refresh();
+    };
+    socket.on('connect', onStep);
+    socket.on('secureConnect', () => {
+      onStep();
+      socket.write(encodeFrame(hello));
+    });
     socket.on('drain', () => {
       // A slow path that still accepts bytes is not dead, even if its pongs are late.
       heardAtMs = performance.now();
