@@ -111,11 +111,13 @@ function changeOptions(command: Command): Command {
     .addHelpText('after', HOW);
 }
 
+const USUAL_PORT = 'default: that of the node it replaces on this host, otherwise the one that all nodes use';
+
 function newNodeOptions(command: Command): Command {
   return changeOptions(command)
     .option('--data-dir <folder>', 'folder for the data (default: the standard folder)')
-    .option('--peer-port <port>', 'default: the port of the other nodes, if they all use the same', port)
-    .option('--client-port <port>', 'default: the port of the other nodes, if they all use the same', port);
+    .option('--peer-port <port>', USUAL_PORT, port)
+    .option('--client-port <port>', USUAL_PORT, port);
 }
 
 function port(text: string): number {
