@@ -13,7 +13,7 @@ import {
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { tmpdir, uptime } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -74,8 +74,13 @@ describe.skipIf(process.platform !== 'linux')('lock and record on a host', () =>
   });
 
   it('is kept by renewing, and given back with the folders that it needed', async () => {
+    const beganSeconds = Math.floor(uptime());
     expect(await take('k-1/a', 'o-1')).toContain(`made\t${home}/.synod\n`);
-    expect(await stateFor('k-2/b')).toEqual(['held', '60']);
+    const [state, leftSeconds] = (await stateFor('k-2/b')) ?? [];
+    const passedSeconds = Math.floor(uptime()) - beganSeconds;
+    expect(state).toBe('held');
+    expect(Number(leftSeconds)).toBeGreaterThanOrEqual(60 - passedSeconds);
+    expect(Number(leftSeconds)).toBeLessThanOrEqual(60);
     editLock('expiresUptimeSeconds', '1');
     expect(await shell(renewScript(at('k-1/a', 'o-1'), lockOf('k-1/a', 'o-1')))).toContain('renewed');
     expect((await stateFor('k-2/b'))?.[0]).toBe('held');
