@@ -20,6 +20,10 @@ import { SshPool } from '../../electron/engine/ssh/pool.ts';
 import { type ConfiguredHome, configuredHome, knownLines } from './configured-place.ts';
 import { eventually, hasSsh, hasSshd, makeFolder, nobody, type Place, startOpenSsh } from './places.ts';
 
+/** All processes are searched for these, so no other test may use them: its ssh-keygen has them as arguments. */
+const RIGHT = `open sesame ${process.pid}.`;
+const WRONG = `swordfish ${process.pid}.`;
+
 const canRun = hasSshd && hasSsh;
 it.for(canRun ? [] : ['skipped: no sshd or no ssh here'])('%s', (_reason, { skip }) => skip());
 
@@ -40,7 +44,7 @@ describe.runIf(canRun)("logging in with the system's ssh", { timeout: 60_000 }, 
     keygen('-t', 'ed25519', '-N', '', '-f', key('certified'));
     keygen('-s', key('ca'), '-I', 'ops of the test', '-n', place.target.user, '-V', '+1h', `${key('certified')}.pub`);
     execFileSync('cp', [join(place.folder, 'client'), key('locked')]);
-    keygen('-p', '-P', '', '-N', 'open sesame', '-f', key('locked'));
+    keygen('-p', '-P', '', '-N', RIGHT, '-f', key('locked'));
   });
   afterAll(async () => {
     await place.stop();
@@ -100,7 +104,7 @@ describe.runIf(canRun)("logging in with the system's ssh", { timeout: 60_000 }, 
 
   it('asks for a passphrase, again when it was wrong, and never shows it', async () => {
     home.write(host(`IdentityFile ${key('locked')}`));
-    const person = answering((prompt) => (prompt.wasWrong ? 'open sesame' : 'swordfish'));
+    const person = answering((prompt) => (prompt.wasWrong ? RIGHT : WRONG));
     const connection = await pool.connection(await target({ secrets: person.secrets }));
     const { stdout } = await connection.exec(
       sh`tr '\\0' ' ' < /proc/$PPID/cmdline; cat /proc/*/cmdline /proc/*/environ`,
@@ -109,7 +113,7 @@ describe.runIf(canRun)("logging in with the system's ssh", { timeout: 60_000 }, 
         expectedExitCodes: [0, 1],
       },
     );
-    expect(stdout).not.toMatch(/open sesame|swordfish/);
+    expect([RIGHT, WRONG].filter((secret) => stdout.includes(secret))).toEqual([]);
     expect(person.seen.map(({ kind, about, wasWrong }) => ({ kind, about, wasWrong }))).toEqual([
       { kind: 'passphrase', about: key('locked'), wasWrong: false },
       { kind: 'passphrase', about: key('locked'), wasWrong: true },

@@ -21,7 +21,9 @@ const said = await (async () => { ${lines} })();
 process.stdout.write(JSON.stringify(said ?? null));`;
   const script =
     'printf keyring | gnome-keyring-daemon --unlock --components=secrets >/dev/null 2>&1; exec "$0" --input-type=module-typescript -e "$1"';
-  const env = { PATH: process.env['PATH'], HOME: home, XDG_RUNTIME_DIR: home, XDG_DATA_HOME: join(home, 'data') };
+  // The daemon outlives its session for a moment, and then removes its sockets from this folder.
+  const runtime = mkdtempSync(join(home, '../run-'));
+  const env = { PATH: process.env['PATH'], HOME: home, XDG_RUNTIME_DIR: runtime, XDG_DATA_HOME: join(home, 'data') };
   const said = execFileSync('dbus-run-session', ['--', 'sh', '-c', script, process.execPath, program], { env });
   return JSON.parse(said.toString('utf8'));
 }
@@ -40,7 +42,8 @@ describe('the keyring', () => {
   it.skipIf(missing.length > 0)(
     `keeps answers for the next start, and nothing else (missing: ${missing.join(', ')})`,
     () => {
-      const home = mkdtempSync(join(tmpdir(), 'sy-keyring-'));
+      const root = mkdtempSync(join(tmpdir(), 'sy-keyring-'));
+      const home = mkdtempSync(join(root, 'home-'));
       const secret = 'correct horse "battery" staple';
       try {
         const first = `await store.set('passphrase:/k', ${JSON.stringify(secret)}); await store.set('h-1', 'for one run');
@@ -54,7 +57,7 @@ return [store.persistent, await store.get('passphrase:/k'), await store.get('h-1
           expect(readFileSync(join(file.parentPath, file.name), 'latin1')).not.toContain('battery');
         expect(inSession(home, "await store.delete('passphrase:/k'); return store.get('passphrase:/k');")).toBeNull();
       } finally {
-        rmSync(home, { recursive: true, force: true });
+        rmSync(root, { recursive: true, force: true, maxRetries: 3 });
       }
     },
   );
