@@ -1,11 +1,12 @@
 /** Gathers the facts of a stretch from the hosts and from this console, and explains them. */
 import type { ExplainQuestion, Explanation, Facts } from '../../contract/causes.ts';
 import type { Incident } from '../../contract/incidents.ts';
+import type { Operation } from '../../contract/model.ts';
 import type { Audit } from '../audit/audit.ts';
 import type { FaultLedger } from '../faults/ledger.ts';
 import type { Recordings } from '../recordings/recordings.ts';
 import type { FleetStore } from '../store/store.ts';
-import { actsWithin, didNothing } from './plan/acts.ts';
+import { actsWithin } from './plan/acts.ts';
 import { explain } from './plan/explain.ts';
 
 /** The time before the period provides the baseline. */
@@ -73,4 +74,9 @@ export class Causes {
         return [act].concat(actsWithin(act, steps, faults));
       });
   }
+}
+
+/** An operation that ended without a step touched no node: its goal was already reached, or it was refused. */
+function didNothing({ state, steps }: Pick<Operation, 'state' | 'steps'>): boolean {
+  return (state === 'succeeded' || state === 'failed') && steps.length === 0;
 }

@@ -1,6 +1,6 @@
 /** Drills and faults stop nodes and move the leader without an operation of that kind. The rules need these acts too. */
 import type { Facts } from '../../../contract/causes.ts';
-import type { FaultView, Operation, OperationStep } from '../../../contract/model.ts';
+import type { FaultView, OperationStep } from '../../../contract/model.ts';
 import { endingAt, overlap } from './spans.ts';
 
 type Act = Facts['acts'][number];
@@ -14,11 +14,6 @@ const KIND_OF_FAULT: Partial<Record<FaultView['kind'], string>> = {
   crashLoop: 'nodeKill',
   powerCut: 'nodeKill',
 };
-
-/** An operation that ended without a step touched no node: its goal was already reached, or it was refused. */
-export function didNothing({ state, steps }: Pick<Operation, 'state' | 'steps'>): boolean {
-  return (state === 'succeeded' || state === 'failed') && steps.length === 0;
-}
 
 /** `steps`: those of the act's operation. `faults`: all of its cluster. */
 export function actsWithin(act: Act, steps: readonly Step[], faults: readonly FaultView[]): Act[] {
