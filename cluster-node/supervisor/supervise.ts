@@ -104,7 +104,7 @@ async function watchPauses(nodeDir: string, signal: AbortSignal): Promise<void> 
   while (!signal.aborted) {
     try {
       const pause = await endAbandonedPause(nodeDir);
-      const why = 'what should have ended its pause was killed, or is late';
+      const why = 'the process that held its pause was killed or missed the deadline';
       if (pause) appendSupervisorLine(join(nodeDir, nodeLayout.logFile), 'warn', `resumed the node: ${why}`);
     } catch (error) {
       appendSupervisorLine(join(nodeDir, nodeLayout.logFile), 'warn', `a pause was not ended: ${String(error)}`);

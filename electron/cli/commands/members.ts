@@ -111,7 +111,8 @@ function changeOptions(command: Command): Command {
     .addHelpText('after', HOW);
 }
 
-const USUAL_PORT = 'default: that of the node it replaces on this host, otherwise the one that all nodes use';
+const USUAL_PORT =
+  'default: the port of the old node if that is replaced on the same host, otherwise the port that all nodes share';
 
 function newNodeOptions(command: Command): Command {
   return changeOptions(command)
