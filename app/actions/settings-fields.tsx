@@ -15,7 +15,7 @@ export type TypedSettings = Readonly<Partial<Record<SettingName, string>>>;
 /** null: a field is invalid. */
 export function settingsChangeOf(typed: TypedSettings): SettingsChange | null {
   const changes = settingNames.map((name) => (typed[name] === undefined ? {} : readSetting(name, typed[name])));
-  return changes.includes(null) ? null : Object.assign({}, ...changes);
+  return changes.some((change) => typeof change === 'string') ? null : Object.assign({}, ...changes);
 }
 
 interface SettingsFieldsProps {
@@ -30,12 +30,13 @@ export function SettingsFields({ before, typed, onChange }: SettingsFieldsProps)
       {settingNames.map((name) => {
         const { label, meaning, forms, show } = settingTexts[name];
         const text = typed[name] ?? show(before);
+        const change = readSetting(name, text);
         return (
           <TextField
             key={name}
             label={label}
             hint={`${meaning}: ${forms}`}
-            problem={readSetting(name, text) === null ? `give ${forms}` : null}
+            problem={typeof change === 'string' ? change : null}
             value={text}
             onChange={(event) => onChange({ ...typed, [name]: event.target.value })}
           />

@@ -33,7 +33,7 @@ export function addSettingOptions(command: Command, defaults?: ClusterSettings):
     const help = `${meaning}: ${forms}${defaults ? ` (default: ${show(defaults)})` : ''}`;
     command.option(`${options[name].flag} ${options[name].value}`, help, (text: string) => {
       const change = readSetting(name, text);
-      if (change === null) throw new InvalidArgumentError(`give ${forms}.`);
+      if (typeof change === 'string') throw new InvalidArgumentError(`${change}.`);
       return change;
     });
   }

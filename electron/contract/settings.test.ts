@@ -9,8 +9,10 @@ test.for([
   ['quotaBytes', '1.5 GiB', 1_610_612_736, '1536MiB'],
   ['quotaBytes', '8589934592', 8_589_934_592, '8GiB'],
   ['quotaBytes', '2gb', 2e9, '2GB'],
+  ['quotaBytes', '2G', 2 ** 31, '2GiB'],
   ['quotaBytes', 'auto', null, 'auto'],
   ['watchProgressMs', '5s', 5000, '5s'],
+  ['watchProgressMs', '1m30s', 90_000, '90s'],
   ['watchProgressMs', '600s', null, '10m'],
   ['listenMetrics', '2381', { port: 2381 }, '2381'],
   ['listenMetrics', 'http://127.0.0.1:2381', { address: '127.0.0.1', port: 2381 }, '127.0.0.1:2381'],
@@ -18,7 +20,7 @@ test.for([
 ] as const)('%s: reads %j, and reads what it shows', ([name, text, value, shown]) => {
   const change = readSetting(name, text);
   expect(change).toStrictEqual({ [name]: value });
-  expect(settingTexts[name].show(changedSettings({}, change ?? {}))).toBe(shown);
+  expect(settingTexts[name].show(changedSettings({}, typeof change === 'string' ? {} : change))).toBe(shown);
   expect(readSetting(name, shown)).toStrictEqual(change);
 });
 
@@ -28,7 +30,13 @@ test.for([
   ['watchProgressMs', ['5', '1ms', '25d']],
   ['listenMetrics', ['80', '65536', '192.0.2.1:2381', 'https://127.0.0.1:2381']],
 ] as const)('%s: refuses what is unclear or out of range', ([name, texts]) => {
-  expect(texts.filter((text) => readSetting(name, text) !== null)).toEqual([]);
+  expect(texts.filter((text) => typeof readSetting(name, text) !== 'string')).toEqual([]);
+});
+
+test('a refusal names the cause, or else what the setting takes', () => {
+  expect(readSetting('autoCompaction', '2 months')).toContain('months and years differ in length');
+  expect(readSetting('quotaBytes', '2 Gbit')).toContain('"gbit" is not a unit of a size');
+  expect(readSetting('quotaBytes', '2M')).toContain('at least 8MiB');
 });
 
 test('a change keeps the settings that it does not name', () => {

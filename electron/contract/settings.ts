@@ -6,6 +6,7 @@ import {
   DEFAULT_WATCH_PROGRESS_MS,
   listenAddresses,
 } from '../../cluster-node/contract/cluster-settings.ts';
+import { readDuration, readSize, type Unreadable } from './quantities.ts';
 
 export { type ClusterSettings, newClusterSettings } from '../../cluster-node/contract/cluster-settings.ts';
 
@@ -36,7 +37,7 @@ interface SettingText {
   /** What may be typed. */
   readonly forms: string;
   /** Gets lower-case text without spaces. The schema checks the result. */
-  readonly read: (text: string) => unknown;
+  readonly read: (text: string) => Unreadable | number | Record<string, unknown> | null;
   readonly show: (settings: ClusterSettings) => string;
 }
 
@@ -52,7 +53,8 @@ export const settingTexts: Readonly<Record<SettingName, SettingText>> = {
       if (text === 'off') return null;
       const revisions = /^revision:(\d+)$/.exec(text)?.[1];
       if (revisions !== undefined) return { mode: 'revision', revisions: Number(revisions) };
-      return { mode: 'periodic', retentionMs: readAmount(text.replace(/^periodic:/, ''), times) };
+      const ms = readDuration(text.replace(/^periodic:/, ''));
+      return typeof ms === 'number' ? { mode: 'periodic', retentionMs: Math.round(ms) } : ms;
     },
     show: ({ autoCompaction: rule }) => {
       if (rule === undefined) return 'off';
@@ -63,7 +65,7 @@ export const settingTexts: Readonly<Record<SettingName, SettingText>> = {
     label: 'Quota',
     meaning: 'memory limit for keys and their history',
     forms: 'a size such as 2GiB (at least 8MiB), or auto for what the host can spare',
-    read: (text) => (text === 'auto' ? null : readAmount(text, sizes)),
+    read: (text) => (text === 'auto' ? null : readSize(text)),
     show: ({ quotaBytes }) => (quotaBytes === undefined ? 'auto' : showAmount(quotaBytes, sizes)),
   },
   watchProgressMs: {
@@ -71,8 +73,8 @@ export const settingTexts: Readonly<Record<SettingName, SettingText>> = {
     meaning: 'how often idle watchers are told the revision',
     forms: 'a time from 100ms to 1d, such as 5s for Kubernetes',
     read: (text) => {
-      const milliseconds = readAmount(text, times);
-      return milliseconds === DEFAULT_WATCH_PROGRESS_MS ? null : milliseconds;
+      const ms = readDuration(text);
+      return typeof ms !== 'number' ? ms : ms === DEFAULT_WATCH_PROGRESS_MS ? null : Math.round(ms);
     },
     show: ({ watchProgressMs = DEFAULT_WATCH_PROGRESS_MS }) => showAmount(watchProgressMs, times),
   },
@@ -92,10 +94,15 @@ export const settingTexts: Readonly<Record<SettingName, SettingText>> = {
   },
 };
 
-/** The change that the text asks for. null: the text has none of the setting's `forms`. */
-export function readSetting(name: SettingName, text: string): SettingsChange | null {
-  const value = settingTexts[name].read(text.replace(/\s/g, '').toLowerCase());
-  return settingsChangeSchema.safeParse({ [name]: value }).data ?? null;
+/** The change that the text asks for, or what is wrong with the text. */
+export function readSetting(name: SettingName, text: string): SettingsChange | string {
+  const { read, forms } = settingTexts[name];
+  const value = read(text.replace(/\s/g, '').toLowerCase());
+  const cause =
+    typeof value === 'object' && (value?.kind === 'ambiguous' || value?.kind === 'unknownUnit') && value.message;
+  return (
+    settingsChangeSchema.safeParse({ [name]: value }).data ?? (typeof cause === 'string' ? cause : `give ${forms}`)
+  );
 }
 
 /** Such as "automatic compaction periodic:1h, quota auto, …". */
@@ -103,13 +110,6 @@ export function describeSettings(settings: ClusterSettings = {}): string {
   return Object.values(settingTexts)
     .map(({ label, show }) => `${label.toLowerCase()} ${show(settings)}`)
     .join(', ');
-}
-
-/** NaN: the text is not a number with one of the units. */
-function readAmount(text: string, units: Units): number {
-  const [, number, unit] = /^(\d+(?:\.\d+)?)([a-z]*)$/.exec(text) ?? [];
-  const [, factor = Number.NaN] = Object.entries(units).find(([name]) => name.toLowerCase() === unit) ?? [];
-  return Math.round(Number(number) * factor);
 }
 
 function showAmount(amount: number, units: Units): string {

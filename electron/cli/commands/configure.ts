@@ -5,7 +5,7 @@ import { type GlobalOptions, note, printResult, UsageError, withEngine } from '.
 import { findCluster } from '../find.ts';
 import { addSettingOptions, type SettingOptions, settingsChangeOf } from '../setting-options.ts';
 import { resolveStateDir } from '../state-dir.ts';
-import { wholeNumber } from './lab.ts';
+import { milliseconds } from '../values.ts';
 
 interface ConfigureOptions extends SettingOptions {
   readonly heartbeat?: number;
@@ -17,11 +17,11 @@ export function addConfigureCommand(program: Command, cluster: Command): void {
     .command('configure')
     .argument('<cluster>')
     .description('change timeouts and settings; `cluster plan` and `cluster apply` change the nodes')
-    .option('--heartbeat <ms>', 'how often the leader contacts the other nodes', wholeNumber(5, 10_000))
+    .option('--heartbeat <ms>', 'how often the leader contacts the other nodes', milliseconds(5, 10_000))
     .option(
       '--election-timeout <ms>',
       'how long the leader may be silent before the others elect a new one',
-      wholeNumber(20, 60_000),
+      milliseconds(20, 60_000),
     );
   addSettingOptions(command).action(async (name: string, given: ConfigureOptions) => {
     await withEngine(resolveStateDir(program.opts<GlobalOptions>().state), async (client) => {

@@ -13,6 +13,7 @@ import { hintsFor } from '../hints.ts';
 import { resolveStateDir } from '../state-dir.ts';
 import { table } from '../table.ts';
 import { confirm } from '../terminal.ts';
+import { milliseconds } from '../values.ts';
 import { wholeNumber } from './lab.ts';
 
 interface CheckOptions {
@@ -42,12 +43,12 @@ export function addHostCheckCommand(host: Command, program: Command): void {
     .option(
       '--heartbeat <ms>',
       "the cluster's heartbeat, to judge round trips and the disk's latency (default: 50)",
-      wholeNumber(1, 10_000),
+      milliseconds(1, 10_000),
     )
     .option(
       '--election-timeout <ms>',
       "the cluster's election timeout, to judge the disk's latency (default: 300)",
-      wholeNumber(10, 60_000),
+      milliseconds(10, 60_000),
     )
     .option('--fix <check>', 'fix this problem: shows the commands that will run as root, and asks')
     .option('--yes', 'with --fix: do not ask')

@@ -9,12 +9,14 @@ it.each([
   ['5 seconds', 5000, 5000],
   ['1 minute', 60_000, 60_000],
   ['2s-5s', 2000, 5000],
+  ['1m30s', 90_000, 90_000],
+  ['1m - 1m30s', 60_000, 90_000],
   ['2to5s', 2000, 5000],
   ['500 ms to 2 s', 500, 2000],
 ])('reads the time "%s"', (text, fromMs, toMs) => expect(parseDuration(text)).toEqual({ fromMs, toMs }));
 
-it.each(['5', '2 s to 5', '1 min to 5 s', '5 days', '1,5 s', ''])('does not guess the time "%s"', (text) => {
-  expect(parseDuration(text)).toBeNull();
+it.each(['5', '2 s to 5', '1 min to 5 s', '5 months', '1,5 s', ''])('does not guess the time "%s"', (text) => {
+  expect(parseDuration(text)).toHaveProperty('message');
 });
 
 it.each([

@@ -78,7 +78,9 @@ describe('the file of a drill', () => {
 
 it('draws a time by the seed', () => {
   const duration = parseDuration('1.5 – 3 s');
-  const drawn = Array.from({ length: 50 }, (_, seed) => drawMs(duration ?? { fromMs: 0, toMs: 0 }, new Random(seed)));
+  const drawn = Array.from({ length: 50 }, (_, seed) =>
+    drawMs('kind' in duration ? { fromMs: 0, toMs: 0 } : duration, new Random(seed)),
+  );
   expect(Math.min(...drawn)).toBeGreaterThanOrEqual(1500);
   expect(Math.max(...drawn)).toBeLessThanOrEqual(3000);
   expect(new Set(drawn).size).toBeGreaterThan(20);

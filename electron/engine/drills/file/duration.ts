@@ -2,33 +2,22 @@
  * Durations as people write them in a drill: "500 ms", "3s", "2 min", and "2 to 5 s", a range from which the seed picks
  * a value.
  */
+import { readDuration, type Unreadable } from '../../../contract/quantities.ts';
 import type { Random } from '../../checker/random.ts';
-
-const UNITS_MS = [
-  [/^(ms|milliseconds?)$/, 1],
-  [/^(s|secs?|seconds?)$/, 1000],
-  [/^(m|mins?|minutes?)$/, 60_000],
-  [/^(h|hours?)$/, 3_600_000],
-] as const;
-const ONE = String.raw`(\d+(?:\.\d+)?)\s*([a-z]+)??`;
-const PATTERN = new RegExp(String.raw`^${ONE}(?:\s*(?:to|-|–)\s*${ONE})?$`);
 
 export interface Duration {
   readonly fromMs: number;
   readonly toMs: number;
 }
 
-/** null: the text is not a duration. */
-export function parseDuration(value: string): Duration | null {
-  const [, from, fromUnit, to, toUnit] = PATTERN.exec(value) ?? [];
-  const fromMs = msOf(from, fromUnit ?? toUnit);
-  const toMs = to === undefined ? fromMs : msOf(to, toUnit);
-  return fromMs <= toMs ? { fromMs, toMs } : null;
-}
-
-/** NaN without a number or a known unit. */
-function msOf(count: string | undefined, unit = ''): number {
-  return Number(count) * (UNITS_MS.find(([names]) => names.test(unit))?.[1] ?? Number.NaN);
+export function parseDuration(text: string): Duration | Unreadable {
+  const [, from = text, to = text] = /^(.*?[^\s-])\s*(?:to|-|–)\s*([\d.].*)$/i.exec(text) ?? [];
+  // In "2 to 5 s", both numbers are seconds.
+  const sharedUnit = /^[\d.]+$/.test(from) ? (/\p{L}+/u.exec(to)?.[0] ?? '') : '';
+  const [fromMs, toMs] = [readDuration(from + sharedUnit), readDuration(to)];
+  if (typeof toMs !== 'number') return toMs;
+  if (typeof fromMs !== 'number') return fromMs;
+  return fromMs <= toMs ? { fromMs, toMs } : { kind: 'impossible', message: 'the shorter time must come first' };
 }
 
 export function drawMs({ fromMs, toMs }: Duration, random: Random): number {

@@ -1,5 +1,6 @@
 /** Reads the entries of a YAML map. The error for an invalid entry gives its line and the allowed values. */
 import { isAlias, isMap, isScalar, isSeq, LineCounter, type Node, type Pair, parseDocument } from 'yaml';
+import { readPercent } from '../../../contract/quantities.ts';
 import { FailureError } from '../../failures/failure.ts';
 import { type Duration, inWords, parseDuration } from './duration.ts';
 
@@ -69,15 +70,17 @@ export class Entries {
 
   time(key: string, fromMs = 0, upToMs = HOUR_MS): Duration {
     const time = parseDuration(this.text(key));
-    if (time === null) return this.#wrong(key, 'a time with its unit, such as "200 ms" or "5 s"');
+    if ('kind' in time) return this.#wrong(key, `a time with its unit; ${time.message}`);
     if (time.fromMs < fromMs) return this.#wrong(key, `${inWords(fromMs)} at least`);
     return time.toMs > upToMs ? this.#wrong(key, `${inWords(upToMs)} at most`) : time;
   }
 
   /** Reads a percentage within these bounds, and returns it as a ratio. */
   share(key: string, from = 0, upTo = 100): number {
-    const percent = Number(/^(\d+(?:\.\d+)?)\s*%$/.exec(this.text(key))?.[1]);
-    return percent >= from && percent <= upTo ? percent / 100 : this.#wrong(key, `a share from ${from} % to ${upTo} %`);
+    const ratio = readPercent(this.text(key), { min: from / 100, max: upTo / 100 });
+    return typeof ratio === 'number'
+      ? ratio
+      : this.#wrong(key, `a share from ${from} % to ${upTo} %; ${ratio.message}`);
   }
 
   count(key: string, from: number, upTo: number): number {

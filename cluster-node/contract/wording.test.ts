@@ -1,0 +1,39 @@
+import { expect, it } from 'vitest';
+import { formatBytes, formatDuration, listed } from './wording.ts';
+
+it('lists items', () => {
+  expect([[], ['a'], ['a', 'b'], ['a', 'b', 3]].map((items) => listed(items))).toEqual([
+    '',
+    'a',
+    'a and b',
+    'a, b and 3',
+  ]);
+  expect(listed(['a', 'b', 'c'], 'or')).toBe('a, b or c');
+});
+
+it.each([
+  [0, '0 B'],
+  [1023, '1023 B'],
+  [1024, '1 KiB'],
+  [1.5 * 2 ** 20, '1.5 MiB'],
+  [300 * 2 ** 20 - 1, '299 MiB'],
+  [2 ** 30 - 1, '1023 MiB'],
+  [5.2 * 2 ** 30, '5.2 GiB'],
+  [2 ** 41, '2 TiB'],
+])('writes %d bytes as %s', (bytes, text) => expect(formatBytes(bytes)).toBe(text));
+
+it.each([
+  [0, '0 ms'],
+  [0.421, '0.42 ms'],
+  [3.94, '3.9 ms'],
+  [212.4, '212 ms'],
+  [999.6, '1 s'],
+  [4200, '4.2 s'],
+  [90_000, '90 s'],
+  [119_990, '2 min'],
+  [200_000, '3 min 20 s'],
+  [3_599_900, '1 h'],
+  [7_500_000, '2 h 5 min'],
+  [172_790_000, '2 d'],
+  [273_600_000, '3 d 4 h'],
+])('writes %d ms as %s', (ms, text) => expect(formatDuration(ms)).toBe(text));

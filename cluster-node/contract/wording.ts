@@ -1,0 +1,25 @@
+/** How the node, the engine, the command line and the console write lists, sizes and durations. */
+
+/** "a", "a and b", "a, b and c". With `word` "or": "a, b or c". */
+export function listed(items: readonly (string | number)[], word: 'and' | 'or' = 'and'): string {
+  return items.length <= 1 ? items.join('') : `${items.slice(0, -1).join(', ')} ${word} ${items.at(-1)}`;
+}
+
+/** "512 B", "1.5 MiB", "310 MiB", "8 GiB". Whole numbers are rounded down, so that too little never looks like enough. */
+export function formatBytes(bytes: number): string {
+  const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'];
+  const power = units.findLastIndex((_, at) => at === 0 || bytes >= 1024 ** at);
+  const count = bytes / 1024 ** power;
+  return `${power === 0 || count >= 100 ? Math.floor(count) : Number(count.toFixed(1))} ${units[power]}`;
+}
+
+/** "0.42 ms", "3.9 ms", "212 ms", "4.2 s", "90 s", "3 min 20 s", "2 h", "3 d 4 h". */
+export function formatDuration(ms: number): string {
+  if (ms < 999.5) return `${Number(ms.toFixed(ms < 1 ? 2 : ms < 10 ? 1 : 0))} ms`;
+  if (ms < 119_950) return `${Number((ms / 1000).toFixed(1))} s`;
+  const inTwoUnits = (count: number, [large, small]: [string, string], ratio: number) =>
+    `${Math.floor(count / ratio)} ${large}${count % ratio === 0 ? '' : ` ${count % ratio} ${small}`}`;
+  if (ms < 3_599_500) return inTwoUnits(Math.round(ms / 1000), ['min', 's'], 60);
+  if (ms < 172_770_000) return inTwoUnits(Math.round(ms / 60_000), ['h', 'min'], 60);
+  return inTwoUnits(Math.round(ms / 3_600_000), ['d', 'h'], 24);
+}
