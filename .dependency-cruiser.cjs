@@ -2,7 +2,7 @@
 const forbid = (name, from, to, comment) => ({ name, severity: 'error', comment, from, to });
 const tests = '\\.test\\.tsx?$';
 /** Of the engine; computed from what is given, without input or output. */
-const pure = '^electron/engine/(picture|[^/]+/plan)/';
+const pure = '^electron/engine/(status|provision/plan|[^/]+/pure)/';
 
 /**
  * One order of the folders below `root`, from top to bottom, types included; above them all are the files that lie flat in `root` and put
@@ -53,7 +53,7 @@ const engineOrder = [
   'store',
   'etcd',
   'ssh',
-  'picture',
+  'status',
   'checker',
   'failures',
   'computer',
@@ -62,7 +62,7 @@ const engineOrder = [
 /** Of the engine's folders, those that have more than one of their own. */
 const ordersWithin = {
   drills: ['run', 'report', 'probe', 'file'],
-  preflight: ['plan', 'probes'],
+  preflight: ['pure', 'probes'],
   provision: ['members', 'rollout', 'adoption', 'record', 'apply', 'plan'],
   ssh: ['openssh', 'ssh2', 'keys', 'config', 'basics'],
   telemetry: ['store', 'prometheus', 'rings'],
@@ -149,16 +149,16 @@ module.exports = {
       'The node is shipped, not linked.',
     ),
     forbid(
-      'plans-are-pure',
+      'pure-imports-pure',
       { path: pure, pathNot: tests },
       { path: ['^electron/engine/', 'node_modules/(?!zod/)'], pathNot: pure, dependencyTypesNot: ['type-only'] },
-      'A plan is computed from what it is given.',
+      'Pure code computes from what it is given.',
     ),
     forbid(
-      'plans-do-no-io',
+      'pure-does-no-io',
       { path: pure, pathNot: tests },
       { dependencyTypes: ['core'] },
-      'A plan is computed from what it is given.',
+      'Pure code computes from what it is given.',
     ),
     forbid(
       'claims-come-from-changes',

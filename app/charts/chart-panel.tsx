@@ -4,9 +4,9 @@
  */
 import { type ReactNode, useContext, useEffect, useMemo, useRef } from 'react';
 import { recordingIn } from '../live/bundle.ts';
-import { useFaultSpans } from '../live/fault-spans.ts';
+import { useFaultSpans } from '../live/fault-periods.ts';
 import { type Recording, useRecording } from '../live/recording.ts';
-import { parseRange, type TimeRange } from '../live/time-range.ts';
+import { parseRange, type TimeRange } from '../live/period-choice.ts';
 import { useRouteQuery } from '../route/router.ts';
 import { AboutContext, EarlierContext, InquiryContext, RecordingContext } from './chart-context.ts';
 import { Crosshair } from './crosshair.tsx';

@@ -3,7 +3,7 @@
  * selects a range; releasing or Enter zooms into it, Escape cancels.
  */
 import { type KeyboardEvent, type PointerEvent, useContext, useEffect, useState } from 'react';
-import { fixedRange, momentIn, rangeSettings } from '../live/time-range.ts';
+import { fixedRange, momentIn, rangeSettings } from '../live/period-choice.ts';
 import { goToQuery, useRouteQuery } from '../route/router.ts';
 import { useStore } from '../state/store.ts';
 import { cn } from '../ui/class-names.ts';

@@ -1,5 +1,5 @@
 import { timeTicks as localTicks, utcTicks } from 'd3-time';
-import type { Stretch } from '../live/time-range.ts';
+import type { Stretch } from '../live/period-choice.ts';
 import { timeZone } from '../state/preferences.ts';
 import { formatClock, formatDay } from '../words/format.ts';
 

@@ -11,7 +11,7 @@ import {
   type TimeRange,
   usualRange,
   zoomed,
-} from '../live/time-range.ts';
+} from '../live/period-choice.ts';
 import { goToQuery, useLinkAtTime } from '../route/router.ts';
 import { engineNow, useNow } from '../state/clock.ts';
 import { timeZone } from '../state/preferences.ts';

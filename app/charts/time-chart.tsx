@@ -9,7 +9,7 @@ import { type ChartLine, figureOf, lineName } from './chart-line.ts';
 import { ChartMenu } from './export/chart-menu.tsx';
 import { InSight } from './in-sight.tsx';
 import { Plot } from './plot.tsx';
-import { UnknownStretches } from './unknown-stretches.tsx';
+import { UnknownStretches } from './unknown-periods.tsx';
 
 export interface TimeChartProps {
   title: string;

@@ -2,7 +2,7 @@
 import { ChevronDown, ChevronUp } from 'lucide-react';
 import { useEffect, useMemo, useState } from 'react';
 import type { JournalOf } from '../../electron/contract/journal.ts';
-import { momentIn, parseRange } from '../live/time-range.ts';
+import { momentIn, parseRange } from '../live/period-choice.ts';
 import { useRouteQuery } from '../route/router.ts';
 import { connection } from '../state/connection.ts';
 import { useStore } from '../state/store.ts';

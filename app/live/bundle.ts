@@ -4,7 +4,7 @@ import { formatRoute } from '../route/route.ts';
 import { createStore } from '../state/store.ts';
 import type { Recording } from './recording.ts';
 import { MAX_POINTS, rowsOf } from './rows.ts';
-import type { Stretch } from './time-range.ts';
+import type { Stretch } from './period-choice.ts';
 
 export type OpenedBundle =
   | { readonly kind: 'none' | 'reading' }

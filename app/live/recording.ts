@@ -9,7 +9,7 @@ import { failureOf } from './failure.ts';
 import { follow } from './follow.ts';
 import { pause } from './pause.ts';
 import { applyBatch, type Row, rowsOf } from './rows.ts';
-import type { Stretch, TimeRange } from './time-range.ts';
+import type { Stretch, TimeRange } from './period-choice.ts';
 
 export interface Recording extends Stretch {
   readonly rows: readonly Row[];

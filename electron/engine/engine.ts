@@ -46,7 +46,7 @@ import { labLayout } from './lab/lab-state.ts';
 import { LiveFleet } from './live-fleet.ts';
 import { operationHandlers } from './operations/operation-calls.ts';
 import { Operations } from './operations/operations.ts';
-import { pictureOf } from './picture/picture.ts';
+import { pictureOf } from './status/cluster-status.ts';
 import { preflightHandlers } from './preflight/preflight-calls.ts';
 import { Runtimes } from './provision/apply/runtimes.ts';
 import { Seeds } from './provision/apply/seeds.ts';

@@ -1,6 +1,6 @@
 /** What a preflight says of real firewalls: ufw, firewalld and rules of iptables' own, on, off and as a login without rights sees them. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { systemItems } from '../../electron/engine/preflight/plan/system-items.ts';
+import { systemItems } from '../../electron/engine/preflight/pure/system-items.ts';
 import { parseProbe, probeScript } from '../../electron/engine/preflight/probes/probe.ts';
 import type { LabHost } from '../lab/host.ts';
 import { type Lab, startLab } from '../lab/lab.ts';

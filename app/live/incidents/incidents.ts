@@ -7,7 +7,7 @@ import { connection, engine } from '../../state/connection.ts';
 import { createStore } from '../../state/store.ts';
 import { formatSpan } from '../../words/format.ts';
 import { follow } from '../follow.ts';
-import { fixedRange, formatRange } from '../time-range.ts';
+import { fixedRange, formatRange } from '../period-choice.ts';
 import { isNotifying, notify } from './notify.ts';
 
 /** Newest first. */

@@ -9,7 +9,7 @@ import { useOutage } from '../../live/outages.ts';
 import { useRecording } from '../../live/recording.ts';
 import { figureAt } from '../../live/rows.ts';
 import { isLeaderKnown, useHealth } from '../../live/shown-health.ts';
-import { usualRange } from '../../live/time-range.ts';
+import { usualRange } from '../../live/period-choice.ts';
 import { formatRoute } from '../../route/route.ts';
 import { useEngineReached } from '../../state/connection.ts';
 import { cn } from '../../ui/class-names.ts';

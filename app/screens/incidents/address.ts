@@ -1,7 +1,7 @@
 /** What the page's address selects: the stretch, a moment in it, and what is shown of it. */
 import { useMemo } from 'react';
 import { isSeriesKey } from '../../../electron/contract/metrics.ts';
-import { fixedRange, momentIn, parseRange, rangeSettings, type Stretch } from '../../live/time-range.ts';
+import { fixedRange, momentIn, parseRange, rangeSettings, type Stretch } from '../../live/period-choice.ts';
 import { addressWith, useRouteQuery } from '../../route/router.ts';
 
 const HOUR_MS = 3_600_000;

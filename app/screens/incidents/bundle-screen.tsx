@@ -2,7 +2,7 @@
 import { useEffect, useMemo } from 'react';
 import type { Bundle } from '../../../electron/contract/bundle.ts';
 import { openedBundle } from '../../live/bundle.ts';
-import { fixedRange, formatRange, type Stretch } from '../../live/time-range.ts';
+import { fixedRange, formatRange, type Stretch } from '../../live/period-choice.ts';
 import { formatRoute } from '../../route/route.ts';
 import { useRoute } from '../../route/router.ts';
 import { timeZone } from '../../state/preferences.ts';
@@ -17,7 +17,7 @@ import { Missing, OpenBundleButton } from './bundle-buttons.tsx';
 import { CauseCard } from './cause-card.tsx';
 import { IncidentList } from './incident-list.tsx';
 import { Listings } from './listings.tsx';
-import { StretchCharts } from './stretch-charts.tsx';
+import { StretchCharts } from './period-charts.tsx';
 
 export default function BundleScreen() {
   const opened = useStore(openedBundle);

@@ -2,7 +2,7 @@
 import { ChartLine, Hand, ScrollText } from 'lucide-react';
 import type { Evidence, Explanation } from '../../../electron/contract/causes.ts';
 import type { Failure } from '../../../electron/contract/model.ts';
-import { fixedRange, rangeSettings, type TimeRange } from '../../live/time-range.ts';
+import { fixedRange, rangeSettings, type TimeRange } from '../../live/period-choice.ts';
 import { addressWith } from '../../route/router.ts';
 import { Busy } from '../../ui/busy.tsx';
 import { Card } from '../../ui/card.tsx';

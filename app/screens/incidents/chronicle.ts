@@ -1,5 +1,5 @@
 import type { Happenings } from '../../../electron/contract/incidents.ts';
-import type { Stretch } from '../../live/time-range.ts';
+import type { Stretch } from '../../live/period-choice.ts';
 import type { EventLevel } from '../../ui/event-icon.tsx';
 
 interface Happening {

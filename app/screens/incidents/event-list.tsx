@@ -1,7 +1,7 @@
 import { useEffect, useMemo, useRef } from 'react';
 import type { Happenings } from '../../../electron/contract/incidents.ts';
 import { pointedAt } from '../../charts/chart-context.ts';
-import type { Stretch } from '../../live/time-range.ts';
+import type { Stretch } from '../../live/period-choice.ts';
 import { useStore } from '../../state/store.ts';
 import { Button } from '../../ui/button.tsx';
 import { cn } from '../../ui/class-names.ts';

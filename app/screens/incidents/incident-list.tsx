@@ -1,7 +1,7 @@
 import type { Bundle } from '../../../electron/contract/bundle.ts';
 import { type Incident, stretchAround } from '../../../electron/contract/incidents.ts';
 import { IncidentLine } from '../../live/incidents/incident-line.tsx';
-import type { Stretch } from '../../live/time-range.ts';
+import type { Stretch } from '../../live/period-choice.ts';
 import { useAtNow } from '../../state/clock.ts';
 import { Card } from '../../ui/card.tsx';
 import { cn } from '../../ui/class-names.ts';

@@ -4,7 +4,7 @@ import type { ExplainQuestion } from '../../../electron/contract/causes.ts';
 import { type ClusterStretch, concerns } from '../../../electron/contract/incidents.ts';
 import { fleet } from '../../live/fleet.ts';
 import { incidents } from '../../live/incidents/incidents.ts';
-import { fixedRange, rangeSettings } from '../../live/time-range.ts';
+import { fixedRange, rangeSettings } from '../../live/period-choice.ts';
 import { useAnswer } from '../../live/use-answer.ts';
 import { changedQuery, formatRoute } from '../../route/route.ts';
 import { currentQuery, goTo, useRoute } from '../../route/router.ts';
@@ -20,7 +20,7 @@ import { ExportButton, OpenBundleButton } from './bundle-buttons.tsx';
 import { CauseCard } from './cause-card.tsx';
 import { IncidentList } from './incident-list.tsx';
 import { Listings } from './listings.tsx';
-import { StretchCharts } from './stretch-charts.tsx';
+import { StretchCharts } from './period-charts.tsx';
 
 export default function IncidentsScreen(props: { clusterId: string | undefined }) {
   // Selected as a string, so that the page does not render again with each snapshot of the fleet.

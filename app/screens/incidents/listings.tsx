@@ -3,7 +3,7 @@ import { type SubmitEvent, useState } from 'react';
 import type { Happenings, StretchJournal } from '../../../electron/contract/incidents.ts';
 import { AuditTable } from '../../actions/audit/audit-table.tsx';
 import { failureOf } from '../../live/failure.ts';
-import type { Stretch } from '../../live/time-range.ts';
+import type { Stretch } from '../../live/period-choice.ts';
 import { goToQuery } from '../../route/router.ts';
 import { engine } from '../../state/connection.ts';
 import { Button } from '../../ui/button.tsx';
@@ -13,7 +13,7 @@ import { formatClock } from '../../words/format.ts';
 import { listings, useSelection } from './address.ts';
 import { Missing } from './bundle-buttons.tsx';
 import { EventList } from './event-list.tsx';
-import { JournalOfStretch } from './journal-of-stretch.tsx';
+import { JournalOfStretch } from './period-journal.tsx';
 
 interface ListingsProps {
   readonly happenings: Happenings;

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import type { HeldSlot } from '../../../cluster-node/contract/held-slots.ts';
-import type { NodeObservation } from '../picture/situation.ts';
+import type { NodeObservation } from '../status/observed-cluster.ts';
 import type { StoredMember } from '../store/records.ts';
 import { Acceptors, type AcceptorsParts } from './acceptors.ts';
 

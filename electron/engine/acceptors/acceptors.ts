@@ -11,7 +11,7 @@ import type { FleetStore } from '../store/store.ts';
 import type { HistoryAnswers } from '../telemetry/history-answers.ts';
 import type { Observations } from '../telemetry/observations.ts';
 import { decidedWhen } from './decided-when.ts';
-import { type AcceptorAnswer, slotRows } from './plan/slot-rows.ts';
+import { type AcceptorAnswer, slotRows } from './pure/slot-rows.ts';
 
 /** Timeout for a node. A healthy one answers within milliseconds. */
 const PATIENCE_MS = 3000;

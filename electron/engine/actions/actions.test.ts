@@ -8,7 +8,7 @@ import type { Action } from '../../contract/actions.ts';
 import type { Operation } from '../../contract/model.ts';
 import { between } from '../../contract/partitions.ts';
 import { Operations } from '../operations/operations.ts';
-import { NOW, nodeIdOf, situationExample } from '../picture/situation-example.ts';
+import { NOW, nodeIdOf, situationExample } from '../status/observed-example.ts';
 import { FleetStore } from '../store/store.ts';
 import { Actions } from './actions.ts';
 import type { FaultPort } from './fault-port.ts';

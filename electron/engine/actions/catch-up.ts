@@ -1,7 +1,7 @@
 /** Waits for a started node to catch up with the others. */
 
 import type { OperationRun } from '../operations/operations.ts';
-import type { MemberPicture, Picture } from '../picture/picture.ts';
+import type { MemberPicture, Picture } from '../status/cluster-status.ts';
 import type { Outcome } from './action-kind.ts';
 import { follow, headNow, isLevel, memberOf } from './follow.ts';
 import { newLeader } from './next-leader.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { type Action, consequenceSchema } from '../../contract/actions.ts';
 import { between, bridge, isolate } from '../../contract/partitions.ts';
-import { type Change, type Example, nodeIdOf, situationExample } from '../picture/situation-example.ts';
+import { type Change, type Example, nodeIdOf, situationExample } from '../status/observed-example.ts';
 import { consequenceOf } from './consequence.ts';
 
 const clusterId = 'c-00000001';

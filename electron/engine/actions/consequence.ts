@@ -4,12 +4,12 @@
  * also for breaking a cluster on purpose. An action whose goal is already reached is not refused; it does nothing.
  */
 import type { Action, Consequence } from '../../contract/actions.ts';
-import { objections } from '../picture/advice.ts';
-import { hangingDisks } from '../picture/cluster-health.ts';
-import { courseNow, outlookAt, quorumOutlook } from '../picture/outlook.ts';
-import { type Picture, pictureOf } from '../picture/picture.ts';
-import type { Situation } from '../picture/situation.ts';
-import { listed } from '../picture/wording.ts';
+import { objections } from '../status/advice.ts';
+import { hangingDisks } from '../status/cluster-health.ts';
+import { courseNow, outlookAt, quorumOutlook } from '../status/connectivity.ts';
+import { type Picture, pictureOf } from '../status/cluster-status.ts';
+import type { Situation } from '../status/observed-cluster.ts';
+import { listed } from '../status/wording.ts';
 import type { Draft } from './draft.ts';
 import { kindOf } from './registry.ts';
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { nodeIdOf, situationExample } from '../picture/situation-example.ts';
+import { nodeIdOf, situationExample } from '../status/observed-example.ts';
 import { consequenceOf } from './consequence.ts';
 
 it('names the folders of the system place for a cluster that is installed there', () => {

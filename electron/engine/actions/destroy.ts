@@ -1,6 +1,6 @@
 /** Removing a cluster from its hosts, with its data. */
 import { hostPlace } from '../../../cluster-node/contract/host-layout.ts';
-import type { Picture } from '../picture/picture.ts';
+import type { Picture } from '../status/cluster-status.ts';
 import type { ActionKind, ActionOf } from './action-kind.ts';
 import type { Draft } from './draft.ts';
 

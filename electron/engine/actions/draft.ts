@@ -1,6 +1,6 @@
 import type { Consequence } from '../../contract/actions.ts';
-import { type Advice } from '../picture/advice.ts';
-import type { Course } from '../picture/outlook.ts';
+import { type Advice } from '../status/advice.ts';
+import type { Course } from '../status/connectivity.ts';
 
 /** The part of a consequence that depends on the kind of action. */
 export interface Draft {

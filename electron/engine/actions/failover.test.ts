@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { FaultView } from '../../contract/model.ts';
-import { type Change, type Example, faultExample, nodeIdOf, situationExample } from '../picture/situation-example.ts';
+import { type Change, type Example, faultExample, nodeIdOf, situationExample } from '../status/observed-example.ts';
 import { consequenceOf } from './consequence.ts';
 
 const stopped: Change = { service: { state: 'stopped', pid: null }, sample: false };

@@ -1,14 +1,14 @@
 /** Hands leadership over to a chosen node. */
 
 import { faultName } from '../../../cluster-node/contract/fault.ts';
-import { type Advice, advice } from '../picture/advice.ts';
-import { healthOf, isCutByFault } from '../picture/cluster-health.ts';
-import { courseNow, outlookAt } from '../picture/outlook.ts';
-import { type MemberPicture, type Picture, votes } from '../picture/picture.ts';
-import { waysBack } from '../picture/ways-back.ts';
+import { type Advice, advice } from '../status/advice.ts';
+import { healthOf, isCutByFault } from '../status/cluster-health.ts';
+import { courseNow, outlookAt } from '../status/connectivity.ts';
+import { type MemberPicture, type Picture, votes } from '../status/cluster-status.ts';
+import { waysBack } from '../status/ways-back.ts';
 import type { ActionKind, ActionOf } from './action-kind.ts';
 import { nobodyLeads, runFailover } from './hand-over.ts';
-import { nameOf, nodesNotDown, onNode, runsOn, unaskable } from './node-course.ts';
+import { nameOf, nodesNotDown, onNode, runsOn, unaskable } from './on-node.ts';
 
 export const failover: ActionKind<ActionOf<'failover'>> = {
   recordedAs: 'failover',

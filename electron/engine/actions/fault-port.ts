@@ -1,7 +1,7 @@
 /** What injecting and healing need from the rest of the engine. */
 import type { Agents } from '../agents/agents.ts';
 import type { FaultLedger } from '../faults/ledger.ts';
-import type { Situation } from '../picture/situation.ts';
+import type { Situation } from '../status/observed-cluster.ts';
 import type { Observations } from '../telemetry/observations.ts';
 
 export interface FaultPort {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { pictureOf } from '../picture/picture.ts';
-import { type Change, NOW, situationExample } from '../picture/situation-example.ts';
+import { pictureOf } from '../status/cluster-status.ts';
+import { type Change, NOW, situationExample } from '../status/observed-example.ts';
 import { isHeardSince } from './follow.ts';
 
 const OLD = { ageMs: 500 };

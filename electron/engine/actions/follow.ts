@@ -1,7 +1,7 @@
 /** Waits, sample by sample, until a cluster or a node reaches an expected state. */
 
 import { formatBallot } from '../../../cluster-node/contract/ballot.ts';
-import type { MemberPicture, Picture } from '../picture/picture.ts';
+import type { MemberPicture, Picture } from '../status/cluster-status.ts';
 import type { LeaderChange } from '../telemetry/leader-changes.ts';
 import type { NodePort } from './node-port.ts';
 

@@ -7,10 +7,10 @@ import { formatBallot } from '../../../cluster-node/contract/ballot.ts';
 import { isOutcomeUnknown } from '../agents/agent-error.ts';
 import { FailureError } from '../failures/failure.ts';
 import type { OperationBody, OperationRun } from '../operations/operations.ts';
-import { type Advice, advice, remediesOf, textOf } from '../picture/advice.ts';
-import { healthOf } from '../picture/cluster-health.ts';
-import { isServing, type MemberPicture, type Picture } from '../picture/picture.ts';
-import { waysBack } from '../picture/ways-back.ts';
+import { type Advice, advice, remediesOf, textOf } from '../status/advice.ts';
+import { healthOf } from '../status/cluster-health.ts';
+import { isServing, type MemberPicture, type Picture } from '../status/cluster-status.ts';
+import { waysBack } from '../status/ways-back.ts';
 import { follow, leaderChangeAfter, memberOf } from './follow.ts';
 import type { NodePort } from './node-port.ts';
 

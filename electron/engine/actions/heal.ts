@@ -1,15 +1,15 @@
 /** Ends faults before their deadline: a single fault, or all faults on all nodes. */
 import type { Link } from '../../../cluster-node/contract/fault.ts';
 import type { FaultView } from '../../contract/model.ts';
-import { impairmentsOf } from '../picture/impairments.ts';
-import { CutLinks } from '../picture/links.ts';
-import { courseNow, faultLinks, silentLinks } from '../picture/outlook.ts';
-import type { Picture } from '../picture/picture.ts';
-import { holdingFaults } from '../picture/situation.ts';
+import { impairmentsOf } from '../status/impairments.ts';
+import { CutLinks } from '../status/links.ts';
+import { courseNow, faultLinks, silentLinks } from '../status/connectivity.ts';
+import type { Picture } from '../status/cluster-status.ts';
+import { holdingFaults } from '../status/observed-cluster.ts';
 import type { ActionKind, ActionOf } from './action-kind.ts';
 import type { Draft } from './draft.ts';
 import { healEverything, healFault } from './healing.ts';
-import { electionMs, runsOn } from './node-course.ts';
+import { electionMs, runsOn } from './on-node.ts';
 
 export const heal: ActionKind<ActionOf<'heal'>> = {
   recordedAs: 'faultHeal',

@@ -9,10 +9,10 @@ import { isolate } from '../../contract/partitions.ts';
 import { AgentError } from '../agents/agent-error.ts';
 import { FailureError, failureOf } from '../failures/failure.ts';
 import type { OperationBody, OperationRun } from '../operations/operations.ts';
-import { CutLinks } from '../picture/links.ts';
-import { pictureOf } from '../picture/picture.ts';
-import { holdingFaults, type MemberDesired, type Situation } from '../picture/situation.ts';
-import { counted, listed } from '../picture/wording.ts';
+import { CutLinks } from '../status/links.ts';
+import { pictureOf } from '../status/cluster-status.ts';
+import { holdingFaults, type MemberDesired, type Situation } from '../status/observed-cluster.ts';
+import { counted, listed } from '../status/wording.ts';
 import { type FaultPort, hostName } from './fault-port.ts';
 import { whyIdle } from './holders.ts';
 

@@ -1,6 +1,6 @@
 /** Which nodes can hold a fault now. */
-import type { MemberPicture } from '../picture/picture.ts';
-import type { Situation } from '../picture/situation.ts';
+import type { MemberPicture } from '../status/cluster-status.ts';
+import type { Situation } from '../status/observed-cluster.ts';
 
 /** Splits members into `holders`, which are running and reachable and so can apply a fault, and the `idle` rest. */
 export function holdersOf(

@@ -5,9 +5,9 @@
 import type { Fault, FaultLease } from '../../../cluster-node/contract/fault.ts';
 import { AgentError, isOutcomeUnknown } from '../agents/agent-error.ts';
 import { FailureError, failureOf } from '../failures/failure.ts';
-import type { FaultNature } from '../faults/plan/fault-state.ts';
+import type { FaultNature } from '../faults/pure/fault-state.ts';
 import type { OperationRun, StepName } from '../operations/operations.ts';
-import type { MemberPicture } from '../picture/picture.ts';
+import type { MemberPicture } from '../status/cluster-status.ts';
 import { newId } from '../store/ids.ts';
 import { type FaultPort, hostName } from './fault-port.ts';
 import { healOn } from './healing.ts';

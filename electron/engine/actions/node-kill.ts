@@ -1,5 +1,5 @@
 /** Kills a node's process with SIGKILL. Its supervisor or systemd restarts it. */
-import { courseNow } from '../picture/outlook.ts';
+import { courseNow } from '../status/connectivity.ts';
 import type { ActionKind, ActionOf } from './action-kind.ts';
 import { catchUp } from './catch-up.ts';
 import {
@@ -13,7 +13,7 @@ import {
   onNode,
   runsOn,
   unaskable,
-} from './node-course.ts';
+} from './on-node.ts';
 import { beginning, markEnd, onHost, orUnknown } from './node-service.ts';
 
 export const nodeKill: ActionKind<ActionOf<'nodeKill'>> = {

@@ -1,6 +1,6 @@
 /** What operations on nodes need from the rest of the engine. */
 import type { Agents } from '../agents/agents.ts';
-import type { Picture } from '../picture/picture.ts';
+import type { Picture } from '../status/cluster-status.ts';
 import type { LeaderChanges } from '../telemetry/leader-changes.ts';
 import type { Observations } from '../telemetry/observations.ts';
 

@@ -8,9 +8,9 @@ import type { Operation } from '../../contract/model.ts';
 import { AgentError, isOutcomeUnknown } from '../agents/agent-error.ts';
 import { FailureError, failureOf } from '../failures/failure.ts';
 import type { OperationRun, StepName } from '../operations/operations.ts';
-import { asNextStep, seeLog } from '../picture/advice.ts';
-import type { MemberPicture } from '../picture/picture.ts';
-import { refusesData, wayOut } from '../picture/refused-data.ts';
+import { asNextStep, seeLog } from '../status/advice.ts';
+import type { MemberPicture } from '../status/cluster-status.ts';
+import { refusesData, wayOut } from '../status/refused-data.ts';
 import { headNow, memberOf } from './follow.ts';
 import type { NodePort, ServicePort } from './node-port.ts';
 

@@ -1,17 +1,8 @@
 /** Stops a node gracefully. It stays stopped. */
-import { courseNow } from '../picture/outlook.ts';
+import { courseNow } from '../status/connectivity.ts';
 import type { ActionKind, ActionOf } from './action-kind.ts';
 import { followLeader } from './next-leader.ts';
-import {
-  goneFrom,
-  interruptionMs,
-  leaderWarning,
-  nameOf,
-  nodesNotDown,
-  onNode,
-  runsOn,
-  unaskable,
-} from './node-course.ts';
+import { goneFrom, interruptionMs, leaderWarning, nameOf, nodesNotDown, onNode, runsOn, unaskable } from './on-node.ts';
 import { beginning, isServiceWork, markEnd, onHost, serve, whole } from './node-service.ts';
 
 export const nodeStop: ActionKind<ActionOf<'nodeStop'>> = {

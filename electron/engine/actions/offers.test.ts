@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { offerSchema } from '../../contract/actions.ts';
-import { pictureOf } from '../picture/picture.ts';
-import { type Example, situationExample } from '../picture/situation-example.ts';
+import { pictureOf } from '../status/cluster-status.ts';
+import { type Example, situationExample } from '../status/observed-example.ts';
 import { offersOf } from './offers.ts';
 
 const stopped = { service: { state: 'stopped', pid: null }, sample: false } as const;

@@ -1,6 +1,6 @@
 /** Lists the actions that make sense on a cluster now, with their names and search words, for menus and the palette. */
 import type { Action, Offer } from '../../contract/actions.ts';
-import type { Picture } from '../picture/picture.ts';
+import type { Picture } from '../status/cluster-status.ts';
 import { wordsOf } from './consequence.ts';
 import { actionKinds, kindOf } from './registry.ts';
 

@@ -1,18 +1,18 @@
 /** Cuts links between nodes for a limited time. */
 import type { Link, PartitionFault } from '../../../cluster-node/contract/fault.ts';
 import { isolate } from '../../contract/partitions.ts';
-import { type FaultNature, mustBite } from '../faults/plan/fault-state.ts';
-import { partitionTitle } from '../faults/plan/fault-title.ts';
+import { type FaultNature, mustBite } from '../faults/pure/fault-state.ts';
+import { partitionTitle } from '../faults/pure/fault-title.ts';
 import type { OperationRun } from '../operations/operations.ts';
-import { CutLinks, reachOf } from '../picture/links.ts';
-import { type Course, courseNow, outlookAt } from '../picture/outlook.ts';
-import { type MemberPicture, type Picture, pictureOf } from '../picture/picture.ts';
-import { counted, listed } from '../picture/wording.ts';
+import { CutLinks, reachOf } from '../status/links.ts';
+import { type Course, courseNow, outlookAt } from '../status/connectivity.ts';
+import { type MemberPicture, type Picture, pictureOf } from '../status/cluster-status.ts';
+import { counted, listed } from '../status/wording.ts';
 import type { ActionKind, ActionOf, ActionPort, FaultKind, Outcome } from './action-kind.ts';
 import type { Draft } from './draft.ts';
 import { holdersOf, whyIdle } from './holders.ts';
 import { injectFault } from './inject.ts';
-import { electionMs, nodesNotDown, runsOn } from './node-course.ts';
+import { electionMs, nodesNotDown, runsOn } from './on-node.ts';
 import { PROVE, proveCut, whyUnproven } from './prove-cut.ts';
 
 /** Default duration of an isolation. */

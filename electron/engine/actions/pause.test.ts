@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import type { Action } from '../../contract/actions.ts';
 import type { ClusterView, FaultView } from '../../contract/model.ts';
-import { healthOf } from '../picture/cluster-health.ts';
-import { pictureOf } from '../picture/picture.ts';
-import { type Example, faultExample, NOW, nodeIdOf, situationExample } from '../picture/situation-example.ts';
+import { healthOf } from '../status/cluster-health.ts';
+import { pictureOf } from '../status/cluster-status.ts';
+import { type Example, faultExample, NOW, nodeIdOf, situationExample } from '../status/observed-example.ts';
 import { consequenceOf } from './consequence.ts';
 import { natureOf } from './registry.ts';
 

@@ -1,15 +1,15 @@
 /** Pauses a node's process for a while, as on a host that hangs. Then the process resumes. */
 import { LONGEST_PAUSE_MS } from '../../../cluster-node/contract/fault.ts';
-import type { FaultNature } from '../faults/plan/fault-state.ts';
-import { type Advice } from '../picture/advice.ts';
-import { courseNow } from '../picture/outlook.ts';
-import type { MemberPicture, Picture } from '../picture/picture.ts';
+import type { FaultNature } from '../faults/pure/fault-state.ts';
+import { type Advice } from '../status/advice.ts';
+import { courseNow } from '../status/connectivity.ts';
+import type { MemberPicture, Picture } from '../status/cluster-status.ts';
 import type { ActionKind, ActionOf, FaultKind } from './action-kind.ts';
 import { seconds } from './faults/lease-words.ts';
 import { whyIdle } from './holders.ts';
 import { injectFault } from './inject.ts';
 import { followLeader } from './next-leader.ts';
-import * as course from './node-course.ts';
+import * as course from './on-node.ts';
 import { beginning, isServiceWork, markEnd, whole } from './node-service.ts';
 
 /** Short enough for both places. */

@@ -2,9 +2,9 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { FailureError } from '../failures/failure.ts';
 import type { OperationRun, StepName } from '../operations/operations.ts';
-import type { MemberPicture } from '../picture/picture.ts';
-import type { Situation } from '../picture/situation.ts';
-import { counted, listed } from '../picture/wording.ts';
+import type { MemberPicture } from '../status/cluster-status.ts';
+import type { Situation } from '../status/observed-cluster.ts';
+import { counted, listed } from '../status/wording.ts';
 import type { FaultPort } from './fault-port.ts';
 import { whyIdle } from './holders.ts';
 

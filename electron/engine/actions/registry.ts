@@ -3,7 +3,7 @@
 import type { Fault } from '../../../cluster-node/contract/fault.ts';
 import type { Action } from '../../contract/actions.ts';
 import type { FoundAt } from '../faults/ledger.ts';
-import type { FaultNature } from '../faults/plan/fault-state.ts';
+import type { FaultNature } from '../faults/pure/fault-state.ts';
 import type { ActionKind, ActionOf, FaultKind } from './action-kind.ts';
 import { clusterDestroy } from './destroy.ts';
 import { failover } from './failover.ts';

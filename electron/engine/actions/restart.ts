@@ -1,5 +1,5 @@
 /** Stops a node and starts it again. */
-import { courseNow } from '../picture/outlook.ts';
+import { courseNow } from '../status/connectivity.ts';
 import type { ActionKind, ActionOf } from './action-kind.ts';
 import { catchUp } from './catch-up.ts';
 import {
@@ -13,7 +13,7 @@ import {
   onNode,
   runsOn,
   unaskable,
-} from './node-course.ts';
+} from './on-node.ts';
 import { beginning, isServiceWork, markEnd, onHost, serve } from './node-service.ts';
 
 export const nodeRestart: ActionKind<ActionOf<'nodeRestart'>> = {

@@ -1,15 +1,15 @@
 /** Starts one stopped node, or several at once. After a lost quorum, none can catch up until enough of them run. */
 
 import type { OperationRun } from '../operations/operations.ts';
-import { type Advice, advice } from '../picture/advice.ts';
-import { courseNow } from '../picture/outlook.ts';
-import type { MemberPicture, Picture } from '../picture/picture.ts';
-import { listed } from '../picture/wording.ts';
+import { type Advice, advice } from '../status/advice.ts';
+import { courseNow } from '../status/connectivity.ts';
+import type { MemberPicture, Picture } from '../status/cluster-status.ts';
+import { listed } from '../status/wording.ts';
 import type { ActionKind, ActionOf, Outcome } from './action-kind.ts';
 import { catchUp, HEARD_WITHIN_MS } from './catch-up.ts';
 import type { Draft } from './draft.ts';
 import { follow, memberOf } from './follow.ts';
-import { nameOf, nodesThatAre, noSuchNode, refused, runsOn, unaskable } from './node-course.ts';
+import { nameOf, nodesThatAre, noSuchNode, refused, runsOn, unaskable } from './on-node.ts';
 import type { NodePort } from './node-port.ts';
 import { beginning, isServiceWork, onHost, serve } from './node-service.ts';
 

@@ -14,7 +14,7 @@ import {
   agentMessageSchema,
   MAX_AGENT_LINE_BYTES,
 } from '../../../cluster-node/contract/agent.ts';
-import { type Advice, advice, asNextStep } from '../picture/advice.ts';
+import { type Advice, advice, asNextStep } from '../status/advice.ts';
 import { AgentError, type AgentErrorKind } from './agent-error.ts';
 import { LineReader } from './line-reader.ts';
 

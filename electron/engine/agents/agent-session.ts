@@ -8,7 +8,7 @@ import type { NodeEvent } from '../../../cluster-node/contract/admin.ts';
 import type { AgentCall, AgentParams, AgentResult } from '../../../cluster-node/contract/agent.ts';
 import type { Sample } from '../../../cluster-node/contract/sample.ts';
 import { failureOf } from '../failures/failure.ts';
-import { asNextStep, nextStepOf } from '../picture/advice.ts';
+import { asNextStep, nextStepOf } from '../status/advice.ts';
 import type { ShellCommand } from '../ssh/basics/shell-command.ts';
 import { needsOperator, SshError } from '../ssh/basics/ssh-error.ts';
 import { AgentError } from './agent-error.ts';

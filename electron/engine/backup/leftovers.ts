@@ -4,7 +4,7 @@
  */
 import { open, readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { sayBytes } from '../picture/wording.ts';
+import { sayBytes } from '../status/wording.ts';
 import { MAGIC } from './backup-file.ts';
 import { ASIDE } from './take-backup.ts';
 

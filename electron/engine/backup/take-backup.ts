@@ -12,7 +12,7 @@ import { EtcdClient } from '../etcd/client.ts';
 import { FailureError, failureOf } from '../failures/failure.ts';
 import type { StepReport } from '../operations/operations.ts';
 import { transferReport } from '../operations/transfer.ts';
-import { type Advice, advice, asNextStep } from '../picture/advice.ts';
+import { type Advice, advice, asNextStep } from '../status/advice.ts';
 import { endpointOf, type StoredCluster, type StoredMember } from '../store/records.ts';
 import { BackupWriter } from './backup-file.ts';
 import { notWritten, putInPlace } from './backup-place.ts';

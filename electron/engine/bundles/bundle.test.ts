@@ -2,8 +2,8 @@ import { gzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
 import type { AuditEntry } from '../../contract/audit.ts';
 import { BUNDLE_FORMAT, type Bundle, MAX_PACKED_BYTES, readBundle } from '../../contract/bundle.ts';
-import { addressReplacer, machinesIn } from './plan/addresses.ts';
-import { scrubbed } from './plan/scrub.ts';
+import { addressReplacer, machinesIn } from './pure/addresses.ts';
+import { scrubbed } from './pure/scrub.ts';
 
 const stretch = { fromUnixMs: 1000, toUnixMs: 2000 };
 const clusterId = 'c-orders01';

@@ -4,18 +4,18 @@ import { BUNDLE_FORMAT, type Bundle, type BundleRequest, MOST_EXPLANATIONS } fro
 import type { FleetSnapshot } from '../../contract/fleet.ts';
 import { stretchAround } from '../../contract/incidents.ts';
 import type { Causes } from '../causes/causes.ts';
-import { explain } from '../causes/plan/explain.ts';
+import { explain } from '../causes/pure/explain.ts';
 import { failureOf } from '../failures/failure.ts';
 import type { Hosts } from '../hosts/hosts.ts';
 import type { Privileges } from '../hosts/privileges.ts';
 import { happeningsIn, SEARCHED_ACTIONS } from '../incidents/happenings.ts';
 import type { IncidentCallParts } from '../incidents/incident-calls.ts';
-import { stretchJournal } from '../incidents/stretch-journal.ts';
+import { stretchJournal } from '../incidents/period-journal.ts';
 import type { Clusters } from '../provision/clusters.ts';
 import type { HistoryAnswers } from '../telemetry/history-answers.ts';
 import { nodeFiles } from './node-files.ts';
-import { addressReplacer, machinesIn } from './plan/addresses.ts';
-import { scrubbed } from './plan/scrub.ts';
+import { addressReplacer, machinesIn } from './pure/addresses.ts';
+import { scrubbed } from './pure/scrub.ts';
 import { wholeHistory } from './whole-history.ts';
 
 export interface BundleParts extends IncidentCallParts {

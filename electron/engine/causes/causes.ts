@@ -6,8 +6,8 @@ import type { Audit } from '../audit/audit.ts';
 import type { FaultLedger } from '../faults/ledger.ts';
 import type { Recordings } from '../recordings/recordings.ts';
 import type { FleetStore } from '../store/store.ts';
-import { actsWithin } from './plan/acts.ts';
-import { explain } from './plan/explain.ts';
+import { actsWithin } from './pure/acts.ts';
+import { explain } from './pure/explain.ts';
 
 /** The time before the period provides the baseline. */
 const BEFORE_MS = 5 * 60_000;

@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { RENEW_CERTIFICATES_BEFORE_MS } from '../../contract/certificates.ts';
 import { type Remedy } from '../../contract/remedies.ts';
-import { type Advice, advice } from '../picture/advice.ts';
+import { type Advice, advice } from '../status/advice.ts';
 import type { KeyRotation } from './key-rotation.ts';
 
 /** How long the dates are cached. */

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { pictureOf } from '../picture/picture.ts';
-import { type Example, situationExample } from '../picture/situation-example.ts';
+import { pictureOf } from '../status/cluster-status.ts';
+import { type Example, situationExample } from '../status/observed-example.ts';
 import { parseDrill } from './file/drill-file.ts';
 import { shippedDrills } from './file/library.ts';
 import { previewOf } from './preview.ts';

@@ -1,12 +1,12 @@
 /** What a drill would do to a cluster as it is now. Each step is checked again when its turn comes. */
 import type { DrillPreview } from '../../contract/drills.ts';
 import { kindOf } from '../actions/registry.ts';
-import { type Advice, advice, joined, objections } from '../picture/advice.ts';
-import { healthOf } from '../picture/cluster-health.ts';
-import { type Course, courseNow, outlookAt, quorumOutlook } from '../picture/outlook.ts';
-import type { Picture } from '../picture/picture.ts';
-import { holdingFaults } from '../picture/situation.ts';
-import { waysBack } from '../picture/ways-back.ts';
+import { type Advice, advice, joined, objections } from '../status/advice.ts';
+import { healthOf } from '../status/cluster-health.ts';
+import { type Course, courseNow, outlookAt, quorumOutlook } from '../status/connectivity.ts';
+import type { Picture } from '../status/cluster-status.ts';
+import { holdingFaults } from '../status/observed-cluster.ts';
+import { waysBack } from '../status/ways-back.ts';
 import type { Drill } from './file/drill-file.ts';
 import { inWords } from './file/duration.ts';
 import { type MoveOf, Moves, type Stage } from './file/moves.ts';

@@ -9,8 +9,8 @@ import { DEFAULT_ELECTION_TIMEOUT_MS, DEFAULT_HEARTBEAT_MS } from '../../../clus
 import { MAX_SIMULATED_NODES, type Prediction, predictionSchema } from '../../contract/drills.ts';
 import type { EngineResources } from '../computer/resources.ts';
 import { FailureError, isAbort } from '../failures/failure.ts';
-import type { Picture } from '../picture/picture.ts';
-import { holdingFaults } from '../picture/situation.ts';
+import type { Picture } from '../status/cluster-status.ts';
+import { holdingFaults } from '../status/observed-cluster.ts';
 
 const TIMEOUT_MS = 5 * 60_000;
 const MAX_OUTPUT_BYTES = 16 * 1024 * 1024;

@@ -22,7 +22,7 @@ import {
   recalledFault,
   settled,
   withNode,
-} from './plan/fault-state.ts';
+} from './pure/fault-state.ts';
 
 const SHOWN_AFTER_END_MS = 3_600_000;
 /** As long as the history that charts show. */

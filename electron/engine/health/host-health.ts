@@ -9,15 +9,15 @@ import { diskSubject } from '../../contract/metrics.ts';
 import type { ReceivedSample } from '../agents/agent-session.ts';
 import type { Agents } from '../agents/agents.ts';
 import { latest } from '../operations/latest.ts';
-import { FRESH_MS } from '../picture/situation.ts';
+import { FRESH_MS } from '../status/observed-cluster.ts';
 import type { FleetStore } from '../store/store.ts';
 import type { History } from '../telemetry/history.ts';
 import type { Observations } from '../telemetry/observations.ts';
 import { queryHistory } from '../telemetry/query.ts';
-import { type DriveBaseline, judgeDrive } from './plan/drive-verdict.ts';
-import { forecastFull } from './plan/forecast.ts';
-import { type HostFindings, judgeHost } from './plan/host-verdict.ts';
-import { judgeSync, notHeard } from './plan/sync-verdict.ts';
+import { type DriveBaseline, judgeDrive } from './pure/drive-verdict.ts';
+import { forecastFull } from './pure/forecast.ts';
+import { type HostFindings, judgeHost } from './pure/host-verdict.ts';
+import { judgeSync, notHeard } from './pure/sync-verdict.ts';
 
 /** Readings are dropped after this time. That allows for three missed ones. */
 const HARDWARE_FRESH_MS = 35_000;

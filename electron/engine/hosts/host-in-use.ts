@@ -2,7 +2,7 @@
 
 import { type Remedy } from '../../contract/remedies.ts';
 import { FailureError } from '../failures/failure.ts';
-import { type Advice, advice, asNextStep, joined } from '../picture/advice.ts';
+import { type Advice, advice, asNextStep, joined } from '../status/advice.ts';
 import type { StoredHost, StoredMember } from '../store/records.ts';
 import type { FleetStore } from '../store/store.ts';
 

@@ -10,9 +10,9 @@ import type { Causes } from '../causes/causes.ts';
 import type { HostHealths } from '../health/host-health.ts';
 import type { FleetStore } from '../store/store.ts';
 import type { KeptIncidents } from './kept-incidents.ts';
-import { ClusterJudge } from './plan/cluster-judge.ts';
-import { replay } from './plan/replay.ts';
-import { judgedClusters, lookAt } from './plan/troubles.ts';
+import { ClusterJudge } from './pure/cluster-judge.ts';
+import { replay } from './pure/replay.ts';
+import { judgedClusters, lookAt } from './pure/troubles.ts';
 
 export interface IncidentWatchParts {
   readonly store: FleetStore;

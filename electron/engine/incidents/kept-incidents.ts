@@ -2,7 +2,7 @@
 import { type Incident, incidentSchema, type Thresholds, thresholdsSchema } from '../../contract/incidents.ts';
 import { latest } from '../operations/latest.ts';
 import type { FleetStore } from '../store/store.ts';
-import { IncidentLog } from './plan/incident-log.ts';
+import { IncidentLog } from './pure/incident-log.ts';
 
 const INCIDENT = 'incident';
 const THRESHOLDS = ['setting', 'incidentThresholds'] as const;

@@ -6,7 +6,7 @@ import type { ConsoleTls } from '../certificates/cluster-keys.ts';
 import { EtcdCallError } from '../etcd/call-error.ts';
 import { EtcdClient } from '../etcd/client.ts';
 import { FailureError } from '../failures/failure.ts';
-import { advice, asNextStep, joined } from '../picture/advice.ts';
+import { advice, asNextStep, joined } from '../status/advice.ts';
 import { endpointOf, type StoredMember } from '../store/records.ts';
 
 const TIMEOUTS = { callMs: 3000, connectMs: 2000 };

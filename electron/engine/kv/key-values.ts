@@ -5,7 +5,7 @@ import type { KeyDelete, KeyList, KeyListRequest, KeyPut, KeyRead, KeyReadReques
 import type { NodePort } from '../actions/node-port.ts';
 import type { Audit } from '../audit/audit.ts';
 import { FailureError } from '../failures/failure.ts';
-import { counted } from '../picture/wording.ts';
+import { counted } from '../status/wording.ts';
 import type { Clusters } from '../provision/clusters.ts';
 import { newId } from '../store/ids.ts';
 import type { StoredMember } from '../store/records.ts';

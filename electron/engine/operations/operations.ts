@@ -9,7 +9,7 @@ import type { Logger } from 'pino';
 import type { Operation, OperationStep } from '../../contract/model.ts';
 import { type Remedy } from '../../contract/remedies.ts';
 import { FailureError, failureOf, isAbort } from '../failures/failure.ts';
-import { remediesOf } from '../picture/advice.ts';
+import { remediesOf } from '../status/advice.ts';
 import { newId } from '../store/ids.ts';
 import type { FleetStore } from '../store/store.ts';
 import { latest } from './latest.ts';

@@ -1,5 +1,5 @@
 /** Reports the progress of a transfer: "34 MiB of 121 MiB, 8 MiB/s, 11 s left". */
-import { sayBytes } from '../picture/wording.ts';
+import { sayBytes } from '../status/wording.ts';
 import type { StepReport } from './operations.ts';
 
 export interface Transferred {

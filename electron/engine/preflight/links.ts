@@ -11,7 +11,7 @@ import type { CheckLink } from '../../contract/model.ts';
 import { SshError } from '../ssh/basics/ssh-error.ts';
 import type { HostConnection } from '../ssh/connection.ts';
 import type { ChannelExit, HostChannel } from '../ssh/host-channel.ts';
-import { linkItem } from './plan/link-items.ts';
+import { linkItem } from './pure/link-items.ts';
 import {
   type Call,
   callCommand,

@@ -16,8 +16,8 @@ import type { HostConnection } from '../ssh/connection.ts';
 import { elevated } from '../ssh/elevation.ts';
 import type { FleetStore } from '../store/store.ts';
 import { checkLinks, type LinkHost } from './links.ts';
-import { type ClockReading, medianOffset } from './plan/clock-items.ts';
-import { checkItems, silentItems, unreachableItems } from './plan/host-items.ts';
+import { type ClockReading, medianOffset } from './pure/clock-items.ts';
+import { checkItems, silentItems, unreachableItems } from './pure/host-items.ts';
 import { type DiskSync, diskSyncScript, parseDiskSync } from './probes/disk-sync.ts';
 import { type HostProbe, parseProbe, probeScript } from './probes/probe.ts';
 

@@ -15,7 +15,7 @@ import { type AccessFiles, ClusterKeys, noAuthorityKey } from '../certificates/c
 import type { EngineResources } from '../computer/resources.ts';
 import { FailureError } from '../failures/failure.ts';
 import type { OperationRun, Operations } from '../operations/operations.ts';
-import { counted } from '../picture/wording.ts';
+import { counted } from '../status/wording.ts';
 import { endpointOf, type StoredCluster } from '../store/records.ts';
 import { Sharing } from './adoption/sharing.ts';
 import type { ApplyParts } from './apply/host-apply.ts';

@@ -1,7 +1,7 @@
 import { implement } from '@orpc/server';
 import { hostChangeCalls } from '../../contract/host-change.ts';
 import type { HostView } from '../../contract/model.ts';
-import { remediesOf, textOf } from '../picture/advice.ts';
+import { remediesOf, textOf } from '../status/advice.ts';
 import { type HostChangeParts, HostChanges } from './host-change.ts';
 
 const os = implement(hostChangeCalls);

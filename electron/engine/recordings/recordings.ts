@@ -5,7 +5,7 @@ import type { NodeRecording } from '../../contract/causes.ts';
 import { AgentError } from '../agents/agent-error.ts';
 import type { Agents } from '../agents/agents.ts';
 import { FailureError, failureOf } from '../failures/failure.ts';
-import { type Advice, advice, failureAsAdvice, remediesOf, textOf } from '../picture/advice.ts';
+import { type Advice, advice, failureAsAdvice, remediesOf, textOf } from '../status/advice.ts';
 import type { StoredMember } from '../store/records.ts';
 import type { FleetStore } from '../store/store.ts';
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { NodeSample } from '../../../cluster-node/contract/sample.ts';
-import { situationExample } from '../picture/situation-example.ts';
+import { situationExample } from '../status/observed-example.ts';
 import { type DiskWait, diskWaitOf } from './disk-wait.ts';
 
 const [example] = [...situationExample({ voters: 1 }).observations.values()].map(({ sample }) => sample as NodeSample);

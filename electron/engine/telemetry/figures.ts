@@ -1,9 +1,9 @@
 /** Collects the figures of one second for history. Old observations are left out, which makes a gap. */
 import type { DiskSample, HostSample, NodeSample } from '../../../cluster-node/contract/sample.ts';
 import { diskSubject } from '../../contract/metrics.ts';
-import { isServing, pictureOf, writesPerSecondOf } from '../picture/picture.ts';
-import type { Situation } from '../picture/situation.ts';
-import type { HostObservation } from '../picture/views.ts';
+import { isServing, pictureOf, writesPerSecondOf } from '../status/cluster-status.ts';
+import type { Situation } from '../status/observed-cluster.ts';
+import type { HostObservation } from '../status/views.ts';
 import { Frame } from './rings/frame.ts';
 
 /** Maximum age of an observation that is recorded, in milliseconds. */

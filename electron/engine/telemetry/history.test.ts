@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { SeriesBatch } from '../../contract/series.ts';
-import { NOW, nodeIdOf, situationExample } from '../picture/situation-example.ts';
+import { NOW, nodeIdOf, situationExample } from '../status/observed-example.ts';
 import { History } from './history.ts';
 import { liveSeries } from './series.ts';
 import type { HistoryStore } from './store/history-store.ts';

@@ -1,8 +1,8 @@
 /** The last observation of each host and node, and a way to wait for a certain one. */
 import type { NodeSample, Sample, ServiceState } from '../../../cluster-node/contract/sample.ts';
 import type { ReceivedSample } from '../agents/agent-session.ts';
-import type { NodeObservation } from '../picture/situation.ts';
-import type { HostObservation } from '../picture/views.ts';
+import type { NodeObservation } from '../status/observed-cluster.ts';
+import type { HostObservation } from '../status/views.ts';
 import { type DiskWait, diskWaitOf } from './disk-wait.ts';
 import { type CounterReading, ratePerSecond } from './rates.ts';
 

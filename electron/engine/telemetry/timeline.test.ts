@@ -5,7 +5,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { NodeEvent } from '../../../cluster-node/contract/admin.ts';
 import { ballotOf } from '../../../cluster-node/contract/ballot.ts';
 import type { Operation } from '../../contract/model.ts';
-import { NOW, nodeIdOf, situationExample } from '../picture/situation-example.ts';
+import { NOW, nodeIdOf, situationExample } from '../status/observed-example.ts';
 import { asFounder } from '../store/records.ts';
 import { FleetStore } from '../store/store.ts';
 import { LeaderChanges } from './leader-changes.ts';

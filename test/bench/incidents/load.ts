@@ -1,6 +1,6 @@
 /** Clients that write to one node. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { StageNode } from './stage.ts';
+import type { StageNode } from './testbed.ts';
 
 interface Load {
   readonly writers: number;

@@ -14,7 +14,7 @@ import { startLab } from '../../lab/lab.ts';
 import { labObstacle } from '../../lab/obstacle.ts';
 import { judge } from './judge.ts';
 import { startLoad } from './load.ts';
-import { Stage, type StageNode } from './stage.ts';
+import { Stage, type StageNode } from './testbed.ts';
 import { type Setting, type Trouble, troubles } from './troubles.ts';
 
 type Role = 'leader' | 'follower' | 'any';

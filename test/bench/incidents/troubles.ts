@@ -5,7 +5,7 @@ import { defaultSnapshotRule } from '../../../cluster-node/machine/snapshot-sche
 import type { Random } from '../../../electron/engine/checker/random.ts';
 import { until } from '../../fixtures/until.ts';
 import { startLoad } from './load.ts';
-import { CLOCK_FILE, PEER_PORT, type StageNode } from './stage.ts';
+import { CLOCK_FILE, PEER_PORT, type StageNode } from './testbed.ts';
 
 const MIB = 2 ** 20;
 

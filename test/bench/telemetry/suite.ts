@@ -16,7 +16,7 @@ import { parseArgs } from 'node:util';
 import { pino } from 'pino';
 import { seriesKey } from '../../../electron/contract/series.ts';
 import { Agents, agentTarget } from '../../../electron/engine/agents/agents.ts';
-import { clusterView } from '../../../electron/engine/picture/views.ts';
+import { clusterView } from '../../../electron/engine/status/views.ts';
 import { History } from '../../../electron/engine/telemetry/history.ts';
 import { Observations } from '../../../electron/engine/telemetry/observations.ts';
 import { liveSeries } from '../../../electron/engine/telemetry/series.ts';

@@ -15,7 +15,7 @@ import { KeysFoot } from './keys-foot.tsx';
 import { KeysNotices } from './keys-notices.tsx';
 import { isLatest, latest, type Reading } from './reading.ts';
 import { useKeys } from './use-keys.ts';
-import { type Selected, usePlace } from './use-place.ts';
+import { type Selected, usePlace } from './use-key-selection.ts';
 import { useSettled } from './use-settled.ts';
 import { WriteDialog, type WriteTarget } from './write-dialog.tsx';
 

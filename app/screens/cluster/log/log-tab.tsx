@@ -13,7 +13,7 @@ import { LaneNames } from './lane-names.tsx';
 import { Legend } from './legend.tsx';
 import { LogScroller } from './log-scroller.tsx';
 import { LogToolbar } from './log-toolbar.tsx';
-import { logBegins, placesOf } from './places.ts';
+import { logBegins, placesOf } from './positions.ts';
 import { SlotDetailCard } from './slot-detail.tsx';
 import { SlotLanes } from './slot-lanes.tsx';
 import { useLog } from './use-log.ts';

@@ -2,7 +2,7 @@ import { ArrowRightToLine } from 'lucide-react';
 import { type FormEvent, useState } from 'react';
 import { Button } from '../../../ui/button.tsx';
 import { formatCount } from '../../../words/format.ts';
-import type { Place } from './places.ts';
+import type { Place } from './positions.ts';
 
 /** Buttons and a field to jump within the log. */
 export function LogToolbar(props: {

@@ -3,10 +3,10 @@ import type { Fault } from '../../../../cluster-node/contract/fault.ts';
 import { actionSchema } from '../../../contract/actions.ts';
 import { faultFields, faultKinds } from '../../../contract/fault-forms.ts';
 import { between, isolate } from '../../../contract/partitions.ts';
-import { healthOf } from '../../picture/cluster-health.ts';
-import { pictureOf } from '../../picture/picture.ts';
-import type { Situation } from '../../picture/situation.ts';
-import { faultExample, nodeIdOf, situationExample } from '../../picture/situation-example.ts';
+import { healthOf } from '../../status/cluster-health.ts';
+import { pictureOf } from '../../status/cluster-status.ts';
+import type { Situation } from '../../status/observed-cluster.ts';
+import { faultExample, nodeIdOf, situationExample } from '../../status/observed-example.ts';
 import { consequenceOf } from '../consequence.ts';
 import { natureOf } from '../registry.ts';
 

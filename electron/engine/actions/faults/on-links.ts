@@ -1,17 +1,17 @@
 /** Makes the action for a fault that impairs links without cutting them. The sender of each link holds it. */
 import { type FaultOf, faultName, faultSchema } from '../../../../cluster-node/contract/fault.ts';
 import type { FoundAt } from '../../faults/ledger.ts';
-import type { FaultNature } from '../../faults/plan/fault-state.ts';
-import { partitionTitle } from '../../faults/plan/fault-title.ts';
-import { type Impairment, unreliableLinks } from '../../picture/impairments.ts';
-import { courseNow, outlookAt } from '../../picture/outlook.ts';
-import type { Picture } from '../../picture/picture.ts';
-import { counted } from '../../picture/wording.ts';
+import type { FaultNature } from '../../faults/pure/fault-state.ts';
+import { partitionTitle } from '../../faults/pure/fault-title.ts';
+import { type Impairment, unreliableLinks } from '../../status/impairments.ts';
+import { courseNow, outlookAt } from '../../status/connectivity.ts';
+import type { Picture } from '../../status/cluster-status.ts';
+import { counted } from '../../status/wording.ts';
 import type { ActionKind, ActionOf, FaultKind } from '../action-kind.ts';
 import type { Draft } from '../draft.ts';
 import { holdersOf, whyIdle } from '../holders.ts';
 import { injectFault } from '../inject.ts';
-import { electionMs, refused, runsOn } from '../node-course.ts';
+import { electionMs, refused, runsOn } from '../on-node.ts';
 import { PROVE } from '../prove-cut.ts';
 import { seconds, undoOf } from './lease-words.ts';
 import { type Proof, proveBite } from './prove-bite.ts';

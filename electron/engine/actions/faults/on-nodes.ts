@@ -7,17 +7,17 @@ import {
   faultSchema,
 } from '../../../../cluster-node/contract/fault.ts';
 import type { FaultView } from '../../../contract/model.ts';
-import type { FaultNature } from '../../faults/plan/fault-state.ts';
+import type { FaultNature } from '../../faults/pure/fault-state.ts';
 import type { OperationRun } from '../../operations/operations.ts';
-import { type Advice } from '../../picture/advice.ts';
-import { courseNow, outlookAt } from '../../picture/outlook.ts';
-import type { MemberPicture, Picture } from '../../picture/picture.ts';
-import { listed } from '../../picture/wording.ts';
+import { type Advice } from '../../status/advice.ts';
+import { courseNow, outlookAt } from '../../status/connectivity.ts';
+import type { MemberPicture, Picture } from '../../status/cluster-status.ts';
+import { listed } from '../../status/wording.ts';
 import type { ActionKind, ActionOf, ActionPort, FaultKind } from '../action-kind.ts';
 import type { Draft } from '../draft.ts';
 import { whyIdle } from '../holders.ts';
 import { injectFault } from '../inject.ts';
-import * as course from '../node-course.ts';
+import * as course from '../on-node.ts';
 import { beginning, isServiceWork, markEnd } from '../node-service.ts';
 import { PROVE } from '../prove-cut.ts';
 import { seconds, undoOf } from './lease-words.ts';

@@ -3,8 +3,8 @@ import type { DrillOutcome } from '../../../contract/drills.ts';
 import type { FaultView } from '../../../contract/model.ts';
 import type { ActionPort } from '../../actions/action-kind.ts';
 import { headNow } from '../../actions/follow.ts';
-import { isServing, type MemberPicture, type Picture } from '../../picture/picture.ts';
-import { holdingFaults } from '../../picture/situation.ts';
+import { isServing, type MemberPicture, type Picture } from '../../status/cluster-status.ts';
+import { holdingFaults } from '../../status/observed-cluster.ts';
 
 export class ClusterWatch {
   readonly startedAtUnixMs: number;

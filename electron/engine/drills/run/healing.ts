@@ -2,7 +2,7 @@
 import type { DrillReport } from '../../../contract/drills.ts';
 import { healEverything } from '../../actions/healing.ts';
 import { failureOf } from '../../failures/failure.ts';
-import { listed } from '../../picture/wording.ts';
+import { listed } from '../../status/wording.ts';
 import { innerRun, type Running, waitUntil } from './running.ts';
 
 type Proof = DrillReport['healing'][number];

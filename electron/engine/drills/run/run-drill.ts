@@ -7,7 +7,7 @@ import type { Operation } from '../../../contract/model.ts';
 import { whole } from '../../actions/node-service.ts';
 import { FailureError, failureOf } from '../../failures/failure.ts';
 import type { OperationRun, StepReport, StepResult } from '../../operations/operations.ts';
-import { listed } from '../../picture/wording.ts';
+import { listed } from '../../status/wording.ts';
 import { inWords } from '../file/duration.ts';
 import { Moves, RECOVERY_MS } from '../file/moves.ts';
 import { Ended, verdictOf } from '../file/verdict.ts';

@@ -4,7 +4,7 @@ import type { DrillOrder } from '../../../contract/drills.ts';
 import type { ActionPort } from '../../actions/action-kind.ts';
 import { FailureError, failureOf, isAbort } from '../../failures/failure.ts';
 import type { OperationRun, Operations, StepName } from '../../operations/operations.ts';
-import type { Picture } from '../../picture/picture.ts';
+import type { Picture } from '../../status/cluster-status.ts';
 import type { Members } from '../../provision/members/members.ts';
 import type { FleetStore } from '../../store/store.ts';
 import type { Drill } from '../file/drill-file.ts';

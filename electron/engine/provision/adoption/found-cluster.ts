@@ -5,7 +5,7 @@ import { nameSchema } from '../../../contract/model.ts';
 import { settingTexts } from '../../../contract/settings.ts';
 import { certificatesIn } from '../../certificates/certificates.ts';
 import { FailureError } from '../../failures/failure.ts';
-import { type Advice } from '../../picture/advice.ts';
+import { type Advice } from '../../status/advice.ts';
 import { type ClusterRecord, fingerprintOf, type SignedRecord, verifyRecord } from '../record/cluster-record.ts';
 import { orElse, wayToNewAuthority } from '../record/judge.ts';
 import type { FoundNode, FoundOnHost } from './found-on-host.ts';

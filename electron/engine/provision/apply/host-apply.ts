@@ -13,7 +13,7 @@ import { consoleIdOf } from '../../audit/this-console.ts';
 import { afterChanges, FailureError, type FailureFacts } from '../../failures/failure.ts';
 import type { OperationRun, StepName, StepReport, StepResult } from '../../operations/operations.ts';
 import { transferReport } from '../../operations/transfer.ts';
-import { asNextStep, seeLog } from '../../picture/advice.ts';
+import { asNextStep, seeLog } from '../../status/advice.ts';
 import { scriptFromStdin } from '../../ssh/basics/shell-command.ts';
 import { SshError } from '../../ssh/basics/ssh-error.ts';
 import type { Executor } from '../../ssh/elevation.ts';

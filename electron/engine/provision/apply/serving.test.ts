@@ -1,7 +1,7 @@
 /** Tests when a new cluster has a quorum. */
 import { expect, it } from 'vitest';
-import { type MemberPicture, pictureOf } from '../../picture/picture.ts';
-import { type Example, situationExample } from '../../picture/situation-example.ts';
+import { type MemberPicture, pictureOf } from '../../status/cluster-status.ts';
+import { type Example, situationExample } from '../../status/observed-example.ts';
 import { Observations } from '../../telemetry/observations.ts';
 import { waitForQuorum } from './serving.ts';
 

@@ -8,7 +8,7 @@ import type { ConsoleTls } from '../../certificates/cluster-keys.ts';
 import { EtcdClient } from '../../etcd/client.ts';
 import { FailureError } from '../../failures/failure.ts';
 import type { StepResult } from '../../operations/operations.ts';
-import type { MemberPicture, Picture } from '../../picture/picture.ts';
+import type { MemberPicture, Picture } from '../../status/cluster-status.ts';
 import { endpointOf, type StoredMember } from '../../store/records.ts';
 
 const QUORUM_WITHIN_MS = 30_000;

@@ -2,7 +2,7 @@
 import type { Agents } from '../../agents/agents.ts';
 import { FailureError } from '../../failures/failure.ts';
 import { hostInUse, isGivenUp, wayToClean } from '../../hosts/host-in-use.ts';
-import { advice, asNextStep, joined } from '../../picture/advice.ts';
+import { advice, asNextStep, joined } from '../../status/advice.ts';
 import type { StoredHost, StoredMember } from '../../store/records.ts';
 import type { FleetStore } from '../../store/store.ts';
 import { rememberLeft } from './returned-host.ts';

@@ -5,7 +5,7 @@
 import type { Configuration } from '../../../../cluster-node/contract/configuration.ts';
 import { follow, headNow, isLevel, memberOf } from '../../actions/follow.ts';
 import { FailureError } from '../../failures/failure.ts';
-import { advice, asNextStep, seeLog } from '../../picture/advice.ts';
+import { advice, asNextStep, seeLog } from '../../status/advice.ts';
 import { loggedOf, type StoredMember } from '../../store/records.ts';
 import { HostApply, hostStepsOf, stepName } from '../apply/host-apply.ts';
 import type { HostWish } from '../apply/look.ts';

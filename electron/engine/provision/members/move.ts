@@ -8,8 +8,8 @@ import type { HostPlace } from '../../../../cluster-node/contract/host-layout.ts
 import { follow, headNow, isLevel, memberOf } from '../../actions/follow.ts';
 import { askService, sayService } from '../../actions/node-service.ts';
 import { FailureError } from '../../failures/failure.ts';
-import { advice, asNextStep, seeLog } from '../../picture/advice.ts';
-import { refusesData } from '../../picture/refused-data.ts';
+import { advice, asNextStep, seeLog } from '../../status/advice.ts';
+import { refusesData } from '../../status/refused-data.ts';
 import { scriptFromStdin } from '../../ssh/basics/shell-command.ts';
 import { SshError } from '../../ssh/basics/ssh-error.ts';
 import { dataFoldersOf, type StoredMember } from '../../store/records.ts';

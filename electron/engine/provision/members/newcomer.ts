@@ -2,7 +2,7 @@
 import { memberAddressSchema } from '../../../../cluster-node/contract/node-config.ts';
 import type { MembersChange } from '../../../contract/members.ts';
 import { FailureError } from '../../failures/failure.ts';
-import { type Advice, advice } from '../../picture/advice.ts';
+import { type Advice, advice } from '../../status/advice.ts';
 import { newId } from '../../store/ids.ts';
 import type { StoredCluster, StoredMember } from '../../store/records.ts';
 import type { FleetStore } from '../../store/store.ts';

@@ -1,11 +1,11 @@
 /** Computes from current observations how a change of members affects the quorum, and what prevents it. Pure. */
 import { majorityOf } from '../../../../cluster-node/contract/configuration.ts';
 import type { MembersChange, MembersPreview, QuorumAt } from '../../../contract/members.ts';
-import { type Advice, objections } from '../../picture/advice.ts';
-import { hangingDisks } from '../../picture/cluster-health.ts';
-import { wayToNewCluster } from '../../picture/lost-quorum.ts';
-import type { Picture } from '../../picture/picture.ts';
-import { listed } from '../../picture/wording.ts';
+import { type Advice, objections } from '../../status/advice.ts';
+import { hangingDisks } from '../../status/cluster-health.ts';
+import { wayToNewCluster } from '../../status/lost-quorum.ts';
+import type { Picture } from '../../status/cluster-status.ts';
+import { listed } from '../../status/wording.ts';
 import type { StoredMember } from '../../store/records.ts';
 import { hasOtherPorts } from './newcomer.ts';
 

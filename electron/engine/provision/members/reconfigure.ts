@@ -7,7 +7,7 @@ import { follow } from '../../actions/follow.ts';
 import type { NodePort } from '../../actions/node-port.ts';
 import { AgentError } from '../../agents/agent-error.ts';
 import { FailureError } from '../../failures/failure.ts';
-import type { MemberPicture, Picture } from '../../picture/picture.ts';
+import type { MemberPicture, Picture } from '../../status/cluster-status.ts';
 
 export interface ConfigurationStep {
   readonly isDone: (now: Configuration) => boolean;

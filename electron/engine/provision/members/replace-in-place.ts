@@ -6,7 +6,7 @@
  */
 
 import { failureOf } from '../../failures/failure.ts';
-import { advice, failureAsAdvice, textOf } from '../../picture/advice.ts';
+import { advice, failureAsAdvice, textOf } from '../../status/advice.ts';
 import type { StoredMember } from '../../store/records.ts';
 import { stepName } from '../apply/host-apply.ts';
 import { WHOLE } from '../rollout/provisioning.ts';

@@ -2,9 +2,9 @@
 import { follow } from '../../actions/follow.ts';
 import type { CommandLog } from '../../audit/command-log.ts';
 import { afterChanges, FailureError, failureOf, isAbort } from '../../failures/failure.ts';
-import { type Advice, asNextStep, joined, nextStepOf, remediesOf, textOf } from '../../picture/advice.ts';
-import type { Picture } from '../../picture/picture.ts';
-import { asSentence, counted } from '../../picture/wording.ts';
+import { type Advice, asNextStep, joined, nextStepOf, remediesOf, textOf } from '../../status/advice.ts';
+import type { Picture } from '../../status/cluster-status.ts';
+import { asSentence, counted } from '../../status/wording.ts';
 import { loggedOf, type StoredCluster, type StoredMember } from '../../store/records.ts';
 import { verifyServing, waitForQuorum } from '../apply/serving.ts';
 import type { Claim } from '../record/claim.ts';

@@ -1,7 +1,7 @@
 /** Judges whether a console may change a cluster, from the records and locks on its hosts. */
 import { hostPlace } from '../../../../cluster-node/contract/host-layout.ts';
 import { FailureError } from '../../failures/failure.ts';
-import { type Advice, advice, asNextStep } from '../../picture/advice.ts';
+import { type Advice, advice, asNextStep } from '../../status/advice.ts';
 import type { StoredCluster } from '../../store/records.ts';
 import type { LockAndRecord } from './ask-host.ts';
 import {

@@ -1,7 +1,7 @@
 /** Reads the record and lock on a cluster's hosts for this console. */
 import type { SharedRecord as SharedRecordView } from '../../../contract/adoption.ts';
 import { failureOf } from '../../failures/failure.ts';
-import { type Advice, failureAsAdvice } from '../../picture/advice.ts';
+import { type Advice, failureAsAdvice } from '../../status/advice.ts';
 import type { StoredCluster } from '../../store/records.ts';
 import { heldByOther } from './held-by-other.ts';
 import { lockedByOther } from './judge.ts';

@@ -9,9 +9,9 @@ import type { NodePort } from '../../actions/node-port.ts';
 import { FailureError, failureOf } from '../../failures/failure.ts';
 import { wayWithout } from '../../hosts/host-in-use.ts';
 import type { OperationRun } from '../../operations/operations.ts';
-import { type Advice, advice, asNextStep, seeLog } from '../../picture/advice.ts';
-import { isCutByFault, losses } from '../../picture/cluster-health.ts';
-import type { MemberPicture, Picture } from '../../picture/picture.ts';
+import { type Advice, advice, asNextStep, seeLog } from '../../status/advice.ts';
+import { isCutByFault, losses } from '../../status/cluster-health.ts';
+import type { MemberPicture, Picture } from '../../status/cluster-status.ts';
 import type { StoredMember } from '../../store/records.ts';
 
 const LEVEL_WITHIN_MS = 60_000;

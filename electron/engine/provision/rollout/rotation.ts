@@ -9,7 +9,7 @@ import type { ClusterKeys } from '../../certificates/cluster-keys.ts';
 import type { Rotation, RotationPhase } from '../../certificates/key-rotation.ts';
 import { FailureError, failureOf } from '../../failures/failure.ts';
 import type { OperationRun, StepName } from '../../operations/operations.ts';
-import { advice, asNextStep, joined, nextStepOf } from '../../picture/advice.ts';
+import { advice, asNextStep, joined, nextStepOf } from '../../status/advice.ts';
 import type { StoredCluster } from '../../store/records.ts';
 import { HostApply, stepName } from '../apply/host-apply.ts';
 import { verifyServing, waitForQuorum } from '../apply/serving.ts';

@@ -2,7 +2,7 @@
 import type { Operation } from '../../../contract/model.ts';
 import { follow } from '../../actions/follow.ts';
 import type { NodePort } from '../../actions/node-port.ts';
-import { isServing } from '../../picture/picture.ts';
+import { isServing } from '../../status/cluster-status.ts';
 import type { StoredMember } from '../../store/records.ts';
 import type { FleetStore } from '../../store/store.ts';
 

@@ -1,5 +1,5 @@
 /** Learns of members that an etcd client has added. Nodes cannot put them into the cluster's record, because only a console can sign it. */
-import { hasUnrecordedMembers } from '../../picture/unmanaged.ts';
+import { hasUnrecordedMembers } from '../../status/unmanaged.ts';
 import { addressOf } from '../../store/records.ts';
 import type { ApplyParts } from '../apply/host-apply.ts';
 import type { Claim } from '../record/claim.ts';

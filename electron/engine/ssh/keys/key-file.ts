@@ -3,7 +3,7 @@
  * host.
  */
 import { readFile } from 'node:fs/promises';
-import { type Advice, advice, asNextStep, joined } from '../../picture/advice.ts';
+import { type Advice, advice, asNextStep, joined } from '../../status/advice.ts';
 import { SshError } from '../basics/ssh-error.ts';
 import { hostLabel, type SshTarget } from '../basics/target.ts';
 import { openKey } from './private-key.ts';

@@ -4,7 +4,7 @@
  */
 import type { Duplex } from 'node:stream';
 import ssh2, { type AnyAuthMethod, type AuthenticationType } from 'ssh2';
-import { type Advice, asNextStep } from '../../picture/advice.ts';
+import { type Advice, asNextStep } from '../../status/advice.ts';
 import { type KnownHostLine, type OfferedHostKey, offeredHostKey } from '../basics/known-hosts.ts';
 import type { Link } from '../basics/link.ts';
 import { SshError } from '../basics/ssh-error.ts';

@@ -1,0 +1,98 @@
+import { useMemo, useState } from 'react';
+import type { Outline, StretchJournal } from '../../../electron/contract/incidents.ts';
+import { pointedAt } from '../../charts/chart-context.ts';
+import { ChosenLine } from '../../journal/chosen-line.tsx';
+import { filterLines, type LineFilter } from '../../journal/filter.ts';
+import { JournalList } from '../../journal/journal-list.tsx';
+import type { Lane } from '../../journal/lane.ts';
+import { type JournalLine, keyOf } from '../../journal/lines.ts';
+import { SourceToggles } from '../../journal/source-strip.tsx';
+import type { Stretch } from '../../live/period-choice.ts';
+import { useStore } from '../../state/store.ts';
+import { Button } from '../../ui/button.tsx';
+import { Dialog } from '../../ui/dialog.tsx';
+import { Missing } from './bundle-buttons.tsx';
+
+/** The lines of all nodes and hosts, scrolled to the selected moment. `only`: the source that is shown at first. */
+export function JournalOfStretch(props: {
+  journal: StretchJournal | null;
+  outline: Outline;
+  stretch: Stretch;
+  only: string | null;
+}) {
+  const { journal, outline, only } = props;
+  const { fromUnixMs, toUnixMs } = props.stretch;
+  const lanes = useMemo(() => lanesOf(outline), [outline]);
+  const [filter, setFilter] = useState<LineFilter>(() => ({
+    text: '',
+    level: 0,
+    hidden: new Set([...lanes.keys()].filter((sourceId) => only !== null && sourceId !== only)),
+  }));
+  const [selected, setSelected] = useState<string | null>(null);
+  const [showsMissing, setShowsMissing] = useState(false);
+  const lines = useMemo(() => {
+    const within = journal?.entries.filter(({ atUnixMs }) => atUnixMs >= fromUnixMs && atUnixMs <= toUnixMs) ?? [];
+    return filterLines(within.map(lineOf), filter);
+  }, [journal, fromUnixMs, toUnixMs, filter]);
+  const chosen = useMemo(() => lines.find((line) => keyOf(line) === selected), [lines, selected]);
+  const moment = useStore(pointedAt);
+  if (journal === null) return <p className="text-dim">Reading…</p>;
+  return (
+    <>
+      <div className="flex items-center gap-3">
+        <input
+          type="search"
+          data-filter
+          aria-label="Filter"
+          placeholder="Filter: words, -excluded"
+          value={filter.text}
+          onChange={(event) => setFilter({ ...filter, text: event.target.value })}
+          className="h-7 w-48 rounded-md border border-edge bg-bg px-2 text-xs placeholder:text-faint"
+        />
+        <SourceToggles
+          lanes={[...lanes.values()]}
+          hidden={filter.hidden}
+          onChange={(hidden) => setFilter({ ...filter, hidden })}
+        />
+        {journal.missing.length > 0 && (
+          <Button look="ghost" size="sm" className="ml-auto text-warn" onClick={() => setShowsMissing(true)}>
+            Incomplete ({journal.missing.length})
+          </Button>
+        )}
+      </div>
+      <Dialog open={showsMissing} onClose={() => setShowsMissing(false)} title="Missing from the journal">
+        <Missing texts={journal.missing} />
+      </Dialog>
+      {lines.length === 0 ? (
+        <p className="text-dim">No lines to show in this period.</p>
+      ) : (
+        <div className="grid min-h-0 flex-1 auto-cols-fr grid-flow-col grid-rows-[minmax(0,1fr)] *:max-h-none">
+          <JournalList
+            label="Lines of nodes and hosts"
+            lines={lines}
+            lanes={lanes}
+            isFollowing={false}
+            momentUnixMs={moment}
+            selected={selected}
+            onSelect={setSelected}
+          />
+          {chosen && <ChosenLine line={chosen} lane={lanes.get(chosen.sourceId)} onClose={() => setSelected(null)} />}
+        </div>
+      )}
+    </>
+  );
+}
+
+/** The column of names shows the host here, so the program's name goes into the line. */
+function lineOf(entry: StretchJournal['entries'][number]): JournalLine {
+  const { identifier, line } = entry;
+  return { ...entry, leftOut: 0, identifier: null, line: identifier === null ? line : `${identifier}: ${line}` };
+}
+
+function lanesOf({ members }: Outline): ReadonlyMap<string, Lane> {
+  const lanes = [
+    ...members.map(({ nodeId, name, memberSlot }) => ({ sourceId: nodeId, name, memberSlot })),
+    ...members.map(({ hostId, hostName }) => ({ sourceId: hostId, name: hostName, memberSlot: null })),
+  ];
+  return new Map(lanes.map((lane) => [lane.sourceId, lane]));
+}

@@ -1,0 +1,60 @@
+/** The event loop was repeatedly late although the process did little work: it was not getting CPU time. */
+import { type Cause, type Found, hostSeries, inChart, nodeSeries } from '../cause.ts';
+import { atWorst, type Sample, type Scene, type SceneNode, standsOut, wasAway } from '../facts.ts';
+import { type Episode, episodesOf, lengthOf, spanOf } from '../periods.ts';
+import { type Figure, median, total } from '../statistics.ts';
+import { duration, percent } from '../words.ts';
+
+const DENIED_RATIO = 0.4;
+const STOLEN_RATIO = 0.2;
+/** A sample of ten seconds counts if half of it was bad. */
+const JUDGED_MS = 5000;
+const LEAST_DENIED_MS = 1200;
+
+/**
+ * The kernel does not count every wait, such as for a hypervisor. So any delay that is not explained by work or by a
+ * single pause counts too.
+ */
+function deniedMs({ lateMs, cpuWaitMs, cpuRunMs, longestPauseMs }: Sample): number | null {
+  if (lateMs === null || cpuRunMs === null) return null;
+  return Math.max(Math.min(cpuWaitMs ?? 0, lateMs), lateMs - cpuRunMs - (longestPauseMs ?? 0));
+}
+
+const isStarved = (sample: Sample) => (deniedMs(sample) ?? 0) >= Math.min(sample.spanMs, JUDGED_MS) * DENIED_RATIO;
+
+export const cpuStarved: Cause = {
+  title: 'CPU starved or stolen',
+  find: (scene) =>
+    scene.nodes.flatMap((node) =>
+      episodesOf(node.samples.filter((sample) => isStarved(sample) && !wasAway(node, sample)))
+        .filter(({ parts }) => total(parts, deniedMs) >= LEAST_DENIED_MS)
+        .map((episode) => starvation(scene, node, episode)),
+    ),
+  against: (scene) =>
+    atWorst(scene, deniedMs, (ms) => `No node waited long for a CPU: at most ${duration(ms)} within one sample.`),
+};
+
+function starvation(scene: Scene, node: SceneNode, episode: Episode<Sample>): Found {
+  const share = (figure: Figure<Sample>) => percent(Math.min(1, total(episode.parts, figure) / lengthOf(episode)));
+  const stolen = median(episode.parts, ({ stolenRatio }) => stolenRatio);
+  const busy = median(episode.parts, ({ cpuRatio }) => cpuRatio);
+  const why = (stolen ?? 0) >= STOLEN_RATIO ? `, as the hypervisor took ${percent(stolen)} of the CPUs` : '';
+  return {
+    ...spanOf(episode),
+    nodes: [node],
+    text: `${node.name} on ${node.hostName} got no CPU for ${share(deniedMs)} of the time ${scene.when(episode)}${why}`,
+    evidence: [
+      inChart(
+        episode,
+        nodeSeries(scene.nodes, 'eventLoopLagMs'),
+        `The event loop of ${node.name} was late for ${share(({ lateMs }) => lateMs)} of the time and ran for ${share(({ cpuRunMs }) => cpuRunMs)}.`,
+      ),
+      inChart(
+        episode,
+        hostSeries(node, 'cpuRatio'),
+        `The CPUs of ${node.hostName} were ${percent(busy)} busy and ${percent(stolen)} stolen.`,
+      ),
+    ],
+    symptomOf: standsOut(scene, episode, deniedMs) ? [] : ['snapshot', 'clientsLoad'],
+  };
+}

@@ -1,0 +1,42 @@
+/** Heartbeats were lost, or repeatedly delayed as by TCP retransmissions. */
+import { type Cause, inChart, nodeSeries } from '../cause.ts';
+import { interruptions, type LinkEpisode, longestSilenceMs, placeOf, reportsIn } from '../links.ts';
+import { during, lengthOf, spanOf } from '../periods.ts';
+import { total } from '../statistics.ts';
+import { duration } from '../words.ts';
+
+const LASTING_MS = 2500;
+const LEAST_LOST = 3;
+
+const lostOn = ({ parts }: LinkEpisode) => total(parts, ({ lostHeartbeats }) => lostHeartbeats);
+const resentOn = (link: LinkEpisode) =>
+  total(during(link.sender.samples, link), ({ tcpRetransmits }) => tcpRetransmits);
+const isLossy = (link: LinkEpisode) =>
+  lostOn(link) >= LEAST_LOST || (lengthOf(link) >= LASTING_MS && resentOn(link) >= LEAST_LOST);
+
+export const linkLossy: Cause = {
+  title: 'Link lossy',
+  find: (scene) =>
+    interruptions(scene)
+      .filter(({ cut, parts }) => cut.length === 0 && parts.some(isLossy))
+      .map((group) => {
+        const { nodes, words } = placeOf(group.parts);
+        const evidence = group.parts.map((link) => {
+          const { sender, receiver } = link;
+          const missed = `${receiver.name} waited up to ${duration(longestSilenceMs(link))} for heartbeats from ${sender.name} and missed ${lostOn(link)}`;
+          return inChart(
+            link,
+            nodeSeries([sender, receiver], 'slowestPeerMs'),
+            `${missed}; ${sender.hostName} retransmitted ${resentOn(link)} TCP segments.`,
+          );
+        });
+        return {
+          ...spanOf(group),
+          nodes,
+          text: `${words} lost packets ${scene.when(group)}`,
+          evidence,
+          symptomOf: ['cpuStarved'],
+        };
+      }),
+  against: (scene) => (reportsIn(scene).length === 0 ? null : 'No working link repeatedly lost or delayed heartbeats.'),
+};

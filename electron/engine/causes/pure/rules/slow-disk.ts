@@ -1,0 +1,105 @@
+/** Log syncs were slow. The device's own counters show whether the device was the reason. */
+import { type Cause, type Found, hostSeries, inChart, nodeSeries } from '../cause.ts';
+import { atWorst, hearsay, longestPauseMs, type Sample, type Scene, type SceneNode, standsOut } from '../facts.ts';
+import { type Episode, episodesOf, lengthOf, spanOf, widened } from '../periods.ts';
+import { highest, limitOver, lowest, median, total, usual } from '../statistics.ts';
+import { duration, percent } from '../words.ts';
+
+const SLOW_MS = { atLeast: 25, atMost: 100 };
+/** One sync of this length is enough. Shorter ones must continue for `LASTING_MS`. */
+const STALL_MS = 500;
+const LASTING_MS = 1500;
+/** One sync takes a few requests to the device. */
+const REQUESTS_PER_SYNC = 4;
+/** In a starved process, a sync waits for a CPU a few times at most. */
+const PAUSES_PER_SYNC = 4;
+const SATURATED_RATIO = 0.9;
+
+const typicalMs = (sample: Sample) => sample.fsyncP50Ms;
+/** If the process was frozen during a sync, the measured time includes that pause. */
+const withoutPause = (ms: number | null, sample: Sample) => Math.max(0, (ms ?? 0) - (sample.longestPauseMs ?? 0));
+
+export const slowDisk: Cause = {
+  title: 'Disk slow',
+  find: (scene) => {
+    const usualMs = lowest(scene.nodes, ({ samples }) => usual(samples, typicalMs));
+    return scene.nodes.flatMap((node) => [
+      ...slowEpisodes(node, limitOver(usualMs, SLOW_MS)).map((episode) => measured(scene, node, episode)),
+      ...toldToPeers(scene, node),
+    ]);
+  },
+  against: (scene) =>
+    atWorst(
+      scene,
+      // Every sample has a pause of a few milliseconds. Subtracting it from a fast sync would leave nothing.
+      (sample) =>
+        (typicalMs(sample) ?? 0) < SLOW_MS.atLeast ? typicalMs(sample) : withoutPause(typicalMs(sample), sample),
+      (ms) => `No disk stayed slow; apart from pauses, the median sync of a sample took at most ${duration(ms)}.`,
+    ),
+};
+
+function slowEpisodes(node: SceneNode, limitMs: number): Episode<Sample>[] {
+  // A sync that was interrupted by a pause may end in the next sample.
+  const isStalled = (sample: Sample) =>
+    (sample.longestSyncMs ?? 0) - longestPauseMs(node, widened(sample, 100)) >= STALL_MS;
+  const slow = node.samples.filter(
+    (sample) => !sample.isDiskFull && (withoutPause(typicalMs(sample), sample) >= limitMs || isStalled(sample)),
+  );
+  return episodesOf(slow).filter(({ parts }) => total(parts, lengthOf) >= LASTING_MS || parts.some(isStalled));
+}
+
+function measured(scene: Scene, node: SceneNode, episode: Episode<Sample>): Found {
+  const longestMs = highest(episode.parts, ({ longestSyncMs }) => longestSyncMs) ?? 0;
+  const medianMs = median(episode.parts, typicalMs) ?? 0;
+  const isSteady = medianMs >= SLOW_MS.atLeast;
+  const took = isSteady ? `${duration(medianMs)} a sync` : `up to ${duration(longestMs)} for a sync`;
+  const device = deviceVerdict(episode.parts, isSteady ? medianMs : longestMs);
+  const usually = duration(usual(node.samples, typicalMs));
+  return {
+    ...spanOf(episode),
+    nodes: [node],
+    text: `${node.name}'s disk on ${node.hostName} took ${took} ${scene.when(episode)}${device.remark}`,
+    evidence: [
+      inChart(
+        episode,
+        nodeSeries(scene.nodes, 'fsyncP99Ms'),
+        `Syncs of ${node.name} took up to ${duration(longestMs)}, and usually ${usually}.`,
+      ),
+      inChart(episode, hostSeries(node, 'ioPressureRatio'), device.proof),
+    ],
+    symptomOf: [
+      ...(medianMs > longestPauseMs(node, episode) * PAUSES_PER_SYNC ? [] : ['cpuStarved']),
+      'diskFull',
+      ...(isSteady && standsOut(scene, episode, typicalMs) ? [] : ['snapshot', 'clientsLoad']),
+    ],
+  };
+}
+
+function deviceVerdict(samples: readonly Sample[], syncMs: number): { remark: string; proof: string } {
+  const busy = median(samples, ({ deviceBusyRatio }) => deviceBusyRatio);
+  if (busy === null)
+    return { remark: '', proof: 'It is unknown whether the device was slow: the kernel has no counters for it.' };
+  const requestMs = highest(samples, (sample) => Math.max(sample.deviceWriteMs ?? 0, sample.deviceFlushMs ?? 0)) ?? 0;
+  const isDevice = requestMs * REQUESTS_PER_SYNC >= syncMs || busy >= SATURATED_RATIO;
+  return {
+    remark: isDevice ? ' (the device was slow)' : ' (only the sync, not the device)',
+    proof: `The device took up to ${duration(requestMs)} per write or flush and was ${percent(busy)} busy.`,
+  };
+}
+
+/** A hung disk also blocks the node's own flight record, so this uses what the node reported to its peers. */
+function toldToPeers(scene: Scene, node: SceneNode): Found[] {
+  const reports = hearsay(node).filter(({ syncMs, isDiskFull }) => (syncMs ?? 0) >= STALL_MS && !isDiskFull);
+  return episodesOf(reports).map((episode) => ({
+    ...spanOf(episode),
+    nodes: [node],
+    text: `${node.name}'s disk on ${node.hostName} took up to ${duration(highest(episode.parts, ({ syncMs }) => syncMs))} for a sync ${scene.when(episode)}`,
+    evidence: [
+      inChart(
+        episode,
+        nodeSeries([node], 'fsyncP99Ms'),
+        `${node.name} reported this to its peers. Its own record of that time is missing.`,
+      ),
+    ],
+  }));
+}

@@ -1,0 +1,21 @@
+/** Nodes wrote a snapshot. All do so at the same slot, so no single host is to blame. */
+import { type Cause, inJournal } from '../cause.ts';
+import { eventsOf } from '../facts.ts';
+import { episodesOf, lengthOf, spanOf } from '../periods.ts';
+import { duration, listed } from '../words.ts';
+
+export const snapshot: Cause = {
+  title: 'Snapshot',
+  find: (scene) =>
+    episodesOf(scene.nodes.flatMap((node) => eventsOf(node, 'snapshotTaken').map((event) => ({ ...event, node })))).map(
+      (episode) => ({
+        ...spanOf(episode),
+        nodes: [],
+        text: `${listed([...new Set(episode.parts.map(({ node }) => node.name))].sort())} wrote a snapshot ${scene.when(episode)}`,
+        evidence: episode.parts.map((event) =>
+          inJournal(event, event.node, `${event.node.name} ${event.text} in ${duration(lengthOf(event))}.`),
+        ),
+      }),
+    ),
+  against: () => 'No node finished a snapshot.',
+};

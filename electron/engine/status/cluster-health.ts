@@ -1,0 +1,246 @@
+/**
+ * Describes the cluster's health in a sentence or two: whether writes are possible, how many more nodes may fail, and
+ * which are missing and why. Contains no figures that change every second, such as ages. The view has those
+ * separately.
+ */
+import { faultName } from '../../../cluster-node/contract/fault.ts';
+import type { ClusterView, Failure } from '../../contract/model.ts';
+import { quorumConnected } from './links.ts';
+import {
+  conditionOf,
+  isServing,
+  isSilent,
+  type MemberPicture,
+  type Picture,
+  votes,
+  writesPerSecondOf,
+} from './cluster-status.ts';
+import { refusesData } from './refused-data.ts';
+import { DISK_HANGS_AFTER_MS, holdingFaults, isObstacle } from './observed-cluster.ts';
+import { listed } from './wording.ts';
+
+type Health = ClusterView['health'];
+
+export function healthOf(picture: Picture): Health {
+  const { members, quorumSize, situation } = picture;
+  const heard = members.filter((member) => member.fresh).length;
+  if (heard === 0) return nothingHeard(picture);
+  const alarms = alarmsOf(picture);
+  const detail = [margin(picture), ...indispensable(picture), ...losses(picture), ...alarms].join(' ');
+  const serving = isServing(picture);
+  if (serving === true) {
+    if (isEveryPutRefused(picture)) return { level: 'bad', headline: 'Puts are refused.', detail };
+    const whole = picture.working.length === picture.voters.length && holdingFaults(situation.faults).length === 0;
+    return { level: whole && alarms.length === 0 ? 'ok' : 'warn', headline: writesHeadline(picture), detail };
+  }
+  if (serving === null) return { level: 'unknown', headline: 'It is unknown whether writes work.', detail };
+  if (picture.working.length >= quorumSize)
+    return { level: 'bad', headline: 'Writes are waiting: there is no leader.', detail };
+  return { level: 'bad', headline: 'Writes have stopped.', detail };
+}
+
+function nothingHeard({ situation, members }: Picture): Health {
+  const headline = {
+    provisioning: 'Being set up.',
+    incomplete: 'Its setup was not finished.',
+    destroying: 'Being removed.',
+  }[situation.cluster.lifecycle as string];
+  const hosts = new Set(members.map((member) => member.hostId)).size;
+  const obstacles = [...situation.hosts.values()].flatMap(({ failure }) =>
+    failure && isObstacle(failure) ? [` ${withoutLog(failure.message)}.`] : [],
+  );
+  return {
+    level: 'unknown',
+    headline: headline ?? 'The current state is unknown.',
+    detail: `${hosts === 1 ? 'Its host has not' : `None of its ${hosts} hosts has`} reported in the last few seconds.${[...new Set(obstacles)].join('')}`,
+  };
+}
+
+/** A node above its quota, or under a client's alarm, still votes, but takes no puts. Nodes report that only as an alarm. */
+function isEveryPutRefused({ members, working }: Picture): boolean {
+  const serving = members.filter(({ memberSlot }) => working.includes(memberSlot));
+  const refuses = ({ sample }: MemberPicture) => sample?.alarms.some((alarm) => alarm.includes('puts are refused'));
+  return serving.length > 0 && serving.every(refuses);
+}
+
+function writesHeadline(picture: Picture): string {
+  // In the first seconds, the write rate is unknown, but it is known that writes are possible.
+  return (writesPerSecondOf(picture) ?? 0) === 0 ? 'Ready for writes.' : 'Serving writes.';
+}
+
+function margin({ members, leader, working, voters, quorumSize }: Picture): string {
+  const spare = working.length - quorumSize;
+  const need = `writes need ${quorumSize}`;
+  const nodes = `of ${voters.length} ${voters.length === 1 ? 'node' : 'nodes'}`;
+  if (working.length === 0) return `None ${nodes} works, ${need}.`;
+  const verb = working.length === 1 ? 'works' : 'work';
+  const voting = members.filter((member) => member.standing === 'voter' && votes(member));
+  // Several groups may be equally large, so none of them is the one that works.
+  if (spare < 0 && leader === null && voting.length > working.length)
+    return `${working.length === 1 ? 'No two' : `At most ${working.length}`} ${nodes} work together, ${need}.`;
+  if (spare < 0) return `Only ${working.length} ${nodes} ${verb}, ${need}.`;
+  return `${working.length} ${nodes} ${verb}, ${need}; tolerates ${spare}${working.length < voters.length ? ' more' : ''}.`;
+}
+
+/** In a partial partition, the node count overstates the margin: every quorum may depend on one node. */
+function indispensable({ members, working, voters, cut, quorumSize }: Picture): string[] {
+  if (working.length <= quorumSize) return [];
+  const voting = members.filter((member) => voters.includes(member.memberSlot) && votes(member));
+  const goesOnWithout = (lost: MemberPicture | null) => {
+    const others = voting.filter((member) => member !== lost);
+    const slots = others.map(({ memberSlot }) => memberSlot);
+    const couldLead = quorumConnected(slots, cut, quorumSize);
+    return others.some(({ memberSlot, sample }) => couldLead.includes(memberSlot) && sample?.quorumConnected);
+  };
+  const needed = goesOnWithout(null) ? voting.filter((member) => !goesOnWithout(member)) : [];
+  return needed.map(({ name }) => `Writes stop if ${name} fails: the others cannot reach a quorum without it.`);
+}
+
+/** One sentence for each reason why members do not work. */
+export function losses(picture: Picture): string[] {
+  const groups = new Map<string, { reason: Reason; names: string[] }>();
+  for (const member of picture.members) {
+    const works =
+      picture.working.includes(member.memberSlot) && (picture.leader !== null || member.sample?.quorumConnected);
+    if (works || member.standing !== 'voter') continue;
+    const reason = reasonOf(member, picture);
+    const group = groups.get(reason.many) ?? { reason, names: [] };
+    group.names.push(member.name);
+    groups.set(reason.many, group);
+  }
+  const sentences = [...groups.values()].map(({ reason, names }) =>
+    sentenceOf(`${listed(names)} ${names.length === 1 ? reason.one : reason.many}`),
+  );
+  const isUnseen = holdingFaults(picture.situation.faults).length > 0 && groups.size === 0;
+  return isUnseen ? ['An injected fault is active.'] : sentences;
+}
+
+/**
+ * Alarms of the nodes, in their own words. If a node has many of one kind, only their common part. Nodes that say the same
+ * share a sentence.
+ */
+function alarmsOf({ members }: Picture): string[] {
+  const said = members.flatMap(({ name, sample, disabledBy }) => {
+    // The node cannot tell an injected fault from a real one, so its advice would mislead.
+    if (disabledBy.length > 0) return [];
+    const kinds = Map.groupBy(sample?.alarms ?? [], (alarm) => alarm.split(': ', 1)[0] ?? alarm);
+    return [...kinds].map(([kind, alarms]) => ({
+      name,
+      sentence: alarms.length === 1 ? sentenceOf(alarms[0] ?? kind) : `${kind}, ${alarms.length} times.`,
+    }));
+  });
+  return [...Map.groupBy(said, ({ sentence }) => sentence)].map(
+    ([sentence, nodes]) => `${listed(nodes.map(({ name }) => name))}: ${sentence}`,
+  );
+}
+
+function sentenceOf(text: string): string {
+  const line = withoutLog(text);
+  return line.endsWith('?') ? line : `${line}.`;
+}
+
+/** Keeps the first line, which has the reason. The others are from the node's log. */
+function withoutLog(text: string): string {
+  return (text.split('\n', 1)[0] ?? text).replace(/\.$/, '');
+}
+
+/** A predicate in singular and plural. */
+interface Reason {
+  readonly one: string;
+  readonly many: string;
+}
+
+const be = (what: string): Reason => ({ one: `is ${what}`, many: `are ${what}` });
+
+const pending = `a write has been pending for more than ${DISK_HANGS_AFTER_MS / 1000} s`;
+const hangingDisk: Reason = {
+  one: `is not voting, because its disk hangs: ${pending}`,
+  many: `are not voting, because their disks hang: ${pending}`,
+};
+
+/** A sentence about the voters whose disks hang, unless an injected fault explains it. Empty if there are none. */
+export function hangingDisks({ members }: Picture): string[] {
+  const names = members
+    .filter(
+      ({ isDiskHanging, standing, disabledBy }) => isDiskHanging && standing === 'voter' && disabledBy.length === 0,
+    )
+    .map(({ name }) => name);
+  return names.length === 0 ? [] : [`${listed(names)} ${names.length === 1 ? hangingDisk.one : hangingDisk.many}.`];
+}
+
+function reasonOf(member: MemberPicture, picture: Picture): Reason {
+  const [fault] = member.disabledBy;
+  if (fault && member.fresh)
+    return be(`disabled by an injected fault (${faultName(fault.kind)}) until ${timeOf(fault.healsAtUnixMs)}`);
+  if (isSilent(member)) return { one: 'runs but does not answer', many: 'run but do not answer' };
+  if (member.isDiskHanging) return hangingDisk;
+  if (member.sample !== null && !votes(member)) return { one: 'is not voting', many: 'are not voting' };
+  switch (conditionOf(member, picture.leader)) {
+    case 'paused':
+      return be(`paused until ${timeOf(member.pausedBy?.healsAtUnixMs ?? 0)}`);
+    case 'stopped':
+      return be('stopped');
+    case 'failed':
+      return failedFor(member.service?.reason ?? null);
+    case 'starting':
+      return startingFor(member.service);
+    case 'unknown':
+      return notHeardFor(picture.situation.hosts.get(member.hostId)?.failure ?? null, member);
+    case 'minority':
+      return reasonOfMinority(member, picture);
+    default:
+      return reasonOfStray(member, picture);
+  }
+}
+
+function notHeardFor(failure: Failure | null, { observation }: MemberPicture): Reason {
+  if (failure?.kind === 'notStarted')
+    return be('not reporting, because programs are missing on the host: apply the plan to install them');
+  if (failure !== null && isObstacle(failure)) return be(`not reporting: ${withoutLog(failure.message)}`);
+  if (failure !== null && ['unreachable', 'refused', 'timeout'].includes(failure.kind))
+    return { one: 'is on a host that cannot be reached', many: 'are on hosts that cannot be reached' };
+  return observation === null
+    ? { one: 'has not reported yet', many: 'have not reported yet' }
+    : be('not reporting: state unknown');
+}
+
+/** "14:03:20 UTC", to the nearest second: a deadline is known to some milliseconds. */
+function timeOf(unixMs: number): string {
+  return `${new Date(unixMs + 500).toISOString().slice(11, 19)} UTC`;
+}
+
+function failedFor(reason: string | null): Reason {
+  if (refusesData(reason))
+    return {
+      one: 'refuses to start with its data; its log says why. If that cannot be repaired, replace the node',
+      many: 'refuse to start with their data; their logs say why. If that cannot be repaired, replace the nodes',
+    };
+  const why = reason ? `: ${withoutLog(reason)}` : '';
+  return { one: `has failed${why}`, many: `have failed${why}` };
+}
+
+function startingFor(service: MemberPicture['service']): Reason {
+  if (service?.state !== 'restarting' || service.reason === null) return be('starting');
+  return be(`being restarted: ${withoutLog(service.reason)}`);
+}
+
+function reasonOfStray({ memberSlot }: MemberPicture, { leader, cut }: Picture): Reason {
+  if (leader === null) return { one: 'takes part in an election', many: 'take part in an election' };
+  return cut.bothWays(memberSlot, leader.memberSlot)
+    ? { one: 'does not follow the leader', many: 'do not follow the leader' }
+    : be('cut off from the leader by an injected fault');
+}
+
+function reasonOfMinority(member: MemberPicture, picture: Picture): Reason {
+  if (isCutByFault(member, picture)) return be('cut off by an injected fault');
+  const alive = picture.members.filter((one) => one.alive === true && one.standing === 'voter').length;
+  return alive >= picture.quorumSize
+    ? be('cut off from the quorum')
+    : { one: 'waits for a quorum', many: 'wait for a quorum' };
+}
+
+/** True if an injected fault cuts it off from another member. */
+export function isCutByFault(member: MemberPicture, picture: Picture): boolean {
+  const self = member.memberSlot;
+  return picture.members.some((other) => other.memberSlot !== self && !picture.cut.bothWays(self, other.memberSlot));
+}

@@ -1,0 +1,281 @@
+/**
+ * Derives from a situation which members are alive, which links are cut, which node serves as leader, and which
+ * members work with it.
+ */
+import type { NodeSample, ServiceState } from '../../../cluster-node/contract/sample.ts';
+import type { FaultView, NodeView } from '../../contract/model.ts';
+import { CutLinks, outlookOf, quorumSize } from './links.ts';
+import {
+  FRESH_MS,
+  holdingFaults,
+  type MemberDesired,
+  type NodeObservation,
+  type Situation,
+} from './observed-cluster.ts';
+
+export type Standing = NodeView['standing'];
+
+export interface MemberPicture extends MemberDesired {
+  readonly standing: Standing;
+  /** The last observation, even if it is old. */
+  readonly observation: NodeObservation | null;
+  /** Observed within `FRESH_MS`. */
+  readonly fresh: boolean;
+  /** Service state and sample. null: too old. */
+  readonly service: ServiceState | null;
+  readonly sample: NodeSample | null;
+  /** true: the process answers. false: it does not. null: unknown, because there is no recent sample from its host. */
+  readonly alive: boolean | null;
+  /** The fault that pauses the node. null: no such fault is known. */
+  readonly pausedBy: FaultView | null;
+  /** Faults that end its process or keep it from writing its log. */
+  readonly disabledBy: readonly FaultView[];
+  /** It does not vote because a write to its disk does not end. `votes` is then false in `sample`. */
+  readonly isDiskHanging: boolean;
+}
+
+export interface BelievedLeader {
+  readonly memberSlot: number;
+  readonly ballot: number;
+  /** How many of the recently observed nodes follow this leader. It can serve even if some cannot reach it. */
+  readonly believedBy: number;
+  readonly asked: number;
+}
+
+export interface Picture {
+  readonly situation: Situation;
+  readonly members: readonly MemberPicture[];
+  /** Number of the newest known configuration. 0: none is known. */
+  readonly configId: number;
+  /** Voters of the newest known configuration. If none is known, all members. */
+  readonly voters: readonly number[];
+  readonly quorumSize: number;
+  /** Links that active faults cut or may cut. */
+  readonly cut: CutLinks;
+  /** null: no recently observed node leads or knows a leader. */
+  readonly leader: BelievedLeader | null;
+  /** Member slots of voters that lead or follow, and vote. Without a leader, those that could (see `couldWork`). */
+  readonly working: readonly number[];
+  /** Member slots of voters that are alive or whose state is unknown. */
+  readonly possiblyAlive: readonly number[];
+}
+
+export function pictureOf(situation: Situation): Picture {
+  const configuration = newestConfiguration(situation);
+  const members = situation.members.map((member) =>
+    memberPicture(member, situation, standingOf(member.memberSlot, configuration)),
+  );
+  const voting = members.filter((member) => member.standing === 'voter');
+  const voters = configuration?.voters ?? voting.map(slotOf);
+  const size = quorumSize(voters.length);
+  const reigns = claimedLeaders(members).map((leader) => ({
+    leader,
+    working: workingUnder(leader, voting, situation.cluster),
+  }));
+  // After a change of leader, some samples are older than the change. So the previous leader counts until a quorum
+  // follows the new one.
+  const reign = reigns.find(({ working }) => working.length >= size) ?? reigns[0];
+  const cut = new CutLinks(holdingFaults(situation.faults).flatMap((fault) => fault.links));
+  return {
+    situation,
+    members,
+    configId: configuration?.configId ?? 0,
+    voters,
+    quorumSize: size,
+    cut,
+    leader: reign?.leader ?? null,
+    working: reign?.working ?? couldWork(voting, cut, size),
+    possiblyAlive: voting.filter((member) => member.alive !== false).map(slotOf),
+  };
+}
+
+type Configuration = NodeSample['configuration'];
+
+/** Also uses old observations, because configuration numbers only increase. */
+export function newestConfiguration({ members, observations }: Situation): Configuration | null {
+  const heard = members.flatMap(({ nodeId }) => observations.get(nodeId)?.sample?.configuration ?? []);
+  return heard.reduce<Configuration | null>(
+    (newest, one) => (one.configId > (newest?.configId ?? 0) ? one : newest),
+    null,
+  );
+}
+
+function standingOf(memberSlot: number, configuration: Configuration | null): Standing {
+  if (configuration === null || configuration.voters.includes(memberSlot)) return 'voter';
+  return configuration.learners.includes(memberSlot) ? 'learner' : 'outside';
+}
+
+function memberPicture(member: MemberDesired, situation: Situation, standing: Standing): MemberPicture {
+  const observation = situation.observations.get(member.nodeId) ?? null;
+  const fresh = observation !== null && situation.nowUnixMs - observation.observedAtUnixMs <= FRESH_MS;
+  const service = fresh ? observation.service : null;
+  const heard = fresh ? observation.sample : null;
+  const faults = faultsHeldBy(member.nodeId, situation);
+  const disabledBy = faults.filter(({ disables }) => disables !== undefined);
+  const pause = faults.find(({ pausesNodes }) => pausesNodes) ?? null;
+  // The last sample may be older than a pause that the host has confirmed. A later one ends the fault in the ledger.
+  const isConfirmed = pause?.nodes.some(({ nodeId, state }) => nodeId === member.nodeId && state === 'active');
+  const pausedBy = heard === null || isConfirmed ? pause : null;
+  const said = pausedBy === null ? heard : null;
+  // Writes also wait for a full disk, but then the node says so itself.
+  const isDiskHanging = said !== null && saysItVotes(said) && observation?.isDiskHanging === true;
+  const sample = isDiskHanging ? { ...said, votes: false } : said;
+  return {
+    ...member,
+    standing,
+    observation,
+    fresh,
+    service,
+    sample,
+    alive: fresh ? sample !== null : null,
+    pausedBy,
+    disabledBy,
+    isDiskHanging,
+  };
+}
+
+function faultsHeldBy(nodeId: string, { faults }: Situation): FaultView[] {
+  return holdingFaults(faults).filter(({ nodes }) =>
+    nodes.some((node) => node.nodeId === nodeId && ['active', 'unknown'].includes(node.state)),
+  );
+}
+
+/**
+ * The leaders that nodes claim to have, highest ballot first. Claims are up to date: a leader without a quorum steps
+ * down, and a follower forgets a leader that was silent for an election timeout. Most nodes need not agree, because
+ * only the leader must reach a quorum.
+ */
+function claimedLeaders(members: readonly MemberPicture[]): BelievedLeader[] {
+  const asked = members.flatMap((member) => member.sample ?? []);
+  const claims = asked.filter((sample) => sample.believedLeader !== 0);
+  return [...Map.groupBy(claims, ({ leaderBallot }) => leaderBallot)]
+    .sort(([one], [other]) => other - one)
+    .map(([ballot, believers]) => {
+      const memberSlot = believers[0]?.believedLeader ?? 0;
+      return { memberSlot, ballot, believedBy: believers.length, asked: asked.length };
+    });
+}
+
+/** Members that vote and exchange messages with the leader in both directions. */
+function workingUnder(
+  leader: BelievedLeader,
+  voting: readonly MemberPicture[],
+  cluster: Situation['cluster'],
+): number[] {
+  const leading = voting.find(({ memberSlot }) => memberSlot === leader.memberSlot)?.sample;
+  const unheard = leading?.peers.filter((peer) => isSilentPeer(peer, cluster)).map(({ memberSlot }) => memberSlot);
+  return voting
+    .filter((member) => follows(member, leader) && !unheard?.includes(member.memberSlot))
+    .filter(votes)
+    .map(slotOf);
+}
+
+function follows({ sample }: MemberPicture, leader: BelievedLeader): boolean {
+  return sample?.believedLeader === leader.memberSlot && sample.leaderBallot === leader.ballot;
+}
+
+/** Shorter pauses are normal. */
+const SHORTEST_SILENCE_MS = 1000;
+
+/** True if no messages arrive from this peer, for any reason. */
+export function isSilentPeer(
+  { heardMsAgo }: NodeSample['peers'][number],
+  { electionTimeoutMs }: Situation['cluster'],
+): boolean {
+  return heardMsAgo === null || heardMsAgo > Math.max(SHORTEST_SILENCE_MS, 2 * electionTimeoutMs);
+}
+
+/** True if the node answers and votes. */
+export function votes({ sample, disabledBy }: MemberPicture): boolean {
+  if (disabledBy.some(({ disables }) => disables === 'votes')) return false;
+  return sample !== null && saysItVotes(sample);
+}
+
+/** Earlier releases report that they do not vote only as an alarm. */
+function saysItVotes(sample: NodeSample): boolean {
+  return sample.votes && !sample.alarms.some((alarm) => alarm.includes('votes for nothing'));
+}
+
+/**
+ * For a cluster without a leader: the members that reach a quorum. If there are none, the largest group that can
+ * communicate, if it is smaller than a quorum.
+ */
+function couldWork(voting: readonly MemberPicture[], cut: CutLinks, size: number): number[] {
+  const connected = voting.filter((member) => member.sample?.quorumConnected && votes(member)).map(slotOf);
+  if (connected.length > 0) return connected;
+  const alive = voting.filter(votes).map(slotOf);
+  const { working } = outlookOf({ alive, cut, size, leader: null });
+  return working.length < size ? [...working] : [];
+}
+
+function slotOf(member: MemberPicture): number {
+  return member.memberSlot;
+}
+
+/** True if a quorum works with the leader. null: it depends on voters whose state is unknown. */
+export function isServing({ leader, working, members, voters, quorumSize }: Picture): boolean | null {
+  const following = leader === null ? 0 : working.length;
+  const unheard =
+    voters.length - members.filter(({ standing, alive }) => standing === 'voter' && alive !== null).length;
+  if (following >= quorumSize) return true;
+  return following + unheard >= quorumSize ? null : false;
+}
+
+/** True if the process is running and has answered before, but no longer does. It may be frozen or overloaded. */
+export function isSilent({ service, sample, observation, pausedBy }: MemberPicture): boolean {
+  return (
+    pausedBy === null && service?.state === 'running' && sample === null && observation?.answeredPid === service.pid
+  );
+}
+
+function conditionOfService(service: ServiceState): NodeView['condition'] {
+  return service.state === 'running' || service.state === 'restarting' ? 'starting' : service.state;
+}
+
+/** The node's condition, as one word for the screen. */
+export function conditionOf(member: MemberPicture, leader: BelievedLeader | null): NodeView['condition'] {
+  const { service, sample } = member;
+  if (service === null) return 'unknown';
+  if (member.pausedBy !== null && service.state === 'running') return 'paused';
+  if (sample === null && service.state === 'restarting' && member.disabledBy.length > 0) return 'stopped';
+  if (sample === null) return isSilent(member) ? 'unknown' : conditionOfService(service);
+  // A follower of the leader does not need to reach a quorum itself.
+  if (!sample.quorumConnected && (leader === null || !follows(member, leader))) return 'minority';
+  if (sample.role !== 'leader') return sample.role;
+  // A node that has not yet noticed the higher ballot of a new leader no longer leads.
+  return leader !== null && leader.memberSlot !== member.memberSlot ? 'follower' : 'leader';
+}
+
+/** The highest decided slot in recent samples. null: there are none. */
+export function headOf(members: readonly MemberPicture[]): number | null {
+  const heads = members.flatMap((member) => member.sample?.decidedUpTo ?? []);
+  return heads.length === 0 ? null : Math.max(...heads);
+}
+
+/**
+ * If the leader has heard a peer within this time, the two are compared by the leader's sample, not by two samples
+ * from different moments.
+ */
+const HEARD_RECENTLY_MS = 500;
+
+/**
+ * How many decided slots the member is behind the most advanced one. null: unknown. Hosts are sampled at different
+ * moments, and a busy cluster decides thousands of slots a second. So this uses the leader's view of its peers, which
+ * is from one moment, if possible. A new leader may itself be behind.
+ */
+export function behindOf(member: MemberPicture, picture: Picture): number | null {
+  if (member.sample === null) return null;
+  const leading = picture.members.find((one) => one.memberSlot === picture.leader?.memberSlot)?.sample;
+  const heard = leading?.peers.filter(({ heardMsAgo }) => heardMsAgo !== null && heardMsAgo <= HEARD_RECENTLY_MS) ?? [];
+  const atOnce = leading && heard.length > 0 ? [leading, ...heard] : [];
+  const seen = atOnce.find((one) => one.memberSlot === member.memberSlot);
+  if (seen) return Math.max(...atOnce.map(({ decidedUpTo }) => decidedUpTo)) - seen.decidedUpTo;
+  const head = headOf(picture.members) ?? member.sample.decidedUpTo;
+  return Math.max(0, head - member.sample.decidedUpTo);
+}
+
+/** Sum over all nodes with a known rate. null: none is known. */
+export function writesPerSecondOf(picture: Picture): number | null {
+  const rates = picture.members.flatMap((member) => (member.sample ? (member.observation?.writesPerSecond ?? []) : []));
+  return rates.length === 0 ? null : rates.reduce((sum, rate) => sum + rate, 0);
+}

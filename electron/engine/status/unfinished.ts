@@ -1,0 +1,64 @@
+/** Changes of a cluster that were started and not finished, each with the way to finish it. Pure. */
+import { type Advice, advice } from './advice.ts';
+import type { Picture } from './cluster-status.ts';
+import type { MemberDesired } from './observed-cluster.ts';
+
+export function unfinishedOf(picture: Picture): Advice[] {
+  return [...unfinishedSetup(picture), ...unfinishedMembers(picture)];
+}
+
+function unfinishedSetup({ situation }: Picture): Advice[] {
+  const { name: cluster, lifecycle } = situation.cluster;
+  if (lifecycle === 'incomplete')
+    return [advice('The last change did not finish. Apply the plan to continue.', { kind: 'applyPlan', cluster })];
+  if (lifecycle === 'destroying')
+    return [
+      advice('It is partly removed from its hosts. Destroy it again to continue.', { kind: 'destroyCluster', cluster }),
+    ];
+  return [];
+}
+
+function unfinishedMembers({ members, situation }: Picture): Advice[] {
+  const { leaving, hosts } = situation;
+  const { name: cluster, lifecycle } = situation.cluster;
+  const hostOf = ({ hostId }: MemberDesired) => hosts.get(hostId)?.name ?? hostId;
+  const on = (member: MemberDesired) => `${member.name} on ${hostOf(member)}`;
+  const folderOf = ({ dataFolder }: MemberDesired) => (dataFolder ? { folder: dataFolder } : {});
+  const replacedBy = ({ nodeId, hostId }: MemberDesired) =>
+    [...members, ...leaving].find((one) => one.hostId === hostId && one.nodeId !== nodeId);
+  const joining = lifecycle === 'provisioned' ? members.filter(({ standing }) => standing !== 'voter') : [];
+  const replacing = joining.filter(replacedBy);
+  return [
+    ...replacing.map((member) => {
+      const node = replacedBy(member)?.name;
+      const text = `${on(member)} is to replace ${node} there. Replace it again to continue.`;
+      return advice(text, { kind: 'replaceNode', cluster, node, host: hostOf(member), ...folderOf(member) });
+    }),
+    ...joining
+      .filter((member) => !replacing.includes(member))
+      .map((member) =>
+        advice(
+          member.standing === 'learner'
+            ? `${on(member)} learns and does not vote. Add it again to continue, or remove it.`
+            : `${on(member)} is not in the cluster. Add a new node there, or remove what is left.`,
+          { kind: 'addNode', cluster, host: hostOf(member), ...folderOf(member) },
+          { kind: 'removeNode', cluster, node: member.name },
+        ),
+      ),
+    ...members
+      .filter((member) => member.moving)
+      .map((member) => {
+        const text = `The data of ${on(member)} are half moved. Move the node again with the same folder.`;
+        return advice(text, { kind: 'moveNode', cluster, node: member.name, folder: member.moving?.to ?? undefined });
+      }),
+    ...leaving
+      .filter(({ hostId }) => !replacing.some((member) => member.hostId === hostId))
+      .map((member) =>
+        advice(
+          `${on(member)} was removed, but its host was not cleaned. Remove the node again. If the host is gone for good, remove it from the fleet.`,
+          { kind: 'removeNode', cluster, node: member.name },
+          { kind: 'forgetHost', host: hostOf(member) },
+        ),
+      ),
+  ];
+}

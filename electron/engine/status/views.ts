@@ -1,0 +1,174 @@
+/**
+ * Views of hosts and clusters for the screen. Each observation has its time. Old values are null, and appear
+ * separately as last known values.
+ */
+import type { HostSample } from '../../../cluster-node/contract/sample.ts';
+import type { ClusterView, Failure, HostAddress, HostFacts, HostView, NodeView } from '../../contract/model.ts';
+import { remediesOf, textOf } from './advice.ts';
+import { healthOf } from './cluster-health.ts';
+import {
+  behindOf,
+  conditionOf,
+  headOf,
+  isServing,
+  type MemberPicture,
+  type Picture,
+  pictureOf,
+  writesPerSecondOf,
+} from './cluster-status.ts';
+import { FRESH_MS, isObstacle, type Situation } from './observed-cluster.ts';
+import { unfinishedOf } from './unfinished.ts';
+import { hasUnrecordedMembers, sayUnmanaged } from './unmanaged.ts';
+
+export interface HostObservation {
+  readonly sample: HostSample;
+  /** On the engine's clock. */
+  readonly observedAtUnixMs: number;
+}
+
+export interface HostInput {
+  readonly nowUnixMs: number;
+  readonly host: HostAddress & {
+    readonly hostId: string;
+    readonly origin: HostView['origin'];
+    readonly facts: HostFacts | null;
+  };
+  /** State of the SSH connection. It may look fine for a while after the host has become silent. */
+  readonly reachability: HostView['reachability'];
+  /**
+   * Why the host counts as silent: its agent does not answer or cannot run. null: the agent answers, or none is
+   * needed.
+   */
+  readonly silence: Failure | null;
+  /** The last observation, even if it is old. null: never sampled. */
+  readonly observation: HostObservation | null;
+  readonly clockOffsetMs: number | null;
+  readonly nodeIds: readonly string[];
+}
+
+export function hostView(input: HostInput): HostView {
+  const { host, observation } = input;
+  const fresh = observation !== null && input.nowUnixMs - observation.observedAtUnixMs <= FRESH_MS;
+  return {
+    hostId: host.hostId,
+    name: host.name,
+    address: host.address,
+    port: host.port,
+    user: host.user,
+    auth: host.auth,
+    alias: host.alias,
+    via: host.via,
+    transport: host.transport,
+    origin: host.origin,
+    facts: host.facts,
+    reachability: reachabilityOf(input),
+    sample: fresh ? observation.sample : null,
+    sampledAtUnixMs: fresh ? observation.observedAtUnixMs : null,
+    lastKnown:
+      fresh || observation === null ? null : { sample: observation.sample, atUnixMs: observation.observedAtUnixMs },
+    clockOffsetMs: input.clockOffsetMs,
+    nodeIds: [...input.nodeIds],
+  };
+}
+
+/**
+ * A silent host is unreachable, even if its connection still looks fine. It counts as unreachable since its last
+ * sample. Hosts without a node send no samples.
+ */
+function reachabilityOf({ reachability, silence, observation, nodeIds }: HostInput): HostView['reachability'] {
+  const isReachable = reachability.state === 'reachable';
+  if (isReachable && silence === null) return reachability;
+  if (isReachable && silence !== null && isObstacle(silence)) return { ...reachability, failure: silence };
+  const heardAtUnixMs = nodeIds.length > 0 ? observation?.observedAtUnixMs : undefined;
+  const sinceUnixMs = heardAtUnixMs ?? reachability.sinceUnixMs;
+  if (!isReachable) return { ...reachability, sinceUnixMs };
+  return { state: 'unknown', sinceUnixMs, offeredKey: null, failure: silence };
+}
+
+export function clusterView(situation: Situation): ClusterView {
+  const picture = pictureOf(situation);
+  const { cluster } = situation;
+  const samples = picture.members.flatMap((member) => member.sample ?? []);
+  const slowest = samples
+    .filter((sample) => sample.fsyncLatency.p99Ms !== null)
+    .sort((a, b) => (b.fsyncLatency.p99Ms ?? 0) - (a.fsyncLatency.p99Ms ?? 0))[0];
+  // The cluster's median cannot be computed from the nodes' medians. So this shows the median of the busiest node, and
+  // the highest 99th percentile.
+  const busiest = samples.toSorted((a, b) => b.commitLatency.count - a.commitLatency.count)[0];
+  const unfinished = [...unfinishedOf(picture), ...sayUnmanaged(picture)];
+  return {
+    clusterId: cluster.clusterId,
+    name: cluster.name,
+    origin: cluster.origin,
+    createdAtUnixMs: cluster.createdAtUnixMs,
+    lifecycle: cluster.lifecycle,
+    place: cluster.place,
+    heartbeatMs: cluster.heartbeatMs,
+    electionTimeoutMs: cluster.electionTimeoutMs,
+    settings: cluster.settings ?? {},
+    health: healthOf(picture),
+    quorum: quorumView(picture),
+    leader: leaderView(picture),
+    writesPerSecond: writesPerSecondOf(picture),
+    commitP50Ms: busiest?.commitLatency.p50Ms ?? null,
+    commitP99Ms: largest(samples.map((sample) => sample.commitLatency.p99Ms)),
+    fsyncP99Ms: slowest?.fsyncLatency.p99Ms ?? null,
+    fsyncP99NodeId: slowest?.nodeId ?? null,
+    decidedUpTo: headOf(picture.members),
+    nodes: picture.members.map((member) => nodeView(member, picture)),
+    faults: [...situation.faults],
+    certificatesExpireAtUnixMs: situation.certificatesExpireAtUnixMs,
+    unfinished: unfinished.map(textOf),
+    ...remediesOf(unfinished),
+    ...(hasUnrecordedMembers(picture) && { hasUnrecordedMembers: true }),
+    leaving: situation.leaving.map(({ nodeId, name, hostId }) => ({ nodeId, name, hostId })),
+  };
+}
+
+function nodeView(member: MemberPicture, picture: Picture): NodeView {
+  return {
+    nodeId: member.nodeId,
+    memberSlot: member.memberSlot,
+    name: member.name,
+    standing: member.standing,
+    hostId: member.hostId,
+    address: member.address,
+    peerPort: member.peerPort,
+    clientPort: member.clientPort,
+    service: member.service,
+    sample: member.sample,
+    observedAtUnixMs: member.observation?.observedAtUnixMs ?? null,
+    lastKnown: lastKnownOf(member),
+    condition: conditionOf(member, picture.leader),
+    behindSlots: behindOf(member, picture),
+    writesPerSecond: member.sample ? (member.observation?.writesPerSecond ?? null) : null,
+  };
+}
+
+function lastKnownOf({ fresh, observation }: MemberPicture): NodeView['lastKnown'] {
+  if (fresh || observation === null) return null;
+  const { service, sample, writesPerSecond } = observation;
+  return { service, sample, writesPerSecond };
+}
+
+function quorumView(picture: Picture): ClusterView['quorum'] {
+  const working = picture.working.length;
+  return {
+    voters: picture.voters.length,
+    size: picture.quorumSize,
+    working,
+    tolerates: isServing(picture) === null ? null : working - picture.quorumSize,
+  };
+}
+
+function leaderView(picture: Picture): ClusterView['leader'] {
+  const { leader, members, situation } = picture;
+  const node = members.find((member) => member.memberSlot === leader?.memberSlot);
+  if (!leader || !node) return null;
+  return { ...leader, nodeId: node.nodeId, sinceUnixMs: situation.leaderSinceUnixMs };
+}
+
+function largest(figures: readonly (number | null)[]): number | null {
+  const known = figures.filter((figure) => figure !== null);
+  return known.length === 0 ? null : Math.max(...known);
+}
