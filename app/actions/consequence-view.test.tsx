@@ -4,14 +4,14 @@ import type { Consequence } from '../../electron/contract/actions.ts';
 import { ConsequenceView } from './consequence-view.tsx';
 
 it('says where to find the remedy of a refusal', () => {
-  const outlook = { working: 2, voters: 3, tolerates: 0, writable: true } as Consequence['before'];
+  const availability = { working: 2, voters: 3, tolerates: 0, writable: true } as Consequence['before'];
   const consequence: Partial<Consequence> = {
     refusals: ['node-2 does not run.'],
     remedies: [{ kind: 'startNode', node: 'node-2' }],
     warnings: [],
     runs: [],
-    before: outlook,
-    after: outlook,
+    before: availability,
+    after: availability,
     expectedUnavailabilityMs: 0,
   };
   const html = renderToStaticMarkup(<ConsequenceView consequence={consequence as Consequence} cluster={null} />);

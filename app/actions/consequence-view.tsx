@@ -34,9 +34,9 @@ export function ConsequenceView(props: { consequence: Consequence; cluster: Clus
         )}
       >
         <Fact term="Quorum">
-          <Outlook outlook={consequence.before} />
+          <Availability availability={consequence.before} />
           <ArrowRight aria-label="becomes" className="mx-1.5 inline size-3.5 text-faint" />
-          <Outlook outlook={consequence.after} strong />
+          <Availability availability={consequence.after} strong />
         </Fact>
         <Fact term="Expected leader">
           {leader === undefined ? (
@@ -80,18 +80,22 @@ function leaderInWords({ after }: Consequence): string {
   return after.writable ? 'any node' : 'none';
 }
 
-function Outlook({ outlook, strong = false }: { outlook: Consequence['before']; strong?: boolean }) {
+function Availability({ availability, strong = false }: { availability: Consequence['before']; strong?: boolean }) {
   const words =
-    outlook.writable === false
+    availability.writable === false
       ? 'no writes'
-      : outlook.writable === null
+      : availability.writable === null
         ? 'writes unknown'
-        : `tolerates ${Math.max(0, outlook.tolerates)}`;
+        : `tolerates ${Math.max(0, availability.tolerates)}`;
   return (
     <span
-      className={cn('whitespace-nowrap', strong && 'font-semibold', strong && outlook.writable === false && 'text-bad')}
+      className={cn(
+        'whitespace-nowrap',
+        strong && 'font-semibold',
+        strong && availability.writable === false && 'text-bad',
+      )}
     >
-      {outlook.working} of {outlook.voters}, {words}
+      {availability.working} of {availability.voters}, {words}
     </span>
   );
 }

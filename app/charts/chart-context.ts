@@ -1,7 +1,7 @@
-/** State that the charts of a panel share: the recording, its time range, and the moment under the pointer. */
+/** State that the charts of a panel share: the recording, its period, and the moment under the pointer. */
 import { createContext, type ReactNode, useContext } from 'react';
 import type { Bundle } from '../../electron/contract/bundle.ts';
-import type { FaultSpan } from '../../electron/contract/history.ts';
+import type { FaultPeriod } from '../../electron/contract/history.ts';
 import type { Recording } from '../live/recording.ts';
 import { createStore } from '../state/store.ts';
 
@@ -21,7 +21,7 @@ export const EarlierContext = createContext<Recording | null>(null);
 export interface Inquiry {
   /** The figures come from this bundle. null: from the engine. */
   readonly bundle: Bundle | null;
-  /** How much earlier the compared stretch is. 0: no comparison. */
+  /** How much earlier the compared period is. 0: no comparison. */
   readonly earlierByMs: number;
   /** Shown below the time axis. */
   readonly scrubber: ReactNode;
@@ -35,7 +35,7 @@ export interface Inquiry {
 export const InquiryContext = createContext<Inquiry | null>(null);
 
 /** `subject`: the cluster or host; used in names of saved files. `faults`: shown as shaded areas. */
-export const AboutContext = createContext<{ readonly subject: string; readonly faults: readonly FaultSpan[] }>({
+export const AboutContext = createContext<{ readonly subject: string; readonly faults: readonly FaultPeriod[] }>({
   subject: '',
   faults: [],
 });

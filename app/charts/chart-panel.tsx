@@ -1,12 +1,12 @@
 /**
  * Charts with a common time axis, so that values, faults and changes of leader of one moment are aligned. The time
- * range is part of the address. The axis stays visible while scrolling.
+ * period is part of the address. The axis stays visible while scrolling.
  */
 import { type ReactNode, useContext, useEffect, useMemo, useRef } from 'react';
 import { recordingIn } from '../live/bundle.ts';
-import { useFaultSpans } from '../live/fault-periods.ts';
+import { useFaultPeriods } from '../live/fault-periods.ts';
+import { type PeriodChoice, parseChoice } from '../live/period-choice.ts';
 import { type Recording, useRecording } from '../live/recording.ts';
-import { parseRange, type TimeRange } from '../live/period-choice.ts';
 import { useRouteQuery } from '../route/router.ts';
 import { AboutContext, EarlierContext, InquiryContext, RecordingContext } from './chart-context.ts';
 import { Crosshair } from './crosshair.tsx';
@@ -22,14 +22,14 @@ interface ChartPanelProps {
   series: readonly string[];
   /** The cluster whose faults and changes of leader are marked. null: none. */
   clusterId: string | null;
-  /** Shown beside the selection of the time range. */
+  /** Shown beside the selection of the period. */
   legend?: ReactNode;
   children: ReactNode;
 }
 
 export function ChartPanel({ subject, series, clusterId, legend, children }: ChartPanelProps) {
   const query = useRouteQuery();
-  const range = useMemo(() => parseRange(query), [query]);
+  const choice = useMemo(() => parseChoice(query), [query]);
   const inquiry = useContext(InquiryContext);
   const { bundle = null, earlierByMs = 0, series: more } = inquiry ?? {};
   const wanted = useMemo(
@@ -37,24 +37,24 @@ export function ChartPanel({ subject, series, clusterId, legend, children }: Cha
     [series, more, clusterId],
   );
   const bundled = useMemo(
-    () => bundle && recordingIn(bundle, wanted, range.kind === 'fixed' ? range : bundle),
-    [bundle, wanted, range],
+    () => bundle && recordingIn(bundle, wanted, choice.kind === 'fixed' ? choice : bundle),
+    [bundle, wanted, choice],
   );
-  const recording = useRecording(wanted, bundle === null ? range : null) ?? bundled;
-  const earlier = useEarlier(wanted, range, earlierByMs);
+  const recording = useRecording(wanted, bundle === null ? choice : null) ?? bundled;
+  const earlier = useEarlier(wanted, choice, earlierByMs);
   const latest = useRef(recording);
   useEffect(() => {
     latest.current = recording;
   });
   const known = recording !== null && recording.rows.length > 0 ? recording : null;
-  const liveFaults = useFaultSpans(bundle === null ? clusterId : null, known);
+  const liveFaults = useFaultPeriods(bundle === null ? clusterId : null, known);
   const faults = bundle?.faults ?? liveFaults;
   const about = useMemo(() => ({ subject, faults }), [subject, faults]);
   return (
     <RecordingContext value={recording}>
       <section aria-label="Over time" className="surface" data-testid="charts">
         <div className="sticky top-0 z-20 rounded-t-lg border-b border-line bg-panel">
-          <TimeBar range={range} clusterId={clusterId} legend={legend} isKnown={recording !== null} latest={latest} />
+          <TimeBar choice={choice} clusterId={clusterId} legend={legend} isKnown={recording !== null} latest={latest} />
           <TimeAxis />
           {inquiry?.scrubber}
         </div>
@@ -79,15 +79,15 @@ export function ChartPanel({ subject, series, clusterId, legend, children }: Cha
   );
 }
 
-function useEarlier(keys: readonly string[], range: TimeRange, byMs: number): Recording | null {
+function useEarlier(keys: readonly string[], choice: PeriodChoice, byMs: number): Recording | null {
   const wanted =
-    byMs === 0 || range.kind !== 'fixed'
+    byMs === 0 || choice.kind !== 'fixed'
       ? null
-      : { ...range, fromUnixMs: range.fromUnixMs - byMs, toUnixMs: range.toUnixMs - byMs };
+      : { ...choice, fromUnixMs: choice.fromUnixMs - byMs, toUnixMs: choice.toUnixMs - byMs };
   const found = useRecording(keys, wanted);
   return useMemo(() => {
-    // The recording of another range stays until the wanted one has arrived.
-    if (range.kind !== 'fixed' || found?.fromUnixMs !== range.fromUnixMs - byMs) return null;
-    return { ...found, ...range, rows: found.rows.map(({ t, columns, index }) => ({ t: t + byMs, columns, index })) };
-  }, [found, range, byMs]);
+    // The recording of another period stays until the wanted one has arrived.
+    if (choice.kind !== 'fixed' || found?.fromUnixMs !== choice.fromUnixMs - byMs) return null;
+    return { ...found, ...choice, rows: found.rows.map(({ t, columns, index }) => ({ t: t + byMs, columns, index })) };
+  }, [found, choice, byMs]);
 }

@@ -1,9 +1,9 @@
 /**
  * Covers all charts of a panel. The pointer or the arrow keys select a moment. Dragging, or Shift with arrow keys,
- * selects a range; releasing or Enter zooms into it, Escape cancels.
+ * selects a period; releasing or Enter zooms into it, Escape cancels.
  */
 import { type KeyboardEvent, type PointerEvent, useContext, useEffect, useState } from 'react';
-import { fixedRange, momentIn, rangeSettings } from '../live/period-choice.ts';
+import { choiceSettings, fixedChoice, momentIn } from '../live/period-choice.ts';
 import { goToQuery, useRouteQuery } from '../route/router.ts';
 import { useStore } from '../state/store.ts';
 import { cn } from '../ui/class-names.ts';
@@ -18,9 +18,9 @@ const KEY_STEPS = 100;
 export function Crosshair() {
   const recording = useShownRecording();
   const { fromUnixMs, toUnixMs } = recording;
-  const spanMs = toUnixMs - fromUnixMs;
+  const lengthMs = toUnixMs - fromUnixMs;
   const at = useStore(pointedAt);
-  /** Start of the range that is being selected. null: none. */
+  /** Start of the period that is being selected. null: none. */
   const [anchor, setAnchor] = useState<number | null>(null);
   const inquiry = useContext(InquiryContext);
   /** The moment in the address. The charts return to it when the pointer leaves. */
@@ -33,11 +33,11 @@ export function Crosshair() {
   const timeAt = (event: PointerEvent<HTMLElement>) => {
     const { left, width } = event.currentTarget.getBoundingClientRect();
     const share = Math.min(1, Math.max(0, (event.clientX - left) / width));
-    return Math.round(fromUnixMs + share * spanMs);
+    return Math.round(fromUnixMs + share * lengthMs);
   };
   const take = (to: number) => {
-    if (anchor !== null && Math.abs(to - anchor) > spanMs * LEAST_DRAG)
-      goToQuery(rangeSettings(fixedRange({ fromUnixMs: Math.min(anchor, to), toUnixMs: Math.max(anchor, to) })));
+    if (anchor !== null && Math.abs(to - anchor) > lengthMs * LEAST_DRAG)
+      goToQuery(choiceSettings(fixedChoice({ fromUnixMs: Math.min(anchor, to), toUnixMs: Math.max(anchor, to) })));
     else inquiry?.onPick(to);
     setAnchor(null);
   };
@@ -47,7 +47,7 @@ export function Crosshair() {
     const step = { ArrowLeft: -1, ArrowRight: 1, PageUp: -10, PageDown: 10 }[event.key];
     if (step !== undefined) {
       setAnchor(event.shiftKey ? (anchor ?? now) : null);
-      pointedAt.set(Math.min(toUnixMs, Math.max(fromUnixMs, now + (step * spanMs) / KEY_STEPS)));
+      pointedAt.set(Math.min(toUnixMs, Math.max(fromUnixMs, now + (step * lengthMs) / KEY_STEPS)));
     } else if (event.key === 'Enter') take(now);
     else if (event.key === 'Escape') {
       setAnchor(null);

@@ -1,16 +1,16 @@
-import type { FaultSpan } from '../../electron/contract/history.ts';
+import type { FaultPeriod } from '../../electron/contract/history.ts';
 import { useStore } from '../state/store.ts';
 import { formatClock, formatSpan } from '../words/format.ts';
 import { panelColumns, pointedAt, useShownRecording } from './chart-context.ts';
 import { placeOf } from './time-axis.ts';
 
 /** The names of the faults, above the charts, at the times when they were active. */
-export function FaultLane({ faults }: { faults: readonly FaultSpan[] }) {
+export function FaultLane({ faults }: { faults: readonly FaultPeriod[] }) {
   const recording = useShownRecording();
   const { fromUnixMs, toUnixMs } = recording;
-  const shown = faults.filter((span) => span.fromUnixMs <= toUnixMs && (span.toUnixMs ?? toUnixMs) >= fromUnixMs);
+  const shown = faults.filter((period) => period.fromUnixMs <= toUnixMs && (period.toUnixMs ?? toUnixMs) >= fromUnixMs);
   const at = useStore(pointedAt) ?? toUnixMs;
-  const holding = shown.filter((span) => span.fromUnixMs <= at && (span.toUnixMs ?? at) >= at);
+  const holding = shown.filter((period) => period.fromUnixMs <= at && (period.toUnixMs ?? at) >= at);
   return (
     <div className={`${panelColumns} relative pb-2`} data-testid="fault-lane">
       <span className="flex items-baseline justify-between gap-2 px-3.5 pt-2 text-xs">
@@ -20,16 +20,16 @@ export function FaultLane({ faults }: { faults: readonly FaultSpan[] }) {
         </span>
       </span>
       <span className="relative mt-2 h-4 overflow-hidden text-2xs">
-        {shown.map((span) => (
+        {shown.map((period) => (
           <span
-            key={span.faultId}
+            key={period.faultId}
             className="absolute inset-y-0 min-w-1 truncate rounded-sm bg-fault px-1.5 font-medium text-bg"
-            style={placeOf({ fromUnixMs: span.fromUnixMs, toUnixMs: span.toUnixMs ?? toUnixMs }, recording)}
+            style={placeOf({ fromUnixMs: period.fromUnixMs, toUnixMs: period.toUnixMs ?? toUnixMs }, recording)}
           >
             <span className="sr-only">
-              From {formatClock(span.fromUnixMs)} for {formatSpan((span.toUnixMs ?? toUnixMs) - span.fromUnixMs)}:{' '}
+              From {formatClock(period.fromUnixMs)} for {formatSpan((period.toUnixMs ?? toUnixMs) - period.fromUnixMs)}:{' '}
             </span>
-            {span.title}
+            {period.title}
           </span>
         ))}
       </span>

@@ -18,18 +18,18 @@ export const LeaderRibbon = memo(function LeaderRibbon(props: {
     <div aria-hidden className={cn('hatched relative h-1 overflow-hidden rounded-sm bg-raise', props.className)}>
       {heldValues(recording.rows, (row) => figureAt(row, props.series))
         .filter(({ value }) => value !== null)
-        .map(({ value, ...stretch }) => (
+        .map(({ value, ...period }) => (
           <span
-            key={stretch.fromUnixMs}
+            key={period.fromUnixMs}
             className={cn(
               'absolute inset-y-0 flex min-w-px items-center overflow-hidden px-2 text-2xs font-semibold whitespace-nowrap text-bg',
               value === 0 && 'bg-bad',
             )}
-            style={{ ...placeOf(stretch, recording), ...(value === 0 ? {} : { background: nodeColour(value ?? 0) }) }}
+            style={{ ...placeOf(period, recording), ...(value === 0 ? {} : { background: nodeColour(value ?? 0) }) }}
           >
-            {stretch.toUnixMs - stretch.fromUnixMs > wideMs &&
+            {period.toUnixMs - period.fromUnixMs > wideMs &&
               props.label !== undefined &&
-              (value === 0 ? 'no leader' : props.label(value ?? 0, stretch.fromUnixMs))}
+              (value === 0 ? 'no leader' : props.label(value ?? 0, period.fromUnixMs))}
           </span>
         ))}
     </div>

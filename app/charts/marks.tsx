@@ -1,6 +1,6 @@
 /** Marks behind all charts of a panel: ticks, faults, times without a leader, and changes of leader. */
 import { memo } from 'react';
-import type { FaultSpan } from '../../electron/contract/history.ts';
+import type { FaultPeriod } from '../../electron/contract/history.ts';
 import type { Recording } from '../live/recording.ts';
 import { figureAt, type Held, heldValues } from '../live/rows.ts';
 import { cn } from '../ui/class-names.ts';
@@ -12,7 +12,7 @@ const MOST_CHANGES = 40;
 
 interface MarksProps {
   recording: Recording;
-  faults: readonly FaultSpan[];
+  faults: readonly FaultPeriod[];
   clusterId: string | null;
 }
 
@@ -29,22 +29,25 @@ export const Marks = memo(function Marks({ recording, faults, clusterId }: Marks
         />
       ))}
       {faults
-        .filter((span) => (span.toUnixMs ?? recording.toUnixMs) >= recording.fromUnixMs)
-        .map((span) => (
+        .filter((period) => (period.toUnixMs ?? recording.toUnixMs) >= recording.fromUnixMs)
+        .map((period) => (
           <span
-            key={span.faultId}
+            key={period.faultId}
             data-testid="fault-shade"
             className="absolute inset-y-0 border-x border-dashed border-fault/70 bg-fault/12"
-            style={placeOf({ fromUnixMs: span.fromUnixMs, toUnixMs: span.toUnixMs ?? recording.toUnixMs }, recording)}
+            style={placeOf(
+              { fromUnixMs: period.fromUnixMs, toUnixMs: period.toUnixMs ?? recording.toUnixMs },
+              recording,
+            )}
           />
         ))}
       {reigns
         .filter(({ value }) => value === 0)
-        .map((stretch) => (
+        .map((whole) => (
           <span
-            key={stretch.fromUnixMs}
+            key={whole.fromUnixMs}
             className="absolute inset-y-0 min-w-px bg-bad/18"
-            style={placeOf(stretch, recording)}
+            style={placeOf(whole, recording)}
           />
         ))}
       {changes.length <= MOST_CHANGES &&

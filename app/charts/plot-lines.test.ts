@@ -17,7 +17,7 @@ it('starts at the left edge, puts high values above low ones, and leaves gaps fo
   ]);
 });
 
-it('draws values outside the axis at its end, and omits rows before the time range', () => {
+it('draws values outside the axis at its end, and omits rows before the period', () => {
   const points = pointsOf({ ...recorded(5, 99), fromUnixMs: 25 }, 'a', 10);
   expect(points.filter(({ y }) => y !== null)).toEqual([{ x: 0, y: 0 }]);
 });

@@ -4,8 +4,8 @@ import { placeOf, tickText, timeTicks } from './time-axis.ts';
 
 it('places few ticks at round times, and shows seconds only if needed', () => {
   timeZone.choose('utc');
-  const texts = (fromUnixMs: number, spanMs: number) =>
-    timeTicks({ fromUnixMs, toUnixMs: fromUnixMs + spanMs }).map((tick, _, ticks) => tickText(tick, ticks));
+  const texts = (fromUnixMs: number, lengthMs: number) =>
+    timeTicks({ fromUnixMs, toUnixMs: fromUnixMs + lengthMs }).map((tick, _, ticks) => tickText(tick, ticks));
   const evening = Date.UTC(2026, 11, 17, 22, 58, 7);
   expect(texts(evening, 300_000)).toEqual(['22:59', '23:00', '23:01', '23:02', '23:03']);
   expect(texts(evening, 30_000)).toEqual(['22:58:10', '22:58:15', '22:58:20', '22:58:25', '22:58:30', '22:58:35']);

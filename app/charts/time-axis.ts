@@ -1,12 +1,12 @@
 import { timeTicks as localTicks, utcTicks } from 'd3-time';
-import type { Stretch } from '../live/period-choice.ts';
+import type { Period } from '../../electron/contract/period.ts';
 import { timeZone } from '../state/preferences.ts';
 import { formatClock, formatDay } from '../words/format.ts';
 
 const MINUTE_MS = 60_000;
 
 /** About six ticks at round times in the selected time zone. */
-export function timeTicks({ fromUnixMs, toUnixMs }: Stretch): readonly number[] {
+export function timeTicks({ fromUnixMs, toUnixMs }: Period): readonly number[] {
   const ticksOf = timeZone.store.get() === 'utc' ? utcTicks : localTicks;
   return ticksOf(new Date(fromUnixMs), new Date(toUnixMs), 6).map(Number);
 }
@@ -19,12 +19,12 @@ export function tickText(atUnixMs: number, ticks: readonly number[]): string {
 }
 
 /** The position of a time on the axis: 0 is the start, 100 the end. Times outside are moved to the nearest end. */
-export function percentAt(atUnixMs: number, { fromUnixMs, toUnixMs }: Stretch): number {
+export function percentAt(atUnixMs: number, { fromUnixMs, toUnixMs }: Period): number {
   return Math.min(100, Math.max(0, ((atUnixMs - fromUnixMs) / (toUnixMs - fromUnixMs)) * 100));
 }
 
 /** CSS position of a part of the axis. */
-export function placeOf(part: Stretch, axis: Stretch): { readonly left: string; readonly width: string } {
+export function placeOf(part: Period, axis: Period): { readonly left: string; readonly width: string } {
   const left = percentAt(part.fromUnixMs, axis);
   return { left: `${left}%`, width: `${percentAt(part.toUnixMs, axis) - left}%` };
 }

@@ -1,17 +1,19 @@
-/** Selects the time range of the charts: the latest minutes to days, or a paused range with its age. */
+/** Selects the period of the charts: the latest minutes to days, or a paused period with its age. */
+
 import { ChevronLeft, ChevronRight, Pause, Play, ZoomIn, ZoomOut } from 'lucide-react';
 import { memo, type ReactNode, type RefObject, useContext, useEffect } from 'react';
-import type { Recording } from '../live/recording.ts';
+import type { Period } from '../../electron/contract/period.ts';
 import {
-  fixedRange,
-  latestSpans,
-  rangeAround,
-  rangeSettings,
+  choiceAround,
+  choiceSettings,
+  fixedChoice,
+  latestLengths,
+  type PeriodChoice,
   shifted,
-  type TimeRange,
-  usualRange,
+  usualChoice,
   zoomed,
 } from '../live/period-choice.ts';
+import type { Recording } from '../live/recording.ts';
 import { goToQuery, useLinkAtTime } from '../route/router.ts';
 import { engineNow, useNow } from '../state/clock.ts';
 import { timeZone } from '../state/preferences.ts';
@@ -23,27 +25,27 @@ import { formatClock, formatDay, formatSpan } from '../words/format.ts';
 import { InquiryContext, pointedAt } from './chart-context.ts';
 import { GoToTime } from './go-to-time.tsx';
 
-/** The range that "Resume" returns to. */
-const lastLatest = createStore<TimeRange>(usualRange);
+/** The period that "Resume" returns to. */
+const lastLatest = createStore<PeriodChoice>(usualChoice);
 
 export const TimeBar = memo(function TimeBar(props: {
-  range: TimeRange;
-  /** The cluster for which a fixed range can be explained. null: none. */
+  choice: PeriodChoice;
+  /** The cluster for which a fixed period can be explained. null: none. */
   clusterId: string | null;
   legend: ReactNode;
   isKnown: boolean;
   /** The shown recording. A ref, so that new data does not render the bar again. */
   latest: RefObject<Recording | null>;
 }) {
-  const { range, clusterId, legend, isKnown, latest } = props;
+  const { choice, clusterId, legend, isKnown, latest } = props;
   const inquiry = useContext(InquiryContext);
   const linkTo = useLinkAtTime();
   const now = () => inquiry?.bundle?.toUnixMs ?? engineNow();
   useEffect(() => {
-    if (range.kind === 'latest') lastLatest.set(range);
-  }, [range]);
-  const go = (next: TimeRange) => goToQuery(rangeSettings(next));
-  const move = (to: (shown: { fromUnixMs: number; toUnixMs: number }) => TimeRange) => () => {
+    if (choice.kind === 'latest') lastLatest.set(choice);
+  }, [choice]);
+  const go = (next: PeriodChoice) => goToQuery(choiceSettings(next));
+  const move = (to: (shown: Period) => PeriodChoice) => () => {
     const shown = latest.current;
     if (shown !== null) go(to(shown));
   };
@@ -55,9 +57,9 @@ export const TimeBar = memo(function TimeBar(props: {
       {!inquiry?.bundle && (
         <Segmented
           label="Latest"
-          value={range.kind === 'latest' ? range.spanMs : 0}
-          options={latestSpans}
-          onChange={(spanMs) => go({ kind: 'latest', spanMs })}
+          value={choice.kind === 'latest' ? choice.lengthMs : 0}
+          options={latestLengths}
+          onChange={(lengthMs) => go({ kind: 'latest', lengthMs })}
         />
       )}
       <span className="-mx-1 flex">
@@ -66,7 +68,7 @@ export const TimeBar = memo(function TimeBar(props: {
         </IconAction>
         <IconAction
           label="Later"
-          disabled={range.kind === 'latest'}
+          disabled={choice.kind === 'latest'}
           onClick={move((shown) => shifted(shown, 0.5, now()))}
         >
           <ChevronRight aria-hidden className="size-4" />
@@ -78,15 +80,15 @@ export const TimeBar = memo(function TimeBar(props: {
           <ZoomOut aria-hidden className="size-4" />
         </IconAction>
       </span>
-      <GoToTime now={now} onMoment={(at) => goToQuery(rangeSettings(rangeAround(at, now()), Math.min(at, now())))} />
-      {range.kind === 'latest' ? (
-        <Button size="sm" disabled={!isKnown} onClick={move(fixedRange)} data-testid="charts-pause">
+      <GoToTime now={now} onMoment={(at) => goToQuery(choiceSettings(choiceAround(at, now()), Math.min(at, now())))} />
+      {choice.kind === 'latest' ? (
+        <Button size="sm" disabled={!isKnown} onClick={move(fixedChoice)} data-testid="charts-pause">
           <Pause aria-hidden className="size-3.5" /> Pause
         </Button>
       ) : (
-        <Standing range={range} onResume={inquiry === null ? () => go(lastLatest.get()) : null} />
+        <Standing choice={choice} onResume={inquiry === null ? () => go(lastLatest.get()) : null} />
       )}
-      {range.kind === 'fixed' && clusterId !== null && inquiry === null && (
+      {choice.kind === 'fixed' && clusterId !== null && inquiry === null && (
         <a className="text-xs text-accent underline" href={linkTo({ screen: 'incidents', clusterId })}>
           Explain this period
         </a>
@@ -97,9 +99,9 @@ export const TimeBar = memo(function TimeBar(props: {
   );
 });
 
-function Standing({ range, onResume }: { range: TimeRange & { kind: 'fixed' }; onResume: (() => void) | null }) {
+function Standing({ choice, onResume }: { choice: PeriodChoice & { kind: 'fixed' }; onResume: (() => void) | null }) {
   const now = useNow();
-  const { fromUnixMs, toUnixMs } = range;
+  const { fromUnixMs, toUnixMs } = choice;
   const isToday = formatDay(fromUnixMs) === formatDay(now);
   return (
     <>

@@ -9,7 +9,7 @@ import { type ChartLine, figureOf, lineName } from './chart-line.ts';
 import { ChartMenu } from './export/chart-menu.tsx';
 import { InSight } from './in-sight.tsx';
 import { Plot } from './plot.tsx';
-import { UnknownStretches } from './unknown-periods.tsx';
+import { UnknownPeriods } from './unknown-periods.tsx';
 
 export interface TimeChartProps {
   title: string;
@@ -65,7 +65,7 @@ export const TimeChart = memo(function TimeChart(props: TimeChartProps) {
           {recording.rows.length > 0 && (
             <InSight className="relative col-span-2">
               {isMeasured && <Plot lines={lines} top={top} format={format} />}
-              <UnknownStretches lines={lines} />
+              <UnknownPeriods lines={lines} />
             </InSight>
           )}
         </figure>

@@ -7,24 +7,24 @@ import { placeOf } from './time-axis.ts';
  * Marks the times for which no line has data, including the time before the first row and after the last, unless it is
  * very short.
  */
-export function UnknownStretches({ lines }: { lines: readonly ChartLine[] }) {
+export function UnknownPeriods({ lines }: { lines: readonly ChartLine[] }) {
   const recording = useShownRecording();
   const { rows, fromUnixMs, toUnixMs } = recording;
-  const spanMs = toUnixMs - fromUnixMs;
+  const lengthMs = toUnixMs - fromUnixMs;
   const ends = [
     { fromUnixMs, toUnixMs: rows[0]?.t ?? toUnixMs },
     { fromUnixMs: rows.at(-1)?.t ?? toUnixMs, toUnixMs },
-  ].filter((end) => end.toUnixMs - end.fromUnixMs > spanMs / 50);
+  ].filter((end) => end.toUnixMs - end.fromUnixMs > lengthMs / 50);
   const within = heldValues(rows, (row) => isUnknown(lines, row)).filter(({ value }) => value);
   return (
     <div className="absolute inset-y-0 right-[58px] left-0">
-      {[...within, ...ends].map((stretch) => (
+      {[...within, ...ends].map((period) => (
         <span
-          key={stretch.fromUnixMs}
+          key={period.fromUnixMs}
           className="hatched absolute inset-y-0.5 flex items-center justify-center overflow-hidden text-2xs text-faint"
-          style={placeOf(stretch, recording)}
+          style={placeOf(period, recording)}
         >
-          {stretch.toUnixMs - stretch.fromUnixMs > spanMs / 8 && (
+          {period.toUnixMs - period.fromUnixMs > lengthMs / 8 && (
             <span className="rounded-sm bg-panel px-1.5">unknown</span>
           )}
         </span>

@@ -2,7 +2,7 @@
  * The lines of a journal view. New lines scroll in until the operator pauses. Then the shown lines stay in place, older
  * lines can be loaded, and new lines are only counted.
  */
-import type { JournalBatch, JournalOf, JournalPlace, JournalSource } from '../../electron/contract/journal.ts';
+import type { JournalBatch, JournalCursor, JournalOf, JournalSource } from '../../electron/contract/journal.ts';
 import type { Failure } from '../../electron/contract/model.ts';
 import { failureOf } from '../live/failure.ts';
 import { follow } from '../live/follow.ts';
@@ -35,7 +35,7 @@ interface Held {
   readonly momentUnixMs: number | null;
 }
 
-const now: JournalPlace = { atUnixMs: null, positions: {} };
+const now: JournalCursor = { atUnixMs: null, positions: {} };
 
 export class JournalFeed {
   readonly store: Store<Journal> = createStore<Journal>({
@@ -134,7 +134,7 @@ export class JournalFeed {
   };
 
   /** One page for each side. Empty if the request failed (`failure` is then set) or was cancelled by a newer one. */
-  async #pages(from: JournalPlace, sides: readonly ('before' | 'after')[]): Promise<readonly JournalBatch[]> {
+  async #pages(from: JournalCursor, sides: readonly ('before' | 'after')[]): Promise<readonly JournalBatch[]> {
     this.#asking.abort();
     this.#asking = new AbortController();
     const { signal } = this.#asking;

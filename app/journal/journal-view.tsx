@@ -2,7 +2,7 @@
 import { ChevronDown, ChevronUp } from 'lucide-react';
 import { useEffect, useMemo, useState } from 'react';
 import type { JournalOf } from '../../electron/contract/journal.ts';
-import { momentIn, parseRange } from '../live/period-choice.ts';
+import { momentIn, parseChoice } from '../live/period-choice.ts';
 import { useRouteQuery } from '../route/router.ts';
 import { connection } from '../state/connection.ts';
 import { useStore } from '../state/store.ts';
@@ -36,7 +36,7 @@ export function JournalView({ of, name, lanes, only = null }: JournalViewProps) 
   const query = useRouteQuery();
   const reached = useStore(connection, ({ client }) => client !== null);
   useEffect(() => {
-    const range = parseRange(query);
+    const range = parseChoice(query);
     if (reached && range.kind === 'fixed') void feed.goTo(momentIn(query) ?? range.fromUnixMs);
   }, [feed, query, reached]);
   const journal = useStore(feed.store);
@@ -113,7 +113,7 @@ function Notes({ journal }: { journal: Journal }) {
   return notes.length === 0 ? null : <p className="text-xs text-dim">{notes.join(' ')}</p>;
 }
 
-/** The time range of the loaded lines, and buttons to load more. */
+/** The period of the loaded lines, and buttons to load more. */
 function Extent({ journal, shown, feed }: { journal: Journal; shown: number; feed: JournalFeed }) {
   const { held, isLoading } = journal;
   const all = held?.lines ?? journal.lines ?? [];

@@ -1,5 +1,5 @@
 /** The lines that a journal view keeps in memory: sorted by time, without duplicates, limited in number. */
-import type { JournalBatch, JournalEntry, JournalPlace } from '../../electron/contract/journal.ts';
+import type { JournalBatch, JournalCursor, JournalEntry } from '../../electron/contract/journal.ts';
 
 /** About 20 MB with lines of typical length. */
 export const LINES_AT_MOST = 20_000;
@@ -46,16 +46,16 @@ function merge(older: readonly JournalLine[], newer: readonly JournalLine[]): Jo
 }
 
 /** The place of the first line, to request earlier ones. null: there are no lines. */
-export function beginOf(lines: readonly JournalLine[]): JournalPlace | null {
+export function beginOf(lines: readonly JournalLine[]): JournalCursor | null {
   return placeOf(lines.toReversed());
 }
 
 /** The place of the last line, to request later ones. null: there are no lines. */
-export function endOf(lines: readonly JournalLine[]): JournalPlace | null {
+export function endOf(lines: readonly JournalLine[]): JournalCursor | null {
   return placeOf(lines);
 }
 
-function placeOf(lines: readonly JournalLine[]): JournalPlace | null {
+function placeOf(lines: readonly JournalLine[]): JournalCursor | null {
   const last = lines.at(-1);
   if (last === undefined) return null;
   return {

@@ -1,10 +1,10 @@
 /** The bundle that this window has opened. It is read in the renderer's sandbox and never reaches the engine. */
 import { type Bundle, historyIn, readBundle } from '../../electron/contract/bundle.ts';
+import type { Period } from '../../electron/contract/period.ts';
 import { formatRoute } from '../route/route.ts';
 import { createStore } from '../state/store.ts';
 import type { Recording } from './recording.ts';
 import { MAX_POINTS, rowsOf } from './rows.ts';
-import type { Stretch } from './period-choice.ts';
 
 export type OpenedBundle =
   | { readonly kind: 'none' | 'reading' }
@@ -43,7 +43,7 @@ export function takeDroppedBundles(): void {
   window.addEventListener('drop', take);
 }
 
-export function recordingIn(bundle: Bundle, keys: readonly string[], { fromUnixMs, toUnixMs }: Stretch): Recording {
+export function recordingIn(bundle: Bundle, keys: readonly string[], { fromUnixMs, toUnixMs }: Period): Recording {
   const rows = rowsOf(historyIn(bundle, { keys, fromUnixMs, toUnixMs, maxPoints: MAX_POINTS }));
   return {
     rows,

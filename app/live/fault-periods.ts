@@ -1,9 +1,11 @@
 /**
  * When faults were active, for shading charts. The fleet's snapshot has the recent ones, the history the earlier ones.
  */
+
 import { useMemo } from 'react';
-import type { FaultSpan, FaultSpansQuestion } from '../../electron/contract/history.ts';
+import type { FaultPeriod, FaultPeriodsQuestion } from '../../electron/contract/history.ts';
 import type { FaultView } from '../../electron/contract/model.ts';
+import type { Period } from '../../electron/contract/period.ts';
 import { engine } from '../state/connection.ts';
 import { useStore } from '../state/store.ts';
 import { fleet } from './fleet.ts';
@@ -13,29 +15,26 @@ import { useAnswer } from './use-answer.ts';
 const TOLD_MS = 3_600_000;
 const none: readonly never[] = [];
 
-const askRecorded = (question: FaultSpansQuestion) => engine().history.faults(question);
+const askRecorded = (question: FaultPeriodsQuestion) => engine().history.faults(question);
 
-/** `clusterId` null: no faults. `stretch` null: the time range is not known yet. */
-export function useFaultSpans(
-  clusterId: string | null,
-  stretch: { readonly fromUnixMs: number; readonly toUnixMs: number } | null,
-): readonly FaultSpan[] {
+/** `clusterId` null: no faults. `whole` null: the period is not known yet. */
+export function useFaultPeriods(clusterId: string | null, whole: Period | null): readonly FaultPeriod[] {
   const told = useStore(
     fleet,
     (value) => value?.clusters.find((cluster) => cluster.clusterId === clusterId)?.faults ?? none,
   );
-  const isTold = useStore(fleet, (value) => stretch === null || stretch.fromUnixMs > (value?.atUnixMs ?? 0) - TOLD_MS);
+  const isTold = useStore(fleet, (value) => whole === null || whole.fromUnixMs > (value?.atUnixMs ?? 0) - TOLD_MS);
   const question =
-    clusterId === null || stretch === null || isTold
+    clusterId === null || whole === null || isTold
       ? null
-      : { clusterId, fromUnixMs: stretch.fromUnixMs, toUnixMs: stretch.toUnixMs };
+      : { clusterId, fromUnixMs: whole.fromUnixMs, toUnixMs: whole.toUnixMs };
   const answered = useAnswer(question, askRecorded).last ?? none;
   const recorded = question === null ? none : answered;
-  return useMemo(() => spansOf(told, recorded), [told, recorded]);
+  return useMemo(() => periodsOf(told, recorded), [told, recorded]);
 }
 
 /** Merges both lists. For faults in both, the fleet's snapshot wins. */
-export function spansOf(told: readonly FaultView[], recorded: readonly FaultSpan[]): readonly FaultSpan[] {
+export function periodsOf(told: readonly FaultView[], recorded: readonly FaultPeriod[]): readonly FaultPeriod[] {
   const current = told
     .filter((fault) => fault.state !== 'notInjected')
     .map(({ faultId, title, injectedAtUnixMs, endedAtUnixMs }) => ({
@@ -44,6 +43,6 @@ export function spansOf(told: readonly FaultView[], recorded: readonly FaultSpan
       fromUnixMs: injectedAtUnixMs,
       toUnixMs: endedAtUnixMs,
     }));
-  const names = new Set(current.map((span) => span.faultId));
-  return [...recorded.filter((span) => !names.has(span.faultId)), ...current];
+  const names = new Set(current.map((period) => period.faultId));
+  return [...recorded.filter((period) => !names.has(period.faultId)), ...current];
 }

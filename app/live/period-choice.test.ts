@@ -1,22 +1,30 @@
 import { expect, it } from 'vitest';
-import { fixedRange, formatRange, latestSpans, parseRange, shifted, usualRange, zoomed } from './period-choice.ts';
+import {
+  fixedChoice,
+  formatChoice,
+  latestLengths,
+  parseChoice,
+  shifted,
+  usualChoice,
+  zoomed,
+} from './period-choice.ts';
 
 const NOW = Date.UTC(2026, 11, 17, 23, 0, 0);
 const hour = { fromUnixMs: NOW - 3_600_000, toUnixMs: NOW };
 
 it('parses every range that it formats', () => {
-  for (const { value } of latestSpans) {
-    const range = { kind: 'latest', spanMs: value } as const;
-    expect(parseRange(formatRange(range))).toEqual(range);
+  for (const { value } of latestLengths) {
+    const choice = { kind: 'latest', lengthMs: value } as const;
+    expect(parseChoice(formatChoice(choice))).toEqual(choice);
   }
-  expect(formatRange(fixedRange(hour))).toBe('from=2026-12-17T22:00:00.000Z&to=2026-12-17T23:00:00.000Z');
-  expect(parseRange(formatRange(fixedRange(hour)))).toEqual({ kind: 'fixed', ...hour });
+  expect(formatChoice(fixedChoice(hour))).toBe('from=2026-12-17T22:00:00.000Z&to=2026-12-17T23:00:00.000Z');
+  expect(parseChoice(formatChoice(fixedChoice(hour)))).toEqual({ kind: 'fixed', ...hour });
 });
 
 it.each(['', 'last=7y', 'from=yesterday&to=now', 'from=2026-12-17T23:00:00Z', 'from=2026-12-18&to=2026-12-17'])(
   'takes %j for the usual range',
   (query) => {
-    expect(parseRange(query)).toEqual(usualRange);
+    expect(parseChoice(query)).toEqual(usualChoice);
   },
 );
 
@@ -27,7 +35,7 @@ it('zooms around a moment, which keeps its place on the axis', () => {
 });
 
 it('never shows less than ten seconds, more than the kept history, or the future', () => {
-  expect(fixedRange({ fromUnixMs: NOW, toUnixMs: NOW + 2000 })).toEqual({
+  expect(fixedChoice({ fromUnixMs: NOW, toUnixMs: NOW + 2000 })).toEqual({
     kind: 'fixed',
     fromUnixMs: NOW - 4000,
     toUnixMs: NOW + 6000,

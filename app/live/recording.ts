@@ -1,26 +1,27 @@
 /**
- * The recorded samples of a time range, updated while a screen shows them. A range within the latest hour is updated
+ * The recorded samples of a period, updated while a screen shows them. A period within the latest hour is updated
  * every second. A longer one is requested from the history again and again, and a fixed one only once.
  */
 import { startTransition, useEffect, useState } from 'react';
+import type { Period } from '../../electron/contract/period.ts';
 import { engineNow } from '../state/clock.ts';
 import type { EngineClient } from '../state/connection.ts';
 import { failureOf } from './failure.ts';
 import { follow } from './follow.ts';
 import { pause } from './pause.ts';
+import type { PeriodChoice } from './period-choice.ts';
 import { applyBatch, type Row, rowsOf } from './rows.ts';
-import type { Stretch, TimeRange } from './period-choice.ts';
 
-export interface Recording extends Stretch {
+export interface Recording extends Period {
   readonly rows: readonly Row[];
   /** Says what is missing and why. null: nothing. */
   readonly notice: string | null;
 }
 
-/** The longest range that the subscription covers. */
+/** The longest period that the subscription covers. */
 const MOST_FOLLOWED_MS = 3_600_000;
-/** Requests per length of the range: a range of 24 h is requested every 30 s. */
-const ASKED_PER_SPAN = 2880;
+/** Requests per length of the period: a period of 24 h is requested every 30 s. */
+const ASKED_PER_PERIOD = 2880;
 
 /**
  * The latest recordings, by request. They are shown at once when a screen is opened again, also while the engine does
@@ -37,15 +38,15 @@ function keep(question: string, recording: Recording): void {
 }
 
 /**
- * null: not loaded yet, or no `range`. After a change of range, the previous recording stays until the new one is loaded. React
+ * null: not loaded yet, or no `choice`. After a change of period, the previous recording stays until the new one is loaded. React
  * renders a recording in a transition, so all charts switch to a new moment together, even on a busy computer.
  */
-export function useRecording(keys: readonly string[], range: TimeRange | null): Recording | null {
-  const question = JSON.stringify([keys, range]);
+export function useRecording(keys: readonly string[], choice: PeriodChoice | null): Recording | null {
+  const question = JSON.stringify([keys, choice]);
   const [recording, setRecording] = useState<Recording | null>(null);
   useEffect(() => {
-    const [wanted, stretch] = JSON.parse(question) as [string[], TimeRange | null];
-    if (stretch === null) return;
+    const [wanted, period] = JSON.parse(question) as [string[], PeriodChoice | null];
+    if (period === null) return;
     const show = (next: Recording) => {
       keep(question, next);
       startTransition(() => setRecording(next));
@@ -56,11 +57,11 @@ export function useRecording(keys: readonly string[], range: TimeRange | null): 
     };
     const before = kept.get(question);
     if (before !== undefined) show(before);
-    return stretch.kind === 'latest' && stretch.spanMs <= MOST_FOLLOWED_MS
-      ? followLatest(wanted, stretch.spanMs, { show, fail })
-      : followHistory(wanted, stretch, { show, fail });
+    return period.kind === 'latest' && period.lengthMs <= MOST_FOLLOWED_MS
+      ? followLatest(wanted, period.lengthMs, { show, fail })
+      : followHistory(wanted, period, { show, fail });
   }, [question]);
-  return range === null ? null : recording;
+  return choice === null ? null : recording;
 }
 
 interface Reader {
@@ -84,9 +85,9 @@ function followLatest(keys: string[], windowMs: number, { show, fail }: Reader):
   });
 }
 
-function followHistory(keys: string[], range: TimeRange, { show, fail }: Reader): () => void {
+function followHistory(keys: string[], choice: PeriodChoice, { show, fail }: Reader): () => void {
   return follow({
-    open: async (client, signal) => answers(client, { keys, range }, signal),
+    open: async (client, signal) => answers(client, { keys, choice }, signal),
     onValue: show,
     onError: fail,
     whenItEnds: 'stop',
@@ -95,20 +96,20 @@ function followHistory(keys: string[], range: TimeRange, { show, fail }: Reader)
 
 async function* answers(
   client: EngineClient,
-  { keys, range }: { keys: string[]; range: TimeRange },
+  { keys, choice }: { keys: string[]; choice: PeriodChoice },
   signal: AbortSignal,
 ): AsyncGenerator<Recording, void, void> {
   while (!signal.aborted) {
-    const stretch = range.kind === 'fixed' ? range : latest(range.spanMs);
-    const { fromUnixMs, toUnixMs } = stretch;
+    const period = choice.kind === 'fixed' ? choice : latest(choice.lengthMs);
+    const { fromUnixMs, toUnixMs } = period;
     const answer = await client.history.query({ keys, fromUnixMs, toUnixMs }, { signal });
     yield { fromUnixMs, toUnixMs, rows: rowsOf(answer), notice: answer.notice };
-    if (range.kind === 'fixed') return;
-    await pause(range.spanMs / ASKED_PER_SPAN, signal);
+    if (choice.kind === 'fixed') return;
+    await pause(choice.lengthMs / ASKED_PER_PERIOD, signal);
   }
 }
 
-function latest(spanMs: number): Stretch {
+function latest(lengthMs: number): Period {
   const toUnixMs = Math.floor(engineNow() / 1000) * 1000;
-  return { fromUnixMs: toUnixMs - spanMs, toUnixMs };
+  return { fromUnixMs: toUnixMs - lengthMs, toUnixMs };
 }

@@ -53,7 +53,7 @@ export function formatRoute(route: Route): string {
   return `#/cluster/${route.clusterId}/${route.tab}${detail === '' ? '' : `/${detail}`}`;
 }
 
-/** The address of `route` with the fixed time range and the moment of `query`, if the screen has a time. */
+/** The address of `route` with the fixed period and the moment of `query`, if the screen has a time. */
 export function formatRouteAtTime(route: Route, query: string): string {
   const hasTime = route.screen === 'cluster' || route.screen === 'host' || route.screen === 'incidents';
   const time = query.split('&').filter((part) => hasTime && /^(from|to|at)=/.test(part));

@@ -2,7 +2,7 @@
 import { useSyncExternalStore } from 'react';
 import { changedQuery, formatRouteAtTime, parseRoute, type Route } from './route.ts';
 
-/** Keeps a fixed time range. */
+/** Keeps a fixed period. */
 export function goTo(route: Route): void {
   location.hash = formatRouteAtTime(route, currentQuery());
 }
@@ -42,7 +42,7 @@ export function useRoute(): Route {
   });
 }
 
-/** The part of the address after "?": settings of a screen, such as the time range of its charts. */
+/** The part of the address after "?": settings of a screen, such as the period of its charts. */
 export function useRouteQuery(): string {
   return useSyncExternalStore(subscribe, currentQuery);
 }
@@ -51,7 +51,7 @@ export function currentQuery(): string {
   return location.hash.split('?')[1] ?? '';
 }
 
-/** Returns a function that makes links which keep the current time range. */
+/** Returns a function that makes links which keep the current period. */
 export function useLinkAtTime(): (route: Route) => string {
   const query = useRouteQuery();
   return (route) => formatRouteAtTime(route, query);

@@ -1,7 +1,7 @@
 import type { ReactNode } from 'react';
 import { cn } from './class-names.ts';
 
-/** A titled panel. `aside` is shown at the right of the title: unit, legend, time range. */
+/** A titled panel. `aside` is shown at the right of the title: unit, legend, period. */
 export function Card(props: {
   title: string;
   aside?: ReactNode;

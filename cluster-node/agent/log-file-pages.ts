@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import type { FileHandle } from 'node:fs/promises';
-import type { LogEntry, LogPage, LogPageRequest, LogPlace } from '../contract/log-page.ts';
+import type { LogCursor, LogEntry, LogPage, LogPageRequest } from '../contract/log-page.ts';
 import { defaultLogBounds, logFiles } from '../supervisor/node-log.ts';
 import { countNewlines, openIfThere, readBackwards, readRange, shortenLine, TOTAL_BYTES_AT_MOST } from './log-tail.ts';
 
@@ -57,7 +57,7 @@ async function logFile(file: FileHandle): Promise<LogFile> {
   return { file, name, size: size - (tail.length - 1 - tail.lastIndexOf(10)) };
 }
 
-async function spotOf(files: readonly LogFile[], from: LogPlace, isEnd: boolean): Promise<Spot> {
+async function spotOf(files: readonly LogFile[], from: LogCursor, isEnd: boolean): Promise<Spot> {
   if (from.kind === 'time') return spotOfTime(files, from.unixMs);
   const [name, start, end] = from.kind === 'entry' ? from.position.split('.') : [];
   const index = files.findLastIndex((file) => file.name === name && file.size >= Number(end));
@@ -87,9 +87,9 @@ async function spotOfTime(files: readonly LogFile[], unixMs: number): Promise<Sp
 
 async function entriesBefore(
   files: readonly LogFile[],
-  stretch: { readonly from: Spot; readonly end: Spot; readonly lines: number },
+  range: { readonly from: Spot; readonly end: Spot; readonly lines: number },
 ): Promise<LogEntry[]> {
-  const { from, end, lines } = stretch;
+  const { from, end, lines } = range;
   let entries: LogEntry[] = [];
   let bytesLeft = TOTAL_BYTES_AT_MOST;
   for (let index = end.index; index >= from.index && entries.length < lines && bytesLeft > 0; index--) {

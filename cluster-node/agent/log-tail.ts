@@ -42,7 +42,7 @@ export async function openIfThere(path: string): Promise<FileHandle | null> {
   });
 }
 
-export interface Stretch {
+export interface ByteRange {
   /** Where a line begins. */
   readonly from: number;
   /** Exclusive. */
@@ -55,8 +55,8 @@ export interface Stretch {
  * Reads backwards from `end` to a line start, returned as `start`: `lines` lines or more, unless a limit is reached
  * first.
  */
-export async function readBackwards(file: FileHandle, stretch: Stretch): Promise<{ start: number; bytes: Buffer }> {
-  const { from, end, lines, bytesAtMost } = stretch;
+export async function readBackwards(file: FileHandle, range: ByteRange): Promise<{ start: number; bytes: Buffer }> {
+  const { from, end, lines, bytesAtMost } = range;
   let bytes = Buffer.alloc(0);
   let newlines = 0;
   let start = end;

@@ -21,7 +21,7 @@ const PROPOSAL_MS = 7000;
 /** Length of the lease for a client that supplied none. Nobody renews it. */
 const OWN_LEASE_SECONDS = 60n;
 
-export interface Place {
+export interface Waiter {
   readonly key: Uint8Array;
   readonly createRevision: bigint;
   readonly lease: bigint;
@@ -45,7 +45,7 @@ export class LockQueue {
   async enter(
     { name, lease, value }: { name: Uint8Array; lease: bigint; value?: Uint8Array },
     signal: AbortSignal,
-  ): Promise<Place> {
+  ): Promise<Waiter> {
     const under = lease === 0n ? await this.#grant() : lease;
     const key = Buffer.concat([prefixOf(name), Buffer.from(under.toString(16))]);
     const put = pb.PutRequest.fromPartial({ key, lease: under, ...(value && { value }) });
@@ -76,7 +76,7 @@ export class LockQueue {
   }
 
   /** Changes the value of a place that is still held. Throws GrpcError. */
-  async proclaim({ key, createRevision, lease }: Place, value: Uint8Array): Promise<void> {
+  async proclaim({ key, createRevision, lease }: Waiter, value: Uint8Array): Promise<void> {
     const { succeeded } = await this.txn({
       compare: [createdAt(key, createRevision)],
       success: [{ request: { $case: 'requestPut', value: pb.PutRequest.fromPartial({ key, value, lease }) } }],
@@ -86,7 +86,7 @@ export class LockQueue {
   }
 
   /** Whether the place was still held. */
-  async leave({ key, createRevision }: Pick<Place, 'key' | 'createRevision'>): Promise<boolean> {
+  async leave({ key, createRevision }: Pick<Waiter, 'key' | 'createRevision'>): Promise<boolean> {
     const { succeeded } = await this.txn(deletionOf(key, createRevision));
     return succeeded;
   }
@@ -125,7 +125,7 @@ export class LockQueue {
    * A place that is first in the queue is kept: the client may have repeated its call at another node, and hold the
    * lock by now.
    */
-  async #stopWaiting(name: Uint8Array, { key, createRevision }: Place): Promise<void> {
+  async #stopWaiting(name: Uint8Array, { key, createRevision }: Waiter): Promise<void> {
     const noneIsEarlier = pb.Compare.fromPartial({
       ...rangeBelow(name),
       result: pb.Compare_CompareResult.GREATER,

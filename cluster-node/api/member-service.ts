@@ -10,7 +10,7 @@ import type { Call, UnaryMethod } from './grpc-server.ts';
 import { memberIdOf } from './identity.ts';
 import type { NodePort } from './port.ts';
 
-type Place = Pick<Member, 'address' | 'peerPort'>;
+type Endpoint = Pick<Member, 'address' | 'peerPort'>;
 
 const PEER_URL = /^https?:\/\/(?:\[(.+)\]|([^:]+)):(\d+)$/;
 const placeSchema = memberAddressSchema.pick({ address: true, peerPort: true });
@@ -107,14 +107,14 @@ function memberWith(port: NodePort, id: bigint): Member {
   return port.members.find(({ nodeId }) => memberIdOf(nodeId) === id) ?? fail(memberErrors.notFound);
 }
 
-function placeIn(urls: readonly string[]): Place {
+function placeIn(urls: readonly string[]): Endpoint {
   if (urls.length > 1) refuse('a node has exactly one peer URL');
   const [, bracketed, plain, port] = PEER_URL.exec(urls[0] ?? '') ?? [];
   const { data } = placeSchema.safeParse({ address: bracketed ?? plain, peerPort: Number(port) });
   return data !== undefined && data.peerPort > 1 ? data : fail(memberErrors.badUrls);
 }
 
-function isAt(member: Member, { address, peerPort }: Place): boolean {
+function isAt(member: Member, { address, peerPort }: Endpoint): boolean {
   return member.address === address && member.peerPort === peerPort;
 }
 

@@ -9,17 +9,17 @@ export const MAX_PAGE_LINES = 2000;
 /** An entry's position, as returned with the entry. It is opaque to the reader. */
 const positionSchema = z.string().min(1).max(400);
 
-export const logPlaceSchema = z.discriminatedUnion('kind', [
+export const logCursorSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('end') }),
   /** A time on the host's clock. */
   z.object({ kind: z.literal('time'), unixMs: z.number().int().min(0) }),
   /** The entry itself is excluded in both directions. */
   z.object({ kind: z.literal('entry'), position: positionSchema }),
 ]);
-export type LogPlace = z.infer<typeof logPlaceSchema>;
+export type LogCursor = z.infer<typeof logCursorSchema>;
 
 export const logPageRequestSchema = z.object({
-  from: logPlaceSchema,
+  from: logCursorSchema,
   /** The last entries before the position, the first ones after it, or the newest of all after it. */
   take: z.enum(['before', 'after', 'newest']),
   lines: z.number().int().min(1).max(MAX_PAGE_LINES),

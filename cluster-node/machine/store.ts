@@ -10,7 +10,7 @@ import type { KeyChange } from './key-change.ts';
 import { Leases } from './leases.ts';
 import { type KeyText, keyText, type MapEntry, OrderedMap } from './ordered-map.ts';
 import { Sweeper } from './sweeper.ts';
-import { NO_VERSION, type NewVersion, type VersionRef, Versions } from './versions.ts';
+import { type NewVersion, NO_VERSION, type VersionRef, Versions } from './versions.ts';
 
 /** [key, rangeEnd) in etcd's notation: an empty end means the one key, "\0" means from the key on. */
 export interface KeyRange {
@@ -23,7 +23,7 @@ export function isFromKeyOn(rangeEnd: Uint8Array): boolean {
 }
 
 /** A range of revisions, both ends inclusive, and the maximum number of changes to return. */
-export interface Stretch {
+export interface RevisionRange {
   readonly from: number;
   readonly upTo: number;
   readonly atMost: number;
@@ -165,7 +165,7 @@ export class Store {
    * The changes in the range from revision `from` (compactedUpTo or later) to `upTo`, ordered by revision and then by
    * key. null if there are more than `atMost`.
    */
-  changesIn(range: KeyRange, { from, upTo, atMost }: Stretch): KeyChange[] | null {
+  changesIn(range: KeyRange, { from, upTo, atMost }: RevisionRange): KeyChange[] | null {
     const { versions } = this;
     const found: KeyChange[] = [];
     const look = (newest: VersionRef, key: KeyText) => {

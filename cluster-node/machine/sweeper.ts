@@ -10,7 +10,7 @@ import { NO_VERSION, type VersionRef, type Versions } from './versions.ts';
 /**
  * The position of a pass over all keys: `newer` is the version after `version`, `NO_VERSION` when that was the newest.
  */
-interface Place {
+interface Cursor {
   readonly key: KeyText;
   readonly newer: VersionRef;
   readonly version: VersionRef;
@@ -27,7 +27,7 @@ export class Sweeper {
   /** The last pass moved versions, and may have left more to move. */
   #hasMoved = false;
   #walk: (() => MapEntry<VersionRef> | null) | null = null;
-  #place: Place | null = null;
+  #place: Cursor | null = null;
 
   constructor(keys: OrderedMap<VersionRef>, versions: Versions) {
     this.#keys = keys;
@@ -70,14 +70,14 @@ export class Sweeper {
     else this.#pass = 'none';
   }
 
-  #nextKey(): Place | null {
+  #nextKey(): Cursor | null {
     const next = this.#walk?.() ?? null;
     if (next === null) return null;
     return { key: next.key, newer: NO_VERSION, version: next.value, isDropping: false };
   }
 
   /** Like `#move`, returns the key's next version, or null after its last. */
-  #drop(place: Place): Place | null {
+  #drop(place: Cursor): Cursor | null {
     const { newer, version } = place;
     const versions = this.#versions;
     const previous = versions.previous(version);
@@ -95,7 +95,7 @@ export class Sweeper {
     return placeAt(place, { newer, version: previous, isDropping: true });
   }
 
-  #move(place: Place): Place | null {
+  #move(place: Cursor): Cursor | null {
     const { newer, version } = place;
     const versions = this.#versions;
     let moved = version;
@@ -110,15 +110,15 @@ export class Sweeper {
   }
 
   /** False if it was its key's newest version and no longer is. */
-  #isStillThere({ key, newer, version }: Place): boolean {
+  #isStillThere({ key, newer, version }: Cursor): boolean {
     return newer !== NO_VERSION || this.#keys.get(key) === version;
   }
 
-  #again({ key }: Place): Place | null {
+  #again({ key }: Cursor): Cursor | null {
     return placeAt({ key }, { newer: NO_VERSION, version: this.#keys.get(key) ?? NO_VERSION, isDropping: false });
   }
 }
 
-function placeAt({ key }: Pick<Place, 'key'>, at: Omit<Place, 'key'>): Place | null {
+function placeAt({ key }: Pick<Cursor, 'key'>, at: Omit<Cursor, 'key'>): Cursor | null {
   return at.version === NO_VERSION ? null : { key, ...at };
 }

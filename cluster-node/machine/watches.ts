@@ -38,7 +38,7 @@ export interface WatchParts {
   readonly later: (delayMs: number, run: () => void) => void;
 }
 
-interface Place {
+interface Registration {
   readonly watcher: Watcher;
   readonly from: KeyText;
   /** null: up to the last key. For a single key it is `from` itself. */
@@ -61,13 +61,13 @@ const PAUSE_MS = 100;
 
 export class Watches {
   readonly #parts: WatchParts;
-  readonly #places = new Map<Watcher, Place>();
+  readonly #places = new Map<Watcher, Registration>();
   /** Watchers in step that watch a single key, by that key. */
-  readonly #ofKey = new Map<KeyText, Set<Place>>();
+  readonly #ofKey = new Map<KeyText, Set<Registration>>();
   /** Watchers in step that watch a range. */
-  readonly #ofRange = new Set<Place>();
+  readonly #ofRange = new Set<Registration>();
   /** Watchers that are behind, in the order in which they are served. */
-  readonly #behind = new Set<Place>();
+  readonly #behind = new Set<Registration>();
   #history: KeyHistory | null = null;
   /** The watchers in step have received everything up to this revision. */
   #toldUpTo = 0;
@@ -159,12 +159,12 @@ export class Watches {
   }
 
   /** Only changes that somebody watches take memory: there may be millions of others. */
-  #whoHears(history: KeyHistory): Map<Place, KeyChange[]> {
-    const heard = new Map<Place, KeyChange[]>();
+  #whoHears(history: KeyHistory): Map<Registration, KeyChange[]> {
+    const heard = new Map<Registration, KeyChange[]>();
     const { versions } = history;
     history.takeChanges((key, ref) => {
       let change: KeyChange | null = null;
-      const hear = (place: Place) => {
+      const hear = (place: Registration) => {
         change ??= { revision: versions.revision(ref), key, ref };
         if (change.revision < place.next) return;
         const changes = heard.get(place);
@@ -178,7 +178,7 @@ export class Watches {
   }
 
   /** Delivers the changes in pieces while the watcher accepts them. Returns how many were delivered. */
-  #tell({ watcher }: Place, changes: readonly KeyChange[], versions: Versions): number {
+  #tell({ watcher }: Registration, changes: readonly KeyChange[], versions: Versions): number {
     let at = 0;
     while (at < changes.length && watcher.hasRoom) {
       const end = endOfPiece(changes, at, versions);
@@ -188,7 +188,7 @@ export class Watches {
     return at;
   }
 
-  #putInStep(place: Place): void {
+  #putInStep(place: Registration): void {
     if (place.end !== place.from) this.#ofRange.add(place);
     else {
       const places = this.#ofKey.get(place.from) ?? new Set();
@@ -196,13 +196,13 @@ export class Watches {
     }
   }
 
-  #takeOutOfStep(place: Place): void {
+  #takeOutOfStep(place: Registration): void {
     this.#ofRange.delete(place);
     const places = this.#ofKey.get(place.from);
     if (places?.delete(place) && places.size === 0) this.#ofKey.delete(place.from);
   }
 
-  #putBehind(place: Place): void {
+  #putBehind(place: Registration): void {
     this.#behind.add(place);
     this.#turn(0);
   }
@@ -232,13 +232,13 @@ export class Watches {
     return Math.max((this.#parts.nowMs() - beganMs) * REST, hasMoved ? 0 : PAUSE_MS);
   }
 
-  #firstWithRoom(): Place | null {
+  #firstWithRoom(): Registration | null {
     for (const place of this.#behind) if (place.watcher.hasRoom) return place;
     return null;
   }
 
   /** Serves `first` together with all other lagging watchers of the same keys. */
-  #catchUp(first: Place, history: KeyHistory): void {
+  #catchUp(first: Registration, history: KeyHistory): void {
     const { next, from, end, watcher } = first;
     if (next < history.compactedUpTo) return this.#lose(first, history.compactedUpTo);
     const found = lookUp(history, watcher.range, next);
@@ -249,7 +249,7 @@ export class Watches {
     }
   }
 
-  #tellPast(place: Place, { changes, upTo }: Found, history: KeyHistory): void {
+  #tellPast(place: Registration, { changes, upTo }: Found, history: KeyHistory): void {
     const own = changes.filter(({ revision }) => revision >= place.next);
     const untold = own[this.#tell(place, own, history.versions)];
     place.next = untold?.revision ?? upTo + 1;
@@ -259,7 +259,7 @@ export class Watches {
     place.watcher.onInStep();
   }
 
-  #lose({ watcher }: Place, compactedUpTo: number | null): void {
+  #lose({ watcher }: Registration, compactedUpTo: number | null): void {
     this.remove(watcher);
     watcher.onLost(compactedUpTo);
   }

@@ -25,7 +25,7 @@ beforeEach(async () => {
 afterEach(() => rmSync(dataDir, { recursive: true }));
 
 const later = (ms: number): Stamp => ({ ...now, unixMs: now.unixMs + ms, uptimeMs: now.uptimeMs + ms });
-const read = (stretch = always) => readRecording(dataDir, stretch, { now });
+const read = (period = always) => readRecording(dataDir, period, { now });
 
 /** Records a node in a cluster of nine, with long figures. */
 async function record(seconds: number, figures: Partial<Measurement> = {}): Promise<void> {

@@ -85,7 +85,7 @@ export class IncomingSnapshot {
       if (this.#givenUpBecause === null && isNoSpace(cause)) await this.abandon(LOG_NEEDS_ROOM);
       // Undo a partial write, since the file is append-only.
       else await this.#handle.truncate(offset).catch(() => undefined);
-      const text = `a snapshot from a peer cannot be written to ${this.#partial}, ${this.#outlook()}`;
+      const text = `a snapshot from a peer cannot be written to ${this.#partial}, ${this.#availability()}`;
       throw new SnapshotFailedError(text, { cause });
     }
     this.#offset += bytes.length;
@@ -119,7 +119,7 @@ export class IncomingSnapshot {
       if (!isGivenUp && (cause instanceof DataDamagedError || isNoSpace(cause)))
         await rm(this.#partial, { force: true });
       if (!isGivenUp && cause instanceof DataDamagedError) throw cause;
-      const text = `the snapshot in ${this.#partial} cannot be finished, ${this.#outlook()}`;
+      const text = `the snapshot in ${this.#partial} cannot be finished, ${this.#availability()}`;
       throw new SnapshotFailedError(text, { cause });
     }
   }
@@ -131,7 +131,7 @@ export class IncomingSnapshot {
     await rm(this.#partial, { force: true });
   }
 
-  #outlook(): string {
+  #availability(): string {
     return this.#givenUpBecause === null ? 'and is fetched again later' : `because ${this.#givenUpBecause}`;
   }
 

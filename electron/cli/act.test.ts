@@ -1,7 +1,7 @@
 import { expect, it, vi } from 'vitest';
 import type { Action } from '../contract/actions.ts';
 import { consequenceOf } from '../engine/actions/consequence.ts';
-import { type Example, nodeIdOf, situationExample } from '../engine/status/observed-example.ts';
+import { type Example, nodeIdOf, observedExample } from '../engine/status/observed-example.ts';
 import type { EngineClient } from '../serve/engine-socket.ts';
 import { actAll } from './act.ts';
 
@@ -10,7 +10,7 @@ vi.mock('./follow.ts', () => ({ follow: async () => ({}) }));
 /** Pauses nodes 2 and 3, as a script without `--yes` does. */
 function pauseTwo(example: Example) {
   const run = vi.fn(async () => ({ operationId: 'o-00000001' }));
-  const preview = async (action: Action) => consequenceOf(situationExample(example), action);
+  const preview = async (action: Action) => consequenceOf(observedExample(example), action);
   const pauses = [2, 3].map(
     (slot): Action => ({ kind: 'pause', clusterId: 'c-00000001', nodeId: nodeIdOf(slot), ttlMs: 5000 }),
   );

@@ -39,7 +39,7 @@ function isGuessed(text: string): boolean {
   return isAmbiguous || !YEAR.test(text) || !/\d/.test(text.replace(YEAR, ''));
 }
 
-export interface Span {
+export interface PeriodOptions {
   readonly from: string;
   readonly to: string;
 }
@@ -48,18 +48,18 @@ export const since = (text: string) =>
   new Option('--from <time>', 'start: how long ago (15m, 2h, 3d), a time (14:02), or a date and time').default(text);
 export const upTo = () => new Option('--to <time>', 'end, in the same form').default('now');
 
-export function stretchOf({ from, to }: Span, now = Date.now()): { fromUnixMs: number; toUnixMs: number } {
-  const stretch = { fromUnixMs: parseMoment(from, now), toUnixMs: parseMoment(to, now) };
+export function periodOf({ from, to }: PeriodOptions, now = Date.now()): { fromUnixMs: number; toUnixMs: number } {
+  const period = { fromUnixMs: parseMoment(from, now), toUnixMs: parseMoment(to, now) };
   // After a start with a date, "14:05" is the next time that the clock showed that, however long ago.
   if (TIME_OF_DAY.test(to) && YEAR.test(from) && !AGE.test(from)) {
-    const end = new Date(parseMoment(to, stretch.fromUnixMs - 1));
-    stretch.toUnixMs = Math.min(now, end.setDate(end.getDate() + 1));
+    const end = new Date(parseMoment(to, period.fromUnixMs - 1));
+    period.toUnixMs = Math.min(now, end.setDate(end.getDate() + 1));
   }
   // At 14:05, "from 14:00 to 14:30" ends now, not yesterday.
-  const endsLaterToday = TIME_OF_DAY.test(to) && stretch.toUnixMs + DAY_MS - now < DAY_MS / 2;
-  if (stretch.fromUnixMs > stretch.toUnixMs && endsLaterToday) stretch.toUnixMs = now;
-  if (stretch.fromUnixMs > stretch.toUnixMs) throw new UsageError('--from must not be later than --to');
-  return stretch;
+  const endsLaterToday = TIME_OF_DAY.test(to) && period.toUnixMs + DAY_MS - now < DAY_MS / 2;
+  if (period.fromUnixMs > period.toUnixMs && endsLaterToday) period.toUnixMs = now;
+  if (period.fromUnixMs > period.toUnixMs) throw new UsageError('--from must not be later than --to');
+  return period;
 }
 
 /** "2026-01-31 14:02:11" in this computer's time zone. `--from` and `--to` accept it. */

@@ -61,7 +61,7 @@ export const offerSchema = actionWordsSchema.extend({
 });
 export type Offer = z.infer<typeof offerSchema>;
 
-const quorumOutlookSchema = z.object({
+const quorumFiguresSchema = z.object({
   working: z.number().int(),
   size: z.number().int(),
   voters: z.number().int(),
@@ -79,8 +79,8 @@ export const consequenceSchema = z.object({
   remedies: remediesSchema,
   /** What will run on which host. */
   runs: z.array(z.object({ host: z.string(), what: z.string() })),
-  before: quorumOutlookSchema,
-  after: quorumOutlookSchema,
+  before: quorumFiguresSchema,
+  after: quorumFiguresSchema,
   /** Node that is expected to lead afterwards. null: none, or unknown. */
   predictedLeader: nodeIdSchema.nullable(),
   /** How long writes are expected to stop. 0: they continue. null: until the operator does something about it. */

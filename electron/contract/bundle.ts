@@ -6,8 +6,8 @@ import * as z from 'zod';
 import { call } from './call.ts';
 import { explanationSchema } from './causes.ts';
 import { downsample } from './downsample.ts';
-import { faultSpanSchema } from './history.ts';
-import { clusterStretchSchema, happeningsSchema, momentSchema, stretchJournalSchema } from './incidents.ts';
+import { faultPeriodSchema } from './history.ts';
+import { clusterPeriodSchema, happeningsSchema, momentSchema, periodJournalSchema } from './incidents.ts';
 
 export const BUNDLE_FORMAT = { format: 'synod-incident', version: 1 } as const;
 export const MAX_PACKED_BYTES = 32 << 20;
@@ -38,9 +38,9 @@ const bundleSchema = happeningsSchema
     keyNames: z.boolean(),
     replaceAddresses: z.boolean(),
     history: historySchema,
-    faults: z.array(faultSpanSchema).max(10_000),
-    journal: stretchJournalSchema.shape.entries,
-    /** The first explains the whole stretch, the others its incidents. */
+    faults: z.array(faultPeriodSchema).max(10_000),
+    journal: periodJournalSchema.shape.entries,
+    /** The first explains the whole period, the others its incidents. */
     explanations: z.array(explanationSchema).min(1).max(MOST_EXPLANATIONS),
     /** Versions, plan, and each node's configuration, data folder and recording. They are only shown as text. */
     attachments: z.array(z.object({ name: z.string(), content: z.unknown() })).max(300),
@@ -108,7 +108,7 @@ export function historyIn(
   return downsample({ atUnixMs: part(history.atUnixMs), series }, question.maxPoints);
 }
 
-const bundleRequestSchema = clusterStretchSchema.safeExtend({
+const bundleRequestSchema = clusterPeriodSchema.safeExtend({
   /** Keeps the names of the keys that operators changed. */
   keyNames: z.boolean().default(false),
   replaceAddresses: z.boolean().default(false),

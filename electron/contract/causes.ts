@@ -1,17 +1,17 @@
-/** Why a cluster behaved as it did in a stretch of time. All times are on the engine's clock. */
+/** Why a cluster behaved as it did in a period. All times are on the engine's clock. */
 import * as z from 'zod';
 import { recordedEventSchema, recordedSampleSchema, runEndSchema } from '../../cluster-node/contract/recording.ts';
 import { call } from './call.ts';
-import { faultSpanSchema } from './history.ts';
+import { faultPeriodSchema } from './history.ts';
 import { incidentSchema } from './incidents.ts';
 import { clusterIdSchema, hostIdSchema, nodeIdSchema } from './model.ts';
 import { remediesSchema } from './remedies.ts';
 
 /** The last moment that a `Date` can hold. */
 const LATEST_UNIX_MS = 8.64e15;
-const stretch = { fromUnixMs: z.number(), toUnixMs: z.number() };
+const period = { fromUnixMs: z.number(), toUnixMs: z.number() };
 
-/** What one node's flight recorder holds of a stretch, oldest first. */
+/** What one node's flight recorder holds of a period, oldest first. */
 export const nodeRecordingSchema = z.object({
   nodeId: nodeIdSchema,
   name: z.string(),
@@ -32,10 +32,10 @@ export type NodeRecording = z.infer<typeof nodeRecordingSchema>;
 /** Everything that an explanation is computed from, as plain JSON. */
 export const factsSchema = z.object({
   clusterId: clusterIdSchema,
-  ...stretch,
+  ...period,
   heartbeatMs: z.number(),
   electionTimeoutMs: z.number(),
-  /** They begin some minutes before the stretch, which shows what is usual. */
+  /** They begin some minutes before the period, which shows what is usual. */
   nodes: z.array(nodeRecordingSchema),
   /** What operators did through this console. `kind` is that of the operation. */
   acts: z.array(
@@ -45,10 +45,10 @@ export const factsSchema = z.object({
       nodeId: nodeIdSchema.nullable(),
       who: z.string(),
       why: z.string().nullable(),
-      ...stretch,
+      ...period,
     }),
   ),
-  faults: z.array(faultSpanSchema),
+  faults: z.array(faultPeriodSchema),
   /** Known incidents. Only those of this cluster count. */
   incidents: z.array(incidentSchema.pick({ clusterId: true, beganAtUnixMs: true, endedAtUnixMs: true })).optional(),
 });
@@ -56,7 +56,7 @@ export type Facts = z.infer<typeof factsSchema>;
 
 export const evidenceSchema = z.object({
   text: z.string(),
-  ...stretch,
+  ...period,
   /** Where to look: series of the history, the journal of a node, or the audit log. */
   link: z.discriminatedUnion('kind', [
     z.object({ kind: z.literal('chart'), keys: z.array(z.string()) }),
@@ -70,7 +70,7 @@ export type Evidence = z.infer<typeof evidenceSchema>;
 const consideredSchema = z.object({ cause: z.string(), title: z.string(), text: z.string() });
 
 export const findingSchema = consideredSchema.extend({
-  ...stretch,
+  ...period,
   /** Where the cause lay: both ends for a single link, none for a cause that is no host's fault. */
   nodeIds: z.array(nodeIdSchema),
   hostIds: z.array(hostIdSchema),
@@ -80,8 +80,8 @@ export type Finding = z.infer<typeof findingSchema>;
 
 export const explanationSchema = z.object({
   clusterId: clusterIdSchema,
-  ...stretch,
-  /** `quiet`: the records cover the stretch and show nothing wrong. `unknown`: they do not tell. */
+  ...period,
+  /** `quiet`: the records cover the period and show nothing wrong. `unknown`: they do not tell. */
   verdict: z.enum(['explained', 'quiet', 'unknown']),
   sentence: z.string(),
   /** What clients noticed; null: nothing, as far as recorded. */

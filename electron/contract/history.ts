@@ -35,22 +35,22 @@ export const historyBatchSchema = z.object({
 });
 export type HistoryBatch = z.infer<typeof historyBatchSchema>;
 
-export const faultSpansQuestionSchema = z.object({
+export const faultPeriodsQuestionSchema = z.object({
   clusterId: clusterIdSchema,
   fromUnixMs: z.number().int().min(0),
   toUnixMs: z.number().int().min(0),
 });
-export type FaultSpansQuestion = z.infer<typeof faultSpansQuestionSchema>;
+export type FaultPeriodsQuestion = z.infer<typeof faultPeriodsQuestionSchema>;
 
 /** When a fault was active. */
-export const faultSpanSchema = z.object({
+export const faultPeriodSchema = z.object({
   faultId: faultIdSchema,
   title: z.string(),
   fromUnixMs: z.number(),
   /** null: it may still be active. */
   toUnixMs: z.number().nullable(),
 });
-export type FaultSpan = z.infer<typeof faultSpanSchema>;
+export type FaultPeriod = z.infer<typeof faultPeriodSchema>;
 
 export const historyStatusSchema = z.object({
   /** `unusable`: only the last hour is kept, in memory. */
@@ -92,7 +92,7 @@ export const historyCalls = {
   /** Any period of the last 14 days, in the finest resolution that is still stored. */
   query: call.input(historyQuestionSchema).output(historyBatchSchema),
   /** The cluster's faults in a period, oldest first. They are kept for 14 days after their end. */
-  faults: call.input(faultSpansQuestionSchema).output(z.array(faultSpanSchema)),
+  faults: call.input(faultPeriodsQuestionSchema).output(z.array(faultPeriodSchema)),
   /** Like `clusters.series`, but for any series. */
   live: call
     .input(

@@ -1,4 +1,4 @@
-/** Incidents that the engine keeps, notes on moments, and everything that happened in a stretch of time. */
+/** Incidents that the engine keeps, notes on moments, and everything that happened in a period. */
 import { eventIterator } from '@orpc/contract';
 import * as z from 'zod';
 import { auditEntrySchema } from './audit.ts';
@@ -54,10 +54,10 @@ export const noteSchema = z.object({
 });
 export type Note = z.infer<typeof noteSchema>;
 
-export const clusterStretchSchema = z
+export const clusterPeriodSchema = z
   .object({ clusterId: clusterIdSchema, fromUnixMs: momentSchema.int(), toUnixMs: momentSchema.int() })
-  .refine(({ fromUnixMs, toUnixMs }) => fromUnixMs < toUnixMs, { message: 'the stretch must begin before it ends' });
-export type ClusterStretch = z.infer<typeof clusterStretchSchema>;
+  .refine(({ fromUnixMs, toUnixMs }) => fromUnixMs < toUnixMs, { message: 'the period must begin before it ends' });
+export type ClusterPeriod = z.infer<typeof clusterPeriodSchema>;
 
 /** A cluster's nodes and hosts, as far as charts and journal need them. */
 export const outlineSchema = z.object({
@@ -95,19 +95,19 @@ export const happeningsSchema = z.object({
 });
 export type Happenings = z.infer<typeof happeningsSchema>;
 
-export const stretchJournalSchema = z.object({
+export const periodJournalSchema = z.object({
   entries: z.array(journalEntrySchema.extend({ atUnixMs: momentSchema })),
   missing: happeningsSchema.shape.missing,
 });
-export type StretchJournal = z.infer<typeof stretchJournalSchema>;
+export type PeriodJournal = z.infer<typeof periodJournalSchema>;
 
 export const MARGIN_MS = 30_000;
 
 /**
- * The stretch in which an incident is shown and explained: itself, and half a minute on either side. A margin ends halfway
- * to the cluster's next incident, because an explanation is about the worst thing in its stretch.
+ * The period in which an incident is shown and explained: itself, and half a minute on either side. A margin ends halfway
+ * to the cluster's next incident, because an explanation is about the worst thing in its period.
  */
-export function stretchAround(incident: Incident, nowUnixMs: number, known: readonly Incident[]) {
+export function periodAround(incident: Incident, nowUnixMs: number, known: readonly Incident[]) {
   const { beganAtUnixMs, clusterId } = incident;
   const endOf = ({ endedAtUnixMs }: Incident) => endedAtUnixMs ?? nowUnixMs;
   const others = known.filter((one) => one.clusterId === clusterId);
@@ -141,7 +141,7 @@ export const incidentCalls = {
     .input(noteSchema.omit({ noteId: true, who: true }).extend({ text: z.string().trim().min(1).max(2000) }))
     .output(noteSchema),
   removeNote: call.input(noteSchema.pick({ noteId: true })).output(z.void()),
-  happenings: call.input(clusterStretchSchema).output(happeningsSchema),
+  happenings: call.input(clusterPeriodSchema).output(happeningsSchema),
   /** The logs of the cluster's nodes and the journals of their hosts, merged on the engine's clock. */
-  journal: call.input(clusterStretchSchema).output(stretchJournalSchema),
+  journal: call.input(clusterPeriodSchema).output(periodJournalSchema),
 };

@@ -45,16 +45,16 @@ const journalBatchSchema = z.object({
 export type JournalBatch = z.infer<typeof journalBatchSchema>;
 
 /** A position in the merged log: an entry for each source, and a time for sources without one. */
-const journalPlaceSchema = z.object({
+const journalCursorSchema = z.object({
   /** null: now. */
   atUnixMs: z.number().int().min(0).nullable(),
   positions: z.record(z.string(), z.string()),
 });
-export type JournalPlace = z.infer<typeof journalPlaceSchema>;
+export type JournalCursor = z.infer<typeof journalCursorSchema>;
 
 const journalPageRequestSchema = z.object({
   of: journalOfSchema,
-  from: journalPlaceSchema,
+  from: journalCursorSchema,
   take: z.enum(['before', 'after']),
   /** Total for all sources. */
   lines: z.number().int().min(1).max(MAX_PAGE_LINES),
@@ -64,7 +64,7 @@ export type JournalPageRequest = z.infer<typeof journalPageRequestSchema>;
 /**
  * `after`: where an earlier subscription ended, so that no line is lost unnoticed. null: start with the newest lines.
  */
-const journalWatchRequestSchema = z.object({ of: journalOfSchema, after: journalPlaceSchema.nullable() });
+const journalWatchRequestSchema = z.object({ of: journalOfSchema, after: journalCursorSchema.nullable() });
 export type JournalWatchRequest = z.infer<typeof journalWatchRequestSchema>;
 
 export const journalCalls = {

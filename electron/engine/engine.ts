@@ -46,7 +46,6 @@ import { labLayout } from './lab/lab-state.ts';
 import { LiveFleet } from './live-fleet.ts';
 import { operationHandlers } from './operations/operation-calls.ts';
 import { Operations } from './operations/operations.ts';
-import { pictureOf } from './status/cluster-status.ts';
 import { preflightHandlers } from './preflight/preflight-calls.ts';
 import { Runtimes } from './provision/apply/runtimes.ts';
 import { Seeds } from './provision/apply/seeds.ts';
@@ -62,6 +61,7 @@ import { Recordings } from './recordings/recordings.ts';
 import { createRouter, type EngineRouter } from './router.ts';
 import { type ConfigWorld, realWorld } from './ssh/config/world.ts';
 import { elevatedCommand } from './ssh/elevation.ts';
+import { clusterStatusOf } from './status/cluster-status.ts';
 import { eventHandlers } from './store/event-calls.ts';
 import { openStateFolder, type StateFolder } from './store/state-folder.ts';
 import { FleetStore } from './store/store.ts';
@@ -156,8 +156,8 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
   const clustersDir = folder.file('clusters');
   const shipping = new Shipping({ resources, runtimes: new Runtimes(resources) });
   // Only called after all parts exist.
-  const situation = (clusterId: string) => fleet.situation(clusterId);
-  const nodes = { agents, observations, leaders, clock, picture: (id: string) => pictureOf(situation(id)) };
+  const observed = (clusterId: string) => fleet.observed(clusterId);
+  const nodes = { agents, observations, leaders, clock, status: (id: string) => clusterStatusOf(observed(id)) };
   const dates = new CertificateDates({ clustersDir, clock });
   const seeds = new Seeds({ store, clustersDir });
   const shared = { store, operations, audit, hosts, agents, resources, log, clock };
@@ -183,7 +183,7 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
     log,
     clock,
   });
-  const faults = { agents, ledger, observations, clock, situation };
+  const faults = { agents, ledger, observations, clock, observed };
   const actions = new Actions({
     operations,
     faults,

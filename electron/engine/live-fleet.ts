@@ -13,8 +13,8 @@ import type { HostHealths } from './health/host-health.ts';
 import type { Hosts } from './hosts/hosts.ts';
 import { latest } from './operations/latest.ts';
 import type { Operations } from './operations/operations.ts';
-import { pictureOf } from './status/cluster-status.ts';
-import { isObstacle, type Situation } from './status/observed-cluster.ts';
+import { clusterStatusOf } from './status/cluster-status.ts';
+import { isObstacle, type ObservedCluster } from './status/observed-cluster.ts';
 import { clusterView, type HostObservation, hostView } from './status/views.ts';
 import type { StoredCluster } from './store/records.ts';
 import type { FleetStore } from './store/store.ts';
@@ -152,13 +152,13 @@ export class LiveFleet {
         const seen = observations.host(hostId);
         if (seen) hosts.set(hostId, seen);
       }
-      const situations = store.listClusters().map((cluster) => this.#situationOf(cluster));
+      const observedClusters = store.listClusters().map((cluster) => this.#observedOf(cluster));
       const besides = (hostId: string) => ({
         ...health.figures(hostId),
         clockOffsetMs: agents.clockOffsetMs(hostId),
         clockDoubtMs: agents.clockDoubtMs(hostId),
       });
-      history.record(clock(), { situations, hosts, besides });
+      history.record(clock(), { observedClusters, hosts, besides });
     } catch (error) {
       // A failure must not stop the recording. It tries again in the next second.
       log.error({ err: error }, 'second not recorded');
@@ -167,15 +167,15 @@ export class LiveFleet {
   }
 
   /** Throws FailureError `notFound`. */
-  situation(clusterId: string): Situation {
-    return this.#situationOf(this.#options.store.cluster(clusterId));
+  observed(clusterId: string): ObservedCluster {
+    return this.#observedOf(this.#options.store.cluster(clusterId));
   }
 
-  #situationOf(cluster: StoredCluster): Situation {
+  #observedOf(cluster: StoredCluster): ObservedCluster {
     const { store, agents, observations, ledger, certificatesExpireAt, clock } = this.#options;
     const members = store.listMembers(cluster.clusterId);
     const leaving = store.listLeaving(cluster.clusterId);
-    const situation: Situation = {
+    const observed: ObservedCluster = {
       nowUnixMs: clock(),
       cluster,
       members,
@@ -195,20 +195,20 @@ export class LiveFleet {
       certificatesExpireAtUnixMs: certificatesExpireAt(cluster.clusterId),
       leaving,
     };
-    return { ...situation, leaderSinceUnixMs: this.#leaderSince(situation) };
+    return { ...observed, leaderSinceUnixMs: this.#leaderSince(observed) };
   }
 
-  #leaderSince(situation: Situation): number | null {
-    const { leader } = pictureOf(situation);
-    const { clusterId } = situation.cluster;
+  #leaderSince(observed: ObservedCluster): number | null {
+    const { leader } = clusterStatusOf(observed);
+    const { clusterId } = observed.cluster;
     if (leader === null) return null;
     const told = this.#options.leaders.sinceUnixMs(clusterId, leader.ballot);
     if (told !== null) return told;
     const claim = `${leader.memberSlot}/${leader.ballot}`;
     const known = this.#leaders.get(clusterId);
     if (known?.claim === claim) return known.sinceUnixMs;
-    this.#leaders.set(clusterId, { claim, sinceUnixMs: situation.nowUnixMs });
-    return situation.nowUnixMs;
+    this.#leaders.set(clusterId, { claim, sinceUnixMs: observed.nowUnixMs });
+    return observed.nowUnixMs;
   }
 
   hostView(hostId: string): HostView {
@@ -246,7 +246,7 @@ export class LiveFleet {
       atUnixMs: clock(),
       engineVersion,
       hosts: store.listHosts().map((host) => this.hostView(host.hostId)),
-      clusters: store.listClusters().map((cluster) => clusterView(this.#situationOf(cluster))),
+      clusters: store.listClusters().map((cluster) => clusterView(this.#observedOf(cluster))),
       operations: operations.recent(ENDED_OPERATIONS_SHOWN),
     };
   }

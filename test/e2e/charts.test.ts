@@ -42,7 +42,7 @@ describe.skipIf(!runs)('charts on one time axis', { timeout: 60_000 }, () => {
     await expect.poll(() => isDrawn(last), PATIENCE).toBe(1);
   });
 
-  it('point at one moment and look closer at a stretch, by mouse', async () => {
+  it('point at one moment and look closer at a period, by mouse', async () => {
     // Else the axis moves on under the mouse.
     await at('charts-pause').click();
     const { x, y, width } = (await at('crosshair').boundingBox()) ?? { x: 0, y: 0, width: 0 };

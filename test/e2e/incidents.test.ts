@@ -120,7 +120,7 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
     expect([(await news()).length, (await news()).length]).toEqual([1, 0]);
   });
 
-  it('is explained on a page that keeps its stretch and moment on the way to a host, the log and back', async () => {
+  it('is explained on a page that keeps its period and moment on the way to a host, the log and back', async () => {
     screen = await ConsoleInBrowser.open(browser, under!);
     const { page } = screen;
     page.setDefaultTimeout(PATIENCE.timeout);
@@ -129,7 +129,7 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
     await link('Incidents').click();
     await screen.at('incident-list').getByRole('link', { name: outage.title }).last().click();
     const named = async () => {
-      // The cause of the stretch before may still be shown, so its list may have to be opened twice.
+      // The cause of the period before may still be shown, so its list may have to be opened twice.
       await page.evaluate(`document.querySelector('[data-testid=cause] [aria-expanded=false]')?.click()`);
       return page.getByLabel('Evidence', { exact: true }).allInnerTexts();
     };

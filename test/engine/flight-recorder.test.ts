@@ -41,9 +41,9 @@ describe('the flight recorder', { timeout: 180_000 }, () => {
     const fromNow = { fromUnixMs: Date.now(), toUnixMs: Number.POSITIVE_INFINITY };
     return eventually('more samples', async () => (await readRecording(dataDir, fromNow)).samples.length >= count);
   };
-  const explained = (stretch: typeof closed) =>
+  const explained = (period: typeof closed) =>
     eventually('all records are read', async () => {
-      const explanation = await under.client.causes.explain({ clusterId, ...stretch });
+      const explanation = await under.client.causes.explain({ clusterId, ...period });
       return !explanation.notKnown.join().includes('could not be read') && explanation;
     });
   const timelineOf = async ({ nodeId }: Node) => {

@@ -7,9 +7,9 @@ import { mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { EngineResources } from '../../electron/engine/engine.ts';
 import { Random } from '../../electron/engine/checker/random.ts';
-import { freePort, hasSshd, type Place, startOpenSsh } from '../ssh/places.ts';
+import type { EngineResources } from '../../electron/engine/engine.ts';
+import { freePort, hasSshd, type SshServer, startOpenSsh } from '../ssh/places.ts';
 import {
   buildResources,
   type Client,
@@ -30,7 +30,7 @@ describe.skipIf(!hasSshd)(
     const stateDir = makeStateDir();
     const home = join(tmpdir(), `sy-home-${process.pid}`);
     const random = new Random(seed);
-    let place: Place;
+    let place: SshServer;
     let resources: EngineResources;
 
     beforeAll(async () => {

@@ -3,7 +3,7 @@ import { mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { freePort, hasSshd, type Place, startOpenSsh } from '../ssh/places.ts';
+import { freePort, hasSshd, type SshServer, startOpenSsh } from '../ssh/places.ts';
 import {
   buildResources,
   type EngineUnderTest,
@@ -16,7 +16,7 @@ import {
 describe.skipIf(!hasSshd)('a cluster of one over sshd', { timeout: 60_000 }, () => {
   const stateDir = makeStateDir();
   const home = join(tmpdir(), `sy-home-${process.pid}`);
-  let place: Place;
+  let place: SshServer;
   let under: EngineUnderTest;
 
   beforeAll(async () => {

@@ -2,7 +2,7 @@
 import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { freePort, hasSsh, hasSshd, type Place, startOpenSsh } from '../ssh/places.ts';
+import { freePort, hasSsh, hasSshd, type SshServer, startOpenSsh } from '../ssh/places.ts';
 import {
   buildResources,
   type EngineUnderTest,
@@ -19,7 +19,7 @@ it.for(canRun ? [] : ['skipped: no sshd or no ssh here'])('%s', (_reason, { skip
 describe.skipIf(!canRun)("a cluster over the system's ssh", { timeout: 120_000 }, () => {
   const stateDir = makeStateDir();
   const homes = [1, 2, 3].map((number) => join(stateDir, `home-${number}`));
-  let places: Place[];
+  let places: SshServer[];
   let under: EngineUnderTest;
 
   beforeAll(async () => {
@@ -39,7 +39,7 @@ describe.skipIf(!canRun)("a cluster over the system's ssh", { timeout: 120_000 }
   });
 
   /** The last one by way of the builtin transport. */
-  async function addHost(place: Place, index: number): Promise<string> {
+  async function addHost(place: SshServer, index: number): Promise<string> {
     const { client } = under;
     const { address, port, user } = place.target;
     const auth = { kind: 'key', path: join(place.folder, 'client') } as const;

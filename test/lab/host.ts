@@ -25,7 +25,7 @@ const ENVIRONMENT = [
 ];
 const NAMESPACES = ['--mount', '--uts', '--ipc', '--net', '--pid', '--cgroup', '--time'];
 
-export interface HostPlace {
+export interface HostSite {
   readonly labName: string;
   readonly enclosure: Enclosure;
   readonly switch: Switch;
@@ -45,11 +45,11 @@ export class LabHost {
   readonly keyPath: string;
   readonly disk: DataDisk;
   readonly limits: HostCgroup;
-  readonly #place: HostPlace;
+  readonly #place: HostSite;
   readonly #folder: string;
   #init: ProcessIdentity | null = null;
 
-  constructor(state: HostState, place: HostPlace) {
+  constructor(state: HostState, place: HostSite) {
     this.number = state.number;
     this.name = state.name;
     this.address = state.address;

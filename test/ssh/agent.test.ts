@@ -10,18 +10,18 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { loginSecrets } from '../../electron/engine/hosts/login-secrets.ts';
 import { Prompts } from '../../electron/engine/hosts/prompts.ts';
 import { memorySecretStore } from '../../electron/engine/hosts/secrets.ts';
-import { newKeyPair } from '../../electron/engine/ssh/keys/key-pair.ts';
-import { SshPool } from '../../electron/engine/ssh/pool.ts';
 import type { SshError } from '../../electron/engine/ssh/basics/ssh-error.ts';
 import type { SshTarget } from '../../electron/engine/ssh/basics/target.ts';
+import { newKeyPair } from '../../electron/engine/ssh/keys/key-pair.ts';
+import { SshPool } from '../../electron/engine/ssh/pool.ts';
 import { type ConfiguredHome, configuredHome, knownLines } from './configured-place.ts';
-import { eventually, hasSshd, makeFolder, nobody, type Place, SSHD, startOpenSsh } from './places.ts';
+import { eventually, hasSshd, makeFolder, nobody, SSHD, type SshServer, startOpenSsh } from './places.ts';
 
 const canRun = hasSshd && existsSync('/usr/bin/ssh-agent');
 it.for(canRun ? [] : [`skipped: no ${SSHD} or ssh-agent here`])('%s', (_reason, { skip }) => skip());
 
 describe.runIf(canRun)('logging in', { timeout: 60_000 }, () => {
-  let place: Place;
+  let place: SshServer;
   let folder: string;
   let agent: ChildProcess;
   let home: ConfiguredHome;

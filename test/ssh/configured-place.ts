@@ -1,11 +1,11 @@
 /** A home of its own with an SSH configuration, and targets from it, as the engine makes them. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { LoginSecrets, SshTarget } from '../../electron/engine/ssh/basics/target.ts';
 import type { TargetWish } from '../../electron/engine/ssh/config/configured-target.ts';
 import { configuredTarget } from '../../electron/engine/ssh/config/configured-target.ts';
 import { type ConfigWorld, realWorld } from '../../electron/engine/ssh/config/world.ts';
-import type { LoginSecrets, SshTarget } from '../../electron/engine/ssh/basics/target.ts';
-import { nobody, type Place } from './places.ts';
+import { nobody, type SshServer } from './places.ts';
 
 export interface ConfiguredHome {
   world: ConfigWorld;
@@ -40,13 +40,13 @@ export function configuredHome(folder: string, environment: Record<string, strin
 }
 
 /** Host lines for a place: name, address, port, user and key. */
-export function hostLines(alias: string, place: Place, more = ''): string {
+export function hostLines(alias: string, place: SshServer, more = ''): string {
   const { address, port, user } = place.target;
   const key = join(place.folder, 'client');
   return `Host ${alias}\n HostName ${address}\n Port ${port}\n User ${user}\n IdentityFile ${key}\n ${more}\n`;
 }
 
 /** The known_hosts lines of these places. */
-export function knownLines(...places: readonly Place[]): string {
+export function knownLines(...places: readonly SshServer[]): string {
   return places.map((place) => readFileSync(join(place.folder, 'known_hosts'), 'utf8')).join('');
 }

@@ -3,11 +3,20 @@ import { randomBytes } from 'node:crypto';
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { sh } from '../../electron/engine/ssh/basics/shell-command.ts';
 import type { HostConnection } from '../../electron/engine/ssh/connection.ts';
 import { SshPool } from '../../electron/engine/ssh/pool.ts';
-import { sh } from '../../electron/engine/ssh/basics/shell-command.ts';
 import { type UploadRequest, upload } from '../../electron/engine/ssh/upload.ts';
-import { eventually, hasSsh, hasSshd, type Place, SSHD, startEmbedded, startOpenSsh, withSystemSsh } from './places.ts';
+import {
+  eventually,
+  hasSsh,
+  hasSshd,
+  SSHD,
+  type SshServer,
+  startEmbedded,
+  startOpenSsh,
+  withSystemSsh,
+} from './places.ts';
 
 const servers = [
   { name: 'the embedded hosts', start: startEmbedded, here: true },
@@ -22,7 +31,7 @@ const servers = [
 it.for(hasSshd ? [] : [`skipped: no ${SSHD} here to test against`])('%s', (_reason, { skip }) => skip());
 
 describe.each(servers.filter(({ here }) => here))('over $name', ({ start }) => {
-  let place: Place;
+  let place: SshServer;
   let connection: HostConnection;
   const pool = new SshPool({ knownHostsPaths: [] });
   beforeAll(async () => {

@@ -6,14 +6,14 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { EngineResources } from '../../electron/engine/engine.ts';
 import { cleanUp, type EngineUnderTest, makeStateDir, startEngine } from '../engine/engine-under-test.ts';
 import { configuredHome, hostLines, knownLines } from './configured-place.ts';
-import { hasSshd, type Place, SSHD, startOpenSsh } from './places.ts';
+import { hasSshd, SSHD, type SshServer, startOpenSsh } from './places.ts';
 
 it.for(hasSshd ? [] : [`skipped: no ${SSHD} here`])('%s', (_reason, { skip }) => skip());
 
 describe.runIf(hasSshd)('hosts of ~/.ssh/config', { timeout: 60_000 }, () => {
   let stateDir: string;
-  let gate: Place;
-  let db1: Place;
+  let gate: SshServer;
+  let db1: SshServer;
   let engine: EngineUnderTest;
   let write: (config: string) => void;
   // Nothing is provisioned here.

@@ -10,15 +10,15 @@ import { trustHostKey } from '../../electron/engine/ssh/keys/host-keys.ts';
 import { SshPool } from '../../electron/engine/ssh/pool.ts';
 import { connectOnce } from '../../electron/engine/ssh/ssh2/connect.ts';
 import { type ConfiguredHome, configuredHome, hostLines, knownLines } from './configured-place.ts';
-import { eventually, hasSshd, makeFolder, type Place, SSHD, startOpenSsh, startSilent } from './places.ts';
+import { eventually, hasSshd, makeFolder, SSHD, type SshServer, startOpenSsh, startSilent } from './places.ts';
 
 it.for(hasSshd ? [] : [`skipped: no ${SSHD} here to test against`])('%s', (_reason, { skip }) => skip());
 
 describe.runIf(hasSshd)('jump hosts', { timeout: 60_000 }, () => {
-  let gate: Place;
-  let second: Place;
-  let db1: Place;
-  let db2: Place;
+  let gate: SshServer;
+  let second: SshServer;
+  let db1: SshServer;
+  let db2: SshServer;
   let folder: string;
   let home: ConfiguredHome;
   let pool: SshPool;
@@ -55,7 +55,7 @@ describe.runIf(hasSshd)('jump hosts', { timeout: 60_000 }, () => {
   });
   afterEach(() => pool.close());
 
-  const logins = (place: Place): number => place.log().split('Accepted publickey').length - 1;
+  const logins = (place: SshServer): number => place.log().split('Accepted publickey').length - 1;
   const failure = async (alias: string): Promise<SshError> =>
     await pool.connection(await home.target(alias)).then(
       () => Promise.reject(new Error('it connected')),
@@ -144,7 +144,7 @@ describe.runIf(hasSshd)('jump hosts', { timeout: 60_000 }, () => {
 });
 
 describe.runIf(hasSshd)('a ProxyCommand', { timeout: 60_000 }, () => {
-  let place: Place;
+  let place: SshServer;
   let folder: string;
   const pool = new SshPool({ knownHostsPaths: [], connectTimeoutMs: 60_000 });
   beforeAll(async () => {

@@ -4,13 +4,13 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { SshPool } from '../../electron/engine/ssh/pool.ts';
-import { hasSshd, type Place, SSHD, startOpenSsh } from './places.ts';
+import { hasSshd, SSHD, type SshServer, startOpenSsh } from './places.ts';
 
 const canCompare = hasSshd && existsSync('/usr/bin/ssh');
 it.for(canCompare ? [] : [`skipped: no ssh and ${SSHD} here to compare with`])('%s', (_reason, { skip }) => skip());
 
 describe.runIf(canCompare)('known_hosts', () => {
-  let place: Place;
+  let place: SshServer;
   let stranger: string;
   beforeAll(async () => {
     place = await startOpenSsh('', '127.0.0.7');

@@ -18,7 +18,7 @@ import { newKeyPair } from '../../electron/engine/ssh/keys/key-pair.ts';
 import { Askpass } from '../../electron/engine/ssh/openssh/askpass.ts';
 import { SshPool } from '../../electron/engine/ssh/pool.ts';
 import { type ConfiguredHome, configuredHome, knownLines } from './configured-place.ts';
-import { eventually, hasSsh, hasSshd, makeFolder, nobody, type Place, startOpenSsh } from './places.ts';
+import { eventually, hasSsh, hasSshd, makeFolder, nobody, type SshServer, startOpenSsh } from './places.ts';
 
 /** All processes are searched for these, so no other test may use them: its ssh-keygen has them as arguments. */
 const RIGHT = `open sesame ${process.pid}.`;
@@ -28,7 +28,7 @@ const canRun = hasSshd && hasSsh;
 it.for(canRun ? [] : ['skipped: no sshd or no ssh here'])('%s', (_reason, { skip }) => skip());
 
 describe.runIf(canRun)("logging in with the system's ssh", { timeout: 60_000 }, () => {
-  let place: Place;
+  let place: SshServer;
   let folder: string;
   let home: ConfiguredHome;
   let pool: SshPool;

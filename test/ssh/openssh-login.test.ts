@@ -4,21 +4,21 @@ import { appendFileSync, existsSync, readFileSync, rmSync, writeFileSync } from 
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { trustHostKey } from '../../electron/engine/ssh/keys/host-keys.ts';
-import { sshClient } from '../../electron/engine/ssh/openssh/client-program.ts';
-import { SshPool } from '../../electron/engine/ssh/pool.ts';
 import { sh } from '../../electron/engine/ssh/basics/shell-command.ts';
 import type { SshError } from '../../electron/engine/ssh/basics/ssh-error.ts';
 import type { SshTarget, Transport } from '../../electron/engine/ssh/basics/target.ts';
+import { trustHostKey } from '../../electron/engine/ssh/keys/host-keys.ts';
+import { sshClient } from '../../electron/engine/ssh/openssh/client-program.ts';
+import { SshPool } from '../../electron/engine/ssh/pool.ts';
 import { type ConfiguredHome, configuredHome, hostLines, knownLines } from './configured-place.ts';
-import { freePort, hasSsh, hasSshd, makeFolder, type Place, startOpenSsh, startSilent } from './places.ts';
+import { freePort, hasSsh, hasSshd, makeFolder, type SshServer, startOpenSsh, startSilent } from './places.ts';
 
 const canRun = hasSshd && hasSsh;
 it.for(canRun ? [] : ['skipped: no sshd or no ssh here'])('%s', (_reason, { skip }) => skip());
 
 describe.runIf(canRun)("a host reached with the system's ssh", { timeout: 60_000 }, () => {
-  let gate: Place;
-  let db1: Place;
+  let gate: SshServer;
+  let db1: SshServer;
   let folder: string;
   let home: ConfiguredHome;
   let pool: SshPool;

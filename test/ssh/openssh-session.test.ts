@@ -7,14 +7,14 @@ import type { AddressInfo } from 'node:net';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { SshPool } from '../../electron/engine/ssh/pool.ts';
 import { sh } from '../../electron/engine/ssh/basics/shell-command.ts';
+import { SshPool } from '../../electron/engine/ssh/pool.ts';
 import {
   eventually,
   hasSsh,
   hasSshd,
   makeFolder,
-  type Place,
+  type SshServer,
   startEmbedded,
   startOpenSsh,
   withSystemSsh,
@@ -24,7 +24,7 @@ const canRun = hasSshd && hasSsh;
 it.for(canRun ? [] : ['skipped: no sshd or no ssh here'])('%s', (_reason, { skip }) => skip());
 
 describe.runIf(canRun)("a connection of the system's ssh", { timeout: 60_000 }, () => {
-  let place: Place;
+  let place: SshServer;
   let folder: string;
   const pool = new SshPool({ knownHostsPaths: [], random: () => 0 });
   beforeAll(async () => {

@@ -13,7 +13,7 @@ import { type LabServerProgram, labDown, labUp } from '../../electron/engine/lab
 import type { LabState } from '../../electron/engine/lab/lab-state.ts';
 import type { LoginSecrets, SshTarget } from '../../electron/engine/ssh/basics/target.ts';
 
-export interface Place {
+export interface SshServer {
   target: SshTarget;
   /** A folder on the host (which is this computer) for the test's files. */
   folder: string;
@@ -62,7 +62,7 @@ export function targetOf(lab: LabState, number = 1): SshTarget {
   };
 }
 
-export async function startEmbedded(): Promise<Place> {
+export async function startEmbedded(): Promise<SshServer> {
   const folder = await makeFolder();
   const root = join(folder, 'lab');
   const lab = await labUp({ root, hosts: 1, server: labServer });
@@ -87,7 +87,7 @@ export async function startOpenSsh(
   extra = '',
   address = '127.0.0.1',
   prepare: (folder: string) => void = () => {},
-): Promise<Place> {
+): Promise<SshServer> {
   const folder = await makeFolder();
   for (const name of ['host', 'client']) {
     execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', join(folder, name)]);
@@ -140,7 +140,7 @@ export const nobody: LoginSecrets = {
 };
 
 /** The same place, reached with the system's ssh. */
-export function withSystemSsh(place: Place): Place {
+export function withSystemSsh(place: SshServer): SshServer {
   const { target } = place;
   const key = target.auth.find((one) => one.kind === 'key');
   if (key === undefined) throw new Error('the place has no key');

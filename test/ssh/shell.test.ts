@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { HostShell } from '../../electron/engine/ssh/host-channel.ts';
 import { SshPool } from '../../electron/engine/ssh/pool.ts';
-import { eventually, hasSsh, hasSshd, type Place, startEmbedded, startOpenSsh, withSystemSsh } from './places.ts';
+import { eventually, hasSsh, hasSshd, type SshServer, startEmbedded, startOpenSsh, withSystemSsh } from './places.ts';
 
 /** Without the start files of whoever runs this. */
 const startBare = () => startOpenSsh('SetEnv SHLVL=1 HOME=/');
@@ -19,7 +19,7 @@ const kinds = [
 for (const [name, isHere, start] of kinds)
   describe.skipIf(!isHere)(`a shell on ${name}`, { timeout: 60_000 }, () => {
     const pool = new SshPool({ knownHostsPaths: [] });
-    let place: Place;
+    let place: SshServer;
     let shell: HostShell;
     let printed = '';
     const says = (text: string) => eventually(`it prints ${text}`, () => printed.includes(text));

@@ -15,7 +15,7 @@ type Cluster = Pick<ClusterView, 'clusterId' | 'nodes' | 'faults' | 'quorum'>;
 type Remedy = 'heal' | 'start' | 'restart';
 
 /** Combinations of remedies, the least disruptive first. */
-const courses: readonly (readonly Remedy[])[] = [
+const connectivities: readonly (readonly Remedy[])[] = [
   ['heal'],
   ['start'],
   ['start', 'heal'],
@@ -45,20 +45,20 @@ export function wayOutOf(cluster: Cluster, hosts: readonly Pick<HostView, 'hostI
   const running = live.filter((node) => !abstaining.includes(node));
   const cuts = holding.flatMap(({ links, impairs }) => impairs?.links ?? links);
   const hasFaults = cuts.length > 0 || held.length > 0;
-  const isEnough = (course: readonly Remedy[]) => {
+  const isEnough = (connectivity: readonly Remedy[]) => {
     const nodes = [
       ...running,
-      ...(course.includes('heal') ? held : []),
-      ...(course.includes('start') ? stopped : []),
-      ...(course.includes('restart') ? frozen : []),
+      ...(connectivity.includes('heal') ? held : []),
+      ...(connectivity.includes('start') ? stopped : []),
+      ...(connectivity.includes('restart') ? frozen : []),
     ];
-    return hasQuorum(nodes, { cut: course.includes('heal') ? [] : cuts, size: cluster.quorum.size });
+    return hasQuorum(nodes, { cut: connectivity.includes('heal') ? [] : cuts, size: cluster.quorum.size });
   };
-  const actionsOf = (course: readonly Remedy[]) =>
-    course.flatMap((remedy) => actionsFor(remedy, { clusterId: cluster.clusterId, stopped, frozen, hasFaults }));
+  const actionsOf = (connectivity: readonly Remedy[]) =>
+    connectivity.flatMap((remedy) => actionsFor(remedy, { clusterId: cluster.clusterId, stopped, frozen, hasFaults }));
 
   if (isEnough([])) return { actions: [], advice: adviceForRunning(running) };
-  const enough = courses.find(isEnough);
+  const enough = connectivities.find(isEnough);
   if (enough !== undefined) return { actions: actionsOf(enough), advice: null };
   const hostsOf = (nodes: readonly NodeView[]) =>
     listed(nodes.map(({ hostId }) => hosts.find((host) => host.hostId === hostId)?.name ?? hostId));

@@ -2,7 +2,7 @@
 import { flushSync } from 'react-dom';
 import { createRoot } from 'react-dom/client';
 import { CartesianGrid, Line, LineChart, ReferenceArea, XAxis, YAxis } from 'recharts';
-import type { FaultSpan } from '../../../electron/contract/history.ts';
+import type { FaultPeriod } from '../../../electron/contract/history.ts';
 import { figureAt, type Row } from '../../live/rows.ts';
 import { timeAxis, valueAxis } from '../axes.ts';
 import { lineLook, lineName } from '../chart-line.ts';
@@ -16,10 +16,10 @@ const margin = { top: 80, right: 16, bottom: 8, left: 24 };
 interface Pictured {
   readonly subject: string;
   readonly chart: ChartData;
-  readonly faults: readonly FaultSpan[];
+  readonly faults: readonly FaultPeriod[];
 }
 
-export async function pictureOf(pictured: Pictured): Promise<Blob> {
+export async function clusterStatusOf(pictured: Pictured): Promise<Blob> {
   const holder = document.createElement('div');
   const root = createRoot(holder);
   flushSync(() => root.render(<Picture {...pictured} />));

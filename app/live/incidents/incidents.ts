@@ -1,13 +1,13 @@
 /** The incidents that the engine keeps. They are listed in the sidebar and, if switched on, shown as notifications. */
 import { wholes } from '../../../electron/contract/changes.ts';
-import { type Incident, stretchAround } from '../../../electron/contract/incidents.ts';
+import { type Incident, periodAround } from '../../../electron/contract/incidents.ts';
 import { formatRoute } from '../../route/route.ts';
 import { engineNow } from '../../state/clock.ts';
 import { connection, engine } from '../../state/connection.ts';
 import { createStore } from '../../state/store.ts';
 import { formatSpan } from '../../words/format.ts';
 import { follow } from '../follow.ts';
-import { fixedRange, formatRange } from '../period-choice.ts';
+import { fixedChoice, formatChoice } from '../period-choice.ts';
 import { isNotifying, notify } from './notify.ts';
 
 /** Newest first. */
@@ -33,17 +33,17 @@ export function markIncidentsRead(): void {
 /** The screen on which an open incident can be ended, or the one that explains a closed one. */
 export function addressOf(incident: Incident): string {
   const { clusterId, hostId, endedAtUnixMs } = incident;
-  const stretch = stretchAround(incident, engineNow(), incidents.get());
-  const range = endedAtUnixMs === null ? '' : `?${formatRange(fixedRange(stretch))}`;
-  if (clusterId === null) return formatRoute({ screen: 'host', hostId: hostId ?? '', tab: 'overview' }) + range;
+  const whole = periodAround(incident, engineNow(), incidents.get());
+  const choice = endedAtUnixMs === null ? '' : `?${formatChoice(fixedChoice(whole))}`;
+  if (clusterId === null) return formatRoute({ screen: 'host', hostId: hostId ?? '', tab: 'overview' }) + choice;
   if (endedAtUnixMs === null) return formatRoute({ screen: 'cluster', clusterId, tab: 'overview' });
-  return formatRoute({ screen: 'incidents', clusterId }) + range;
+  return formatRoute({ screen: 'incidents', clusterId }) + choice;
 }
 
 /** "for 3 min", "ended after 12 s". */
 export function durationOf({ beganAtUnixMs, endedAtUnixMs, isEndKnown }: Incident, nowUnixMs: number): string {
-  const span = formatSpan(Math.max(0, (endedAtUnixMs ?? nowUnixMs) - beganAtUnixMs));
-  return endedAtUnixMs === null ? `for ${span}` : `ended after ${isEndKnown ? '' : 'at least '}${span}`;
+  const period = formatSpan(Math.max(0, (endedAtUnixMs ?? nowUnixMs) - beganAtUnixMs));
+  return endedAtUnixMs === null ? `for ${period}` : `ended after ${isEndKnown ? '' : 'at least '}${period}`;
 }
 
 /** Keeps `incidents` current. Called once. */

@@ -6,10 +6,10 @@ import { seriesKey } from '../../../electron/contract/series.ts';
 import { OutageBand } from '../../actions/outage/outage-band.tsx';
 import { Sparkline } from '../../charts/sparkline.tsx';
 import { useOutage } from '../../live/outages.ts';
+import { usualChoice } from '../../live/period-choice.ts';
 import { useRecording } from '../../live/recording.ts';
 import { figureAt } from '../../live/rows.ts';
 import { isLeaderKnown, useHealth } from '../../live/shown-health.ts';
-import { usualRange } from '../../live/period-choice.ts';
 import { formatRoute } from '../../route/route.ts';
 import { useEngineReached } from '../../state/connection.ts';
 import { cn } from '../../ui/class-names.ts';
@@ -111,6 +111,6 @@ function expiresSoon({ certificatesExpireAtUnixMs: expireAt }: ClusterView): boo
 
 function useRates(clusterId: string): readonly (number | null)[] {
   const series = seriesKey(clusterId, 'writesPerSecond');
-  const recording = useRecording([series], usualRange);
+  const recording = useRecording([series], usualChoice);
   return useMemo(() => recording?.rows.map((row) => figureAt(row, series)) ?? [], [recording, series]);
 }

@@ -1,7 +1,8 @@
-/** What the page's address selects: the stretch, a moment in it, and what is shown of it. */
+/** What the page's address selects: the period, a moment in it, and what is shown of it. */
 import { useMemo } from 'react';
 import { isSeriesKey } from '../../../electron/contract/metrics.ts';
-import { fixedRange, momentIn, parseRange, rangeSettings, type Stretch } from '../../live/period-choice.ts';
+import type { Period } from '../../../electron/contract/period.ts';
+import { choiceSettings, fixedChoice, momentIn, parseChoice } from '../../live/period-choice.ts';
 import { addressWith, useRouteQuery } from '../../route/router.ts';
 
 const HOUR_MS = 3_600_000;
@@ -23,7 +24,7 @@ export function useSelection() {
   return useMemo(() => {
     const given = new URLSearchParams(query);
     return {
-      range: parseRange(query),
+      choice: parseChoice(query),
       atUnixMs: momentIn(query),
       comparison: comparisons.find(({ value }) => value === given.get('compare')) ?? comparisons[0],
       listing: listings.find(({ value }) => value === given.get('list'))?.value ?? 'events',
@@ -41,6 +42,6 @@ export function holdMoment(atUnixMs: number): void {
   location.replace(addressWith({ at: new Date(atUnixMs).toISOString() }));
 }
 
-export function addressOfStretch(stretch: Stretch, atUnixMs: number | null = null): string {
-  return addressWith({ ...rangeSettings(fixedRange(stretch), atUnixMs), series: null });
+export function addressOfPeriod(period: Period, atUnixMs: number | null = null): string {
+  return addressWith({ ...choiceSettings(fixedChoice(period), atUnixMs), series: null });
 }

@@ -1,7 +1,7 @@
-/** Buttons that save the shown stretch as a bundle, and that open one. */
+/** Buttons that save the shown period as a bundle, and that open one. */
 import { Download, FolderOpen } from 'lucide-react';
 import { useRef, useState } from 'react';
-import type { ClusterStretch } from '../../../electron/contract/incidents.ts';
+import type { ClusterPeriod } from '../../../electron/contract/incidents.ts';
 import type { Failure } from '../../../electron/contract/model.ts';
 import { showBundle } from '../../live/bundle.ts';
 import { failureOf } from '../../live/failure.ts';
@@ -39,7 +39,7 @@ type Progress =
   | { kind: 'made'; missing: string[] }
   | { kind: 'failed'; failure: Failure };
 
-export function ExportButton({ stretch, name }: { stretch: ClusterStretch; name: string }) {
+export function ExportButton({ period, name }: { period: ClusterPeriod; name: string }) {
   const [open, setOpen] = useState(false);
   const [progress, setProgress] = useState<Progress>({ kind: 'choosing' });
   const [keyNames, setKeyNames] = useState(false);
@@ -48,8 +48,8 @@ export function ExportButton({ stretch, name }: { stretch: ClusterStretch; name:
   const save = async () => {
     setProgress({ kind: 'collecting' });
     try {
-      const { base64, missing } = await engine().bundles.export({ ...stretch, keyNames, replaceAddresses });
-      const time = new Date(stretch.fromUnixMs).toISOString().slice(0, 19).replaceAll(':', '');
+      const { base64, missing } = await engine().bundles.export({ ...period, keyNames, replaceAddresses });
+      const time = new Date(period.fromUnixMs).toISOString().slice(0, 19).replaceAll(':', '');
       const bytes = Uint8Array.from(atob(base64), (byte) => byte.charCodeAt(0));
       saveFile(`${name}-${time}.incident`, bytes, 'application/octet-stream');
       setProgress({ kind: 'made', missing });
@@ -71,7 +71,7 @@ export function ExportButton({ stretch, name }: { stretch: ClusterStretch; name:
         open={open}
         onClose={() => setOpen(false)}
         title="Export a bundle"
-        description={`${formatSpan(stretch.toUnixMs - stretch.fromUnixMs)} of ${name} from ${formatDateTime(stretch.fromUnixMs)}, in one file that opens on any computer with Synod.`}
+        description={`${formatSpan(period.toUnixMs - period.fromUnixMs)} of ${name} from ${formatDateTime(period.fromUnixMs)}, in one file that opens on any computer with Synod.`}
         footer={
           <Button needsEngine look="primary" disabled={isCollecting} onClick={() => void save()}>
             Save the bundle

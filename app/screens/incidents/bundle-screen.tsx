@@ -1,8 +1,9 @@
 /** The Incidents page for a bundle. It is read-only and never calls the engine. */
 import { useEffect, useMemo } from 'react';
 import type { Bundle } from '../../../electron/contract/bundle.ts';
+import type { Period } from '../../../electron/contract/period.ts';
 import { openedBundle } from '../../live/bundle.ts';
-import { fixedRange, formatRange, type Stretch } from '../../live/period-choice.ts';
+import { fixedChoice, formatChoice } from '../../live/period-choice.ts';
 import { formatRoute } from '../../route/route.ts';
 import { useRoute } from '../../route/router.ts';
 import { timeZone } from '../../state/preferences.ts';
@@ -12,12 +13,12 @@ import { Fold } from '../../ui/fold.tsx';
 import { saveFile } from '../../ui/save-file.ts';
 import { ScrollRegion } from '../../ui/scroll-region.tsx';
 import { formatDateTime } from '../../words/format.ts';
-import { addressOfStretch, useSelection } from './address.ts';
+import { addressOfPeriod, useSelection } from './address.ts';
 import { Missing, OpenBundleButton } from './bundle-buttons.tsx';
 import { CauseCard } from './cause-card.tsx';
 import { IncidentList } from './incident-list.tsx';
 import { Listings } from './listings.tsx';
-import { StretchCharts } from './period-charts.tsx';
+import { PeriodCharts } from './period-charts.tsx';
 
 export default function BundleScreen() {
   const opened = useStore(openedBundle);
@@ -41,27 +42,27 @@ export default function BundleScreen() {
 }
 
 function Opened({ bundle }: { bundle: Bundle }) {
-  const { range } = useSelection();
+  const { choice } = useSelection();
   const isHere = useRoute().screen === 'bundle' || location.hash === '';
   useEffect(() => {
-    if (isHere && range.kind !== 'fixed')
-      location.replace(`${formatRoute({ screen: 'bundle' })}?${formatRange(fixedRange(bundle))}`);
-  }, [isHere, range, bundle]);
+    if (isHere && choice.kind !== 'fixed')
+      location.replace(`${formatRoute({ screen: 'bundle' })}?${formatChoice(fixedChoice(bundle))}`);
+  }, [isHere, choice, bundle]);
   const journal = useMemo(() => ({ entries: bundle.journal, missing: [] }), [bundle]);
   const happenings = useMemo(() => ({ ...bundle, missing: [] }), [bundle]);
-  if (range.kind !== 'fixed') return null;
-  const distance = (one: Stretch) =>
-    Math.abs(one.fromUnixMs - range.fromUnixMs) + Math.abs(one.toUnixMs - range.toUnixMs);
+  if (choice.kind !== 'fixed') return null;
+  const distance = (one: Period) =>
+    Math.abs(one.fromUnixMs - choice.fromUnixMs) + Math.abs(one.toUnixMs - choice.toUnixMs);
   const [nearest = null] = bundle.explanations.toSorted((a, b) => distance(a) - distance(b));
   return (
     <>
       <About bundle={bundle} />
       <div className="grid grid-cols-[minmax(0,2fr)_minmax(0,1fr)] gap-3.5">
         <CauseCard explanation={nearest} failure={null} remark="times in its texts are in UTC" />
-        <IncidentList incidents={bundle.incidents} stretch={range} bundle={bundle} />
+        <IncidentList incidents={bundle.incidents} period={choice} bundle={bundle} />
       </div>
-      <StretchCharts happenings={happenings} bundle={bundle} />
-      <Listings happenings={happenings} stretch={range} journal={journal} onNotesChanged={null} />
+      <PeriodCharts happenings={happenings} bundle={bundle} />
+      <Listings happenings={happenings} period={choice} journal={journal} onNotesChanged={null} />
     </>
   );
 }
@@ -71,7 +72,7 @@ function About({ bundle }: { bundle: Bundle }) {
     <section aria-label="About the bundle" className="surface grid grid-cols-[minmax(0,1fr)] gap-1 px-3.5 py-2.5">
       <p className="text-dim">
         <b className="font-semibold text-text">Read-only.</b> It covers{' '}
-        <a className="text-accent underline" href={addressOfStretch(bundle)}>
+        <a className="text-accent underline" href={addressOfPeriod(bundle)}>
           {formatDateTime(bundle.fromUnixMs)} to {formatDateTime(bundle.toUnixMs)}
         </a>{' '}
         and was made at {formatDateTime(bundle.madeAtUnixMs)}, {bundle.keyNames ? 'with' : 'without'} names of keys.

@@ -1,8 +1,8 @@
-/** The cause of what happened in a stretch, with links to its evidence. */
+/** The cause of what happened in a period, with links to its evidence. */
 import { ChartLine, Hand, ScrollText } from 'lucide-react';
 import type { Evidence, Explanation } from '../../../electron/contract/causes.ts';
 import type { Failure } from '../../../electron/contract/model.ts';
-import { fixedRange, rangeSettings, type TimeRange } from '../../live/period-choice.ts';
+import { choiceSettings, fixedChoice, type PeriodChoice } from '../../live/period-choice.ts';
 import { addressWith } from '../../route/router.ts';
 import { Busy } from '../../ui/busy.tsx';
 import { Card } from '../../ui/card.tsx';
@@ -72,7 +72,7 @@ function Explained({ sentence, effect, causes, ruledOut, notKnown }: Explanation
 }
 
 function EvidenceLinks({ evidence }: { evidence: readonly Evidence[] }) {
-  const { range } = useSelection();
+  const { choice } = useSelection();
   return (
     <ul aria-label="Evidence" className="grid gap-1 empty:hidden">
       {evidence.map((one) => {
@@ -81,7 +81,7 @@ function EvidenceLinks({ evidence }: { evidence: readonly Evidence[] }) {
           <li key={JSON.stringify(one)}>
             <a
               className="inline-flex gap-1.5 text-accent hover:underline"
-              href={addressOf(one, range)}
+              href={addressOf(one, choice)}
               onClick={showCharts}
             >
               <Icon aria-hidden className="mt-0.5 size-3.5 shrink-0" />
@@ -95,17 +95,20 @@ function EvidenceLinks({ evidence }: { evidence: readonly Evidence[] }) {
 }
 
 function showCharts(): void {
-  document.getElementById('stretch-charts')?.scrollIntoView();
+  document.getElementById('period-charts')?.scrollIntoView();
 }
 
-/** Selects the evidence's moment. The stretch grows only if that moment lies outside of it. */
-function addressOf({ link, fromUnixMs, toUnixMs }: Evidence, range: TimeRange): string {
+/** Selects the evidence's moment. The period grows only if that moment lies outside of it. */
+function addressOf({ link, fromUnixMs, toUnixMs }: Evidence, choice: PeriodChoice): string {
   const at = link.kind === 'chart' ? (fromUnixMs + toUnixMs) / 2 : fromUnixMs;
   const wide =
-    range.kind === 'fixed' && (at < range.fromUnixMs || at > range.toUnixMs)
-      ? fixedRange({ fromUnixMs: Math.min(range.fromUnixMs, at - 5000), toUnixMs: Math.max(range.toUnixMs, at + 5000) })
-      : range;
-  const time = rangeSettings(wide, at);
+    choice.kind === 'fixed' && (at < choice.fromUnixMs || at > choice.toUnixMs)
+      ? fixedChoice({
+          fromUnixMs: Math.min(choice.fromUnixMs, at - 5000),
+          toUnixMs: Math.max(choice.toUnixMs, at + 5000),
+        })
+      : choice;
+  const time = choiceSettings(wide, at);
   if (link.kind === 'chart') return addressWith({ ...time, series: link.keys.join(',') });
   return addressWith(
     link.kind === 'journal' ? { ...time, list: 'journal', node: link.nodeId } : { ...time, list: 'actions' },

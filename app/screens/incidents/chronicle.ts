@@ -1,5 +1,5 @@
 import type { Happenings } from '../../../electron/contract/incidents.ts';
-import type { Stretch } from '../../live/period-choice.ts';
+import type { Period } from '../../../electron/contract/period.ts';
 import type { EventLevel } from '../../ui/event-icon.tsx';
 
 interface Happening {
@@ -11,8 +11,8 @@ interface Happening {
   readonly text: string;
 }
 
-/** The events, operators' actions and notes of a stretch in one list, oldest first. */
-export function chronicleOf({ events, actions, notes }: Happenings, { fromUnixMs, toUnixMs }: Stretch): Happening[] {
+/** The events, operators' actions and notes of a period in one list, oldest first. */
+export function chronicleOf({ events, actions, notes }: Happenings, { fromUnixMs, toUnixMs }: Period): Happening[] {
   // An operation's beginning is both an event and an action. The action says who began it.
   const begun = new Set(actions.map(({ title, startedAtUnixMs }) => `${startedAtUnixMs} ${title} begun`));
   const others = events.filter(({ atUnixMs, subject, text }) => !begun.has(`${atUnixMs} ${subject} ${text}`));

@@ -1,7 +1,7 @@
 import { useEffect, useMemo, useRef } from 'react';
 import type { Happenings } from '../../../electron/contract/incidents.ts';
+import type { Period } from '../../../electron/contract/period.ts';
 import { pointedAt } from '../../charts/chart-context.ts';
-import type { Stretch } from '../../live/period-choice.ts';
 import { useStore } from '../../state/store.ts';
 import { Button } from '../../ui/button.tsx';
 import { cn } from '../../ui/class-names.ts';
@@ -14,11 +14,11 @@ import { chronicleOf } from './chronicle.ts';
 /** Events, actions and notes. The last one up to the selected moment is marked and kept in sight. */
 export function EventList(props: {
   happenings: Happenings;
-  stretch: Stretch;
+  period: Period;
   onRemoveNote: ((noteId: string) => void) | null;
 }) {
-  const { happenings, stretch, onRemoveNote } = props;
-  const all = useMemo(() => chronicleOf(happenings, stretch), [happenings, stretch]);
+  const { happenings, period, onRemoveNote } = props;
+  const all = useMemo(() => chronicleOf(happenings, period), [happenings, period]);
   const current = useStore(pointedAt, (at) => all.findLastIndex(({ atUnixMs }) => Math.floor(atUnixMs) <= (at ?? 0)));
   const scroller = useRef<HTMLElement>(null);
   useEffect(() => {

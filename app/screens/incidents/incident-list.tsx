@@ -1,19 +1,19 @@
 import type { Bundle } from '../../../electron/contract/bundle.ts';
-import { type Incident, stretchAround } from '../../../electron/contract/incidents.ts';
+import { type Incident, periodAround } from '../../../electron/contract/incidents.ts';
+import type { Period } from '../../../electron/contract/period.ts';
 import { IncidentLine } from '../../live/incidents/incident-line.tsx';
-import type { Stretch } from '../../live/period-choice.ts';
 import { useAtNow } from '../../state/clock.ts';
 import { Card } from '../../ui/card.tsx';
 import { cn } from '../../ui/class-names.ts';
-import { addressOfStretch } from './address.ts';
+import { addressOfPeriod } from './address.ts';
 
 interface Shown {
   readonly incidents: readonly Incident[];
-  readonly stretch: Stretch;
+  readonly period: Period;
   readonly bundle: Bundle | null;
 }
 
-/** Each incident links to its stretch. Those in the shown stretch are marked. */
+/** Each incident links to its period. Those in the shown period are marked. */
 export function IncidentList(shown: Shown) {
   const { incidents } = shown;
   return (
@@ -28,12 +28,12 @@ export function IncidentList(shown: Shown) {
   );
 }
 
-function Entry({ incident, incidents, stretch, bundle }: Shown & { incident: Incident }) {
+function Entry({ incident, incidents, period, bundle }: Shown & { incident: Incident }) {
   const { beganAtUnixMs, endedAtUnixMs } = incident;
   const href = useAtNow((now) =>
-    addressOfStretch(stretchAround(incident, bundle?.toUnixMs ?? now - 1000, incidents), beganAtUnixMs),
+    addressOfPeriod(periodAround(incident, bundle?.toUnixMs ?? now - 1000, incidents), beganAtUnixMs),
   );
-  const isShown = beganAtUnixMs <= stretch.toUnixMs && (endedAtUnixMs ?? stretch.toUnixMs) >= stretch.fromUnixMs;
+  const isShown = beganAtUnixMs <= period.toUnixMs && (endedAtUnixMs ?? period.toUnixMs) >= period.fromUnixMs;
   return (
     <a
       href={href}

@@ -1,10 +1,10 @@
 /** One period in a cluster's history, loaded from the engine: cause, charts, events, actions and journals. */
 import { useEffect, useMemo } from 'react';
 import type { ExplainQuestion } from '../../../electron/contract/causes.ts';
-import { type ClusterStretch, concerns } from '../../../electron/contract/incidents.ts';
+import { type ClusterPeriod, concerns } from '../../../electron/contract/incidents.ts';
 import { fleet } from '../../live/fleet.ts';
 import { incidents } from '../../live/incidents/incidents.ts';
-import { fixedRange, rangeSettings } from '../../live/period-choice.ts';
+import { choiceSettings, fixedChoice } from '../../live/period-choice.ts';
 import { useAnswer } from '../../live/use-answer.ts';
 import { changedQuery, formatRoute } from '../../route/route.ts';
 import { currentQuery, goTo, useRoute } from '../../route/router.ts';
@@ -20,7 +20,7 @@ import { ExportButton, OpenBundleButton } from './bundle-buttons.tsx';
 import { CauseCard } from './cause-card.tsx';
 import { IncidentList } from './incident-list.tsx';
 import { Listings } from './listings.tsx';
-import { StretchCharts } from './period-charts.tsx';
+import { PeriodCharts } from './period-charts.tsx';
 
 export default function IncidentsScreen(props: { clusterId: string | undefined }) {
   // Selected as a string, so that the page does not render again with each snapshot of the fleet.
@@ -29,7 +29,7 @@ export default function IncidentsScreen(props: { clusterId: string | undefined }
   );
   const clusters = JSON.parse(names) as { value: string; label: string }[];
   const cluster = clusters.find(({ value }) => value === (props.clusterId ?? value));
-  const stretch = useFixedStretch(cluster?.value ?? null);
+  const period = useFixedPeriod(cluster?.value ?? null);
   return (
     <div className="grid grid-cols-[minmax(0,1fr)] content-start gap-3.5 px-5 pt-4">
       <header className="flex flex-wrap items-center gap-3">
@@ -43,9 +43,9 @@ export default function IncidentsScreen(props: { clusterId: string | undefined }
           />
         )}
         <div className="ml-auto flex items-center gap-2">
-          {stretch && <CopyButton label="Copy the address of this view" text={location.href} />}
+          {period && <CopyButton label="Copy the address of this view" text={location.href} />}
           <OpenBundleButton />
-          {stretch && cluster && <ExportButton stretch={stretch} name={cluster.label} />}
+          {period && cluster && <ExportButton period={period} name={cluster.label} />}
         </div>
       </header>
       {cluster === undefined && (
@@ -54,57 +54,57 @@ export default function IncidentsScreen(props: { clusterId: string | undefined }
           from another console can be dropped on this window.
         </p>
       )}
-      {stretch && <Inquiry key={stretch.clusterId} stretch={stretch} />}
+      {period && <Inquiry key={period.clusterId} period={period} />}
     </div>
   );
 }
 
 /** Replaces "the last five minutes" in the address with absolute times, so that a shared link shows the same period. */
-function useFixedStretch(clusterId: string | null): ClusterStretch | null {
-  const { range } = useSelection();
+function useFixedPeriod(clusterId: string | null): ClusterPeriod | null {
+  const { choice } = useSelection();
   const route = useRoute();
   useEffect(() => {
     // This screen stays for a moment after the address has changed to another one.
-    if (route.screen !== 'incidents' || clusterId === null || (range.kind === 'fixed' && route.clusterId)) return;
+    if (route.screen !== 'incidents' || clusterId === null || (choice.kind === 'fixed' && route.clusterId)) return;
     const toUnixMs = Math.floor(engineNow() / 1000) * 1000;
     const times =
-      range.kind === 'fixed' ? {} : rangeSettings(fixedRange({ fromUnixMs: toUnixMs - range.spanMs, toUnixMs }));
+      choice.kind === 'fixed' ? {} : choiceSettings(fixedChoice({ fromUnixMs: toUnixMs - choice.lengthMs, toUnixMs }));
     location.replace(`${formatRoute({ clusterId, ...route })}?${changedQuery(currentQuery(), times)}`);
-  }, [range, route, clusterId]);
-  return range.kind === 'fixed' && clusterId !== null
-    ? { clusterId, fromUnixMs: range.fromUnixMs, toUnixMs: range.toUnixMs }
+  }, [choice, route, clusterId]);
+  return choice.kind === 'fixed' && clusterId !== null
+    ? { clusterId, fromUnixMs: choice.fromUnixMs, toUnixMs: choice.toUnixMs }
     : null;
 }
 
 const askCause = (question: ExplainQuestion) => engine().causes.explain(question);
-const askHappenings = (stretch: ClusterStretch) => engine().incidents.happenings(stretch);
-const askJournal = (stretch: ClusterStretch) => engine().incidents.journal(stretch);
+const askHappenings = (period: ClusterPeriod) => engine().incidents.happenings(period);
+const askJournal = (period: ClusterPeriod) => engine().incidents.journal(period);
 
-function Inquiry({ stretch }: { stretch: ClusterStretch }) {
+function Inquiry({ period }: { period: ClusterPeriod }) {
   const { listing } = useSelection();
-  const asked = useStore(connection, ({ client }) => client !== null) ? stretch : null;
+  const asked = useStore(connection, ({ client }) => client !== null) ? period : null;
   const zone = useStore(timeZone.store) === 'utc' ? 'UTC' : new Intl.DateTimeFormat().resolvedOptions().timeZone;
   const cause = useAnswer(asked && { ...asked, timeZone: zone }, askCause);
   const { last: happenings, failure, again } = useAnswer(asked, askHappenings);
   const journal = useAnswer(listing === 'journal' ? asked : null, askJournal);
   const all = useStore(incidents);
   const own = useMemo(
-    () => all.filter((one) => concerns(one, stretch.clusterId, happenings?.outline.members ?? [])),
-    [all, stretch.clusterId, happenings],
+    () => all.filter((one) => concerns(one, period.clusterId, happenings?.outline.members ?? [])),
+    [all, period.clusterId, happenings],
   );
   return (
     <>
       <div className="grid grid-cols-[minmax(0,2fr)_minmax(0,1fr)] gap-3.5">
         <CauseCard explanation={cause.value} failure={cause.failure} />
-        <IncidentList incidents={own} stretch={stretch} bundle={null} />
+        <IncidentList incidents={own} period={period} bundle={null} />
       </div>
       {failure !== null && <FailureNote failure={failure} />}
       {happenings !== null && (
         <>
-          <StretchCharts happenings={happenings} bundle={null} />
+          <PeriodCharts happenings={happenings} bundle={null} />
           <Listings
             happenings={happenings}
-            stretch={stretch}
+            period={period}
             journal={journal.failure === null ? journal.value : { entries: [], missing: [journal.failure.message] }}
             onNotesChanged={again}
           />

@@ -59,7 +59,7 @@ export function Scrubber({ outline, isLive }: { outline: Outline; isLive: boolea
 
 export function Lanes({ happenings }: { happenings: Happenings }) {
   const axis = useShownRecording();
-  const spans = happenings.incidents
+  const periods = happenings.incidents
     .map((incident) => ({
       incident,
       fromUnixMs: incident.beganAtUnixMs,
@@ -71,17 +71,17 @@ export function Lanes({ happenings }: { happenings: Happenings }) {
       <h3 className="px-3.5 font-semibold text-dim">Incidents</h3>
       <div className="grid gap-0.5">
         {Array.from(
-          Map.groupBy(spans, ({ incident }) => incident.key),
+          Map.groupBy(periods, ({ incident }) => incident.key),
           ([key, row]) => (
             <div key={key} className="relative h-4 overflow-hidden text-2xs">
-              {row.map(({ incident, ...span }) => (
+              {row.map(({ incident, ...period }) => (
                 <span
                   key={incident.incidentId}
                   className={cn(
                     'absolute inset-y-0 min-w-1 truncate rounded-sm indent-1.5 font-medium text-bg',
                     incident.level === 'bad' ? 'bg-bad' : 'bg-warn',
                   )}
-                  style={placeOf(span, axis)}
+                  style={placeOf(period, axis)}
                 >
                   {incident.title}
                 </span>

@@ -1,9 +1,9 @@
-/** Events, journal and actions of the stretch. They stay in sight below the charts and follow the selected moment. */
+/** Events, journal and actions of the period. They stay in sight below the charts and follow the selected moment. */
 import { type SubmitEvent, useState } from 'react';
-import type { Happenings, StretchJournal } from '../../../electron/contract/incidents.ts';
+import type { Happenings, PeriodJournal } from '../../../electron/contract/incidents.ts';
+import type { Period } from '../../../electron/contract/period.ts';
 import { AuditTable } from '../../actions/audit/audit-table.tsx';
 import { failureOf } from '../../live/failure.ts';
-import type { Stretch } from '../../live/period-choice.ts';
 import { goToQuery } from '../../route/router.ts';
 import { engine } from '../../state/connection.ts';
 import { Button } from '../../ui/button.tsx';
@@ -13,23 +13,23 @@ import { formatClock } from '../../words/format.ts';
 import { listings, useSelection } from './address.ts';
 import { Missing } from './bundle-buttons.tsx';
 import { EventList } from './event-list.tsx';
-import { JournalOfStretch } from './period-journal.tsx';
+import { PeriodJournalCard } from './period-journal.tsx';
 
 interface ListingsProps {
   readonly happenings: Happenings;
-  readonly stretch: Stretch;
+  readonly period: Period;
   /** null: it is being read. */
-  readonly journal: StretchJournal | null;
+  readonly journal: PeriodJournal | null;
   /** null: notes cannot be changed. */
   readonly onNotesChanged: (() => void) | null;
 }
 
-export function Listings({ happenings, stretch, journal, onNotesChanged }: ListingsProps) {
+export function Listings({ happenings, period, journal, onNotesChanged }: ListingsProps) {
   const { listing, atUnixMs, nodeId } = useSelection();
   const [text, setText] = useState('');
   const [problems, setProblems] = useState<readonly string[]>([]);
   const { outline } = happenings;
-  const moment = atUnixMs ?? stretch.toUnixMs;
+  const moment = atUnixMs ?? period.toUnixMs;
   const change = (work: Promise<unknown>) =>
     void work.then(
       () => {
@@ -49,7 +49,7 @@ export function Listings({ happenings, stretch, journal, onNotesChanged }: Listi
   const remove = onNotesChanged && ((noteId: string) => change(engine().incidents.removeNote({ noteId })));
   const actions = happenings.actions.filter(
     ({ startedAtUnixMs, endedAtUnixMs }) =>
-      startedAtUnixMs <= stretch.toUnixMs && (endedAtUnixMs ?? startedAtUnixMs) >= stretch.fromUnixMs,
+      startedAtUnixMs <= period.toUnixMs && (endedAtUnixMs ?? startedAtUnixMs) >= period.fromUnixMs,
   );
   return (
     <section
@@ -80,9 +80,9 @@ export function Listings({ happenings, stretch, journal, onNotesChanged }: Listi
         )}
       </div>
       <Missing texts={[...problems, ...happenings.missing]} />
-      {listing === 'events' && <EventList happenings={happenings} stretch={stretch} onRemoveNote={remove} />}
+      {listing === 'events' && <EventList happenings={happenings} period={period} onRemoveNote={remove} />}
       {listing === 'journal' && (
-        <JournalOfStretch key={nodeId} journal={journal} outline={outline} stretch={stretch} only={nodeId} />
+        <PeriodJournalCard key={nodeId} journal={journal} outline={outline} period={period} only={nodeId} />
       )}
       {listing === 'actions' && (
         <ScrollRegion label="List of actions" className="relative min-h-0 overflow-y-auto">

@@ -11,7 +11,7 @@ import { comparisons, holdMoment, useSelection } from './address.ts';
 import { EvidenceCharts } from './evidence-charts.tsx';
 import { Lanes, Scrubber } from './lanes.tsx';
 
-export function StretchCharts({ happenings, bundle }: { happenings: Happenings; bundle: Bundle | null }) {
+export function PeriodCharts({ happenings, bundle }: { happenings: Happenings; bundle: Bundle | null }) {
   const { outline } = happenings;
   const { clusterId, name, members } = outline;
   const { comparison, hostId, series } = useSelection();
@@ -38,7 +38,7 @@ export function StretchCharts({ happenings, bundle }: { happenings: Happenings; 
   return (
     <>
       <div
-        id="stretch-charts"
+        id="period-charts"
         className="flex scroll-mt-2 flex-wrap items-center gap-x-3 gap-y-1.5 text-xs text-dim *:flex-wrap"
       >
         <Segmented

@@ -1,5 +1,6 @@
 import { useMemo, useState } from 'react';
-import type { Outline, StretchJournal } from '../../../electron/contract/incidents.ts';
+import type { Outline, PeriodJournal } from '../../../electron/contract/incidents.ts';
+import type { Period } from '../../../electron/contract/period.ts';
 import { pointedAt } from '../../charts/chart-context.ts';
 import { ChosenLine } from '../../journal/chosen-line.tsx';
 import { filterLines, type LineFilter } from '../../journal/filter.ts';
@@ -7,21 +8,20 @@ import { JournalList } from '../../journal/journal-list.tsx';
 import type { Lane } from '../../journal/lane.ts';
 import { type JournalLine, keyOf } from '../../journal/lines.ts';
 import { SourceToggles } from '../../journal/source-strip.tsx';
-import type { Stretch } from '../../live/period-choice.ts';
 import { useStore } from '../../state/store.ts';
 import { Button } from '../../ui/button.tsx';
 import { Dialog } from '../../ui/dialog.tsx';
 import { Missing } from './bundle-buttons.tsx';
 
 /** The lines of all nodes and hosts, scrolled to the selected moment. `only`: the source that is shown at first. */
-export function JournalOfStretch(props: {
-  journal: StretchJournal | null;
+export function PeriodJournalCard(props: {
+  journal: PeriodJournal | null;
   outline: Outline;
-  stretch: Stretch;
+  period: Period;
   only: string | null;
 }) {
   const { journal, outline, only } = props;
-  const { fromUnixMs, toUnixMs } = props.stretch;
+  const { fromUnixMs, toUnixMs } = props.period;
   const lanes = useMemo(() => lanesOf(outline), [outline]);
   const [filter, setFilter] = useState<LineFilter>(() => ({
     text: '',
@@ -84,7 +84,7 @@ export function JournalOfStretch(props: {
 }
 
 /** The column of names shows the host here, so the program's name goes into the line. */
-function lineOf(entry: StretchJournal['entries'][number]): JournalLine {
+function lineOf(entry: PeriodJournal['entries'][number]): JournalLine {
   const { identifier, line } = entry;
   return { ...entry, leftOut: 0, identifier: null, line: identifier === null ? line : `${identifier}: ${line}` };
 }

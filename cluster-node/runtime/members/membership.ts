@@ -16,7 +16,7 @@ import type { PeerAddress } from '../../peer/outbound-link.ts';
 /** How long this node stays connected to a removed member, which may not know yet that it was removed. */
 const REMOVED_GRACE_MS = 10 * 60 * 1000;
 
-type Place = Pick<MemberAddress, 'address' | 'peerPort'>;
+type Endpoint = Pick<MemberAddress, 'address' | 'peerPort'>;
 
 export class Membership {
   #configuration: Configuration;
@@ -25,7 +25,7 @@ export class Membership {
   /** When members were removed, monotonic milliseconds. */
   readonly #removedAtMs = new Map<MemberSlot, number>();
   /** Current addresses by node id. The log has the address with which a node joined. */
-  readonly #places = new Map<string, Place>();
+  readonly #places = new Map<string, Endpoint>();
 
   /**
    * `named` are the addresses from the configuration file, for a node whose own knowledge of the cluster is old. `contacts` are those of them
@@ -93,7 +93,7 @@ export class Membership {
   }
 
   /** Notes the address that a member reports for itself. False: it was known already. */
-  isAt(nodeId: string, { address, peerPort }: Place): boolean {
+  isAt(nodeId: string, { address, peerPort }: Endpoint): boolean {
     const known = [...this.#known.values()].find((member) => member.nodeId === nodeId);
     const before = this.#places.get(nodeId) ?? known;
     if (before === undefined || (before.address === address && before.peerPort === peerPort)) return false;

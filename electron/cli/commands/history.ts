@@ -6,12 +6,12 @@ import type { HistoryBatch, HistoryCatalogue, HistoryStatus } from '../../contra
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { type GlobalOptions, note, printResult, UsageError, withEngine, withEngineAnew } from '../context.ts';
 import { localPath } from '../local-path.ts';
-import { type Span, since, stretchOf, upTo } from '../moment.ts';
+import { type PeriodOptions, periodOf, since, upTo } from '../moment.ts';
 import { resolveStateDir } from '../state-dir.ts';
 import { table } from '../table.ts';
 import { wholeNumber } from './lab.ts';
 
-interface QueryOptions extends Span {
+interface QueryOptions extends PeriodOptions {
   readonly metric?: string;
   readonly points: number;
   readonly mean?: boolean;
@@ -52,7 +52,7 @@ export function addHistoryCommands(program: Command): void {
         const keys = keysOf(await client.history.catalogue(), of, given.metric?.split(',') ?? null);
         const batch = await client.history.query({
           keys,
-          ...stretchOf(given),
+          ...periodOf(given),
           maxPoints: given.points,
           mean: given.mean === true,
           source: given.source,
@@ -65,16 +65,16 @@ export function addHistoryCommands(program: Command): void {
   history
     .command('export')
     .description(
-      'export all samples of a time range as OpenMetrics text, for `promtool tsdb create-blocks-from openmetrics`',
+      'export all samples of a period as OpenMetrics text, for `promtool tsdb create-blocks-from openmetrics`',
     )
     .addOption(since('1d'))
     .addOption(upTo())
     .option('--out <file>', 'write to this file (default: stdout)')
-    .action((given: Span & { out?: string }) =>
+    .action((given: PeriodOptions & { out?: string }) =>
       withClient(async (client, options) => {
         if (given.out === undefined && options.json)
           throw new UsageError('--json needs --out, because the export itself is not JSON');
-        const pieces = await client.history.export(stretchOf(given));
+        const pieces = await client.history.export(periodOf(given));
         if (given.out !== undefined) {
           await writeFile(localPath(given.out), pieces, { mode: 0o600 }).catch((error: NodeJS.ErrnoException) => {
             throw error.path === undefined ? error : new UsageError(`cannot write ${given.out}: ${error.message}`);

@@ -7,11 +7,11 @@ import { readBundle } from '../../contract/bundle.ts';
 import { FailureError, failureOf } from '../../engine/failures/failure.ts';
 import { type GlobalOptions, note, printResult, UsageError, withEngine } from '../context.ts';
 import { localPath } from '../local-path.ts';
-import { type Span, since, stretchOf, upTo } from '../moment.ts';
+import { type PeriodOptions, periodOf, since, upTo } from '../moment.ts';
 import { observedCluster } from '../observed.ts';
 import { resolveStateDir } from '../state-dir.ts';
 
-interface ExportOptions extends Span {
+interface ExportOptions extends PeriodOptions {
   readonly cluster?: string;
   readonly out: string;
   readonly keyNames?: boolean;
@@ -39,7 +39,7 @@ export function addBundleCommands(incident: Command, options: () => GlobalOption
 
 async function exportBundle(given: ExportOptions, options: GlobalOptions): Promise<void> {
   const { keyNames, replaceAddresses } = given;
-  const stretch = stretchOf(given);
+  const period = periodOf(given);
   const file = localPath(given.out);
   if (existsSync(file)) throw new UsageError(`${given.out} already exists. Choose another name for --out`);
   try {
@@ -49,7 +49,7 @@ async function exportBundle(given: ExportOptions, options: GlobalOptions): Promi
   }
   const { base64, missing } = await withEngine(resolveStateDir(options.state), async (client) => {
     const { clusterId } = await observedCluster(client, given.cluster);
-    return client.bundles.export({ clusterId, ...stretch, keyNames, replaceAddresses });
+    return client.bundles.export({ clusterId, ...period, keyNames, replaceAddresses });
   });
   const content = Buffer.from(base64, 'base64');
   await writeFile(file, content, { mode: 0o600, flag: 'wx' }).catch(async (error: NodeJS.ErrnoException) => {

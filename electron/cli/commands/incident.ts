@@ -1,12 +1,12 @@
 /** `synod incident`: what went wrong, and why. */
 import type { Command } from 'commander';
 import type { Explanation } from '../../contract/causes.ts';
-import { concerns, type Happenings, type Incident, stretchAround, type Thresholds } from '../../contract/incidents.ts';
+import { concerns, type Happenings, type Incident, periodAround, type Thresholds } from '../../contract/incidents.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { type GlobalOptions, printResult, UsageError, withEngine, withEngineAnew } from '../context.ts';
 import { findCluster } from '../find.ts';
 import { hintsFor } from '../hints.ts';
-import { localTime, type Span, since, stretchOf, upTo } from '../moment.ts';
+import { localTime, type PeriodOptions, periodOf, since, upTo } from '../moment.ts';
 import { observedCluster, observedFleet } from '../observed.ts';
 import { resolveStateDir } from '../state-dir.ts';
 import { table } from '../table.ts';
@@ -48,11 +48,11 @@ export function addIncidentCommands(program: Command): void {
     .option('--cluster <name>', 'the cluster (default: the only one)')
     .addOption(since('15m'))
     .addOption(upTo())
-    .action((given: Span & { cluster?: string }) =>
+    .action((given: PeriodOptions & { cluster?: string }) =>
       withClient(async (client) => {
-        const stretch = stretchOf(given);
+        const period = periodOf(given);
         const { clusterId } = await observedCluster(client, given.cluster);
-        const explanation = await client.causes.explain({ clusterId, ...stretch, timeZone: timeZone() });
+        const explanation = await client.causes.explain({ clusterId, ...period, timeZone: timeZone() });
         printResult(options(), { ok: true, ...explanation }, () => describe(explanation));
       }),
     );
@@ -92,9 +92,9 @@ async function show(client: EngineClient, id: string, options: GlobalOptions): P
   const incident = known.find(({ incidentId }) => String(incidentId) === id);
   if (incident === undefined) throw new UsageError(`there is no incident "${id}". For a list: \`synod incident list\``);
   const cluster = clusters.find(({ clusterId, nodes }) => concerns(incident, clusterId, nodes));
-  const stretch = cluster && { clusterId: cluster.clusterId, ...stretchAround(incident, atUnixMs, known) };
-  const explanation = stretch ? await client.causes.explain({ ...stretch, timeZone: timeZone() }) : null;
-  const { events = [], actions = [], notes = [] } = stretch ? await client.incidents.happenings(stretch) : {};
+  const period = cluster && { clusterId: cluster.clusterId, ...periodAround(incident, atUnixMs, known) };
+  const explanation = period ? await client.causes.explain({ ...period, timeZone: timeZone() }) : null;
+  const { events = [], actions = [], notes = [] } = period ? await client.incidents.happenings(period) : {};
   printResult(options, { ok: true, incident, explanation, events, actions, notes }, () =>
     [
       incidentTable([incident]),

@@ -1,4 +1,4 @@
-import type { OptionWord, Place } from './words.ts';
+import type { CommandWords, OptionWord } from './words.ts';
 
 const quote = (words: readonly string[]) => `'${words.join(' ')}'`;
 const fleet = (kinds: string) =>
@@ -12,7 +12,7 @@ function valuesOf(takes: OptionWord['takes']): string {
   return `words=${'kinds' in takes ? fleet(takes.kinds) : quote(takes)}`;
 }
 
-export function bashCompletion(places: readonly Place[]): string {
+export function bashCompletion(places: readonly CommandWords[]): string {
   const below = places.slice(1).map(({ at }) => `'${at}'`);
   const values = places.flatMap(({ at, options }) =>
     options.flatMap(({ text, takes }) => (takes === null ? [] : [`    '${at} ${text}') ${valuesOf(takes)} ;;`])),

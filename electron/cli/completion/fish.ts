@@ -1,10 +1,10 @@
-import type { OptionWord, Place } from './words.ts';
+import type { CommandWords, OptionWord } from './words.ts';
 
 const quote = (text: string) => `'${text.replaceAll('\\', '\\\\').replaceAll("'", "\\'")}'`;
 const fleet = (kinds: string) =>
   quote(`(synod complete-names ${quote(kinds)} (commandline -ct) (commandline -opc) 2> /dev/null)`);
 
-export function fishCompletion(places: readonly Place[]): string {
+export function fishCompletion(places: readonly CommandWords[]): string {
   const lines = places.flatMap(({ at, commands, options, kinds, takesFile }) => {
     const here = `complete -c synod -n ${quote(`__synod_at ${quote(at)}`)}`;
     return [

@@ -19,7 +19,7 @@ export interface OptionWord extends Word {
   readonly takes: readonly string[] | FleetNames | 'file' | 'text' | null;
 }
 
-export interface Place {
+export interface CommandWords {
   /** The command so far: " host add" after `synod host add`, empty after `synod`. */
   readonly at: string;
   /** Subcommands, or the possible values of an argument. */
@@ -40,9 +40,9 @@ const kindsOf: Readonly<Record<string, string>> = {
   of: 'host node cluster',
 };
 
-export function placesOf(program: Command): Place[] {
+export function placesOf(program: Command): CommandWords[] {
   const everywhere = program.options.filter(({ long }) => long !== '--version').map(optionWord);
-  const visit = (command: Command, at: string): Place[] => [
+  const visit = (command: Command, at: string): CommandWords[] => [
     {
       at,
       commands: [
@@ -61,7 +61,7 @@ export function placesOf(program: Command): Place[] {
 }
 
 /** `synod help` accepts all commands and topics. */
-function asToldAbout({ at, commands }: Place): Place {
+function asToldAbout({ at, commands }: CommandWords): CommandWords {
   const words = at === '' ? [...commands, ...Object.keys(topics).map(undescribed)] : commands;
   return { at: ` help${at}`, commands: words, options: [], kinds: '', takesFile: false };
 }

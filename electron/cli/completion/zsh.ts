@@ -1,4 +1,4 @@
-import type { OptionWord, Place, Word } from './words.ts';
+import type { CommandWords, OptionWord, Word } from './words.ts';
 
 const quote = (text: string) => `'${text.replaceAll("'", `'\\''`)}'`;
 const described = (words: readonly Word[]) =>
@@ -10,7 +10,7 @@ function offer(takes: OptionWord['takes']): string {
   return 'kinds' in takes ? fleet(quote(takes.kinds)) : `compadd -- ${takes.join(' ')}`;
 }
 
-export function zshCompletion(places: readonly Place[]): string {
+export function zshCompletion(places: readonly CommandWords[]): string {
   const below = places.slice(1).map(({ at }) => quote(at));
   const values = places.flatMap(({ at, options }) =>
     options.flatMap(({ text, takes }) =>

@@ -35,7 +35,7 @@ test('what was decided before the first sample has no lower bound; what no sampl
   expect(await decidedWhen(silent, { slot: 17, nodeIds, nowUnixMs: START + 3_000_000 })).toBeNull();
 });
 
-test('a stretch without samples makes the answer as wide as it is', async () => {
+test('a period without samples makes the answer as wide as it is', async () => {
   const log = historyOf((second) => (second > 500 && second < 900 ? [null, null] : [second, null]));
   expect(await decidedWhen(log, { slot: 600, nodeIds, nowUnixMs: START + 3_000_000 })).toEqual({
     afterUnixMs: START + 500_000,

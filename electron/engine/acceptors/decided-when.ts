@@ -3,6 +3,7 @@
  * The slot was decided between the last sample in which no node had it and the first in which one had. The search
  * begins with few points over the whole history and narrows down.
  */
+import type { Period } from '../../contract/period.ts';
 import { seriesKey } from '../../contract/series.ts';
 import type { SlotDetail } from '../../contract/slots.ts';
 import type { HistoryAnswers } from '../telemetry/history-answers.ts';
@@ -14,13 +15,8 @@ const SAMPLE_MS = 1000;
 
 export type DecidedBetween = NonNullable<SlotDetail['decidedBetween']>;
 
-interface Stretch {
-  readonly fromUnixMs: number;
-  readonly toUnixMs: number;
-}
-
 /** The highest decided slot of all nodes at each point in time. -1: no sample. */
-type HowFar = (stretch: Stretch) => Promise<readonly { readonly atUnixMs: number; readonly decidedUpTo: number }[]>;
+type HowFar = (period: Period) => Promise<readonly { readonly atUnixMs: number; readonly decidedUpTo: number }[]>;
 
 /** For a slot that is already decided. null: there are no samples of these nodes. */
 export async function decidedWhen(
@@ -29,8 +25,8 @@ export async function decidedWhen(
 ): Promise<DecidedBetween | null> {
   const { slot, nodeIds, nowUnixMs } = about;
   const keys = nodeIds.map((nodeId) => seriesKey(nodeId, 'decidedUpTo'));
-  const howFar: HowFar = async (stretch) => {
-    const question = { keys, ...stretch, maxPoints: POINTS, mean: false, source: 'own' } as const;
+  const howFar: HowFar = async (period) => {
+    const question = { keys, ...period, maxPoints: POINTS, mean: false, source: 'own' } as const;
     const { atUnixMs, series } = await history.query(question);
     return atUnixMs.map((each, at) => ({
       atUnixMs: each,
@@ -45,22 +41,22 @@ export async function decidedWhen(
   return found;
 }
 
-async function closeIn(howFar: HowFar, slot: number, whole: Stretch): Promise<DecidedBetween | null> {
+async function closeIn(howFar: HowFar, slot: number, whole: Period): Promise<DecidedBetween | null> {
   let found: DecidedBetween | null = null;
-  for (let stretch = whole; ; ) {
-    const rows = await howFar(stretch);
+  for (let period = whole; ; ) {
+    const rows = await howFar(period);
     const at = rows.findIndex(({ decidedUpTo }) => decidedUpTo >= slot);
     const reached = rows[at];
     const before = rows.findLast(({ decidedUpTo }, index) => (at < 0 || index < at) && decidedUpTo >= 0);
     if (reached === undefined && before === undefined) return found;
-    const next = (reached && rows[at + 1]?.atUnixMs) ?? stretch.toUnixMs;
+    const next = (reached && rows[at + 1]?.atUnixMs) ?? period.toUnixMs;
     // A row that combines several samples has their highest value, which may be from any time before the next row. If
     // no row has the slot, it was decided after the last one.
     const byUnixMs = reached === undefined || next - reached.atUnixMs > SAMPLE_MS ? next : reached.atUnixMs;
     found = { afterUnixMs: before?.atUnixMs ?? null, byUnixMs };
-    const closer = { fromUnixMs: (before ?? rows[at - 1])?.atUnixMs ?? stretch.fromUnixMs, toUnixMs: byUnixMs };
+    const closer = { fromUnixMs: (before ?? rows[at - 1])?.atUnixMs ?? period.fromUnixMs, toUnixMs: byUnixMs };
     const lengthMs = closer.toUnixMs - closer.fromUnixMs;
-    if (lengthMs <= SAMPLE_MS || lengthMs >= stretch.toUnixMs - stretch.fromUnixMs) return found;
-    stretch = closer;
+    if (lengthMs <= SAMPLE_MS || lengthMs >= period.toUnixMs - period.fromUnixMs) return found;
+    period = closer;
   }
 }

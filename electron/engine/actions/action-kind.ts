@@ -9,7 +9,7 @@ import type { Operation } from '../../contract/model.ts';
 import type { FoundAt } from '../faults/ledger.ts';
 import type { FaultNature } from '../faults/pure/fault-state.ts';
 import type { OperationBody, OperationRun } from '../operations/operations.ts';
-import type { Picture } from '../status/cluster-status.ts';
+import type { ClusterStatus } from '../status/cluster-status.ts';
 import type { Draft } from './draft.ts';
 import type { FaultPort } from './fault-port.ts';
 import type { NodePort } from './node-port.ts';
@@ -29,19 +29,19 @@ export interface ActionKind<A extends Action = Action> {
   /** The kind under which its operation is recorded. */
   readonly recordedAs: Operation['kind'];
   /** Title of its operation: "Stop node-2". */
-  title(picture: Picture, action: A): string;
+  title(status: ClusterStatus, action: A): string;
   /** Overrides the dialog's texts (default: the title) and the target (default: the action's node). */
-  words?(picture: Picture, action: A): Partial<Words>;
+  words?(status: ClusterStatus, action: A): Partial<Words>;
   /** Synonyms for the search in the command palette. */
   readonly alias: string;
   /** The actions of this kind that make sense now, for menus and the command palette. */
-  offers(picture: Picture): readonly A[];
+  offers(status: ClusterStatus): readonly A[];
   /**
    * Describes the state if the action has nothing to do: "node-2 runs". null: there is work to do, or it is unknown.
    */
-  already?(picture: Picture, action: A): string | null;
+  already?(status: ClusterStatus, action: A): string | null;
   /** Predicts the effect, including any reasons to refuse the action. Pure. */
-  consequence(picture: Picture, action: A): Draft;
+  consequence(status: ClusterStatus, action: A): Draft;
   /** Whether the action conflicts with an operation that is running on the same cluster. */
   clashesWith?(action: A, running: Operation): boolean;
   /** The action may run even while another operation or another console is changing the cluster. */

@@ -8,7 +8,7 @@ import type { Action } from '../../contract/actions.ts';
 import type { Operation } from '../../contract/model.ts';
 import { between } from '../../contract/partitions.ts';
 import { Operations } from '../operations/operations.ts';
-import { NOW, nodeIdOf, situationExample } from '../status/observed-example.ts';
+import { NOW, nodeIdOf, observedExample } from '../status/observed-example.ts';
 import { FleetStore } from '../store/store.ts';
 import { Actions } from './actions.ts';
 import type { FaultPort } from './fault-port.ts';
@@ -47,9 +47,9 @@ describe('while an operation is under way', () => {
   });
 
   const refused = (action: Action) => {
-    const example = situationExample({ voters: 3 });
-    const situation = () => ({ ...example, cluster: { ...example.cluster, origin } });
-    const faults = { situation } as unknown as FaultPort;
+    const example = observedExample({ voters: 3 });
+    const observed = () => ({ ...example, cluster: { ...example.cluster, origin } });
+    const faults = { observed } as unknown as FaultPort;
     const never = () => {
       throw new Error('nothing is run here');
     };

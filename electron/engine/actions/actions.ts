@@ -3,8 +3,8 @@ import type { Action, Consequence, Offer } from '../../contract/actions.ts';
 import type { Operation } from '../../contract/model.ts';
 import { FailureError } from '../failures/failure.ts';
 import type { OperationBody, Operations } from '../operations/operations.ts';
-import { pictureOf } from '../status/cluster-status.ts';
-import type { Situation } from '../status/observed-cluster.ts';
+import { clusterStatusOf } from '../status/cluster-status.ts';
+import type { ObservedCluster } from '../status/observed-cluster.ts';
 import type { ActionPort } from './action-kind.ts';
 import { alreadyThere, consequenceOf } from './consequence.ts';
 import { offersOf } from './offers.ts';
@@ -25,19 +25,19 @@ export class Actions {
 
   /** Actions that make sense in the cluster's present state. Throws FailureError `notFound`. */
   offers(clusterId: string): Offer[] {
-    return offersOf(pictureOf(this.#options.faults.situation(clusterId)));
+    return offersOf(clusterStatusOf(this.#options.faults.observed(clusterId)));
   }
 
   /** Throws FailureError `notFound`. */
   preview(action: Action): Consequence {
-    const situation = this.#options.faults.situation(action.clusterId);
-    const consequence = consequenceOf(situation, action);
-    return { ...consequence, refusals: [...consequence.refusals, ...this.#inTheWay(action, situation)] };
+    const observed = this.#options.faults.observed(action.clusterId);
+    const consequence = consequenceOf(observed, action);
+    return { ...consequence, refusals: [...consequence.refusals, ...this.#inTheWay(action, observed)] };
   }
 
   /** An action whose goal is already reached succeeds at once. Throws FailureError `refused` with the reasons, or `notFound`. */
   run(action: Action): Operation {
-    const picture = pictureOf(this.#options.faults.situation(action.clusterId));
+    const status = clusterStatusOf(this.#options.faults.observed(action.clusterId));
     const { refusals, remedies } = this.preview(action);
     if (refusals.length > 0)
       throw new FailureError({
@@ -51,11 +51,11 @@ export class Actions {
     if (typeof runs !== 'function') return runs.begin(this.#options, action);
     const spec = {
       kind: kind.recordedAs,
-      title: kind.title(picture, action),
+      title: kind.title(status, action),
       clusterId: action.clusterId,
       nodeId: 'nodeId' in action ? action.nodeId : 'target' in action ? action.target : null,
     };
-    const already = alreadyThere(picture, action);
+    const already = alreadyThere(status, action);
     const body: OperationBody = async (run) => {
       if (already !== null) return already;
       if (!kind.waitsForNobody) await this.#options.refuseWhileHeld(action.clusterId);
@@ -65,10 +65,10 @@ export class Actions {
   }
 
   /** Refusals because a running operation changes the same node, or the whole cluster. */
-  #inTheWay(action: Action, situation: Situation): string[] {
+  #inTheWay(action: Action, observed: ObservedCluster): string[] {
     const kind = kindOf(action);
     if (kind.waitsForNobody) return [];
-    const ofLab = situation.cluster.origin === 'lab';
+    const ofLab = observed.cluster.origin === 'lab';
     const other = this.#options.operations.running().find((one) => {
       if (one.kind === 'labDown') return ofLab;
       if (one.clusterId !== action.clusterId) return false;

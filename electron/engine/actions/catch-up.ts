@@ -1,7 +1,7 @@
 /** Waits for a started node to catch up with the others. */
 
 import type { OperationRun } from '../operations/operations.ts';
-import type { MemberPicture, Picture } from '../status/cluster-status.ts';
+import type { ClusterStatus, MemberStatus } from '../status/cluster-status.ts';
 import type { Outcome } from './action-kind.ts';
 import { follow, headNow, isLevel, memberOf } from './follow.ts';
 import { newLeader } from './next-leader.ts';
@@ -25,25 +25,25 @@ export async function catchUp(
   const { name } = began.member;
   let outcome: Outcome = '';
   await run.step(onHost(began, 'Catch up'), async () => {
-    const head = Math.max(began.head, headNow(port.picture(began.clusterId)));
+    const head = Math.max(began.head, headNow(port.status(began.clusterId)));
     const wait = { clusterId: began.clusterId, timeoutMs: LEVEL_WITHIN_MS, signal: run.signal };
     const since = port.clock();
-    const level = await follow(port, wait, (picture) => {
-      const member = memberOf(picture, began.nodeId);
+    const level = await follow(port, wait, (status) => {
+      const member = memberOf(status, began.nodeId);
       if (isLevel(member, { head, exceptPid: at.exceptPid })) return member;
       const isNew = member.sample !== null && member.sample.pid !== at.exceptPid;
-      return isNew && lacksQuorum(picture, port.clock() - since) ? 'too few' : null;
+      return isNew && lacksQuorum(status, port.clock() - since) ? 'too few' : null;
     });
     if (level === 'too few') {
-      const { members } = port.picture(began.clusterId);
+      const { members } = port.status(began.clusterId);
       const running = members.filter((member) => member.alive).length;
       const waits = `waits for a quorum: ${running} of ${members.length} nodes are running`;
       outcome = `${name} ${at.what}; it ${waits}.`;
       return { state: 'skipped', detail: waits };
     }
     if (level === null) {
-      const picture = port.picture(began.clusterId);
-      const member = memberOf(picture, began.nodeId);
+      const status = port.status(began.clusterId);
+      const member = memberOf(status, began.nodeId);
       const sentence = `${name} ${at.what}, but has not caught up after ${LEVEL_WITHIN_MS / 1000} s: ${sayDistance(member, head)}.`;
       outcome = { state: 'unknown', outcome: sentence };
       return { state: 'unknown', detail: sentence };
@@ -56,13 +56,13 @@ export async function catchUp(
 }
 
 /** True if fewer voters than a quorum are known to be running, and silent hosts have had time to report. */
-function lacksQuorum(picture: Picture, waitedMs: number): boolean {
-  if (picture.possiblyAlive.length < picture.quorumSize) return true;
-  const running = picture.members.filter((member) => member.alive).length;
-  return running < picture.quorumSize && waitedMs > HEARD_WITHIN_MS;
+function lacksQuorum(status: ClusterStatus, waitedMs: number): boolean {
+  if (status.possiblyAlive.length < status.quorumSize) return true;
+  const running = status.members.filter((member) => member.alive).length;
+  return running < status.quorumSize && waitedMs > HEARD_WITHIN_MS;
 }
 
-function sayDistance(member: MemberPicture, head: number): string {
+function sayDistance(member: MemberStatus, head: number): string {
   if (!member.fresh) return 'it is not reporting';
   if (member.sample === null) return `its service is ${member.service?.state ?? 'unknown'} and it does not answer`;
   if (!member.sample.quorumConnected) return 'it cannot reach a quorum';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { type Action, consequenceSchema } from '../../contract/actions.ts';
 import { between, bridge, isolate } from '../../contract/partitions.ts';
-import { type Change, type Example, nodeIdOf, situationExample } from '../status/observed-example.ts';
+import { type Change, type Example, nodeIdOf, observedExample } from '../status/observed-example.ts';
 import { consequenceOf } from './consequence.ts';
 
 const clusterId = 'c-00000001';
@@ -20,7 +20,7 @@ const cut = (links: Extract<Action, { kind: 'partition' }>['links']): Action => 
   ttlMs: 30_000,
 });
 const consequence = (example: Example, action: Action) =>
-  consequenceSchema.parse(consequenceOf(situationExample(example), action));
+  consequenceSchema.parse(consequenceOf(observedExample(example), action));
 
 it('does not count a node whose disk hangs, and says so', () => {
   expect(consequence({ voters: 3, change: { 3: { isDiskHanging: true } } }, onNode('nodeStop', 2))).toMatchObject({

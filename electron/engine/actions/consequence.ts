@@ -6,50 +6,50 @@
 import type { Action, Consequence } from '../../contract/actions.ts';
 import { objections } from '../status/advice.ts';
 import { hangingDisks } from '../status/cluster-health.ts';
-import { courseNow, outlookAt, quorumOutlook } from '../status/connectivity.ts';
-import { type Picture, pictureOf } from '../status/cluster-status.ts';
-import type { Situation } from '../status/observed-cluster.ts';
+import { type ClusterStatus, clusterStatusOf } from '../status/cluster-status.ts';
+import { availabilityAt, connectivityNow, quorumFigures } from '../status/connectivity.ts';
+import type { ObservedCluster } from '../status/observed-cluster.ts';
 import { listed } from '../status/wording.ts';
 import type { Draft } from './draft.ts';
 import { kindOf } from './registry.ts';
 
-export function consequenceOf(situation: Situation, action: Action): Consequence {
-  const picture = pictureOf(situation);
-  const already = alreadyThere(picture, action);
-  const draft = already === null ? kindOf(action).consequence(picture, action) : nothingToDo(picture, already);
-  return { ...completed(picture, draft), words: wordsOf(picture, action) };
+export function consequenceOf(observed: ObservedCluster, action: Action): Consequence {
+  const status = clusterStatusOf(observed);
+  const already = alreadyThere(status, action);
+  const draft = already === null ? kindOf(action).consequence(status, action) : nothingToDo(status, already);
+  return { ...completed(status, draft), words: wordsOf(status, action) };
 }
 
 /** "node-2 leads already; nothing to do." null: there is something to do, or that is unknown. */
-export function alreadyThere(picture: Picture, action: Action): string | null {
-  const what = kindOf(action).already?.(picture, action) ?? null;
+export function alreadyThere(status: ClusterStatus, action: Action): string | null {
+  const what = kindOf(action).already?.(status, action) ?? null;
   return what === null ? null : `${what} already; nothing to do.`;
 }
 
-export function wordsOf(picture: Picture, action: Action): Consequence['words'] {
+export function wordsOf(status: ClusterStatus, action: Action): Consequence['words'] {
   const kind = kindOf(action);
-  const own = kind.words?.(picture, action);
-  const title = kind.title(picture, action);
+  const own = kind.words?.(status, action);
+  const title = kind.title(status, action);
   const targetId = 'nodeId' in action ? action.nodeId : action.clusterId;
   return { title, run: title, targetId, tone: 'plain', ...own };
 }
 
-function nothingToDo(picture: Picture, already: string): Draft {
-  const after = courseNow(picture);
+function nothingToDo(status: ClusterStatus, already: string): Draft {
+  const after = connectivityNow(status);
   return { refusals: [], warnings: [already], runs: [], after, interruptionMs: 0, quorumBackMs: null, undo: null };
 }
 
-function completed(picture: Picture, draft: Draft): Omit<Consequence, 'words'> {
-  const before = quorumOutlook(courseNow(picture), picture);
-  const after = quorumOutlook(draft.after, picture);
-  const outlook = outlookAt(draft.after, picture.quorumSize);
-  const predicted = picture.members.find((member) => member.memberSlot === outlook.leader);
-  const unheard = picture.members.filter((member) => member.alive === null).map((member) => member.name);
+function completed(status: ClusterStatus, draft: Draft): Omit<Consequence, 'words'> {
+  const before = quorumFigures(connectivityNow(status), status);
+  const after = quorumFigures(draft.after, status);
+  const availability = availabilityAt(draft.after, status.quorumSize);
+  const predicted = status.members.find((member) => member.memberSlot === availability.leader);
+  const unheard = status.members.filter((member) => member.alive === null).map((member) => member.name);
   const warnings = [...draft.warnings];
   if (before.writable !== false && after.writable !== true) warnings.unshift(quorumLoss(after));
   else if (after.writable && after.tolerates === 0 && before.tolerates > 0)
     warnings.push(`${draft.quorumBackMs === null ? 'Afterwards' : 'Until then'} no further failure is tolerated.`);
-  warnings.push(...hangingDisks(picture));
+  warnings.push(...hangingDisks(status));
   if (unheard.length > 0)
     warnings.push(
       `${listed(unheard)} ${unheard.length === 1 ? 'is' : 'are'} not reporting; the figures count only the other nodes.`,

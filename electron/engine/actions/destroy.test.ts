@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import { nodeIdOf, situationExample } from '../status/observed-example.ts';
+import { nodeIdOf, observedExample } from '../status/observed-example.ts';
 import { consequenceOf } from './consequence.ts';
 
 it('names the folders of the system place for a cluster that is installed there', () => {
-  const { cluster, ...rest } = situationExample({ voters: 3 });
+  const { cluster, ...rest } = observedExample({ voters: 3 });
   const { runs } = consequenceOf(
     { ...rest, cluster: { ...cluster, place: 'system' } },
     { kind: 'clusterDestroy', clusterId: cluster.clusterId, confirmName: cluster.name },

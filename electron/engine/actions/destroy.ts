@@ -1,23 +1,23 @@
 /** Removing a cluster from its hosts, with its data. */
 import { hostPlace } from '../../../cluster-node/contract/host-layout.ts';
-import type { Picture } from '../status/cluster-status.ts';
+import type { ClusterStatus } from '../status/cluster-status.ts';
 import type { ActionKind, ActionOf } from './action-kind.ts';
 import type { Draft } from './draft.ts';
 
 export const clusterDestroy: ActionKind<ActionOf<'clusterDestroy'>> = {
   recordedAs: 'clusterDestroy',
-  title: ({ situation }) => `Destroy ${situation.cluster.name} and its data`,
+  title: ({ cluster }) => `Destroy ${cluster.name} and its data`,
   words: () => ({ run: 'Destroy', tone: 'danger' }),
   alias: 'delete remove drop uninstall',
-  offers: ({ situation }) => [{ kind: 'clusterDestroy', clusterId: situation.cluster.clusterId, confirmName: '' }],
-  consequence: (picture, { confirmName }) => destruction(picture, confirmName),
+  offers: ({ cluster }) => [{ kind: 'clusterDestroy', clusterId: cluster.clusterId, confirmName: '' }],
+  consequence: (status, { confirmName }) => destruction(status, confirmName),
   run: { begin: (port, action) => port.destroyCluster(action) },
 };
 
-function destruction(picture: Picture, confirmName: string): Draft {
-  const { cluster, hosts } = picture.situation;
-  const unreachable = picture.members.filter((member) => !hosts.get(member.hostId)?.agentConnected);
-  const keys = Math.max(0, ...picture.members.map((member) => member.observation?.sample?.keys ?? 0));
+function destruction(status: ClusterStatus, confirmName: string): Draft {
+  const { cluster, hosts } = status;
+  const unreachable = status.members.filter((member) => !hosts.get(member.hostId)?.agentConnected);
+  const keys = Math.max(0, ...status.members.map((member) => member.observation?.sample?.keys ?? 0));
   const place = hostPlace(cluster.place, '~');
   const programs = cluster.place === 'home' ? '~/.synod' : '/opt/synod';
   return {
@@ -29,7 +29,7 @@ function destruction(picture: Picture, confirmName: string): Draft {
       `The data of ${cluster.name} is deleted on every node${keys > 0 ? ` (${keys} ${keys === 1 ? 'key' : 'keys'})` : ''}.`,
       ...unreachable.map((member) => `${member.name} cannot be reached now: its files stay on its host.`),
     ],
-    runs: picture.members.flatMap((member) => {
+    runs: status.members.flatMap((member) => {
       const host = hosts.get(member.hostId)?.name ?? member.hostId;
       const { configDir, stateDir } = place.node(member.nodeId);
       const folders = configDir === stateDir ? configDir : `${configDir} and ${stateDir}`;

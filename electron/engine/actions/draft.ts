@@ -1,13 +1,13 @@
 import type { Consequence } from '../../contract/actions.ts';
 import { type Advice } from '../status/advice.ts';
-import type { Course } from '../status/connectivity.ts';
+import type { Connectivity } from '../status/connectivity.ts';
 
 /** The part of a consequence that depends on the kind of action. */
 export interface Draft {
   readonly refusals: readonly Advice[];
   readonly warnings: readonly string[];
   readonly runs: Consequence['runs'];
-  readonly after: Course;
+  readonly after: Connectivity;
   /** How long writes stop although a quorum remains. */
   readonly interruptionMs: number;
   /** How long until a lost quorum returns by itself. null: it does not. */

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { FaultView } from '../../contract/model.ts';
-import { type Change, type Example, faultExample, nodeIdOf, situationExample } from '../status/observed-example.ts';
+import { type Change, type Example, faultExample, nodeIdOf, observedExample } from '../status/observed-example.ts';
 import { consequenceOf } from './consequence.ts';
 
 const stopped: Change = { service: { state: 'stopped', pid: null }, sample: false };
@@ -15,9 +15,9 @@ function faultOn(slots: readonly number[], nature: Partial<FaultView>): FaultVie
 
 /** The preview of a failover to node-2, in a cluster of three. */
 function toSecond(example: Omit<Example, 'voters'>, fault?: FaultView) {
-  const situation = situationExample({ voters: 3, ...example });
-  const action = { kind: 'failover', clusterId: situation.cluster.clusterId, target: nodeIdOf(2) } as const;
-  return consequenceOf(fault ? { ...situation, faults: [fault] } : situation, action);
+  const observed = observedExample({ voters: 3, ...example });
+  const action = { kind: 'failover', clusterId: observed.cluster.clusterId, target: nodeIdOf(2) } as const;
+  return consequenceOf(fault ? { ...observed, faults: [fault] } : observed, action);
 }
 
 describe('a failover without a leader', () => {

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
-import { pictureOf } from '../status/cluster-status.ts';
-import { type Change, NOW, situationExample } from '../status/observed-example.ts';
+import { clusterStatusOf } from '../status/cluster-status.ts';
+import { type Change, NOW, observedExample } from '../status/observed-example.ts';
 import { isHeardSince } from './follow.ts';
 
 const OLD = { ageMs: 500 };
 const NEW = { ageMs: 50 };
-const pictureWith = (change: Record<number, Change>) => pictureOf(situationExample({ voters: 3, change }));
-const isHeard = (change: Record<number, Change>) => isHeardSince(pictureWith(change), NOW - 100);
+const statusWith = (change: Record<number, Change>) => clusterStatusOf(observedExample({ voters: 3, change }));
+const isHeard = (change: Record<number, Change>) => isHeardSince(statusWith(change), NOW - 100);
 
 test('a node that did not work when it was last seen is looked at once more, one that works or is silent is not waited for', () => {
   const withThird = (change: Change) => isHeard({ 1: NEW, 2: NEW, 3: { ...OLD, ...change } });
@@ -20,10 +20,10 @@ test('a node that did not work when it was last seen is looked at once more, one
 });
 
 test('a leader whose last sample had not heard a follower yet is looked at once more', () => {
-  const peers = pictureWith({}).members[0]?.sample?.peers ?? [];
+  const peers = statusWith({}).members[0]?.sample?.peers ?? [];
   const sample = { peers: peers.map((peer) => (peer.memberSlot === 3 ? { ...peer, heardMsAgo: null } : peer)) };
   const stale = { 1: { sample, ...OLD }, 2: NEW, 3: NEW };
-  expect(pictureWith(stale).working).toEqual([1, 2]);
+  expect(statusWith(stale).working).toEqual([1, 2]);
   expect(isHeard(stale)).toBe(false);
   expect(isHeard({ ...stale, 1: { sample, ...NEW } })).toBe(true);
 });

@@ -1,7 +1,7 @@
 /** Waits, sample by sample, until a cluster or a node reaches an expected state. */
 
 import { formatBallot } from '../../../cluster-node/contract/ballot.ts';
-import type { MemberPicture, Picture } from '../status/cluster-status.ts';
+import type { ClusterStatus, MemberStatus } from '../status/cluster-status.ts';
 import type { LeaderChange } from '../telemetry/leader-changes.ts';
 import type { NodePort } from './node-port.ts';
 
@@ -11,39 +11,39 @@ export interface Wait {
   readonly signal: AbortSignal;
 }
 
-/** Calls `probe` with each new picture of the cluster until it returns a value. Returns null after the timeout. */
-export function follow<T>(port: NodePort, wait: Wait, probe: (picture: Picture) => T | null): Promise<T | null> {
-  return port.observations.waitFor(() => probe(port.picture(wait.clusterId)), wait);
+/** Calls `probe` with each new status of the cluster until it returns a value. Returns null after the timeout. */
+export function follow<T>(port: NodePort, wait: Wait, probe: (status: ClusterStatus) => T | null): Promise<T | null> {
+  return port.observations.waitFor(() => probe(port.status(wait.clusterId)), wait);
 }
 
-export function memberOf(picture: Picture, nodeId: string): MemberPicture {
-  const member = picture.members.find((one) => one.nodeId === nodeId);
-  if (!member) throw new RangeError(`node ${nodeId} is not a member of ${picture.situation.cluster.name}`);
+export function memberOf(status: ClusterStatus, nodeId: string): MemberStatus {
+  const member = status.members.find((one) => one.nodeId === nodeId);
+  if (!member) throw new RangeError(`node ${nodeId} is not a member of ${status.cluster.name}`);
   return member;
 }
 
 /**
  * The slot that a node must reach to have caught up: the highest that any reporting node has decided. 0: none reports.
  */
-export function headNow(picture: Picture): number {
-  return Math.max(0, ...picture.members.map((member) => member.sample?.decidedUpTo ?? 0));
+export function headNow(status: ClusterStatus): number {
+  return Math.max(0, ...status.members.map((member) => member.sample?.decidedUpTo ?? 0));
 }
 
 /**
  * The node runs, reaches a quorum, and has decided everything up to `head`. `exceptPid`: its old process, which does
  * not count.
  */
-export function isLevel(member: MemberPicture, at: { head: number; exceptPid: number | null }): boolean {
+export function isLevel(member: MemberStatus, at: { head: number; exceptPid: number | null }): boolean {
   const sample = member.sample;
   return sample !== null && sample.pid !== at.exceptPid && sample.quorumConnected && sample.decidedUpTo >= at.head;
 }
 
 /**
- * True if the picture is recent enough to say that a node does not work. A cluster that has just started may serve with
+ * True if the status is recent enough to say that a node does not work. A cluster that has just started may serve with
  * all its nodes before the samples show it. Whether a node works also depends on the leader's sample, so all nodes that
  * report must have done so after `sinceUnixMs`, unless all of them work.
  */
-export function isHeardSince({ members, working }: Picture, sinceUnixMs: number): boolean {
+export function isHeardSince({ members, working }: ClusterStatus, sinceUnixMs: number): boolean {
   if (members.some(({ observation }) => observation === null)) return false;
   const reporting = members.filter(({ fresh }) => fresh);
   return (
@@ -66,8 +66,8 @@ export async function leaderChangeAfter(
 }
 
 /** "node-2 leads under ballot 4.2, after 212 ms without a leader."; "" when nothing changed. */
-export function sayLeaderChange(picture: Picture, change: LeaderChange | null): string {
-  const leader = picture.members.find((member) => member.memberSlot === change?.memberSlot);
+export function sayLeaderChange(status: ClusterStatus, change: LeaderChange | null): string {
+  const leader = status.members.find((member) => member.memberSlot === change?.memberSlot);
   if (!change || !leader) return '';
   const gap = change.gapMs === null ? '' : `, after ${change.gapMs} ms without a leader`;
   return ` ${leader.name} leads under ballot ${formatBallot(change.ballot)}${gap}.`;

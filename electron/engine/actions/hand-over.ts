@@ -9,7 +9,7 @@ import { FailureError } from '../failures/failure.ts';
 import type { OperationBody, OperationRun } from '../operations/operations.ts';
 import { type Advice, advice, remediesOf, textOf } from '../status/advice.ts';
 import { healthOf } from '../status/cluster-health.ts';
-import { isServing, type MemberPicture, type Picture } from '../status/cluster-status.ts';
+import { type ClusterStatus, isServing, type MemberStatus } from '../status/cluster-status.ts';
 import { waysBack } from '../status/ways-back.ts';
 import { follow, leaderChangeAfter, memberOf } from './follow.ts';
 import type { NodePort } from './node-port.ts';
@@ -27,7 +27,7 @@ export async function runFailover(
   run: OperationRun,
   at: { clusterId: string; target: string },
 ): Promise<Awaited<ReturnType<OperationBody>>> {
-  const before = port.picture(at.clusterId);
+  const before = port.status(at.clusterId);
   const target = memberOf(before, at.target);
   const leader = before.members.find((member) => member.memberSlot === before.leader?.memberSlot);
   if (!leader) throw noLeader(before);
@@ -55,13 +55,13 @@ export async function runFailover(
 }
 
 /** The refusal for a cluster without a leader. It names the missing nodes. */
-export function nobodyLeads(picture: Picture): Advice {
-  return advice(`There is no leader that could hand over. ${healthOf(picture).detail}`, ...waysBack(picture));
+export function nobodyLeads(status: ClusterStatus): Advice {
+  return advice(`There is no leader that could hand over. ${healthOf(status).detail}`, ...waysBack(status));
 }
 
-function noLeader(picture: Picture): FailureError {
-  const { working, quorumSize } = picture;
-  const refusal = nobodyLeads(picture);
+function noLeader(status: ClusterStatus): FailureError {
+  const { working, quorumSize } = status;
+  const refusal = nobodyLeads(status);
   return new FailureError({
     kind: 'refused',
     message: textOf(refusal),
@@ -80,8 +80,8 @@ interface Led {
 
 interface Transfer {
   readonly clusterId: string;
-  readonly leader: MemberPicture;
-  readonly target: MemberPicture;
+  readonly leader: MemberStatus;
+  readonly target: MemberStatus;
   /** Called when another node has become leader in the meantime. That node is asked next. */
   readonly onMoved: (led: Led) => void;
 }
@@ -94,26 +94,26 @@ async function transfer(port: NodePort, run: OperationRun, at: Transfer): Promis
   const { clusterId, leader, target } = at;
   let from = leader;
   for (let attempt = 1; ; attempt += 1) {
-    const host = hostNameOf(port.picture(clusterId), from.hostId);
+    const host = hostNameOf(port.status(clusterId), from.hostId);
     const outcome = await askToHandOver(port, { ...from, host }, target.memberSlot);
     if (outcome !== 'notLeader') return outcome === 'transferred';
     const { memberSlot } = from;
     const wait = { clusterId, timeoutMs: NEXT_WITHIN_MS, signal: run.signal };
-    const now = await follow(port, wait, (picture) =>
-      picture.leader && picture.leader.memberSlot !== memberSlot ? { picture, leader: picture.leader } : null,
+    const now = await follow(port, wait, (status) =>
+      status.leader && status.leader.memberSlot !== memberSlot ? { status, leader: status.leader } : null,
     );
     if (now?.leader.memberSlot === target.memberSlot) return true;
-    const next = now?.picture.members.find((one) => one.memberSlot === now.leader.memberSlot);
+    const next = now?.status.members.find((one) => one.memberSlot === now.leader.memberSlot);
     if (!now || !next || attempt === MAX_ATTEMPTS) throw moved(port, clusterId, from);
     at.onMoved(now.leader);
     from = next;
   }
 }
 
-function moved(port: NodePort, clusterId: string, { nodeId, name, hostId }: MemberPicture): FailureError {
+function moved(port: NodePort, clusterId: string, { nodeId, name, hostId }: MemberStatus): FailureError {
   return new FailureError({
     kind: 'notLeader',
-    host: hostNameOf(port.picture(clusterId), hostId),
+    host: hostNameOf(port.status(clusterId), hostId),
     command: commandOf(nodeId),
     message: `${name} is no longer the leader: leadership moved in the meantime.`,
     nextStep: 'Check which node is the leader now, then try again.',
@@ -122,7 +122,7 @@ function moved(port: NodePort, clusterId: string, { nodeId, name, hostId }: Memb
 
 async function askToHandOver(
   port: NodePort,
-  { nodeId, hostId, name, host }: MemberPicture & { host: string },
+  { nodeId, hostId, name, host }: MemberStatus & { host: string },
   target: number,
 ): Promise<'transferred' | 'unknown' | 'notLeader'> {
   const ask = () => port.agents.call(hostId, 'transferLeadership', { nodeId, target, timeoutMs: TRANSFER_TIMEOUT_MS });
@@ -148,8 +148,8 @@ function commandOf(nodeId: string): string {
   return `synod-node agent: transferLeadership ${nodeId}`;
 }
 
-function hostNameOf({ situation }: Picture, hostId: string): string {
-  return situation.hosts.get(hostId)?.name ?? hostId;
+function hostNameOf({ hosts }: ClusterStatus, hostId: string): string {
+  return hosts.get(hostId)?.name ?? hostId;
 }
 
 /**
@@ -165,12 +165,12 @@ async function confirm(
   await run.step(CONFIRM, async () => {
     const wait = { clusterId: at.clusterId, timeoutMs: BELIEVED_WITHIN_MS, signal: run.signal };
     const isNew = ({ memberSlot, ballot }: Led) => ballot > at.last.ballot && memberSlot !== at.last.memberSlot;
-    const found = await follow(port, wait, (picture) =>
-      picture.leader && isNew(picture.leader) && isServing(picture) ? { picture, leader: picture.leader } : null,
+    const found = await follow(port, wait, (status) =>
+      status.leader && isNew(status.leader) && isServing(status) ? { status, leader: status.leader } : null,
     );
-    const picture = found?.picture ?? port.picture(at.clusterId);
-    const target = memberOf(picture, at.target);
-    if (found?.leader.memberSlot !== target.memberSlot) throw elsewhere(picture, target.name);
+    const status = found?.status ?? port.status(at.clusterId);
+    const target = memberOf(status, at.target);
+    if (found?.leader.memberSlot !== target.memberSlot) throw elsewhere(status, target.name);
     ballot = found.leader.ballot;
     return {
       state: 'succeeded',
@@ -180,12 +180,12 @@ async function confirm(
   return ballot;
 }
 
-function elsewhere(picture: Picture, wanted: string): FailureError {
-  const leader = picture.members.find((member) => member.memberSlot === picture.leader?.memberSlot);
+function elsewhere(status: ClusterStatus, wanted: string): FailureError {
+  const leader = status.members.find((member) => member.memberSlot === status.leader?.memberSlot);
   return new FailureError({
     kind: 'transferFailed',
     message: leader
-      ? `${leader.name} leads under ballot ${formatBallot(picture.leader?.ballot ?? 0)}, not ${wanted}.`
+      ? `${leader.name} leads under ballot ${formatBallot(status.leader?.ballot ?? 0)}, not ${wanted}.`
       : `There is still no leader ${BELIEVED_WITHIN_MS / 1000} s after the hand-over to ${wanted}.`,
     nextStep: leader ? 'Fail over again if you still want that node to lead.' : 'Check which nodes can reach a quorum.',
   });

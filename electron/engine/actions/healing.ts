@@ -9,9 +9,9 @@ import { isolate } from '../../contract/partitions.ts';
 import { AgentError } from '../agents/agent-error.ts';
 import { FailureError, failureOf } from '../failures/failure.ts';
 import type { OperationBody, OperationRun } from '../operations/operations.ts';
+import { clusterStatusOf } from '../status/cluster-status.ts';
 import { CutLinks } from '../status/links.ts';
-import { pictureOf } from '../status/cluster-status.ts';
-import { holdingFaults, type MemberDesired, type Situation } from '../status/observed-cluster.ts';
+import { holdingFaults, type MemberDesired, type ObservedCluster } from '../status/observed-cluster.ts';
 import { counted, listed } from '../status/wording.ts';
 import { type FaultPort, hostName } from './fault-port.ts';
 import { whyIdle } from './holders.ts';
@@ -27,10 +27,10 @@ type Outcome = Awaited<ReturnType<OperationBody>>;
 
 /** Body of a `faultHeal` operation on one fault. */
 export async function healFault(port: FaultPort, run: OperationRun, at: { clusterId: string; faultId: string }) {
-  const situation = port.situation(at.clusterId);
+  const observed = port.observed(at.clusterId);
   const named = port.ledger.get(at.faultId)?.nodes.filter((node) => node.state !== 'healed') ?? [];
-  const nodes = situation.members.filter((member) => named.some((node) => node.nodeId === member.nodeId));
-  return healOnAll(port, run, { situation, nodes, faultIds: async () => [at.faultId], known: [at.faultId] });
+  const nodes = observed.members.filter((member) => named.some((node) => node.nodeId === member.nodeId));
+  return healOnAll(port, run, { observed, nodes, faultIds: async () => [at.faultId], known: [at.faultId] });
 }
 
 /**
@@ -38,11 +38,11 @@ export async function healFault(port: FaultPort, run: OperationRun, at: { cluste
  * does not know about.
  */
 export async function healEverything(port: FaultPort, run: OperationRun, at: { clusterId: string }) {
-  const situation = port.situation(at.clusterId);
+  const observed = port.observed(at.clusterId);
   const known = holdingFaults(port.ledger.list(at.clusterId)).map((fault) => fault.faultId);
   return healOnAll(port, run, {
-    situation,
-    nodes: situation.members,
+    observed,
+    nodes: observed.members,
     known,
     faultIds: async (node) => {
       const faults = await faultsOn(port, node);
@@ -52,7 +52,7 @@ export async function healEverything(port: FaultPort, run: OperationRun, at: { c
 }
 
 interface Healing {
-  readonly situation: Situation;
+  readonly observed: ObservedCluster;
   readonly nodes: readonly MemberDesired[];
   /** The faults to end on this node. null: it is not running. */
   readonly faultIds: (node: MemberDesired) => Promise<string[] | null>;
@@ -61,14 +61,14 @@ interface Healing {
 }
 
 async function healOnAll(port: FaultPort, run: OperationRun, healing: Healing): Promise<Outcome> {
-  const { situation, nodes } = healing;
+  const { observed, nodes } = healing;
   const began = port.clock();
   const faultIds = new Set(healing.known);
-  run.announce(nodes.map((node) => ({ ...placeOf(situation, node), step: HEAL })));
+  run.announce(nodes.map((node) => ({ ...placeOf(observed, node), step: HEAL })));
   for (const faultId of faultIds) port.ledger.beginHealing(faultId);
   const results = await Promise.allSettled(
     nodes.map((node) =>
-      run.step({ ...placeOf(situation, node), step: HEAL }, async () => {
+      run.step({ ...placeOf(observed, node), step: HEAL }, async () => {
         let ids = await healing.faultIds(node);
         const idle = { state: 'unchanged', healed: false } as const;
         if (ids === null) return { ...idle, detail: `${node.name} is not running and has no active fault` };
@@ -105,12 +105,12 @@ async function healOnAll(port: FaultPort, run: OperationRun, healing: Healing): 
   if (faultIds.size === 0) return 'No node has an active fault.';
   const healed = results.filter((result) => result.status === 'fulfilled' && result.value.healed).length;
   const wasSilent = faults.some((fault) => fault.links.length > 0 || silencesNodes(fault));
-  const heard = wasSilent ? await hearAgain(port, run, { clusterId: situation.cluster.clusterId, faults }) : '';
+  const heard = wasSilent ? await hearAgain(port, run, { clusterId: observed.cluster.clusterId, faults }) : '';
   return `${healed === 0 ? 'The fault is no longer active on any node' : `Healed on ${counted(healed, 'node')} in ${tookMs} ms`}. ${heard}`.trim();
 }
 
-function placeOf(situation: Situation, node: MemberDesired) {
-  return { hostId: node.hostId, host: hostName(situation, node.hostId) };
+function placeOf(observed: ObservedCluster, node: MemberDesired) {
+  return { hostId: node.hostId, host: hostName(observed, node.hostId) };
 }
 
 /**
@@ -177,17 +177,17 @@ async function hearAgain(
 ): Promise<string> {
   let sentence = '';
   await run.step({ hostId: null, host: null, step: HEAR }, async () => {
-    const { members } = port.situation(clusterId);
+    const { members } = port.observed(clusterId);
     const slots = members.map(({ memberSlot }) => memberSlot);
     const silenced = members.filter(({ nodeId }) => faults.some((fault) => silences(fault, nodeId)));
     const cut = faults.flatMap((fault) => fault.links);
     const links = [...cut, ...silenced.flatMap(({ memberSlot }) => isolate(memberSlot, slots))];
     const healedAt = port.clock();
-    const deafNow = () => deafNodes(port.situation(clusterId), { links, healedAt, silenced });
+    const deafNow = () => deafNodes(port.observed(clusterId), { links, healedAt, silenced });
     const wait = { timeoutMs: HEARD_WITHIN_MS, signal: run.signal };
     const heard = await port.observations.waitFor(() => (deafNow().length === 0 ? true : null), wait);
     const deaf = deafNow();
-    const unseen = unseenEnds(port.situation(clusterId), links);
+    const unseen = unseenEnds(port.observed(clusterId), links);
     const names = listed(silenced.map(({ name }) => name));
     const all =
       cut.length === 0 && silenced.length > 0
@@ -213,13 +213,13 @@ function silences(fault: FaultView, nodeId: string): boolean {
 }
 
 /** Links with an end that is not running. They are silent whether or not they are cut. */
-function unseenEnds(situation: Situation, links: readonly Link[]) {
-  const silent = pictureOf(situation).members.filter((one) => one.alive !== true);
+function unseenEnds(observed: ObservedCluster, links: readonly Link[]) {
+  const silent = clusterStatusOf(observed).members.filter((one) => one.alive !== true);
   const isUnseen = (link: Link) => silent.some(({ memberSlot }) => memberSlot === link.from || memberSlot === link.to);
   const ends = silent.filter(({ memberSlot }) =>
     links.some(({ from, to }) => from === memberSlot || to === memberSlot),
   );
-  const sentences = ends.map((one) => `${one.name} ${whyIdle(situation, one)}: its links cannot be checked.`);
+  const sentences = ends.map((one) => `${one.name} ${whyIdle(observed, one)}: its links cannot be checked.`);
   return { some: ends.length > 0, all: links.every(isUnseen), sentence: sentences.join(' ') };
 }
 
@@ -228,11 +228,11 @@ function unseenEnds(situation: Situation, links: readonly Link[]) {
  * healing, and nodes that were paused or down and do not answer yet.
  */
 function deafNodes(
-  situation: Situation,
+  observed: ObservedCluster,
   at: { links: readonly Link[]; healedAt: number; silenced: readonly MemberDesired[] },
 ): string[] {
-  const { members } = pictureOf(situation);
-  const stillCut = new CutLinks(holdingFaults(situation.faults).flatMap((fault) => fault.links));
+  const { members } = clusterStatusOf(observed);
+  const stillCut = new CutLinks(holdingFaults(observed.faults).flatMap((fault) => fault.links));
   const running = new Set(members.filter((one) => one.alive === true).map((one) => one.memberSlot));
   const expected = at.links.filter(({ from, to }) => running.has(from) && running.has(to) && !stillCut.cuts(from, to));
   return members

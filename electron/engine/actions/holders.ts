@@ -1,18 +1,18 @@
 /** Which nodes can hold a fault now. */
-import type { MemberPicture } from '../status/cluster-status.ts';
-import type { Situation } from '../status/observed-cluster.ts';
+import type { MemberStatus } from '../status/cluster-status.ts';
+import type { ObservedCluster } from '../status/observed-cluster.ts';
 
 /** Splits members into `holders`, which are running and reachable and so can apply a fault, and the `idle` rest. */
 export function holdersOf(
-  { hosts }: Situation,
-  ends: readonly MemberPicture[],
-): { holders: MemberPicture[]; idle: MemberPicture[] } {
-  const holds = (member: MemberPicture) => member.alive === true && hosts.get(member.hostId)?.agentConnected === true;
+  { hosts }: ObservedCluster,
+  ends: readonly MemberStatus[],
+): { holders: MemberStatus[]; idle: MemberStatus[] } {
+  const holds = (member: MemberStatus) => member.alive === true && hosts.get(member.hostId)?.agentConnected === true;
   return { holders: ends.filter(holds), idle: ends.filter((member) => !holds(member)) };
 }
 
 /** Why a member cannot apply a fault now, as a predicate: "is stopped". */
-export function whyIdle({ hosts }: Situation, member: MemberPicture): string {
+export function whyIdle({ hosts }: ObservedCluster, member: MemberStatus): string {
   if (member.service?.state === 'stopped') return 'is stopped';
   if (hosts.get(member.hostId)?.agentConnected !== true) return 'cannot be reached';
   if (member.pausedBy !== null) return 'is paused';

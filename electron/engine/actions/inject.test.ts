@@ -14,8 +14,8 @@ import { Agents, agentTarget } from '../agents/agents.ts';
 import { LineReader } from '../agents/line-reader.ts';
 import { FaultLedger } from '../faults/ledger.ts';
 import { type OperationBody, Operations } from '../operations/operations.ts';
-import { pictureOf } from '../status/cluster-status.ts';
-import { type Change, NOW, nodeIdOf, situationExample } from '../status/observed-example.ts';
+import { clusterStatusOf } from '../status/cluster-status.ts';
+import { type Change, NOW, nodeIdOf, observedExample } from '../status/observed-example.ts';
 import { asFounder } from '../store/records.ts';
 import { FleetStore } from '../store/store.ts';
 import { LeaderChanges } from '../telemetry/leader-changes.ts';
@@ -111,13 +111,13 @@ describe('faults', () => {
       agents.attach(agentTarget({ hostId: `h-0000000${slot}`, name: `host-${slot}` }, versions));
     await ready;
     const ledger = new FaultLedger({ store, agents, natureOf, log, clock });
-    const situation = () => ({
-      ...situationExample({ voters: 3 }),
+    const observed = () => ({
+      ...observedExample({ voters: 3 }),
       nowUnixMs: now,
-      observations: situationAt(now, stopped),
+      observations: observedAt(now, stopped),
       faults: ledger.list(clusterId),
     });
-    port = { agents, ledger, observations: new Observations(), clock, situation };
+    port = { agents, ledger, observations: new Observations(), clock, observed };
   });
 
   afterEach(async () => {
@@ -132,8 +132,8 @@ describe('faults', () => {
     perform((run) => {
       const runs = kindOf(action).run;
       if (typeof runs !== 'function') throw new Error(`${action.kind} begins an operation of its own`);
-      const picture = () => pictureOf(port.situation(clusterId));
-      const nodes = { ...port, leaders: new LeaderChanges(port.clock), picture };
+      const status = () => clusterStatusOf(port.observed(clusterId));
+      const nodes = { ...port, leaders: new LeaderChanges(port.clock), status };
       const destroyCluster = () => {
         throw new Error('nothing is destroyed here');
       };
@@ -261,11 +261,11 @@ describe('faults', () => {
     expect(ledger.list(clusterId).map((fault) => fault.state)).toEqual(['unknown']);
     ledger.tick();
     expect(ledger.list(clusterId)).toEqual([]);
-    const stretch = { clusterId, fromUnixMs: 0, toUnixMs: now };
-    expect(ledger.recorded(stretch)).toHaveLength(61);
-    expect(ledger.recorded({ ...stretch, fromUnixMs: view.healsAtUnixMs })).toMatchObject([{ faultId }]);
+    const period = { clusterId, fromUnixMs: 0, toUnixMs: now };
+    expect(ledger.recorded(period)).toHaveLength(61);
+    expect(ledger.recorded({ ...period, fromUnixMs: view.healsAtUnixMs })).toMatchObject([{ faultId }]);
     now += 14 * 86_400_000;
-    expect(next().recorded(stretch)).toEqual([]);
+    expect(next().recorded(period)).toEqual([]);
   });
 
   it('of other consoles are found on the nodes and healed with everything; a stopped node holds none', async () => {
@@ -305,10 +305,10 @@ async function seenSoon(port: FaultPort, clock: () => number): Promise<never> {
   }
 }
 
-function situationAt(now: number, stopped: readonly number[]) {
+function observedAt(now: number, stopped: readonly number[]) {
   const gone: Change = { service: { state: 'stopped', pid: null }, sample: false };
   const change = Object.fromEntries(stopped.map((slot) => [slot, gone]));
-  const { observations } = situationExample({ voters: 3, change });
+  const { observations } = observedExample({ voters: 3, change });
   return new Map([...observations].map(([nodeId, seen]) => [nodeId, { ...seen, observedAtUnixMs: now + 1 }]));
 }
 
@@ -331,7 +331,7 @@ function emptySample(capturedAtUnixMs: number) {
 }
 
 function seed(store: FleetStore): void {
-  const { cluster, members } = situationExample({ voters: 3 });
+  const { cluster, members } = observedExample({ voters: 3 });
   for (const { hostId, address } of members)
     store.putHost({
       hostId,

@@ -7,7 +7,7 @@ import { AgentError, isOutcomeUnknown } from '../agents/agent-error.ts';
 import { FailureError, failureOf } from '../failures/failure.ts';
 import type { FaultNature } from '../faults/pure/fault-state.ts';
 import type { OperationRun, StepName } from '../operations/operations.ts';
-import type { MemberPicture } from '../status/cluster-status.ts';
+import type { MemberStatus } from '../status/cluster-status.ts';
 import { newId } from '../store/ids.ts';
 import { type FaultPort, hostName } from './fault-port.ts';
 import { healOn } from './healing.ts';
@@ -17,7 +17,7 @@ export interface Injection {
   readonly fault: Fault;
   readonly nature: FaultNature;
   readonly ttlMs: number;
-  readonly holders: readonly MemberPicture[];
+  readonly holders: readonly MemberStatus[];
   /** What each holder does: "Set the deadline and cut the links". */
   readonly step: string;
   /** The steps that `proven` runs. */
@@ -43,8 +43,8 @@ export async function injectFault(port: FaultPort, run: OperationRun, injection:
   }
 }
 
-function stepOf(port: FaultPort, { clusterId, step }: Injection, { hostId }: MemberPicture): StepName {
-  return { hostId, host: hostName(port.situation(clusterId), hostId), step };
+function stepOf(port: FaultPort, { clusterId, step }: Injection, { hostId }: MemberStatus): StepName {
+  return { hostId, host: hostName(port.observed(clusterId), hostId), step };
 }
 
 async function injectOnAll(
@@ -65,7 +65,7 @@ async function injectOnAll(
   if (failed) throw failed.reason;
 }
 
-async function injectOn(port: FaultPort, at: { holder: MemberPicture; lease: FaultLease }): Promise<void> {
+async function injectOn(port: FaultPort, at: { holder: MemberStatus; lease: FaultLease }): Promise<void> {
   const { nodeId, hostId } = at.holder;
   const { faultId, ttlMs } = at.lease;
   try {
@@ -85,7 +85,7 @@ function isOfEarlierRelease(error: unknown): error is AgentError {
   return error instanceof AgentError && error.kind === 'badRequest';
 }
 
-function unknownThere({ name }: MemberPicture, { fault }: FaultLease, cause: AgentError): FailureError {
+function unknownThere({ name }: MemberStatus, { fault }: FaultLease, cause: AgentError): FailureError {
   const facts = {
     kind: 'notInjected',
     host: cause.host,
@@ -97,7 +97,7 @@ function unknownThere({ name }: MemberPicture, { fault }: FaultLease, cause: Age
 }
 
 /** Heals the nodes that applied the fault, so that nothing stays half-applied. */
-async function takeBack(port: FaultPort, faultId: string, holders: readonly MemberPicture[]): Promise<void> {
+async function takeBack(port: FaultPort, faultId: string, holders: readonly MemberStatus[]): Promise<void> {
   const took = port.ledger.get(faultId)?.nodes.filter((node) => node.state !== 'failed') ?? [];
   const nodes = holders.filter((holder) => took.some((node) => node.nodeId === holder.nodeId));
   await Promise.all(nodes.map((node) => healOn(port, { faultId, node }).catch(() => undefined)));

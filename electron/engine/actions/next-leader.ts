@@ -15,15 +15,15 @@ export async function followLeader(
 ): Promise<string> {
   let sentence = otherwise;
   await run.step(whole('Follow the leader'), async () => {
-    const now = port.picture(began.clusterId);
+    const now = port.status(began.clusterId);
     const left = now.possiblyAlive.filter((slot) => slot !== began.member.memberSlot).length;
     if (left < now.quorumSize) return { state: 'skipped', detail: 'too few voters are left for another leader' };
     const wait = { clusterId: began.clusterId, timeoutMs: Math.min(withinMs, LEADER_WITHIN_MS), signal: run.signal };
-    const picture = await follow(port, wait, (now) =>
+    const status = await follow(port, wait, (now) =>
       now.leader !== null && now.leader.memberSlot !== began.member.memberSlot ? now : null,
     );
-    if (picture === null) return { state: 'unknown', detail: 'no other node leads' };
-    const leader = picture.members.find((member) => member.memberSlot === picture.leader?.memberSlot);
+    if (status === null) return { state: 'unknown', detail: 'no other node leads' };
+    const leader = status.members.find((member) => member.memberSlot === status.leader?.memberSlot);
     sentence = (await newLeader(port, run, began)) || ` ${leader?.name ?? 'Another node'} leads.`;
     return { state: 'succeeded', detail: sentence.trim() };
   });
@@ -34,5 +34,5 @@ export async function followLeader(
 export async function newLeader(port: NodePort, run: OperationRun, began: Began): Promise<string> {
   if (!began.led) return '';
   const at = { clusterId: began.clusterId, sinceUnixMs: began.atUnixMs, signal: run.signal };
-  return sayLeaderChange(port.picture(began.clusterId), await leaderChangeAfter(port, at));
+  return sayLeaderChange(port.status(began.clusterId), await leaderChangeAfter(port, at));
 }

@@ -1,7 +1,8 @@
 /** Kills a node's process with SIGKILL. Its supervisor or systemd restarts it. */
-import { courseNow } from '../status/connectivity.ts';
+import { connectivityNow } from '../status/connectivity.ts';
 import type { ActionKind, ActionOf } from './action-kind.ts';
 import { catchUp } from './catch-up.ts';
+import { beginning, markEnd, onHost, orUnknown } from './node-service.ts';
 import {
   backMs,
   backSeconds,
@@ -14,32 +15,31 @@ import {
   runsOn,
   unaskable,
 } from './on-node.ts';
-import { beginning, markEnd, onHost, orUnknown } from './node-service.ts';
 
 export const nodeKill: ActionKind<ActionOf<'nodeKill'>> = {
   recordedAs: 'nodeKill',
-  title: (picture, { nodeId }) => `Kill ${nameOf(picture, nodeId)}`,
-  words: (picture, { nodeId }) => ({ title: `Kill ${nameOf(picture, nodeId)} with SIGKILL` }),
+  title: (status, { nodeId }) => `Kill ${nameOf(status, nodeId)}`,
+  words: (status, { nodeId }) => ({ title: `Kill ${nameOf(status, nodeId)} with SIGKILL` }),
   alias: 'crash sigkill terminate',
-  offers: (picture) => {
-    const { clusterId } = picture.situation.cluster;
-    return nodesNotDown(picture).map(({ nodeId }) => ({ kind: 'nodeKill', clusterId, nodeId }));
+  offers: (status) => {
+    const { clusterId } = status.cluster;
+    return nodesNotDown(status).map(({ nodeId }) => ({ kind: 'nodeKill', clusterId, nodeId }));
   },
-  consequence: (picture, { nodeId }) =>
-    onNode(picture, nodeId, (member) => {
+  consequence: (status, { nodeId }) =>
+    onNode(status, nodeId, (member) => {
       const { name, service } = member;
-      const after = goneFrom(courseNow(picture), member.memberSlot);
+      const after = goneFrom(connectivityNow(status), member.memberSlot);
       const dead = member.fresh && service?.pid == null;
       return {
-        refusals: [...unaskable(picture, member), ...(dead ? [`${name} has no process to kill.`] : [])],
+        refusals: [...unaskable(status, member), ...(dead ? [`${name} has no process to kill.`] : [])],
         warnings: [
-          ...leaderWarning(picture, member, after),
-          `The supervisor of ${name} restarts it automatically. It is back after about ${backSeconds(picture)} s; until then the cluster tolerates fewer failures.`,
+          ...leaderWarning(status, member, after),
+          `The supervisor of ${name} restarts it automatically. It is back after about ${backSeconds(status)} s; until then the cluster tolerates fewer failures.`,
         ],
-        runs: [runsOn(picture, member, `kill -9 ${service?.pid ?? ''} (${name})`.replace('  ', ' '))],
+        runs: [runsOn(status, member, `kill -9 ${service?.pid ?? ''} (${name})`.replace('  ', ' '))],
         after,
-        interruptionMs: interruptionMs(picture, member),
-        quorumBackMs: backMs(picture),
+        interruptionMs: interruptionMs(status, member),
+        quorumBackMs: backMs(status),
         undo: null,
       };
     }),

@@ -1,6 +1,6 @@
 /** What operations on nodes need from the rest of the engine. */
 import type { Agents } from '../agents/agents.ts';
-import type { Picture } from '../status/cluster-status.ts';
+import type { ClusterStatus } from '../status/cluster-status.ts';
 import type { LeaderChanges } from '../telemetry/leader-changes.ts';
 import type { Observations } from '../telemetry/observations.ts';
 
@@ -10,7 +10,7 @@ export interface ServicePort {
   readonly observations: Observations;
   readonly clock: () => number;
   /** The cluster as it is seen now. Throws FailureError `notFound`. */
-  readonly picture: (clusterId: string) => Picture;
+  readonly status: (clusterId: string) => ClusterStatus;
 }
 
 export interface NodePort extends ServicePort {

@@ -9,7 +9,7 @@ import { AgentError, isOutcomeUnknown } from '../agents/agent-error.ts';
 import { FailureError, failureOf } from '../failures/failure.ts';
 import type { OperationRun, StepName } from '../operations/operations.ts';
 import { asNextStep, seeLog } from '../status/advice.ts';
-import type { MemberPicture } from '../status/cluster-status.ts';
+import type { MemberStatus } from '../status/cluster-status.ts';
 import { refusesData, wayOut } from '../status/refused-data.ts';
 import { headNow, memberOf } from './follow.ts';
 import type { NodePort, ServicePort } from './node-port.ts';
@@ -21,7 +21,7 @@ const READ_BACK_MS = 30_000;
 export interface Began {
   readonly clusterId: string;
   readonly nodeId: string;
-  readonly member: MemberPicture;
+  readonly member: MemberStatus;
   /** Names. */
   readonly cluster: string;
   readonly host: string;
@@ -31,14 +31,14 @@ export interface Began {
 }
 
 export function beginning(port: NodePort, { clusterId, nodeId }: { clusterId: string; nodeId: string }): Began {
-  const before = port.picture(clusterId);
+  const before = port.status(clusterId);
   const member = memberOf(before, nodeId);
   return {
     clusterId,
     nodeId,
     member,
-    cluster: before.situation.cluster.name,
-    host: before.situation.hosts.get(member.hostId)?.name ?? member.hostId,
+    cluster: before.cluster.name,
+    host: before.hosts.get(member.hostId)?.name ?? member.hostId,
     head: headNow(before),
     led: before.leader?.memberSlot === member.memberSlot,
     atUnixMs: port.clock(),
@@ -104,11 +104,11 @@ export async function askService(
 }
 
 function dataRefused(port: ServicePort, { clusterId, nodeId, hostId }: ServiceRequest, error: AgentError) {
-  const picture = port.picture(clusterId);
-  const { cluster, hosts } = picture.situation;
+  const status = port.status(clusterId);
+  const { cluster, hosts } = status;
   const names = {
     cluster: cluster.name,
-    node: memberOf(picture, nodeId).name,
+    node: memberOf(status, nodeId).name,
     host: hosts.get(hostId)?.name ?? hostId,
   };
   return new FailureError({ ...failureOf(error), ...asNextStep(wayOut(names)) }, { cause: error });
@@ -117,7 +117,7 @@ function dataRefused(port: ServicePort, { clusterId, nodeId, hostId }: ServiceRe
 /** The service's state in the next samples, once it is as wanted or has failed. null: no sample arrived in time. */
 async function readBack(port: ServicePort, request: ServiceRequest, signal: AbortSignal): Promise<ServiceState | null> {
   const askedAt = port.clock();
-  const seen = () => memberOf(port.picture(request.clusterId), request.nodeId);
+  const seen = () => memberOf(port.status(request.clusterId), request.nodeId);
   const settled = await port.observations.waitFor(
     () => {
       const { service, observation } = seen();

@@ -1,31 +1,31 @@
 /** Stops a node gracefully. It stays stopped. */
-import { courseNow } from '../status/connectivity.ts';
+import { connectivityNow } from '../status/connectivity.ts';
 import type { ActionKind, ActionOf } from './action-kind.ts';
 import { followLeader } from './next-leader.ts';
-import { goneFrom, interruptionMs, leaderWarning, nameOf, nodesNotDown, onNode, runsOn, unaskable } from './on-node.ts';
 import { beginning, isServiceWork, markEnd, onHost, serve, whole } from './node-service.ts';
+import { goneFrom, interruptionMs, leaderWarning, nameOf, nodesNotDown, onNode, runsOn, unaskable } from './on-node.ts';
 
 export const nodeStop: ActionKind<ActionOf<'nodeStop'>> = {
   recordedAs: 'nodeStop',
-  title: (picture, { nodeId }) => `Stop ${nameOf(picture, nodeId)}`,
+  title: (status, { nodeId }) => `Stop ${nameOf(status, nodeId)}`,
   alias: 'shutdown shut down halt pause',
-  offers: (picture) => {
-    const { clusterId } = picture.situation.cluster;
-    return nodesNotDown(picture).map(({ nodeId }) => ({ kind: 'nodeStop', clusterId, nodeId }));
+  offers: (status) => {
+    const { clusterId } = status.cluster;
+    return nodesNotDown(status).map(({ nodeId }) => ({ kind: 'nodeStop', clusterId, nodeId }));
   },
   already: ({ members }, { nodeId }) => {
     const member = members.find((one) => one.nodeId === nodeId);
     return member?.service?.state === 'stopped' ? `${member.name} is stopped` : null;
   },
-  consequence: (picture, { nodeId }) =>
-    onNode(picture, nodeId, (member) => {
-      const after = goneFrom(courseNow(picture), member.memberSlot);
+  consequence: (status, { nodeId }) =>
+    onNode(status, nodeId, (member) => {
+      const after = goneFrom(connectivityNow(status), member.memberSlot);
       return {
-        refusals: unaskable(picture, member),
-        warnings: leaderWarning(picture, member, after),
-        runs: [runsOn(picture, member, `stop ${member.name} and its supervisor; its data stays`)],
+        refusals: unaskable(status, member),
+        warnings: leaderWarning(status, member, after),
+        runs: [runsOn(status, member, `stop ${member.name} and its supervisor; its data stays`)],
         after,
-        interruptionMs: interruptionMs(picture, member),
+        interruptionMs: interruptionMs(status, member),
         quorumBackMs: null,
         undo: `Start ${member.name}.`,
       };

@@ -10,8 +10,8 @@ import type { Operation } from '../../contract/model.ts';
 import { AgentError, type AgentErrorKind } from '../agents/agent-error.ts';
 import type { Agents } from '../agents/agents.ts';
 import { type OperationBody, Operations } from '../operations/operations.ts';
-import { pictureOf } from '../status/cluster-status.ts';
-import { type Change, type Example, NOW, nodeIdOf, situationExample } from '../status/observed-example.ts';
+import { clusterStatusOf } from '../status/cluster-status.ts';
+import { type Change, type Example, NOW, nodeIdOf, observedExample } from '../status/observed-example.ts';
 import { FleetStore } from '../store/store.ts';
 import { LeaderChanges } from '../telemetry/leader-changes.ts';
 import { Observations } from '../telemetry/observations.ts';
@@ -59,10 +59,10 @@ describe('node operations', () => {
     observations,
     leaders,
     clock: () => now,
-    picture: () => {
-      const situation = situationExample(example);
-      const seen = [...situation.observations].map(([id, one]) => [id, { ...one, observedAtUnixMs: now }] as const);
-      return pictureOf({ ...situation, nowUnixMs: now, observations: new Map(seen) });
+    status: () => {
+      const observed = observedExample(example);
+      const seen = [...observed.observations].map(([id, one]) => [id, { ...one, observedAtUnixMs: now }] as const);
+      return clusterStatusOf({ ...observed, nowUnixMs: now, observations: new Map(seen) });
     },
   });
   const perform = (body: OperationBody): Promise<Operation> =>
@@ -205,7 +205,7 @@ describe('node operations', () => {
     const seen = () => observations.node(nodeIdOf(1));
     expect(seen()).toMatchObject({ service: { state }, sample: null, observedAtUnixMs: NOW });
     // Captured before the answer, and only now here.
-    const before = situationExample({ voters: 1 }).observations.get(nodeIdOf(1));
+    const before = observedExample({ voters: 1 }).observations.get(nodeIdOf(1));
     const late = { service: { ...runs(), state: 'failed' as const }, node: before?.sample ?? null, hostFaults: [] };
     const sample = { ...nothingNew(), nodes: [late] };
     observations.take({ hostId: 'h-x', atUnixMs: NOW - 1, clockOffsetMs: 0, clockDoubtMs: null, sample });

@@ -1,12 +1,12 @@
 import { expect, it } from 'vitest';
 import { offerSchema } from '../../contract/actions.ts';
-import { pictureOf } from '../status/cluster-status.ts';
-import { type Example, situationExample } from '../status/observed-example.ts';
+import { clusterStatusOf } from '../status/cluster-status.ts';
+import { type Example, observedExample } from '../status/observed-example.ts';
 import { offersOf } from './offers.ts';
 
 const stopped = { service: { state: 'stopped', pid: null }, sample: false } as const;
 const titles = (example: Example) =>
-  offersOf(pictureOf(situationExample(example))).map((offer) => offerSchema.parse(offer).title);
+  offersOf(clusterStatusOf(observedExample(example))).map((offer) => offerSchema.parse(offer).title);
 
 it('offers what is of use for each node as it is', () => {
   expect(titles({ voters: 3, change: { 2: stopped } })).toEqual([

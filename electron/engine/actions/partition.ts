@@ -4,9 +4,9 @@ import { isolate } from '../../contract/partitions.ts';
 import { type FaultNature, mustBite } from '../faults/pure/fault-state.ts';
 import { partitionTitle } from '../faults/pure/fault-title.ts';
 import type { OperationRun } from '../operations/operations.ts';
+import { type ClusterStatus, clusterStatusOf, type MemberStatus } from '../status/cluster-status.ts';
+import { availabilityAt, type Connectivity, connectivityNow } from '../status/connectivity.ts';
 import { CutLinks, reachOf } from '../status/links.ts';
-import { type Course, courseNow, outlookAt } from '../status/connectivity.ts';
-import { type MemberPicture, type Picture, pictureOf } from '../status/cluster-status.ts';
 import { counted, listed } from '../status/wording.ts';
 import type { ActionKind, ActionOf, ActionPort, FaultKind, Outcome } from './action-kind.ts';
 import type { Draft } from './draft.ts';
@@ -21,9 +21,9 @@ const ISOLATED_MS = 60_000;
 export const partition: ActionKind<ActionOf<'partition'>> & FaultKind<'partition'> = {
   recordedAs: 'faultInject',
   title: (_, { links }) => `Cut ${counted(links.length, 'link')}`,
-  words: (picture, { links, ttlMs }) => {
-    const { clusterId, name } = picture.situation.cluster;
-    const isolated = isolatedBy(links, picture.members);
+  words: (status, { links, ttlMs }) => {
+    const { clusterId, name } = status.cluster;
+    const isolated = isolatedBy(links, status.members);
     const title = isolated ? `Isolate ${isolated.name}` : `Partition ${name}`;
     return {
       title: `${title} for ${Math.round(ttlMs / 1000)} s`,
@@ -33,11 +33,11 @@ export const partition: ActionKind<ActionOf<'partition'>> & FaultKind<'partition
     };
   },
   alias: 'isolate partition cut off disconnect network split',
-  offers: (picture) => {
-    const { clusterId } = picture.situation.cluster;
-    const slots = picture.members.map(({ memberSlot }) => memberSlot);
+  offers: (status) => {
+    const { clusterId } = status.cluster;
+    const slots = status.members.map(({ memberSlot }) => memberSlot);
     // With two nodes, isolating either cuts the same links.
-    const nodes = slots.length > 2 ? nodesNotDown(picture) : picture.members.slice(1);
+    const nodes = slots.length > 2 ? nodesNotDown(status) : status.members.slice(1);
     return nodes
       .map(({ memberSlot }) => isolate(memberSlot, slots))
       .map((links) => ({ kind: 'partition', clusterId, links, ttlMs: ISOLATED_MS }));
@@ -53,16 +53,16 @@ function natureOf({ kind, links }: PartitionFault, members: Parameters<typeof pa
 
 async function cut({ faults: port }: ActionPort, run: OperationRun, action: ActionOf<'partition'>): Promise<Outcome> {
   const { clusterId, links, ttlMs } = action;
-  const situation = port.situation(clusterId);
-  const { members } = pictureOf(situation);
+  const observed = port.observed(clusterId);
+  const { members } = clusterStatusOf(observed);
   const ends = members.filter(({ memberSlot }) =>
     links.some(({ from, to }) => from === memberSlot || to === memberSlot),
   );
-  const { holders, idle } = holdersOf(situation, ends);
+  const { holders, idle } = holdersOf(observed, ends);
   const alive = members.filter((one) => one.alive === true).map((one) => one.memberSlot);
   const biting = mustBite(links, { holders: holders.map((one) => one.memberSlot), alive });
   const nodes = holders.filter((one) => biting.includes(one.memberSlot));
-  const unproven = nodes.length === 0 ? whyUnproven(situation, idle) : null;
+  const unproven = nodes.length === 0 ? whyUnproven(observed, idle) : null;
   const fault: PartitionFault = { kind: 'partition', links: [...links] };
   const nature = natureOf(fault, members);
   return injectFault(port, run, {
@@ -82,41 +82,41 @@ async function cut({ faults: port }: ActionPort, run: OperationRun, action: Acti
 }
 
 /** The one node that is cut off from all others, both ways; undefined: the partition has a different shape. */
-function isolatedBy(links: readonly Link[], members: readonly MemberPicture[]): MemberPicture | undefined {
+function isolatedBy(links: readonly Link[], members: readonly MemberStatus[]): MemberStatus | undefined {
   if (members.length < 3 || links.length !== 2 * (members.length - 1)) return undefined;
   return members.find(({ memberSlot }) => links.every(({ from, to }) => from === memberSlot || to === memberSlot));
 }
 
-function consequence(picture: Picture, { links, ttlMs }: ActionOf<'partition'>): Draft {
-  const now = courseNow(picture);
-  const after: Course = { ...now, cut: [...now.cut, ...links] };
-  const ends = picture.members.filter((one) => links.some(({ from, to }) => [from, to].includes(one.memberSlot)));
-  const { holders, idle } = holdersOf(picture.situation, ends);
+function consequence(status: ClusterStatus, { links, ttlMs }: ActionOf<'partition'>): Draft {
+  const now = connectivityNow(status);
+  const after: Connectivity = { ...now, cut: [...now.cut, ...links] };
+  const ends = status.members.filter((one) => links.some(({ from, to }) => [from, to].includes(one.memberSlot)));
+  const { holders, idle } = holdersOf(status, ends);
   const seconds = Math.round(ttlMs / 1000);
   return {
-    refusals: partitionRefusals(picture, links, holders),
+    refusals: partitionRefusals(status, links, holders),
     warnings: [
-      ...leaderCutWarning(picture, after),
-      ...unfollowedWarning(picture, after),
+      ...leaderCutWarning(status, after),
+      ...unfollowedWarning(status, after),
       ...idle.map(
         (one) =>
-          `${one.name} ${whyIdle(picture.situation, one)} and cannot apply the fault; the other end of each link applies it.`,
+          `${one.name} ${whyIdle(status, one)} and cannot apply the fault; the other end of each link applies it.`,
       ),
     ],
     runs: holders.map((member) => {
-      const dropped = droppedAt(links, member.memberSlot, picture);
-      return runsOn(picture, member, `${member.name} sets the fault to end in ${seconds} s, then drops ${dropped}`);
+      const dropped = droppedAt(links, member.memberSlot, status);
+      return runsOn(status, member, `${member.name} sets the fault to end in ${seconds} s, then drops ${dropped}`);
     }),
     after,
-    interruptionMs: leaderLosesQuorum(picture, after) ? electionMs(picture) : 0,
+    interruptionMs: leaderLosesQuorum(status, after) ? electionMs(status) : 0,
     quorumBackMs: null,
     undo: `Heal it. The nodes heal it by themselves after ${seconds} s, with or without this console.`,
     cutLinks: [...links],
   };
 }
 
-function partitionRefusals(picture: Picture, links: readonly Link[], holders: readonly MemberPicture[]): string[] {
-  const known = new Set(picture.members.map((member) => member.memberSlot));
+function partitionRefusals(status: ClusterStatus, links: readonly Link[], holders: readonly MemberStatus[]): string[] {
+  const known = new Set(status.members.map((member) => member.memberSlot));
   const strange = links.filter(({ from, to }) => !known.has(from) || !known.has(to));
   if (strange.length > 0) return [`There is no member ${strange.map(({ from, to }) => `${from} → ${to}`).join(', ')}.`];
   if (links.some(({ from, to }) => from === to)) return ['A node cannot be cut off from itself.'];
@@ -124,36 +124,36 @@ function partitionRefusals(picture: Picture, links: readonly Link[], holders: re
   const loose = links.filter(({ from, to }) => !holding.has(from) && !holding.has(to));
   if (loose.length === 0) return [];
   return [
-    `Cannot cut ${listed(loose.map(({ from, to }) => `${nameOfSlot(picture, from)} → ${nameOfSlot(picture, to)}`))}: neither end is running and reachable.`,
+    `Cannot cut ${listed(loose.map(({ from, to }) => `${nameOfSlot(status, from)} → ${nameOfSlot(status, to)}`))}: neither end is running and reachable.`,
   ];
 }
 
-function leaderLosesQuorum(picture: Picture, after: Course): boolean {
-  const leader = picture.leader?.memberSlot;
-  return leader !== undefined && !outlookAt(after, picture.quorumSize).candidates.includes(leader);
+function leaderLosesQuorum(status: ClusterStatus, after: Connectivity): boolean {
+  const leader = status.leader?.memberSlot;
+  return leader !== undefined && !availabilityAt(after, status.quorumSize).candidates.includes(leader);
 }
 
-function leaderCutWarning(picture: Picture, after: Course): string[] {
-  if (!leaderLosesQuorum(picture, after)) return [];
-  const outlook = outlookAt(after, picture.quorumSize);
-  const names = picture.members.filter((one) => outlook.candidates.includes(one.memberSlot)).map((one) => one.name);
+function leaderCutWarning(status: ClusterStatus, after: Connectivity): string[] {
+  if (!leaderLosesQuorum(status, after)) return [];
+  const availability = availabilityAt(after, status.quorumSize);
+  const names = status.members.filter((one) => availability.candidates.includes(one.memberSlot)).map((one) => one.name);
   if (names.length === 0) return [];
-  const leader = picture.members.find((member) => member.memberSlot === picture.leader?.memberSlot);
+  const leader = status.members.find((member) => member.memberSlot === status.leader?.memberSlot);
   return [
-    `${leader?.name ?? 'The leader'} loses its quorum. Writes stop for about ${electionMs(picture)} ms, until ${listed(names, 'or')} leads.`,
+    `${leader?.name ?? 'The leader'} loses its quorum. Writes stop for about ${electionMs(status)} ms, until ${listed(names, 'or')} leads.`,
   ];
 }
 
 /** Running members that will not work, by name. Those that still reach the leader through other nodes keep up. */
-function unfollowedWarning(picture: Picture, after: Course): string[] {
-  const { leader, working } = outlookAt(after, picture.quorumSize);
+function unfollowedWarning(status: ClusterStatus, after: Connectivity): string[] {
+  const { leader, working } = availabilityAt(after, status.quorumSize);
   if (leader === null) return [];
   const links = new CutLinks(after.cut);
   const connected = new Set([leader]);
   for (const one of connected) for (const other of reachOf(one, after.alive, links)) connected.add(other);
   const idle = after.alive.filter((slot) => !working.includes(slot));
   const sentence = (slots: number[], ofOne: string, ofSeveral: string): string[] => {
-    const names = listed(slots.map((slot) => nameOfSlot(picture, slot)));
+    const names = listed(slots.map((slot) => nameOfSlot(status, slot)));
     return slots.length === 0 ? [] : [`${names} ${slots.length === 1 ? ofOne : ofSeveral}`];
   };
   const relayed = idle.filter((slot) => connected.has(slot));
@@ -168,8 +168,8 @@ function unfollowedWarning(picture: Picture, after: Course): string[] {
   ];
 }
 
-function droppedAt(links: readonly Link[], self: number, picture: Picture): string {
-  const names = (slots: number[]) => listed(slots.map((slot) => nameOfSlot(picture, slot)));
+function droppedAt(links: readonly Link[], self: number, status: ClusterStatus): string {
+  const names = (slots: number[]) => listed(slots.map((slot) => nameOfSlot(status, slot)));
   const out = links.filter((link) => link.from === self).map((link) => link.to);
   const into = links.filter((link) => link.to === self).map((link) => link.from);
   const parts = [
@@ -179,6 +179,6 @@ function droppedAt(links: readonly Link[], self: number, picture: Picture): stri
   return parts.join(' and ');
 }
 
-function nameOfSlot(picture: Picture, slot: number): string {
-  return picture.members.find((member) => member.memberSlot === slot)?.name ?? `member ${slot}`;
+function nameOfSlot(status: ClusterStatus, slot: number): string {
+  return status.members.find((member) => member.memberSlot === slot)?.name ?? `member ${slot}`;
 }

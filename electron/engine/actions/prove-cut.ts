@@ -2,8 +2,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { FailureError } from '../failures/failure.ts';
 import type { OperationRun, StepName } from '../operations/operations.ts';
-import type { MemberPicture } from '../status/cluster-status.ts';
-import type { Situation } from '../status/observed-cluster.ts';
+import type { MemberStatus } from '../status/cluster-status.ts';
+import type { ObservedCluster } from '../status/observed-cluster.ts';
 import { counted, listed } from '../status/wording.ts';
 import type { FaultPort } from './fault-port.ts';
 import { whyIdle } from './holders.ts';
@@ -14,8 +14,8 @@ const BITE_WITHIN_MS = 3000;
 const LOOK_EVERY_MS = 50;
 
 /** For a partition that cuts no link between two running nodes. No message is sent that could be dropped. */
-export function whyUnproven(situation: Situation, idle: readonly MemberPicture[]): string {
-  const why = idle.map((one) => `${one.name} ${whyIdle(situation, one)}`);
+export function whyUnproven(observed: ObservedCluster, idle: readonly MemberStatus[]): string {
+  const why = idle.map((one) => `${one.name} ${whyIdle(observed, one)}`);
   return `not confirmed yet: nothing is sent on the cut links${why.length > 0 ? `, since ${listed(why)}` : ''}`;
 }
 
@@ -23,7 +23,7 @@ export function whyUnproven(situation: Situation, idle: readonly MemberPicture[]
 export async function proveCut(
   port: FaultPort,
   run: OperationRun,
-  at: { faultId: string; nodes: readonly MemberPicture[]; unproven: string | null },
+  at: { faultId: string; nodes: readonly MemberStatus[]; unproven: string | null },
 ): Promise<number> {
   let dropped = 0;
   await run.step(PROVE, async () => {
@@ -42,7 +42,7 @@ export async function proveCut(
   return dropped;
 }
 
-async function droppedOn(port: FaultPort, at: { faultId: string; node: MemberPicture }) {
+async function droppedOn(port: FaultPort, at: { faultId: string; node: MemberStatus }) {
   const { nodeId, hostId, name } = at.node;
   const held = await port.agents.call(hostId, 'listFaults', { nodeId });
   port.ledger.noteHeld(nodeId, held);

@@ -1,7 +1,8 @@
 /** Stops a node and starts it again. */
-import { courseNow } from '../status/connectivity.ts';
+import { connectivityNow } from '../status/connectivity.ts';
 import type { ActionKind, ActionOf } from './action-kind.ts';
 import { catchUp } from './catch-up.ts';
+import { beginning, isServiceWork, markEnd, onHost, serve } from './node-service.ts';
 import {
   backMs,
   backSeconds,
@@ -14,29 +15,28 @@ import {
   runsOn,
   unaskable,
 } from './on-node.ts';
-import { beginning, isServiceWork, markEnd, onHost, serve } from './node-service.ts';
 
 export const nodeRestart: ActionKind<ActionOf<'nodeRestart'>> = {
   recordedAs: 'nodeRestart',
-  title: (picture, { nodeId }) => `Restart ${nameOf(picture, nodeId)}`,
+  title: (status, { nodeId }) => `Restart ${nameOf(status, nodeId)}`,
   alias: 'reboot bounce cycle',
-  offers: (picture) => {
-    const { clusterId } = picture.situation.cluster;
-    return nodesNotDown(picture).map(({ nodeId }) => ({ kind: 'nodeRestart', clusterId, nodeId }));
+  offers: (status) => {
+    const { clusterId } = status.cluster;
+    return nodesNotDown(status).map(({ nodeId }) => ({ kind: 'nodeRestart', clusterId, nodeId }));
   },
-  consequence: (picture, { nodeId }) =>
-    onNode(picture, nodeId, (member) => {
-      const after = goneFrom(courseNow(picture), member.memberSlot);
+  consequence: (status, { nodeId }) =>
+    onNode(status, nodeId, (member) => {
+      const after = goneFrom(connectivityNow(status), member.memberSlot);
       return {
-        refusals: unaskable(picture, member),
+        refusals: unaskable(status, member),
         warnings: [
-          ...leaderWarning(picture, member, after),
-          `${member.name} is back after about ${backSeconds(picture)} s; until then the cluster tolerates fewer failures.`,
+          ...leaderWarning(status, member, after),
+          `${member.name} is back after about ${backSeconds(status)} s; until then the cluster tolerates fewer failures.`,
         ],
-        runs: [runsOn(picture, member, `stop ${member.name}, then start it again`)],
+        runs: [runsOn(status, member, `stop ${member.name}, then start it again`)],
         after,
-        interruptionMs: interruptionMs(picture, member),
-        quorumBackMs: backMs(picture),
+        interruptionMs: interruptionMs(status, member),
+        quorumBackMs: backMs(status),
         undo: null,
       };
     }),

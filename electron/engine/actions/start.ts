@@ -2,28 +2,28 @@
 
 import type { OperationRun } from '../operations/operations.ts';
 import { type Advice, advice } from '../status/advice.ts';
-import { courseNow } from '../status/connectivity.ts';
-import type { MemberPicture, Picture } from '../status/cluster-status.ts';
+import type { ClusterStatus, MemberStatus } from '../status/cluster-status.ts';
+import { connectivityNow } from '../status/connectivity.ts';
 import { listed } from '../status/wording.ts';
 import type { ActionKind, ActionOf, Outcome } from './action-kind.ts';
 import { catchUp, HEARD_WITHIN_MS } from './catch-up.ts';
 import type { Draft } from './draft.ts';
 import { follow, memberOf } from './follow.ts';
-import { nameOf, nodesThatAre, noSuchNode, refused, runsOn, unaskable } from './on-node.ts';
 import type { NodePort } from './node-port.ts';
 import { beginning, isServiceWork, onHost, serve } from './node-service.ts';
+import { nameOf, nodesThatAre, noSuchNode, refused, runsOn, unaskable } from './on-node.ts';
 
 export const nodeStart: ActionKind<ActionOf<'nodeStart'>> = {
   recordedAs: 'nodeStart',
-  title: (picture, { nodeId }) => `Start ${nameOf(picture, nodeId)}`,
+  title: (status, { nodeId }) => `Start ${nameOf(status, nodeId)}`,
   alias: 'boot run up launch resume',
-  offers: (picture) => {
-    const { clusterId } = picture.situation.cluster;
-    const down = nodesThatAre(picture, 'stopped', 'failed', 'unknown');
+  offers: (status) => {
+    const { clusterId } = status.cluster;
+    const down = nodesThatAre(status, 'stopped', 'failed', 'unknown');
     return down.map(({ nodeId }) => ({ kind: 'nodeStart', clusterId, nodeId }));
   },
-  already: (picture, { nodeId }) => runsAlready(picture, nodeId),
-  consequence: (picture, { nodeId }) => consequence(picture, [nodeId]),
+  already: (status, { nodeId }) => runsAlready(status, nodeId),
+  consequence: (status, { nodeId }) => consequence(status, [nodeId]),
   clashesWith: ({ nodeId }, running) => isServiceWork(running, [nodeId]),
   run: async ({ nodes }, run, action) => {
     const began = beginning(nodes, action);
@@ -35,49 +35,48 @@ export const nodeStart: ActionKind<ActionOf<'nodeStart'>> = {
 
 export const nodesStart: ActionKind<ActionOf<'nodesStart'>> = {
   recordedAs: 'nodeStart',
-  title: (picture, { nodeIds }) => `Start ${listed(nodeIds.map((nodeId) => nameOf(picture, nodeId)))}`,
+  title: (status, { nodeIds }) => `Start ${listed(nodeIds.map((nodeId) => nameOf(status, nodeId)))}`,
   words: (_, { nodeIds }) => ({ targetId: nodeIds.join(' ') }),
   alias: 'boot run up launch resume quorum recover',
-  offers: (picture) => {
-    const { clusterId } = picture.situation.cluster;
-    const nodeIds = nodesThatAre(picture, 'stopped', 'failed').map(({ nodeId }) => nodeId);
+  offers: (status) => {
+    const { clusterId } = status.cluster;
+    const nodeIds = nodesThatAre(status, 'stopped', 'failed').map(({ nodeId }) => nodeId);
     return nodeIds.length > 1 ? [{ kind: 'nodesStart', clusterId, nodeIds }] : [];
   },
-  already: (picture, { nodeIds }) => {
-    const each = nodeIds.map((nodeId) => runsAlready(picture, nodeId));
+  already: (status, { nodeIds }) => {
+    const each = nodeIds.map((nodeId) => runsAlready(status, nodeId));
     return each.includes(null) ? null : each.join(' already; nothing to do. ');
   },
-  consequence: (picture, { nodeIds }) => consequence(picture, nodeIds),
+  consequence: (status, { nodeIds }) => consequence(status, nodeIds),
   clashesWith: ({ nodeIds }, running) => isServiceWork(running, nodeIds),
   run: ({ nodes }, run, action) => startSeveral(nodes, run, action),
 };
 
 /** A running service with a `reason` still needs a start, for example because its supervisor is missing. */
-function runsAlready({ members }: Picture, nodeId: string): string | null {
+function runsAlready({ members }: ClusterStatus, nodeId: string): string | null {
   const member = members.find((one) => one.nodeId === nodeId);
   if (member?.service?.state !== 'running' || member.service.reason !== null) return null;
   return member.pausedBy === null ? `${member.name} runs` : null;
 }
 
-function consequence(picture: Picture, nodeIds: readonly string[]): Draft {
-  const members = picture.members.filter((one) => nodeIds.includes(one.nodeId));
+function consequence(status: ClusterStatus, nodeIds: readonly string[]): Draft {
+  const members = status.members.filter((one) => nodeIds.includes(one.nodeId));
   const missing = nodeIds.find((nodeId) => !members.some((one) => one.nodeId === nodeId));
-  return missing === undefined ? start(picture, members) : refused(picture, noSuchNode(picture, missing));
+  return missing === undefined ? start(status, members) : refused(status, noSuchNode(status, missing));
 }
 
-function paused({ situation }: Picture, { name, pausedBy }: MemberPicture): Advice[] {
+function paused({ cluster: { name: cluster } }: ClusterStatus, { name, pausedBy }: MemberStatus): Advice[] {
   if (pausedBy === null) return [];
-  const cluster = situation.cluster.name;
   return [advice(`${name} is paused, not stopped. Heal that fault to resume it.`, { kind: 'healFaults', cluster })];
 }
 
-function start(picture: Picture, members: readonly MemberPicture[]): Draft {
-  const now = courseNow(picture);
+function start(status: ClusterStatus, members: readonly MemberStatus[]): Draft {
+  const now = connectivityNow(status);
   const started = members.map((member) => member.memberSlot);
   return {
-    refusals: members.flatMap((member) => [...unaskable(picture, member), ...paused(picture, member)]),
+    refusals: members.flatMap((member) => [...unaskable(status, member), ...paused(status, member)]),
     warnings: [],
-    runs: members.map((member) => runsOn(picture, member, `start ${member.name} under its supervisor`)),
+    runs: members.map((member) => runsOn(status, member, `start ${member.name} under its supervisor`)),
     after: {
       ...now,
       alive: [...new Set([...now.alive, ...started])].sort((a, b) => a - b),
@@ -102,7 +101,7 @@ async function startSeveral(
   const started = nodes.filter((_, at) => starts[at]?.status === 'fulfilled');
   // Waits for all of them. Otherwise the first one would report a missing quorum while the others are starting.
   const wait = { clusterId, timeoutMs: HEARD_WITHIN_MS, signal: run.signal };
-  await follow(port, wait, (picture) => started.every(({ nodeId }) => memberOf(picture, nodeId).alive) || null);
+  await follow(port, wait, (status) => started.every(({ nodeId }) => memberOf(status, nodeId).alive) || null);
   const outcomes = await Promise.all(
     started.map((began) => catchUp(port, run, { began, exceptPid: null, what: 'runs' })),
   );

@@ -47,7 +47,7 @@ export class Audit {
     return found.sort((a, b) => b.startedAtUnixMs - a.startedAtUnixMs);
   }
 
-  /** The entries of a cluster, by its name, that were under way in a stretch of time. Newest first. */
+  /** The entries of a cluster, by its name, that were under way in a period. Newest first. */
   during(asked: { cluster: string; fromUnixMs: number; toUnixMs: number; limit: number }): AuditEntry[] {
     const isWanted = ({ cluster, startedAtUnixMs, endedAtUnixMs }: AuditEntry) =>
       cluster === asked.cluster &&

@@ -18,7 +18,7 @@ export interface BackupsOptions {
   readonly operations: Operations;
   readonly audit: Audit;
   readonly keysOf: (clusterId: string) => ClusterKeys;
-  readonly nodes: Pick<NodePort, 'picture'>;
+  readonly nodes: Pick<NodePort, 'status'>;
   readonly clock: () => number;
 }
 
@@ -61,7 +61,7 @@ export class Backups {
             members: this.#inOrder(clusterId).filter(({ nodeId }) => asKnownBy === null || nodeId === asKnownBy),
             tls: await keysOf(clusterId).consoleTls(),
             isKnownOnly: asKnownBy !== null,
-            lastResort: () => wayToNewCluster(nodes.picture(clusterId)),
+            lastResort: () => wayToNewCluster(nodes.status(clusterId)),
           };
           const made = await takeBackup(
             { ...request, path, force, nowUnixMs: clock() },
@@ -81,7 +81,7 @@ export class Backups {
 
   /** Working followers come first, to spare the leader. */
   #inOrder(clusterId: string): StoredMember[] {
-    const { working, leader } = this.#options.nodes.picture(clusterId);
+    const { working, leader } = this.#options.nodes.status(clusterId);
     const rank = ({ memberSlot }: StoredMember) =>
       (working.includes(memberSlot) ? 0 : 2) + (leader?.memberSlot === memberSlot ? 1 : 0);
     return this.#options.store.listMembers(clusterId).toSorted((a, b) => rank(a) - rank(b));

@@ -5,11 +5,11 @@ import { BUNDLE_FORMAT, type Bundle, MAX_PACKED_BYTES, readBundle } from '../../
 import { addressReplacer, machinesIn } from './pure/addresses.ts';
 import { scrubbed } from './pure/scrub.ts';
 
-const stretch = { fromUnixMs: 1000, toUnixMs: 2000 };
+const period = { fromUnixMs: 1000, toUnixMs: 2000 };
 const clusterId = 'c-orders01';
 const bundle: Bundle = {
   ...BUNDLE_FORMAT,
-  ...stretch,
+  ...period,
   madeAtUnixMs: 3000,
   keyNames: false,
   replaceAddresses: false,
@@ -24,7 +24,7 @@ const bundle: Bundle = {
   attachments: [],
   history: { atUnixMs: [1000, 2000], series: { [`${clusterId}/leader`]: [1, null] } },
   explanations: [
-    { clusterId, ...stretch, verdict: 'quiet', sentence: '', effect: null, causes: [], ruledOut: [], notKnown: [] },
+    { clusterId, ...period, verdict: 'quiet', sentence: '', effect: null, causes: [], ruledOut: [], notKnown: [] },
   ],
 };
 

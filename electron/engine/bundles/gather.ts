@@ -2,7 +2,7 @@
 import { hostname } from 'node:os';
 import { BUNDLE_FORMAT, type Bundle, type BundleRequest, MOST_EXPLANATIONS } from '../../contract/bundle.ts';
 import type { FleetSnapshot } from '../../contract/fleet.ts';
-import { stretchAround } from '../../contract/incidents.ts';
+import { periodAround } from '../../contract/incidents.ts';
 import type { Causes } from '../causes/causes.ts';
 import { explain } from '../causes/pure/explain.ts';
 import { failureOf } from '../failures/failure.ts';
@@ -10,7 +10,7 @@ import type { Hosts } from '../hosts/hosts.ts';
 import type { Privileges } from '../hosts/privileges.ts';
 import { happeningsIn, SEARCHED_ACTIONS } from '../incidents/happenings.ts';
 import type { IncidentCallParts } from '../incidents/incident-calls.ts';
-import { stretchJournal } from '../incidents/period-journal.ts';
+import { periodJournal } from '../incidents/period-journal.ts';
 import type { Clusters } from '../provision/clusters.ts';
 import type { HistoryAnswers } from '../telemetry/history-answers.ts';
 import { nodeFiles } from './node-files.ts';
@@ -31,16 +31,16 @@ export interface BundleParts extends IncidentCallParts {
 export async function gatherBundle(parts: BundleParts, request: BundleRequest): Promise<Bundle> {
   const { clusterId, ...asked } = request;
   const { fromUnixMs, toUnixMs } = asked;
-  const stretch = { clusterId, fromUnixMs, toUnixMs };
-  const [facts] = await Promise.all([parts.causes.facts(stretch), parts.gaps.fill(clusterId), parts.watch.catchUp()]);
-  const happenings = happeningsIn(parts, stretch);
+  const period = { clusterId, fromUnixMs, toUnixMs };
+  const [facts] = await Promise.all([parts.causes.facts(period), parts.gaps.fill(clusterId), parts.watch.catchUp()]);
+  const happenings = happeningsIn(parts, period);
   const [figures, journal, state] = await Promise.all([
-    wholeHistory(parts.answers, happenings.outline, stretch),
-    stretchJournal(parts, stretch),
+    wholeHistory(parts.answers, happenings.outline, period),
+    periodJournal(parts, period),
     presentState(parts, clusterId),
   ]);
   const { incidents } = happenings;
-  const explained = [stretch, ...incidents.map((incident) => stretchAround(incident, toUnixMs, incidents))];
+  const explained = [period, ...incidents.map((incident) => periodAround(incident, toUnixMs, incidents))];
   const bundle: Bundle = {
     ...BUNDLE_FORMAT,
     madeAtUnixMs: parts.clock(),

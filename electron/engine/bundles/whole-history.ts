@@ -1,12 +1,12 @@
-/** Reads every stored figure of a cluster, its nodes, hosts and disks in a stretch. */
+/** Reads every stored figure of a cluster, its nodes, hosts and disks in a period. */
 import type { Bundle } from '../../contract/bundle.ts';
-import type { ClusterStretch, Outline } from '../../contract/incidents.ts';
+import type { ClusterPeriod, Outline } from '../../contract/incidents.ts';
 import type { HistoryAnswers } from '../telemetry/history-answers.ts';
 
 /** An answer has at most 600 rows, so a query for a longer period would lose resolution. */
 const SECONDS_A_QUESTION = 540;
 
-export async function wholeHistory(answers: HistoryAnswers, { clusterId, members }: Outline, stretch: ClusterStretch) {
+export async function wholeHistory(answers: HistoryAnswers, { clusterId, members }: Outline, period: ClusterPeriod) {
   const ids = new Set([clusterId, ...members.flatMap(({ nodeId, hostId }) => [nodeId, hostId])]);
   const { subjects, metrics } = await answers.catalogue();
   const keys = subjects
@@ -16,9 +16,9 @@ export async function wholeHistory(answers: HistoryAnswers, { clusterId, members
     );
   const history: Bundle['history'] = { atUnixMs: [], series: Object.fromEntries(keys.map((key) => [key, []])) };
   const missing = new Set<string>();
-  let { fromUnixMs } = stretch;
-  while (fromUnixMs < stretch.toUnixMs) {
-    const toUnixMs = Math.min(stretch.toUnixMs, fromUnixMs + SECONDS_A_QUESTION * 1000);
+  let { fromUnixMs } = period;
+  while (fromUnixMs < period.toUnixMs) {
+    const toUnixMs = Math.min(period.toUnixMs, fromUnixMs + SECONDS_A_QUESTION * 1000);
     const batch = await answers.query({ keys, fromUnixMs, toUnixMs, maxPoints: 600, mean: false, source: 'own' });
     if (batch.notice !== null) missing.add(batch.notice);
     for (const [row, at] of batch.atUnixMs.entries()) {

@@ -1,4 +1,4 @@
-/** Gathers the facts of a stretch from the hosts and from this console, and explains them. */
+/** Gathers the facts of a period from the hosts and from this console, and explains them. */
 import type { ExplainQuestion, Explanation, Facts } from '../../contract/causes.ts';
 import type { Incident } from '../../contract/incidents.ts';
 import type { Operation } from '../../contract/model.ts';
@@ -11,7 +11,7 @@ import { explain } from './pure/explain.ts';
 
 /** The time before the period provides the baseline. */
 const BEFORE_MS = 5 * 60_000;
-/** A snapshot is recorded at its end, and a short stretch may contain too little of a problem to recognise it. */
+/** A snapshot is recorded at its end, and a short period may contain too little of a problem to recognise it. */
 const AFTER_MS = 30_000;
 const MOST_ACTS = 10_000;
 
@@ -41,7 +41,7 @@ export class Causes {
     const { heartbeatMs, electionTimeoutMs } = store.cluster(clusterId);
     const wider = { clusterId, fromUnixMs: fromUnixMs - BEFORE_MS, toUnixMs: toUnixMs + AFTER_MS };
     const nodes = await recordings.read(wider);
-    // A node may have been stopped long before the stretch.
+    // A node may have been stopped long before the period.
     const since = nodes
       .flatMap((node) => [...node.events, { atUnixMs: node.readAtUnixMs, lastRun: node.lastRun }])
       .reduce((first, { atUnixMs, lastRun }) => Math.min(first, atUnixMs - (lastRun?.agoMs ?? 0)), fromUnixMs);
@@ -69,8 +69,8 @@ export class Causes {
         const operation = store.getOperation(operationId);
         if (operation?.clusterId !== clusterId || didNothing(operation)) return [];
         const { kind, title, nodeId, steps, startedAtUnixMs, endedAtUnixMs } = operation;
-        const span = { fromUnixMs: startedAtUnixMs, toUnixMs: endedAtUnixMs ?? untilUnixMs };
-        const act: Facts['acts'][number] = { kind, title, nodeId, who, why, ...span };
+        const period = { fromUnixMs: startedAtUnixMs, toUnixMs: endedAtUnixMs ?? untilUnixMs };
+        const act: Facts['acts'][number] = { kind, title, nodeId, who, why, ...period };
         return [act].concat(actsWithin(act, steps, faults));
       });
   }

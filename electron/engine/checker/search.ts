@@ -14,10 +14,10 @@ export interface SearchResult {
 }
 
 /** Index of an operation. Completed operations come first, sorted by call, then those with an unknown result. */
-type Place = number;
+type OperationIndex = number;
 
 interface Choice<State> {
-  readonly place: Place;
+  readonly place: OperationIndex;
   readonly next: State;
 }
 
@@ -26,7 +26,7 @@ interface Frame<State> {
   /** The states before each open operation since the last completed one. */
   readonly chain: readonly State[];
   /** The operation that led here. null: at the root. */
-  readonly placed: Place | null;
+  readonly placed: OperationIndex | null;
   /** Possible next operations, most promising last. null: not computed yet. */
   choices: Choice<State>[] | null;
 }
@@ -37,12 +37,12 @@ export class Search<State extends object, Input, Output> {
   readonly #operations: readonly Operation<Input, Output>[];
   readonly #completedCount: number;
   readonly #isPlaced: Uint8Array;
-  readonly #open: readonly Place[];
+  readonly #open: readonly OperationIndex[];
   /** Open operations whose effect depends on the state. */
-  readonly #openDependent: readonly Place[];
+  readonly #openDependent: readonly OperationIndex[];
   /** The other open operations, by the label that they lead to. */
-  readonly #openByLabel: ReadonlyMap<string, readonly Place[]>;
-  readonly #openPlaced = new Set<Place>();
+  readonly #openByLabel: ReadonlyMap<string, readonly OperationIndex[]>;
+  readonly #openPlaced = new Set<OperationIndex>();
   readonly #seen = new Set<string>();
   /** Index of the first completed operation that is not placed. */
   #low = 0;
@@ -104,7 +104,7 @@ export class Search<State extends object, Input, Output> {
   #choices({ state, chain }: Frame<State>): Choice<State>[] {
     const here = this.#model.keyOf(state);
     const choices: Choice<State>[] = [];
-    const candidates: Place[] = [];
+    const candidates: OperationIndex[] = [];
     // The next operation must have been called before this time, because no unplaced operation may have returned
     // earlier.
     let mustBeCalledBy = Number.POSITIVE_INFINITY;
@@ -126,7 +126,7 @@ export class Search<State extends object, Input, Output> {
 
   #openChoices(
     { state, chain }: Pick<Frame<State>, 'state' | 'chain'>,
-    { candidates, mustBeCalledBy }: { readonly candidates: readonly Place[]; readonly mustBeCalledBy: number },
+    { candidates, mustBeCalledBy }: { readonly candidates: readonly OperationIndex[]; readonly mustBeCalledBy: number },
   ): Choice<State>[] {
     const choices: Choice<State>[] = [];
     const here = this.#model.keyOf(state);
@@ -151,7 +151,7 @@ export class Search<State extends object, Input, Output> {
    * Open operations that lead to a label that a possible next operation needs. All, if that one is possible with
    * several labels.
    */
-  #openThatMayHelp(candidates: readonly Place[]): readonly Place[] {
+  #openThatMayHelp(candidates: readonly OperationIndex[]): readonly OperationIndex[] {
     const help = new Set(this.#openDependent);
     for (const place of [...candidates, ...this.#openDependent]) {
       const { input, returned } = this.#operation(place);
@@ -164,7 +164,7 @@ export class Search<State extends object, Input, Output> {
   }
 
   /** True if an operation can follow that would have a different result without the open operations before it. */
-  #isOfUse(state: State, chain: readonly State[], candidates: readonly Place[]): boolean {
+  #isOfUse(state: State, chain: readonly State[], candidates: readonly OperationIndex[]): boolean {
     return [...candidates, ...this.#openDependent].some((place) => {
       if (this.#isPlaced[place]) return false;
       const next = this.#step(state, place);
@@ -180,13 +180,13 @@ export class Search<State extends object, Input, Output> {
     });
   }
 
-  #step(state: State, place: Place): State | null {
+  #step(state: State, place: OperationIndex): State | null {
     this.#steps++;
     const { input, returned } = this.#operation(place);
     return this.#model.step(state, input, returned?.output);
   }
 
-  #put(place: Place): void {
+  #put(place: OperationIndex): void {
     this.#isPlaced[place] = 1;
     if (this.#isOpen(place)) {
       this.#openPlaced.add(place);
@@ -196,7 +196,7 @@ export class Search<State extends object, Input, Output> {
     while (this.#isPlaced[this.#low] && this.#low < this.#completedCount) this.#low++;
   }
 
-  #takeBack(place: Place): void {
+  #takeBack(place: OperationIndex): void {
     this.#isPlaced[place] = 0;
     if (this.#isOpen(place)) {
       this.#openPlaced.delete(place);
@@ -217,11 +217,11 @@ export class Search<State extends object, Input, Output> {
     return `${this.#low}|${beyond}|${open}|${this.#model.keyOf(state)}`;
   }
 
-  #isOpen(place: Place): boolean {
+  #isOpen(place: OperationIndex): boolean {
     return place >= this.#completedCount;
   }
 
-  #operation(place: Place): Operation<Input, Output> {
+  #operation(place: OperationIndex): Operation<Input, Output> {
     return this.#operations[place] as Operation<Input, Output>;
   }
 }

@@ -80,7 +80,7 @@ export class Drills {
   check({ clusterId, text, source, seed }: GivenDrill): DrillPreview {
     const { nodes, store, operations } = this.#options;
     const preview = previewOf(parseDrill(text, source), {
-      picture: nodes.picture(clusterId),
+      status: nodes.status(clusterId),
       seed,
       flawOf: (move) => {
         const change = changeOf(store, clusterId, move);
@@ -95,7 +95,7 @@ export class Drills {
   simulate({ text, source, seed, on }: SimulationOrder, signal?: AbortSignal): Promise<Prediction> {
     const { nodes, resources } = this.#options;
     parseDrill(text, source);
-    const model = 'nodes' in on ? defaultModel(on.nodes) : modelOf(nodes.picture(on.clusterId));
+    const model = 'nodes' in on ? defaultModel(on.nodes) : modelOf(nodes.status(on.clusterId));
     return predict(
       resources,
       { text, seed, model },
@@ -134,7 +134,7 @@ export class Drills {
       drill.expect.filter(({ isGuarantee }) => !isGuarantee),
       figures,
     );
-    const chart = writesChart({ figures, faults: [...watch.spans, ...probe.lock.spans] });
+    const chart = writesChart({ figures, faults: [...watch.periods, ...probe.lock.periods] });
     return { writes, errors, writeGapMs, gapMs: probe.log.gapMs, expectations, chart };
   }
 
@@ -150,7 +150,7 @@ export class Drills {
   async #carryOut(running: Running, run: OperationRun): Promise<Outcome> {
     const { operationId, order, drill, watch } = running;
     const { text, seed, clusterId, why } = order;
-    const { picture: before, startedAtUnixMs } = watch;
+    const { status: before, startedAtUnixMs } = watch;
     const outcome = await runDrill(running, run, this.#closed.signal);
     this.reports.keep({
       ...outcome,
@@ -159,7 +159,7 @@ export class Drills {
       about: drill.about,
       text,
       seed,
-      cluster: before.situation.cluster.name,
+      cluster: before.cluster.name,
       clusterId,
       who: loginHere(),
       why,

@@ -1,13 +1,13 @@
 import { expect, it } from 'vitest';
-import { pictureOf } from '../status/cluster-status.ts';
-import { type Example, situationExample } from '../status/observed-example.ts';
+import { clusterStatusOf } from '../status/cluster-status.ts';
+import { type Example, observedExample } from '../status/observed-example.ts';
 import { parseDrill } from './file/drill-file.ts';
 import { shippedDrills } from './file/library.ts';
 import { previewOf } from './preview.ts';
 
 const preview = (text: string, example: Example = { voters: 3 }) =>
   previewOf(parseDrill(text, 'mine.yaml'), {
-    picture: pictureOf(situationExample(example)),
+    status: clusterStatusOf(observedExample(example)),
     seed: 1,
     flawOf: () => null,
   });

@@ -3,29 +3,29 @@ import type { DrillPreview } from '../../contract/drills.ts';
 import { kindOf } from '../actions/registry.ts';
 import { type Advice, advice, joined, objections } from '../status/advice.ts';
 import { healthOf } from '../status/cluster-health.ts';
-import { type Course, courseNow, outlookAt, quorumOutlook } from '../status/connectivity.ts';
-import type { Picture } from '../status/cluster-status.ts';
+import type { ClusterStatus } from '../status/cluster-status.ts';
+import { availabilityAt, type Connectivity, connectivityNow, quorumFigures } from '../status/connectivity.ts';
 import { holdingFaults } from '../status/observed-cluster.ts';
 import { waysBack } from '../status/ways-back.ts';
 import type { Drill } from './file/drill-file.ts';
 import { inWords } from './file/duration.ts';
-import { type MoveOf, Moves, type Stage } from './file/moves.ts';
-import { stageOf } from './run/running.ts';
+import { type DrilledCluster, type MoveOf, Moves } from './file/moves.ts';
+import { drilledOf } from './run/running.ts';
 
 interface Setting {
-  readonly picture: Picture;
+  readonly status: ClusterStatus;
   readonly seed: number;
   /** Why this change of members is impossible. null: no reason is known. */
   readonly flawOf: (move: MoveOf<'members'>) => string | null;
 }
 
 export function previewOf(drill: Drill, setting: Setting): DrillPreview {
-  const { picture } = setting;
-  const { detail } = healthOf(picture);
-  const hasQuorum = picture.working.length >= picture.quorumSize;
+  const { status } = setting;
+  const { detail } = healthOf(status);
+  const hasQuorum = status.working.length >= status.quorumSize;
   const { refusals, warnings } = hasQuorum
     ? checkSteps(drill, setting)
-    : { refusals: [advice(detail, ...waysBack(picture))], warnings: [] };
+    : { refusals: [advice(detail, ...waysBack(status))], warnings: [] };
   const deleting = drill.steps.find(({ verb }) => verb === 'remove' || verb === 'replace');
   return {
     name: drill.name,
@@ -34,8 +34,8 @@ export function previewOf(drill: Drill, setting: Setting): DrillPreview {
     expects: drill.expect.map(({ name, wanted }) => `${name}: ${wanted}`),
     aborts: drill.aborts.map(({ text }) => text),
     ...objections(refusals, [
-      ...(hasQuorum && picture.working.length < picture.voters.length ? [detail] : []),
-      ...holdingFaults(picture.situation.faults).map(({ title }) => `The drill's healing also ends ${title}.`),
+      ...(hasQuorum && status.working.length < status.voters.length ? [detail] : []),
+      ...holdingFaults(status.faults).map(({ title }) => `The drill's healing also ends ${title}.`),
       ...warnings,
     ]),
     stopsWrites: hasQuorum ? quorumLoss(drill, setting) : null,
@@ -44,18 +44,18 @@ export function previewOf(drill: Drill, setting: Setting): DrillPreview {
 }
 
 /** Tries each step by itself on the present cluster. */
-function checkSteps({ steps, budgetMs }: Drill, { picture, seed, flawOf }: Setting) {
+function checkSteps({ steps, budgetMs }: Drill, { status, seed, flawOf }: Setting) {
   const moves = new Moves(steps, seed);
   const refusals: Advice[] = [];
   const warnings: Advice[] = [];
   let hasOtherMembers = false;
   let waitedMs = 0;
   for (const [at, step] of steps.entries()) {
-    const move = moves.of(step, stageOf(picture));
+    const move = moves.of(step, drilledOf(status));
     const object = (flaw: Advice) => (hasOtherMembers ? warnings : refusals).push(joined([`Step ${at + 1}:`, flaw]));
     if (typeof move === 'string') object(`${move}.`);
     else if (move.kind === 'wait') waitedMs += move.ms;
-    else if (move.kind === 'act') kindOf(move.action).consequence(picture, move.action).refusals.forEach(object);
+    else if (move.kind === 'act') kindOf(move.action).consequence(status, move.action).refusals.forEach(object);
     else if (move.kind === 'members') {
       const flaw = flawOf(move);
       if (flaw !== null) refusals.push(`Step ${at + 1}: ${flaw}.`);
@@ -73,23 +73,23 @@ function checkSteps({ steps, budgetMs }: Drill, { picture, seed, flawOf }: Setti
  * Says which step first leaves no quorum, together with the outages that exist and the faults of earlier steps. Only `wait`
  * counts as time, so faults overlap here at least as much as they will. The forecast ends where the number of voters changes.
  */
-function quorumLoss({ steps }: Drill, { picture, seed }: Setting): string | null {
+function quorumLoss({ steps }: Drill, { status, seed }: Setting): string | null {
   const moves = new Moves(steps, seed);
-  const now = courseNow(picture);
-  let held: { after: Course; untilMs: number }[] = [];
+  const now = connectivityNow(status);
+  let held: { after: Connectivity; untilMs: number }[] = [];
   let atMs = 0;
-  const course = () =>
+  const connectivity = () =>
     held.filter(({ untilMs }) => untilMs > atMs).reduce((sum, { after }) => combined(sum, after, now), now);
   for (const step of steps) {
-    const move = moves.of(step, stageIn(picture, course()));
+    const move = moves.of(step, drilledIn(status, connectivity()));
     if (typeof move === 'string') continue;
     if (move.kind === 'members' && (move.leaves === null || move.comesOn === null)) break;
     if (move.kind === 'wait') atMs += move.ms;
     if (move.kind === 'heal' || (move.kind === 'until' && move.event === 'healthy')) held = [];
     if (move.kind !== 'act') continue;
     const { action } = move;
-    const { after } = kindOf(action).consequence(picture, action);
-    const { writable, working, voters, size } = quorumOutlook(combined(course(), after, now), picture);
+    const { after } = kindOf(action).consequence(status, action);
+    const { writable, working, voters, size } = quorumFigures(combined(connectivity(), after, now), status);
     if (writable !== true)
       return `Step "${step.name}" ${writable === null ? 'may stop' : 'stops'} writes: ${working} of ${voters} voters would work together, ${size} are needed.`;
     if ('ttlMs' in action) held.push({ after, untilMs: atMs + action.ttlMs });
@@ -98,7 +98,7 @@ function quorumLoss({ steps }: Drill, { picture, seed }: Setting): string | null
 }
 
 /** Adds to `sum` what an action changes between `now` and `after`. */
-function combined(sum: Course, after: Course, now: Course): Course {
+function combined(sum: Connectivity, after: Connectivity, now: Connectivity): Connectivity {
   return {
     ...sum,
     alive: sum.alive.filter((slot) => after.alive.includes(slot)),
@@ -108,10 +108,10 @@ function combined(sum: Course, after: Course, now: Course): Course {
   };
 }
 
-function stageIn(picture: Picture, course: Course): Stage {
-  const { leader, candidates } = outlookAt(course, picture.quorumSize);
-  const nodes = picture.members.map((member) =>
-    Object.assign({}, member, { alive: course.alive.includes(member.memberSlot) }),
+function drilledIn(status: ClusterStatus, connectivity: Connectivity): DrilledCluster {
+  const { leader, candidates } = availabilityAt(connectivity, status.quorumSize);
+  const nodes = status.members.map((member) =>
+    Object.assign({}, member, { alive: connectivity.alive.includes(member.memberSlot) }),
   );
-  return { ...stageOf(picture), nodes, leader: leader ?? candidates[0] ?? null };
+  return { ...drilledOf(status), nodes, leader: leader ?? candidates[0] ?? null };
 }

@@ -9,7 +9,7 @@ import { DEFAULT_ELECTION_TIMEOUT_MS, DEFAULT_HEARTBEAT_MS } from '../../../clus
 import { MAX_SIMULATED_NODES, type Prediction, predictionSchema } from '../../contract/drills.ts';
 import type { EngineResources } from '../computer/resources.ts';
 import { FailureError, isAbort } from '../failures/failure.ts';
-import type { Picture } from '../status/cluster-status.ts';
+import type { ClusterStatus } from '../status/cluster-status.ts';
 import { holdingFaults } from '../status/observed-cluster.ts';
 
 const TIMEOUT_MS = 5 * 60_000;
@@ -40,7 +40,7 @@ export function defaultModel(nodes: number): ClusterModel {
   return { ...DEFAULTS, voters, leftOut: [] };
 }
 
-export function modelOf({ members, leader, situation }: Picture): ClusterModel {
+export function modelOf({ members, leader, cluster, faults }: ClusterStatus): ClusterModel {
   const samples = members.flatMap(({ sample }) => sample ?? []);
   const roundTrips = samples.flatMap(({ peers }) => peers.map(({ roundTripMs }) => roundTripMs));
   return {
@@ -51,13 +51,13 @@ export function modelOf({ members, leader, situation }: Picture): ClusterModel {
         isDown: alive === false,
         leads: memberSlot === leader?.memberSlot,
       })),
-    heartbeatMs: situation.cluster.heartbeatMs,
-    electionTimeoutMs: situation.cluster.electionTimeoutMs,
+    heartbeatMs: cluster.heartbeatMs,
+    electionTimeoutMs: cluster.electionTimeoutMs,
     syncMs: median(samples.map(({ fsyncLatency }) => fsyncLatency.p50Ms)) ?? DEFAULTS.syncMs,
     roundTripMs: median(roundTrips) ?? DEFAULTS.roundTripMs,
     leftOut: [
       ...members.filter(({ standing }) => standing !== 'voter').map(({ name }) => `${name}, which does not vote`),
-      ...holdingFaults(situation.faults).map(({ title }) => `the existing fault ${title}`),
+      ...holdingFaults(faults).map(({ title }) => `the existing fault ${title}`),
     ],
   };
 }

@@ -5,9 +5,9 @@
  * recorded as long as history.
  */
 import type { Logger } from 'pino';
-import { type ActiveFault, type Fault, faultName } from '../../../cluster-node/contract/fault.ts';
 import type { AgentResult } from '../../../cluster-node/contract/agent.ts';
-import type { FaultSpan, FaultSpansQuestion } from '../../contract/history.ts';
+import { type ActiveFault, type Fault, faultName } from '../../../cluster-node/contract/fault.ts';
+import type { FaultPeriod, FaultPeriodsQuestion } from '../../contract/history.ts';
 import type { Failure, FaultView } from '../../contract/model.ts';
 import type { ReceivedSample } from '../agents/agent-session.ts';
 import type { Agents } from '../agents/agents.ts';
@@ -79,7 +79,7 @@ export class FaultLedger {
   }
 
   /** When the faults of a cluster were active within a period, oldest first. */
-  recorded({ clusterId, fromUnixMs, toUnixMs }: FaultSpansQuestion): FaultSpan[] {
+  recorded({ clusterId, fromUnixMs, toUnixMs }: FaultPeriodsQuestion): FaultPeriod[] {
     return this.#options.store
       .listFaults(clusterId)
       .filter((view) => view.state !== 'notInjected')
@@ -89,7 +89,7 @@ export class FaultLedger {
         fromUnixMs: injectedAtUnixMs,
         toUnixMs: endedAtUnixMs,
       }))
-      .filter((span) => span.fromUnixMs <= toUnixMs && (span.toUnixMs ?? toUnixMs) >= fromUnixMs)
+      .filter((period) => period.fromUnixMs <= toUnixMs && (period.toUnixMs ?? toUnixMs) >= fromUnixMs)
       .reverse();
   }
 

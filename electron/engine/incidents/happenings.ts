@@ -1,6 +1,6 @@
 /** Collects everything that the fleet file has about a cluster for a period. */
 import {
-  type ClusterStretch,
+  type ClusterPeriod,
   concerns,
   type Happenings,
   MOST_HAPPENINGS,
@@ -22,13 +22,13 @@ export interface HappeningsParts {
 export const SEARCHED_ACTIONS = 10_000;
 
 /** Throws FailureError `notFound`. */
-export function happeningsIn(parts: HappeningsParts, stretch: ClusterStretch): Happenings {
+export function happeningsIn(parts: HappeningsParts, period: ClusterPeriod): Happenings {
   const { store, incidents, audit } = parts;
-  const { clusterId, fromUnixMs, toUnixMs } = stretch;
+  const { clusterId, fromUnixMs, toUnixMs } = period;
   const outline = outlineOf(parts, clusterId);
   const { members } = outline;
   const overlaps = (from: number, to: number) => from <= toUnixMs && to >= fromUnixMs;
-  const events = store.listEventsIn(stretch, MOST_HAPPENINGS + 1);
+  const events = store.listEventsIn(period, MOST_HAPPENINGS + 1);
   const actions = audit
     .list({ limit: SEARCHED_ACTIONS })
     .filter(({ cluster, host }) =>
@@ -40,7 +40,7 @@ export function happeningsIn(parts: HappeningsParts, stretch: ClusterStretch): H
     incidents: incidents
       .list()
       .filter((one) => concerns(one, clusterId, members) && overlaps(one.beganAtUnixMs, one.endedAtUnixMs ?? toUnixMs)),
-    notes: notesIn(store, stretch),
+    notes: notesIn(store, period),
     events: events.slice(0, MOST_HAPPENINGS),
     actions: actions.slice(-MOST_HAPPENINGS),
     missing: Object.entries({ events, actions })

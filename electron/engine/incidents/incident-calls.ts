@@ -7,7 +7,7 @@ import type { GapFiller } from '../recordings/gap-filler.ts';
 import { type HappeningsParts, happeningsIn } from './happenings.ts';
 import type { IncidentWatch } from './incident-watch.ts';
 import { addNote, removeNote } from './notes.ts';
-import { stretchJournal } from './period-journal.ts';
+import { periodJournal } from './period-journal.ts';
 
 const os = implement(incidentCalls);
 /** A hung host must not delay the incidents that are already in the fleet file. */
@@ -38,7 +38,7 @@ export function incidentHandlers(parts: IncidentCallParts) {
     }),
     journal: os.journal.handler(({ input }) => {
       store.cluster(input.clusterId);
-      return stretchJournal(parts, input);
+      return periodJournal(parts, input);
     }),
   });
 }

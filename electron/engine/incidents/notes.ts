@@ -1,6 +1,6 @@
 /** Notes that operators put on moments of a cluster. They are kept in the fleet file. */
 import { randomUUID } from 'node:crypto';
-import { type ClusterStretch, MOST_HAPPENINGS, type Note, noteSchema } from '../../contract/incidents.ts';
+import { type ClusterPeriod, MOST_HAPPENINGS, type Note, noteSchema } from '../../contract/incidents.ts';
 import { loginHere } from '../audit/this-console.ts';
 import type { FleetStore } from '../store/store.ts';
 
@@ -19,7 +19,7 @@ export function removeNote(store: FleetStore, noteId: string): void {
 }
 
 /** Oldest first. */
-export function notesIn(store: FleetStore, { clusterId, fromUnixMs, toUnixMs }: ClusterStretch): Note[] {
+export function notesIn(store: FleetStore, { clusterId, fromUnixMs, toUnixMs }: ClusterPeriod): Note[] {
   const isIn = (note: Note) => note.clusterId === clusterId && note.atUnixMs >= fromUnixMs && note.atUnixMs <= toUnixMs;
   return store
     .findDocuments({ kind: NOTE, schema: noteSchema, limit: MOST_HAPPENINGS }, isIn)

@@ -1,16 +1,16 @@
-/** Reads the logs of a cluster's nodes and the journals of their hosts for a stretch of time. */
+/** Reads the logs of a cluster's nodes and the journals of their hosts for a period. */
 import { MAX_PAGE_LINES } from '../../../cluster-node/contract/log-page.ts';
-import type { ClusterStretch, StretchJournal } from '../../contract/incidents.ts';
+import type { ClusterPeriod, PeriodJournal } from '../../contract/incidents.ts';
 import type { JournalEntry } from '../../contract/journal.ts';
 import { mergeEntries } from '../journal/merge.ts';
 import { type JournalParts, type LogSource, readSource, sourcesOf } from '../journal/source.ts';
 
-/** Most stretches have few lines, so the first page is short. */
+/** Most periods have few lines, so the first page is short. */
 const FIRST_LINES = 200;
 const LINES_A_SOURCE = 10_000;
 
-export async function stretchJournal(parts: JournalParts, stretch: ClusterStretch): Promise<StretchJournal> {
-  const { clusterId } = stretch;
+export async function periodJournal(parts: JournalParts, period: ClusterPeriod): Promise<PeriodJournal> {
+  const { clusterId } = period;
   const members = parts.store.listMembers(clusterId);
   const hostIds = [...new Set(members.map(({ hostId }) => hostId))];
   const sources = [
@@ -20,14 +20,14 @@ export async function stretchJournal(parts: JournalParts, stretch: ClusterStretc
   const read = await Promise.all(
     sources.map(async (source) => {
       const { name } = members.find(({ nodeId }) => nodeId === source.sourceId) ?? parts.hosts.get(source.sourceId);
-      const { entries, lack } = await linesOf(source, stretch, parts.clock);
+      const { entries, lack } = await linesOf(source, period, parts.clock);
       return { entries, missing: lack === null ? [] : [`Journal of ${name}: ${lack}`] };
     }),
   );
   return { entries: mergeEntries(read.map(({ entries }) => entries)), missing: read.flatMap(({ missing }) => missing) };
 }
 
-async function linesOf(source: LogSource, { fromUnixMs, toUnixMs }: ClusterStretch, clock: () => number) {
+async function linesOf(source: LogSource, { fromUnixMs, toUnixMs }: ClusterPeriod, clock: () => number) {
   const entries: JournalEntry[] = [];
   while (entries.length < LINES_A_SOURCE) {
     const last = entries.at(-1);

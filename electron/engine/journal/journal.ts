@@ -4,7 +4,7 @@
  * reader. Omitted lines are counted.
  */
 import { setTimeout as pause } from 'node:timers/promises';
-import type { JournalBatch, JournalPageRequest, JournalPlace, JournalWatchRequest } from '../../contract/journal.ts';
+import type { JournalBatch, JournalCursor, JournalPageRequest, JournalWatchRequest } from '../../contract/journal.ts';
 import { mergeEntries } from './merge.ts';
 import { type JournalParts, type LogSource, readSource, type SourcePage, sourcesOf } from './source.ts';
 
@@ -82,13 +82,13 @@ function lastPositions(pages: readonly SourcePage[]): Record<string, string> {
 
 /** One source of a subscription: the last position that was read, and the page that was not sent yet. */
 class FollowedSource {
-  #place: JournalPlace;
+  #place: JournalCursor;
   readonly #sourceId: string;
   #asking: Promise<void> | null = null;
   #notBefore = 0;
   #page: SourcePage | null = null;
 
-  constructor(sourceId: string, place: JournalPlace) {
+  constructor(sourceId: string, place: JournalCursor) {
     this.#sourceId = sourceId;
     this.#place = place;
   }

@@ -3,7 +3,7 @@
  * engine's clock.
  */
 import type { LogPageRequest } from '../../../cluster-node/contract/log-page.ts';
-import type { JournalEntry, JournalOf, JournalPlace, JournalSource } from '../../contract/journal.ts';
+import type { JournalCursor, JournalEntry, JournalOf, JournalSource } from '../../contract/journal.ts';
 import type { Agents } from '../agents/agents.ts';
 import { failureOf } from '../failures/failure.ts';
 import type { Hosts } from '../hosts/hosts.ts';
@@ -50,7 +50,7 @@ export interface SourcePage {
 /** Never throws. The returned source says why it could not be read. */
 export async function readSource(
   source: LogSource,
-  request: Omit<LogPageRequest, 'from'> & { readonly from: JournalPlace },
+  request: Omit<LogPageRequest, 'from'> & { readonly from: JournalCursor },
   clock: () => number,
 ): Promise<SourcePage> {
   const { sourceId } = source;
@@ -70,7 +70,7 @@ export async function readSource(
 
 function placeIn(
   sourceId: string,
-  { atUnixMs, positions }: JournalPlace,
+  { atUnixMs, positions }: JournalCursor,
   clockOffsetMs: number,
 ): LogPageRequest['from'] {
   const position = positions[sourceId];

@@ -5,8 +5,8 @@ import type { KeyDelete, KeyList, KeyListRequest, KeyPut, KeyRead, KeyReadReques
 import type { NodePort } from '../actions/node-port.ts';
 import type { Audit } from '../audit/audit.ts';
 import { FailureError } from '../failures/failure.ts';
-import { counted } from '../status/wording.ts';
 import type { Clusters } from '../provision/clusters.ts';
+import { counted } from '../status/wording.ts';
 import { newId } from '../store/ids.ts';
 import type { StoredMember } from '../store/records.ts';
 import type { FleetStore } from '../store/store.ts';
@@ -18,7 +18,7 @@ export interface KeyValuesOptions {
   readonly store: FleetStore;
   readonly audit: Audit;
   readonly clusters: Pick<Clusters, 'get' | 'access' | 'keysOf'>;
-  readonly nodes: Pick<NodePort, 'picture'>;
+  readonly nodes: Pick<NodePort, 'status'>;
 }
 
 type Reading = Pick<KeyListRequest, 'clusterId' | 'asKnownBy' | 'revision'>;
@@ -101,7 +101,7 @@ export class KeyValues {
     // Throws an error that names the cluster if this console does not have its key.
     await clusters.access(clusterId);
     const tls = await clusters.keysOf(clusterId).consoleTls();
-    const { working, leader } = nodes.picture(clusterId);
+    const { working, leader } = nodes.status(clusterId);
     const rank = ({ memberSlot }: StoredMember) =>
       leader?.memberSlot === memberSlot ? 0 : working.includes(memberSlot) ? 1 : 2;
     const members = store.listMembers(clusterId).filter(({ nodeId }) => asKnownBy === null || nodeId === asKnownBy);

@@ -9,7 +9,7 @@ import type { KeyEntry } from '../../contract/kv.ts';
 import { type EtcdClient, keyAfter, rangeOfPrefix } from '../etcd/client.ts';
 
 /** Maximum number of pages for one answer. `next` says where to continue. */
-const MOST_STRETCHES = 24;
+const MOST_PERIODS = 24;
 
 export interface Listing {
   readonly prefix: Uint8Array;
@@ -42,10 +42,10 @@ export async function listKeys(client: Pick<EtcdClient, 'range'>, listing: Listi
   let { revision } = listing;
   let next: Uint8Array | null = listing.from ?? first;
   let keys: number | null = null;
-  for (let stretch = 0; next !== null && entries.length < limit && stretch < MOST_STRETCHES; stretch++) {
+  for (let batch = 0; next !== null && entries.length < limit && batch < MOST_PERIODS; batch++) {
     const most = BigInt(limit - entries.length);
-    const stretchOf = { key: next, rangeEnd, revision, serializable, keysOnly: true, limit: most };
-    const page: RangeResponse = await client.range(stretchOf);
+    const request = { key: next, rangeEnd, revision, serializable, keysOnly: true, limit: most };
+    const page: RangeResponse = await client.range(request);
     if (revision === 0n) revision = page.header?.revision ?? 0n;
     keys ??= Number(page.count);
     const folder = addEntries(entries, page.kvs, listing);

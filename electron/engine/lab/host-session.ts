@@ -4,7 +4,7 @@ import { existsSync, readFileSync, readlinkSync } from 'node:fs';
 import type { Readable, Writable } from 'node:stream';
 import type { PseudoTtyInfo, ServerChannel, Session } from 'ssh2';
 
-export interface HostPlace {
+export interface HostEnvironment {
   home: string;
   /** The complete environment of programs on the host. */
   environment: Record<string, string>;
@@ -16,7 +16,7 @@ const SCRIPT = '/usr/bin/script';
 const HANGUP_GRACE_MS = 1000;
 
 /** Serves exec, shell, and sftp if the system has an sftp-server. */
-export function serveSession(session: Session, place: HostPlace): void {
+export function serveSession(session: Session, place: HostEnvironment): void {
   const environment = { ...place.environment };
   let terminal: PseudoTtyInfo | null = null;
   let running: ChildProcessWithoutNullStreams | null = null;

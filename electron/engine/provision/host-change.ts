@@ -13,9 +13,9 @@ import { twinsOf } from '../hosts/duplicate-host.ts';
 import type { Hosts } from '../hosts/hosts.ts';
 import type { Privileges } from '../hosts/privileges.ts';
 import type { Operations } from '../operations/operations.ts';
+import { ConcurrencyLimit } from '../ssh/basics/concurrency-limit.ts';
 import { type Advice, advice, failureAsAdvice, joined, objections, remediesOf, textOf } from '../status/advice.ts';
 import { listed } from '../status/wording.ts';
-import { ConcurrencyLimit } from '../ssh/basics/concurrency-limit.ts';
 import type { StoredCluster, StoredHost } from '../store/records.ts';
 import type { FleetStore } from '../store/store.ts';
 import type { Clusters } from './clusters.ts';
@@ -30,7 +30,7 @@ export interface HostChangeParts {
   readonly operations: Operations;
   readonly audit: Audit;
   readonly clusters: Pick<Clusters, 'follow' | 'keysOf'>;
-  readonly nodes: Pick<NodePort, 'picture'>;
+  readonly nodes: Pick<NodePort, 'status'>;
 }
 
 /** A requested change, with the present state. */
@@ -76,7 +76,7 @@ export class HostChanges {
     const { before, wanted, clusters, moves, title } = wish;
     const [refusals, behind] = await Promise.all([this.#refusals(wish, change), this.#behind(wish)]);
     const stopping = clusters.filter(({ clusterId }) => {
-      const { voters, quorumSize } = this.#parts.nodes.picture(clusterId);
+      const { voters, quorumSize } = this.#parts.nodes.status(clusterId);
       return moves && voters.length - 1 < quorumSize;
     });
     const others = this.#parts.store.listHosts().filter(({ hostId }) => hostId !== before.hostId);
@@ -245,7 +245,7 @@ export class HostChanges {
 
   #stopped({ clusterId, name }: StoredCluster): string[] {
     const purpose = stoppedOnPurpose(this.#parts.store, clusterId);
-    const { members } = this.#parts.nodes.picture(clusterId);
+    const { members } = this.#parts.nodes.status(clusterId);
     return members
       .filter((member) => purpose.has(member.nodeId) && member.alive !== true)
       .map((member) => `${member.name} of ${name} was stopped, and is not started by this.`);

@@ -10,7 +10,7 @@ interface Seen {
 
 /** A shorter pause leaves no gap. */
 const SHORT_PAUSE_MS = 300;
-/** A sample is stamped a moment after its span has ended. */
+/** A sample is stamped a moment after its period has ended. */
 const STAMP_MS = 20;
 const LONGEST_RUN_MS = 20_000;
 

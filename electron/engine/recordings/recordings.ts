@@ -31,13 +31,13 @@ export class Recordings {
   }
 
   /** One recording for each member. One that cannot be read has a `problem`, and holds what came before that. */
-  read({ clusterId, ...stretch }: RecordingRequest & { readonly clusterId: string }): Promise<NodeRecording[]> {
-    return Promise.all(this.#parts.store.listMembers(clusterId).map((member) => this.#readNode(member, stretch)));
+  read({ clusterId, ...period }: RecordingRequest & { readonly clusterId: string }): Promise<NodeRecording[]> {
+    return Promise.all(this.#parts.store.listMembers(clusterId).map((member) => this.#readNode(member, period)));
   }
 
   async #readNode(
     { nodeId, name, memberSlot, hostId }: StoredMember,
-    stretch: RecordingRequest,
+    period: RecordingRequest,
   ): Promise<NodeRecording> {
     const { store, agents, clock } = this.#parts;
     const hostName = store.getHost(hostId)?.name ?? hostId;
@@ -48,8 +48,8 @@ export class Recordings {
       for (let ms = 0; ms < CONNECT_MS && agents.stateOf(hostId)?.kind === 'connecting'; ms += LOOK_AGAIN_MS)
         await sleep(LOOK_AGAIN_MS);
       offsetMs = Math.round(await inTime(this.#offsetMs(hostId), hostName));
-      const toUnixMs = stretch.toUnixMs + offsetMs;
-      let fromUnixMs: number | null = stretch.fromUnixMs + offsetMs;
+      const toUnixMs = period.toUnixMs + offsetMs;
+      let fromUnixMs: number | null = period.fromUnixMs + offsetMs;
       while (fromUnixMs !== null && pages.length < MOST_PAGES) {
         const page: RecordingPage = await inTime(
           agents.call(hostId, 'recording', { nodeId, fromUnixMs, toUnixMs }),

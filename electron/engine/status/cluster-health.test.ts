@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest';
 import { isolate } from '../../contract/partitions.ts';
 import { FailureError } from '../failures/failure.ts';
 import { healthOf } from './cluster-health.ts';
-import { pictureOf } from './cluster-status.ts';
-import { type Change, type Example, situationExample } from './observed-example.ts';
+import { clusterStatusOf } from './cluster-status.ts';
+import { type Change, type Example, observedExample } from './observed-example.ts';
 
 const minority: Change = {
   sample: { quorumConnected: false, believedLeader: 0, leaderBallot: 0, role: 'follower' },
@@ -265,13 +265,13 @@ const table: [string, Example, string, string, string][] = [
 
 describe('is it fine?', () => {
   it.each(table)('%s', (...[, example, level, headline, detail]) => {
-    expect(healthOf(pictureOf(situationExample(example)))).toEqual({ level, headline, detail });
+    expect(healthOf(clusterStatusOf(observedExample(example)))).toEqual({ level, headline, detail });
   });
 
   it('is a chain that serves, whichever of its inner nodes leads', () => {
     const say = (leader: number, change: Record<number, Change>) => {
-      const fault = { ...situationExample({ voters: 3, partition: [[1], [2]] }).faults[0]!, links: chain };
-      return healthOf(pictureOf({ ...situationExample({ voters: 5, leader, change }), faults: [fault] }));
+      const fault = { ...observedExample({ voters: 3, partition: [[1], [2]] }).faults[0]!, links: chain };
+      return healthOf(clusterStatusOf({ ...observedExample({ voters: 5, leader, change }), faults: [fault] }));
     };
     const atItsEnd = say(2, { 1: spoke, 4: stray, 5: minority });
     expect(atItsEnd).toEqual({
@@ -291,21 +291,23 @@ describe('is it fine?', () => {
       heardMsAgo: memberSlot === 3 ? 5000 : 20,
       decidedUpTo: 1000,
     }));
-    expect(pictureOf(situationExample({ voters: 3, change: { 1: { sample: { peers } } } })).working).toEqual([1, 2]);
+    expect(clusterStatusOf(observedExample({ voters: 3, change: { 1: { sample: { peers } } } })).working).toEqual([
+      1, 2,
+    ]);
   });
 
   it('says that the host of a node cannot be reached', () => {
-    const situation = situationExample({ voters: 3, change: { 3: { never: true } } });
+    const observed = observedExample({ voters: 3, change: { 3: { never: true } } });
     const { failure } = new FailureError({ kind: 'unreachable', message: 'no route', nextStep: 'Check it.' });
-    const hosts = new Map([...situation.hosts, ['h-00000003', { name: 'host-3', agentConnected: false, failure }]]);
-    expect(healthOf(pictureOf({ ...situation, hosts })).detail).toContain(
+    const hosts = new Map([...observed.hosts, ['h-00000003', { name: 'host-3', agentConnected: false, failure }]]);
+    expect(healthOf(clusterStatusOf({ ...observed, hosts })).detail).toContain(
       'node-3 is on a host that cannot be reached.',
     );
   });
 
   it('is not green while a fault is active, though all work', () => {
-    const situation = situationExample({ voters: 3 });
-    const fault = { ...situationExample({ voters: 3, partition: [[1], [2]] }).faults[0]!, links: isolate(3, [2]) };
-    expect(healthOf(pictureOf({ ...situation, faults: [fault] }))).toMatchObject({ level: 'warn' });
+    const observed = observedExample({ voters: 3 });
+    const fault = { ...observedExample({ voters: 3, partition: [[1], [2]] }).faults[0]!, links: isolate(3, [2]) };
+    expect(healthOf(clusterStatusOf({ ...observed, faults: [fault] }))).toMatchObject({ level: 'warn' });
   });
 });

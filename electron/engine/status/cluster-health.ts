@@ -5,70 +5,70 @@
  */
 import { faultName } from '../../../cluster-node/contract/fault.ts';
 import type { ClusterView, Failure } from '../../contract/model.ts';
-import { quorumConnected } from './links.ts';
 import {
+  type ClusterStatus,
   conditionOf,
   isServing,
   isSilent,
-  type MemberPicture,
-  type Picture,
+  type MemberStatus,
   votes,
   writesPerSecondOf,
 } from './cluster-status.ts';
-import { refusesData } from './refused-data.ts';
+import { quorumConnected } from './links.ts';
 import { DISK_HANGS_AFTER_MS, holdingFaults, isObstacle } from './observed-cluster.ts';
+import { refusesData } from './refused-data.ts';
 import { listed } from './wording.ts';
 
 type Health = ClusterView['health'];
 
-export function healthOf(picture: Picture): Health {
-  const { members, quorumSize, situation } = picture;
+export function healthOf(status: ClusterStatus): Health {
+  const { members, quorumSize, faults } = status;
   const heard = members.filter((member) => member.fresh).length;
-  if (heard === 0) return nothingHeard(picture);
-  const alarms = alarmsOf(picture);
-  const detail = [margin(picture), ...indispensable(picture), ...losses(picture), ...alarms].join(' ');
-  const serving = isServing(picture);
+  if (heard === 0) return nothingHeard(status);
+  const alarms = alarmsOf(status);
+  const detail = [margin(status), ...indispensable(status), ...losses(status), ...alarms].join(' ');
+  const serving = isServing(status);
   if (serving === true) {
-    if (isEveryPutRefused(picture)) return { level: 'bad', headline: 'Puts are refused.', detail };
-    const whole = picture.working.length === picture.voters.length && holdingFaults(situation.faults).length === 0;
-    return { level: whole && alarms.length === 0 ? 'ok' : 'warn', headline: writesHeadline(picture), detail };
+    if (isEveryPutRefused(status)) return { level: 'bad', headline: 'Puts are refused.', detail };
+    const whole = status.working.length === status.voters.length && holdingFaults(faults).length === 0;
+    return { level: whole && alarms.length === 0 ? 'ok' : 'warn', headline: writesHeadline(status), detail };
   }
   if (serving === null) return { level: 'unknown', headline: 'It is unknown whether writes work.', detail };
-  if (picture.working.length >= quorumSize)
+  if (status.working.length >= quorumSize)
     return { level: 'bad', headline: 'Writes are waiting: there is no leader.', detail };
   return { level: 'bad', headline: 'Writes have stopped.', detail };
 }
 
-function nothingHeard({ situation, members }: Picture): Health {
+function nothingHeard({ members, cluster, hosts }: ClusterStatus): Health {
   const headline = {
     provisioning: 'Being set up.',
     incomplete: 'Its setup was not finished.',
     destroying: 'Being removed.',
-  }[situation.cluster.lifecycle as string];
-  const hosts = new Set(members.map((member) => member.hostId)).size;
-  const obstacles = [...situation.hosts.values()].flatMap(({ failure }) =>
+  }[cluster.lifecycle as string];
+  const count = new Set(members.map((member) => member.hostId)).size;
+  const obstacles = [...hosts.values()].flatMap(({ failure }) =>
     failure && isObstacle(failure) ? [` ${withoutLog(failure.message)}.`] : [],
   );
   return {
     level: 'unknown',
     headline: headline ?? 'The current state is unknown.',
-    detail: `${hosts === 1 ? 'Its host has not' : `None of its ${hosts} hosts has`} reported in the last few seconds.${[...new Set(obstacles)].join('')}`,
+    detail: `${count === 1 ? 'Its host has not' : `None of its ${count} hosts has`} reported in the last few seconds.${[...new Set(obstacles)].join('')}`,
   };
 }
 
 /** A node above its quota, or under a client's alarm, still votes, but takes no puts. Nodes report that only as an alarm. */
-function isEveryPutRefused({ members, working }: Picture): boolean {
+function isEveryPutRefused({ members, working }: ClusterStatus): boolean {
   const serving = members.filter(({ memberSlot }) => working.includes(memberSlot));
-  const refuses = ({ sample }: MemberPicture) => sample?.alarms.some((alarm) => alarm.includes('puts are refused'));
+  const refuses = ({ sample }: MemberStatus) => sample?.alarms.some((alarm) => alarm.includes('puts are refused'));
   return serving.length > 0 && serving.every(refuses);
 }
 
-function writesHeadline(picture: Picture): string {
+function writesHeadline(status: ClusterStatus): string {
   // In the first seconds, the write rate is unknown, but it is known that writes are possible.
-  return (writesPerSecondOf(picture) ?? 0) === 0 ? 'Ready for writes.' : 'Serving writes.';
+  return (writesPerSecondOf(status) ?? 0) === 0 ? 'Ready for writes.' : 'Serving writes.';
 }
 
-function margin({ members, leader, working, voters, quorumSize }: Picture): string {
+function margin({ members, leader, working, voters, quorumSize }: ClusterStatus): string {
   const spare = working.length - quorumSize;
   const need = `writes need ${quorumSize}`;
   const nodes = `of ${voters.length} ${voters.length === 1 ? 'node' : 'nodes'}`;
@@ -83,10 +83,10 @@ function margin({ members, leader, working, voters, quorumSize }: Picture): stri
 }
 
 /** In a partial partition, the node count overstates the margin: every quorum may depend on one node. */
-function indispensable({ members, working, voters, cut, quorumSize }: Picture): string[] {
+function indispensable({ members, working, voters, cut, quorumSize }: ClusterStatus): string[] {
   if (working.length <= quorumSize) return [];
   const voting = members.filter((member) => voters.includes(member.memberSlot) && votes(member));
-  const goesOnWithout = (lost: MemberPicture | null) => {
+  const goesOnWithout = (lost: MemberStatus | null) => {
     const others = voting.filter((member) => member !== lost);
     const slots = others.map(({ memberSlot }) => memberSlot);
     const couldLead = quorumConnected(slots, cut, quorumSize);
@@ -97,13 +97,13 @@ function indispensable({ members, working, voters, cut, quorumSize }: Picture): 
 }
 
 /** One sentence for each reason why members do not work. */
-export function losses(picture: Picture): string[] {
+export function losses(status: ClusterStatus): string[] {
   const groups = new Map<string, { reason: Reason; names: string[] }>();
-  for (const member of picture.members) {
+  for (const member of status.members) {
     const works =
-      picture.working.includes(member.memberSlot) && (picture.leader !== null || member.sample?.quorumConnected);
+      status.working.includes(member.memberSlot) && (status.leader !== null || member.sample?.quorumConnected);
     if (works || member.standing !== 'voter') continue;
-    const reason = reasonOf(member, picture);
+    const reason = reasonOf(member, status);
     const group = groups.get(reason.many) ?? { reason, names: [] };
     group.names.push(member.name);
     groups.set(reason.many, group);
@@ -111,7 +111,7 @@ export function losses(picture: Picture): string[] {
   const sentences = [...groups.values()].map(({ reason, names }) =>
     sentenceOf(`${listed(names)} ${names.length === 1 ? reason.one : reason.many}`),
   );
-  const isUnseen = holdingFaults(picture.situation.faults).length > 0 && groups.size === 0;
+  const isUnseen = holdingFaults(status.faults).length > 0 && groups.size === 0;
   return isUnseen ? ['An injected fault is active.'] : sentences;
 }
 
@@ -119,7 +119,7 @@ export function losses(picture: Picture): string[] {
  * Alarms of the nodes, in their own words. If a node has many of one kind, only their common part. Nodes that say the same
  * share a sentence.
  */
-function alarmsOf({ members }: Picture): string[] {
+function alarmsOf({ members }: ClusterStatus): string[] {
   const said = members.flatMap(({ name, sample, disabledBy }) => {
     // The node cannot tell an injected fault from a real one, so its advice would mislead.
     if (disabledBy.length > 0) return [];
@@ -159,7 +159,7 @@ const hangingDisk: Reason = {
 };
 
 /** A sentence about the voters whose disks hang, unless an injected fault explains it. Empty if there are none. */
-export function hangingDisks({ members }: Picture): string[] {
+export function hangingDisks({ members }: ClusterStatus): string[] {
   const names = members
     .filter(
       ({ isDiskHanging, standing, disabledBy }) => isDiskHanging && standing === 'voter' && disabledBy.length === 0,
@@ -168,14 +168,14 @@ export function hangingDisks({ members }: Picture): string[] {
   return names.length === 0 ? [] : [`${listed(names)} ${names.length === 1 ? hangingDisk.one : hangingDisk.many}.`];
 }
 
-function reasonOf(member: MemberPicture, picture: Picture): Reason {
+function reasonOf(member: MemberStatus, status: ClusterStatus): Reason {
   const [fault] = member.disabledBy;
   if (fault && member.fresh)
     return be(`disabled by an injected fault (${faultName(fault.kind)}) until ${timeOf(fault.healsAtUnixMs)}`);
   if (isSilent(member)) return { one: 'runs but does not answer', many: 'run but do not answer' };
   if (member.isDiskHanging) return hangingDisk;
   if (member.sample !== null && !votes(member)) return { one: 'is not voting', many: 'are not voting' };
-  switch (conditionOf(member, picture.leader)) {
+  switch (conditionOf(member, status.leader)) {
     case 'paused':
       return be(`paused until ${timeOf(member.pausedBy?.healsAtUnixMs ?? 0)}`);
     case 'stopped':
@@ -185,15 +185,15 @@ function reasonOf(member: MemberPicture, picture: Picture): Reason {
     case 'starting':
       return startingFor(member.service);
     case 'unknown':
-      return notHeardFor(picture.situation.hosts.get(member.hostId)?.failure ?? null, member);
+      return notHeardFor(status.hosts.get(member.hostId)?.failure ?? null, member);
     case 'minority':
-      return reasonOfMinority(member, picture);
+      return reasonOfMinority(member, status);
     default:
-      return reasonOfStray(member, picture);
+      return reasonOfStray(member, status);
   }
 }
 
-function notHeardFor(failure: Failure | null, { observation }: MemberPicture): Reason {
+function notHeardFor(failure: Failure | null, { observation }: MemberStatus): Reason {
   if (failure?.kind === 'notStarted')
     return be('not reporting, because programs are missing on the host: apply the plan to install them');
   if (failure !== null && isObstacle(failure)) return be(`not reporting: ${withoutLog(failure.message)}`);
@@ -219,28 +219,28 @@ function failedFor(reason: string | null): Reason {
   return { one: `has failed${why}`, many: `have failed${why}` };
 }
 
-function startingFor(service: MemberPicture['service']): Reason {
+function startingFor(service: MemberStatus['service']): Reason {
   if (service?.state !== 'restarting' || service.reason === null) return be('starting');
   return be(`being restarted: ${withoutLog(service.reason)}`);
 }
 
-function reasonOfStray({ memberSlot }: MemberPicture, { leader, cut }: Picture): Reason {
+function reasonOfStray({ memberSlot }: MemberStatus, { leader, cut }: ClusterStatus): Reason {
   if (leader === null) return { one: 'takes part in an election', many: 'take part in an election' };
   return cut.bothWays(memberSlot, leader.memberSlot)
     ? { one: 'does not follow the leader', many: 'do not follow the leader' }
     : be('cut off from the leader by an injected fault');
 }
 
-function reasonOfMinority(member: MemberPicture, picture: Picture): Reason {
-  if (isCutByFault(member, picture)) return be('cut off by an injected fault');
-  const alive = picture.members.filter((one) => one.alive === true && one.standing === 'voter').length;
-  return alive >= picture.quorumSize
+function reasonOfMinority(member: MemberStatus, status: ClusterStatus): Reason {
+  if (isCutByFault(member, status)) return be('cut off by an injected fault');
+  const alive = status.members.filter((one) => one.alive === true && one.standing === 'voter').length;
+  return alive >= status.quorumSize
     ? be('cut off from the quorum')
     : { one: 'waits for a quorum', many: 'wait for a quorum' };
 }
 
 /** True if an injected fault cuts it off from another member. */
-export function isCutByFault(member: MemberPicture, picture: Picture): boolean {
+export function isCutByFault(member: MemberStatus, status: ClusterStatus): boolean {
   const self = member.memberSlot;
-  return picture.members.some((other) => other.memberSlot !== self && !picture.cut.bothWays(self, other.memberSlot));
+  return status.members.some((other) => other.memberSlot !== self && !status.cut.bothWays(self, other.memberSlot));
 }

@@ -1,21 +1,21 @@
 /**
- * Derives from a situation which members are alive, which links are cut, which node serves as leader, and which
+ * Derives from the observations which members are alive, which links are cut, which node serves as leader, and which
  * members work with it.
  */
 import type { NodeSample, ServiceState } from '../../../cluster-node/contract/sample.ts';
 import type { FaultView, NodeView } from '../../contract/model.ts';
-import { CutLinks, outlookOf, quorumSize } from './links.ts';
+import { availabilityOf, CutLinks, quorumSize } from './links.ts';
 import {
   FRESH_MS,
   holdingFaults,
   type MemberDesired,
   type NodeObservation,
-  type Situation,
+  type ObservedCluster,
 } from './observed-cluster.ts';
 
 export type Standing = NodeView['standing'];
 
-export interface MemberPicture extends MemberDesired {
+export interface MemberStatus extends MemberDesired {
   readonly standing: Standing;
   /** The last observation, even if it is old. */
   readonly observation: NodeObservation | null;
@@ -42,9 +42,8 @@ export interface BelievedLeader {
   readonly asked: number;
 }
 
-export interface Picture {
-  readonly situation: Situation;
-  readonly members: readonly MemberPicture[];
+export interface ClusterStatus extends ObservedCluster {
+  readonly members: readonly MemberStatus[];
   /** Number of the newest known configuration. 0: none is known. */
   readonly configId: number;
   /** Voters of the newest known configuration. If none is known, all members. */
@@ -60,24 +59,24 @@ export interface Picture {
   readonly possiblyAlive: readonly number[];
 }
 
-export function pictureOf(situation: Situation): Picture {
-  const configuration = newestConfiguration(situation);
-  const members = situation.members.map((member) =>
-    memberPicture(member, situation, standingOf(member.memberSlot, configuration)),
+export function clusterStatusOf(observed: ObservedCluster): ClusterStatus {
+  const configuration = newestConfiguration(observed);
+  const members = observed.members.map((member) =>
+    memberStatus(member, observed, standingOf(member.memberSlot, configuration)),
   );
   const voting = members.filter((member) => member.standing === 'voter');
   const voters = configuration?.voters ?? voting.map(slotOf);
   const size = quorumSize(voters.length);
   const reigns = claimedLeaders(members).map((leader) => ({
     leader,
-    working: workingUnder(leader, voting, situation.cluster),
+    working: workingUnder(leader, voting, observed.cluster),
   }));
   // After a change of leader, some samples are older than the change. So the previous leader counts until a quorum
   // follows the new one.
   const reign = reigns.find(({ working }) => working.length >= size) ?? reigns[0];
-  const cut = new CutLinks(holdingFaults(situation.faults).flatMap((fault) => fault.links));
+  const cut = new CutLinks(holdingFaults(observed.faults).flatMap((fault) => fault.links));
   return {
-    situation,
+    ...observed,
     members,
     configId: configuration?.configId ?? 0,
     voters,
@@ -92,7 +91,7 @@ export function pictureOf(situation: Situation): Picture {
 type Configuration = NodeSample['configuration'];
 
 /** Also uses old observations, because configuration numbers only increase. */
-export function newestConfiguration({ members, observations }: Situation): Configuration | null {
+export function newestConfiguration({ members, observations }: ObservedCluster): Configuration | null {
   const heard = members.flatMap(({ nodeId }) => observations.get(nodeId)?.sample?.configuration ?? []);
   return heard.reduce<Configuration | null>(
     (newest, one) => (one.configId > (newest?.configId ?? 0) ? one : newest),
@@ -105,12 +104,12 @@ function standingOf(memberSlot: number, configuration: Configuration | null): St
   return configuration.learners.includes(memberSlot) ? 'learner' : 'outside';
 }
 
-function memberPicture(member: MemberDesired, situation: Situation, standing: Standing): MemberPicture {
-  const observation = situation.observations.get(member.nodeId) ?? null;
-  const fresh = observation !== null && situation.nowUnixMs - observation.observedAtUnixMs <= FRESH_MS;
+function memberStatus(member: MemberDesired, observed: ObservedCluster, standing: Standing): MemberStatus {
+  const observation = observed.observations.get(member.nodeId) ?? null;
+  const fresh = observation !== null && observed.nowUnixMs - observation.observedAtUnixMs <= FRESH_MS;
   const service = fresh ? observation.service : null;
   const heard = fresh ? observation.sample : null;
-  const faults = faultsHeldBy(member.nodeId, situation);
+  const faults = faultsHeldBy(member.nodeId, observed);
   const disabledBy = faults.filter(({ disables }) => disables !== undefined);
   const pause = faults.find(({ pausesNodes }) => pausesNodes) ?? null;
   // The last sample may be older than a pause that the host has confirmed. A later one ends the fault in the ledger.
@@ -134,7 +133,7 @@ function memberPicture(member: MemberDesired, situation: Situation, standing: St
   };
 }
 
-function faultsHeldBy(nodeId: string, { faults }: Situation): FaultView[] {
+function faultsHeldBy(nodeId: string, { faults }: ObservedCluster): FaultView[] {
   return holdingFaults(faults).filter(({ nodes }) =>
     nodes.some((node) => node.nodeId === nodeId && ['active', 'unknown'].includes(node.state)),
   );
@@ -145,7 +144,7 @@ function faultsHeldBy(nodeId: string, { faults }: Situation): FaultView[] {
  * down, and a follower forgets a leader that was silent for an election timeout. Most nodes need not agree, because
  * only the leader must reach a quorum.
  */
-function claimedLeaders(members: readonly MemberPicture[]): BelievedLeader[] {
+function claimedLeaders(members: readonly MemberStatus[]): BelievedLeader[] {
   const asked = members.flatMap((member) => member.sample ?? []);
   const claims = asked.filter((sample) => sample.believedLeader !== 0);
   return [...Map.groupBy(claims, ({ leaderBallot }) => leaderBallot)]
@@ -159,8 +158,8 @@ function claimedLeaders(members: readonly MemberPicture[]): BelievedLeader[] {
 /** Members that vote and exchange messages with the leader in both directions. */
 function workingUnder(
   leader: BelievedLeader,
-  voting: readonly MemberPicture[],
-  cluster: Situation['cluster'],
+  voting: readonly MemberStatus[],
+  cluster: ObservedCluster['cluster'],
 ): number[] {
   const leading = voting.find(({ memberSlot }) => memberSlot === leader.memberSlot)?.sample;
   const unheard = leading?.peers.filter((peer) => isSilentPeer(peer, cluster)).map(({ memberSlot }) => memberSlot);
@@ -170,7 +169,7 @@ function workingUnder(
     .map(slotOf);
 }
 
-function follows({ sample }: MemberPicture, leader: BelievedLeader): boolean {
+function follows({ sample }: MemberStatus, leader: BelievedLeader): boolean {
   return sample?.believedLeader === leader.memberSlot && sample.leaderBallot === leader.ballot;
 }
 
@@ -180,13 +179,13 @@ const SHORTEST_SILENCE_MS = 1000;
 /** True if no messages arrive from this peer, for any reason. */
 export function isSilentPeer(
   { heardMsAgo }: NodeSample['peers'][number],
-  { electionTimeoutMs }: Situation['cluster'],
+  { electionTimeoutMs }: ObservedCluster['cluster'],
 ): boolean {
   return heardMsAgo === null || heardMsAgo > Math.max(SHORTEST_SILENCE_MS, 2 * electionTimeoutMs);
 }
 
 /** True if the node answers and votes. */
-export function votes({ sample, disabledBy }: MemberPicture): boolean {
+export function votes({ sample, disabledBy }: MemberStatus): boolean {
   if (disabledBy.some(({ disables }) => disables === 'votes')) return false;
   return sample !== null && saysItVotes(sample);
 }
@@ -200,20 +199,20 @@ function saysItVotes(sample: NodeSample): boolean {
  * For a cluster without a leader: the members that reach a quorum. If there are none, the largest group that can
  * communicate, if it is smaller than a quorum.
  */
-function couldWork(voting: readonly MemberPicture[], cut: CutLinks, size: number): number[] {
+function couldWork(voting: readonly MemberStatus[], cut: CutLinks, size: number): number[] {
   const connected = voting.filter((member) => member.sample?.quorumConnected && votes(member)).map(slotOf);
   if (connected.length > 0) return connected;
   const alive = voting.filter(votes).map(slotOf);
-  const { working } = outlookOf({ alive, cut, size, leader: null });
+  const { working } = availabilityOf({ alive, cut, size, leader: null });
   return working.length < size ? [...working] : [];
 }
 
-function slotOf(member: MemberPicture): number {
+function slotOf(member: MemberStatus): number {
   return member.memberSlot;
 }
 
 /** True if a quorum works with the leader. null: it depends on voters whose state is unknown. */
-export function isServing({ leader, working, members, voters, quorumSize }: Picture): boolean | null {
+export function isServing({ leader, working, members, voters, quorumSize }: ClusterStatus): boolean | null {
   const following = leader === null ? 0 : working.length;
   const unheard =
     voters.length - members.filter(({ standing, alive }) => standing === 'voter' && alive !== null).length;
@@ -222,7 +221,7 @@ export function isServing({ leader, working, members, voters, quorumSize }: Pict
 }
 
 /** True if the process is running and has answered before, but no longer does. It may be frozen or overloaded. */
-export function isSilent({ service, sample, observation, pausedBy }: MemberPicture): boolean {
+export function isSilent({ service, sample, observation, pausedBy }: MemberStatus): boolean {
   return (
     pausedBy === null && service?.state === 'running' && sample === null && observation?.answeredPid === service.pid
   );
@@ -233,7 +232,7 @@ function conditionOfService(service: ServiceState): NodeView['condition'] {
 }
 
 /** The node's condition, as one word for the screen. */
-export function conditionOf(member: MemberPicture, leader: BelievedLeader | null): NodeView['condition'] {
+export function conditionOf(member: MemberStatus, leader: BelievedLeader | null): NodeView['condition'] {
   const { service, sample } = member;
   if (service === null) return 'unknown';
   if (member.pausedBy !== null && service.state === 'running') return 'paused';
@@ -247,7 +246,7 @@ export function conditionOf(member: MemberPicture, leader: BelievedLeader | null
 }
 
 /** The highest decided slot in recent samples. null: there are none. */
-export function headOf(members: readonly MemberPicture[]): number | null {
+export function headOf(members: readonly MemberStatus[]): number | null {
   const heads = members.flatMap((member) => member.sample?.decidedUpTo ?? []);
   return heads.length === 0 ? null : Math.max(...heads);
 }
@@ -263,19 +262,19 @@ const HEARD_RECENTLY_MS = 500;
  * moments, and a busy cluster decides thousands of slots a second. So this uses the leader's view of its peers, which
  * is from one moment, if possible. A new leader may itself be behind.
  */
-export function behindOf(member: MemberPicture, picture: Picture): number | null {
+export function behindOf(member: MemberStatus, status: ClusterStatus): number | null {
   if (member.sample === null) return null;
-  const leading = picture.members.find((one) => one.memberSlot === picture.leader?.memberSlot)?.sample;
+  const leading = status.members.find((one) => one.memberSlot === status.leader?.memberSlot)?.sample;
   const heard = leading?.peers.filter(({ heardMsAgo }) => heardMsAgo !== null && heardMsAgo <= HEARD_RECENTLY_MS) ?? [];
   const atOnce = leading && heard.length > 0 ? [leading, ...heard] : [];
   const seen = atOnce.find((one) => one.memberSlot === member.memberSlot);
   if (seen) return Math.max(...atOnce.map(({ decidedUpTo }) => decidedUpTo)) - seen.decidedUpTo;
-  const head = headOf(picture.members) ?? member.sample.decidedUpTo;
+  const head = headOf(status.members) ?? member.sample.decidedUpTo;
   return Math.max(0, head - member.sample.decidedUpTo);
 }
 
 /** Sum over all nodes with a known rate. null: none is known. */
-export function writesPerSecondOf(picture: Picture): number | null {
-  const rates = picture.members.flatMap((member) => (member.sample ? (member.observation?.writesPerSecond ?? []) : []));
+export function writesPerSecondOf(status: ClusterStatus): number | null {
+  const rates = status.members.flatMap((member) => (member.sample ? (member.observation?.writesPerSecond ?? []) : []));
   return rates.length === 0 ? null : rates.reduce((sum, rate) => sum + rate, 0);
 }

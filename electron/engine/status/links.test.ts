@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { CutLinks, outlookOf, quorumSize } from './links.ts';
 import { between, bridge, isolate, majoritiesRing, mute } from '../../contract/partitions.ts';
+import { availabilityOf, CutLinks, quorumSize } from './links.ts';
 
 const five = [1, 2, 3, 4, 5];
 
@@ -21,12 +21,12 @@ describe('who can lead and who works', () => {
       { working: five, candidates: [3], leader: 3 },
     ],
   ])('%s', (...[, alive, cut, leader, expected]) => {
-    expect(outlookOf({ alive, cut: new CutLinks(cut), size: quorumSize(5), leader })).toEqual(expected);
+    expect(availabilityOf({ alive, cut: new CutLinks(cut), size: quorumSize(5), leader })).toEqual(expected);
   });
 
   it('gives every member of a ring of majorities its own majority', () => {
     const cut = new CutLinks(majoritiesRing(five));
-    const { candidates, working } = outlookOf({ alive: five, cut, size: 3, leader: null });
+    const { candidates, working } = availabilityOf({ alive: five, cut, size: 3, leader: null });
     expect(candidates).toEqual(five);
     expect(working).toHaveLength(3);
   });

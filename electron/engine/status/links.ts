@@ -46,7 +46,7 @@ export function quorumConnected(alive: readonly number[], cut: CutLinks, size: n
   return alive.filter((one) => reachOf(one, alive, cut).length >= size);
 }
 
-export interface Outlook {
+export interface Availability {
   /**
    * Members that work: the largest set around a possible leader. Without one, the largest set that can still
    * communicate.
@@ -59,12 +59,12 @@ export interface Outlook {
 }
 
 /** The state of a cluster with these living voters, cut links and previous leader (null: none or unknown). */
-export function outlookOf(at: {
+export function availabilityOf(at: {
   alive: readonly number[];
   cut: CutLinks;
   size: number;
   leader: number | null;
-}): Outlook {
+}): Availability {
   const candidates = quorumConnected(at.alive, at.cut, at.size);
   const stays = at.leader !== null && candidates.includes(at.leader);
   const leader = stays ? at.leader : candidates.length === 1 ? (candidates[0] ?? null) : null;

@@ -1,15 +1,14 @@
 /** What to do if a cluster has lost its quorum forever. Pure. */
 
 import { type Advice, advice } from './advice.ts';
-import type { Picture } from './cluster-status.ts';
+import type { ClusterStatus } from './cluster-status.ts';
 
 /** Advice to create a new cluster from the most advanced node that answers. null: no node answers, or a quorum does. */
-export function wayToNewCluster({ members, quorumSize, situation }: Picture): Advice | null {
+export function wayToNewCluster({ members, quorumSize, cluster: { name: cluster } }: ClusterStatus): Advice | null {
   const answering = members.filter(({ sample }) => sample !== null);
-  const decided = ({ sample }: Picture['members'][number]) => sample?.decidedUpTo ?? 0;
+  const decided = ({ sample }: ClusterStatus['members'][number]) => sample?.decidedUpTo ?? 0;
   const [furthest] = answering.toSorted((one, other) => decided(other) - decided(one));
   if (furthest === undefined || answering.length >= quorumSize) return null;
-  const cluster = situation.cluster.name;
   return advice(
     `If the other nodes are gone for good, back up what ${furthest.name} knows, restore that into a new cluster, and destroy this one.`,
     { kind: 'backUpFromNode', cluster, node: furthest.name },

@@ -57,7 +57,7 @@ export interface NodeObservation {
   readonly isDiskHanging?: boolean;
 }
 
-export interface HostSituation {
+export interface HostConnection {
   readonly name: string;
   /** true: the agent on this host is connected. */
   readonly agentConnected: boolean;
@@ -65,13 +65,13 @@ export interface HostSituation {
   readonly failure?: Failure | null;
 }
 
-export interface Situation {
+export interface ObservedCluster {
   readonly nowUnixMs: number;
   readonly cluster: ClusterDesired;
   /** Sorted by member slot. */
   readonly members: readonly MemberDesired[];
   /** Keyed by host id. */
-  readonly hosts: ReadonlyMap<string, HostSituation>;
+  readonly hosts: ReadonlyMap<string, HostConnection>;
   /** Keyed by node id; a node that was never seen is absent. */
   readonly observations: ReadonlyMap<string, NodeObservation>;
   /** All faults of this cluster, including ended ones. */

@@ -1,10 +1,10 @@
-/** Situations for tests: a healthy cluster with some differences. */
+/** Observed clusters for tests: a healthy cluster with some differences. */
 
 import { ballotOf } from '../../../cluster-node/contract/ballot.ts';
 import type { NodeSample, ServiceState } from '../../../cluster-node/contract/sample.ts';
 import type { FaultView } from '../../contract/model.ts';
 import { between } from '../../contract/partitions.ts';
-import type { NodeObservation, Situation } from './observed-cluster.ts';
+import type { NodeObservation, ObservedCluster } from './observed-cluster.ts';
 
 export const NOW = 1_700_000_000_000;
 
@@ -36,7 +36,7 @@ export function nodeIdOf(memberSlot: number): string {
   return `n-0000000${memberSlot}`;
 }
 
-export function situationExample(example: Example): Situation {
+export function observedExample(example: Example): ObservedCluster {
   const slots = Array.from({ length: example.voters }, (_, at) => at + 1);
   const observations = new Map<string, NodeObservation>();
   for (const slot of slots) {

@@ -1,14 +1,14 @@
 /** Changes of a cluster that were started and not finished, each with the way to finish it. Pure. */
 import { type Advice, advice } from './advice.ts';
-import type { Picture } from './cluster-status.ts';
+import type { ClusterStatus } from './cluster-status.ts';
 import type { MemberDesired } from './observed-cluster.ts';
 
-export function unfinishedOf(picture: Picture): Advice[] {
-  return [...unfinishedSetup(picture), ...unfinishedMembers(picture)];
+export function unfinishedOf(status: ClusterStatus): Advice[] {
+  return [...unfinishedSetup(status), ...unfinishedMembers(status)];
 }
 
-function unfinishedSetup({ situation }: Picture): Advice[] {
-  const { name: cluster, lifecycle } = situation.cluster;
+function unfinishedSetup(status: ClusterStatus): Advice[] {
+  const { name: cluster, lifecycle } = status.cluster;
   if (lifecycle === 'incomplete')
     return [advice('The last change did not finish. Apply the plan to continue.', { kind: 'applyPlan', cluster })];
   if (lifecycle === 'destroying')
@@ -18,9 +18,9 @@ function unfinishedSetup({ situation }: Picture): Advice[] {
   return [];
 }
 
-function unfinishedMembers({ members, situation }: Picture): Advice[] {
-  const { leaving, hosts } = situation;
-  const { name: cluster, lifecycle } = situation.cluster;
+function unfinishedMembers(status: ClusterStatus): Advice[] {
+  const { members, leaving, hosts } = status;
+  const { name: cluster, lifecycle } = status.cluster;
   const hostOf = ({ hostId }: MemberDesired) => hosts.get(hostId)?.name ?? hostId;
   const on = (member: MemberDesired) => `${member.name} on ${hostOf(member)}`;
   const folderOf = ({ dataFolder }: MemberDesired) => (dataFolder ? { folder: dataFolder } : {});

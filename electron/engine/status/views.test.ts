@@ -2,14 +2,14 @@ import { describe, expect, it } from 'vitest';
 import type { Failure, HostView } from '../../contract/model.ts';
 import { clusterViewSchema } from '../../contract/model.ts';
 import { FailureError } from '../failures/failure.ts';
-import { type Change, NOW, nodeIdOf, situationExample } from './observed-example.ts';
+import { type Change, NOW, nodeIdOf, observedExample } from './observed-example.ts';
 import { clusterView, hostView } from './views.ts';
 
 const minority = { sample: { quorumConnected: false, role: 'leader', believedLeader: 3, leaderBallot: 3075 } } as const;
 
 describe('cluster view', () => {
   it('is a view of the contract, with the majority’s leader', () => {
-    const view = clusterViewSchema.parse(clusterView(situationExample({ voters: 3, leader: 2 })));
+    const view = clusterViewSchema.parse(clusterView(observedExample({ voters: 3, leader: 2 })));
     expect(view.leader).toEqual({
       memberSlot: 2,
       nodeId: nodeIdOf(2),
@@ -25,13 +25,13 @@ describe('cluster view', () => {
   });
 
   it('marks a cut-off node that still claims to lead as minority', () => {
-    const view = clusterView(situationExample({ voters: 3, change: { 3: minority } }));
+    const view = clusterView(observedExample({ voters: 3, change: { 3: minority } }));
     expect(view.nodes[2]?.condition).toBe('minority');
     expect(view.leader).toMatchObject({ memberSlot: 1, believedBy: 2, asked: 3 });
   });
 
   it('shows nothing of a stale node as current', () => {
-    const view = clusterView(situationExample({ voters: 3, change: { 2: { ageMs: 3001 } } }));
+    const view = clusterView(observedExample({ voters: 3, change: { 2: { ageMs: 3001 } } }));
     expect(view.nodes[1]).toMatchObject({
       condition: 'unknown',
       service: null,
@@ -48,17 +48,17 @@ describe('cluster view', () => {
   it('believes in the highest ballot, in nobody where nobody hears a leader, and knows no margin when most are silent', () => {
     const other = { sample: { believedLeader: 2, leaderBallot: 8194 } };
     const none = { sample: { believedLeader: 0, leaderBallot: 0 } };
-    const split = clusterView(situationExample({ voters: 3, change: { 2: other, 3: none } }));
+    const split = clusterView(observedExample({ voters: 3, change: { 2: other, 3: none } }));
     expect(split.leader).toMatchObject({ memberSlot: 2, believedBy: 1, asked: 3 });
-    expect(clusterView(situationExample({ voters: 2, change: { 1: none, 2: none } })).leader).toBeNull();
-    const silent = clusterView(situationExample({ voters: 3, change: { 2: { ageMs: 9000 }, 3: { never: true } } }));
+    expect(clusterView(observedExample({ voters: 2, change: { 1: none, 2: none } })).leader).toBeNull();
+    const silent = clusterView(observedExample({ voters: 3, change: { 2: { ageMs: 9000 }, 3: { never: true } } }));
     expect(silent.quorum.tolerates).toBeNull();
   });
 
   it('shows no outage while leadership moves and nodes were sampled before and after', () => {
     const after = { sample: { believedLeader: 2, leaderBallot: 8194 } };
     const leads = (change: Record<number, Change>) => {
-      const { leader, health } = clusterView(situationExample({ voters: 3, change }));
+      const { leader, health } = clusterView(observedExample({ voters: 3, change }));
       return [leader?.memberSlot, health.level];
     };
     expect(leads({ 2: after })).toEqual([1, 'warn']);
@@ -67,10 +67,10 @@ describe('cluster view', () => {
 
   it('compares a follower by what it told the leader, not by samples of two moments', () => {
     const late = { sample: { decidedUpTo: 900 } };
-    expect(clusterView(situationExample({ voters: 3, change: { 2: late } })).nodes[1]?.behindSlots).toBe(0);
+    expect(clusterView(observedExample({ voters: 3, change: { 2: late } })).nodes[1]?.behindSlots).toBe(0);
     const cut = { sample: { decidedUpTo: 900, quorumConnected: false } };
     const peers = [{ memberSlot: 2, connected: false, roundTripMs: null, heardMsAgo: 4000, decidedUpTo: 880 }];
-    const view = clusterView(situationExample({ voters: 3, change: { 1: { sample: { peers } }, 2: cut } }));
+    const view = clusterView(observedExample({ voters: 3, change: { 1: { sample: { peers } }, 2: cut } }));
     expect(view.nodes[1]?.behindSlots).toBe(100);
   });
 
@@ -82,7 +82,7 @@ describe('cluster view', () => {
       heardMsAgo: 20,
       decidedUpTo: memberSlot === 2 ? 1000 : 950,
     }));
-    const view = clusterView(situationExample({ voters: 3, change: { 1: { sample: { decidedUpTo: 900, peers } } } }));
+    const view = clusterView(observedExample({ voters: 3, change: { 1: { sample: { decidedUpTo: 900, peers } } } }));
     expect(view.nodes.map(({ behindSlots }) => behindSlots)).toEqual([100, 0, 50]);
   });
 });

@@ -8,15 +8,15 @@ import { remediesOf, textOf } from './advice.ts';
 import { healthOf } from './cluster-health.ts';
 import {
   behindOf,
+  type ClusterStatus,
+  clusterStatusOf,
   conditionOf,
   headOf,
   isServing,
-  type MemberPicture,
-  type Picture,
-  pictureOf,
+  type MemberStatus,
   writesPerSecondOf,
 } from './cluster-status.ts';
-import { FRESH_MS, isObstacle, type Situation } from './observed-cluster.ts';
+import { FRESH_MS, isObstacle, type ObservedCluster } from './observed-cluster.ts';
 import { unfinishedOf } from './unfinished.ts';
 import { hasUnrecordedMembers, sayUnmanaged } from './unmanaged.ts';
 
@@ -85,17 +85,17 @@ function reachabilityOf({ reachability, silence, observation, nodeIds }: HostInp
   return { state: 'unknown', sinceUnixMs, offeredKey: null, failure: silence };
 }
 
-export function clusterView(situation: Situation): ClusterView {
-  const picture = pictureOf(situation);
-  const { cluster } = situation;
-  const samples = picture.members.flatMap((member) => member.sample ?? []);
+export function clusterView(observed: ObservedCluster): ClusterView {
+  const status = clusterStatusOf(observed);
+  const { cluster } = observed;
+  const samples = status.members.flatMap((member) => member.sample ?? []);
   const slowest = samples
     .filter((sample) => sample.fsyncLatency.p99Ms !== null)
     .sort((a, b) => (b.fsyncLatency.p99Ms ?? 0) - (a.fsyncLatency.p99Ms ?? 0))[0];
   // The cluster's median cannot be computed from the nodes' medians. So this shows the median of the busiest node, and
   // the highest 99th percentile.
   const busiest = samples.toSorted((a, b) => b.commitLatency.count - a.commitLatency.count)[0];
-  const unfinished = [...unfinishedOf(picture), ...sayUnmanaged(picture)];
+  const unfinished = [...unfinishedOf(status), ...sayUnmanaged(status)];
   return {
     clusterId: cluster.clusterId,
     name: cluster.name,
@@ -106,26 +106,26 @@ export function clusterView(situation: Situation): ClusterView {
     heartbeatMs: cluster.heartbeatMs,
     electionTimeoutMs: cluster.electionTimeoutMs,
     settings: cluster.settings ?? {},
-    health: healthOf(picture),
-    quorum: quorumView(picture),
-    leader: leaderView(picture),
-    writesPerSecond: writesPerSecondOf(picture),
+    health: healthOf(status),
+    quorum: quorumView(status),
+    leader: leaderView(status),
+    writesPerSecond: writesPerSecondOf(status),
     commitP50Ms: busiest?.commitLatency.p50Ms ?? null,
     commitP99Ms: largest(samples.map((sample) => sample.commitLatency.p99Ms)),
     fsyncP99Ms: slowest?.fsyncLatency.p99Ms ?? null,
     fsyncP99NodeId: slowest?.nodeId ?? null,
-    decidedUpTo: headOf(picture.members),
-    nodes: picture.members.map((member) => nodeView(member, picture)),
-    faults: [...situation.faults],
-    certificatesExpireAtUnixMs: situation.certificatesExpireAtUnixMs,
+    decidedUpTo: headOf(status.members),
+    nodes: status.members.map((member) => nodeView(member, status)),
+    faults: [...observed.faults],
+    certificatesExpireAtUnixMs: observed.certificatesExpireAtUnixMs,
     unfinished: unfinished.map(textOf),
     ...remediesOf(unfinished),
-    ...(hasUnrecordedMembers(picture) && { hasUnrecordedMembers: true }),
-    leaving: situation.leaving.map(({ nodeId, name, hostId }) => ({ nodeId, name, hostId })),
+    ...(hasUnrecordedMembers(status) && { hasUnrecordedMembers: true }),
+    leaving: observed.leaving.map(({ nodeId, name, hostId }) => ({ nodeId, name, hostId })),
   };
 }
 
-function nodeView(member: MemberPicture, picture: Picture): NodeView {
+function nodeView(member: MemberStatus, status: ClusterStatus): NodeView {
   return {
     nodeId: member.nodeId,
     memberSlot: member.memberSlot,
@@ -139,33 +139,33 @@ function nodeView(member: MemberPicture, picture: Picture): NodeView {
     sample: member.sample,
     observedAtUnixMs: member.observation?.observedAtUnixMs ?? null,
     lastKnown: lastKnownOf(member),
-    condition: conditionOf(member, picture.leader),
-    behindSlots: behindOf(member, picture),
+    condition: conditionOf(member, status.leader),
+    behindSlots: behindOf(member, status),
     writesPerSecond: member.sample ? (member.observation?.writesPerSecond ?? null) : null,
   };
 }
 
-function lastKnownOf({ fresh, observation }: MemberPicture): NodeView['lastKnown'] {
+function lastKnownOf({ fresh, observation }: MemberStatus): NodeView['lastKnown'] {
   if (fresh || observation === null) return null;
   const { service, sample, writesPerSecond } = observation;
   return { service, sample, writesPerSecond };
 }
 
-function quorumView(picture: Picture): ClusterView['quorum'] {
-  const working = picture.working.length;
+function quorumView(status: ClusterStatus): ClusterView['quorum'] {
+  const working = status.working.length;
   return {
-    voters: picture.voters.length,
-    size: picture.quorumSize,
+    voters: status.voters.length,
+    size: status.quorumSize,
     working,
-    tolerates: isServing(picture) === null ? null : working - picture.quorumSize,
+    tolerates: isServing(status) === null ? null : working - status.quorumSize,
   };
 }
 
-function leaderView(picture: Picture): ClusterView['leader'] {
-  const { leader, members, situation } = picture;
+function leaderView(status: ClusterStatus): ClusterView['leader'] {
+  const { leader, members, leaderSinceUnixMs } = status;
   const node = members.find((member) => member.memberSlot === leader?.memberSlot);
   if (!leader || !node) return null;
-  return { ...leader, nodeId: node.nodeId, sinceUnixMs: situation.leaderSinceUnixMs };
+  return { ...leader, nodeId: node.nodeId, sinceUnixMs: leaderSinceUnixMs };
 }
 
 function largest(figures: readonly (number | null)[]): number | null {

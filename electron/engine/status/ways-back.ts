@@ -1,14 +1,13 @@
 /** What undoes the outages that an operator caused: stopped nodes and injected faults. */
 import type { Remedy } from '../../contract/remedies.ts';
-import { conditionOf, type Picture } from './cluster-status.ts';
+import { type ClusterStatus, conditionOf } from './cluster-status.ts';
 import { holdingFaults } from './observed-cluster.ts';
 
 /** A node that a fault keeps down gets no start, because healing starts it. */
-export function waysBack({ members, leader, situation }: Picture): Remedy[] {
-  const cluster = situation.cluster.name;
+export function waysBack({ members, leader, cluster: { name: cluster }, faults }: ClusterStatus): Remedy[] {
   const starts = members
     .filter(({ standing, disabledBy }) => standing === 'voter' && disabledBy.length === 0)
     .filter((member) => conditionOf(member, leader) === 'stopped')
     .map(({ name }): Remedy => ({ kind: 'startNode', cluster, node: name }));
-  return holdingFaults(situation.faults).length === 0 ? starts : [...starts, { kind: 'healFaults', cluster }];
+  return holdingFaults(faults).length === 0 ? starts : [...starts, { kind: 'healFaults', cluster }];
 }

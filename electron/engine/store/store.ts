@@ -332,13 +332,13 @@ export class FleetStore {
     );
   }
 
-  /** The first events of a cluster and of its hosts in a stretch of time, oldest first. */
-  listEventsIn(stretch: { clusterId: string; fromUnixMs: number; toUnixMs: number }, limit: number): TimelineEvent[] {
+  /** The first events of a cluster and of its hosts in a period, oldest first. */
+  listEventsIn(period: { clusterId: string; fromUnixMs: number; toUnixMs: number }, limit: number): TimelineEvent[] {
     const sql = `SELECT json_set(doc, '$.eventId', event_id) AS doc, doc ->> '$.atUnixMs' AS at FROM events
       WHERE at BETWEEN ?2 AND ?3 AND (cluster_id = ?1
         OR cluster_id IS NULL AND doc ->> '$.hostId' IN (SELECT host_id FROM members WHERE cluster_id = ?1))
       ORDER BY at, event_id LIMIT ?4`;
-    return this.#read(timelineEventSchema, sql, stretch.clusterId, stretch.fromUnixMs, stretch.toUnixMs, limit);
+    return this.#read(timelineEventSchema, sql, period.clusterId, period.fromUnixMs, period.toUnixMs, limit);
   }
 
   /** `atUnixMs` defaults to now. */

@@ -1,14 +1,14 @@
 import { expect, it } from 'vitest';
 import type { NodeSample } from '../../../cluster-node/contract/sample.ts';
-import { situationExample } from '../status/observed-example.ts';
+import { observedExample } from '../status/observed-example.ts';
 import { type DiskWait, diskWaitOf } from './disk-wait.ts';
 
-const [example] = [...situationExample({ voters: 1 }).observations.values()].map(({ sample }) => sample as NodeSample);
+const [example] = [...observedExample({ voters: 1 }).observations.values()].map(({ sample }) => sample as NodeSample);
 
 type Second = Partial<NodeSample> & { readonly waiting: number; readonly syncedInMs?: number };
 
 /** One character for each second: `#` while the disk counts as hanging. */
-function course(seconds: readonly Second[]): string {
+function connectivity(seconds: readonly Second[]): string {
   let wait: DiskWait | null = null;
   const marks = seconds.map(({ waiting, syncedInMs = null, ...rest }, second) => {
     const fsyncLatency = { p50Ms: syncedInMs, p99Ms: syncedInMs, count: syncedInMs === null ? 0 : 1 };
@@ -37,5 +37,5 @@ it.each<[string, Second[], string]>([
     '.....####.',
   ],
 ])('judges %s', (_, seconds, expected) => {
-  expect(course(seconds)).toBe(expected);
+  expect(connectivity(seconds)).toBe(expected);
 });

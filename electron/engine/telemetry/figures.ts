@@ -1,8 +1,8 @@
 /** Collects the figures of one second for history. Old observations are left out, which makes a gap. */
 import type { DiskSample, HostSample, NodeSample } from '../../../cluster-node/contract/sample.ts';
 import { diskSubject } from '../../contract/metrics.ts';
-import { isServing, pictureOf, writesPerSecondOf } from '../status/cluster-status.ts';
-import type { Situation } from '../status/observed-cluster.ts';
+import { clusterStatusOf, isServing, writesPerSecondOf } from '../status/cluster-status.ts';
+import type { ObservedCluster } from '../status/observed-cluster.ts';
 import type { HostObservation } from '../status/views.ts';
 import { Frame } from './rings/frame.ts';
 
@@ -13,7 +13,7 @@ const MOST_DISKS = 8;
 
 /** All observations at one moment. */
 export interface Moment {
-  readonly situations: readonly Situation[];
+  readonly observedClusters: readonly ObservedCluster[];
   readonly hosts: ReadonlyMap<string, HostObservation>;
   /** Further figures of a host that are not in its sample. */
   readonly besides: (hostId: string) => Readonly<Record<string, number | null>>;
@@ -24,7 +24,7 @@ export function figuresOf(atUnixMs: number, moment: Moment): Frame {
   for (const [hostId, observation] of moment.hosts)
     if (atUnixMs - observation.observedAtUnixMs <= RECENT_MS)
       putHost(frame, { hostId, observation, besides: moment.besides(hostId) });
-  for (const situation of moment.situations) putCluster(frame, situation, atUnixMs);
+  for (const observed of moment.observedClusters) putCluster(frame, observed, atUnixMs);
   return frame;
 }
 
@@ -84,16 +84,16 @@ function usedRatio(total: number | null, free: number | null): number | null {
   return total === null || free === null || total <= 0 ? null : Math.min(1, Math.max(0, 1 - free / total));
 }
 
-function putCluster(frame: Frame, situation: Situation, atUnixMs: number): void {
-  const picture = pictureOf(situation);
-  for (const { observation, sample } of picture.members) {
+function putCluster(frame: Frame, observed: ObservedCluster, atUnixMs: number): void {
+  const status = clusterStatusOf(observed);
+  for (const { observation, sample } of status.members) {
     if (sample && observation && atUnixMs - observation.observedAtUnixMs <= RECENT_MS)
       frame.put(sample.nodeId, { ...nodeFigures(sample), writesPerSecond: observation.writesPerSecond });
   }
-  frame.put(situation.cluster.clusterId, {
-    writesPerSecond: writesPerSecondOf(picture),
-    leader: picture.leader?.memberSlot ?? (isServing(picture) === null ? null : 0),
-    ballot: picture.leader?.ballot ?? null,
+  frame.put(observed.cluster.clusterId, {
+    writesPerSecond: writesPerSecondOf(status),
+    leader: status.leader?.memberSlot ?? (isServing(status) === null ? null : 0),
+    ballot: status.leader?.ballot ?? null,
   });
 }
 

@@ -1,7 +1,9 @@
 /** Answers the contract's calls about history. */
+
 import { z } from 'zod';
 import type { HistoryBatch, HistoryCatalogue, HistoryQuestion, HistoryStatus } from '../../contract/history.ts';
 import { metricsOf, subjectKindOf, subjectKinds } from '../../contract/metrics.ts';
+import type { Period } from '../../contract/period.ts';
 import { FailureError } from '../failures/failure.ts';
 import type { FleetStore } from '../store/store.ts';
 import type { History } from './history.ts';
@@ -84,10 +86,10 @@ export class HistoryAnswers {
   }
 
   /** Yields OpenMetrics text in pieces. */
-  async *export(stretch: { fromUnixMs: number; toUnixMs: number }): AsyncGenerator<string, void, void> {
+  async *export(period: Period): AsyncGenerator<string, void, void> {
     const { history, clock } = this.#options;
     const { subjects } = await this.catalogue();
-    yield* openMetrics({ history, subjects, ...stretch, nowUnixMs: clock() });
+    yield* openMetrics({ history, subjects, ...period, nowUnixMs: clock() });
   }
 
   async status(): Promise<HistoryStatus> {

@@ -1,5 +1,5 @@
 import { implement } from '@orpc/server';
-import { type FaultSpan, type FaultSpansQuestion, historyCalls } from '../../contract/history.ts';
+import { type FaultPeriod, type FaultPeriodsQuestion, historyCalls } from '../../contract/history.ts';
 import type { History } from './history.ts';
 import type { HistoryAnswers } from './history-answers.ts';
 import { liveSeries } from './series.ts';
@@ -9,7 +9,7 @@ const os = implement(historyCalls);
 export interface HistoryCallParts {
   readonly history: History;
   readonly answers: HistoryAnswers;
-  readonly recordedFaults: (question: FaultSpansQuestion) => FaultSpan[];
+  readonly recordedFaults: (question: FaultPeriodsQuestion) => FaultPeriod[];
 }
 
 export function historyHandlers({ history, answers, recordedFaults }: HistoryCallParts) {

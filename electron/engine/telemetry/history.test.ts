@@ -1,19 +1,19 @@
 import { describe, expect, it } from 'vitest';
 import type { SeriesBatch } from '../../contract/series.ts';
-import { NOW, nodeIdOf, situationExample } from '../status/observed-example.ts';
+import { NOW, nodeIdOf, observedExample } from '../status/observed-example.ts';
 import { History } from './history.ts';
 import { liveSeries } from './series.ts';
 import type { HistoryStore } from './store/history-store.ts';
 
 const cluster = 'c-00000001';
 const record = (history: History, second: number, ageMs: number) => {
-  const situation = situationExample({ voters: 3, change: { 2: { ageMs } } });
+  const observed = observedExample({ voters: 3, change: { 2: { ageMs } } });
   const shift = second * 1000;
   const observations = new Map(
-    [...situation.observations].map(([id, seen]) => [id, { ...seen, observedAtUnixMs: seen.observedAtUnixMs + shift }]),
+    [...observed.observations].map(([id, seen]) => [id, { ...seen, observedAtUnixMs: seen.observedAtUnixMs + shift }]),
   );
   history.record(NOW + shift, {
-    situations: [{ ...situation, nowUnixMs: NOW + shift, observations }],
+    observedClusters: [{ ...observed, nowUnixMs: NOW + shift, observations }],
     hosts: new Map(),
     besides: () => ({}),
   });

@@ -3,10 +3,11 @@
  * series databases can import it. The format requires that all series of a metric are together (OpenMetrics 1.0,
  * "MetricFamily"). Where history only has rows for longer intervals, exports the mean.
  */
+
+import { plain } from '../../contract/downsample.ts';
 import { type Metric, metricsOf, type SubjectKind, subjectKindOf, subjectKinds } from '../../contract/metrics.ts';
 import type { History } from './history.ts';
-import { everySecond, keptStretch } from './query.ts';
-import { plain } from '../../contract/downsample.ts';
+import { everySecond, keptPeriod } from './query.ts';
 import type { Columns } from './rings/rings.ts';
 import type { Tier } from './store/tiers.ts';
 
@@ -37,7 +38,7 @@ export async function* openMetrics(request: ExportRequest): AsyncGenerator<strin
       for (const { subject, name: spoken } of subjects) {
         const key = `${subject}/${metricName}`;
         const labels = `${kind}="${escaped(spoken)}",id="${escaped(subject)}"`;
-        const lines = linesOf(await wholeStretch(request, key), { key, head: `${name}{${labels}}`, factor });
+        const lines = linesOf(await wholePeriod(request, key), { key, head: `${name}{${labels}}`, factor });
         if (lines === '') continue;
         yield head + lines;
         head = '';
@@ -48,11 +49,11 @@ export async function* openMetrics(request: ExportRequest): AsyncGenerator<strin
 }
 
 /** All stored rows of a series, not reduced. */
-async function wholeStretch({ history, nowUnixMs, ...stretch }: ExportRequest, key: string): Promise<Columns> {
-  const { tier, ...kept } = keptStretch(history, stretch, nowUnixMs);
-  const span = { keys: [key], ...kept };
-  if (tier.name === 'seconds' || !history.store) return plain((await everySecond(history, span)).columns);
-  const columns = await history.store.steps({ ...span, tier, mean: true, maxPoints: pairs(span, tier) });
+async function wholePeriod({ history, nowUnixMs, ...whole }: ExportRequest, key: string): Promise<Columns> {
+  const { tier, ...kept } = keptPeriod(history, whole, nowUnixMs);
+  const period = { keys: [key], ...kept };
+  if (tier.name === 'seconds' || !history.store) return plain((await everySecond(history, period)).columns);
+  const columns = await history.store.steps({ ...period, tier, mean: true, maxPoints: pairs(period, tier) });
   const isStep = (_: unknown, row: number) => row % 2 === 0;
   return {
     atUnixMs: columns.atUnixMs.filter(isStep),

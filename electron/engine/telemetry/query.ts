@@ -1,7 +1,9 @@
 /** Answers queries for any period: from memory, from the file, or both. */
-import type { HistoryBatch, HistoryQuestion } from '../../contract/history.ts';
-import type { History } from './history.ts';
+
 import { downsample, type RawColumns } from '../../contract/downsample.ts';
+import type { HistoryBatch, HistoryQuestion } from '../../contract/history.ts';
+import type { Period } from '../../contract/period.ts';
+import type { History } from './history.ts';
 import { OLDEST_SECONDS, SECONDS, type Tier, tierFor } from './store/tiers.ts';
 
 /**
@@ -13,27 +15,27 @@ export async function queryHistory(
   question: HistoryQuestion,
   nowUnixMs: number,
 ): Promise<HistoryBatch> {
-  const { tier, ...stretch } = keptStretch(history, question, nowUnixMs);
-  const span = { keys: question.keys, ...stretch };
+  const { tier, ...period } = keptPeriod(history, question, nowUnixMs);
+  const selection = { keys: question.keys, ...period };
   if (tier.name !== 'seconds' && history.store) {
     try {
       const { maxPoints, mean } = question;
-      const columns = await history.store.steps({ ...span, tier, mean, maxPoints });
+      const columns = await history.store.steps({ ...selection, tier, mean, maxPoints });
       return { ...columns, resolutionMs: tier.stepSeconds * 1000, source: 'own', notice: null };
     } catch (error) {
-      return inMemory(history, question, { ...span, notice: reasonOf(error) });
+      return inMemory(history, question, { ...selection, notice: reasonOf(error) });
     }
   }
-  return ofSeconds(history, question, span);
+  return ofSeconds(history, question, selection);
 }
 
 /**
  * The requested period in whole Unix seconds, both inclusive, and the tier to use. Starts no earlier than the oldest
  * stored data, because the columns are as long as the period.
  */
-export function keptStretch(
+export function keptPeriod(
   { store }: Pick<History, 'store'>,
-  asked: { readonly fromUnixMs: number; readonly toUnixMs: number },
+  asked: Period,
   nowUnixMs: number,
 ): { readonly from: number; readonly to: number; readonly tier: Tier } {
   const now = Math.floor(nowUnixMs / 1000);
@@ -43,7 +45,7 @@ export function keptStretch(
   return { from, to, tier: tierFor(now - from) };
 }
 
-interface Span {
+interface Selection {
   readonly keys: readonly string[];
   /** Unix seconds. Both ends are inclusive. */
   readonly from: number;
@@ -51,8 +53,8 @@ interface Span {
 }
 
 /** Reads everything since the engine started from memory, and the time before that from the file. */
-async function ofSeconds(history: History, question: HistoryQuestion, span: Span): Promise<HistoryBatch> {
-  const { columns, notice } = await everySecond(history, span);
+async function ofSeconds(history: History, question: HistoryQuestion, selection: Selection): Promise<HistoryBatch> {
+  const { columns, notice } = await everySecond(history, selection);
   const points = downsample(columns, question.maxPoints);
   return { ...points, resolutionMs: SECONDS.stepSeconds * 1000, source: 'own', notice };
 }
@@ -60,13 +62,13 @@ async function ofSeconds(history: History, question: HistoryQuestion, span: Span
 /** `notice`: why the time before the engine's start is missing. null: it is complete. */
 export async function everySecond(
   history: History,
-  span: Span,
+  selection: Selection,
 ): Promise<{ readonly columns: RawColumns; readonly notice: string | null }> {
-  const columns = ringColumns(history, span);
+  const columns = ringColumns(history, selection);
   const covered = (history.rings.firstUnixMs ?? Number.POSITIVE_INFINITY) / 1000;
-  if (span.from >= covered || !history.store) return { columns, notice: null };
+  if (selection.from >= covered || !history.store) return { columns, notice: null };
   try {
-    const before = { keys: span.keys, from: span.from, to: Math.min(span.to, covered - 1) };
+    const before = { keys: selection.keys, from: selection.from, to: Math.min(selection.to, covered - 1) };
     for (const [key, values] of await history.store.seconds(before)) columns.series.get(key)?.set(values, 0);
     return { columns, notice: null };
   } catch (error) {
@@ -74,13 +76,17 @@ export async function everySecond(
   }
 }
 
-function inMemory(history: History, question: HistoryQuestion, span: Span & { readonly notice: string }): HistoryBatch {
-  const held = Math.max(span.from, span.to - history.rings.capacity + 1);
-  const points = downsample(ringColumns(history, { ...span, from: held }), question.maxPoints);
-  return { ...points, resolutionMs: 1000, source: 'own', notice: span.notice };
+function inMemory(
+  history: History,
+  question: HistoryQuestion,
+  selection: Selection & { readonly notice: string },
+): HistoryBatch {
+  const held = Math.max(selection.from, selection.to - history.rings.capacity + 1);
+  const points = downsample(ringColumns(history, { ...selection, from: held }), question.maxPoints);
+  return { ...points, resolutionMs: 1000, source: 'own', notice: selection.notice };
 }
 
-function ringColumns({ rings }: History, { keys, from, to }: Span): RawColumns {
+function ringColumns({ rings }: History, { keys, from, to }: Selection): RawColumns {
   const length = to - from + 1;
   return {
     atUnixMs: Float64Array.from({ length }, (_, at) => (from + at) * 1000),

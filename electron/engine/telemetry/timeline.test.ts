@@ -5,7 +5,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { NodeEvent } from '../../../cluster-node/contract/admin.ts';
 import { ballotOf } from '../../../cluster-node/contract/ballot.ts';
 import type { Operation } from '../../contract/model.ts';
-import { NOW, nodeIdOf, situationExample } from '../status/observed-example.ts';
+import { NOW, nodeIdOf, observedExample } from '../status/observed-example.ts';
 import { asFounder } from '../store/records.ts';
 import { FleetStore } from '../store/store.ts';
 import { LeaderChanges } from './leader-changes.ts';
@@ -30,7 +30,7 @@ describe('the timeline', () => {
     now = NOW;
     sequence = 0;
     store = new FleetStore({ path: join(dir, 'fleet.db'), clock: () => now });
-    const { cluster, members } = situationExample({ voters: 3 });
+    const { cluster, members } = observedExample({ voters: 3 });
     for (const { hostId, address } of members)
       store.putHost({
         hostId,

@@ -1,6 +1,6 @@
 /** Clients that write to one node. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { StageNode } from './testbed.ts';
+import type { TestbedNode } from './testbed.ts';
 
 interface Load {
   readonly writers: number;
@@ -10,7 +10,7 @@ interface Load {
 }
 
 /** Returns the function that ends the load. */
-export function startLoad(node: StageNode, { writers, restMs, valueBytes }: Load): () => Promise<void> {
+export function startLoad(node: TestbedNode, { writers, restMs, valueBytes }: Load): () => Promise<void> {
   const client = node.connect();
   const value = Buffer.alloc(valueBytes, 'v');
   const over = new AbortController();

@@ -14,7 +14,7 @@ import { startLab } from '../../lab/lab.ts';
 import { labObstacle } from '../../lab/obstacle.ts';
 import { judge } from './judge.ts';
 import { startLoad } from './load.ts';
-import { Stage, type StageNode } from './testbed.ts';
+import { Testbed, type TestbedNode } from './testbed.ts';
 import { type Setting, type Trouble, troubles } from './troubles.ts';
 
 type Role = 'leader' | 'follower' | 'any';
@@ -68,7 +68,7 @@ const kinds: readonly Kind[] = [
 const nameOf = (kind: Kind) =>
   kind.map(([trouble, role]) => (role === 'any' ? trouble : `${trouble}@${role}`)).join('+');
 
-/** Keeps the last samples of one incident out of the stretch of the next. */
+/** Keeps the last samples of one incident out of the period of the next. */
 const CALM_MS = 2000;
 
 export async function benchIncidents(args: readonly string[]): Promise<void> {
@@ -95,11 +95,11 @@ export async function benchIncidents(args: readonly string[]): Promise<void> {
     .flat()
     .slice(0, count);
   await using lab = await startLab({ hosts: Array.from({ length: 3 }, () => ({ dataDiskMiB: 1024 })) });
-  await using stage = new Stage(lab);
-  await stage.provision();
+  await using testbed = new Testbed(lab);
+  await testbed.provision();
   const results: Awaited<ReturnType<typeof makeIncident>>[] = [];
   for (const kind of order) {
-    const result = await makeIncident(stage, kind, random.fork());
+    const result = await makeIncident(testbed, kind, random.fork());
     results.push(result);
     const closed = result.consoleClosed ? ', console closed' : '';
     out.write(
@@ -129,15 +129,15 @@ function refusalOf(seed: number, count: number, chosen: readonly Kind[]): string
   return labObstacle();
 }
 
-async function makeIncident(stage: Stage, kind: Kind, random: Random) {
-  const parts = cast(kind, { nodes: stage.nodes, leader: await stage.whole(), random });
+async function makeIncident(testbed: Testbed, kind: Kind, random: Random) {
+  const parts = cast(kind, { nodes: testbed.nodes, leader: await testbed.whole(), random });
   const consoleClosed = random.chance(0.3);
-  const stops = stage.nodes.map((node) =>
+  const stops = testbed.nodes.map((node) =>
     startLoad(node, { writers: 1, restMs: random.integer(50, 150), valueBytes: random.integer(16, 1024) }),
   );
   try {
     for (const { trouble, setting } of parts) await trouble.prepare?.(setting);
-    if (consoleClosed) await stage.closeConsole();
+    if (consoleClosed) await testbed.closeConsole();
     await sleep(CALM_MS);
     const fromUnixMs = Date.now();
     await Promise.all(
@@ -146,10 +146,10 @@ async function makeIncident(stage: Stage, kind: Kind, random: Random) {
     const toUnixMs = Date.now();
     // Opening the console starts three agents, which takes the machine's CPUs for a moment.
     if (consoleClosed) await sleep(1000);
-    await stage.whole();
+    await testbed.whole();
     const askedMs = performance.now();
-    const explanation = await (await stage.console()).causes.explain({
-      clusterId: stage.clusterId,
+    const explanation = await (await testbed.console()).causes.explain({
+      clusterId: testbed.clusterId,
       fromUnixMs,
       toUnixMs,
     });
@@ -174,7 +174,7 @@ async function makeIncident(stage: Stage, kind: Kind, random: Random) {
 /** Gives each trouble of the kind a node of its own. */
 function cast(
   kind: Kind,
-  { nodes, leader, random }: { nodes: readonly StageNode[]; leader: StageNode; random: Random },
+  { nodes, leader, random }: { nodes: readonly TestbedNode[]; leader: TestbedNode; random: Random },
 ) {
   const free = new Set(nodes);
   const lastsMs = random.integer(3500, 5500);

@@ -21,7 +21,7 @@ export const CLOCK_FILE = '/etc/node-clock';
 const OWN_CLOCK = `[Service]
 Environment=LD_PRELOAD=/usr/$LIB/faketime/libfaketimeMT.so.1 DONT_FAKE_MONOTONIC=1 FAKETIME_CACHE_DURATION=1 FAKETIME_TIMESTAMP_FILE=${CLOCK_FILE}`;
 
-export interface StageNode {
+export interface TestbedNode {
   readonly nodeId: string;
   readonly name: string;
   readonly unit: string;
@@ -29,10 +29,10 @@ export interface StageNode {
   readonly connect: () => EtcdClient;
 }
 
-export class Stage {
+export class Testbed {
   readonly lab: Lab;
   clusterId = '';
-  nodes: StageNode[] = [];
+  nodes: TestbedNode[] = [];
   readonly #stateDir = makeStateDir();
   readonly #resources: Promise<EngineResources> = buildLightResources(join(this.#stateDir, 'dist'));
   #under: EngineUnderTest | null = null;
@@ -81,7 +81,7 @@ export class Stage {
   }
 
   /** Waits until all nodes hear each other and are level. Returns the leader. */
-  async whole(): Promise<StageNode> {
+  async whole(): Promise<TestbedNode> {
     const client = await this.console();
     const since = Date.now();
     const leader = async () => {
@@ -105,7 +105,7 @@ export class Stage {
   }
 }
 
-async function giveOwnClock({ host, unit }: StageNode): Promise<void> {
+async function giveOwnClock({ host, unit }: TestbedNode): Promise<void> {
   const folder = `/etc/systemd/system/${unit}.d`;
   await host.root(`set -e; echo +0 > ${CLOCK_FILE}; mkdir ${folder}; echo '${OWN_CLOCK}' > ${folder}/clock.conf
     sync ${CLOCK_FILE} ${folder}/clock.conf ${folder}; systemctl daemon-reload; systemctl restart ${unit}`);

@@ -5,13 +5,13 @@ import { defaultSnapshotRule } from '../../../cluster-node/machine/snapshot-sche
 import type { Random } from '../../../electron/engine/checker/random.ts';
 import { until } from '../../fixtures/until.ts';
 import { startLoad } from './load.ts';
-import { CLOCK_FILE, PEER_PORT, type StageNode } from './testbed.ts';
+import { CLOCK_FILE, PEER_PORT, type TestbedNode } from './testbed.ts';
 
 const MIB = 2 ** 20;
 
 export interface Setting {
-  readonly node: StageNode;
-  readonly others: readonly StageNode[];
+  readonly node: TestbedNode;
+  readonly others: readonly TestbedNode[];
   readonly random: Random;
   /** Waits for as long as the incident should last. */
   readonly last: () => Promise<void>;
@@ -21,17 +21,17 @@ export interface Trouble {
   /** The true cause, by its name in the table of causes. */
   readonly cause: string;
   readonly isNoHostsFault?: true;
-  /** Runs before the stretch that is asked about. */
+  /** Runs before the period that is asked about. */
   readonly prepare?: (setting: Setting) => Promise<void>;
   /** Makes the trouble and ends it. */
   readonly run: (setting: Setting) => Promise<unknown>;
 }
 
-const signal = ({ host, unit }: StageNode, name: string) =>
+const signal = ({ host, unit }: TestbedNode, name: string) =>
   host.root(`systemctl kill --kill-whom=main -s ${name} ${unit}`);
-const pidOf = async ({ host, unit }: StageNode) =>
+const pidOf = async ({ host, unit }: TestbedNode) =>
   (await host.root(`systemctl show --value -p MainPID ${unit}`)).trim();
-const dataDirOf = ({ nodeId }: StageNode) => `/srv/data/synod/${nodeId}/data`;
+const dataDirOf = ({ nodeId }: TestbedNode) => `/srv/data/synod/${nodeId}/data`;
 
 /** A trouble that is switched on, lasts, and is switched off. */
 function lasting(
@@ -49,7 +49,7 @@ function lasting(
 }
 
 /** Drops packets that reach the hosts. A packet dropped on its way out would be known to its sender at once. */
-async function drop(hosts: readonly StageNode[], match: string): Promise<void> {
+async function drop(hosts: readonly TestbedNode[], match: string): Promise<void> {
   const chain = 'add table inet bench; add chain inet bench in { type filter hook input priority 0; }';
   await Promise.all(hosts.map(({ host }) => host.root(`nft '${chain}; add rule inet bench in ${match} drop'`)));
 }
@@ -62,15 +62,15 @@ function dropNothing({ node, others }: Setting): Promise<unknown> {
 
 /** Writes through `node` until the shell command succeeds on `watched`. */
 async function writeUntil(
-  node: StageNode,
+  node: TestbedNode,
   load: Parameters<typeof startLoad>[1],
-  goal: { watched: StageNode; command: string },
+  goal: { watched: TestbedNode; command: string },
 ) {
   const stop = startLoad(node, load);
   await goal.watched.host.root(`until ${goal.command}; do sleep 0.2; done`, { timeoutMs: 90_000 }).finally(stop);
 }
 
-const logged = ({ unit }: StageNode, words: string) =>
+const logged = ({ unit }: TestbedNode, words: string) =>
   `journalctl -q -u ${unit} --since @${(Date.now() / 1000).toFixed(3)} | grep -q '${words}'`;
 
 /** Writes so much that a snapshot is due at the next agreed slot, and stops shortly before that slot. */
@@ -142,7 +142,7 @@ export const troubles = {
     'linkLossy',
     ({ node, others, random }) => {
       const some = `numgen random mod 100 < ${random.integer(15, 30)}`;
-      const from = (nodes: readonly StageNode[]) =>
+      const from = (nodes: readonly TestbedNode[]) =>
         `ip saddr { ${nodes.map(({ host }) => host.address).join()} } ${some}`;
       return Promise.all([drop([node], from(others)), drop(others, from([node]))]);
     },

@@ -1,7 +1,7 @@
 /** Hosts and nodes that are not there: what their agents would say each second, and the clusters that they make. */
 import type { DiskSample, HostSample, NodeSample, Sample } from '../../../cluster-node/contract/sample.ts';
-import type { NodeObservation, Situation } from '../../../electron/engine/status/observed-cluster.ts';
-import { situationExample } from '../../../electron/engine/status/observed-example.ts';
+import type { NodeObservation, ObservedCluster } from '../../../electron/engine/status/observed-cluster.ts';
+import { observedExample } from '../../../electron/engine/status/observed-example.ts';
 
 const NODES_A_CLUSTER = 5;
 
@@ -11,7 +11,7 @@ export interface GeneratedHost {
 }
 
 const id = (prefix: string, at: number) => `${prefix}-${String(at).padStart(8, '0')}`;
-const template = situationExample({ voters: NODES_A_CLUSTER });
+const template = observedExample({ voters: NODES_A_CLUSTER });
 const templateSamples = [...template.observations.values()].flatMap(({ sample }) => sample ?? []);
 
 /** The first `nodes` hosts carry one each. */
@@ -102,10 +102,10 @@ function disk(mountPoint: string, holdsData: boolean, wave: number): DiskSample 
 }
 
 /** What the engine knows of each cluster. */
-export function situationsOf(
+export function observedClustersOf(
   hosts: readonly GeneratedHost[],
   seen: { readonly nowUnixMs: number; readonly node: (nodeId: string) => NodeObservation | null },
-): Situation[] {
+): ObservedCluster[] {
   const clusters = Map.groupBy(
     hosts.flatMap(({ hostId, node }) => (node ? [{ hostId, ...node }] : [])),
     ({ clusterId }) => clusterId,
@@ -115,7 +115,7 @@ export function situationsOf(
     nowUnixMs: seen.nowUnixMs,
     cluster: { ...template.cluster, clusterId },
     members: nodes.map(({ nodeId, hostId, memberSlot }, at) => ({
-      ...(template.members[at] as Situation['members'][number]),
+      ...(template.members[at] as ObservedCluster['members'][number]),
       nodeId,
       hostId,
       memberSlot,

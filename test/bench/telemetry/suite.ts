@@ -21,7 +21,7 @@ import { History } from '../../../electron/engine/telemetry/history.ts';
 import { Observations } from '../../../electron/engine/telemetry/observations.ts';
 import { liveSeries } from '../../../electron/engine/telemetry/series.ts';
 import { HistoryStore } from '../../../electron/engine/telemetry/store/history-store.ts';
-import { type GeneratedHost, generateHosts, sampleAt, situationsOf } from './generated-fleet.ts';
+import { type GeneratedHost, generateHosts, observedClustersOf, sampleAt } from './generated-fleet.ts';
 
 const program = fileURLToPath(new URL('../../../electron/engine/telemetry/store/thread-main.ts', import.meta.url));
 const wanted = { cpuPercent: 20, residentMiB: 300 } as const;
@@ -83,16 +83,16 @@ function parse(args: readonly string[]): { options: Options; json: boolean } {
 
 /** One second of everything after the samples: what the fleet's watch does. */
 function everySecond({ hosts, observations, history }: Bench, nowUnixMs: number): void {
-  const situations = situationsOf(hosts, { nowUnixMs, node: (nodeId) => observations.node(nodeId) });
+  const observedClusters = observedClustersOf(hosts, { nowUnixMs, node: (nodeId) => observations.node(nodeId) });
   const seen = new Map(
     hosts.flatMap(({ hostId }) => {
       const found = observations.host(hostId);
       return found ? [[hostId, found] as const] : [];
     }),
   );
-  history.record(nowUnixMs, { situations, hosts: seen, besides: () => ({ clockOffsetMs: 1, clockDoubtMs: 1 }) });
+  history.record(nowUnixMs, { observedClusters, hosts: seen, besides: () => ({ clockOffsetMs: 1, clockDoubtMs: 1 }) });
   // Twice a second while a window is open, and once to its channel.
-  for (let watch = 0; watch < 2; watch++) JSON.stringify(situations.map(clusterView));
+  for (let watch = 0; watch < 2; watch++) JSON.stringify(observedClusters.map(clusterView));
 }
 
 async function realTime(bench: Bench, { seconds }: Options) {

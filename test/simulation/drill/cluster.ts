@@ -2,7 +2,7 @@
 import { ballotMemberSlot } from '../../../cluster-node/contract/ballot.ts';
 import type { Configuration } from '../../../cluster-node/contract/configuration.ts';
 import { DEFAULT_UNDECIDED_BYTES } from '../../../cluster-node/paxos/interface.ts';
-import type { Stage } from '../../../electron/engine/drills/file/moves.ts';
+import type { DrilledCluster } from '../../../electron/engine/drills/file/moves.ts';
 import { KEYS } from '../../../electron/engine/drills/probe/load.ts';
 import type { ClusterModel } from '../../../electron/engine/drills/simulator.ts';
 import { CORRECT } from '../controls.ts';
@@ -59,7 +59,7 @@ export class Cluster {
     return this.configuration.members.find((member) => member.nodeId === nodeId)?.memberSlot ?? 0;
   }
 
-  stage(isPaused: (member: number) => boolean): Stage {
+  drilled(isPaused: (member: number) => boolean): DrilledCluster {
     const nodes = this.configuration.members.map(({ nodeId, memberSlot, role }) => ({
       nodeId,
       memberSlot,

@@ -18,11 +18,11 @@ type FaultAction = Extract<Action, { ttlMs: number }>;
 interface Held {
   readonly action: FaultAction;
   readonly holders: Set<number>;
-  readonly span: DrillOutcome['faults'][number];
+  readonly period: DrillOutcome['faults'][number];
 }
 
 export class HeldFaults {
-  readonly spans: DrillOutcome['faults'] = [];
+  readonly periods: DrillOutcome['faults'] = [];
   readonly #cluster: Cluster;
   readonly #random: Random;
   readonly #startsAtMs = new Map<number, number>();
@@ -47,19 +47,19 @@ export class HeldFaults {
     const holders = new Set(this.#holdersOf(action));
     const names = [...holders].map((member) => this.#cluster.nameOf(member)).join(', ');
     const title = `${'links' in action ? `${action.links.length} links` : names} (${faultName(action.kind)})`;
-    const span = { title, fromMs: nowMs, toMs: nowMs + action.ttlMs };
-    this.#held.push({ action, holders, span });
-    this.spans.push(span);
+    const period = { title, fromMs: nowMs, toMs: nowMs + action.ttlMs };
+    this.#held.push({ action, holders, period });
+    this.periods.push(period);
     return title;
   }
 
   healAll(): void {
-    for (const { span } of this.#held) span.toMs = Math.min(span.toMs, this.#cluster.world.nowMs);
+    for (const { period } of this.#held) period.toMs = Math.min(period.toMs, this.#cluster.world.nowMs);
   }
 
   renew(): void {
     const { world, nodes } = this.#cluster;
-    const ended = this.#held.filter(({ span }) => span.toMs <= world.nowMs);
+    const ended = this.#held.filter(({ period }) => period.toMs <= world.nowMs);
     this.#held = this.#held.filter((held) => !ended.includes(held));
     for (const node of nodes.values()) {
       if (ended.some(({ holders, action }) => !('links' in action) && holders.has(node.member))) node.calm();
@@ -104,9 +104,9 @@ export class HeldFaults {
     return ('nodeIds' in action ? action.nodeIds : [action.nodeId]).map((nodeId) => this.#cluster.slotOf(nodeId));
   }
 
-  #strike(node: SimulatedNode, { action, span }: Held): void {
+  #strike(node: SimulatedNode, { action, period }: Held): void {
     const { nowMs, mix } = this.#cluster.world;
-    const heldMs = nowMs - span.fromMs;
+    const heldMs = nowMs - period.fromMs;
     switch (action.kind) {
       case 'pause':
         return node.pause(EFFECT_MS);

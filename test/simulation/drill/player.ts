@@ -7,11 +7,11 @@ import type { Drill } from '../../../electron/engine/drills/file/drill-file.ts';
 import { inWords } from '../../../electron/engine/drills/file/duration.ts';
 import {
   type DrillEvent,
+  type DrilledCluster,
   type Move,
   type MoveOf,
   NO_WRITES_MS,
   STEP_PATIENCE_MS,
-  type Stage,
 } from '../../../electron/engine/drills/file/moves.ts';
 import { Ended } from '../../../electron/engine/drills/file/verdict.ts';
 import type { Cluster } from './cluster.ts';
@@ -39,8 +39,8 @@ export class Player {
     this.writers = new Writers(cluster, budgetMs);
   }
 
-  get stage(): Stage {
-    return this.#cluster.stage(this.faults.isPaused);
+  get drilled(): DrilledCluster {
+    return this.#cluster.drilled(this.faults.isPaused);
   }
 
   /** Returns false if the time ran out. Throws Ended when an abort condition is met. */
@@ -166,7 +166,7 @@ export class Player {
       this.waitUntil(() => isLevel(memberSlot));
       this.#reconfigure({ kind: 'promote', memberSlot });
     }
-    return `the members are ${this.stage.nodes.map(({ name }) => name).join(', ')}`;
+    return `the members are ${this.drilled.nodes.map(({ name }) => name).join(', ')}`;
   }
 
   #reconfigure(change: ConfigurationChange): void {

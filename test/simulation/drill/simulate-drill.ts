@@ -21,9 +21,9 @@ export function simulateDrill({ text, seed, model }: SimulatorRequest): Predicti
   const { log } = player.writers;
   const steps: Prediction['steps'] = [];
   const measured = () => ({ ...log.figures(), leaderChanges: cluster.leaderChanges });
-  const course = () => ({
+  const connectivity = () => ({
     steps,
-    faults: player.faults.spans.map(({ title, fromMs, toMs }) => ({
+    faults: player.faults.periods.map(({ title, fromMs, toMs }) => ({
       title,
       fromMs: fromMs - log.startedAtMs,
       toMs: toMs - log.startedAtMs,
@@ -36,10 +36,16 @@ export function simulateDrill({ text, seed, model }: SimulatorRequest): Predicti
     checkHistory(cluster.world.history);
     // The world's checker throws as soon as a chosen value is lost, and `checkHistory` unless the calls are linearizable.
     const figures = { ...measured(), lostWrites: 0, linearizable: true };
-    return { ...verdictOf(drill.expect, { figures, ended, unhealed }), ...course(), figures };
+    return { ...verdictOf(drill.expect, { figures, ended, unhealed }), ...connectivity(), figures };
   } catch (error) {
     if (!(error instanceof Violation)) throw error;
-    return { verdict: 'fail', summary: `Failed: ${error.message}`, expectations: [], ...course(), figures: measured() };
+    return {
+      verdict: 'fail',
+      summary: `Failed: ${error.message}`,
+      expectations: [],
+      ...connectivity(),
+      figures: measured(),
+    };
   }
 }
 
@@ -70,8 +76,8 @@ function playSteps(
     player.make({ kind: 'until', event: 'writes' });
     for (const step of drill.steps) {
       const startedAtMs = log.elapsedMs;
-      player.waitUntil(() => typeof moves.of(step, player.stage) !== 'string', STEP_PATIENCE_MS);
-      const move = moves.of(step, player.stage);
+      player.waitUntil(() => typeof moves.of(step, player.drilled) !== 'string', STEP_PATIENCE_MS);
+      const move = moves.of(step, player.drilled);
       if (typeof move === 'string') return new Ended('notInjected', `step ${done.length + 1}: ${move}`);
       const outcome = player.make(move) ?? NOT_SIMULATED;
       done.push({ step: step.name, startedAtMs, endedAtMs: log.elapsedMs, outcome });

@@ -14,8 +14,8 @@ import { KeysBar } from './keys-bar.tsx';
 import { KeysFoot } from './keys-foot.tsx';
 import { KeysNotices } from './keys-notices.tsx';
 import { isLatest, latest, type Reading } from './reading.ts';
+import { type Selected, useKeySelection } from './use-key-selection.ts';
 import { useKeys } from './use-keys.ts';
-import { type Selected, usePlace } from './use-key-selection.ts';
 import { useSettled } from './use-settled.ts';
 import { WriteDialog, type WriteTarget } from './write-dialog.tsx';
 
@@ -23,7 +23,7 @@ type Open = { kind: 'write'; target: WriteTarget } | { kind: 'delete'; target: D
 
 export function DataTab({ cluster }: { cluster: ClusterView }) {
   const { clusterId, name: clusterName } = cluster;
-  const [{ prefix, selected }, setPlace] = usePlace(clusterId);
+  const [{ prefix, selected }, setSelection] = useKeySelection(clusterId);
   const [delimiter, setDelimiter] = useState<string | null>(delimiters[0]);
   const [reading, setReading] = useState<Reading>(latest);
   const [occasion, setOccasion] = useState(0);
@@ -33,8 +33,8 @@ export function DataTab({ cluster }: { cluster: ClusterView }) {
   const asked = keyBytes(typed) === null ? '' : typed;
   const keys = useKeys({ clusterId, prefix: asked, delimiter, ...reading }, occasion);
   const shown = useSettled(selected, 80);
-  const select = (selected: Selected | null) => setPlace({ prefix, selected });
-  const goTo = (to: string) => setPlace({ prefix: to, selected: null });
+  const select = (selected: Selected | null) => setSelection({ prefix, selected });
+  const goTo = (to: string) => setSelection({ prefix: to, selected: null });
   const about = { clusterId, clusterName };
   return (
     <div className="grid h-[max(460px,calc(100vh-152px))] grid-rows-[auto_minmax(0,1fr)] gap-3">
@@ -60,7 +60,7 @@ export function DataTab({ cluster }: { cluster: ClusterView }) {
               onOpen={goTo}
               onLeave={() => {
                 const left = { kind: 'folder', name: folderOf(prefix, delimiter) } as const;
-                setPlace({ prefix: parentOf(prefix, delimiter), selected: left });
+                setSelection({ prefix: parentOf(prefix, delimiter), selected: left });
               }}
               onNearEnd={keys.more}
             />
@@ -91,7 +91,7 @@ export function DataTab({ cluster }: { cluster: ClusterView }) {
           onWritten={(key) => {
             setOpen(null);
             const isNew = open.target.seen === null;
-            setPlace({ prefix: isNew ? folderOf(key, delimiter) : prefix, selected: { kind: 'key', name: key } });
+            setSelection({ prefix: isNew ? folderOf(key, delimiter) : prefix, selected: { kind: 'key', name: key } });
             again();
           }}
         />

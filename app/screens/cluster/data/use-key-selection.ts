@@ -15,7 +15,7 @@ export interface Selected {
   readonly name: string;
 }
 
-export interface Place {
+export interface KeySelection {
   /** The typed prefix. */
   readonly prefix: string;
   readonly selected: Selected | null;
@@ -23,9 +23,9 @@ export interface Place {
 
 const [usual] = delimiters;
 
-export function usePlace(clusterId: string): [Place, (place: Place) => void] {
-  const [place, setPlace] = useState(() => placeOf(namedKey() ?? ''));
-  const { prefix, selected } = useSettled(place, 300);
+export function useKeySelection(clusterId: string): [KeySelection, (selection: KeySelection) => void] {
+  const [selection, setSelection] = useState(() => placeOf(namedKey() ?? ''));
+  const { prefix, selected } = useSettled(selection, 300);
   const key = selected?.kind === 'key' ? selected.name : folderOf(prefix, usual);
   /** The key in the address when address and selection last agreed. */
   const agreed = useRef(namedKey());
@@ -43,12 +43,12 @@ export function usePlace(clusterId: string): [Place, (place: Place) => void] {
       const named = namedKey();
       if (named === null || named === agreed.current) return;
       agreed.current = named;
-      setPlace(placeOf(named));
+      setSelection(placeOf(named));
     };
     window.addEventListener('hashchange', follow);
     return () => window.removeEventListener('hashchange', follow);
   }, []);
-  return [place, setPlace];
+  return [selection, setSelection];
 }
 
 /** The key or folder in the address. "": none. null: the address is of another screen. */
@@ -57,7 +57,7 @@ function namedKey(): string | null {
   return route.screen === 'cluster' && route.tab === 'data' ? (route.key ?? '') : null;
 }
 
-function placeOf(key: string): Place {
+function placeOf(key: string): KeySelection {
   return {
     prefix: folderOf(key, usual),
     selected: key === '' || key.endsWith(usual) ? null : { kind: 'key', name: key },

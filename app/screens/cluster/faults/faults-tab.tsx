@@ -105,7 +105,7 @@ export function FaultsTab({ cluster }: { cluster: ClusterView }) {
             </Button>
           </div>
         </Card>
-        <Outlook cluster={cluster} preview={preview} drawn={action !== null} />
+        <Availability cluster={cluster} preview={preview} drawn={action !== null} />
         <DraftGraph cluster={cluster} drawn={choice.kind === 'partition' ? links : NO_LINKS} />
       </div>
       <NodeFaults cluster={cluster} />
@@ -115,7 +115,7 @@ export function FaultsTab({ cluster }: { cluster: ClusterView }) {
   );
 }
 
-function Outlook({ cluster, preview, drawn }: { cluster: ClusterView; preview: Preview; drawn: boolean }) {
+function Availability({ cluster, preview, drawn }: { cluster: ClusterView; preview: Preview; drawn: boolean }) {
   const consequence = useLast(preview.consequence);
   const waiting = preview.consequence === null && preview.failure === null;
   return (

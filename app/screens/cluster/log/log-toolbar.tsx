@@ -2,11 +2,11 @@ import { ArrowRightToLine } from 'lucide-react';
 import { type FormEvent, useState } from 'react';
 import { Button } from '../../../ui/button.tsx';
 import { formatCount } from '../../../words/format.ts';
-import type { Place } from './positions.ts';
+import type { LogPosition } from './positions.ts';
 
 /** Buttons and a field to jump within the log. */
 export function LogToolbar(props: {
-  places: readonly Place[];
+  places: readonly LogPosition[];
   newest: number;
   follows: boolean;
   onFollow: () => void;

@@ -3,7 +3,7 @@ import type { AcceptorFrontiers } from '../../../../cluster-node/contract/held-s
 import type { AcceptorView } from '../../../../electron/contract/slots.ts';
 import { formatCount } from '../../../words/format.ts';
 
-export interface Place {
+export interface LogPosition {
   readonly name: string;
   /** null: none or unknown. */
   readonly slot: number | null;
@@ -19,7 +19,7 @@ export function logBegins(acceptors: readonly AcceptorView[]): number {
   return begins.length === 0 ? 1 : Math.min(...begins);
 }
 
-export function placesOf(acceptors: readonly AcceptorView[]): Place[] {
+export function placesOf(acceptors: readonly AcceptorView[]): LogPosition[] {
   const answered = acceptors.flatMap(({ name, frontiers }) => (frontiers === null ? [] : [{ name, frontiers }]));
   const isWhole = answered.length === acceptors.length;
   const find = (pick: (frontiers: AcceptorFrontiers) => number | null) =>
@@ -28,7 +28,7 @@ export function placesOf(acceptors: readonly AcceptorView[]): Place[] {
       .filter((one): one is { of: string; slot: number } => one.slot !== null)
       .sort((left, right) => left.slot - right.slot);
   /** The lowest position of all nodes. A node that does not answer could have a lower one. */
-  const lowest = (name: string, pick: (frontiers: AcceptorFrontiers) => number | null): Place => {
+  const lowest = (name: string, pick: (frontiers: AcceptorFrontiers) => number | null): LogPosition => {
     const { of = null, slot = 0 } = find(pick)[0] ?? {};
     if (slot === 0) return { name, slot: null, of, text: isWhole || of !== null ? 'none' : 'unknown' };
     return { name, slot, of, text: `${isWhole || slot === 1 ? '' : 'at most '}${formatCount(slot)}` };

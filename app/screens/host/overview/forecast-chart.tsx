@@ -17,8 +17,8 @@ interface Disk {
 export default function ForecastChart({ hostId, mountPoint, filling }: Disk) {
   const series = `${diskSubject(hostId, mountPoint)}/usedRatio`;
   // In whole hours, so that a slightly different forecast needs no new request.
-  const spanMs = Math.ceil(filling.observedMs / 3_600_000) * 3_600_000;
-  const recording = useRecording([series], { kind: 'latest', spanMs });
+  const lengthMs = Math.ceil(filling.observedMs / 3_600_000) * 3_600_000;
+  const recording = useRecording([series], { kind: 'latest', lengthMs });
   if (recording === null) return <p className="text-dim">Loading its history…</p>;
   const curve = forecastCurve(recording.rows, series, filling);
   const [first, last] = [curve[0], curve.at(-1)];

@@ -4,23 +4,23 @@ import { actionSchema } from '../../../contract/actions.ts';
 import { faultFields, faultKinds } from '../../../contract/fault-forms.ts';
 import { between, isolate } from '../../../contract/partitions.ts';
 import { healthOf } from '../../status/cluster-health.ts';
-import { pictureOf } from '../../status/cluster-status.ts';
-import type { Situation } from '../../status/observed-cluster.ts';
-import { faultExample, nodeIdOf, situationExample } from '../../status/observed-example.ts';
+import { clusterStatusOf } from '../../status/cluster-status.ts';
+import type { ObservedCluster } from '../../status/observed-cluster.ts';
+import { faultExample, nodeIdOf, observedExample } from '../../status/observed-example.ts';
 import { consequenceOf } from '../consequence.ts';
 import { natureOf } from '../registry.ts';
 
-const whole = situationExample({ voters: 3 });
-const oneStopped = situationExample({
+const whole = observedExample({ voters: 3 });
+const oneStopped = observedExample({
   voters: 3,
   change: { 3: { service: { state: 'stopped', pid: null }, sample: false } },
 });
 const allLinks = between([[1], [2], [3]]);
 const onSecond = { nodeId: nodeIdOf(2), nodeIds: [nodeIdOf(2)], links: isolate(2, [1, 2, 3]) };
-const told = (situation: Situation, fields: object) =>
-  consequenceOf(situation, actionSchema.parse({ clusterId: 'c-00000001', ttlMs: 10_000, ...onSecond, ...fields }));
+const told = (observed: ObservedCluster, fields: object) =>
+  consequenceOf(observed, actionSchema.parse({ clusterId: 'c-00000001', ttlMs: 10_000, ...onSecond, ...fields }));
 
-function holding(fault: Fault, slots: readonly number[]): Situation {
+function holding(fault: Fault, slots: readonly number[]): ObservedCluster {
   const nodes = slots.map((slot) => ({
     nodeId: nodeIdOf(slot),
     state: 'active' as const,
@@ -47,7 +47,7 @@ it.each<Fault>([{ kind: 'stalledDisk' }, { kind: 'failingDisk' }, { kind: 'crash
 );
 
 it('says that writes have stopped where the disks of a quorum stall', () => {
-  expect(healthOf(pictureOf(holding({ kind: 'stalledDisk' }, [2, 3])))).toMatchObject({
+  expect(healthOf(clusterStatusOf(holding({ kind: 'stalledDisk' }, [2, 3])))).toMatchObject({
     headline: 'Writes have stopped.',
     detail: expect.stringContaining('node-2 and node-3 are disabled by an injected fault (stalled disk)'),
   });

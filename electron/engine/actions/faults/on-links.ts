@@ -3,9 +3,9 @@ import { type FaultOf, faultName, faultSchema } from '../../../../cluster-node/c
 import type { FoundAt } from '../../faults/ledger.ts';
 import type { FaultNature } from '../../faults/pure/fault-state.ts';
 import { partitionTitle } from '../../faults/pure/fault-title.ts';
+import type { ClusterStatus } from '../../status/cluster-status.ts';
+import { availabilityAt, connectivityNow } from '../../status/connectivity.ts';
 import { type Impairment, unreliableLinks } from '../../status/impairments.ts';
-import { courseNow, outlookAt } from '../../status/connectivity.ts';
-import type { Picture } from '../../status/cluster-status.ts';
 import { counted } from '../../status/wording.ts';
 import type { ActionKind, ActionOf, FaultKind } from '../action-kind.ts';
 import type { Draft } from '../draft.ts';
@@ -41,13 +41,13 @@ export function faultOnLinks<K extends Kind>(spec: LinkFaultSpec<FaultOf<K>>): A
     // Links and settings are chosen in a form.
     offers: () => [],
     alias: '',
-    consequence: (picture, order) => consequence(spec, picture, order),
+    consequence: (status, order) => consequence(spec, status, order),
     nature: (fault, { members }) => natureOf(spec, fault, members),
     run: ({ nodes, faults }, run, order: Order) => {
       const { clusterId, ttlMs } = order;
-      const picture = nodes.picture(clusterId);
-      const { holders } = sendersOf(picture, order);
-      const nature = natureOf(spec, order, picture.members);
+      const status = nodes.status(clusterId);
+      const { holders } = sendersOf(status, order);
+      const nature = natureOf(spec, order, status.members);
       return injectFault(faults, run, {
         clusterId,
         fault: faultSchema.parse(order),
@@ -65,10 +65,10 @@ export function faultOnLinks<K extends Kind>(spec: LinkFaultSpec<FaultOf<K>>): A
   };
 }
 
-function sendersOf({ situation, members }: Picture, { links }: Order) {
+function sendersOf(status: ClusterStatus, { links }: Order) {
   return holdersOf(
-    situation,
-    members.filter(({ memberSlot }) => links.some(({ from }) => from === memberSlot)),
+    status,
+    status.members.filter(({ memberSlot }) => links.some(({ from }) => from === memberSlot)),
   );
 }
 
@@ -77,27 +77,27 @@ function natureOf(spec: Spec, fault: FaultOf<Kind>, members: FoundAt['members'])
   return { kind: fault.kind, links: [], pausesNodes: false, impairs: spec.impairs(fault), title };
 }
 
-function consequence(spec: Spec, picture: Picture, order: Order): Draft {
+function consequence(spec: Spec, status: ClusterStatus, order: Order): Draft {
   const { links, ttlMs } = order;
-  const { members, situation, quorumSize } = picture;
+  const { members, quorumSize, cluster } = status;
   const strange = links
     .flatMap(({ from, to }) => [from, to])
     .find((slot) => !members.some((one) => one.memberSlot === slot));
-  if (strange !== undefined) return refused(picture, `There is no member ${strange}.`);
-  if (links.some(({ from, to }) => from === to)) return refused(picture, 'A node has no link to itself.');
-  const { holders, idle } = sendersOf(picture, order);
+  if (strange !== undefined) return refused(status, `There is no member ${strange}.`);
+  if (links.some(({ from, to }) => from === to)) return refused(status, 'A node has no link to itself.');
+  const { holders, idle } = sendersOf(status, order);
   const unheld = idle.map(
-    (one) => `${one.name} ${whyIdle(situation, one)} and cannot apply the fault to its outgoing messages.`,
+    (one) => `${one.name} ${whyIdle(status, one)} and cannot apply the fault to its outgoing messages.`,
   );
-  if (holders.length === 0) return refused(picture, unheld.join(' '));
-  const now = courseNow(picture);
+  if (holders.length === 0) return refused(status, unheld.join(' '));
+  const now = connectivityNow(status);
   const after = { ...now, impairments: [...now.impairments, spec.impairs(order)] };
-  const unreliable = unreliableLinks(after.impairments, situation.cluster);
+  const unreliable = unreliableLinks(after.impairments, cluster);
   const leaderNeeds = (some: Order['links']) =>
     now.leader !== null &&
-    !outlookAt({ ...now, cut: [...now.cut, ...some] }, quorumSize).candidates.includes(now.leader);
+    !availabilityAt({ ...now, cut: [...now.cut, ...some] }, quorumSize).candidates.includes(now.leader);
   const mayLoseLeader = leaderNeeds(unreliable);
-  const timeout = `the election timeout of ${situation.cluster.electionTimeoutMs} ms`;
+  const timeout = `the election timeout of ${cluster.electionTimeoutMs} ms`;
   return {
     refusals: [],
     warnings: [
@@ -107,14 +107,14 @@ function consequence(spec: Spec, picture: Picture, order: Order): Draft {
     ],
     runs: holders.map((member) =>
       runsOn(
-        picture,
+        status,
         member,
         `${member.name} sets the fault to end in ${seconds(ttlMs)}, then ${spec.does} (${spec.figures(order)})`,
       ),
     ),
     after: mayLoseLeader ? { ...after, leader: null } : after,
-    interruptionMs: mayLoseLeader ? electionMs(picture) : 0,
-    quorumBackMs: outlookAt(now, quorumSize).candidates.length > 0 ? ttlMs + electionMs(picture) : null,
+    interruptionMs: mayLoseLeader ? electionMs(status) : 0,
+    quorumBackMs: availabilityAt(now, quorumSize).candidates.length > 0 ? ttlMs + electionMs(status) : null,
     undo: undoOf(ttlMs),
   };
 }

@@ -10,15 +10,15 @@ import type { FaultView } from '../../../contract/model.ts';
 import type { FaultNature } from '../../faults/pure/fault-state.ts';
 import type { OperationRun } from '../../operations/operations.ts';
 import { type Advice } from '../../status/advice.ts';
-import { courseNow, outlookAt } from '../../status/connectivity.ts';
-import type { MemberPicture, Picture } from '../../status/cluster-status.ts';
+import type { ClusterStatus, MemberStatus } from '../../status/cluster-status.ts';
+import { availabilityAt, connectivityNow } from '../../status/connectivity.ts';
 import { listed } from '../../status/wording.ts';
 import type { ActionKind, ActionOf, ActionPort, FaultKind } from '../action-kind.ts';
 import type { Draft } from '../draft.ts';
 import { whyIdle } from '../holders.ts';
 import { injectFault } from '../inject.ts';
-import * as course from '../on-node.ts';
 import { beginning, isServiceWork, markEnd } from '../node-service.ts';
+import * as connectivity from '../on-node.ts';
 import { PROVE } from '../prove-cut.ts';
 import { seconds, undoOf } from './lease-words.ts';
 import { type Proof, proveBite } from './prove-bite.ts';
@@ -50,7 +50,7 @@ interface NodeFaultSpec<F> {
   /** The nodes vote, but perhaps too late for clients. */
   votesTooLate?(fault: F): boolean;
   /** How long writes stop if the leader is disabled. Default: one election. */
-  readonly leaderGapMs?: (picture: Picture) => number;
+  readonly leaderGapMs?: (status: ClusterStatus) => number;
   /** `isInEveryQuorum`: the other nodes cannot decide without these. */
   warnings(fault: F, at: { hitsLeader: boolean; isInEveryQuorum: boolean }): string[];
   readonly proof: Proof;
@@ -59,19 +59,19 @@ interface NodeFaultSpec<F> {
 type Spec = NodeFaultSpec<Fault>;
 
 export function faultOnNodes<K extends Kind>(spec: NodeFaultSpec<FaultOf<K>>): ActionKind<ActionOf<K>> & FaultKind<K> {
-  const title = (picture: Picture, order: Order) => `${spec.verb} ${namesOf(targetsOf(picture, order))}`;
+  const title = (status: ClusterStatus, order: Order) => `${spec.verb} ${namesOf(targetsOf(status, order))}`;
   return {
     recordedAs: 'faultInject',
     title,
-    words: (picture, order: Order) => ({
-      title: `${title(picture, order)} for ${seconds(order.ttlMs)}`,
+    words: (status, order: Order) => ({
+      title: `${title(status, order)} for ${seconds(order.ttlMs)}`,
       targetId: 'nodeIds' in order ? order.nodeIds.join(' ') : order.clusterId,
       tone: 'fault',
     }),
     // Nodes and settings are chosen in a form.
     offers: () => [],
     alias: '',
-    consequence: (picture, order) => consequence(spec, picture, order),
+    consequence: (status, order) => consequence(spec, status, order),
     clashesWith: (order: Order, running) =>
       isServiceWork(running, 'nodeIds' in order ? order.nodeIds : [running.nodeId ?? '']),
     nature: (fault, { nodeId, alsoOn = [], members }) =>
@@ -85,7 +85,7 @@ export function faultOnNodes<K extends Kind>(spec: NodeFaultSpec<FaultOf<K>>): A
 }
 
 /** An order without nodes means all that may have a process. */
-function targetsOf({ members }: Picture, order: Order): MemberPicture[] {
+function targetsOf({ members }: ClusterStatus, order: Order): MemberStatus[] {
   return members.filter(({ nodeId, service }) =>
     'nodeIds' in order ? order.nodeIds.includes(nodeId) : service?.pid !== null || service.state === 'unknown',
   );
@@ -106,24 +106,24 @@ function natureOf(spec: Spec, fault: Fault, nodes: readonly { readonly name: str
   return { kind: fault.kind, links: [], pausesNodes: false, disables: disablesOf(spec, fault), title };
 }
 
-function consequence(spec: Spec, picture: Picture, order: Order): Draft {
-  const targets = targetsOf(picture, order);
+function consequence(spec: Spec, status: ClusterStatus, order: Order): Draft {
+  const targets = targetsOf(status, order);
   const missing = 'nodeIds' in order && order.nodeIds.find((id) => !targets.some(({ nodeId }) => nodeId === id));
-  if (missing) return course.refused(picture, course.noSuchNode(picture, missing));
-  if (targets.length === 0) return course.refused(picture, 'No node runs.');
-  const now = courseNow(picture);
-  const without = targets.reduce((left, { memberSlot }) => course.goneFrom(left, memberSlot), now);
+  if (missing) return connectivity.refused(status, connectivity.noSuchNode(status, missing));
+  if (targets.length === 0) return connectivity.refused(status, 'No node runs.');
+  const now = connectivityNow(status);
+  const without = targets.reduce((left, { memberSlot }) => connectivity.goneFrom(left, memberSlot), now);
   const doubtful = {
     ...without,
     unheard: [...now.unheard, ...now.alive.filter((slot) => !without.alive.includes(slot))],
   };
-  const isInEveryQuorum = outlookAt(without, picture.quorumSize).candidates.length === 0;
+  const isInEveryQuorum = availabilityAt(without, status.quorumSize).candidates.length === 0;
   const leader = targets.find(({ memberSlot }) => memberSlot === now.leader);
   const disables = disablesOf(spec, order);
-  const gapMs = leader && disables ? (spec.leaderGapMs ?? course.electionMs)(picture) : 0;
-  const hasQuorum = outlookAt(now, picture.quorumSize).candidates.length > 0;
+  const gapMs = leader && disables ? (spec.leaderGapMs ?? connectivity.electionMs)(status) : 0;
+  const hasQuorum = availabilityAt(now, status.quorumSize).candidates.length > 0;
   return {
-    refusals: targets.flatMap((member) => refusals(picture, member, order)),
+    refusals: targets.flatMap((member) => refusals(status, member, order)),
     warnings: [
       ...(gapMs > 0 && !isInEveryQuorum
         ? [`${leader?.name} leads. Writes may stop for about ${gapMs} ms, until another node leads.`]
@@ -131,27 +131,30 @@ function consequence(spec: Spec, picture: Picture, order: Order): Draft {
       ...spec.warnings(order, { hitsLeader: leader !== undefined, isInEveryQuorum }),
     ],
     runs: targets.map((member) =>
-      course.runsOn(picture, member, `${member.name} sets a deadline in ${seconds(order.ttlMs)}, then ${spec.does}`),
+      connectivity.runsOn(
+        status,
+        member,
+        `${member.name} sets a deadline in ${seconds(order.ttlMs)}, then ${spec.does}`,
+      ),
     ),
     after: disables ? without : spec.votesTooLate?.(order) ? doubtful : now,
     interruptionMs: gapMs,
-    quorumBackMs: hasQuorum ? order.ttlMs + course.backMs(picture) : null,
+    quorumBackMs: hasQuorum ? order.ttlMs + connectivity.backMs(status) : null,
     undo: undoOf(order.ttlMs),
   };
 }
 
-function refusals(picture: Picture, member: MemberPicture, { kind }: Order): Advice[] {
-  if (member.alive !== true)
-    return [`${member.name} ${whyIdle(picture.situation, member)}, so it cannot take the fault.`];
+function refusals(status: ClusterStatus, member: MemberStatus, { kind }: Order): Advice[] {
+  if (member.alive !== true) return [`${member.name} ${whyIdle(status, member)}, so it cannot take the fault.`];
   const other = member.disabledBy.find(({ disables }) => disables === 'process');
   if (other && endsProcess(kind))
     return [`${member.name} holds ${other.faultId} (${faultName(other.kind)}); heal that first.`];
-  return course.unaskable(picture, member);
+  return connectivity.unaskable(status, member);
 }
 
 function inject({ nodes, faults }: ActionPort, run: OperationRun, { spec, order }: { spec: Spec; order: Order }) {
   const { clusterId, ttlMs } = order;
-  const holders = targetsOf(nodes.picture(clusterId), order);
+  const holders = targetsOf(nodes.status(clusterId), order);
   const fault = faultSchema.parse(order);
   const nature = natureOf(spec, fault, holders);
   const ending =

@@ -1,7 +1,7 @@
 /** Verifies that the nodes have the fault, and checks whether it has affected them yet. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { OperationRun } from '../../operations/operations.ts';
-import type { MemberPicture } from '../../status/cluster-status.ts';
+import type { MemberStatus } from '../../status/cluster-status.ts';
 import { listed } from '../../status/wording.ts';
 import type { FaultPort } from '../fault-port.ts';
 import { unlessNotRunning } from '../healing.ts';
@@ -21,10 +21,10 @@ export interface Proof {
 export async function proveBite(
   port: FaultPort,
   run: OperationRun,
-  { faultId, holders, proof }: { faultId: string; holders: readonly MemberPicture[]; proof: Proof },
-): Promise<{ sentence: string; bitten: MemberPicture[] }> {
+  { faultId, holders, proof }: { faultId: string; holders: readonly MemberStatus[]; proof: Proof },
+): Promise<{ sentence: string; bitten: MemberStatus[] }> {
   const endsAt = port.clock() + proof.withinMs;
-  const bites = async ({ hostId, nodeId }: MemberPicture) => {
+  const bites = async ({ hostId, nodeId }: MemberStatus) => {
     for (;;) {
       const held = await port.agents.call(hostId, 'listFaults', { nodeId }).catch(unlessNotRunning);
       const active = held?.faults.find((fault) => fault.faultId === faultId);

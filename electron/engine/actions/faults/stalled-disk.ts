@@ -6,7 +6,7 @@ export const stalledDisk = faultOnNodes<'stalledDisk'>({
   does: 'holds back all writes of its log',
   stopsVotes: true,
   // A leader hands over after twenty heartbeats with a slow disk.
-  leaderGapMs: ({ situation: { cluster } }) => 20 * cluster.heartbeatMs + cluster.electionTimeoutMs,
+  leaderGapMs: ({ cluster }) => 20 * cluster.heartbeatMs + cluster.electionTimeoutMs,
   warnings: () => ['A node with a stalled disk sends heartbeats, but does not vote.'],
   proof: WRITE_MET,
 });

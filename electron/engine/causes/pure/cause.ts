@@ -1,12 +1,13 @@
 /** The interface of a cause. Each cause is one file in rules/ and one line in registry.ts. */
 import type { Evidence, Facts } from '../../../contract/causes.ts';
 import type { metrics } from '../../../contract/metrics.ts';
-import type { Scene, SceneNode } from './facts.ts';
-import { type Span, spanOf } from './periods.ts';
+import type { Period } from '../../../contract/period.ts';
+import type { IndexedFacts, NodeFacts } from './facts.ts';
+import { periodOf } from './periods.ts';
 
-export interface Found extends Span {
+export interface Found extends Period {
   /** Where the cause was. Empty: no host is to blame. */
-  readonly nodes: readonly SceneNode[];
+  readonly nodes: readonly NodeFacts[];
   /** A clause with what, where and when. */
   readonly text: string;
   readonly evidence: readonly Evidence[];
@@ -20,25 +21,25 @@ export interface Cause {
   readonly title: string;
   /** Worth reporting, but does not explain why writes were affected. */
   readonly explainsNothing?: true;
-  /** Every occurrence in the records, also outside of the stretch. */
-  find(scene: Scene): Found[];
+  /** Every occurrence in the records, also outside of the period. */
+  find(facts: IndexedFacts): Found[];
   /** A sentence that rules the cause out if nothing was found. null: the data is inconclusive. */
-  against(scene: Scene): string | null;
+  against(facts: IndexedFacts): string | null;
 }
 
-export const nodeSeries = (nodes: readonly SceneNode[], metric: keyof typeof metrics.node) =>
+export const nodeSeries = (nodes: readonly NodeFacts[], metric: keyof typeof metrics.node) =>
   nodes.map(({ nodeId }) => `${nodeId}/${metric}`);
-export const hostSeries = ({ hostId }: SceneNode, metric: keyof typeof metrics.host) => [`${hostId}/${metric}`];
+export const hostSeries = ({ hostId }: NodeFacts, metric: keyof typeof metrics.host) => [`${hostId}/${metric}`];
 
-export function inChart(span: Span, keys: string[], text: string): Evidence {
-  return { ...spanOf(span), text, link: { kind: 'chart', keys } };
+export function inChart(period: Period, keys: string[], text: string): Evidence {
+  return { ...periodOf(period), text, link: { kind: 'chart', keys } };
 }
 
-export function inJournal(span: Span, { nodeId }: SceneNode, text: string): Evidence {
-  return { ...spanOf(span), text, link: { kind: 'journal', nodeId } };
+export function inJournal(period: Period, { nodeId }: NodeFacts, text: string): Evidence {
+  return { ...periodOf(period), text, link: { kind: 'journal', nodeId } };
 }
 
 export function inAudit(act: Facts['acts'][number]): Evidence {
   const text = `${act.who} ran "${act.title}"${act.why === null ? '' : ` and gave the reason "${act.why}"`}.`;
-  return { ...spanOf(act), text, link: { kind: 'audit' } };
+  return { ...periodOf(act), text, link: { kind: 'audit' } };
 }

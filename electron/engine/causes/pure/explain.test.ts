@@ -82,7 +82,7 @@ function named(): string[] {
   return found.map(({ cause, nodeIds }) => [cause, ...nodeIds.map((nodeId) => nodeId.at(-1))].join(' '));
 }
 
-test('a healthy stretch rules every cause out', () => {
+test('a healthy period rules every cause out', () => {
   const { verdict, ruledOut, notKnown } = explain(facts);
   expect([verdict, notKnown]).toEqual(['quiet', []]);
   expect(ruledOut.map(({ cause }) => cause)).toEqual(Object.keys(causes));
@@ -121,8 +121,8 @@ test('the slow disk is named, not the leader that waited for it', () => {
 test('a drill is named for the node that its fault killed and for its failover, and for no other node', () => {
   end(2, 'killed');
   end(3, 'killed');
-  const span = { fromUnixMs: at(10), toUnixMs: at(50) };
-  const drill = { kind: 'drillRun', title: 'Drill mine', nodeId: null, who: 'ann@desk', why: null, ...span };
+  const period = { fromUnixMs: at(10), toUnixMs: at(50) };
+  const drill = { kind: 'drillRun', title: 'Drill mine', nodeId: null, who: 'ann@desk', why: null, ...period };
   const steps = [{ step: '2. failover follower', startedAtUnixMs: at(35), endedAtUnixMs: at(36) }];
   const nodes = [{ nodeId: node(2).nodeId, state: 'healed' }];
   const fault = { kind: 'kill', nodes, injectedAtUnixMs: at(20), endedAtUnixMs: at(29) } as FaultView;
@@ -136,7 +136,7 @@ test('a drill is named for the node that its fault killed and for its failover, 
   );
 });
 
-test('the stretch of an incident is explained by that incident, not by something worse in its margin', () => {
+test('the period of an incident is explained by that incident, not by something worse in its margin', () => {
   end(2, 'killed');
   end(3, 'killed');
   suffer([1], { decidedUpTo: 600 });
@@ -295,7 +295,7 @@ test('a disk that is far slower than the waits for a CPU is a cause of its own',
   expect(named()).toEqual(['slowDisk 2', 'cpuStarved 2']);
 });
 
-test('a member that was removed since is not known, so the stretch is not called quiet', () => {
+test('a member that was removed since is not known, so the period is not called quiet', () => {
   facts.nodes.pop();
   expect(explain(facts)).toMatchObject({
     verdict: 'unknown',

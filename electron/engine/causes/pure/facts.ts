@@ -2,41 +2,42 @@
 import type { RecordedSample, RunEnd } from '../../../../cluster-node/contract/recording.ts';
 import type { Facts, NodeRecording } from '../../../contract/causes.ts';
 import { MARGIN_MS } from '../../../contract/incidents.ts';
-import { contains, during, endingAt, episodesOf, overlap, type Span, widened } from './periods.ts';
+import type { Period } from '../../../contract/period.ts';
+import { contains, during, endingAt, episodesOf, overlap, widened } from './periods.ts';
 import { type Figure, highest, lowest, median } from './statistics.ts';
 import { timeTeller } from './words.ts';
 
-export type Sample = RecordedSample & Span;
+export type Sample = RecordedSample & Period;
 /** What one node measured of another in one sample. */
-export type Report = RecordedSample['peers'][number] & Span & { readonly by: string };
+export type Report = RecordedSample['peers'][number] & Period & { readonly by: string };
 /** A period in which the node had no process that served requests. */
-export type Absence = Pick<RunEnd, 'way' | 'text'> & Span & { readonly isOver: boolean };
+export type Absence = Pick<RunEnd, 'way' | 'text'> & Period & { readonly isOver: boolean };
 
-export interface SceneNode extends Omit<NodeRecording, 'samples'> {
+export interface NodeFacts extends Omit<NodeRecording, 'samples'> {
   readonly samples: readonly Sample[];
   /** What the other nodes measured of this one. */
   readonly reports: readonly Report[];
   readonly absences: readonly Absence[];
 }
 
-export interface Scene extends Omit<Facts, 'nodes'> {
-  readonly nodes: readonly SceneNode[];
-  /** The samples of all nodes within the stretch. */
+export interface IndexedFacts extends Omit<Facts, 'nodes'> {
+  readonly nodes: readonly NodeFacts[];
+  /** The samples of all nodes within the period. */
   readonly samples: readonly Sample[];
-  /** The time span of the incidents that this period was chosen for. null: it was not chosen for an incident. */
-  readonly focus: Span | null;
+  /** The period of the incidents that this period was chosen for. null: it was not chosen for an incident. */
+  readonly focus: Period | null;
   /** "from 14:02:11 to 14:02:40", or "at 14:02:11". */
-  readonly when: (span: Span) => string;
+  readonly when: (period: Period) => string;
 }
 
 /** A node that has just started compiles its code and connects. That does not count as a problem. */
 const WARM_UP_MS = 2000;
-/** An incident is seen a little after its cause, and the page rounds a stretch to seconds. */
+/** An incident is seen a little after its cause, and the page rounds a period to seconds. */
 const INCIDENT_DOUBT_MS = 2000;
 const STANDS_OUT_RATIO = 4;
 
-export function sceneOf(facts: Facts, timeZone: string | undefined): Scene {
-  const nodes = facts.nodes.map((node): SceneNode => {
+export function indexFacts(facts: Facts, timeZone: string | undefined): IndexedFacts {
+  const nodes = facts.nodes.map((node): NodeFacts => {
     const samples = node.samples.map((sample) => ({ ...sample, ...endingAt(sample.atUnixMs, sample.spanMs) }));
     const reports = facts.nodes.flatMap((other) => reportsOf(other, node.memberSlot));
     return { ...node, samples, reports, absences: absencesOf(node, reports) };
@@ -49,19 +50,19 @@ export function sceneOf(facts: Facts, timeZone: string | undefined): Scene {
  * If a period consists only of incidents and their margins, the explanation is about those incidents, even if something
  * worse happened in a margin.
  */
-function focusOf({ incidents = [], ...stretch }: Facts): Span | null {
+function focusOf({ incidents = [], ...whole }: Facts): Period | null {
   const held = incidents
-    .filter(({ clusterId }) => clusterId === stretch.clusterId)
+    .filter(({ clusterId }) => clusterId === whole.clusterId)
     .map(({ beganAtUnixMs, endedAtUnixMs }) => ({
       fromUnixMs: beganAtUnixMs,
-      toUnixMs: endedAtUnixMs ?? Math.max(beganAtUnixMs, stretch.toUnixMs),
+      toUnixMs: endedAtUnixMs ?? Math.max(beganAtUnixMs, whole.toUnixMs),
     }))
-    .filter((incident) => contains(widened(stretch, INCIDENT_DOUBT_MS), incident));
+    .filter((incident) => contains(widened(whole, INCIDENT_DOUBT_MS), incident));
   const [all] = episodesOf(held, Number.POSITIVE_INFINITY);
-  if (all === undefined || !contains(widened(all, MARGIN_MS + INCIDENT_DOUBT_MS), stretch)) return null;
+  if (all === undefined || !contains(widened(all, MARGIN_MS + INCIDENT_DOUBT_MS), whole)) return null;
   return {
-    fromUnixMs: Math.max(stretch.fromUnixMs, all.fromUnixMs - INCIDENT_DOUBT_MS),
-    toUnixMs: Math.min(stretch.toUnixMs, all.toUnixMs + INCIDENT_DOUBT_MS),
+    fromUnixMs: Math.max(whole.fromUnixMs, all.fromUnixMs - INCIDENT_DOUBT_MS),
+    toUnixMs: Math.min(whole.toUnixMs, all.toUnixMs + INCIDENT_DOUBT_MS),
   };
 }
 
@@ -90,33 +91,37 @@ function absencesOf(node: NodeRecording, reports: readonly Report[]): Absence[] 
 }
 
 /** Whether the node was down at that time, or only just back. */
-export function wasAway(node: SceneNode, span: Span): boolean {
-  return during(node.absences, { fromUnixMs: span.fromUnixMs - WARM_UP_MS, toUnixMs: span.toUnixMs }).length > 0;
+export function wasAway(node: NodeFacts, period: Period): boolean {
+  return during(node.absences, { fromUnixMs: period.fromUnixMs - WARM_UP_MS, toUnixMs: period.toUnixMs }).length > 0;
 }
 
 /** What the node's peers measured while the node has no record of its own. */
-export function hearsay(node: SceneNode): Report[] {
+export function hearsay(node: NodeFacts): Report[] {
   return node.reports.filter((report) => during(node.samples, report).length === 0 && !wasAway(node, report));
 }
 
-export function longestPauseMs(node: SceneNode, span: Span): number {
-  return during(node.samples, span).reduce((longest, sample) => Math.max(longest, sample.longestPauseMs ?? 0), 0);
+export function longestPauseMs(node: NodeFacts, period: Period): number {
+  return during(node.samples, period).reduce((longest, sample) => Math.max(longest, sample.longestPauseMs ?? 0), 0);
 }
 
 /** Whether another node did far better at the same time. */
-export function standsOut(scene: Scene, episode: Span & { parts: readonly Sample[] }, figure: Figure<Sample>): boolean {
-  const best = lowest(scene.nodes, (node) => median(during(node.samples, episode), figure));
+export function standsOut(
+  indexed: IndexedFacts,
+  episode: Period & { parts: readonly Sample[] },
+  figure: Figure<Sample>,
+): boolean {
+  const best = lowest(indexed.nodes, (node) => median(during(node.samples, episode), figure));
   return best !== null && (median(episode.parts, figure) ?? 0) > best * STANDS_OUT_RATIO;
 }
 
-/** The worst value in the stretch as a sentence; null: the figure was not recorded. */
-export function atWorst(scene: Scene, figure: Figure<Sample>, say: (value: number) => string): string | null {
-  const worst = highest(scene.samples, figure);
+/** The worst value in the period as a sentence; null: the figure was not recorded. */
+export function atWorst(indexed: IndexedFacts, figure: Figure<Sample>, say: (value: number) => string): string | null {
+  const worst = highest(indexed.samples, figure);
   return worst === null ? null : say(worst);
 }
 
 /** The node's events of one kind, each with the time that it took. */
-export function eventsOf(node: SceneNode, kind: string) {
+export function eventsOf(node: NodeFacts, kind: string) {
   return node.events
     .filter((event) => event.kind === kind)
     .map((event) => ({ ...event, ...endingAt(event.atUnixMs, event.ms ?? 0) }));
@@ -129,11 +134,11 @@ const ACT_DOUBT_MS = 1500;
  * The operator's action of one of these kinds that was running at that moment, on this node or on the whole cluster.
  */
 export function actAt(
-  scene: Scene,
-  { kinds, node, atUnixMs }: { kinds: readonly string[]; node: SceneNode; atUnixMs: number },
+  indexed: IndexedFacts,
+  { kinds, node, atUnixMs }: { kinds: readonly string[]; node: NodeFacts; atUnixMs: number },
 ) {
   const moment = widened(endingAt(atUnixMs, 0), ACT_DOUBT_MS);
-  return scene.acts.find(
+  return indexed.acts.find(
     (act) => kinds.includes(act.kind) && (act.nodeId ?? node.nodeId) === node.nodeId && overlap(act, moment),
   );
 }

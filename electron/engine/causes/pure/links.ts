@@ -2,7 +2,7 @@
  * Helpers for the causes on links between nodes. A node that is down or frozen is silent too, so a link is judged only
  * while the records show that both ends were running.
  */
-import { longestPauseMs, type Report, type Scene, type SceneNode, wasAway } from './facts.ts';
+import { type IndexedFacts, longestPauseMs, type NodeFacts, type Report, wasAway } from './facts.ts';
 import { during, type Episode, episodesOf, lengthOf } from './periods.ts';
 import { highest, total } from './statistics.ts';
 import { listed } from './words.ts';
@@ -22,13 +22,13 @@ const COMMON_RATIO = 0.85;
 export type Reading = Report & { readonly pauseMs: number };
 
 interface Link {
-  readonly sender: SceneNode;
-  readonly receiver: SceneNode;
+  readonly sender: NodeFacts;
+  readonly receiver: NodeFacts;
 }
 export type LinkEpisode = Link & Episode<Reading>;
 
 /** Each direction counts as a separate link. */
-export function linksOf({ nodes }: Scene): (Link & { readonly reports: readonly Report[] })[] {
+export function linksOf({ nodes }: IndexedFacts): (Link & { readonly reports: readonly Report[] })[] {
   return nodes.flatMap((sender) =>
     nodes
       .filter((receiver) => receiver !== sender)
@@ -44,12 +44,12 @@ export function badEpisodes(
   const readings = reports
     .filter((report) => isBad(report, 0))
     .flatMap((report) => {
-      const span = { ...report, fromUnixMs: report.fromUnixMs - Math.min(report.silentMs ?? 0, LOOK_BACK_MS) };
+      const period = { ...report, fromUnixMs: report.fromUnixMs - Math.min(report.silentMs ?? 0, LOOK_BACK_MS) };
       const ranThrough =
         (during(sender.samples, report).at(-1)?.toUnixMs ?? 0) >= report.toUnixMs &&
-        (sender.samples[0]?.fromUnixMs ?? 0) <= span.fromUnixMs;
-      if (!ranThrough || wasAway(sender, span) || wasAway(receiver, span)) return [];
-      const pauseMs = longestPauseMs(sender, span) + longestPauseMs(receiver, span);
+        (sender.samples[0]?.fromUnixMs ?? 0) <= period.fromUnixMs;
+      if (!ranThrough || wasAway(sender, period) || wasAway(receiver, period)) return [];
+      const pauseMs = longestPauseMs(sender, period) + longestPauseMs(receiver, period);
       const isTelling = pauseMs < Math.max(MOST_PAUSE_MS, (report.silentMs ?? 0) / 3);
       return isTelling && isBad(report, pauseMs) ? { ...report, pauseMs } : [];
     });
@@ -59,14 +59,14 @@ export function badEpisodes(
 export const longestSilenceMs = ({ parts }: LinkEpisode) => highest(parts, ({ silentMs }) => silentMs) ?? 0;
 
 /** Periods with missing heartbeats, each with all links that were affected. `cut`: the links that carried nothing. */
-export function interruptions(scene: Scene) {
-  const limitMs = scene.heartbeatMs + Math.max(scene.heartbeatMs, RESEND_MS);
+export function interruptions(facts: IndexedFacts) {
+  const limitMs = facts.heartbeatMs + Math.max(facts.heartbeatMs, RESEND_MS);
   const isBad = (report: Report, pauseMs: number) =>
     (report.silentMs ?? 0) - pauseMs >= limitMs || (report.lostHeartbeats ?? 0) > 0;
   // A cut is a single silence that spans the episode, apart from its first and last sample.
   const isCut = (episode: LinkEpisode) =>
     longestSilenceMs(episode) >=
-    Math.max(2 * scene.electionTimeoutMs, lengthOf(episode) - 2 * (highest(episode.parts, lengthOf) ?? 0));
+    Math.max(2 * facts.electionTimeoutMs, lengthOf(episode) - 2 * (highest(episode.parts, lengthOf) ?? 0));
   // Cuts that are only a second apart merge into one episode and would look like packet loss, so split them again.
   const apart = (episode: LinkEpisode) => {
     const pieces = episodesOf(episode.parts, RESEND_MS).map((piece) => ({ ...episode, ...piece }));
@@ -74,7 +74,7 @@ export function interruptions(scene: Scene) {
   };
   const weight = (episodes: readonly LinkEpisode[]) => total(episodes, lengthOf);
   return episodesOf(
-    linksOf(scene).flatMap((link) => badEpisodes(link, isBad).flatMap(apart)),
+    linksOf(facts).flatMap((link) => badEpisodes(link, isBad).flatMap(apart)),
     0,
   ).map((group) => {
     const cut = group.parts.filter(isCut);
@@ -85,11 +85,11 @@ export function interruptions(scene: Scene) {
 /**
  * The node that the links have in common. If there is none, it is unknown which end is at fault, so all ends are named.
  */
-export function placeOf(episodes: readonly LinkEpisode[]): { nodes: SceneNode[]; words: string } {
+export function placeOf(episodes: readonly LinkEpisode[]): { nodes: NodeFacts[]; words: string } {
   const ends = [...new Set(episodes.flatMap(({ sender, receiver }) => [sender, receiver]))].sort(
     (a, b) => a.memberSlot - b.memberSlot,
   );
-  const weightAt = (node: SceneNode) =>
+  const weightAt = (node: NodeFacts) =>
     total(
       episodes.filter(({ sender, receiver }) => sender === node || receiver === node),
       lengthOf,
@@ -101,5 +101,5 @@ export function placeOf(episodes: readonly LinkEpisode[]): { nodes: SceneNode[];
   return { nodes, words: `the ${nodes.length === 2 ? 'link' : 'links'} between ${names}` };
 }
 
-/** What all nodes measured of each other within the stretch. */
-export const reportsIn = (scene: Scene) => scene.samples.flatMap(({ peers }) => peers);
+/** What all nodes measured of each other within the period. */
+export const reportsIn = (facts: IndexedFacts) => facts.samples.flatMap(({ peers }) => peers);

@@ -1,61 +1,58 @@
-/** Time spans, and the operations on them that the rules need. */
-export interface Span {
-  readonly fromUnixMs: number;
-  readonly toUnixMs: number;
-}
+/** Periods, and the operations on them that the rules need. */
+import type { Period } from '../../../contract/period.ts';
 
 /** Items that are close enough in time to count as one episode. */
-export interface Episode<T> extends Span {
+export interface Episode<T> extends Period {
   readonly parts: readonly T[];
 }
 
 /** One good second does not end an episode. */
 const SAME_EPISODE_MS = 1500;
 
-export const lengthOf = (span: Span) => span.toUnixMs - span.fromUnixMs;
-export const spanOf = ({ fromUnixMs, toUnixMs }: Span): Span => ({ fromUnixMs, toUnixMs });
-export const endingAt = (toUnixMs: number, ms: number): Span => ({ fromUnixMs: toUnixMs - ms, toUnixMs });
-export const widened = (span: Span, ms: number): Span => ({
-  fromUnixMs: span.fromUnixMs - ms,
-  toUnixMs: span.toUnixMs + ms,
+export const lengthOf = (period: Period) => period.toUnixMs - period.fromUnixMs;
+export const periodOf = ({ fromUnixMs, toUnixMs }: Period): Period => ({ fromUnixMs, toUnixMs });
+export const endingAt = (toUnixMs: number, ms: number): Period => ({ fromUnixMs: toUnixMs - ms, toUnixMs });
+export const widened = (period: Period, ms: number): Period => ({
+  fromUnixMs: period.fromUnixMs - ms,
+  toUnixMs: period.toUnixMs + ms,
 });
-export const overlap = (a: Span, b: Span) => a.fromUnixMs <= b.toUnixMs && b.fromUnixMs <= a.toUnixMs;
-export const sharedMs = (a: Span, b: Span) =>
+export const overlap = (a: Period, b: Period) => a.fromUnixMs <= b.toUnixMs && b.fromUnixMs <= a.toUnixMs;
+export const sharedMs = (a: Period, b: Period) =>
   Math.max(0, Math.min(a.toUnixMs, b.toUnixMs) - Math.max(a.fromUnixMs, b.fromUnixMs));
-export const contains = (outer: Span, inner: Span) =>
+export const contains = (outer: Period, inner: Period) =>
   outer.fromUnixMs <= inner.fromUnixMs && inner.toUnixMs <= outer.toUnixMs;
 
-export function episodesOf<T extends Span>(spans: readonly T[], gapMs = SAME_EPISODE_MS): Episode<T>[] {
+export function episodesOf<T extends Period>(periods: readonly T[], gapMs = SAME_EPISODE_MS): Episode<T>[] {
   const episodes: { fromUnixMs: number; toUnixMs: number; parts: T[] }[] = [];
-  for (const span of spans.toSorted((a, b) => a.fromUnixMs - b.fromUnixMs)) {
+  for (const period of periods.toSorted((a, b) => a.fromUnixMs - b.fromUnixMs)) {
     const last = episodes.at(-1);
-    if (last !== undefined && span.fromUnixMs <= last.toUnixMs + gapMs) {
-      last.toUnixMs = Math.max(last.toUnixMs, span.toUnixMs);
-      last.parts.push(span);
-    } else episodes.push({ ...spanOf(span), parts: [span] });
+    if (last !== undefined && period.fromUnixMs <= last.toUnixMs + gapMs) {
+      last.toUnixMs = Math.max(last.toUnixMs, period.toUnixMs);
+      last.parts.push(period);
+    } else episodes.push({ ...periodOf(period), parts: [period] });
   }
   return episodes;
 }
 
-/** Those of `sorted` that overlap the span. They must follow each other in time, as samples do. */
-export function during<T extends Span>(sorted: readonly T[], span: Span): T[] {
+/** Those of `sorted` that overlap the period. They must follow each other in time, as samples do. */
+export function during<T extends Period>(sorted: readonly T[], period: Period): T[] {
   let [first, end] = [0, sorted.length];
   while (first < end) {
     const middle = (first + end) >>> 1;
-    if ((sorted[middle] as T).toUnixMs < span.fromUnixMs) first = middle + 1;
+    if ((sorted[middle] as T).toUnixMs < period.fromUnixMs) first = middle + 1;
     else end = middle;
   }
-  while (end < sorted.length && (sorted[end] as T).fromUnixMs <= span.toUnixMs) end++;
+  while (end < sorted.length && (sorted[end] as T).fromUnixMs <= period.toUnixMs) end++;
   return sorted.slice(first, end);
 }
 
-/** The times at which at least `count` of the spans overlap. */
-export function whenAtLeast(count: number, spans: readonly Span[]): Span[] {
-  const edges = spans.flatMap((span) => [
-    { at: span.fromUnixMs, step: 1 },
-    { at: span.toUnixMs, step: -1 },
+/** The times at which at least `count` of the periods overlap. */
+export function whenAtLeast(count: number, periods: readonly Period[]): Period[] {
+  const edges = periods.flatMap((period) => [
+    { at: period.fromUnixMs, step: 1 },
+    { at: period.toUnixMs, step: -1 },
   ]);
-  const found: Span[] = [];
+  const found: Period[] = [];
   let [depth, fromUnixMs] = [0, 0];
   for (const { at, step } of edges.sort((a, b) => a.at - b.at)) {
     depth += step;
@@ -65,10 +62,10 @@ export function whenAtLeast(count: number, spans: readonly Span[]): Span[] {
   return found;
 }
 
-/** The parts of `whole` that none of the spans covers. */
-export function gapsIn(whole: Span, spans: readonly Span[]): Span[] {
+/** The parts of `whole` that none of the periods covers. */
+export function gapsIn(whole: Period, periods: readonly Period[]): Period[] {
   const covered = episodesOf(
-    spans.filter((span) => overlap(span, whole)),
+    periods.filter((period) => overlap(period, whole)),
     0,
   );
   return [whole.fromUnixMs, ...covered.map(({ toUnixMs }) => toUnixMs)]

@@ -1,5 +1,6 @@
 /** Formats numbers and times for sentences. */
-import { lengthOf, type Span } from './periods.ts';
+import type { Period } from '../../../contract/period.ts';
+import { lengthOf } from './periods.ts';
 
 const HALF_DAY_MS = 12 * 3_600_000;
 
@@ -18,12 +19,12 @@ export const percent = (ratio: number | null) => (ratio === null ? 'an unknown s
 export const listed = (words: readonly string[]) => new Intl.ListFormat('en-GB').format(words);
 
 /** Returns a function that says when something was. It gives dates where a time of day would be ambiguous. */
-export function timeTeller(stretch: Span, timeZone: string | undefined): (span: Span) => string {
+export function timeTeller(whole: Period, timeZone: string | undefined): (period: Period) => string {
   const time = new Intl.DateTimeFormat('en-GB', { timeStyle: 'medium', timeZone });
   const dated = new Intl.DateTimeFormat('en-GB', { dateStyle: 'medium', timeStyle: 'medium', timeZone });
-  return (span) => {
-    const style = Math.max(lengthOf(stretch), lengthOf(span)) > HALF_DAY_MS ? dated : time;
-    const [from, to] = [style.format(span.fromUnixMs), style.format(span.toUnixMs)];
+  return (period) => {
+    const style = Math.max(lengthOf(whole), lengthOf(period)) > HALF_DAY_MS ? dated : time;
+    const [from, to] = [style.format(period.fromUnixMs), style.format(period.toUnixMs)];
     return from === to ? `at ${from}` : `from ${from} to ${to}`;
   };
 }

@@ -23,25 +23,25 @@ export type Move =
   | { readonly kind: 'heal' }
   | { readonly kind: 'pauseClient'; readonly ms: number; readonly isFenced: boolean }
   /** With both, the node is replaced. `comesOn` is a host's name or id. */
-  | { readonly kind: 'members'; readonly leaves: StageNode | null; readonly comesOn: string | null };
+  | { readonly kind: 'members'; readonly leaves: DrilledNode | null; readonly comesOn: string | null };
 export type MoveOf<K extends Move['kind']> = Extract<Move, { kind: K }>;
 
-export interface StageNode extends Pick<NodeView, 'nodeId' | 'name' | 'memberSlot' | 'standing' | 'hostId'> {
+export interface DrilledNode extends Pick<NodeView, 'nodeId' | 'name' | 'memberSlot' | 'standing' | 'hostId'> {
   readonly alive: boolean | null;
 }
 
 /** The cluster when a step begins. */
-export interface Stage {
+export interface DrilledCluster {
   readonly clusterId: string;
-  readonly nodes: readonly StageNode[];
+  readonly nodes: readonly DrilledNode[];
   /** Member slot. null: no leader is known. */
   readonly leader: number | null;
 }
 
-export interface Moment extends Stage {
+export interface Moment extends DrilledCluster {
   readonly random: Random;
   /** Returns a sentence if there are no such nodes. */
-  readonly find: (targets: string) => StageNode[] | string;
+  readonly find: (targets: string) => DrilledNode[] | string;
 }
 
 /** Returns a sentence if the step is impossible at this moment. */
@@ -65,20 +65,20 @@ export class Moves {
     this.#seeds = new Map(steps.map((step) => [step, random.integer(0, 0xffffffff)]));
   }
 
-  of(step: DrillStep, stage: Stage): Move | string {
+  of(step: DrillStep, drilled: DrilledCluster): Move | string {
     const random = new Random(this.#seeds.get(step) ?? 0);
     const picking = random.fork();
     const find = (targets: string) => {
       const text = targets === 'same' ? this.#same : targets;
       if (text === null) return '"same" needs an earlier step that names nodes';
       const found = findTargets(text, {
-        ...stage,
+        ...drilled,
         runs: ({ alive }) => alive === true,
         pick: (all) => picking.pick(all),
       });
       if (typeof found !== 'string') this.#same = found.map(({ name }) => name).join(',');
       return found;
     };
-    return step.plan({ ...stage, random, find });
+    return step.plan({ ...drilled, random, find });
   }
 }

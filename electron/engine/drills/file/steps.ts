@@ -6,7 +6,7 @@ import { targetRoles } from '../../../contract/targets.ts';
 import type { Random } from '../../checker/random.ts';
 import { drawMs } from './duration.ts';
 import { type Entries, HOUR_MS } from './entries.ts';
-import { drillEvents, type Moment, type Move, type Plan, type StageNode } from './moves.ts';
+import { type DrilledNode, drillEvents, type Moment, type Move, type Plan } from './moves.ts';
 
 interface StepKind {
   /** The entries that the step accepts besides its verb. */
@@ -19,7 +19,7 @@ type Aim<T> = (given: Entries, verb: string) => (moment: Moment) => T | string;
 /** Parses one entry of a step. The returned function picks the value for the action's field. */
 type Setting = (given: Entries, key: string) => (random: Random) => Record<string, number>;
 
-const someNodes: Aim<StageNode[]> = (given, verb) => {
+const someNodes: Aim<DrilledNode[]> = (given, verb) => {
   const text = given.text(verb) || given.refuse(verb, `say which nodes: ${targetRoles.join(', ')}, same, or names.`);
   return ({ find }) => find(text);
 };
@@ -133,8 +133,8 @@ function word<const T extends string>(known: readonly T[]): Aim<{ is: T }> {
   };
 }
 
-function linksOf(name: PartitionName, { nodes, leader }: Moment, about?: StageNode[]): { links: Link[] } | string {
-  const slotsOf = (some: readonly StageNode[]) => some.map(({ memberSlot }) => memberSlot);
+function linksOf(name: PartitionName, { nodes, leader }: Moment, about?: DrilledNode[]): { links: Link[] } | string {
+  const slotsOf = (some: readonly DrilledNode[]) => some.map(({ memberSlot }) => memberSlot);
   const links = namedPartition(name, { members: slotsOf(nodes), leader, ...(about && { targets: slotsOf(about) }) });
   return typeof links === 'string' ? links : { links };
 }

@@ -52,7 +52,7 @@ export class LockClients {
     this.#key = `${parts.prefix}lock`;
   }
 
-  get spans(): DrillOutcome['faults'] {
+  get periods(): DrillOutcome['faults'] {
     return this.#pauses.map(({ tenure, fromMs, toMs }) => ({ title: `${tenure.call.client} (paused)`, fromMs, toMs }));
   }
 

@@ -60,14 +60,14 @@ function faultLanes(run: Charted): DrillPicture {
   const x = scaleOf(run);
   const named = new Set([...new Set(run.faults.map(({ title }) => title))].slice(0, MAX_LANES));
   const lanes = [...Map.groupBy(run.faults, ({ title }) => (named.has(title) ? title : 'other faults'))];
-  const shapes = lanes.flatMap(([title, spans], lane) => {
+  const shapes = lanes.flatMap(([title, periods], lane) => {
     const y = lane * LANE_HEIGHT + 13;
     const text = title.length > MAX_TITLE ? `${title.slice(0, MAX_TITLE)}…` : title;
-    return spans
+    return periods
       .map(({ fromMs, toMs }) =>
         element('rect', { class: 'fault', x: x(fromMs), y: y + 4, width: Math.max(2, x(toMs) - x(fromMs)), height: 6 }),
       )
-      .concat(caption(text, { left: x(spans[0]?.fromMs ?? 0), right: x(spans.at(-1)?.toMs ?? 0), y }));
+      .concat(caption(text, { left: x(periods[0]?.fromMs ?? 0), right: x(periods.at(-1)?.toMs ?? 0), y }));
   });
   const bottom = lanes.length * LANE_HEIGHT;
   return picture('Faults, shaded in the charts below', bottom + AXIS_HEIGHT, [...timeAxis(run, bottom), ...shapes]);

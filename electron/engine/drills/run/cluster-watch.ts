@@ -3,13 +3,13 @@ import type { DrillOutcome } from '../../../contract/drills.ts';
 import type { FaultView } from '../../../contract/model.ts';
 import type { ActionPort } from '../../actions/action-kind.ts';
 import { headNow } from '../../actions/follow.ts';
-import { isServing, type MemberPicture, type Picture } from '../../status/cluster-status.ts';
+import { type ClusterStatus, isServing, type MemberStatus } from '../../status/cluster-status.ts';
 import { holdingFaults } from '../../status/observed-cluster.ts';
 
 export class ClusterWatch {
   readonly startedAtUnixMs: number;
   /** Nodes that did not run before the drill. Healing does not wait for them. */
-  readonly downBefore: readonly MemberPicture[];
+  readonly downBefore: readonly MemberStatus[];
   readonly #port: ActionPort;
   readonly #clusterId: string;
   #ballotBefore = 0;
@@ -18,12 +18,12 @@ export class ClusterWatch {
     this.#port = port;
     this.#clusterId = clusterId;
     this.startedAtUnixMs = port.faults.clock();
-    this.downBefore = this.picture.members.filter(({ alive }) => alive !== true);
+    this.downBefore = this.status.members.filter(({ alive }) => alive !== true);
     this.noteLeader();
   }
 
-  get picture(): Picture {
-    return this.#port.nodes.picture(this.#clusterId);
+  get status(): ClusterStatus {
+    return this.#port.nodes.status(this.#clusterId);
   }
 
   get heldFaults(): FaultView[] {
@@ -35,7 +35,7 @@ export class ClusterWatch {
   }
 
   /** When each fault was active, including faults that somebody else injected. */
-  get spans(): DrillOutcome['faults'] {
+  get periods(): DrillOutcome['faults'] {
     const { ledger, clock } = this.#port.faults;
     const period = { clusterId: this.#clusterId, fromUnixMs: this.startedAtUnixMs, toUnixMs: clock() };
     return ledger.recorded(period).map(({ title, fromUnixMs, toUnixMs }) => ({
@@ -47,12 +47,12 @@ export class ClusterWatch {
 
   /** True if a quorum follows a leader that was elected after `noteLeader`. */
   get hasNewLeader(): boolean {
-    const { picture } = this;
-    return isServing(picture) === true && (picture.leader?.ballot ?? 0) > this.#ballotBefore;
+    const { status } = this;
+    return isServing(status) === true && (status.leader?.ballot ?? 0) > this.#ballotBefore;
   }
 
   noteLeader(): void {
-    this.#ballotBefore = this.picture.leader?.ballot ?? this.#ballotBefore;
+    this.#ballotBefore = this.status.leader?.ballot ?? this.#ballotBefore;
   }
 
   /**
@@ -61,15 +61,15 @@ export class ClusterWatch {
    */
   followRecovery(): () => string[] {
     const sinceUnixMs = this.#port.faults.clock();
-    const head = headNow(this.picture);
+    const head = headNow(this.status);
     return () => {
-      const { members, working, leader } = this.picture;
-      const works = ({ observation, sample, standing, memberSlot }: MemberPicture) =>
+      const { members, working, leader } = this.status;
+      const works = ({ observation, sample, standing, memberSlot }: MemberStatus) =>
         leader !== null &&
         (observation?.observedAtUnixMs ?? 0) > sinceUnixMs &&
         (sample?.decidedUpTo ?? -1) >= head &&
         (standing !== 'voter' || working.includes(memberSlot));
-      const wasDown = ({ nodeId }: MemberPicture) => this.downBefore.some((one) => one.nodeId === nodeId);
+      const wasDown = ({ nodeId }: MemberStatus) => this.downBefore.some((one) => one.nodeId === nodeId);
       return members.filter((member) => !wasDown(member) && !works(member)).map(({ name }) => name);
     };
   }

@@ -2,7 +2,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { FaultView } from '../../../contract/model.ts';
 import type { FaultPort } from '../../actions/fault-port.ts';
-import type { MemberPicture, Picture } from '../../status/cluster-status.ts';
+import type { ClusterStatus, MemberStatus } from '../../status/cluster-status.ts';
 
 /** A host that hangs must not hold up the next step or the healing. */
 const ANSWER_WITHIN_MS = 1000;
@@ -10,7 +10,7 @@ const ANSWER_WITHIN_MS = 1000;
 interface Doubt {
   readonly fault: FaultView;
   /** The node's state before the fault. */
-  readonly holder: MemberPicture;
+  readonly holder: MemberStatus;
   asking: Promise<void> | null;
 }
 
@@ -22,8 +22,8 @@ export class Doubts {
     this.#port = port;
   }
 
-  addLastFault(before: Picture): void {
-    const [fault] = this.#port.ledger.list(before.situation.cluster.clusterId);
+  addLastFault(before: ClusterStatus): void {
+    const [fault] = this.#port.ledger.list(before.cluster.clusterId);
     for (const holder of before.members)
       if (fault?.nodes.some(({ nodeId }) => nodeId === holder.nodeId)) this.#open.add({ fault, holder, asking: null });
   }
@@ -37,7 +37,7 @@ export class Doubts {
   }
 
   /** Each fault with the nodes on which no effect was seen. `isWhole`: these are all its nodes. */
-  unproven({ members }: Picture): { title: string; names: string[]; isWhole: boolean }[] {
+  unproven({ members }: ClusterStatus): { title: string; names: string[]; isWhole: boolean }[] {
     // A short fault may be over before its process has exited. Then the node's next process is the proof.
     const hasRestarted = ({ fault, holder }: Doubt) =>
       fault.disables === 'process' &&

@@ -46,8 +46,8 @@ export async function runDrill(
     return { state, detail: proofs.map(({ text }) => text).join(' '), proofs };
   });
   const { leaderChanges } = watch;
-  const unproven = running.doubts.unproven(watch.picture);
-  const faults = [...watch.spans, ...probe.lock.spans];
+  const unproven = running.doubts.unproven(watch.status);
+  const faults = [...watch.periods, ...probe.lock.periods];
   const judged = await always(JUDGE, FINAL_READ_MS, async (signal) => ({
     state: 'succeeded',
     detail: null,
@@ -139,7 +139,7 @@ function startGuard({ port, order, drill, probe, watch, doubts }: Running) {
   const abort = new AbortController();
   const check = () => {
     try {
-      const nodesDown = watch.picture.members.filter(({ alive }) => alive !== true).length;
+      const nodesDown = watch.status.members.filter(({ alive }) => alive !== true).length;
       const vitals = { ...probe.log.vitals, leaderChanges: watch.leaderChanges, nodesDown };
       const met = drill.aborts.find((condition) => condition.isMet(vitals));
       if (met) abort.abort(new Ended('aborted', met.text));

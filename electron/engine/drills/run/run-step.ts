@@ -19,7 +19,7 @@ import { Ended } from '../file/verdict.ts';
 import { LOCK_LEASE_SECONDS } from '../probe/lock-clients.ts';
 import { changeMembers } from './change-members.ts';
 import { endFaults } from './healing.ts';
-import { innerRun, type Running, stageOf, waitUntil } from './running.ts';
+import { drilledOf, innerRun, type Running, waitUntil } from './running.ts';
 
 const RETRY_MS = 250;
 /** After these failures nothing has changed. */
@@ -49,7 +49,7 @@ export async function runStep(
   const giveUpAtMs = performance.now() + STEP_PATIENCE_MS;
   for (;;)
     try {
-      const move = moves.of(step, stageOf(running.watch.picture));
+      const move = moves.of(step, drilledOf(running.watch.status));
       if (typeof move === 'string') throw refused(`${move}.`);
       return await make(running, move, signal);
     } catch (error) {
@@ -85,12 +85,12 @@ async function act(running: Running, action: Action, signal: AbortSignal): Promi
   // The action may end a process, and with it the evidence of an earlier fault.
   await doubts.seekProofs();
   signal.throwIfAborted();
-  const { picture } = watch;
-  const { refusals, remedies, after } = consequenceOf(picture.situation, action);
+  const { status } = watch;
+  const { refusals, remedies, after } = consequenceOf(status, action);
   if (refusals.length > 0) throw refused(refusals.join(' '), remedies);
   if (!order.mayStopWrites && after.writable !== true)
     throw refused('it would leave no quorum, and this drill was not allowed to stop writes.');
-  const already = alreadyThere(picture, action);
+  const already = alreadyThere(status, action);
   if (already !== null) return already;
   const { run } = kindOf(action);
   if (typeof run !== 'function') throw new Error(`${action.kind} is no step of a drill`);
@@ -98,7 +98,7 @@ async function act(running: Running, action: Action, signal: AbortSignal): Promi
   const inner = innerRun(running, signal);
   const outcome = await run(port, inner, action);
   if (typeof outcome !== 'string') throw new Ended('unknown', outcome.outcome);
-  if (inner.unknown.includes(PROVE)) doubts.addLastFault(picture);
+  if (inner.unknown.includes(PROVE)) doubts.addLastFault(status);
   return outcome;
 }
 

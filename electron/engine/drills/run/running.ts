@@ -4,11 +4,11 @@ import type { DrillOrder } from '../../../contract/drills.ts';
 import type { ActionPort } from '../../actions/action-kind.ts';
 import { FailureError, failureOf, isAbort } from '../../failures/failure.ts';
 import type { OperationRun, Operations, StepName } from '../../operations/operations.ts';
-import type { Picture } from '../../status/cluster-status.ts';
 import type { Members } from '../../provision/members/members.ts';
+import type { ClusterStatus } from '../../status/cluster-status.ts';
 import type { FleetStore } from '../../store/store.ts';
 import type { Drill } from '../file/drill-file.ts';
-import type { Stage } from '../file/moves.ts';
+import type { DrilledCluster } from '../file/moves.ts';
 import type { Probe, ProbedNode } from '../probe/probe.ts';
 import type { ClusterWatch } from './cluster-watch.ts';
 import type { Doubts } from './doubts.ts';
@@ -32,8 +32,8 @@ export interface Running {
   readonly doubts: Doubts;
 }
 
-export function stageOf({ situation, members, leader }: Picture): Stage {
-  return { clusterId: situation.cluster.clusterId, nodes: members, leader: leader?.memberSlot ?? null };
+export function drilledOf({ members, leader, cluster }: ClusterStatus): DrilledCluster {
+  return { clusterId: cluster.clusterId, nodes: members, leader: leader?.memberSlot ?? null };
 }
 
 /** Rejects when the signal aborts. */

@@ -85,12 +85,12 @@ function diskReasons(disk: DiskSample, { forecasts, nowUnixMs }: HostFindings): 
 
 /** "At the current rate it will be full in about 3 days (between 2 days and 5 days)". */
 export function sayForecast(forecast: Extract<Forecast, { kind: 'fills' }>, nowUnixMs: number): string {
-  const span = (atUnixMs: number) => {
+  const period = (atUnixMs: number) => {
     const hours = Math.max(0, (atUnixMs - nowUnixMs) / 3_600_000);
     return hours < 48 ? `${Math.max(1, Math.round(hours))} h` : `${Math.round(hours / 24)} days`;
   };
   const { fullAtUnixMs, earliestUnixMs, latestUnixMs } = forecast;
-  return `At the current rate it will be full in about ${span(fullAtUnixMs)} (between ${span(earliestUnixMs)} and ${span(latestUnixMs)})`;
+  return `At the current rate it will be full in about ${period(fullAtUnixMs)} (between ${period(earliestUnixMs)} and ${period(latestUnixMs)})`;
 }
 
 function raidReasons(hardware: Hardware | null): HealthReason[] {

@@ -132,7 +132,7 @@ describe('incidents', () => {
       );
     return log;
   };
-  const spans = ({ incidents }: IncidentLog) =>
+  const periods = ({ incidents }: IncidentLog) =>
     incidents.map(
       ({ beganAtUnixMs, endedAtUnixMs: end, isEndKnown }) =>
         `${beganAtUnixMs / 1000}-${end === null ? '' : `${end / 1000}${isEndKnown ? '' : '+'}`}`,
@@ -146,7 +146,7 @@ describe('incidents', () => {
     ['xxxxxx.....xxxxxx', ['11-', '0-5']],
     [`xxxxxx${'?'.repeat(20)}`, ['0-']],
     [`xxxxxx${'?'.repeat(20)}.`, ['0-5+']],
-  ])('%s gives %j', (story, wanted) => expect(spans(watched(story))).toEqual(wanted));
+  ])('%s gives %j', (story, wanted) => expect(periods(watched(story))).toEqual(wanted));
 
   it('go on after a restart, with their text updated', () => {
     const log = new IncidentLog(watched('xxxxxx').incidents);
@@ -165,7 +165,7 @@ describe('incidents', () => {
     const log = watched(story.slice(100), 100, new IncidentLog(watched(story.slice(0, 20)).incidents));
     for (let times = 0; times < 2; times += 1) {
       log.merge(watched(story.slice(5, 118), 5).incidents, 100_000);
-      expect(spans(log)).toEqual(wanted);
+      expect(periods(log)).toEqual(wanted);
     }
   });
 });

@@ -1,7 +1,7 @@
 /** Tests when a new cluster has a quorum. */
 import { expect, it } from 'vitest';
-import { type MemberPicture, pictureOf } from '../../status/cluster-status.ts';
-import { type Example, situationExample } from '../../status/observed-example.ts';
+import { clusterStatusOf, type MemberStatus } from '../../status/cluster-status.ts';
+import { type Example, observedExample } from '../../status/observed-example.ts';
 import { Observations } from '../../telemetry/observations.ts';
 import { waitForQuorum } from './serving.ts';
 
@@ -11,11 +11,11 @@ const stale = { ageMs: 4000 };
 
 /** The immediate result. A wait is aborted. */
 async function quorumOf(example: Example, including?: number): Promise<string> {
-  const picture = pictureOf(situationExample(example));
-  const member = picture.members.find((one: MemberPicture) => one.memberSlot === including);
+  const status = clusterStatusOf(observedExample(example));
+  const member = status.members.find((one: MemberStatus) => one.memberSlot === including);
   const observations = new Observations();
   observations.waitFor = async (probe) => probe();
-  const port = { observations, picture: () => picture };
+  const port = { observations, status: () => status };
   const wanted = member ? { clusterId, including: { ...member, clusterId } } : { clusterId };
   const result = await waitForQuorum(port, wanted, ended).catch((error: Error) => ({ detail: error.message }));
   return result.detail ?? '';

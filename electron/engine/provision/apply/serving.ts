@@ -8,7 +8,7 @@ import type { ConsoleTls } from '../../certificates/cluster-keys.ts';
 import { EtcdClient } from '../../etcd/client.ts';
 import { FailureError } from '../../failures/failure.ts';
 import type { StepResult } from '../../operations/operations.ts';
-import type { MemberPicture, Picture } from '../../status/cluster-status.ts';
+import type { ClusterStatus, MemberStatus } from '../../status/cluster-status.ts';
 import { endpointOf, type StoredMember } from '../../store/records.ts';
 
 const QUORUM_WITHIN_MS = 30_000;
@@ -21,41 +21,44 @@ const KEY_PREFIX = 'synod/verify/';
  * state of each node.
  */
 export async function waitForQuorum(
-  port: Pick<ServicePort, 'observations' | 'picture'>,
+  port: Pick<ServicePort, 'observations' | 'status'>,
   wanted: { clusterId: string; including?: Pick<StoredMember, 'memberSlot'> },
   signal: AbortSignal,
 ): Promise<StepResult> {
   const { clusterId, including } = wanted;
-  const leader = await port.observations.waitFor(() => agreedLeader(port.picture(clusterId), including), {
+  const leader = await port.observations.waitFor(() => agreedLeader(port.status(clusterId), including), {
     timeoutMs: QUORUM_WITHIN_MS,
     signal,
   });
   if (leader) return { state: 'succeeded', detail: `${leader.name} leads` };
-  throw noQuorum(port.picture(clusterId));
+  throw noQuorum(port.status(clusterId));
 }
 
-function agreedLeader(picture: Picture, including: Pick<StoredMember, 'memberSlot'> | undefined): MemberPicture | null {
-  if (picture.leader === null || picture.working.length < picture.quorumSize) return null;
-  if (including && !picture.working.includes(including.memberSlot)) return null;
-  return picture.members.find((member) => member.memberSlot === picture.leader?.memberSlot) ?? null;
+function agreedLeader(
+  status: ClusterStatus,
+  including: Pick<StoredMember, 'memberSlot'> | undefined,
+): MemberStatus | null {
+  if (status.leader === null || status.working.length < status.quorumSize) return null;
+  if (including && !status.working.includes(including.memberSlot)) return null;
+  return status.members.find((member) => member.memberSlot === status.leader?.memberSlot) ?? null;
 }
 
-function noQuorum({ members, situation }: Picture): FailureError {
+function noQuorum({ members, hosts, cluster }: ClusterStatus): FailureError {
   const words = members.map(({ name, sample, service }) => {
     if (!sample) return `${name} does not answer${service?.reason ? ` (${service.reason})` : ''}`;
     const leader = members.find((other) => other.memberSlot === sample.believedLeader)?.name ?? 'no leader';
     const reached = sample.peers.filter((peer) => peer.connected).length;
     return `${name} believes in ${leader} and reaches ${reached} of ${members.length - 1} peers`;
   });
-  const hosts = members.map(({ hostId }) => situation.hosts.get(hostId)?.name ?? hostId);
+  const names = members.map(({ hostId }) => hosts.get(hostId)?.name ?? hostId);
   return new FailureError({
     kind: 'noQuorum',
     message: `The nodes did not agree on a leader within ${QUORUM_WITHIN_MS / 1000} s: ${words.join('; ')}.`,
     nextStep:
       "Check that the hosts reach each other on the peer port, which a firewall may block, and read the nodes' logs. Then run this again.",
     remedies: [
-      { kind: 'checkHosts', hosts },
-      { kind: 'showLog', cluster: situation.cluster.name },
+      { kind: 'checkHosts', hosts: names },
+      { kind: 'showLog', cluster: cluster.name },
     ],
   });
 }

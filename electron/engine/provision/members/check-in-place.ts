@@ -49,6 +49,6 @@ export async function checkInPlace(work: MembersWork, leaving: StoredMember, com
 
 /** If the node is known not to run, a listener on its ports is another program. */
 function mayListen({ parts, cluster }: MembersWork, { nodeId }: StoredMember): boolean {
-  const service = parts.nodes.picture(cluster.clusterId).members.find((one) => one.nodeId === nodeId)?.service;
+  const service = parts.nodes.status(cluster.clusterId).members.find((one) => one.nodeId === nodeId)?.service;
   return !service || service.state === 'running' || service.state === 'unknown';
 }

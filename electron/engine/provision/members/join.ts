@@ -123,7 +123,7 @@ async function catchUp({ parts, claim: { run }, cluster }: MembersWork, member: 
   const { clusterId } = cluster;
   const { nodes, hosts } = parts;
   await run.step(stepName(hosts.get(member.hostId), CATCH_UP), async () => {
-    const head = headNow(nodes.picture(clusterId));
+    const head = headNow(nodes.status(clusterId));
     const wait = { clusterId, timeoutMs: PROGRESS_WITHIN_MS, signal: run.signal };
     for (let reached = -1; ; ) {
       const seen = await follow(nodes, wait, (now) => {
@@ -134,7 +134,7 @@ async function catchUp({ parts, claim: { run }, cluster }: MembersWork, member: 
       if (seen === 'level') return { state: 'succeeded', detail: `decided up to ${head}` };
       if (seen === null) {
         const host = hosts.get(member.hostId).name;
-        throw standsStill(memberOf(nodes.picture(clusterId), member.nodeId), { cluster, host, reached, head });
+        throw standsStill(memberOf(nodes.status(clusterId), member.nodeId), { cluster, host, reached, head });
       }
       reached = seen;
     }

@@ -4,7 +4,7 @@ import { runFailover } from '../../actions/hand-over.ts';
 import { FailureError, failureOf } from '../../failures/failure.ts';
 import { wayToForget } from '../../hosts/host-in-use.ts';
 import { advice, asNextStep, joined, nextStepOf } from '../../status/advice.ts';
-import type { Picture } from '../../status/cluster-status.ts';
+import type { ClusterStatus } from '../../status/cluster-status.ts';
 import { asSentence } from '../../status/wording.ts';
 import type { StoredMember } from '../../store/records.ts';
 import { HostApply, hostStepsOf, stepName } from '../apply/host-apply.ts';
@@ -48,8 +48,8 @@ export async function leave(work: MembersWork, member: StoredMember): Promise<vo
 export async function handOver({ parts, claim: { run }, cluster }: MembersWork, member: StoredMember): Promise<void> {
   const { clusterId } = cluster;
   const wait = { clusterId, timeoutMs: SETTLED_WITHIN_MS, signal: run.signal };
-  for (let tries = 1; leads(parts.nodes.picture(clusterId), member); tries++) {
-    const before = parts.nodes.picture(clusterId);
+  for (let tries = 1; leads(parts.nodes.status(clusterId), member); tries++) {
+    const before = parts.nodes.status(clusterId);
     // A node that has just become a voter may not have reported that yet.
     const heir = await follow(parts.nodes, wait, (now) => heirIn(now, member));
     if (heir === null) throw noHeir(member);
@@ -66,9 +66,9 @@ export async function handOver({ parts, claim: { run }, cluster }: MembersWork, 
   }
 }
 
-function heirIn(picture: Picture, member: StoredMember): string | null {
-  const others = picture.members.filter(
-    ({ memberSlot }) => memberSlot !== member.memberSlot && picture.working.includes(memberSlot),
+function heirIn(status: ClusterStatus, member: StoredMember): string | null {
+  const others = status.members.filter(
+    ({ memberSlot }) => memberSlot !== member.memberSlot && status.working.includes(memberSlot),
   );
   const [heir] = others.toSorted((a, b) => (b.sample?.decidedUpTo ?? 0) - (a.sample?.decidedUpTo ?? 0));
   return heir?.nodeId ?? null;

@@ -58,14 +58,14 @@ export class Members {
     const member = 'nodeId' in change ? this.#memberOf(cluster, change.nodeId) : null;
     const unfit = 'hostId' in change ? await unfitFor(this.#parts.provisioning, cluster, change) : [];
     const wait = { clusterId: cluster.clusterId, timeoutMs: HEARD_WITHIN_MS, signal: new AbortController().signal };
-    const { nowUnixMs } = nodes.picture(cluster.clusterId).situation;
+    const { nowUnixMs } = nodes.status(cluster.clusterId);
     await follow(nodes, wait, (now) => (isHeardSince(now, nowUnixMs) ? now : null));
     const busy = this.#parts.operations
       .running()
       .find(({ clusterId, operationId }) => clusterId === cluster.clusterId && operationId !== askedBy);
     const preview = previewOf({
       change,
-      picture: nodes.picture(cluster.clusterId),
+      status: nodes.status(cluster.clusterId),
       member,
       begun: 'hostId' in change ? carriedBeside(store, change) : null,
       hosts: {
@@ -169,7 +169,7 @@ export class Members {
     ]);
     const member = await join(work, await newcomerOf(work, change));
     // Otherwise no voter would be left.
-    if (isOfLast({ change, picture: parts.nodes.picture(cluster.clusterId), member: leaving }))
+    if (isOfLast({ change, status: parts.nodes.status(cluster.clusterId), member: leaving }))
       await promote(work, member);
     await leave(work, leaving);
     await promote(work, member);
@@ -210,9 +210,9 @@ export class Members {
     if (moving !== null) return [];
     if (dataFolder === change.dataFolder) return [`The data of ${name} are in ${sayFolder(dataFolder)} already.`];
     const { hosts, nodes } = this.#parts.provisioning;
-    const { members, situation } = nodes.picture(change.clusterId);
+    const { members, cluster } = nodes.status(change.clusterId);
     const reason = members.find((one) => one.nodeId === member.nodeId)?.service?.reason ?? null;
-    const names = { cluster: situation.cluster.name, node: name, host: hosts.get(member.hostId).name };
+    const names = { cluster: cluster.name, node: name, host: hosts.get(member.hostId).name };
     return refusesData(reason)
       ? [joined([`${name} refuses its data, and would refuse a copy of them.`, wayOut(names)])]
       : [];

@@ -8,10 +8,10 @@ import type { HostPlace } from '../../../../cluster-node/contract/host-layout.ts
 import { follow, headNow, isLevel, memberOf } from '../../actions/follow.ts';
 import { askService, sayService } from '../../actions/node-service.ts';
 import { FailureError } from '../../failures/failure.ts';
-import { advice, asNextStep, seeLog } from '../../status/advice.ts';
-import { refusesData } from '../../status/refused-data.ts';
 import { scriptFromStdin } from '../../ssh/basics/shell-command.ts';
 import { SshError } from '../../ssh/basics/ssh-error.ts';
+import { advice, asNextStep, seeLog } from '../../status/advice.ts';
+import { refusesData } from '../../status/refused-data.ts';
 import { dataFoldersOf, type StoredMember } from '../../store/records.ts';
 import { agentReady } from '../apply/agent-ready.ts';
 import { takeCapture } from '../apply/capture.ts';
@@ -106,7 +106,7 @@ async function stop(work: MembersWork, member: StoredMember): Promise<void> {
   const { run } = work.claim;
   const { clusterId } = cluster;
   const { nodeId, hostId, name } = member;
-  const before = parts.nodes.picture(clusterId);
+  const before = parts.nodes.status(clusterId);
   const mayHandOver = before.working.some((slot) => slot !== member.memberSlot);
   if (mayHandOver) await handOver(work, member);
   const host = parts.hosts.get(hostId);
@@ -145,7 +145,7 @@ async function startOn(work: MembersWork, member: StoredMember): Promise<void> {
   const apply = new HostApply(parts, wish, { run, log, fence: claim.fence });
   await apply.check();
   await apply.put();
-  const head = headNow(parts.nodes.picture(clusterId));
+  const head = headNow(parts.nodes.status(clusterId));
   await apply.start();
   await apply.verify();
   await run.step(stepName(wish.host, LEVEL), async () => {

@@ -3,15 +3,15 @@ import { majorityOf } from '../../../../cluster-node/contract/configuration.ts';
 import type { MembersChange, MembersPreview, QuorumAt } from '../../../contract/members.ts';
 import { type Advice, objections } from '../../status/advice.ts';
 import { hangingDisks } from '../../status/cluster-health.ts';
+import type { ClusterStatus } from '../../status/cluster-status.ts';
 import { wayToNewCluster } from '../../status/lost-quorum.ts';
-import type { Picture } from '../../status/cluster-status.ts';
 import { listed } from '../../status/wording.ts';
 import type { StoredMember } from '../../store/records.ts';
 import { hasOtherPorts } from './newcomer.ts';
 
 export interface PreviewInput {
   readonly change: MembersChange;
-  readonly picture: Picture;
+  readonly status: ClusterStatus;
   /** The member that leaves or moves. null: a node is only added. */
   readonly member: StoredMember | null;
   /** The new node of an earlier attempt. null: there is none. */
@@ -37,11 +37,11 @@ export function previewOf(input: PreviewInput): MembersPreview {
 
 export function titleOf({
   change,
-  picture,
+  status,
   member,
   hosts,
-}: Pick<PreviewInput, 'change' | 'picture' | 'member' | 'hosts'>) {
-  const { name } = picture.situation.cluster;
+}: Pick<PreviewInput, 'change' | 'status' | 'member' | 'hosts'>) {
+  const { name } = status.cluster;
   const who = member?.name ?? 'a node';
   switch (change.kind) {
     case 'add':
@@ -58,11 +58,11 @@ export function titleOf({
 }
 
 function quorumsOf(input: PreviewInput): QuorumAt[] {
-  const { change, picture, member } = input;
-  const voters = picture.voters.length;
-  const working = picture.working.length;
-  const votes = member !== null && !member.isLeaving && picture.voters.includes(member.memberSlot) ? 1 : 0;
-  const works = member !== null && picture.working.includes(member.memberSlot) ? 1 : 0;
+  const { change, status, member } = input;
+  const voters = status.voters.length;
+  const working = status.working.length;
+  const votes = member !== null && !member.isLeaving && status.voters.includes(member.memberSlot) ? 1 : 0;
+  const works = member !== null && status.working.includes(member.memberSlot) ? 1 : 0;
   const at = (when: QuorumAt['when'], counts: { voters: number; working: number }): QuorumAt => {
     const size = majorityOf(counts.voters);
     return { when, ...counts, size, tolerates: counts.working - size };
@@ -88,14 +88,14 @@ function quorumsOf(input: PreviewInput): QuorumAt[] {
   }
 }
 
-function refusalsOf({ change, picture, member }: PreviewInput, quorums: readonly QuorumAt[]): Advice[] {
+function refusalsOf({ change, status, member }: PreviewInput, quorums: readonly QuorumAt[]): Advice[] {
   if (change.kind === 'move') return [];
-  const { name } = picture.situation.cluster;
+  const { name } = status.cluster;
   const [now, ...later] = quorums;
   if (now === undefined || now.tolerates < 0)
     return [
-      `${name} has no quorum now, and only a quorum can change its members. ${unheardOf(picture, member) ?? 'Bring nodes back first.'}`,
-      ...[wayToNewCluster(picture)].filter((way) => way !== null),
+      `${name} has no quorum now, and only a quorum can change its members. ${unheardOf(status, member) ?? 'Bring nodes back first.'}`,
+      ...[wayToNewCluster(status)].filter((way) => way !== null),
     ];
   if (later.some(({ voters }) => voters === 0))
     return [
@@ -103,24 +103,24 @@ function refusalsOf({ change, picture, member }: PreviewInput, quorums: readonly
     ];
   const short = later.find(({ tolerates }) => tolerates < 0);
   if (short === undefined) return [];
-  const away = picture.members.filter(
+  const away = status.members.filter(
     (one) =>
       one.standing === 'voter' &&
       one.alive !== null &&
       one.nodeId !== member?.nodeId &&
-      !picture.working.includes(one.memberSlot),
+      !status.working.includes(one.memberSlot),
   );
   const who =
     away.length > 0
       ? `: ${listed(away.map((one) => one.name))} ${away.length === 1 ? 'is' : 'are'} not working now`
       : '';
   return [
-    `It would leave ${short.working} of ${short.voters} voters working, and ${short.size} are needed${who}. ${unheardOf(picture, member) ?? 'Bring nodes back first.'}`,
+    `It would leave ${short.working} of ${short.voters} voters working, and ${short.size} are needed${who}. ${unheardOf(status, member) ?? 'Bring nodes back first.'}`,
   ];
 }
 
 function warningsOf(input: PreviewInput, quorums: readonly QuorumAt[]): string[] {
-  const { picture, member, change } = input;
+  const { status, member, change } = input;
   const [now] = quorums;
   const during = quorums.find(({ when }) => when === 'during');
   const after = quorums.find(({ when }) => when === 'after');
@@ -136,16 +136,16 @@ function warningsOf(input: PreviewInput, quorums: readonly QuorumAt[]): string[]
     );
   if (after && after.voters % 2 === 0 && change.kind !== 'move')
     warnings.push(`${after.voters} voters tolerate no more failures than ${after.voters - 1} do; use an odd number.`);
-  warnings.push(...optionsOf(input), ...hangingDisks(picture));
-  const unheard = unheardOf(picture, member);
+  warnings.push(...optionsOf(input), ...hangingDisks(status));
+  const unheard = unheardOf(status, member);
   if (unheard !== null) warnings.push(unheard);
   return warnings;
 }
 
 /** Says so if the new node's folder or ports are not those that the operator may expect. */
-function optionsOf({ change, picture, member, begun }: PreviewInput): string[] {
+function optionsOf({ change, status, member, begun }: PreviewInput): string[] {
   if (!('hostId' in change)) return [];
-  const hasJoined = picture.members.some(({ nodeId, standing }) => nodeId === begun?.nodeId && standing !== 'outside');
+  const hasJoined = status.members.some(({ nodeId, standing }) => nodeId === begun?.nodeId && standing !== 'outside');
   if (begun !== null && hasJoined)
     return begun.dataFolder === change.dataFolder && !hasOtherPorts(begun, change)
       ? []
@@ -161,8 +161,8 @@ function optionsOf({ change, picture, member, begun }: PreviewInput): string[] {
 }
 
 /** True if the only voter is replaced on another host. The new node must then vote before the old one leaves. */
-export function isOfLast({ change, picture, member }: Pick<PreviewInput, 'change' | 'picture' | 'member'>): boolean {
-  const isOnly = picture.voters.length === 1 && picture.voters[0] === member?.memberSlot;
+export function isOfLast({ change, status, member }: Pick<PreviewInput, 'change' | 'status' | 'member'>): boolean {
+  const isOnly = status.voters.length === 1 && status.voters[0] === member?.memberSlot;
   return change.kind === 'replace' && isOnly && !isInPlace(change, member);
 }
 
@@ -176,8 +176,8 @@ function sayFolder(folder: string | null): string {
 }
 
 /** Nodes whose state is unknown, apart from this member. null: there are none. */
-function unheardOf(picture: Picture, member: StoredMember | null): string | null {
-  const unheard = picture.members.filter((one) => one.alive === null && one.nodeId !== member?.nodeId);
+function unheardOf(status: ClusterStatus, member: StoredMember | null): string | null {
+  const unheard = status.members.filter((one) => one.alive === null && one.nodeId !== member?.nodeId);
   if (unheard.length === 0) return null;
   return `${listed(unheard.map((one) => one.name))} ${unheard.length === 1 ? 'is' : 'are'} not reporting.`;
 }

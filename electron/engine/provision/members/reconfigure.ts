@@ -7,7 +7,7 @@ import { follow } from '../../actions/follow.ts';
 import type { NodePort } from '../../actions/node-port.ts';
 import { AgentError } from '../../agents/agent-error.ts';
 import { FailureError } from '../../failures/failure.ts';
-import type { MemberPicture, Picture } from '../../status/cluster-status.ts';
+import type { ClusterStatus, MemberStatus } from '../../status/cluster-status.ts';
 
 export interface ConfigurationStep {
   readonly isDone: (now: Configuration) => boolean;
@@ -60,7 +60,7 @@ async function insist(
   port: NodePort,
   at: Asked,
   failed: string,
-  ask: (leader: MemberPicture) => Promise<Heard>,
+  ask: (leader: MemberStatus) => Promise<Heard>,
 ): Promise<Configuration> {
   const deadline = port.clock() + IN_FORCE_WITHIN_MS;
   let reason: string | null = null;
@@ -74,7 +74,7 @@ async function insist(
     await follow(port, { ...at, timeoutMs: NEWS_WITHIN_MS }, (now) => (isNews(now, askedAt) ? now : null));
   }
   at.signal.throwIfAborted();
-  const name = port.picture(at.clusterId).situation.cluster.name;
+  const name = port.status(at.clusterId).cluster.name;
   throw new FailureError({
     kind: reason === null ? 'noLeader' : 'reconfigureRefused',
     message: `${failed}: ${reason ?? `${name} has no leader`}.`,
@@ -92,10 +92,10 @@ async function asking(ask: () => Promise<Heard>): Promise<Heard> {
   }
 }
 
-function leaderOf(picture: Picture): MemberPicture | null {
-  return picture.members.find((member) => member.memberSlot === picture.leader?.memberSlot) ?? null;
+function leaderOf(status: ClusterStatus): MemberStatus | null {
+  return status.members.find((member) => member.memberSlot === status.leader?.memberSlot) ?? null;
 }
 
-function isNews({ members }: Picture, sinceUnixMs: number): boolean {
+function isNews({ members }: ClusterStatus, sinceUnixMs: number): boolean {
   return members.some(({ observation }) => (observation?.observedAtUnixMs ?? 0) > sinceUnixMs);
 }

@@ -3,7 +3,7 @@ import { follow } from '../../actions/follow.ts';
 import type { CommandLog } from '../../audit/command-log.ts';
 import { afterChanges, FailureError, failureOf, isAbort } from '../../failures/failure.ts';
 import { type Advice, asNextStep, joined, nextStepOf, remediesOf, textOf } from '../../status/advice.ts';
-import type { Picture } from '../../status/cluster-status.ts';
+import type { ClusterStatus } from '../../status/cluster-status.ts';
 import { asSentence, counted } from '../../status/wording.ts';
 import { loggedOf, type StoredCluster, type StoredMember } from '../../store/records.ts';
 import { verifyServing, waitForQuorum } from '../apply/serving.ts';
@@ -54,14 +54,14 @@ export async function seeItServe(
   const wanted = including === undefined ? { clusterId } : { clusterId, including };
   await run.step({ ...WHOLE, step: 'Quorum' }, () => waitForQuorum(parts.nodes, wanted, run.signal));
   await run.step({ ...WHOLE, step: 'Write and read' }, async () => {
-    const { working } = parts.nodes.picture(clusterId);
+    const { working } = parts.nodes.status(clusterId);
     const members = parts.store.listMembers(clusterId).filter((member) => working.includes(member.memberSlot));
     return verifyServing(members, await parts.keysOf(clusterId).consoleTls(), run.signal);
   });
 }
 
-export function leads(picture: Picture, member: StoredMember): boolean {
-  return picture.leader?.memberSlot === member.memberSlot;
+export function leads(status: ClusterStatus, member: StoredMember): boolean {
+  return status.leader?.memberSlot === member.memberSlot;
 }
 
 /** Adds to a failure what was already done and how to continue. */
@@ -94,8 +94,8 @@ export const seen = [
 /** Waits for a while until all voters work, then reports how many more may fail. */
 export async function sayTolerance({ parts: { nodes }, cluster, claim }: MembersWork): Promise<string> {
   const wait = { clusterId: cluster.clusterId, timeoutMs: HEARD_WITHIN_MS, signal: claim.run.signal };
-  const isWhole = (now: Picture) => (now.working.length === now.voters.length ? now : null);
-  const { voters, working, quorumSize } = (await follow(nodes, wait, isWhole)) ?? nodes.picture(cluster.clusterId);
+  const isWhole = (now: ClusterStatus) => (now.working.length === now.voters.length ? now : null);
+  const { voters, working, quorumSize } = (await follow(nodes, wait, isWhole)) ?? nodes.status(cluster.clusterId);
   const spare = Math.max(0, working.length - quorumSize);
   const failures = spare === 0 ? 'no failure' : counted(spare, 'failure');
   return `${cluster.name} has ${counted(voters.length, 'voter')}, and ${working.length} of them work: ${failures} can be tolerated.`;

@@ -274,7 +274,7 @@ export class Planning {
   /** Advice for a host that does not answer and may never return, if the cluster works without it. */
   #wayWithout({ cluster, member, host }: HostWish): Advice[] {
     const { hosts, nodes } = this.#options;
-    if (hosts.isReachable(host.hostId) || isServing(nodes.picture(cluster.clusterId)) !== true) return [];
+    if (hosts.isReachable(host.hostId) || isServing(nodes.status(cluster.clusterId)) !== true) return [];
     return [wayWithout({ cluster: cluster.name, node: member.name, host: host.name })];
   }
 

@@ -8,8 +8,8 @@ import { FailureError, failureOf } from '../../failures/failure.ts';
 import { wayToForget, wayWithout } from '../../hosts/host-in-use.ts';
 import type { OperationRun } from '../../operations/operations.ts';
 import { type Advice, advice, asNextStep, joined, nextStepOf } from '../../status/advice.ts';
-import { wayToNewCluster } from '../../status/lost-quorum.ts';
 import { isServing } from '../../status/cluster-status.ts';
+import { wayToNewCluster } from '../../status/lost-quorum.ts';
 import { counted, listed } from '../../status/wording.ts';
 import { dataFoldersOf, type StoredCluster, type StoredMember } from '../../store/records.ts';
 import { compareWithCapture, forgetCapture, takeCapture } from '../apply/capture.ts';
@@ -119,9 +119,9 @@ async function checkAll(
   if (first === undefined) return [];
   const [{ wish }, error] = first;
   if (!isMajority(all.length - away.size, all.length))
-    throw orElse(error, wayToNewCluster(parts.nodes.picture(clusterId)));
+    throw orElse(error, wayToNewCluster(parts.nodes.status(clusterId)));
   if (!follows && !(await hasLostQuorum(parts.nodes, clusterId, signal)))
-    throw orElse(error, wayAround(wish, isServing(parts.nodes.picture(clusterId)) === true));
+    throw orElse(error, wayAround(wish, isServing(parts.nodes.status(clusterId)) === true));
   return [...away.keys()];
 }
 
@@ -207,7 +207,7 @@ export async function startAll(
   { work, clusterId, run, isPart = false }: StartRequest,
 ): Promise<void> {
   const running = work.filter((one) => one.mustRestart);
-  const isDown = !work.some((one) => one.mustStart) && isServing(parts.nodes.picture(clusterId)) === false;
+  const isDown = !work.some((one) => one.mustStart) && isServing(parts.nodes.status(clusterId)) === false;
   await allHosts(
     work.filter((one) => !running.includes(one)),
     (one) => one.start(),

@@ -11,7 +11,7 @@ import { wayWithout } from '../../hosts/host-in-use.ts';
 import type { OperationRun } from '../../operations/operations.ts';
 import { type Advice, advice, asNextStep, seeLog } from '../../status/advice.ts';
 import { isCutByFault, losses } from '../../status/cluster-health.ts';
-import type { MemberPicture, Picture } from '../../status/cluster-status.ts';
+import type { ClusterStatus, MemberStatus } from '../../status/cluster-status.ts';
 import type { StoredMember } from '../../store/records.ts';
 
 const LEVEL_WITHIN_MS = 60_000;
@@ -70,9 +70,9 @@ async function next(
   run: OperationRun,
 ): Promise<Turn> {
   const wait = { clusterId, timeoutMs: SETTLED_WITHIN_MS, signal: run.signal };
-  const picture = (await follow(port, wait, (now) => (now.leader === null ? null : now))) ?? port.picture(clusterId);
-  const isOut = ({ member }: Turn) => !picture.working.includes(member.memberSlot);
-  const isFollower = ({ member }: Turn) => member.memberSlot !== picture.leader?.memberSlot;
+  const status = (await follow(port, wait, (now) => (now.leader === null ? null : now))) ?? port.status(clusterId);
+  const isOut = ({ member }: Turn) => !status.working.includes(member.memberSlot);
+  const isFollower = ({ member }: Turn) => member.memberSlot !== status.leader?.memberSlot;
   const turn = left.find(isOut) ?? left.find(isFollower) ?? left[0];
   if (turn === undefined) throw new RangeError('no turn is left');
   return turn;
@@ -89,14 +89,14 @@ async function makeWay(
 ): Promise<boolean> {
   const { clusterId, turn } = at;
   const { memberSlot } = turn.member;
-  const others = (now: Picture) => now.working.filter((slot) => slot !== memberSlot);
+  const others = (now: ClusterStatus) => now.working.filter((slot) => slot !== memberSlot);
   const wait = { clusterId, timeoutMs: SETTLED_WITHIN_MS, signal: run.signal };
   const ready = await follow(port, wait, (now) => (others(now).length >= now.quorumSize ? now : null));
-  const picture = ready ?? port.picture(clusterId);
-  if (ready === null && !isUnavoidable(picture)) throw wouldLoseQuorum(picture, turn);
-  if (isKeptOut(picture, turn)) throw cutByFault(picture, turn);
-  if (picture.leader?.memberSlot !== memberSlot) return true;
-  const heirs = picture.members.filter((member) => others(picture).includes(member.memberSlot));
+  const status = ready ?? port.status(clusterId);
+  if (ready === null && !isUnavoidable(status)) throw wouldLoseQuorum(status, turn);
+  if (isKeptOut(status, turn)) throw cutByFault(status, turn);
+  if (status.leader?.memberSlot !== memberSlot) return true;
+  const heirs = status.members.filter((member) => others(status).includes(member.memberSlot));
   const heir = heirs.toSorted((a, b) => (b.sample?.decidedUpTo ?? 0) - (a.sample?.decidedUpTo ?? 0))[0];
   if (!heir || !ready) return true;
   try {
@@ -106,15 +106,15 @@ async function makeWay(
     const hasMoved = error instanceof FailureError && ['notLeader', 'transferFailed'].includes(error.failure.kind);
     if (at.isLast || !hasMoved) throw error;
     // The current observations are older than the hand-over. So waits for newer ones that show who leads.
-    await follow(port, wait, (now) => (isHeardAgain(now, picture, memberSlot) ? now : null));
+    await follow(port, wait, (now) => (isHeardAgain(now, status, memberSlot) ? now : null));
     return false;
   }
 }
 
 /** True if the node has sent a new sample, or others follow another leader. */
-function isHeardAgain(now: Picture, before: Picture, memberSlot: number): boolean {
-  const heardAt = (picture: Picture) =>
-    picture.members.find((member) => member.memberSlot === memberSlot)?.observation?.observedAtUnixMs ?? 0;
+function isHeardAgain(now: ClusterStatus, before: ClusterStatus, memberSlot: number): boolean {
+  const heardAt = (status: ClusterStatus) =>
+    status.members.find((member) => member.memberSlot === memberSlot)?.observation?.observedAtUnixMs ?? 0;
   return heardAt(now) > heardAt(before) || now.leader?.ballot !== before.leader?.ballot;
 }
 
@@ -122,29 +122,29 @@ function isHeardAgain(now: Picture, before: Picture, memberSlot: number): boolea
  * True if writes stop anyway: with one or two voters, no node can be missing, and without a leader, there are no
  * writes.
  */
-function isUnavoidable({ members, quorumSize, leader }: Picture): boolean {
+function isUnavoidable({ members, quorumSize, leader }: ClusterStatus): boolean {
   return members.length - 1 < quorumSize || leader === null;
 }
 
-function wouldLoseQuorum(picture: Picture, { member, host }: Turn): FailureError {
-  const out = picture.members.filter((one) => !picture.working.includes(one.memberSlot));
-  const isByFault = out.some((one) => one.pausedBy !== null || one.disabledBy.length > 0 || isCutByFault(one, picture));
+function wouldLoseQuorum(status: ClusterStatus, { member, host }: Turn): FailureError {
+  const out = status.members.filter((one) => !status.working.includes(one.memberSlot));
+  const isByFault = out.some((one) => one.pausedBy !== null || one.disabledBy.length > 0 || isCutByFault(one, status));
   return new FailureError({
     kind: 'wouldLoseQuorum',
     host: host.name,
-    message: `To restart ${member.name} now would leave fewer than ${picture.quorumSize} nodes working. ${losses(picture).join(' ')}`,
+    message: `To restart ${member.name} now would leave fewer than ${status.quorumSize} nodes working. ${losses(status).join(' ')}`,
     ...(isByFault
-      ? asNextStep(healFirst(picture))
-      : asNextStep('Bring back the nodes that do not work, then run this again.', ...waysWithout(picture, out))),
+      ? asNextStep(healFirst(status))
+      : asNextStep('Bring back the nodes that do not work, then run this again.', ...waysWithout(status, out))),
   });
 }
 
-function healFirst({ situation }: Picture): Advice {
-  return advice('Heal the fault, then run this again.', { kind: 'healFaults', cluster: situation.cluster.name });
+function healFirst({ cluster }: ClusterStatus): Advice {
+  return advice('Heal the fault, then run this again.', { kind: 'healFaults', cluster: cluster.name });
 }
 
 /** Advice for hosts that do not answer and may never return. */
-function waysWithout({ situation: { cluster, hosts } }: Picture, out: readonly MemberPicture[]): Advice[] {
+function waysWithout({ cluster, hosts }: ClusterStatus, out: readonly MemberStatus[]): Advice[] {
   const unheard = out.filter(({ alive }) => alive === null);
   return unheard.map(({ name, hostId }) =>
     wayWithout({ cluster: cluster.name, node: name, host: hosts.get(hostId)?.name ?? hostId }),
@@ -152,25 +152,25 @@ function waysWithout({ situation: { cluster, hosts } }: Picture, out: readonly M
 }
 
 /** True if the node is cut off, so its recovery could not be seen with any files. */
-function isKeptOut(picture: Picture, { member: { memberSlot, nodeId } }: Turn): boolean {
+function isKeptOut(status: ClusterStatus, { member: { memberSlot, nodeId } }: Turn): boolean {
   // A fault is known a moment before the node is seen to suffer from it.
-  const reached = picture.voters.filter((other) => picture.cut.bothWays(memberSlot, other));
-  if (reached.length < picture.quorumSize) return true;
-  return !picture.working.includes(memberSlot) && isCutByFault(memberOf(picture, nodeId), picture);
+  const reached = status.voters.filter((other) => status.cut.bothWays(memberSlot, other));
+  if (reached.length < status.quorumSize) return true;
+  return !status.working.includes(memberSlot) && isCutByFault(memberOf(status, nodeId), status);
 }
 
-function cutByFault(picture: Picture, { member, host }: Turn): FailureError {
+function cutByFault(status: ClusterStatus, { member, host }: Turn): FailureError {
   return new FailureError({
     kind: 'cutByFault',
     host: host.name,
     message: `An injected fault cuts ${member.name} off from the others, so it could not be seen to work after a restart.`,
-    ...asNextStep(healFirst(picture)),
+    ...asNextStep(healFirst(status)),
   });
 }
 
 async function restart(port: NodePort, at: { clusterId: string; turn: Turn }, run: OperationRun): Promise<void> {
   const { clusterId, turn } = at;
-  const before = port.picture(clusterId);
+  const before = port.status(clusterId);
   const exceptPid = memberOf(before, turn.member.nodeId).service?.pid ?? null;
   const head = headNow(before);
   await turn.restart();
@@ -181,15 +181,15 @@ async function restart(port: NodePort, at: { clusterId: string; turn: Turn }, ru
       return isLevel(member, { head, exceptPid }) || (isUnavoidable(now) && member.sample !== null) ? member : null;
     });
     if (level) return { state: 'succeeded', detail: `decided up to ${level.sample?.decidedUpTo ?? head}` };
-    const picture = port.picture(clusterId);
-    if (isKeptOut(picture, turn)) throw cutByFault(picture, turn);
-    const { sample, service } = memberOf(picture, turn.member.nodeId);
+    const status = port.status(clusterId);
+    if (isKeptOut(status, turn)) throw cutByFault(status, turn);
+    const { sample, service } = memberOf(status, turn.member.nodeId);
     const state = sample ? `decided up to ${sample.decidedUpTo} of ${head}` : (service?.reason ?? 'it does not answer');
     throw new FailureError({
       kind: 'notLevel',
       host: turn.host.name,
       message: `${turn.member.name} was restarted and has not caught up with the others after ${LEVEL_WITHIN_MS / 1000} s: ${state}.`,
-      ...asNextStep(seeLog({ cluster: picture.situation.cluster.name, node: turn.member.name })),
+      ...asNextStep(seeLog({ cluster: status.cluster.name, node: turn.member.name })),
     });
   });
 }

@@ -20,8 +20,8 @@ export function isMajority(some: number, all: number): boolean {
 export async function hasLostQuorum(port: NodePort, clusterId: string, signal: AbortSignal): Promise<boolean> {
   const wait = { clusterId, timeoutMs: SERVES_WITHIN_MS, signal };
   if ((await follow(port, wait, (now) => isServing(now) || null)) !== null) return false;
-  const picture = port.picture(clusterId);
-  return picture.configId > 0 && isServing(picture) === false;
+  const status = port.status(clusterId);
+  return status.configId > 0 && isServing(status) === false;
 }
 
 /** Nodes that were stopped through this console and not started since. */

@@ -9,9 +9,9 @@ import type { Claim } from '../record/claim.ts';
  * any.
  */
 export async function recordUnmanaged({ store, nodes }: ApplyParts, clusterId: string, claim: Claim): Promise<boolean> {
-  const picture = nodes.picture(clusterId);
-  const witness = picture.members.find(({ sample }) => sample?.configuration.configId === picture.configId);
-  if (witness === undefined || !hasUnrecordedMembers(picture)) return false;
+  const status = nodes.status(clusterId);
+  const witness = status.members.find(({ sample }) => sample?.configuration.configId === status.configId);
+  if (witness === undefined || !hasUnrecordedMembers(status)) return false;
   await claim.take();
   const { configuration } = await nodes.agents.call(witness.hostId, 'configuration', { nodeId: witness.nodeId });
   const unmanaged = configuration.members.filter(({ nodeId }) => store.getMember(nodeId) === null).map(addressOf);

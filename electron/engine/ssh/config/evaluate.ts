@@ -67,7 +67,7 @@ const MAX_INCLUDE_DEPTH = 16;
 /** Values by keyword (lower case), in file order. Except for `each`, only the words of the first line that applies. */
 export type RawSettings = Map<string, string[]>;
 
-interface Place {
+interface FileContext {
   path: string;
   kind: 'user' | 'system';
   depth: number;
@@ -112,7 +112,7 @@ export class Evaluation {
     for (const file of this.#world.files) await this.#readFile({ ...file, depth: 0, mayApply: true });
   }
 
-  async #readFile(place: Place): Promise<void> {
+  async #readFile(place: FileContext): Promise<void> {
     if (place.depth > MAX_INCLUDE_DEPTH) throw new ConfigError(`${place.path}: too many nested Includes`);
     const text = await this.#world.read(place.path);
     if (text === null) return;
@@ -138,7 +138,7 @@ export class Evaluation {
     return patterns.some((one) => !one.startsWith('!') && matchesPattern(one, name));
   }
 
-  async #include(patterns: readonly string[], place: Place): Promise<void> {
+  async #include(patterns: readonly string[], place: FileContext): Promise<void> {
     const folder = place.kind === 'user' ? `${this.#world.home}/.ssh` : '/etc/ssh';
     for (const pattern of patterns) {
       const path = this.#includedPath(pattern);
@@ -186,7 +186,7 @@ export class Evaluation {
     this.settings.set(name, [name === 'proxyjump' ? value.replace(/#.*$/, '').trimEnd() : value]);
   }
 
-  async #matches(line: ConfigLine, place: Place): Promise<boolean> {
+  async #matches(line: ConfigLine, place: FileContext): Promise<boolean> {
     const words = wordsOf(line);
     let holds = place.mayApply;
     let count = 0;

@@ -55,7 +55,7 @@ const reopen = () => {
 };
 
 describe('the history file', () => {
-  it('rolls seconds up: lowest, highest, mean; of a name the last; the open stretch included', () => {
+  it('rolls seconds up: lowest, highest, mean; of a name the last; the open period included', () => {
     for (let second = 0; second < 25; second++) put(second, { fsyncP99Ms: second, believedLeader: second < 7 ? 1 : 2 });
     expect(steps(tens, 'fsyncP99Ms', 29)).toEqual([0, 9, 10, 19, 20, 24]);
     expect(steps(tens, 'fsyncP99Ms', 19, true)).toEqual([4.5, 4.5, 14.5, 14.5]);
@@ -63,7 +63,7 @@ describe('the history file', () => {
     expect(steps(minutes, 'fsyncP99Ms', 0)).toEqual([0, 24]);
   });
 
-  it('keeps gaps: a silent stretch and an unknown figure', () => {
+  it('keeps gaps: a silent period and an unknown figure', () => {
     put(0, { fsyncP99Ms: 1 });
     for (let second = 1; second < 10; second++) put(second, { fsyncP99Ms: null });
     for (let second = 40; second < 51; second++) put(second, { fsyncP99Ms: 3 });

@@ -21,7 +21,7 @@ interface Subject {
   readonly key: string;
 }
 
-interface Stretch {
+interface OpenInterval {
   readonly tier: Tier;
   /** Start of the interval in Unix seconds. null: no data yet. */
   begin: number | null;
@@ -44,7 +44,7 @@ export class HistoryFile {
   /** Subjects that are not in the file yet, including those of seconds that could not be written. */
   #news: Subject[] = [];
   readonly #keys = new Map<number, string>();
-  readonly #stretches: readonly Stretch[] = ROLLED_UP.map((tier) => ({ tier, begin: null, rollups: new Map() }));
+  readonly #intervals: readonly OpenInterval[] = ROLLED_UP.map((tier) => ({ tier, begin: null, rollups: new Map() }));
   #pruneFrom = 0;
 
   /** Throws if not even a new file can be created. */
@@ -69,11 +69,11 @@ export class HistoryFile {
 
   /** The unfinished interval of a subject, for queries that include the present. */
   readonly open = (tierName: Tier['name'], subjectId: number): { begin: number; bytes: Uint8Array } | null => {
-    const stretch = this.#stretches.find(({ tier }) => tier.name === tierName);
-    const rollup = stretch?.rollups.get(subjectId);
-    return stretch?.begin == null || !rollup || rollup.isEmpty
+    const interval = this.#intervals.find(({ tier }) => tier.name === tierName);
+    const rollup = interval?.rollups.get(subjectId);
+    return interval?.begin == null || !rollup || rollup.isEmpty
       ? null
-      : { begin: stretch.begin, bytes: rollup.toBytes() };
+      : { begin: interval.begin, bytes: rollup.toBytes() };
   };
 
   /** Writes one second in a transaction. `news`: subjects that appear for the first time. Throws SQLite's error. */
@@ -82,10 +82,10 @@ export class HistoryFile {
     this.#writeWith(second.news, () => {
       this.#database.prepare('INSERT OR REPLACE INTO seconds (at, rows) VALUES (?, ?)').run(at, second.rows);
       this.#database.prepare('DELETE FROM seconds WHERE at < ?').run(at - SECONDS.keptSeconds);
-      for (const stretch of this.#stretches) this.#writeIfOver(stretch, at);
+      for (const interval of this.#intervals) this.#writeIfOver(interval, at);
       this.#prune(at);
     });
-    for (const stretch of this.#stretches) this.#take(stretch, at, second.rows);
+    for (const interval of this.#intervals) this.#take(interval, at, second.rows);
   }
 
   /** Adds past seconds where nothing is known. Throws SQLite's error. */
@@ -118,9 +118,9 @@ export class HistoryFile {
     this.#reader = new HistoryReader(database);
     this.notice = `The history file was damaged (${why instanceof Error ? why.message : String(why)}); it is kept as ${aside}.`;
     this.#news = [...this.#keys].map(([id, key]) => ({ id, key }));
-    for (const stretch of this.#stretches) {
-      stretch.begin = null;
-      stretch.rollups.clear();
+    for (const interval of this.#intervals) {
+      interval.begin = null;
+      interval.rollups.clear();
     }
   }
 
@@ -137,9 +137,9 @@ export class HistoryFile {
     const rows = this.#database.prepare('SELECT at, rows FROM seconds WHERE at >= ? ORDER BY at').all(from);
     this.#transaction(() => {
       for (const row of rows)
-        for (const stretch of this.#stretches) {
-          this.#writeIfOver(stretch, Number(row['at']));
-          this.#take(stretch, Number(row['at']), row['rows'] as Uint8Array);
+        for (const interval of this.#intervals) {
+          this.#writeIfOver(interval, Number(row['at']));
+          this.#take(interval, Number(row['at']), row['rows'] as Uint8Array);
         }
     });
   }
@@ -152,28 +152,28 @@ export class HistoryFile {
   }
 
   /** Writes the interval if `at` is after its end. */
-  #writeIfOver(stretch: Stretch, at: number): void {
-    const { tier, begin, rollups } = stretch;
+  #writeIfOver(interval: OpenInterval, at: number): void {
+    const { tier, begin, rollups } = interval;
     if (begin === null || beginOf(tier, at) === begin) return;
     const put = this.#database.prepare(`INSERT OR REPLACE INTO ${tier.name} (subject_id, at, row) VALUES (?, ?, ?)`);
     for (const [subjectId, rollup] of rollups) if (!rollup.isEmpty) put.run(subjectId, begin, rollup.toBytes());
   }
 
-  #take(stretch: Stretch, at: number, rows: Uint8Array): void {
-    const begin = beginOf(stretch.tier, at);
-    if (stretch.begin !== begin) {
-      for (const [id, rollup] of stretch.rollups) {
+  #take(interval: OpenInterval, at: number, rows: Uint8Array): void {
+    const begin = beginOf(interval.tier, at);
+    if (interval.begin !== begin) {
+      for (const [id, rollup] of interval.rollups) {
         // The subject had no data in the last interval. If it returns, it is added again.
-        if (rollup.isEmpty) stretch.rollups.delete(id);
+        if (rollup.isEmpty) interval.rollups.delete(id);
         else rollup.reset();
       }
-      stretch.begin = begin;
+      interval.begin = begin;
     }
     for (const row of rowsIn(rows)) {
       const kind = this.#kinds.get(row.subjectId);
       if (!kind) continue;
-      const rollup = stretch.rollups.get(row.subjectId) ?? new Rollup(layoutOf(kind));
-      stretch.rollups.set(row.subjectId, rollup);
+      const rollup = interval.rollups.get(row.subjectId) ?? new Rollup(layoutOf(kind));
+      interval.rollups.set(row.subjectId, rollup);
       rollup.add(row.view, row);
     }
   }

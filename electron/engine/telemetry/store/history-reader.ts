@@ -6,7 +6,7 @@ import { rowOf } from './packed-second.ts';
 import { readAspect } from './rollup.ts';
 import type { Tier } from './tiers.ts';
 
-export interface Stretch {
+export interface PeriodInSeconds {
   /** Unix seconds. Both ends are inclusive. */
   readonly from: number;
   readonly to: number;
@@ -26,7 +26,7 @@ export class HistoryReader {
   }
 
   /** One value per second. NaN: unknown. */
-  seconds(keys: readonly string[], { from, to }: Stretch): Map<string, Float64Array> {
+  seconds(keys: readonly string[], { from, to }: PeriodInSeconds): Map<string, Float64Array> {
     const columns = new Map(keys.map((key) => [key, new Float64Array(to - from + 1).fill(Number.NaN)]));
     const located = this.#locate(keys);
     const rows = this.#database.prepare('SELECT at, rows FROM seconds WHERE at BETWEEN ? AND ?').iterate(from, to);
@@ -45,7 +45,7 @@ export class HistoryReader {
    */
   steps(
     keys: readonly string[],
-    question: Stretch & {
+    question: PeriodInSeconds & {
       readonly tier: Tier;
       readonly mean: boolean;
       readonly open: (subjectId: number) => { begin: number; bytes: Uint8Array } | null;

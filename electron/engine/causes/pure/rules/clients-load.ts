@@ -2,7 +2,7 @@
 import { type Cause, inChart, nodeSeries } from '../cause.ts';
 import { commitMs, usualCommitMs } from '../effect.ts';
 import { atWorst, type Sample } from '../facts.ts';
-import { during, episodesOf, lengthOf, spanOf } from '../periods.ts';
+import { during, episodesOf, lengthOf, periodOf } from '../periods.ts';
 import { type Figure, highest, limitOver, median, total, usual } from '../statistics.ts';
 import { size } from '../words.ts';
 
@@ -16,43 +16,43 @@ const bytes = ({ requestBytes, spanMs }: Sample) => ((requestBytes ?? 0) * 1000)
 
 export const clientsLoad: Cause = {
   title: 'Client load',
-  find: (scene) => {
+  find: (facts) => {
     // Summed over the cluster: clients that move from one node to another do not add load.
-    const usually = (figure: Figure<Sample>) => total(scene.nodes, ({ samples }) => usual(samples, figure));
+    const usually = (figure: Figure<Sample>) => total(facts.nodes, ({ samples }) => usual(samples, figure));
     const usualRequests = usually(requests);
     const mostRequests = limitOver(usualRequests, REQUESTS_PER_SECOND);
     const mostBytes = limitOver(usually(bytes), BYTES_PER_SECOND);
-    const slowMs = (usualCommitMs(scene) ?? 0) * SLOWER_RATIO;
-    const busy = scene.nodes.flatMap(({ samples }) =>
+    const slowMs = (usualCommitMs(facts) ?? 0) * SLOWER_RATIO;
+    const busy = facts.nodes.flatMap(({ samples }) =>
       samples.filter((sample) => requests(sample) >= mostRequests || bytes(sample) >= mostBytes),
     );
     return episodesOf(busy)
       .filter((episode) => lengthOf(episode) >= LASTING_MS && (median(episode.parts, commitMs) ?? 0) > slowMs)
       .map((episode) => {
         const rate = (figure: Figure<Sample>) =>
-          total(scene.nodes, ({ samples }) => median(during(samples, episode), figure));
+          total(facts.nodes, ({ samples }) => median(during(samples, episode), figure));
         return {
-          ...spanOf(episode),
+          ...periodOf(episode),
           nodes: [],
-          text: `clients sent ${Math.round(rate(requests))} requests and ${size(rate(bytes))} a second ${scene.when(episode)}`,
+          text: `clients sent ${Math.round(rate(requests))} requests and ${size(rate(bytes))} a second ${facts.when(episode)}`,
           evidence: [
             inChart(
               episode,
-              nodeSeries(scene.nodes, 'writesPerSecond'),
+              nodeSeries(facts.nodes, 'writesPerSecond'),
               `Usually clients send ${Math.round(usualRequests)} requests a second.`,
             ),
             inChart(
               episode,
-              nodeSeries(scene.nodes, 'pendingRequests'),
+              nodeSeries(facts.nodes, 'pendingRequests'),
               `Up to ${highest(episode.parts, ({ pendingRequests }) => pendingRequests)} requests waited at one node.`,
             ),
           ],
         };
       });
   },
-  against: (scene) =>
+  against: (facts) =>
     atWorst(
-      scene,
+      facts,
       requests,
       (rate) =>
         `Commits did not slow down with a rise in load; a node answered at most ${Math.round(rate)} requests a second.`,

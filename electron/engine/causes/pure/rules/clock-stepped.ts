@@ -7,14 +7,14 @@ import { duration } from '../words.ts';
 export const clockStepped: Cause = {
   title: 'Clock stepped',
   explainsNothing: true,
-  find: (scene) =>
-    scene.nodes.flatMap((node) =>
+  find: (facts) =>
+    facts.nodes.flatMap((node) =>
       eventsOf(node, 'clockStepped').map(({ atUnixMs, ms = 0, text }) => {
         const moment = endingAt(atUnixMs, 0);
         return {
           ...moment,
           nodes: [node],
-          text: `${node.name}'s clock on ${node.hostName} jumped ${ms < 0 ? 'back' : 'ahead'} by ${duration(Math.abs(ms))} ${scene.when(moment)}`,
+          text: `${node.name}'s clock on ${node.hostName} jumped ${ms < 0 ? 'back' : 'ahead'} by ${duration(Math.abs(ms))} ${facts.when(moment)}`,
           evidence: [inJournal(moment, node, `${node.name} ${text}.`)],
         };
       }),

@@ -1,7 +1,7 @@
 /** The event loop was repeatedly late although the process did little work: it was not getting CPU time. */
 import { type Cause, type Found, hostSeries, inChart, nodeSeries } from '../cause.ts';
-import { atWorst, type Sample, type Scene, type SceneNode, standsOut, wasAway } from '../facts.ts';
-import { type Episode, episodesOf, lengthOf, spanOf } from '../periods.ts';
+import { atWorst, type IndexedFacts, type NodeFacts, type Sample, standsOut, wasAway } from '../facts.ts';
+import { type Episode, episodesOf, lengthOf, periodOf } from '../periods.ts';
 import { type Figure, median, total } from '../statistics.ts';
 import { duration, percent } from '../words.ts';
 
@@ -24,29 +24,29 @@ const isStarved = (sample: Sample) => (deniedMs(sample) ?? 0) >= Math.min(sample
 
 export const cpuStarved: Cause = {
   title: 'CPU starved or stolen',
-  find: (scene) =>
-    scene.nodes.flatMap((node) =>
+  find: (facts) =>
+    facts.nodes.flatMap((node) =>
       episodesOf(node.samples.filter((sample) => isStarved(sample) && !wasAway(node, sample)))
         .filter(({ parts }) => total(parts, deniedMs) >= LEAST_DENIED_MS)
-        .map((episode) => starvation(scene, node, episode)),
+        .map((episode) => starvation(facts, node, episode)),
     ),
-  against: (scene) =>
-    atWorst(scene, deniedMs, (ms) => `No node waited long for a CPU: at most ${duration(ms)} within one sample.`),
+  against: (facts) =>
+    atWorst(facts, deniedMs, (ms) => `No node waited long for a CPU: at most ${duration(ms)} within one sample.`),
 };
 
-function starvation(scene: Scene, node: SceneNode, episode: Episode<Sample>): Found {
+function starvation(facts: IndexedFacts, node: NodeFacts, episode: Episode<Sample>): Found {
   const share = (figure: Figure<Sample>) => percent(Math.min(1, total(episode.parts, figure) / lengthOf(episode)));
   const stolen = median(episode.parts, ({ stolenRatio }) => stolenRatio);
   const busy = median(episode.parts, ({ cpuRatio }) => cpuRatio);
   const why = (stolen ?? 0) >= STOLEN_RATIO ? `, as the hypervisor took ${percent(stolen)} of the CPUs` : '';
   return {
-    ...spanOf(episode),
+    ...periodOf(episode),
     nodes: [node],
-    text: `${node.name} on ${node.hostName} got no CPU for ${share(deniedMs)} of the time ${scene.when(episode)}${why}`,
+    text: `${node.name} on ${node.hostName} got no CPU for ${share(deniedMs)} of the time ${facts.when(episode)}${why}`,
     evidence: [
       inChart(
         episode,
-        nodeSeries(scene.nodes, 'eventLoopLagMs'),
+        nodeSeries(facts.nodes, 'eventLoopLagMs'),
         `The event loop of ${node.name} was late for ${share(({ lateMs }) => lateMs)} of the time and ran for ${share(({ cpuRunMs }) => cpuRunMs)}.`,
       ),
       inChart(
@@ -55,6 +55,6 @@ function starvation(scene: Scene, node: SceneNode, episode: Episode<Sample>): Fo
         `The CPUs of ${node.hostName} were ${percent(busy)} busy and ${percent(stolen)} stolen.`,
       ),
     ],
-    symptomOf: standsOut(scene, episode, deniedMs) ? [] : ['snapshot', 'clientsLoad'],
+    symptomOf: standsOut(facts, episode, deniedMs) ? [] : ['snapshot', 'clientsLoad'],
   };
 }

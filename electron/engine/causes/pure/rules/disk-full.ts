@@ -1,26 +1,26 @@
 /** The disk was full. The flight record cannot be written then either, so reports from the node's peers count too. */
 import { type Cause, hostSeries, inChart, inJournal } from '../cause.ts';
 import { atWorst } from '../facts.ts';
-import { episodesOf, spanOf } from '../periods.ts';
+import { episodesOf, periodOf } from '../periods.ts';
 import { percent } from '../words.ts';
 
 export const diskFull: Cause = {
   title: 'Disk full',
-  find: (scene) =>
-    scene.nodes.flatMap((node) =>
+  find: (facts) =>
+    facts.nodes.flatMap((node) =>
       episodesOf([...node.samples, ...node.reports].filter(({ isDiskFull }) => isDiskFull)).map((episode) => ({
-        ...spanOf(episode),
+        ...periodOf(episode),
         nodes: [node],
-        text: `${node.name}'s disk on ${node.hostName} was full ${scene.when(episode)}`,
+        text: `${node.name}'s disk on ${node.hostName} was full ${facts.when(episode)}`,
         evidence: [
           inJournal(episode, node, `${node.name} had no space for its log and stopped voting.`),
           inChart(episode, hostSeries(node, 'diskUsedRatio'), `Used space of the data disk on ${node.hostName}.`),
         ],
       })),
     ),
-  against: (scene) =>
+  against: (facts) =>
     atWorst(
-      scene,
+      facts,
       ({ diskUsedRatio }) => diskUsedRatio,
       (ratio) => `Every log had enough space; the fullest disk was ${percent(ratio)} used.`,
     ),

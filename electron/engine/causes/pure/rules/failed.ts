@@ -4,6 +4,6 @@ import { endings } from '../endings.ts';
 
 export const failed: Cause = {
   title: 'Ended with an error',
-  find: (scene) => endings(scene, 'failed'),
+  find: (facts) => endings(facts, 'failed'),
   against: () => 'No node recorded an exit with an error.',
 };

@@ -4,6 +4,6 @@ import { endings } from '../endings.ts';
 
 export const hostRestarted: Cause = {
   title: 'Host restarted',
-  find: (scene) => endings(scene, 'hostRestarted'),
+  find: (facts) => endings(facts, 'hostRestarted'),
   against: () => 'No host changed its boot id.',
 };

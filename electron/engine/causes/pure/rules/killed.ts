@@ -4,6 +4,6 @@ import { endings } from '../endings.ts';
 
 export const killed: Cause = {
   title: 'Killed',
-  find: (scene) => endings(scene, 'killed', ['nodeKill']),
+  find: (facts) => endings(facts, 'killed', ['nodeKill']),
   against: () => 'No record ends abruptly without another explanation.',
 };

@@ -1,26 +1,26 @@
 /** Both nodes were running, and one of them heard nothing from the other. */
 import { type Cause, inJournal } from '../cause.ts';
 import { interruptions, longestSilenceMs, placeOf, reportsIn } from '../links.ts';
-import { lengthOf, spanOf } from '../periods.ts';
+import { lengthOf, periodOf } from '../periods.ts';
 import { duration, listed } from '../words.ts';
 
 const UNREAD_MS = 4000;
 
 export const linkCut: Cause = {
   title: 'Link cut or one-way',
-  find: (scene) =>
-    interruptions(scene)
+  find: (facts) =>
+    interruptions(facts)
       .filter(({ cut }) => cut.length > 0)
-      .map(({ cut, ...span }) => {
+      .map(({ cut, ...period }) => {
         const { nodes, words } = placeOf(cut);
         const isOneWay = !cut.some((a) => cut.some((b) => a.sender === b.receiver && a.receiver === b.sender));
         const ways = listed([...new Set(cut.map(({ sender, receiver }) => `from ${sender.name} to ${receiver.name}`))]);
         return {
-          ...spanOf(span),
+          ...periodOf(period),
           nodes,
           text: isOneWay
-            ? `${words} worked only one way ${scene.when(span)} (nothing arrived ${ways})`
-            : `${words} carried no messages ${scene.when(span)}`,
+            ? `${words} worked only one way ${facts.when(period)} (nothing arrived ${ways})`
+            : `${words} carried no messages ${facts.when(period)}`,
           evidence: cut.map((link) =>
             inJournal(
               link,
@@ -29,9 +29,9 @@ export const linkCut: Cause = {
             ),
           ),
           // A starved node can leave one of its connections unread for a second or two.
-          symptomOf: lengthOf(span) <= UNREAD_MS ? ['cpuStarved'] : [],
+          symptomOf: lengthOf(period) <= UNREAD_MS ? ['cpuStarved'] : [],
         };
       }),
-  against: (scene) =>
-    reportsIn(scene).length === 0 ? null : 'No link stayed silent while both of its ends were running.',
+  against: (facts) =>
+    reportsIn(facts).length === 0 ? null : 'No link stayed silent while both of its ends were running.',
 };

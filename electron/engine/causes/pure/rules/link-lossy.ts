@@ -1,7 +1,7 @@
 /** Heartbeats were lost, or repeatedly delayed as by TCP retransmissions. */
 import { type Cause, inChart, nodeSeries } from '../cause.ts';
 import { interruptions, type LinkEpisode, longestSilenceMs, placeOf, reportsIn } from '../links.ts';
-import { during, lengthOf, spanOf } from '../periods.ts';
+import { during, lengthOf, periodOf } from '../periods.ts';
 import { total } from '../statistics.ts';
 import { duration } from '../words.ts';
 
@@ -16,8 +16,8 @@ const isLossy = (link: LinkEpisode) =>
 
 export const linkLossy: Cause = {
   title: 'Link lossy',
-  find: (scene) =>
-    interruptions(scene)
+  find: (facts) =>
+    interruptions(facts)
       .filter(({ cut, parts }) => cut.length === 0 && parts.some(isLossy))
       .map((group) => {
         const { nodes, words } = placeOf(group.parts);
@@ -31,12 +31,12 @@ export const linkLossy: Cause = {
           );
         });
         return {
-          ...spanOf(group),
+          ...periodOf(group),
           nodes,
-          text: `${words} lost packets ${scene.when(group)}`,
+          text: `${words} lost packets ${facts.when(group)}`,
           evidence,
           symptomOf: ['cpuStarved'],
         };
       }),
-  against: (scene) => (reportsIn(scene).length === 0 ? null : 'No working link repeatedly lost or delayed heartbeats.'),
+  against: (facts) => (reportsIn(facts).length === 0 ? null : 'No working link repeatedly lost or delayed heartbeats.'),
 };

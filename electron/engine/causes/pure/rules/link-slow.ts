@@ -1,8 +1,8 @@
 /** Round trips took long, and neither process was late enough to account for that. */
 import { type Cause, inChart, nodeSeries } from '../cause.ts';
-import { badEpisodes, linksOf, placeOf, reportsIn } from '../links.ts';
 import type { Report } from '../facts.ts';
-import { episodesOf, lengthOf, spanOf } from '../periods.ts';
+import { badEpisodes, linksOf, placeOf, reportsIn } from '../links.ts';
+import { episodesOf, lengthOf, periodOf } from '../periods.ts';
 import { limitOver, median, total, usual } from '../statistics.ts';
 import { duration } from '../words.ts';
 
@@ -13,8 +13,8 @@ const tripMs = ({ roundTripMs }: Pick<Report, 'roundTripMs'>) => roundTripMs;
 
 export const linkSlow: Cause = {
   title: 'Link slow',
-  find: (scene) => {
-    const slow = linksOf(scene).flatMap((link) => {
+  find: (facts) => {
+    const slow = linksOf(facts).flatMap((link) => {
       const limitMs = limitOver(usual(link.reports, tripMs), SLOW_MS);
       return badEpisodes(link, (report, pauseMs) => (tripMs(report) ?? 0) - pauseMs >= limitMs);
     });
@@ -23,14 +23,14 @@ export const linkSlow: Cause = {
       .map((group) => {
         const { nodes, words } = placeOf(group.parts);
         return {
-          ...spanOf(group),
+          ...periodOf(group),
           nodes,
           text: `${words} took ${duration(
             median(
               group.parts.flatMap(({ parts }) => parts),
               tripMs,
             ),
-          )} per round trip ${scene.when(group)}`,
+          )} per round trip ${facts.when(group)}`,
           evidence: group.parts.map((link) =>
             inChart(
               link,
@@ -42,8 +42,8 @@ export const linkSlow: Cause = {
         };
       });
   },
-  against: (scene) => {
-    const typicalMs = median(reportsIn(scene), tripMs);
+  against: (facts) => {
+    const typicalMs = median(reportsIn(facts), tripMs);
     return typicalMs === null ? null : `No link stayed slow; the median round trip took ${duration(typicalMs)}.`;
   },
 };

@@ -5,21 +5,21 @@ import { withoutMajority } from '../effect.ts';
 export const majorityGone: Cause = {
   title: 'Majority gone',
   explainsNothing: true,
-  find: (scene) =>
-    withoutMajority(scene).map((span) => ({
-      ...span,
+  find: (facts) =>
+    withoutMajority(facts).map((period) => ({
+      ...period,
       nodes: [],
-      text: `the cluster had no majority ${scene.when(span)}`,
+      text: `the cluster had no majority ${facts.when(period)}`,
       evidence: [
         inChart(
-          span,
-          nodeSeries(scene.nodes, 'believedLeader'),
-          `At least half of the ${scene.nodes.length} nodes were down, paused, out of disk space or cut off.`,
+          period,
+          nodeSeries(facts.nodes, 'believedLeader'),
+          `At least half of the ${facts.nodes.length} nodes were down, paused, out of disk space or cut off.`,
         ),
       ],
     })),
-  against: (scene) =>
-    scene.samples.some(({ hasQuorum }) => hasQuorum)
+  against: (facts) =>
+    facts.samples.some(({ hasQuorum }) => hasQuorum)
       ? 'The cluster never lost its majority for more than a moment.'
       : null,
 };

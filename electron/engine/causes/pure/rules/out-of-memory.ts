@@ -2,18 +2,18 @@
 import { type Cause, inChart, nodeSeries } from '../cause.ts';
 import { endings } from '../endings.ts';
 import { atWorst } from '../facts.ts';
-import { episodesOf, spanOf } from '../periods.ts';
+import { episodesOf, periodOf } from '../periods.ts';
 import { percent } from '../words.ts';
 
 export const outOfMemory: Cause = {
   title: 'Out of memory',
-  find: (scene) => [
-    ...endings(scene, 'outOfMemory'),
-    ...scene.nodes.flatMap((node) =>
+  find: (facts) => [
+    ...endings(facts, 'outOfMemory'),
+    ...facts.nodes.flatMap((node) =>
       episodesOf(node.samples.filter(({ isMemoryShort }) => isMemoryShort)).map((episode) => ({
-        ...spanOf(episode),
+        ...periodOf(episode),
         nodes: [node],
-        text: `${node.name} was short of memory and refused puts ${scene.when(episode)}`,
+        text: `${node.name} was short of memory and refused puts ${facts.when(episode)}`,
         evidence: [
           inChart(
             episode,
@@ -24,9 +24,9 @@ export const outOfMemory: Cause = {
       })),
     ),
   ],
-  against: (scene) =>
+  against: (facts) =>
     atWorst(
-      scene,
+      facts,
       ({ memoryUsedRatio }) => memoryUsedRatio,
       (ratio) => `No node ran short of memory; the fullest host used ${percent(ratio)}.`,
     ),

@@ -1,7 +1,7 @@
 /** The event loop had one long stall that lack of CPU time does not explain. */
 import { type Cause, type Found, inChart, nodeSeries } from '../cause.ts';
 import { pauseIn } from '../effect.ts';
-import { atWorst, type Sample, type Scene, type SceneNode } from '../facts.ts';
+import { atWorst, type IndexedFacts, type NodeFacts, type Sample } from '../facts.ts';
 import { during, endingAt, lengthOf } from '../periods.ts';
 import { duration } from '../words.ts';
 
@@ -9,10 +9,10 @@ const SHORTEST_MS = 300;
 
 export const paused: Cause = {
   title: 'Process paused',
-  find: (scene) => scene.nodes.flatMap((node) => [...pastPauses(scene, node), ...lastingPause(scene, node)]),
-  against: (scene) =>
+  find: (facts) => facts.nodes.flatMap((node) => [...pastPauses(facts, node), ...lastingPause(facts, node)]),
+  against: (facts) =>
     atWorst(
-      scene,
+      facts,
       (sample) => (isLong(sample) && isForCpu(sample) ? 0 : sample.longestPauseMs),
       (ms) => `Apart from long waits for a CPU, the longest pause of an event loop was ${duration(ms)}.`,
     ),
@@ -21,7 +21,7 @@ export const paused: Cause = {
 const isLong = (sample: Sample) => lengthOf(pauseIn(sample)) >= SHORTEST_MS;
 const isForCpu = (sample: Sample) => (sample.cpuWaitMs ?? 0) >= lengthOf(pauseIn(sample)) / 2;
 
-function pastPauses(scene: Scene, node: SceneNode): Found[] {
+function pastPauses(facts: IndexedFacts, node: NodeFacts): Found[] {
   return node.samples
     .filter((sample) => isLong(sample) && !isForCpu(sample))
     .map((sample) => {
@@ -31,7 +31,7 @@ function pastPauses(scene: Scene, node: SceneNode): Found[] {
       return {
         ...pause,
         nodes: [node],
-        text: `${node.name}'s process ${isBusy ? 'was busy with one task' : 'was frozen'} for ${duration(lengthOf(pause))} ${scene.when(pause)}`,
+        text: `${node.name}'s process ${isBusy ? 'was busy with one task' : 'was frozen'} for ${duration(lengthOf(pause))} ${facts.when(pause)}`,
         evidence: [
           inChart(
             sample,
@@ -45,15 +45,17 @@ function pastPauses(scene: Scene, node: SceneNode): Found[] {
 }
 
 /** The process is there, but its record has ended and its peers hear nothing. */
-function lastingPause(scene: Scene, node: SceneNode): Found[] {
+function lastingPause(facts: IndexedFacts, node: NodeFacts): Found[] {
   const last = node.samples.at(-1);
-  if (last === undefined || node.problem !== null || last.toUnixMs > scene.toUnixMs) return [];
-  const span = { fromUnixMs: last.toUnixMs, toUnixMs: node.readAtUnixMs };
+  if (last === undefined || node.problem !== null || last.toUnixMs > facts.toUnixMs) return [];
+  const period = { fromUnixMs: last.toUnixMs, toUnixMs: node.readAtUnixMs };
   // The process may have run for a second after its last sample.
   const since = node.reports.filter(({ fromUnixMs }) => fromUnixMs > last.toUnixMs + 1000);
-  if (since.length === 0 || since.some(({ heartbeats }) => heartbeats) || during(node.absences, span).length > 0)
+  if (since.length === 0 || since.some(({ heartbeats }) => heartbeats) || during(node.absences, period).length > 0)
     return [];
-  const text = `${node.name}'s process froze ${scene.when(endingAt(span.fromUnixMs, 0))} and has not resumed`;
+  const text = `${node.name}'s process froze ${facts.when(endingAt(period.fromUnixMs, 0))} and has not resumed`;
   const proof = `The process of ${node.name} exists, but it records nothing and its peers hear nothing.`;
-  return [{ ...span, nodes: [node], text, evidence: [inChart(span, nodeSeries(scene.nodes, 'decidedUpTo'), proof)] }];
+  return [
+    { ...period, nodes: [node], text, evidence: [inChart(period, nodeSeries(facts.nodes, 'decidedUpTo'), proof)] },
+  ];
 }

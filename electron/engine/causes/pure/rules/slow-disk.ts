@@ -1,7 +1,15 @@
 /** Log syncs were slow. The device's own counters show whether the device was the reason. */
 import { type Cause, type Found, hostSeries, inChart, nodeSeries } from '../cause.ts';
-import { atWorst, hearsay, longestPauseMs, type Sample, type Scene, type SceneNode, standsOut } from '../facts.ts';
-import { type Episode, episodesOf, lengthOf, spanOf, widened } from '../periods.ts';
+import {
+  atWorst,
+  hearsay,
+  type IndexedFacts,
+  longestPauseMs,
+  type NodeFacts,
+  type Sample,
+  standsOut,
+} from '../facts.ts';
+import { type Episode, episodesOf, lengthOf, periodOf, widened } from '../periods.ts';
 import { highest, limitOver, lowest, median, total, usual } from '../statistics.ts';
 import { duration, percent } from '../words.ts';
 
@@ -21,16 +29,16 @@ const withoutPause = (ms: number | null, sample: Sample) => Math.max(0, (ms ?? 0
 
 export const slowDisk: Cause = {
   title: 'Disk slow',
-  find: (scene) => {
-    const usualMs = lowest(scene.nodes, ({ samples }) => usual(samples, typicalMs));
-    return scene.nodes.flatMap((node) => [
-      ...slowEpisodes(node, limitOver(usualMs, SLOW_MS)).map((episode) => measured(scene, node, episode)),
-      ...toldToPeers(scene, node),
+  find: (facts) => {
+    const usualMs = lowest(facts.nodes, ({ samples }) => usual(samples, typicalMs));
+    return facts.nodes.flatMap((node) => [
+      ...slowEpisodes(node, limitOver(usualMs, SLOW_MS)).map((episode) => measured(facts, node, episode)),
+      ...toldToPeers(facts, node),
     ]);
   },
-  against: (scene) =>
+  against: (facts) =>
     atWorst(
-      scene,
+      facts,
       // Every sample has a pause of a few milliseconds. Subtracting it from a fast sync would leave nothing.
       (sample) =>
         (typicalMs(sample) ?? 0) < SLOW_MS.atLeast ? typicalMs(sample) : withoutPause(typicalMs(sample), sample),
@@ -38,7 +46,7 @@ export const slowDisk: Cause = {
     ),
 };
 
-function slowEpisodes(node: SceneNode, limitMs: number): Episode<Sample>[] {
+function slowEpisodes(node: NodeFacts, limitMs: number): Episode<Sample>[] {
   // A sync that was interrupted by a pause may end in the next sample.
   const isStalled = (sample: Sample) =>
     (sample.longestSyncMs ?? 0) - longestPauseMs(node, widened(sample, 100)) >= STALL_MS;
@@ -48,7 +56,7 @@ function slowEpisodes(node: SceneNode, limitMs: number): Episode<Sample>[] {
   return episodesOf(slow).filter(({ parts }) => total(parts, lengthOf) >= LASTING_MS || parts.some(isStalled));
 }
 
-function measured(scene: Scene, node: SceneNode, episode: Episode<Sample>): Found {
+function measured(facts: IndexedFacts, node: NodeFacts, episode: Episode<Sample>): Found {
   const longestMs = highest(episode.parts, ({ longestSyncMs }) => longestSyncMs) ?? 0;
   const medianMs = median(episode.parts, typicalMs) ?? 0;
   const isSteady = medianMs >= SLOW_MS.atLeast;
@@ -56,13 +64,13 @@ function measured(scene: Scene, node: SceneNode, episode: Episode<Sample>): Foun
   const device = deviceVerdict(episode.parts, isSteady ? medianMs : longestMs);
   const usually = duration(usual(node.samples, typicalMs));
   return {
-    ...spanOf(episode),
+    ...periodOf(episode),
     nodes: [node],
-    text: `${node.name}'s disk on ${node.hostName} took ${took} ${scene.when(episode)}${device.remark}`,
+    text: `${node.name}'s disk on ${node.hostName} took ${took} ${facts.when(episode)}${device.remark}`,
     evidence: [
       inChart(
         episode,
-        nodeSeries(scene.nodes, 'fsyncP99Ms'),
+        nodeSeries(facts.nodes, 'fsyncP99Ms'),
         `Syncs of ${node.name} took up to ${duration(longestMs)}, and usually ${usually}.`,
       ),
       inChart(episode, hostSeries(node, 'ioPressureRatio'), device.proof),
@@ -70,7 +78,7 @@ function measured(scene: Scene, node: SceneNode, episode: Episode<Sample>): Foun
     symptomOf: [
       ...(medianMs > longestPauseMs(node, episode) * PAUSES_PER_SYNC ? [] : ['cpuStarved']),
       'diskFull',
-      ...(isSteady && standsOut(scene, episode, typicalMs) ? [] : ['snapshot', 'clientsLoad']),
+      ...(isSteady && standsOut(facts, episode, typicalMs) ? [] : ['snapshot', 'clientsLoad']),
     ],
   };
 }
@@ -88,12 +96,12 @@ function deviceVerdict(samples: readonly Sample[], syncMs: number): { remark: st
 }
 
 /** A hung disk also blocks the node's own flight record, so this uses what the node reported to its peers. */
-function toldToPeers(scene: Scene, node: SceneNode): Found[] {
+function toldToPeers(facts: IndexedFacts, node: NodeFacts): Found[] {
   const reports = hearsay(node).filter(({ syncMs, isDiskFull }) => (syncMs ?? 0) >= STALL_MS && !isDiskFull);
   return episodesOf(reports).map((episode) => ({
-    ...spanOf(episode),
+    ...periodOf(episode),
     nodes: [node],
-    text: `${node.name}'s disk on ${node.hostName} took up to ${duration(highest(episode.parts, ({ syncMs }) => syncMs))} for a sync ${scene.when(episode)}`,
+    text: `${node.name}'s disk on ${node.hostName} took up to ${duration(highest(episode.parts, ({ syncMs }) => syncMs))} for a sync ${facts.when(episode)}`,
     evidence: [
       inChart(
         episode,

@@ -1,17 +1,17 @@
 /** Nodes wrote a snapshot. All do so at the same slot, so no single host is to blame. */
 import { type Cause, inJournal } from '../cause.ts';
 import { eventsOf } from '../facts.ts';
-import { episodesOf, lengthOf, spanOf } from '../periods.ts';
+import { episodesOf, lengthOf, periodOf } from '../periods.ts';
 import { duration, listed } from '../words.ts';
 
 export const snapshot: Cause = {
   title: 'Snapshot',
-  find: (scene) =>
-    episodesOf(scene.nodes.flatMap((node) => eventsOf(node, 'snapshotTaken').map((event) => ({ ...event, node })))).map(
+  find: (facts) =>
+    episodesOf(facts.nodes.flatMap((node) => eventsOf(node, 'snapshotTaken').map((event) => ({ ...event, node })))).map(
       (episode) => ({
-        ...spanOf(episode),
+        ...periodOf(episode),
         nodes: [],
-        text: `${listed([...new Set(episode.parts.map(({ node }) => node.name))].sort())} wrote a snapshot ${scene.when(episode)}`,
+        text: `${listed([...new Set(episode.parts.map(({ node }) => node.name))].sort())} wrote a snapshot ${facts.when(episode)}`,
         evidence: episode.parts.map((event) =>
           inJournal(event, event.node, `${event.node.name} ${event.text} in ${duration(lengthOf(event))}.`),
         ),

@@ -6,6 +6,6 @@ const STOPPING = ['nodeStop', 'nodeRestart', 'clusterRestart', 'certificatesRota
 
 export const stopped: Cause = {
   title: 'Stopped by an operator',
-  find: (scene) => endings(scene, 'stopped', STOPPING),
+  find: (facts) => endings(facts, 'stopped', STOPPING),
   against: () => 'No node recorded an orderly stop.',
 };

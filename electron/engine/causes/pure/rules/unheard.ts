@@ -1,29 +1,29 @@
 /** No peer heard the node, and its own record cannot be read. Its host may be off, frozen or cut off. */
 import { type Cause, inChart, nodeSeries } from '../cause.ts';
 import { hearsay } from '../facts.ts';
-import { contains, episodesOf, spanOf } from '../periods.ts';
+import { contains, episodesOf, periodOf } from '../periods.ts';
 
 export const unheard: Cause = {
   title: 'Silent for an unknown reason',
   explainsNothing: true,
-  find: (scene) =>
-    scene.nodes
+  find: (facts) =>
+    facts.nodes
       .filter(({ problem, samples }) => problem !== null || samples.length === 0)
       .flatMap((node) =>
         episodesOf(
           hearsay(node).filter(
-            ({ heartbeats, silentMs }) => heartbeats === 0 && (silentMs ?? 0) > scene.electionTimeoutMs,
+            ({ heartbeats, silentMs }) => heartbeats === 0 && (silentMs ?? 0) > facts.electionTimeoutMs,
           ),
         )
           .filter((episode) => !node.reports.some((report) => report.heartbeats && contains(episode, report)))
           .map((episode) => ({
-            ...spanOf(episode),
+            ...periodOf(episode),
             nodes: [node],
-            text: `no recorded node heard ${node.name} on ${node.hostName} ${scene.when(episode)}`,
+            text: `no recorded node heard ${node.name} on ${node.hostName} ${facts.when(episode)}`,
             evidence: [
               inChart(
                 episode,
-                nodeSeries(scene.nodes, 'decidedUpTo'),
+                nodeSeries(facts.nodes, 'decidedUpTo'),
                 `No heartbeat came from ${node.name}, and it provided no record of that time.`,
               ),
             ],
