@@ -36,7 +36,7 @@ const debianPackages = {
   xdotool: '/usr/bin/xdotool',
 };
 
-/** The same for the lab of hosts (docs/lab.md), which some machines cannot run anyway. */
+/** The same for the lab of hosts (docs/internals/lab.md), which some machines cannot run anyway. */
 const labPackages = {
   debootstrap: '/usr/sbin/debootstrap',
   'systemd-container': '/usr/bin/systemd-nspawn',

@@ -1,6 +1,6 @@
 /**
  * The lines of a chart. They use recharts' `Curve`, because its `Line` takes longer than one frame for all charts
- * (docs/performance.md).
+ * (docs/reference/performance.md).
  */
 import { memo, useContext } from 'react';
 import { Curve, usePlotArea } from 'recharts';

@@ -1,6 +1,6 @@
 /**
  * The messages between nodes. Plain values: the core steps on them, the simulator delays them, `cluster-node/peer`
- * writes them as length-framed binary. docs/protocol.md states, message by message, what must be durable before it is
+ * writes them as length-framed binary. docs/internals/protocol.md states, message by message, what must be durable before it is
  * sent.
  */
 import type { Ballot, MemberSlot, Slot } from './ballot.ts';

@@ -1,5 +1,5 @@
 /**
- * What a node's flight recorder keeps: docs/flight-recorder.md. A figure that could not be read is null, never zero.
+ * What a node's flight recorder keeps: docs/internals/flight-recorder.md. A figure that could not be read is null, never zero.
  * Files and pages hold figures by position, so add new ones at the end of their list.
  */
 import * as z from 'zod';

@@ -7,7 +7,7 @@
  *   log/           segments of records: heads, promised, accepted, decided
  *
  * The log is the source of truth. Its index in memory is rebuilt at startup. Slots that a damaged disk lost are marked
- * faulty, and peers have them. A folder that may have lost a promise refuses to start. docs/storage.md has the format.
+ * faulty, and peers have them. A folder that may have lost a promise refuses to start. docs/internals/storage.md has the format.
  */
 import { randomBytes } from 'node:crypto';
 import { mkdir, open, readdir, readFile, rm } from 'node:fs/promises';

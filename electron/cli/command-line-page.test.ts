@@ -1,5 +1,5 @@
 /**
- * The second half of docs/command-line.md is what `--help` prints for each command. To write it anew after a change:
+ * The second half of docs/reference/command-line.md is what `--help` prints for each command. To write it anew after a change:
  * `npx vitest run electron/cli/command-line-page.test.ts -u`
  */
 import { readFileSync } from 'node:fs';
@@ -9,13 +9,13 @@ import { expect, it } from 'vitest';
 import { createProgram } from './program.ts';
 import { topics } from './topics.ts';
 
-const PAGE = join(import.meta.dirname, '../../docs/command-line.md');
+const PAGE = join(import.meta.dirname, '../../docs/reference/command-line.md');
 /** Everything from this heading on is generated. */
 const GENERATED = '\n## Every command\n';
-const INTRODUCTION = "\nGenerated from the program's help ([how to update it](development.md)).\n";
+const INTRODUCTION = "\nGenerated from the program's help ([how to update it](../internals/development.md)).\n";
 const COLUMNS = 110;
 
-it('docs/command-line.md has the help of every command', async () => {
+it('docs/reference/command-line.md has the help of every command', async () => {
   let printed = '';
   const program = createProgram('', { writeOut: (text) => (printed += text), getOutHelpWidth: () => COLUMNS });
   const helpOf = (command: Command): string => {

@@ -1,4 +1,4 @@
-/** A cluster, and a folder with its certificates in which a client program runs the lines of docs/clients.md. */
+/** A cluster, and a folder with its certificates in which a client program runs the lines of docs/clients/clients.md. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -13,10 +13,10 @@ export const WAIT_MS = 120_000;
 
 /** The last block of code below a heading of the page, with these nodes in place of db1, db2 and db3. */
 export function documented(heading: string, nodes: readonly TestNode[]): string {
-  const page = readFileSync(join(import.meta.dirname, '../../docs/clients.md'), 'utf8');
+  const page = readFileSync(join(import.meta.dirname, '../../docs/clients/clients.md'), 'utf8');
   const section = page.split(/^#{2,} /m).find((text) => text.startsWith(`${heading}\n`)) ?? '';
   const code = [...section.matchAll(/^```\w+\n(.*?)\n```/gms)].at(-1)?.[1];
-  if (code === undefined) throw new Error(`docs/clients.md has no code below "${heading}"`);
+  if (code === undefined) throw new Error(`docs/clients/clients.md has no code below "${heading}"`);
   return code.replace(/db(\d):2379/g, (_, number) => `127.0.0.1:${nodes[Number(number) - 1]?.member.clientPort}`);
 }
 

@@ -1,5 +1,5 @@
 /**
- * The commands of the README and of docs/command-line.md, copied from them, in an empty home as an ordinary user: each ends with the exit
+ * The commands of the README and of docs/reference/command-line.md, copied from them, in an empty home as an ordinary user: each ends with the exit
  * code that is documented.
  */
 import { execFile } from 'node:child_process';
@@ -35,7 +35,9 @@ const EXIT_CODES: Readonly<Record<string, readonly number[]>> = {
 };
 
 describe.runIf(isBuilt)("the manual's commands", () => {
-  const manual = ['README.md', 'docs/command-line.md'].map((page) => readFileSync(join(root, page), 'utf8')).join('\n');
+  const manual = ['README.md', 'docs/reference/command-line.md']
+    .map((page) => readFileSync(join(root, page), 'utf8'))
+    .join('\n');
   const blocks = [...manual.matchAll(/```sh\n(.*?)```/gs)].map(([, block]) => block as string);
   const commands = blocks.flatMap((block) => block.split('\n').filter((line) => line.startsWith('synod ')));
   let home: string;

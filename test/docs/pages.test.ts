@@ -1,7 +1,7 @@
 /** The manual names only what is there: links with their headings, and files and folders of the tree. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { dirname, join, relative } from 'node:path';
+import { basename, dirname, join, relative } from 'node:path';
 import { expect, it } from 'vitest';
 
 const root = join(import.meta.dirname, '../..');
@@ -63,9 +63,10 @@ it('the map of the engine has all its folders, in the order that the check holds
 });
 
 it('decisions are headed by the number of their file', () => {
-  const decisions = tree.filter((path) => path.startsWith('docs/adr/'));
+  const decisions = tree.filter((path) => path.startsWith('docs/internals/adr/'));
   expect(decisions.length).toBeGreaterThan(0);
-  for (const path of decisions) expect(textOf(path)).toMatch(new RegExp(`^# ${Number(path.slice(9, 13))}\\. `));
+  for (const path of decisions)
+    expect(textOf(path)).toMatch(new RegExp(`^# ${Number.parseInt(basename(path), 10)}\\. `));
 });
 
 it('no comment begins with "Of" or "By", which leaves out its subject', () => {

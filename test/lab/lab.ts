@@ -1,6 +1,6 @@
 /**
  * A lab of real Debian hosts on this machine, for tests, CI and people: each has its own system manager, sshd, users, sudo, firewall,
- * network address, control group and disks, and can lose its power. `docs/lab.md` tells what it cannot do.
+ * network address, control group and disks, and can lose its power. `docs/internals/lab.md` tells what it cannot do.
  *
  * A lab is one folder (disks, keys, `lab.json`), one control group in each hierarchy, one cable to this machine, and one enclosure with
  * everything else. Several labs run side by side.

@@ -18,7 +18,7 @@ import { drawMix, type Mix } from './swarm.ts';
 import { Violation } from './violation.ts';
 import { World } from './world.ts';
 
-/** docs/protocol.md explains this bound. */
+/** docs/internals/protocol.md explains this bound. */
 const LIVENESS_BOUND_MS = 4 * ELECTION_TIMEOUT_MS;
 /** A node far behind may need a round trip and a disk read for each slot when pages are small. */
 const CATCH_UP_MS_PER_SLOT = 5;

@@ -1,4 +1,4 @@
-/** An invariant of docs/protocol.md that did not hold. */
+/** An invariant of docs/internals/protocol.md that did not hold. */
 export class Violation extends Error {
   override readonly name = 'Violation';
   readonly invariant: string;

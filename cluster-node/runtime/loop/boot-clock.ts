@@ -2,7 +2,7 @@
  * A monotonic clock that also runs while the machine is suspended. Read leases need it: a leader that was suspended
  * must know that its lease kept running. Node has no such clock (`performance.now` is CLOCK_MONOTONIC, which stops
  * during a suspend), so the missed time is added from /proc/uptime (CLOCK_BOOTTIME, proc(5)). In a virtual machine
- * that is frozen by its host, both clocks may stop: docs/protocol.md.
+ * that is frozen by its host, both clocks may stop: docs/internals/protocol.md.
  */
 import { readFileSync } from 'node:fs';
 

@@ -1,6 +1,6 @@
 /**
  * Sends messages to systemd's notification socket. Node cannot open unix datagram sockets, so a small shell runs
- * beside the node and passes each line that it reads to systemd-notify(1). It ends with the node. docs/adr/0009.
+ * beside the node and passes each line that it reads to systemd-notify(1). It ends with the node. docs/internals/adr/0009.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 

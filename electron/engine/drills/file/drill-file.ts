@@ -1,4 +1,4 @@
-/** The file of a drill (docs/drills.md). It is YAML, because people write it by hand and put comments into it. */
+/** The file of a drill (docs/operating/drills.md). It is YAML, because people write it by hand and put comments into it. */
 import { type AbortCondition, readAborts } from './aborts.ts';
 import { inWords } from './duration.ts';
 import { Entries } from './entries.ts';

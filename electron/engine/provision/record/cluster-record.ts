@@ -3,7 +3,7 @@
  * versions, and the last change. Contains no secrets.
  *
  * The file is one JSON object. The cluster's authority signs all other fields in canonical form.
- * docs/adr/0013-shared-record.md explains what the signature proves.
+ * docs/internals/adr/0013-shared-record.md explains what the signature proves.
  */
 import { createHash, createPrivateKey, sign, verify, X509Certificate } from 'node:crypto';
 import { z } from 'zod';
