@@ -1,4 +1,4 @@
-/** The order of test files: those that start hosts and clusters first, unit tests last, so that all workers end together. */
+/** The order of test files: of those that start processes, the longest come first, so that all workers end together. */
 import { relative } from 'node:path';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
@@ -7,7 +7,8 @@ const FOLDERS = ['test/hosts', 'test/engine', 'test/bench', 'test/demo', 'test/e
 
 export default class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const rankOf = ({ moduleId }: TestSpecification) => {
+    const rankOf = ({ moduleId, project }: TestSpecification) => {
+      if (project.name !== 'processes') return -1;
       const rank = FOLDERS.findIndex((folder) => relative(process.cwd(), moduleId).startsWith(`${folder}/`));
       return rank < 0 ? FOLDERS.length : rank;
     };

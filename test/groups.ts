@@ -1,0 +1,25 @@
+/** Sorts the test files by what they need. A file's folder and text decide, so a new test needs no entry anywhere. */
+import { globSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+
+const root = join(import.meta.dirname, '..');
+
+/** Tests in test/ that run within one process. */
+const WITHIN_ONE_PROCESS = /^test\/(docs\/|scenarios\/|etcd\/model|bench\/node\/(figures|http2-frames))/;
+const STARTS_PROCESSES = /from 'node:child_process'/;
+const REPLACES_MODULES_OR_GLOBALS = /vi\.(mock|stubGlobal)\(/;
+
+/** `unit` files share their workers and loaded modules. Each file of the other groups gets a fresh worker. */
+type Group = 'unit' | 'unit-isolated' | 'processes';
+
+function groupOf(file: string): Group {
+  if (file.startsWith('test/') && !WITHIN_ONE_PROCESS.test(file)) return 'processes';
+  const text = readFileSync(join(root, file), 'utf8');
+  if (STARTS_PROCESSES.test(text)) return 'processes';
+  return REPLACES_MODULES_OR_GLOBALS.test(text) ? 'unit-isolated' : 'unit';
+}
+
+export const testFiles = Object.groupBy(
+  globSync('{app,electron,cluster-node,test}/**/*.test.{ts,tsx}', { cwd: root }),
+  groupOf,
+);
