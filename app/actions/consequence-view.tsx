@@ -1,12 +1,12 @@
 /** The consequences of an action, shown in its dialog and while the operator draws a partition. */
 import { ArrowRight } from 'lucide-react';
 import type { ReactNode } from 'react';
+import { formatDuration } from '../../cluster-node/contract/wording.ts';
 import type { Consequence } from '../../electron/contract/actions.ts';
 import type { ClusterView } from '../../electron/contract/model.ts';
 import { cn } from '../ui/class-names.ts';
 import { Sentences } from '../ui/sentences.tsx';
 import { Swatch } from '../ui/swatch.tsx';
-import { formatSpan } from '../words/format.ts';
 import { hintsFor } from '../words/next-step.ts';
 import { writeLossOf } from './write-loss.ts';
 
@@ -57,7 +57,7 @@ export function ConsequenceView(props: { consequence: Consequence; cluster: Clus
           ) : consequence.expectedUnavailabilityMs === 0 ? (
             'not at all'
           ) : (
-            `about ${formatSpan(consequence.expectedUnavailabilityMs)}`
+            `about ${formatDuration(consequence.expectedUnavailabilityMs)}`
           )}
         </Fact>
       </dl>

@@ -1,6 +1,7 @@
 /** The progress and result of an operation: one column per host, one line per step. */
 import { Progress } from '@base-ui/react/progress';
 import { useState } from 'react';
+import { formatDuration } from '../../cluster-node/contract/wording.ts';
 import type { Operation, OperationStep } from '../../electron/contract/model.ts';
 import { isRunning } from '../live/operations.ts';
 import { useNow } from '../state/clock.ts';
@@ -9,7 +10,6 @@ import { breakable } from '../ui/breakable.tsx';
 import { Button } from '../ui/button.tsx';
 import { cn } from '../ui/class-names.ts';
 import { FailureNote } from '../ui/failure-note.tsx';
-import { formatSpan } from '../words/format.ts';
 import { StepMark } from './step-mark.tsx';
 import { useWatching } from './watched.ts';
 
@@ -40,7 +40,7 @@ export function OperationProgress({ operation }: { operation: Operation }) {
         </span>
         <span className="ml-auto text-xs text-faint">
           {operation.steps.length > 0 && `${done} of ${operation.steps.length} steps · `}
-          {formatSpan(Math.max(0, (operation.endedAtUnixMs ?? now) - operation.startedAtUnixMs))}
+          {formatDuration(Math.max(0, (operation.endedAtUnixMs ?? now) - operation.startedAtUnixMs))}
         </span>
         {isRunning(operation) && <StopButton operationId={operation.operationId} />}
       </div>
@@ -121,7 +121,9 @@ function StepLine({ step, now }: { step: OperationStep; now: number }) {
         )}
       </span>
       <span className="shrink-0 text-2xs whitespace-nowrap text-faint">
-        {step.progressRatio !== null ? `${Math.round(step.progressRatio * 100)} %` : took !== null && formatSpan(took)}
+        {step.progressRatio !== null
+          ? `${Math.round(step.progressRatio * 100)} %`
+          : took !== null && formatDuration(took)}
       </span>
     </li>
   );

@@ -1,5 +1,5 @@
+import { formatDuration } from '../../cluster-node/contract/wording.ts';
 import type { Consequence } from '../../electron/contract/actions.ts';
-import { formatSpan } from '../words/format.ts';
 
 export interface WriteLoss {
   /** "all writes", or "writes for 1.8 s" if they resume by themselves. */
@@ -11,5 +11,5 @@ export interface WriteLoss {
 /** Which writes an action would stop. null: none, or they have stopped already. */
 export function writeLossOf({ before, after, expectedUnavailabilityMs: ms }: Consequence): WriteLoss | null {
   if (before.writable === false || after.writable === true) return null;
-  return { what: ms === null ? 'all writes' : `writes for ${formatSpan(ms)}`, isCertain: after.writable === false };
+  return { what: ms === null ? 'all writes' : `writes for ${formatDuration(ms)}`, isCertain: after.writable === false };
 }

@@ -3,11 +3,12 @@
  * selects a period; releasing or Enter zooms into it, Escape cancels.
  */
 import { type KeyboardEvent, type PointerEvent, useContext, useEffect, useState } from 'react';
+import { formatDuration } from '../../cluster-node/contract/wording.ts';
 import { choiceSettings, fixedChoice, momentIn } from '../live/period-choice.ts';
 import { goToQuery, useRouteQuery } from '../route/router.ts';
 import { useStore } from '../state/store.ts';
 import { cn } from '../ui/class-names.ts';
-import { formatClock, formatDay, formatSpan } from '../words/format.ts';
+import { formatClock, formatDay } from '../words/format.ts';
 import { InquiryContext, overPlots, pointedAt, useShownRecording } from './chart-context.ts';
 import { percentAt, placeOf } from './time-axis.ts';
 
@@ -90,7 +91,7 @@ export function Crosshair() {
           className="absolute inset-y-0 flex justify-center overflow-hidden border-x border-accent bg-accent/15 pt-1 text-2xs font-medium whitespace-nowrap text-text"
           style={placeOf(taken, recording)}
         >
-          {formatSpan(taken.toUnixMs - taken.fromUnixMs)}
+          {formatDuration(taken.toUnixMs - taken.fromUnixMs)}
         </span>
       )}
       {at !== null && (

@@ -1,6 +1,7 @@
+import { formatDuration } from '../../cluster-node/contract/wording.ts';
 import type { FaultPeriod } from '../../electron/contract/history.ts';
 import { useStore } from '../state/store.ts';
-import { formatClock, formatSpan } from '../words/format.ts';
+import { formatClock } from '../words/format.ts';
 import { panelColumns, pointedAt, useShownRecording } from './chart-context.ts';
 import { placeOf } from './time-axis.ts';
 
@@ -27,7 +28,8 @@ export function FaultLane({ faults }: { faults: readonly FaultPeriod[] }) {
             style={placeOf({ fromUnixMs: period.fromUnixMs, toUnixMs: period.toUnixMs ?? toUnixMs }, recording)}
           >
             <span className="sr-only">
-              From {formatClock(period.fromUnixMs)} for {formatSpan((period.toUnixMs ?? toUnixMs) - period.fromUnixMs)}:{' '}
+              From {formatClock(period.fromUnixMs)} for{' '}
+              {formatDuration((period.toUnixMs ?? toUnixMs) - period.fromUnixMs)}:{' '}
             </span>
             {period.title}
           </span>

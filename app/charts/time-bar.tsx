@@ -2,6 +2,7 @@
 
 import { ChevronLeft, ChevronRight, Pause, Play, ZoomIn, ZoomOut } from 'lucide-react';
 import { memo, type ReactNode, type RefObject, useContext, useEffect } from 'react';
+import { formatDuration } from '../../cluster-node/contract/wording.ts';
 import type { Period } from '../../electron/contract/period.ts';
 import {
   choiceAround,
@@ -21,7 +22,7 @@ import { createStore, useStore } from '../state/store.ts';
 import { Button } from '../ui/button.tsx';
 import { IconAction } from '../ui/icon-action.tsx';
 import { Segmented } from '../ui/segmented.tsx';
-import { formatClock, formatDay, formatSpan } from '../words/format.ts';
+import { formatClock, formatDay } from '../words/format.ts';
 import { InquiryContext, pointedAt } from './chart-context.ts';
 import { GoToTime } from './go-to-time.tsx';
 
@@ -114,7 +115,7 @@ function Standing({ choice, onResume }: { choice: PeriodChoice & { kind: 'fixed'
         {isToday ? '' : `${formatDay(fromUnixMs)} `}
         {formatClock(fromUnixMs)} to {formatDay(toUnixMs) === formatDay(fromUnixMs) ? '' : `${formatDay(toUnixMs)} `}
         {formatClock(toUnixMs)} ·{' '}
-        <span className="font-medium text-warn">{formatSpan(Math.max(0, now - toUnixMs))} ago</span>
+        <span className="font-medium text-warn">{formatDuration(Math.max(0, now - toUnixMs))} ago</span>
       </span>
     </>
   );

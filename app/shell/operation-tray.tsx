@@ -4,6 +4,7 @@
  */
 import { X } from 'lucide-react';
 import { useEffect, useState } from 'react';
+import { formatDuration } from '../../cluster-node/contract/wording.ts';
 import type { ClusterView, Operation } from '../../electron/contract/model.ts';
 import { ProgressBar } from '../actions/operation-progress.tsx';
 import { ask, openedOperation } from '../actions/requests.ts';
@@ -16,7 +17,7 @@ import { useNow } from '../state/clock.ts';
 import { useStore } from '../state/store.ts';
 import { Button } from '../ui/button.tsx';
 import { cn } from '../ui/class-names.ts';
-import { formatClock, formatSpan } from '../words/format.ts';
+import { formatClock } from '../words/format.ts';
 import { endedBefore, resultsIn, sayHow, storeDismissed, storedDismissed } from './results.ts';
 
 export function OperationTray() {
@@ -92,5 +93,5 @@ function Result(props: { operation: Operation; cluster: ClusterView | null; onDi
 
 function Running({ operation }: { operation: Operation }) {
   const now = useNow();
-  return formatSpan(Math.max(0, now - operation.startedAtUnixMs));
+  return formatDuration(Math.max(0, now - operation.startedAtUnixMs));
 }

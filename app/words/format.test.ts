@@ -2,7 +2,6 @@ import { describe, expect, it } from 'vitest';
 import { timeZone } from '../state/preferences.ts';
 import {
   formatAge,
-  formatBytes,
   formatClock,
   formatCompact,
   formatCount,
@@ -10,8 +9,6 @@ import {
   formatDateTime,
   formatMs,
   formatOffset,
-  formatSpan,
-  listed,
   plural,
 } from './format.ts';
 
@@ -24,21 +21,13 @@ describe('formatting', () => {
     [formatMs(0), '0'],
     [formatMs(0.416), '0.42'],
     [formatMs(3.94), '3.9'],
-    [formatMs(1212.4), '1,212'],
-    [formatSpan(212), '212 ms'],
-    [formatSpan(4_200), '4.2 s'],
-    [formatSpan(200_000), '3 min 20 s'],
-    [formatSpan(7_500_000), '2 h 5 min'],
+    [formatMs(1212.4), '1212'],
     [formatAge(300), '0.3 s'],
     [formatAge(-50), '0.0 s'],
     [formatAge(12_400), '12 s'],
     [formatAge(7_200_000), '2 h'],
-    [formatBytes(5_583_457_485), '5.2 GiB'],
-    [formatBytes(12), '12 B'],
-    [formatOffset(-4), '−4.0 ms'],
+    [formatOffset(-4), '−4 ms'],
     [formatOffset(3_140), '+3.1 s'],
-    [listed(['a']), 'a'],
-    [listed(['a', 'b', 'c']), 'a, b and c'],
     [plural(1, 'node'), '1 node'],
     [plural(3, 'node'), '3 nodes'],
   ])('%s', (found, wanted) => {

@@ -1,4 +1,6 @@
-/** Formats numbers, times and lists for the screen. */
+/** Formats numbers and times for the screen. */
+
+import { formatDuration, roughly } from '../../cluster-node/contract/wording.ts';
 import { timeZone } from '../state/preferences.ts';
 
 const counts = new Intl.NumberFormat('en-US', { maximumFractionDigits: 0 });
@@ -20,27 +22,12 @@ export function formatMs(ms: number): string {
   if (ms === 0) return '0';
   if (ms < 1) return ms.toFixed(2);
   if (ms < 10) return ms.toFixed(1);
-  return counts.format(ms);
-}
-
-/** A duration: "212 ms", "4.2 s", "3 min 20 s", "2 h 5 min". */
-export function formatSpan(ms: number): string {
-  if (ms < 1000) return `${Math.round(ms)} ms`;
-  if (ms < 60_000) return `${(ms / 1000).toFixed(ms < 10_000 ? 1 : 0)} s`;
-  const minutes = Math.floor(ms / 60_000);
-  if (minutes < 60) return `${minutes} min ${Math.floor((ms % 60_000) / 1000)} s`;
-  if (minutes < 48 * 60) return `${Math.floor(minutes / 60)} h ${minutes % 60} min`;
-  return `${Math.floor(minutes / 1440)} d`;
+  return ms.toFixed(0);
 }
 
 /** An age: "0.3 s", "12 s", "4 min", "2 h". Negative ages, from clocks that disagree, count as 0. */
 export function formatAge(ms: number): string {
-  const age = Math.max(0, ms);
-  if (age < 10_000) return `${(age / 1000).toFixed(1)} s`;
-  if (age < 90_000) return `${Math.round(age / 1000)} s`;
-  if (age < 90 * 60_000) return `${Math.round(age / 60_000)} min`;
-  if (age < 48 * 3_600_000) return `${Math.round(age / 3_600_000)} h`;
-  return `${Math.round(age / 86_400_000)} d`;
+  return ms < 10_000 ? `${(Math.max(0, ms) / 1000).toFixed(1)} s` : formatDuration(roughly(ms));
 }
 
 /** Time left: "00:41", "1:02:05". Rounds up, so that it shows 00:00 only at the end. */
@@ -88,28 +75,9 @@ export function formatPercent(ratio: number): string {
   return `${Math.round(ratio * 100)} %`;
 }
 
-/** Bytes in powers of 1024: "5.2 GiB". */
-export function formatBytes(bytes: number): string {
-  const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
-  let value = bytes;
-  let unit = 0;
-  while (value >= 1024 && unit < units.length - 1) {
-    value /= 1024;
-    unit += 1;
-  }
-  return `${value.toFixed(unit === 0 || value >= 100 ? 0 : 1)} ${units[unit]}`;
-}
-
 /** A signed offset: "+1.2 ms", "−4 ms", "+3.1 s". */
 export function formatOffset(ms: number): string {
-  const sign = ms < 0 ? '−' : '+';
-  const size = Math.abs(ms);
-  return `${sign}${size < 1000 ? `${formatMs(size)} ms` : `${(size / 1000).toFixed(1)} s`}`;
-}
-
-/** "a", "a and b", "a, b and c". */
-export function listed(names: readonly string[]): string {
-  return names.length <= 1 ? (names[0] ?? '') : `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`;
+  return `${ms < 0 ? '−' : '+'}${formatDuration(Math.abs(ms))}`;
 }
 
 /** 1 → "1 node", 3 → "3 nodes". */

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { formatBytes, formatDuration, listed } from './wording.ts';
+import { formatBytes, formatDuration, listed, roughly } from './wording.ts';
 
 it('lists items', () => {
   expect([[], ['a'], ['a', 'b'], ['a', 'b', 3]].map((items) => listed(items))).toEqual([
@@ -37,3 +37,8 @@ it.each([
   [172_790_000, '2 d'],
   [273_600_000, '3 d 4 h'],
 ])('writes %d ms as %s', (ms, text) => expect(formatDuration(ms)).toBe(text));
+
+it('rounds to the largest unit', () => {
+  const texts = [12_400, 89_000, 200_000, 7_500_000, 273_600_000].map((ms) => formatDuration(roughly(ms)));
+  expect(texts).toEqual(['12 s', '89 s', '3 min', '2 h', '3 d']);
+});

@@ -23,3 +23,9 @@ export function formatDuration(ms: number): string {
   if (ms < 172_770_000) return inTwoUnits(Math.round(ms / 60_000), ['h', 'min'], 60);
   return inTwoUnits(Math.round(ms / 3_600_000), ['d', 'h'], 24);
 }
+
+/** Rounds an age or an estimate to its largest unit, so that it claims no more than is known. */
+export function roughly(ms: number): number {
+  const unitMs = ms < 90_000 ? 1000 : ms < 3_600_000 ? 60_000 : ms < 172_800_000 ? 3_600_000 : 86_400_000;
+  return Math.round(ms / unitMs) * unitMs;
+}

@@ -3,6 +3,7 @@
  * the reader limits its size and validates all of it.
  */
 import * as z from 'zod';
+import { formatBytes } from '../../cluster-node/contract/wording.ts';
 import { call } from './call.ts';
 import { explanationSchema } from './causes.ts';
 import { downsample } from './downsample.ts';
@@ -64,7 +65,7 @@ const NO_BUNDLE = 'The file is not an incident bundle, or it is damaged or incom
 /** Throws an Error that says why the file cannot be opened. */
 export async function readBundle(file: Blob): Promise<Bundle> {
   if (file.size > MAX_PACKED_BYTES)
-    throw new Error(`The file exceeds the size limit for bundles, ${MAX_PACKED_BYTES >> 20} MiB.`);
+    throw new Error(`The file exceeds the size limit for bundles, ${formatBytes(MAX_PACKED_BYTES)}.`);
   const content = await unpacked(file);
   const head = headSchema.safeParse(content);
   if (!head.success) throw new Error(NO_BUNDLE);
@@ -91,7 +92,7 @@ async function unpacked(file: Blob): Promise<unknown> {
     const json = isUnpacked ? file.stream() : file.stream().pipeThrough(new DecompressionStream('gzip'));
     return await new Response(json.pipeThrough(limited)).json();
   } catch (cause) {
-    const tooLarge = `When unpacked, the file exceeds the size limit for bundles, ${MAX_UNPACKED_BYTES >> 20} MiB.`;
+    const tooLarge = `When unpacked, the file exceeds the size limit for bundles, ${formatBytes(MAX_UNPACKED_BYTES)}.`;
     throw new Error(bytes > MAX_UNPACKED_BYTES ? tooLarge : NO_BUNDLE, { cause });
   }
 }

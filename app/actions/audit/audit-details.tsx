@@ -1,8 +1,9 @@
 import type { ReactNode } from 'react';
+import { formatDuration } from '../../../cluster-node/contract/wording.ts';
 import type { AuditEntry } from '../../../electron/contract/audit.ts';
 import { breakable } from '../../ui/breakable.tsx';
 import { ScrollRegion } from '../../ui/scroll-region.tsx';
-import { formatDateTime, formatSpan } from '../../words/format.ts';
+import { formatDateTime } from '../../words/format.ts';
 import { nextStepOf } from '../../words/next-step.ts';
 import { StepMark } from '../step-mark.tsx';
 
@@ -37,7 +38,7 @@ export function AuditDetails({ entry }: { entry: AuditEntry }) {
                 {step.detail !== null && <span className="whitespace-pre-line text-dim">{breakable(step.detail)}</span>}
               </td>
               <td className="text-right whitespace-nowrap text-faint">
-                {step.tookMs === null ? step.state : formatSpan(step.tookMs)}
+                {step.tookMs === null ? step.state : formatDuration(step.tookMs)}
               </td>
             </tr>
           ))}
@@ -53,7 +54,7 @@ export function AuditDetails({ entry }: { entry: AuditEntry }) {
               <td className="pr-3 whitespace-nowrap text-dim">
                 {command.exitCode === null ? 'end unknown' : `exit ${command.exitCode}`}
               </td>
-              <td className="text-right whitespace-nowrap text-faint">{formatSpan(command.tookMs)}</td>
+              <td className="text-right whitespace-nowrap text-faint">{formatDuration(command.tookMs)}</td>
             </tr>
           ))}
         </Part>

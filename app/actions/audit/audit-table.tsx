@@ -1,10 +1,11 @@
 /** Audit entries as a table. One row at a time can be expanded to show its commands. */
 import { ChevronRight } from 'lucide-react';
 import { Fragment, useState } from 'react';
+import { formatDuration } from '../../../cluster-node/contract/wording.ts';
 import type { AuditEntry } from '../../../electron/contract/audit.ts';
 import { isRunning, useOperations } from '../../live/operations.ts';
 import { cn } from '../../ui/class-names.ts';
-import { formatDateTime, formatSpan } from '../../words/format.ts';
+import { formatDateTime } from '../../words/format.ts';
 import { StepMark } from '../step-mark.tsx';
 import { AuditDetails } from './audit-details.tsx';
 
@@ -84,7 +85,7 @@ function EntryRow(props: { entry: AuditEntry; withTarget: boolean; isOpen: boole
         </span>
       </td>
       <td className="py-2 pr-3 whitespace-nowrap text-dim">
-        {entry.endedAtUnixMs === null ? '–' : formatSpan(entry.endedAtUnixMs - entry.startedAtUnixMs)}
+        {entry.endedAtUnixMs === null ? '–' : formatDuration(entry.endedAtUnixMs - entry.startedAtUnixMs)}
       </td>
       <td className="py-2 pr-3 text-dim">{entry.who}</td>
       <td className="max-w-60 py-2 text-dim">{entry.why ?? '–'}</td>

@@ -1,12 +1,13 @@
 /** Browses folders on the engine's computer. With `onPick`, backups can be selected. */
 import { CornerLeftUp, FileArchive, Folder } from 'lucide-react';
 import { type ReactNode, useState } from 'react';
+import { formatBytes } from '../../../cluster-node/contract/wording.ts';
 import type { LocalFolder } from '../../../electron/contract/backup.ts';
 import { type Answer, useAnswer } from '../../live/use-answer.ts';
 import { engine } from '../../state/connection.ts';
 import { cn } from '../../ui/class-names.ts';
 import { FailureNote } from '../../ui/failure-note.tsx';
-import { formatBytes, formatDateTime } from '../../words/format.ts';
+import { formatDateTime } from '../../words/format.ts';
 
 export interface FolderSeen {
   readonly seen: Answer<LocalFolder>;

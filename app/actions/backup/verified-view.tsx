@@ -1,11 +1,12 @@
 /** Verifies a backup by reading the whole file, and shows its manifest. */
 import { CircleCheck } from 'lucide-react';
+import { formatBytes } from '../../../cluster-node/contract/wording.ts';
 import type { BackupContent } from '../../../electron/contract/backup.ts';
 import { type Answer, useAnswer } from '../../live/use-answer.ts';
 import { engine } from '../../state/connection.ts';
 import { Busy } from '../../ui/busy.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
-import { formatBytes, formatCount, formatDateTime, plural } from '../../words/format.ts';
+import { formatCount, formatDateTime, plural } from '../../words/format.ts';
 
 /** `path` null: no file is selected. */
 export function useVerified(path: string | null): Answer<BackupContent> {

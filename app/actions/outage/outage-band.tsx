@@ -1,12 +1,13 @@
 /** A prominent warning that a cluster accepts no writes, with buttons for the actions that end the outage. */
 import { CircleHelp, HeartPulse, OctagonAlert, Play } from 'lucide-react';
+import { formatDuration } from '../../../cluster-node/contract/wording.ts';
 import type { ClusterView } from '../../../electron/contract/model.ts';
 import { useHosts } from '../../live/fleet.ts';
 import type { Outage } from '../../live/outages.ts';
 import { useNow } from '../../state/clock.ts';
 import { Button } from '../../ui/button.tsx';
 import { cn } from '../../ui/class-names.ts';
-import { formatClock, formatSpan } from '../../words/format.ts';
+import { formatClock } from '../../words/format.ts';
 import { ask } from '../requests.ts';
 import { isTrialDown, RestartTrial } from './restart-trial.tsx';
 import { wayOutOf } from './way-out.ts';
@@ -80,7 +81,7 @@ function Since({ at }: { at: number }) {
   const now = useNow();
   return (
     <span className="text-sm whitespace-nowrap text-dim">
-      since {formatClock(at)}, for {formatSpan(Math.max(0, now - at))}
+      since {formatClock(at)}, for {formatDuration(Math.max(0, now - at))}
     </span>
   );
 }

@@ -1,8 +1,9 @@
 /** Finds the fewest actions that give a cluster its quorum back, or advice if no action of the console can. */
+
+import { listed } from '../../../cluster-node/contract/wording.ts';
 import type { Action } from '../../../electron/contract/actions.ts';
 import type { ClusterView, HostView, Link, NodeView } from '../../../electron/contract/model.ts';
 import { isHolding } from '../../live/fault-state.ts';
-import { listed } from '../../words/format.ts';
 
 export interface WayOut {
   /** All of these actions are needed. */

@@ -1,11 +1,12 @@
 /** The incidents that the engine keeps. They are listed in the sidebar and, if switched on, shown as notifications. */
+
+import { formatDuration } from '../../../cluster-node/contract/wording.ts';
 import { wholes } from '../../../electron/contract/changes.ts';
 import { type Incident, periodAround } from '../../../electron/contract/incidents.ts';
 import { formatRoute } from '../../route/route.ts';
 import { engineNow } from '../../state/clock.ts';
 import { connection, engine } from '../../state/connection.ts';
 import { createStore } from '../../state/store.ts';
-import { formatSpan } from '../../words/format.ts';
 import { follow } from '../follow.ts';
 import { fixedChoice, formatChoice } from '../period-choice.ts';
 import { isNotifying, notify } from './notify.ts';
@@ -42,7 +43,7 @@ export function addressOf(incident: Incident): string {
 
 /** "for 3 min", "ended after 12 s". */
 export function durationOf({ beganAtUnixMs, endedAtUnixMs, isEndKnown }: Incident, nowUnixMs: number): string {
-  const period = formatSpan(Math.max(0, (endedAtUnixMs ?? nowUnixMs) - beganAtUnixMs));
+  const period = formatDuration(Math.max(0, (endedAtUnixMs ?? nowUnixMs) - beganAtUnixMs));
   return endedAtUnixMs === null ? `for ${period}` : `ended after ${isEndKnown ? '' : 'at least '}${period}`;
 }
 

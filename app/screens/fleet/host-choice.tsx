@@ -1,6 +1,7 @@
+import { formatBytes } from '../../../cluster-node/contract/wording.ts';
 import type { HostView } from '../../../electron/contract/model.ts';
 import { HostReachability } from '../../ui/condition.tsx';
-import { formatBytes, plural } from '../../words/format.ts';
+import { plural } from '../../words/format.ts';
 
 /** Selects hosts for a cluster or a check. Unreachable hosts are disabled. */
 export function HostChoice(props: {

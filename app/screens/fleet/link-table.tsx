@@ -2,6 +2,8 @@
  * The connections between hosts on the cluster's ports: rows connect to columns. Problems are described below the
  * table.
  */
+
+import { formatDuration } from '../../../cluster-node/contract/wording.ts';
 import type { CheckLink, HostView } from '../../../electron/contract/model.ts';
 import { verdictLooks } from '../../actions/hosts/check-list.tsx';
 import { cn } from '../../ui/class-names.ts';
@@ -82,7 +84,7 @@ function sayLinks(links: readonly CheckLink[]): string {
   const shut = links.filter((link) => link.verdict === 'fail').map((link) => link.port);
   if (shut.length > 0) return shut.length === links.length ? 'blocked' : `port ${shut.join(', ')} blocked`;
   const trips = links.flatMap((link) => link.roundTripMs ?? []);
-  return trips.length === 0 ? 'unknown' : `${Math.max(...trips).toFixed(2)} ms`;
+  return trips.length === 0 ? 'unknown' : formatDuration(Math.max(...trips));
 }
 
 function VerdictMark({ verdict }: { verdict: CheckLink['verdict'] }) {

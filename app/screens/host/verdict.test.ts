@@ -59,7 +59,7 @@ describe('the summary of a host', () => {
     const gone = { ...reachable, state: 'unreachable' } as const;
     const lastKnown = { sample: {} as NonNullable<HostView['sample']>, atUnixMs: now - 60_000 };
     expect(saidOf({ host: { name: 'db-1', reachability: gone, sampledAtUnixMs: null, lastKnown } })).toMatch(
-      /^unknown: .*been unreachable for 1 min 0 s\. Last answer at /,
+      /^unknown: .*been unreachable for 60 s\. Last answer at /,
     );
   });
 

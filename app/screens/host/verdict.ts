@@ -1,7 +1,9 @@
 /** Summarises a host's health in one sentence. Old data counts as unknown. */
+
+import { formatDuration, listed } from '../../../cluster-node/contract/wording.ts';
 import type { HostHealthSummary } from '../../../electron/contract/host-health.ts';
 import type { HostView } from '../../../electron/contract/model.ts';
-import { formatClock, formatSpan, listed, plural } from '../../words/format.ts';
+import { formatClock, plural } from '../../words/format.ts';
 import { freshnessOf } from '../../words/freshness.ts';
 
 export interface HostVerdict {
@@ -46,7 +48,7 @@ function unreached(host: Known['host'], nowUnixMs: number): HostVerdict {
   const { state, sinceUnixMs, failure } = host.reachability;
   const known = asked[state];
   if (known !== undefined) return { ...unknown(known), level: state === 'hostKeyChanged' ? 'bad' : 'unknown' };
-  const since = formatSpan(Math.max(0, nowUnixMs - sinceUnixMs));
+  const since = formatDuration(Math.max(0, nowUnixMs - sinceUnixMs));
   return unknown(`It has been unreachable for ${since}. ${failure?.message ?? ''}`.trim() + lastHeard(host));
 }
 

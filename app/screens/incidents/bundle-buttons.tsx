@@ -1,6 +1,7 @@
 /** Buttons that save the shown period as a bundle, and that open one. */
 import { Download, FolderOpen } from 'lucide-react';
 import { useRef, useState } from 'react';
+import { formatDuration } from '../../../cluster-node/contract/wording.ts';
 import type { ClusterPeriod } from '../../../electron/contract/incidents.ts';
 import type { Failure } from '../../../electron/contract/model.ts';
 import { showBundle } from '../../live/bundle.ts';
@@ -12,7 +13,7 @@ import { CheckField } from '../../ui/check-field.tsx';
 import { Dialog } from '../../ui/dialog.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { saveFile } from '../../ui/save-file.ts';
-import { formatDateTime, formatSpan } from '../../words/format.ts';
+import { formatDateTime } from '../../words/format.ts';
 
 export function OpenBundleButton() {
   const chooser = useRef<HTMLInputElement>(null);
@@ -71,7 +72,7 @@ export function ExportButton({ period, name }: { period: ClusterPeriod; name: st
         open={open}
         onClose={() => setOpen(false)}
         title="Export a bundle"
-        description={`${formatSpan(period.toUnixMs - period.fromUnixMs)} of ${name} from ${formatDateTime(period.fromUnixMs)}, in one file that opens on any computer with Synod.`}
+        description={`${formatDuration(period.toUnixMs - period.fromUnixMs)} of ${name} from ${formatDateTime(period.fromUnixMs)}, in one file that opens on any computer with Synod.`}
         footer={
           <Button needsEngine look="primary" disabled={isCollecting} onClick={() => void save()}>
             Save the bundle

@@ -44,7 +44,7 @@ test('other processes lower the quota, but never stop a small store', () => {
   expect(isShortAt(400)).toBe(false);
   limits.takenBytes = 500 * MIB;
   expect(isShortAt(400)).toBe(true);
-  expect(told[0]?.[1]).toContain('can spare 350 MiB: it allows 1256 MiB, and other processes use 500 MiB');
+  expect(told[0]?.[1]).toContain('can spare 350 MiB: it allows 1.2 GiB, and other processes use 500 MiB');
   limits.takenBytes = 1200 * MIB;
   expect(isShortAt(70)).toBe(false);
 });

@@ -4,6 +4,7 @@
  * refused while there is still enough memory to compact, to delete, and to restart.
  */
 import { getHeapStatistics } from 'node:v8';
+import { formatBytes } from '../../contract/wording.ts';
 import type { Held } from '../../machine/store.ts';
 import { type HostMemory, readHostMemory } from './host-memory.ts';
 
@@ -60,9 +61,9 @@ export class MemoryWatch {
     if (!isShort) return onChange(false, 'there is memory for more keys again');
     const cause =
       quota === chosen
-        ? `The cluster's quota is ${mebibytes(quota)}; it can be raised`
+        ? `The cluster's quota is ${formatBytes(quota)}; it can be raised`
         : quota === ofHost
-          ? `The host can spare ${mebibytes(quota)}: it allows ${mebibytes(machineBytes)}, and other processes use ${mebibytes(takenBytes)}`
+          ? `The host can spare ${formatBytes(quota)}: it allows ${formatBytes(machineBytes)}, and other processes use ${formatBytes(takenBytes)}`
           : 'Keys and leases fill the JavaScript heap';
     onChange(
       true,
@@ -76,10 +77,6 @@ export class MemoryWatch {
       this.#known = { limits: this.#readLimits(), atMs: nowMs };
     return this.#known.limits;
   }
-}
-
-function mebibytes(bytes: number): string {
-  return `${Math.round(bytes / MIB)} MiB`;
 }
 
 function limitsOfProcess(): MemoryLimits {

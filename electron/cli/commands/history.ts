@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import { type Command, Option } from 'commander';
+import { formatBytes } from '../../../cluster-node/contract/wording.ts';
 import type { HistoryBatch, HistoryCatalogue, HistoryStatus } from '../../contract/history.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { type GlobalOptions, note, printResult, UsageError, withEngine, withEngineAnew } from '../context.ts';
@@ -166,13 +167,13 @@ function describeStatus(status: HistoryStatus): string {
     [
       ['state', status.state],
       ['file', file?.path ?? null],
-      ['size', file ? `${(file.bytes / 2 ** 20).toFixed(1)} MiB` : null],
+      ['size', file ? formatBytes(file.bytes) : null],
       ['oldest', file ? oldest : null],
       ['seconds dropped', status.droppedSeconds],
       ['last failure', status.lastFailure ?? '–'],
       ['notice', status.notice ?? '–'],
       ['Prometheus', status.prometheusUrl ?? '–'],
-      ['in memory', `${(status.memoryBytes / 2 ** 20).toFixed(1)} MiB`],
+      ['in memory', formatBytes(status.memoryBytes)],
     ],
   );
 }

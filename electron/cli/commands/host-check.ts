@@ -3,6 +3,7 @@
  * problems.
  */
 import type { Command } from 'commander';
+import { formatDuration } from '../../../cluster-node/contract/wording.ts';
 import type { CheckItem, CheckLink, HostView } from '../../contract/model.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { commandLine } from '../again.ts';
@@ -160,6 +161,6 @@ function cell(links: readonly CheckLink[]): string {
     links.some((link) => link.verdict === verdict),
   );
   const trips = links.flatMap((link) => (link.roundTripMs === null ? [] : [link.roundTripMs]));
-  const trip = trips.length === 0 ? null : `${Math.max(...trips).toFixed(2)} ms`;
+  const trip = trips.length === 0 ? null : formatDuration(Math.max(...trips));
   return [trip, worst].filter((part) => part !== null && part !== undefined).join(' ');
 }

@@ -1,5 +1,6 @@
 /** `synod incident`: what went wrong, and why. */
 import type { Command } from 'commander';
+import { formatDuration } from '../../../cluster-node/contract/wording.ts';
 import type { Explanation } from '../../contract/causes.ts';
 import { concerns, type Happenings, type Incident, periodAround, type Thresholds } from '../../contract/incidents.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
@@ -111,7 +112,7 @@ function incidentTable(incidents: readonly Incident[]): string {
   const lasted = ({ beganAtUnixMs, endedAtUnixMs, isEndKnown }: Incident) =>
     endedAtUnixMs === null
       ? 'open'
-      : `${isEndKnown ? '' : 'at least '}${Math.round((endedAtUnixMs - beganAtUnixMs) / 1000)} s`;
+      : `${isEndKnown ? '' : 'at least '}${formatDuration(endedAtUnixMs - beganAtUnixMs)}`;
   return table(
     ['id', 'began', 'lasted', 'level', 'what'],
     incidents.map((one) => [one.incidentId, localTime(one.beganAtUnixMs), lasted(one), one.level, one.title]),

@@ -3,13 +3,14 @@
  * long writes would stop. Pure. Impossible actions are refused. Dangerous ones only get a warning, because Synod is
  * also for breaking a cluster on purpose. An action whose goal is already reached is not refused; it does nothing.
  */
+
+import { listed } from '../../../cluster-node/contract/wording.ts';
 import type { Action, Consequence } from '../../contract/actions.ts';
 import { objections } from '../status/advice.ts';
 import { hangingDisks } from '../status/cluster-health.ts';
 import { type ClusterStatus, clusterStatusOf } from '../status/cluster-status.ts';
 import { availabilityAt, connectivityNow, quorumFigures } from '../status/connectivity.ts';
 import type { ObservedCluster } from '../status/observed-cluster.ts';
-import { listed } from '../status/wording.ts';
 import type { Draft } from './draft.ts';
 import { kindOf } from './registry.ts';
 

@@ -4,6 +4,7 @@
  * links to carry messages again, and names the nodes for which they do not.
  */
 import type { ActiveFault, Link } from '../../../cluster-node/contract/fault.ts';
+import { listed } from '../../../cluster-node/contract/wording.ts';
 import type { FaultView } from '../../contract/model.ts';
 import { isolate } from '../../contract/partitions.ts';
 import { AgentError } from '../agents/agent-error.ts';
@@ -12,7 +13,7 @@ import type { OperationBody, OperationRun } from '../operations/operations.ts';
 import { clusterStatusOf } from '../status/cluster-status.ts';
 import { CutLinks } from '../status/links.ts';
 import { holdingFaults, type MemberDesired, type ObservedCluster } from '../status/observed-cluster.ts';
-import { counted, listed } from '../status/wording.ts';
+import { counted } from '../status/wording.ts';
 import { type FaultPort, hostName } from './fault-port.ts';
 import { whyIdle } from './holders.ts';
 

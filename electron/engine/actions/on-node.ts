@@ -1,9 +1,10 @@
 /** Shared by the actions on one node: finds the node, checks that its host answers, and predicts the effect of its loss. */
+
+import { listed } from '../../../cluster-node/contract/wording.ts';
 import type { NodeView } from '../../contract/model.ts';
 import { type Advice, failureAsAdvice, joined } from '../status/advice.ts';
 import { type ClusterStatus, conditionOf, type MemberStatus } from '../status/cluster-status.ts';
 import { availabilityAt, type Connectivity, connectivityNow } from '../status/connectivity.ts';
-import { listed } from '../status/wording.ts';
 import type { Draft } from './draft.ts';
 
 /** Time until a restarted node answers: its runtime starts, and it reads its log. */

@@ -1,5 +1,6 @@
 /** Cuts links between nodes for a limited time. */
 import type { Link, PartitionFault } from '../../../cluster-node/contract/fault.ts';
+import { listed } from '../../../cluster-node/contract/wording.ts';
 import { isolate } from '../../contract/partitions.ts';
 import { type FaultNature, mustBite } from '../faults/pure/fault-state.ts';
 import { partitionTitle } from '../faults/pure/fault-title.ts';
@@ -7,7 +8,7 @@ import type { OperationRun } from '../operations/operations.ts';
 import { type ClusterStatus, clusterStatusOf, type MemberStatus } from '../status/cluster-status.ts';
 import { availabilityAt, type Connectivity, connectivityNow } from '../status/connectivity.ts';
 import { CutLinks, reachOf } from '../status/links.ts';
-import { counted, listed } from '../status/wording.ts';
+import { counted } from '../status/wording.ts';
 import type { ActionKind, ActionOf, ActionPort, FaultKind, Outcome } from './action-kind.ts';
 import type { Draft } from './draft.ts';
 import { holdersOf, whyIdle } from './holders.ts';

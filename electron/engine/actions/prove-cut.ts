@@ -1,10 +1,11 @@
 /** Verifies a partition: the nodes that apply it must drop messages. */
 import { setTimeout as delay } from 'node:timers/promises';
+import { listed } from '../../../cluster-node/contract/wording.ts';
 import { FailureError } from '../failures/failure.ts';
 import type { OperationRun, StepName } from '../operations/operations.ts';
 import type { MemberStatus } from '../status/cluster-status.ts';
 import type { ObservedCluster } from '../status/observed-cluster.ts';
-import { counted, listed } from '../status/wording.ts';
+import { counted } from '../status/wording.ts';
 import type { FaultPort } from './fault-port.ts';
 import { whyIdle } from './holders.ts';
 

@@ -1,10 +1,10 @@
 /** Starts one stopped node, or several at once. After a lost quorum, none can catch up until enough of them run. */
 
+import { listed } from '../../../cluster-node/contract/wording.ts';
 import type { OperationRun } from '../operations/operations.ts';
 import { type Advice, advice } from '../status/advice.ts';
 import type { ClusterStatus, MemberStatus } from '../status/cluster-status.ts';
 import { connectivityNow } from '../status/connectivity.ts';
-import { listed } from '../status/wording.ts';
 import type { ActionKind, ActionOf, Outcome } from './action-kind.ts';
 import { catchUp, HEARD_WITHIN_MS } from './catch-up.ts';
 import type { Draft } from './draft.ts';

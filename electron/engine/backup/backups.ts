@@ -1,12 +1,12 @@
 /** Takes backups of running clusters, as operations. */
 import { dirname } from 'node:path';
+import { formatBytes } from '../../../cluster-node/contract/wording.ts';
 import type { Operation } from '../../contract/model.ts';
 import type { NodePort } from '../actions/node-port.ts';
 import type { Audit } from '../audit/audit.ts';
 import type { ClusterKeys } from '../certificates/cluster-keys.ts';
 import type { Operations } from '../operations/operations.ts';
 import { wayToNewCluster } from '../status/lost-quorum.ts';
-import { sayBytes } from '../status/wording.ts';
 import type { StoredMember } from '../store/records.ts';
 import type { FleetStore } from '../store/store.ts';
 import { refuseTaken } from './backup-place.ts';
@@ -67,7 +67,7 @@ export class Backups {
             { ...request, path, force, nowUnixMs: clock() },
             { signal: run.signal, report },
           );
-          const size = sayBytes(made.snapshotBytes);
+          const size = formatBytes(made.snapshotBytes);
           const left = sayLeftovers(await leftoversIn(dirname(path)));
           const doubt =
             asKnownBy === null ? '' : ` It is what ${made.nodeName} alone knew: later changes may be missing.`;

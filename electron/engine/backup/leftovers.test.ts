@@ -16,9 +16,7 @@ describe('what is left of backups', () => {
     expect(leftovers.map(({ path }) => path)).toEqual(
       ['a', 'b'].map((name) => join(folder, `${name}.backup.0123abcd.part`)),
     );
-    expect(sayLeftovers(leftovers)).toMatch(
-      /a\.backup\.0123abcd\.part \(1\.0 MiB, last written 20.*Remove them unless/,
-    );
+    expect(sayLeftovers(leftovers)).toMatch(/a\.backup\.0123abcd\.part \(1 MiB, last written 20.*Remove them unless/);
     expect(readdirSync(folder)).toHaveLength(2);
   });
 

@@ -4,7 +4,7 @@
  */
 import { open, readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { sayBytes } from '../status/wording.ts';
+import { formatBytes } from '../../../cluster-node/contract/wording.ts';
 import { MAGIC } from './backup-file.ts';
 import { ASIDE } from './take-backup.ts';
 
@@ -50,7 +50,7 @@ async function beginsAsBackup(path: string): Promise<boolean> {
 export function sayLeftovers(leftovers: readonly Leftover[]): string {
   if (leftovers.length === 0) return '';
   const shown = leftovers.slice(0, NAMED_AT_MOST).map(({ path, bytes, writtenAtUnixMs }) => {
-    return `${path} (${sayBytes(bytes)}, last written ${new Date(writtenAtUnixMs).toISOString()})`;
+    return `${path} (${formatBytes(bytes)}, last written ${new Date(writtenAtUnixMs).toISOString()})`;
   });
   const more = leftovers.length > NAMED_AT_MOST ? ` and ${leftovers.length - NAMED_AT_MOST} more` : '';
   return ` The same folder contains unfinished backups: ${shown.join(', ')}${more}. Remove them unless another console is writing them now.`;

@@ -1,6 +1,7 @@
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
 import { implement } from '@orpc/server';
+import { formatBytes } from '../../../cluster-node/contract/wording.ts';
 import { bundleCalls, LONGEST_BUNDLE_MS, MAX_PACKED_BYTES, MAX_UNPACKED_BYTES } from '../../contract/bundle.ts';
 import { FailureError } from '../failures/failure.ts';
 import { type BundleParts, gatherBundle } from './gather.ts';
@@ -18,7 +19,7 @@ export function bundleHandlers(parts: BundleParts) {
       const packed = json.length > MAX_UNPACKED_BYTES ? null : await promisify(gzip)(json);
       if (packed === null || packed.length > MAX_PACKED_BYTES)
         throw refusal(
-          `A bundle holds at most ${MAX_UNPACKED_BYTES >> 20} MiB, packed into ${MAX_PACKED_BYTES >> 20} MiB. This one would be larger.`,
+          `A bundle holds at most ${formatBytes(MAX_UNPACKED_BYTES)}, packed into ${formatBytes(MAX_PACKED_BYTES)}. This one would be larger.`,
         );
       return { base64: packed.toString('base64'), missing: bundle.missing };
     }),

@@ -1,4 +1,6 @@
 /** What a drill would do to a cluster as it is now. Each step is checked again when its turn comes. */
+
+import { formatDuration } from '../../../cluster-node/contract/wording.ts';
 import type { DrillPreview } from '../../contract/drills.ts';
 import { kindOf } from '../actions/registry.ts';
 import { type Advice, advice, joined, objections } from '../status/advice.ts';
@@ -8,7 +10,6 @@ import { availabilityAt, type Connectivity, connectivityNow, quorumFigures } fro
 import { holdingFaults } from '../status/observed-cluster.ts';
 import { waysBack } from '../status/ways-back.ts';
 import type { Drill } from './file/drill-file.ts';
-import { inWords } from './file/duration.ts';
 import { type DrilledCluster, type MoveOf, Moves } from './file/moves.ts';
 import { drilledOf } from './run/running.ts';
 
@@ -64,7 +65,7 @@ function checkSteps({ steps, budgetMs }: Drill, { status, seed, flawOf }: Settin
   }
   if (waitedMs > budgetMs)
     refusals.push(
-      `The steps wait for ${inWords(waitedMs)}, but the budget is ${inWords(budgetMs)}: set a longer "budget".`,
+      `The steps wait for ${formatDuration(waitedMs)}, but the budget is ${formatDuration(budgetMs)}: set a longer "budget".`,
     );
   return { refusals, warnings };
 }

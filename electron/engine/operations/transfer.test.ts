@@ -36,11 +36,11 @@ it('tells no end where the size is not known, and no rate while nothing comes', 
       [0, 0],
       [2000, 4 * MIB],
     ]),
-  ).toEqual(['0 KiB', '4.0 MiB, 2.0 MiB/s']);
+  ).toEqual(['0 B', '4 MiB, 2 MiB/s']);
   expect(
     told(100 * MIB, [
       [0, MIB],
       [5000, MIB],
     ]).at(-1),
-  ).toBe('1.0 MiB of 100 MiB');
+  ).toBe('1 MiB of 100 MiB');
 });

@@ -1,5 +1,6 @@
 /** Reports the progress of a transfer: "34 MiB of 121 MiB, 8 MiB/s, 11 s left". */
-import { sayBytes } from '../status/wording.ts';
+
+import { formatBytes } from '../../../cluster-node/contract/wording.ts';
 import type { StepReport } from './operations.ts';
 
 export interface Transferred {
@@ -24,10 +25,10 @@ export function transferReport(report: StepReport, nowMs = () => performance.now
     first ??= { atMs: nowMs(), sentBytes };
     const elapsedMs = nowMs() - first.atMs;
     const bytesPerSecond = elapsedMs < SETTLED_MS ? 0 : ((sentBytes - first.sentBytes) / elapsedMs) * 1000;
-    const ofAll = totalBytes === null ? '' : ` of ${isAbout ? 'about ' : ''}${sayBytes(totalBytes)}`;
-    const parts = [`${sayBytes(sentBytes)}${ofAll}`];
+    const ofAll = totalBytes === null ? '' : ` of ${isAbout ? 'about ' : ''}${formatBytes(totalBytes)}`;
+    const parts = [`${formatBytes(sentBytes)}${ofAll}`];
     if (bytesPerSecond > 0) {
-      parts.push(`${sayBytes(bytesPerSecond)}/s`);
+      parts.push(`${formatBytes(bytesPerSecond)}/s`);
       if (totalBytes !== null) parts.push(`${Math.ceil((totalBytes - sentBytes) / bytesPerSecond)} s left`);
     }
     report.progress(totalBytes === null || totalBytes === 0 ? 0 : sentBytes / totalBytes, parts.join(', '));

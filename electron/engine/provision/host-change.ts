@@ -3,6 +3,8 @@
  * nodes, their clusters follow, each in its own operation. A new address needs an apply, which replaces the node's
  * certificates and tells the address to all nodes. Otherwise only the record on the hosts is updated.
  */
+
+import { listed } from '../../../cluster-node/contract/wording.ts';
 import type { HostChange, HostChangePreview } from '../../contract/host-change.ts';
 import { hostAddressSchema, type Operation } from '../../contract/model.ts';
 import type { NodePort } from '../actions/node-port.ts';
@@ -15,7 +17,6 @@ import type { Privileges } from '../hosts/privileges.ts';
 import type { Operations } from '../operations/operations.ts';
 import { ConcurrencyLimit } from '../ssh/basics/concurrency-limit.ts';
 import { type Advice, advice, failureAsAdvice, joined, objections, remediesOf, textOf } from '../status/advice.ts';
-import { listed } from '../status/wording.ts';
 import type { StoredCluster, StoredHost } from '../store/records.ts';
 import type { FleetStore } from '../store/store.ts';
 import type { Clusters } from './clusters.ts';

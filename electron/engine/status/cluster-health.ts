@@ -4,6 +4,7 @@
  * separately.
  */
 import { faultName } from '../../../cluster-node/contract/fault.ts';
+import { listed } from '../../../cluster-node/contract/wording.ts';
 import type { ClusterView, Failure } from '../../contract/model.ts';
 import {
   type ClusterStatus,
@@ -17,7 +18,6 @@ import {
 import { quorumConnected } from './links.ts';
 import { DISK_HANGS_AFTER_MS, holdingFaults, isObstacle } from './observed-cluster.ts';
 import { refusesData } from './refused-data.ts';
-import { listed } from './wording.ts';
 
 type Health = ClusterView['health'];
 

@@ -1,10 +1,10 @@
 /** Makes a drill's moves in the simulated world. Virtual time passes only in `waitUntil`. */
 import type { ConfigurationChange } from '../../../cluster-node/contract/configuration.ts';
+import { formatDuration } from '../../../cluster-node/contract/wording.ts';
 import { exampleMember } from '../../../cluster-node/paxos/under-test/member-example.ts';
 import type { Action } from '../../../electron/contract/actions.ts';
 import type { AbortCondition } from '../../../electron/engine/drills/file/aborts.ts';
 import type { Drill } from '../../../electron/engine/drills/file/drill-file.ts';
-import { inWords } from '../../../electron/engine/drills/file/duration.ts';
 import {
   type DrillEvent,
   type DrilledCluster,
@@ -75,11 +75,11 @@ export class Player {
     switch (move.kind) {
       case 'wait':
         this.#pass(move.ms);
-        return `waited ${inWords(move.ms)}`;
+        return `waited ${formatDuration(move.ms)}`;
       case 'until':
         if (move.event === 'new lock holder') return null;
         this.waitUntil(this.#watch(move.event));
-        return `seen after ${inWords(world.nowMs - beganMs)}`;
+        return `seen after ${formatDuration(world.nowMs - beganMs)}`;
       case 'heal':
         this.faults.healAll();
         this.#pass(ACTING_MS);
@@ -123,7 +123,7 @@ export class Player {
     if ('ttlMs' in action) {
       const title = this.faults.inject(action);
       this.#pass(ACTING_MS);
-      return `injected for ${inWords(action.ttlMs)}: ${title}`;
+      return `injected for ${formatDuration(action.ttlMs)}: ${title}`;
     }
     if (action.kind === 'failover') return this.#handOver(cluster.slotOf(action.target));
     if (action.kind !== 'nodeRestart') return null;

@@ -1,7 +1,8 @@
 /** Runs a drill's file on the real Paxos core in virtual time, and judges it like a real run. */
+
+import { formatDuration } from '../../../cluster-node/contract/wording.ts';
 import type { Prediction } from '../../../electron/contract/drills.ts';
 import { type Drill, parseDrill } from '../../../electron/engine/drills/file/drill-file.ts';
-import { inWords } from '../../../electron/engine/drills/file/duration.ts';
 import { Moves, RECOVERY_MS, STEP_PATIENCE_MS } from '../../../electron/engine/drills/file/moves.ts';
 import { Ended, verdictOf } from '../../../electron/engine/drills/file/verdict.ts';
 import type { ClusterModel, SimulatorRequest } from '../../../electron/engine/drills/simulator.ts';
@@ -103,7 +104,7 @@ function limitsOf(model: ClusterModel, steps: Prediction['steps']): string[] {
   const down = voters.filter(({ isDown }) => isDown).map(({ name }) => name);
   return [
     ...(down.length > 0 ? [`Down in the cluster, and so in the simulator: ${down.join(', ')}.`] : []),
-    `The simulator assumes: voters ${voters.length}, election timeout ${inWords(electionTimeoutMs)}, round trip ${inWords(roundTripMs)}, sync ${inWords(syncMs)}, start of a node ${inWords(START_MS)}.`,
+    `The simulator assumes: voters ${voters.length}, election timeout ${formatDuration(electionTimeoutMs)}, round trip ${formatDuration(roundTripMs)}, sync ${formatDuration(syncMs)}, start of a node ${formatDuration(START_MS)}.`,
     `Not simulated: ${lacking.join('; ')}.`,
   ];
 }

@@ -1,6 +1,7 @@
 /** One key: its value, its earlier versions, and buttons to edit or delete it. */
 import { ChevronLeft, ChevronRight, Pencil, Trash2 } from 'lucide-react';
 import { useState } from 'react';
+import { formatBytes } from '../../../../cluster-node/contract/wording.ts';
 import { type KeyRead, type KeyReadRequest, type KeyValue, MAX_VALUE_BYTES } from '../../../../electron/contract/kv.ts';
 import { useAnswer } from '../../../live/use-answer.ts';
 import { engine } from '../../../state/connection.ts';
@@ -9,7 +10,7 @@ import { Button } from '../../../ui/button.tsx';
 import { CopyButton } from '../../../ui/copy-button.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { IconAction } from '../../../ui/icon-action.tsx';
-import { formatBytes, formatCount } from '../../../words/format.ts';
+import { formatCount } from '../../../words/format.ts';
 import { isLatest, type Reading } from './reading.ts';
 import { ValueView } from './value-view.tsx';
 

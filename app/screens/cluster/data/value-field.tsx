@@ -1,7 +1,7 @@
+import { formatBytes } from '../../../../cluster-node/contract/wording.ts';
 import { type KeyValue, MAX_VALUE_BYTES } from '../../../../electron/contract/kv.ts';
 import { AreaField } from '../../../ui/field.tsx';
 import { Segmented } from '../../../ui/segmented.tsx';
-import { formatBytes } from '../../../words/format.ts';
 import { breaksJson, bytesOfDraft, convert, type Draft } from './draft.ts';
 
 /** null: the value can be written. */

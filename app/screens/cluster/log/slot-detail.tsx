@@ -2,6 +2,7 @@
 
 import { memo, useState } from 'react';
 import { formatBallot } from '../../../../cluster-node/contract/ballot.ts';
+import { formatBytes } from '../../../../cluster-node/contract/wording.ts';
 import type { SlotCell, SlotDetail } from '../../../../electron/contract/slots.ts';
 import { useAnswer } from '../../../live/use-answer.ts';
 import { useSecond } from '../../../state/clock.ts';
@@ -11,7 +12,7 @@ import { Card } from '../../../ui/card.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { Age, Unknown } from '../../../ui/figures.tsx';
 import { nodeColour } from '../../../ui/node-colour.ts';
-import { formatBytes, formatClock, formatCount, formatDateTime } from '../../../words/format.ts';
+import { formatClock, formatCount, formatDateTime } from '../../../words/format.ts';
 import { markOf, markWords } from './mark.ts';
 import { JudgementMark, judgementWords, SlotMark } from './slot-mark.tsx';
 import { SlotValue } from './slot-value.tsx';

@@ -1,3 +1,4 @@
+import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
 import type { ClusterView, NodeView } from '../../../../electron/contract/model.ts';
 import { knownOfNode } from '../../../live/last-known.ts';
 import { useNow } from '../../../state/clock.ts';
@@ -5,7 +6,7 @@ import { Card } from '../../../ui/card.tsx';
 import { cn } from '../../../ui/class-names.ts';
 import { Age } from '../../../ui/figures.tsx';
 import { Swatch } from '../../../ui/swatch.tsx';
-import { formatAge, formatMs } from '../../../words/format.ts';
+import { formatAge } from '../../../words/format.ts';
 import { freshnessOf } from '../../../words/freshness.ts';
 import { isHeard } from '../topology/heard.ts';
 import { isDown } from '../topology/links.ts';
@@ -78,5 +79,5 @@ function PeerCell({ from, to, now }: { from: NodeView; to: NodeView; now: number
         ✕ {peer.heardMsAgo === null ? 'never heard' : `${formatAge(peer.heardMsAgo)} ago`}
       </td>
     );
-  return <td className={shape}>{peer.roundTripMs === null ? 'heard' : `${formatMs(peer.roundTripMs)} ms`}</td>;
+  return <td className={shape}>{peer.roundTripMs === null ? 'heard' : formatDuration(peer.roundTripMs)}</td>;
 }

@@ -1,10 +1,11 @@
+import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
 import { type ClusterView, formatBallot } from '../../../../electron/contract/model.ts';
 import { isLeaderKnown } from '../../../live/shown-health.ts';
 import { useNow } from '../../../state/clock.ts';
 import { useEngineReached } from '../../../state/connection.ts';
 import { KeyFigure, KeyFigureRow } from '../../../ui/key-figure.tsx';
 import { Swatch } from '../../../ui/swatch.tsx';
-import { formatCount, formatMs, formatSpan } from '../../../words/format.ts';
+import { formatCount, formatMs } from '../../../words/format.ts';
 import { marginInWords } from '../../../words/margin.ts';
 import { unmeasured } from '../../../words/unmeasured.ts';
 
@@ -37,7 +38,9 @@ export function KeyFigures({ cluster }: { cluster: ClusterView }) {
       </KeyFigure>
       <KeyFigure
         term="Ballot"
-        note={leader?.sinceUnixMs == null || !reached ? '' : `for ${formatSpan(Math.max(0, now - leader.sinceUnixMs))}`}
+        note={
+          leader?.sinceUnixMs == null || !reached ? '' : `for ${formatDuration(Math.max(0, now - leader.sinceUnixMs))}`
+        }
       >
         {leader === null ? noLeader : formatBallot(leader.ballot)}
       </KeyFigure>

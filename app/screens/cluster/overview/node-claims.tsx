@@ -1,10 +1,12 @@
 /** A short version of the Nodes tab: what each node reports. Values that differ from the majority are marked. */
+
+import { formatBytes } from '../../../../cluster-node/contract/wording.ts';
 import { type ClusterView, formatBallot, type NodeSample, type NodeView } from '../../../../electron/contract/model.ts';
 import { knownOfNode } from '../../../live/last-known.ts';
 import { useNow } from '../../../state/clock.ts';
 import { cn } from '../../../ui/class-names.ts';
 import { Age, Figure } from '../../../ui/figures.tsx';
-import { formatBytes, formatMs } from '../../../words/format.ts';
+import { formatMs } from '../../../words/format.ts';
 import { freshnessOf } from '../../../words/freshness.ts';
 import { unmeasured } from '../../../words/unmeasured.ts';
 import { nodeNameOf } from '../node-name.ts';

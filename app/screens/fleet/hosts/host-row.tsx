@@ -1,5 +1,6 @@
 import { Equal } from 'lucide-react';
 import { memo, type ReactNode } from 'react';
+import { listed } from '../../../../cluster-node/contract/wording.ts';
 import type { HostHealthSummary } from '../../../../electron/contract/host-health.ts';
 import type { HostView, NodeView } from '../../../../electron/contract/model.ts';
 import { knownOfHost, knownOfNode } from '../../../live/last-known.ts';
@@ -9,7 +10,7 @@ import { FindingIcon, FindingMark, HostReachability } from '../../../ui/conditio
 import { Age, Ago, Figure, Share } from '../../../ui/figures.tsx';
 import { Swatch } from '../../../ui/swatch.tsx';
 import { useIsNear } from '../../../ui/use-is-near.ts';
-import { formatAge, formatMs, formatOffset, listed } from '../../../words/format.ts';
+import { formatAge, formatMs, formatOffset } from '../../../words/format.ts';
 import { unmeasured } from '../../../words/unmeasured.ts';
 import { diskRatio, fsyncP99Ms, type HostFigures, memoryRatio } from './host-figures.ts';
 

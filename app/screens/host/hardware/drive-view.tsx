@@ -1,8 +1,9 @@
+import { formatBytes } from '../../../../cluster-node/contract/wording.ts';
 import type { DriveHealth } from '../../../../electron/contract/host-health.ts';
 import { FindingIcon } from '../../../ui/condition.tsx';
 import { Unknown } from '../../../ui/figures.tsx';
 import { Fold } from '../../../ui/fold.tsx';
-import { formatBytes, formatCount, formatDate, plural } from '../../../words/format.ts';
+import { formatCount, formatDate, plural } from '../../../words/format.ts';
 import { SmartAttributes } from './smart-attributes.tsx';
 
 export function DriveView({ drive }: { drive: DriveHealth }) {

@@ -9,8 +9,8 @@ it('rounds the time until a disk is full, or says why there is no forecast', () 
     return forecastInWords({ kind: 'fills', fullAtUnixMs, earliestUnixMs, latestUnixMs, observedMs: 24 * HOUR_MS }, 0);
   };
   expect(fills([5, 4, 7]).text).toBe('in about 5 h (4 h to 7 h)');
-  expect(fills([75, 60, 100]).text).toBe('in about 3 days (3 days to 4 days)');
-  expect(fills([75, 74, 76]).text).toBe('in about 3 days');
+  expect(fills([75, 60, 100]).text).toBe('in about 3 d (3 d to 4 d)');
+  expect(fills([75, 74, 76]).text).toBe('in about 3 d');
   expect(fills([5, 4, 7]).basis).toMatch(/last 24 h/);
   expect(forecastInWords({ kind: 'none', why: 'it is not filling up' }, 0).text).toBe('it is not filling up');
 });

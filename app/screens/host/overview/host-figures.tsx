@@ -1,10 +1,11 @@
+import { formatBytes, formatDuration } from '../../../../cluster-node/contract/wording.ts';
 import type { HostHealthSummary } from '../../../../electron/contract/host-health.ts';
 import type { HostView } from '../../../../electron/contract/model.ts';
 import { knownOfHost } from '../../../live/last-known.ts';
 import { useNow } from '../../../state/clock.ts';
 import { useEngineReached } from '../../../state/connection.ts';
 import { KeyFigure, KeyFigureRow } from '../../../ui/key-figure.tsx';
-import { formatBytes, formatOffset, formatPercent, formatSpan } from '../../../words/format.ts';
+import { formatOffset, formatPercent } from '../../../words/format.ts';
 import { freshnessOf } from '../../../words/freshness.ts';
 
 /** The host's most important figures, current or last known. */
@@ -38,7 +39,7 @@ export function HostFigures({ host, health }: { host: HostView; health: HostHeal
       <KeyFigure term="Clock" note="relative to this console">
         {host.clockOffsetMs === null || sample === null ? null : formatOffset(host.clockOffsetMs)}
       </KeyFigure>
-      <KeyFigure term="Up for">{uptimeSeconds === null ? null : formatSpan(uptimeSeconds * 1000)}</KeyFigure>
+      <KeyFigure term="Up for">{uptimeSeconds === null ? null : formatDuration(uptimeSeconds * 1000)}</KeyFigure>
     </KeyFigureRow>
   );
 }

@@ -1,7 +1,8 @@
+import { formatBytes } from '../../../../cluster-node/contract/wording.ts';
 import type { HostView } from '../../../../electron/contract/model.ts';
 import { Card } from '../../../ui/card.tsx';
 import { Age } from '../../../ui/figures.tsx';
-import { formatBytes, plural } from '../../../words/format.ts';
+import { plural } from '../../../words/format.ts';
 
 export function Facts({ host }: { host: HostView }) {
   const { facts } = host;

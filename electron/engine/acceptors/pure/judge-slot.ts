@@ -10,6 +10,7 @@
 import { type Ballot, formatBallot } from '../../../../cluster-node/contract/ballot.ts';
 import { majorityOf } from '../../../../cluster-node/contract/configuration.ts';
 import type { AcceptorFrontiers } from '../../../../cluster-node/contract/held-slots.ts';
+import { listed } from '../../../../cluster-node/contract/wording.ts';
 import type { AcceptorView, Judgement, SlotCell } from '../../../contract/slots.ts';
 
 type Value = Extract<SlotCell, { state: 'value' }>;
@@ -132,6 +133,5 @@ function holding(copies: readonly SlotCopy[]): string {
 
 /** "node-1, node-2 and node-3". */
 function names(copies: readonly SlotCopy[]): string {
-  const all = copies.map(({ acceptor }) => acceptor.name);
-  return all.length < 2 ? (all[0] ?? 'nobody') : `${all.slice(0, -1).join(', ')} and ${all.at(-1)}`;
+  return listed(copies.map(({ acceptor }) => acceptor.name)) || 'nobody';
 }

@@ -6,13 +6,13 @@ import {
   faultName,
   faultSchema,
 } from '../../../../cluster-node/contract/fault.ts';
+import { listed } from '../../../../cluster-node/contract/wording.ts';
 import type { FaultView } from '../../../contract/model.ts';
 import type { FaultNature } from '../../faults/pure/fault-state.ts';
 import type { OperationRun } from '../../operations/operations.ts';
 import { type Advice } from '../../status/advice.ts';
 import type { ClusterStatus, MemberStatus } from '../../status/cluster-status.ts';
 import { availabilityAt, connectivityNow } from '../../status/connectivity.ts';
-import { listed } from '../../status/wording.ts';
 import type { ActionKind, ActionOf, ActionPort, FaultKind } from '../action-kind.ts';
 import type { Draft } from '../draft.ts';
 import { whyIdle } from '../holders.ts';

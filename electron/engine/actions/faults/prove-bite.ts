@@ -1,8 +1,8 @@
 /** Verifies that the nodes have the fault, and checks whether it has affected them yet. */
 import { setTimeout as delay } from 'node:timers/promises';
+import { listed } from '../../../../cluster-node/contract/wording.ts';
 import type { OperationRun } from '../../operations/operations.ts';
 import type { MemberStatus } from '../../status/cluster-status.ts';
-import { listed } from '../../status/wording.ts';
 import type { FaultPort } from '../fault-port.ts';
 import { unlessNotRunning } from '../healing.ts';
 import { PROVE } from '../prove-cut.ts';

@@ -1,11 +1,13 @@
 /** What clients noticed, and who led meanwhile. */
+
+import { listed } from '../../../../cluster-node/contract/wording.ts';
 import type { Evidence } from '../../../contract/causes.ts';
 import type { Period } from '../../../contract/period.ts';
 import { inChart, nodeSeries } from './cause.ts';
 import type { IndexedFacts, NodeFacts, Sample } from './facts.ts';
 import { contains, during, endingAt, episodesOf, lengthOf, overlap, whenAtLeast, widened } from './periods.ts';
 import { highest, limitOver, total, usual } from './statistics.ts';
-import { duration, listed } from './words.ts';
+import { duration } from './words.ts';
 
 const SLOW_COMMIT_MS = { atLeast: 50, atMost: 250 };
 const SHORTEST_STOP_MS = 1000;

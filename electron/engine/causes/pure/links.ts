@@ -2,10 +2,11 @@
  * Helpers for the causes on links between nodes. A node that is down or frozen is silent too, so a link is judged only
  * while the records show that both ends were running.
  */
+
+import { listed } from '../../../../cluster-node/contract/wording.ts';
 import { type IndexedFacts, longestPauseMs, type NodeFacts, type Report, wasAway } from './facts.ts';
 import { during, type Episode, episodesOf, lengthOf } from './periods.ts';
 import { highest, total } from './statistics.ts';
-import { listed } from './words.ts';
 
 /** After a longer pause of either end, queues drain and say nothing about the link. */
 const MOST_PAUSE_MS = 250;

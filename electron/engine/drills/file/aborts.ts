@@ -1,5 +1,6 @@
 /** Conditions that end a drill early. They are checked for as long as its steps run. */
-import { inWords } from './duration.ts';
+
+import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
 import type { Entries } from './entries.ts';
 import { MAX_LEADER_CHANGES } from './expectations.ts';
 
@@ -27,7 +28,7 @@ const above = (figure: keyof Vitals, limit: number, text: string): AbortConditio
   text,
   isMet: (vitals) => vitals[figure] > limit,
 });
-const gapAbove = (ms: number) => above('longestGapMs', ms, `nothing was written for ${inWords(ms)}`);
+const gapAbove = (ms: number) => above('longestGapMs', ms, `nothing was written for ${formatDuration(ms)}`);
 
 const abortKinds: Record<string, (given: Entries, key: string) => AbortCondition> = {
   'write gap': (given, key) => gapAbove(given.time(key).toMs),
@@ -48,6 +49,6 @@ export function readAborts(file: Entries, budgetMs: number): AbortCondition[] {
   return [
     ...(given?.has('write gap') ? [] : [gapAbove(DEFAULT_GAP_MS)]),
     ...Object.entries(abortKinds).flatMap(([key, read]) => (given?.has(key) ? [read(given, key)] : [])),
-    above('elapsedMs', budgetMs, `the steps took longer than the budget of ${inWords(budgetMs)}`),
+    above('elapsedMs', budgetMs, `the steps took longer than the budget of ${formatDuration(budgetMs)}`),
   ];
 }

@@ -62,11 +62,11 @@ describe('the file of a drill', () => {
     [drill('  - wait: 1 s', 'expect: {lost writes: 3}'), '"lost writes" can only be 0'],
     [drill('  - wait: 1 s', 'expect: {p99 latency: 2 s}'), '"p99 latency" is 1.4 s at most'],
     [drill('  - wait: soon'), 'line 3: "wait" is a time'],
-    [drill('  - wait: 100000 h'), 'line 3: "wait" is 60 min at most'],
+    [drill('  - wait: 100000 h'), 'line 3: "wait" is 1 h at most'],
     [drill('  - cut: pieces\n    for: 3 s'), 'line 3: "pieces" is not known here. Known: halves'],
     [drill('  - wait: 1 s\n  - [1, 2]'), 'line 4: a step has entries'],
     [drill('  - wait: 1 s', 'expect:\n  write gap: 5'), 'line 5: "write gap" is a time with its unit'],
-    [drill('  - wait: 1 s', 'budget: 3 h'), '"budget" is 60 min at most'],
+    [drill('  - wait: 1 s', 'budget: 3 h'), '"budget" is 1 h at most'],
     [drill('  - wait: "1 s'), 'line '],
     [drill('  - wait: &a 1 s\n  - wait: *a'), 'line 4: "wait" is a time'],
   ])('%j is refused with the place', (text, message) => expect(refusal(text)).toContain(message));

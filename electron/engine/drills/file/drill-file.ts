@@ -1,6 +1,7 @@
 /** The file of a drill (docs/operating/drills.md). It is YAML, because people write it by hand and put comments into it. */
+
+import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
 import { type AbortCondition, readAborts } from './aborts.ts';
-import { inWords } from './duration.ts';
 import { Entries } from './entries.ts';
 import { type Expected, readExpectations } from './expectations.ts';
 import type { DrillStep } from './moves.ts';
@@ -76,5 +77,5 @@ function readStep(given: Entries): WrittenStep {
 function waitForEnd(given: Entries): DrillStep | null {
   if (!given.has('for')) return null;
   const ms = given.time('for', 0).toMs;
-  return { verb: 'wait', name: `wait ${inWords(ms)}`, plan: () => ({ kind: 'wait', ms }) };
+  return { verb: 'wait', name: `wait ${formatDuration(ms)}`, plan: () => ({ kind: 'wait', ms }) };
 }

@@ -23,8 +23,3 @@ export function parseDuration(text: string): Duration | Unreadable {
 export function drawMs({ fromMs, toMs }: Duration, random: Random): number {
   return Math.round(random.between(fromMs, toMs));
 }
-
-export function inWords(ms: number): string {
-  if (ms < 1000) return `${Number(ms.toFixed(ms < 10 ? 1 : 0))} ms`;
-  return ms < 120_000 ? `${Number((ms / 1000).toFixed(1))} s` : `${Number((ms / 60_000).toFixed(1))} min`;
-}

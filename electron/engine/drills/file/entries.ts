@@ -1,8 +1,9 @@
 /** Reads the entries of a YAML map. The error for an invalid entry gives its line and the allowed values. */
 import { isAlias, isMap, isScalar, isSeq, LineCounter, type Node, type Pair, parseDocument } from 'yaml';
+import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
 import { readPercent } from '../../../contract/quantities.ts';
 import { FailureError } from '../../failures/failure.ts';
-import { type Duration, inWords, parseDuration } from './duration.ts';
+import { type Duration, parseDuration } from './duration.ts';
 
 export const HOUR_MS = 3_600_000;
 
@@ -71,8 +72,8 @@ export class Entries {
   time(key: string, fromMs = 0, upToMs = HOUR_MS): Duration {
     const time = parseDuration(this.text(key));
     if ('kind' in time) return this.#wrong(key, `a time with its unit; ${time.message}`);
-    if (time.fromMs < fromMs) return this.#wrong(key, `${inWords(fromMs)} at least`);
-    return time.toMs > upToMs ? this.#wrong(key, `${inWords(upToMs)} at most`) : time;
+    if (time.fromMs < fromMs) return this.#wrong(key, `${formatDuration(fromMs)} at least`);
+    return time.toMs > upToMs ? this.#wrong(key, `${formatDuration(upToMs)} at most`) : time;
   }
 
   /** Reads a percentage within these bounds, and returns it as a ratio. */

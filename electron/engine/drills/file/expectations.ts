@@ -1,6 +1,7 @@
 /** The expectations of a drill. Limits are set by its file; guarantees are checked in every drill. */
+
+import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
 import type { DrillFigures, Expectation } from '../../../contract/drills.ts';
-import { inWords } from './duration.ts';
 import type { Entries } from './entries.ts';
 
 /** The engine remembers 200 changes of leader, so it could not see a higher limit exceeded. */
@@ -17,8 +18,8 @@ export interface Expected extends Pick<Expectation, 'name' | 'wanted'> {
 }
 
 const limitKinds: Record<string, (given: Entries, key: string) => Judge> = {
-  'write gap': (given, key) => atMost(given.time(key).toMs, ({ writeGapMs }) => writeGapMs, inWords),
-  'p99 latency': (given, key) => atMost(given.time(key, 0, MAX_LATENCY_MS).toMs, ({ p99Ms }) => p99Ms, inWords),
+  'write gap': (given, key) => atMost(given.time(key).toMs, ({ writeGapMs }) => writeGapMs, formatDuration),
+  'p99 latency': (given, key) => atMost(given.time(key, 0, MAX_LATENCY_MS).toMs, ({ p99Ms }) => p99Ms, formatDuration),
   errors: (given, key) =>
     atMost(
       given.share(key),

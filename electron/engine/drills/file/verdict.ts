@@ -1,6 +1,7 @@
 /** Decides between the five outcomes of a drill, real or simulated. */
+
+import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
 import { type DrillFigures, type DrillOutcome, type DrillVerdict, verdictWords } from '../../../contract/drills.ts';
-import { inWords } from './duration.ts';
 import { type Expected, judgeAll } from './expectations.ts';
 
 /** Why a drill was not carried out as it is written. */
@@ -37,5 +38,8 @@ export function verdictOf(
   const open = deciding.filter(({ holds }) => holds === null).map(({ name }) => `"${name}"`);
   if (open.length > 0) return say('unknown', `${open.join(', ')} could not be checked`);
   if (unhealed.length > 0) return say('unknown', 'the recovery is not confirmed');
-  return say('pass', `${figures.writes} writes, none lost; the longest write gap was ${inWords(figures.writeGapMs)}`);
+  return say(
+    'pass',
+    `${figures.writes} writes, none lost; the longest write gap was ${formatDuration(figures.writeGapMs)}`,
+  );
 }

@@ -1,10 +1,11 @@
 /** Compares a run's figures with the simulator's prediction and with the last run of the same drill. */
+
+import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
 import { type DrillPage, type DrillReport, verdictWords } from '../../../contract/drills.ts';
-import { inWords } from '../file/duration.ts';
 
 type Compared = Pick<NonNullable<DrillReport['previous']>, 'verdict' | 'figures'>;
 
-const time = (ms: number | null) => (ms === null ? 'unknown' : inWords(ms));
+const time = (ms: number | null) => (ms === null ? 'unknown' : formatDuration(ms));
 
 const rows: Record<string, (run: Compared) => string> = {
   verdict: ({ verdict }) => verdictWords[verdict],

@@ -1,8 +1,9 @@
 /** Ends all faults of a drill's cluster, and checks that it has recovered. */
+
+import { listed } from '../../../../cluster-node/contract/wording.ts';
 import type { DrillReport } from '../../../contract/drills.ts';
 import { healEverything } from '../../actions/healing.ts';
 import { failureOf } from '../../failures/failure.ts';
-import { listed } from '../../status/wording.ts';
 import { innerRun, type Running, waitUntil } from './running.ts';
 
 type Proof = DrillReport['healing'][number];

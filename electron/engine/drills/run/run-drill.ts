@@ -2,13 +2,13 @@
  * Runs a drill: executes the steps in order while clients work, always heals everything afterwards, and judges the
  * clients' calls. The nodes hold the faults, and end them at their deadlines even if this console is gone.
  */
+
+import { formatDuration, listed } from '../../../../cluster-node/contract/wording.ts';
 import type { DrillOutcome, DrillReport } from '../../../contract/drills.ts';
 import type { Operation } from '../../../contract/model.ts';
 import { whole } from '../../actions/node-service.ts';
 import { FailureError, failureOf } from '../../failures/failure.ts';
 import type { OperationRun, StepReport, StepResult } from '../../operations/operations.ts';
-import { listed } from '../../status/wording.ts';
-import { inWords } from '../file/duration.ts';
 import { Moves, RECOVERY_MS } from '../file/moves.ts';
 import { Ended, verdictOf } from '../file/verdict.ts';
 import { healAndCheck, proof } from './healing.ts';
@@ -130,7 +130,7 @@ function rootOf(error: unknown): unknown {
 function tell({ drill, probe: { log } }: Running, report: StepReport, doneSteps: number): void {
   report.progress(
     doneSteps / (drill.steps.length + 1),
-    `last write ${inWords(log.gapMs)} ago, longest gap ${inWords(log.longestGapMs)}`,
+    `last write ${formatDuration(log.gapMs)} ago, longest gap ${formatDuration(log.longestGapMs)}`,
   );
 }
 

@@ -1,12 +1,12 @@
 /** Carries out one step on a real cluster, with the refusals that an operator would get. */
 import { setTimeout as delay } from 'node:timers/promises';
+import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
 import type { Action } from '../../../contract/actions.ts';
 import { type Remedy } from '../../../contract/remedies.ts';
 import { alreadyThere, consequenceOf } from '../../actions/consequence.ts';
 import { PROVE } from '../../actions/prove-cut.ts';
 import { kindOf } from '../../actions/registry.ts';
 import { FailureError, failureOf } from '../../failures/failure.ts';
-import { inWords } from '../file/duration.ts';
 import {
   type DrillEvent,
   type DrillStep,
@@ -64,17 +64,17 @@ async function make(running: Running, move: Move, signal: AbortSignal): Promise<
   switch (move.kind) {
     case 'wait':
       await delay(move.ms, undefined, { signal });
-      return `waited ${inWords(move.ms)}`;
+      return `waited ${formatDuration(move.ms)}`;
     case 'until':
       await waitUntil(events[move.event](running), signal);
-      return `seen after ${inWords(log.elapsedMs - beganMs)}`;
+      return `seen after ${formatDuration(log.elapsedMs - beganMs)}`;
     case 'act':
       return act(running, move.action, signal);
     case 'heal':
       return (await endFaults(running, signal)).text;
     case 'pauseClient':
       await waitUntil(lock.pauseHolder(move), signal);
-      return `The holder is paused for ${inWords(move.ms)}. Its lease lasts ${LOCK_LEASE_SECONDS} s.`;
+      return `The holder is paused for ${formatDuration(move.ms)}. Its lease lasts ${LOCK_LEASE_SECONDS} s.`;
     case 'members':
       return changeMembers(running, move, signal);
   }

@@ -184,7 +184,7 @@ describe('syncs of a node beside its device', () => {
 
   it.each([
     [null, disk, 'unknown', 'the node made no sync'],
-    [5, { ...disk, flushLatencyMs: 2 }, 'ok', 'the device takes 2.0 ms'],
+    [5, { ...disk, flushLatencyMs: 2 }, 'ok', 'the device takes 2 ms'],
     [
       80,
       { ...disk, flushLatencyMs: 60, queueDepth: 9 },
@@ -345,9 +345,7 @@ describe('a host', () => {
       observedMs: day,
     };
     const judged = judgeHost(findings({ forecasts: new Map([['/srv/data', { kind: 'fills', ...forecast }]]) }));
-    expect(judged.reasons[0]?.text).toBe(
-      'At the current rate it will be full in about 3 days (between 2 days and 5 days).',
-    );
+    expect(judged.reasons[0]?.text).toBe('At the current rate it will be full in about 3 d (between 2 d and 5 d).');
   });
 
   it('puts the worst first', () => {

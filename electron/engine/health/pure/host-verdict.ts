@@ -3,6 +3,7 @@
  */
 import type { Drives, Hardware } from '../../../../cluster-node/contract/hardware.ts';
 import type { DiskSample, HostSample } from '../../../../cluster-node/contract/sample.ts';
+import { formatDuration, roughly } from '../../../../cluster-node/contract/wording.ts';
 import type { Forecast, HealthReason, HostHealthSummary } from '../../../contract/host-health.ts';
 import type { DriveVerdict } from './drive-verdict.ts';
 import type { SyncVerdict } from './sync-verdict.ts';
@@ -83,12 +84,9 @@ function diskReasons(disk: DiskSample, { forecasts, nowUnixMs }: HostFindings): 
   return found;
 }
 
-/** "At the current rate it will be full in about 3 days (between 2 days and 5 days)". */
+/** "At the current rate it will be full in about 3 d (between 2 d and 5 d)". */
 export function sayForecast(forecast: Extract<Forecast, { kind: 'fills' }>, nowUnixMs: number): string {
-  const period = (atUnixMs: number) => {
-    const hours = Math.max(0, (atUnixMs - nowUnixMs) / 3_600_000);
-    return hours < 48 ? `${Math.max(1, Math.round(hours))} h` : `${Math.round(hours / 24)} days`;
-  };
+  const period = (atUnixMs: number) => formatDuration(roughly(Math.max(3_600_000, atUnixMs - nowUnixMs)));
   const { fullAtUnixMs, earliestUnixMs, latestUnixMs } = forecast;
   return `At the current rate it will be full in about ${period(fullAtUnixMs)} (between ${period(earliestUnixMs)} and ${period(latestUnixMs)})`;
 }

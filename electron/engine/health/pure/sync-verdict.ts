@@ -1,5 +1,6 @@
 /** Compares how long a node waits for a sync with how long its device takes, to find out which one is slow. */
 import type { DiskSample } from '../../../../cluster-node/contract/sample.ts';
+import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
 
 const SLOW_NODE_MS = 20;
 const SLOW_DEVICE_MS = 10;
@@ -23,23 +24,19 @@ export function judgeSync({ nodeP99Ms, disk }: SyncFigures): SyncVerdict {
   if (disk === null || device < 0)
     return {
       level: nodeP99Ms > SLOW_NODE_MS ? 'warn' : 'unknown',
-      text: `${say(nodeP99Ms)} per sync; the latency of the device is unknown`,
+      text: `${formatDuration(nodeP99Ms)} per sync; the latency of the device is unknown`,
     };
   if (nodeP99Ms <= SLOW_NODE_MS)
-    return { level: 'ok', text: `${say(nodeP99Ms)} per sync, the device takes ${say(device)}` };
+    return { level: 'ok', text: `${formatDuration(nodeP99Ms)} per sync, the device takes ${formatDuration(device)}` };
   if (device >= SLOW_DEVICE_MS) {
     const crowded = (disk.queueDepth ?? 0) >= 4 ? `, with ${Math.round(disk.queueDepth ?? 0)} requests in flight` : '';
     return {
       level: 'warn',
-      text: `${say(nodeP99Ms)} per sync: the device itself takes ${say(device)} on average${crowded}`,
+      text: `${formatDuration(nodeP99Ms)} per sync: the device itself takes ${formatDuration(device)} on average${crowded}`,
     };
   }
   return {
     level: 'warn',
-    text: `${say(nodeP99Ms)} per sync, though the device takes ${say(device)} on average: single requests are slow, or the time is lost in the file system or waiting for a CPU`,
+    text: `${formatDuration(nodeP99Ms)} per sync, though the device takes ${formatDuration(device)} on average: single requests are slow, or the time is lost in the file system or waiting for a CPU`,
   };
-}
-
-function say(milliseconds: number): string {
-  return `${milliseconds < 10 ? milliseconds.toFixed(1) : Math.round(milliseconds)} ms`;
 }

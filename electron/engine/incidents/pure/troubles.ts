@@ -1,9 +1,10 @@
 /** Finds what is wrong with the fleet now. */
+
+import { listed } from '../../../../cluster-node/contract/wording.ts';
 import type { FleetSnapshot } from '../../../contract/fleet.ts';
 import type { HostHealthSummary } from '../../../contract/host-health.ts';
 import type { ClusterView, HostView, NodeView } from '../../../contract/model.ts';
 import { type ToldReasons, tellOnce } from '../../../contract/one-computer.ts';
-import { listed } from '../../status/wording.ts';
 import type { Vitals } from './cluster-judge.ts';
 import type { Look, Trouble } from './incident-log.ts';
 

@@ -1,4 +1,6 @@
 /** Checks whether a host's clock is right, and whether a time service keeps it right. */
+
+import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
 import type { CheckItem } from '../../../contract/model.ts';
 import type { HostProbe } from '../probes/probe.ts';
 import { fail, pass, unknown, warn } from './check-item.ts';
@@ -51,9 +53,7 @@ function disciplineItem(clock: HostProbe['clock']): CheckItem {
 }
 
 function sayOffset(milliseconds: number): string {
-  const size = Math.abs(milliseconds);
-  const sign = milliseconds < 0 ? '-' : '+';
-  return size >= WRONG_OFFSET_MS ? `${sign}${Math.round(size / 1000)} s` : `${sign}${Math.round(size)} ms`;
+  return `${milliseconds < 0 ? '-' : '+'}${formatDuration(Math.abs(milliseconds))}`;
 }
 
 /**

@@ -1,7 +1,8 @@
 /** Checks the disk for a node's data. */
+
+import { formatBytes, formatDuration } from '../../../../cluster-node/contract/wording.ts';
 import type { CheckItem } from '../../../contract/model.ts';
 import { judgeDrive } from '../../health/pure/drive-verdict.ts';
-import { sayBytes } from '../../status/wording.ts';
 import { NEEDED_FREE_BYTES } from '../../provision/plan/cluster-plan.ts';
 import type { DiskSync } from '../probes/disk-sync.ts';
 import type { HostProbe } from '../probes/probe.ts';
@@ -86,13 +87,13 @@ function freeItem({ data }: HostProbe): CheckItem {
   const needed = `${Math.round(NEEDED_FREE_BYTES / 2 ** 20)} MiB`;
   if (data.freeBytes === null) return unknown(check, 'not reported', `Make sure ${needed} are free.`);
   const share = data.totalBytes ? ` (${Math.round((100 * data.freeBytes) / data.totalBytes)} %)` : '';
-  const found = `${sayBytes(data.freeBytes)}${share} in ${data.at}`;
+  const found = `${formatBytes(data.freeBytes)}${share} in ${data.at}`;
   if (data.freeBytes < NEEDED_FREE_BYTES) return fail(check, found, `Free at least ${needed}.`);
   if (data.freeBytes < COMFORTABLE_FREE_BYTES)
     return warn(
       check,
       found,
-      `Enough to start with; ${sayBytes(COMFORTABLE_FREE_BYTES)} would leave room for the log and snapshots.`,
+      `Enough to start with; ${formatBytes(COMFORTABLE_FREE_BYTES)} would leave room for the log and snapshots.`,
     );
   return pass(check, found);
 }
@@ -134,16 +135,16 @@ function syncItem(sync: DiskSync | null, limits: DiskLimits): CheckItem {
   if (sync === null)
     return unknown(check, 'not measured', 'Needs GNU dd and a writable folder; see `fio --fdatasync=1` on the host.');
   const { good, bearable } = syncLimitsMs(limits);
-  const found = `fdatasync p50 ${sayMs(sync.p50Ms)}, p99 ${sayMs(sync.p99Ms)} of ${sync.count}`;
+  const found = `fdatasync p50 ${formatDuration(sync.p50Ms)}, p99 ${formatDuration(sync.p99Ms)} of ${sync.count}`;
   if (sync.p99Ms > bearable)
     return fail(
       check,
-      `${found}; over ${sayMs(bearable)}`,
+      `${found}; over ${formatDuration(bearable)}`,
       `With an election timeout of ${limits.electionTimeoutMs} ms this disk is slow enough to cause leader changes: use another disk, or longer timeouts.`,
     );
   if (sync.p99Ms > good)
-    return warn(check, `${found}; over ${sayMs(good)}`, 'Writes will be slow: see what else uses this disk.');
-  return pass(check, `${found}; the limit is ${sayMs(good)}`);
+    return warn(check, `${found}; over ${formatDuration(good)}`, 'Writes will be slow: see what else uses this disk.');
+  return pass(check, `${found}; the limit is ${formatDuration(good)}`);
 }
 
 /**
@@ -172,8 +173,4 @@ function smartItem({ drives, rights, data }: HostProbe): CheckItem {
   if (worst === undefined) return pass(check, 'SMART passed');
   const found = reasons.map(({ subject, text }) => (drives.length > 1 ? `${subject}: ${text}` : text)).join(' ');
   return worst.level === 'bad' ? fail(check, found, worst.nextStep) : warn(check, found, worst.nextStep);
-}
-
-function sayMs(milliseconds: number): string {
-  return `${milliseconds < 10 ? milliseconds.toFixed(1) : Math.round(milliseconds)} ms`;
 }

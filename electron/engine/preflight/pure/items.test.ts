@@ -157,7 +157,7 @@ describe('judging clocks', () => {
     const [clock] = clockItems({ ...median, offsetMs: 600_020 }, good);
     expect(clock).toMatchObject({ verdict: 'pass', found: '+10 ms from the median of 3 hosts' });
     const [wrong] = clockItems({ ...median, offsetMs: 0 }, good);
-    expect(wrong).toMatchObject({ verdict: 'fail', found: '-600 s from the median of 3 hosts' });
+    expect(wrong).toMatchObject({ verdict: 'fail', found: '-10 min from the median of 3 hosts' });
   });
 
   it("two hosts are held against this computer's clock", () => {

@@ -1,4 +1,6 @@
 /** Judges connections from one host to another. */
+
+import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
 import type { CheckLink } from '../../../contract/model.ts';
 import type { Call, CallState } from '../probes/link-probe.ts';
 
@@ -33,11 +35,11 @@ function judge({ call, listener, port, why, heartbeatMs }: LinkPlace): Judgement
   if (isReached && trip !== null && trip > Math.max(SLOW_MS, heartbeatMs ?? 0))
     return {
       verdict: 'warn',
-      found: `open, ${sayMs(trip)}`,
+      found: `open, ${formatDuration(trip)}`,
       nextStep:
         "Set the cluster's heartbeat to at least this round trip and its election timeout to six times that, or use hosts that are closer together.",
     };
-  if (call.state === 'open') return { verdict: 'pass', found: `open, ${sayMs(trip ?? 0)}`, nextStep: null };
+  if (call.state === 'open') return { verdict: 'pass', found: `open, ${formatDuration(trip ?? 0)}`, nextStep: null };
   if (listener !== 'listening') return withoutListener(call.state, why);
   return { verdict: 'fail', ...blocked(call.state, port) };
 }
@@ -81,8 +83,4 @@ function blocked(state: CallState, port: number): Pick<CheckLink, 'found' | 'nex
 
 function median(values: readonly number[]): number | null {
   return [...values].sort((a, b) => a - b)[Math.floor(values.length / 2)] ?? null;
-}
-
-function sayMs(milliseconds: number): string {
-  return milliseconds < 10 ? `${milliseconds.toFixed(2)} ms` : `${Math.round(milliseconds)} ms`;
 }

@@ -1,11 +1,11 @@
 /** Computes from current observations how a change of members affects the quorum, and what prevents it. Pure. */
 import { majorityOf } from '../../../../cluster-node/contract/configuration.ts';
+import { listed } from '../../../../cluster-node/contract/wording.ts';
 import type { MembersChange, MembersPreview, QuorumAt } from '../../../contract/members.ts';
 import { type Advice, objections } from '../../status/advice.ts';
 import { hangingDisks } from '../../status/cluster-health.ts';
 import type { ClusterStatus } from '../../status/cluster-status.ts';
 import { wayToNewCluster } from '../../status/lost-quorum.ts';
-import { listed } from '../../status/wording.ts';
 import type { StoredMember } from '../../store/records.ts';
 import { hasOtherPorts } from './newcomer.ts';
 

@@ -4,10 +4,10 @@
  */
 import { type ClusterSettings, metricsListenerOf } from '../../../../cluster-node/contract/cluster-settings.ts';
 import { hostPlace } from '../../../../cluster-node/contract/host-layout.ts';
+import { listed } from '../../../../cluster-node/contract/wording.ts';
 import type { ClusterPlan } from '../../../contract/clusters.ts';
 import type { HostView } from '../../../contract/model.ts';
 import { type Advice, advice, joined, nextStepOf, objections } from '../../status/advice.ts';
-import { listed } from '../../status/wording.ts';
 import { OLDEST_GLIBC, runsRuntime } from './platform.ts';
 
 /** The part of a plan that needs no look at the hosts' files. */

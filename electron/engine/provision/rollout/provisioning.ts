@@ -2,6 +2,8 @@
  * Installs a cluster on its hosts, and removes it. All hosts are examined before the first change, and again at the
  * end. Only that last look decides about success.
  */
+
+import { listed } from '../../../../cluster-node/contract/wording.ts';
 import type { CommandLog } from '../../audit/command-log.ts';
 import type { ClusterKeys } from '../../certificates/cluster-keys.ts';
 import { FailureError, failureOf } from '../../failures/failure.ts';
@@ -10,7 +12,7 @@ import type { OperationRun } from '../../operations/operations.ts';
 import { type Advice, advice, asNextStep, joined, nextStepOf } from '../../status/advice.ts';
 import { isServing } from '../../status/cluster-status.ts';
 import { wayToNewCluster } from '../../status/lost-quorum.ts';
-import { counted, listed } from '../../status/wording.ts';
+import { counted } from '../../status/wording.ts';
 import { dataFoldersOf, type StoredCluster, type StoredMember } from '../../store/records.ts';
 import { compareWithCapture, forgetCapture, takeCapture } from '../apply/capture.ts';
 import { type ApplyParts, HostApply, hostStepsOf, stepName } from '../apply/host-apply.ts';

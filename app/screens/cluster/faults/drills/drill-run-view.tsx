@@ -1,4 +1,6 @@
 /** A drill while it runs, with what its clients see now, and then its verdict. */
+
+import { formatDuration } from '../../../../../cluster-node/contract/wording.ts';
 import { OperationProgress } from '../../../../actions/operation-progress.tsx';
 import { isRunning, useOperation } from '../../../../live/operations.ts';
 import { useAnswer } from '../../../../live/use-answer.ts';
@@ -6,7 +8,7 @@ import { engineNow, useSecond } from '../../../../state/clock.ts';
 import { engine } from '../../../../state/connection.ts';
 import { Button } from '../../../../ui/button.tsx';
 import { KeyFigure, KeyFigureRow } from '../../../../ui/key-figure.tsx';
-import { formatCount, formatSpan } from '../../../../words/format.ts';
+import { formatCount } from '../../../../words/format.ts';
 import { Expectations, Picture, Verdict } from './parts.tsx';
 
 /** Older figures are shown as the last known ones. */
@@ -64,8 +66,8 @@ function LiveFigures({ operationId }: { operationId: string }) {
   return (
     <div className="grid gap-3" data-testid="drill-live">
       <KeyFigureRow isCurrent={second - atUnixMs < CURRENT_MS} knownAtUnixMs={atUnixMs}>
-        <KeyFigure term="Since the last write">{formatSpan(live.gapMs)}</KeyFigure>
-        <KeyFigure term="Longest write gap">{formatSpan(live.writeGapMs)}</KeyFigure>
+        <KeyFigure term="Since the last write">{formatDuration(live.gapMs)}</KeyFigure>
+        <KeyFigure term="Longest write gap">{formatDuration(live.writeGapMs)}</KeyFigure>
         <KeyFigure term="Writes">{formatCount(live.writes)}</KeyFigure>
         <KeyFigure term="Failed calls">{formatCount(live.errors)}</KeyFigure>
         <KeyFigure term="Verdict so far" note={exceeded.join(', ') || 'data is checked at the end'}>

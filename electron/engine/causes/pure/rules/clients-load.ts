@@ -1,10 +1,11 @@
 /** Clients asked for far more than usual, and commits slowed down meanwhile. */
+
+import { formatBytes } from '../../../../../cluster-node/contract/wording.ts';
 import { type Cause, inChart, nodeSeries } from '../cause.ts';
 import { commitMs, usualCommitMs } from '../effect.ts';
 import { atWorst, type Sample } from '../facts.ts';
 import { during, episodesOf, lengthOf, periodOf } from '../periods.ts';
 import { type Figure, highest, limitOver, median, total, usual } from '../statistics.ts';
-import { size } from '../words.ts';
 
 const REQUESTS_PER_SECOND = { atLeast: 100, atMost: 20_000 };
 const BYTES_PER_SECOND = { atLeast: 2e6, atMost: 50e6 };
@@ -34,7 +35,7 @@ export const clientsLoad: Cause = {
         return {
           ...periodOf(episode),
           nodes: [],
-          text: `clients sent ${Math.round(rate(requests))} requests and ${size(rate(bytes))} a second ${facts.when(episode)}`,
+          text: `clients sent ${Math.round(rate(requests))} requests and ${formatBytes(rate(bytes))} a second ${facts.when(episode)}`,
           evidence: [
             inChart(
               episode,

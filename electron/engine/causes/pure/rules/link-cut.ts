@@ -1,8 +1,10 @@
 /** Both nodes were running, and one of them heard nothing from the other. */
+
+import { listed } from '../../../../../cluster-node/contract/wording.ts';
 import { type Cause, inJournal } from '../cause.ts';
 import { interruptions, longestSilenceMs, placeOf, reportsIn } from '../links.ts';
 import { lengthOf, periodOf } from '../periods.ts';
-import { duration, listed } from '../words.ts';
+import { duration } from '../words.ts';
 
 const UNREAD_MS = 4000;
 

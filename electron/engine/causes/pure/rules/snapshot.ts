@@ -1,8 +1,10 @@
 /** Nodes wrote a snapshot. All do so at the same slot, so no single host is to blame. */
+
+import { listed } from '../../../../../cluster-node/contract/wording.ts';
 import { type Cause, inJournal } from '../cause.ts';
 import { eventsOf } from '../facts.ts';
 import { episodesOf, lengthOf, periodOf } from '../periods.ts';
-import { duration, listed } from '../words.ts';
+import { duration } from '../words.ts';
 
 export const snapshot: Cause = {
   title: 'Snapshot',
