@@ -7,6 +7,7 @@ import { commandLine } from './again.ts';
 import { type GlobalOptions, note, noteNewFolder, printResult } from './context.ts';
 import { openElectronWindow } from './electron-window.ts';
 import { distDir, openEngine } from './engine.ts';
+import { linesOf } from './lines.ts';
 import { openAppWindow } from './open-window.ts';
 import { interrupted } from './terminal.ts';
 
@@ -63,7 +64,7 @@ export async function openConsole({ stateDir, ...options }: ConsoleOptions): Pro
     process.exitCode = ended.exitCode;
     return;
   }
-  if (ended !== undefined) note(`${ended.obstacle}\nThe console opens in a browser window instead.`);
+  if (ended !== undefined) note(...linesOf(ended.obstacle), 'The console opens in a browser window instead.');
   const console = await runConsole(stateDir, 0);
   const window = await openAppWindow(console.server.newUrl());
   if (window.opened) {

@@ -12,7 +12,8 @@ import { failureOf } from '../engine/failures/failure.ts';
 import type { EngineClient } from '../serve/engine-socket.ts';
 import { again, asCalled } from './again.ts';
 import { withHints } from './hints.ts';
-import { clearLive } from './live.ts';
+import { type Lines, labelled } from './lines.ts';
+import { print, printJson } from './output.ts';
 import { answerPrompts } from './prompts.ts';
 import { isUnknownFolder } from './state-dir.ts';
 import { sudoPassword } from './sudo-password.ts';
@@ -144,15 +145,16 @@ function consoleEnded(): CommandFailure {
   });
 }
 
-export function printResult(options: GlobalOptions, result: unknown, text: () => string): void {
-  clearLive();
-  const shown = options.json ? JSON.stringify(result) : text();
-  if (shown !== '') process.stdout.write(`${shown}\n`);
+export function printResult(options: GlobalOptions, result: unknown, lines: () => Lines): void {
+  if (options.json) printJson(result);
+  else print(lines());
 }
 
-export function note(text: string): void {
-  clearLive();
-  process.stderr.write(`${asCalled(text)}\n`);
+export function note(...lines: string[]): void {
+  print(
+    lines.map((line) => asCalled(line)),
+    'stderr',
+  );
 }
 
 /** Turns any error into a failure. Commands in its next step can be copied and run. */
@@ -176,13 +178,17 @@ function withKnownRemedies(data: unknown): unknown {
   return { ...data, remedies: data.remedies.filter((remedy) => remedySchema.safeParse(remedy).success) };
 }
 
-export function describeFailure(failure: Failure): string {
-  const lines = [failure.message];
-  if (failure.host !== null) lines.push(`  host:      ${failure.host}`);
-  if (failure.step !== null) lines.push(`  step:      ${failure.step}`);
-  if (failure.command !== null) lines.push(`  command:   ${failure.command}`);
-  if (failure.exitCode !== null) lines.push(`  exit code: ${failure.exitCode}`);
-  if (failure.stderr !== null) lines.push(`  stderr:    ${failure.stderr.trim().replaceAll('\n', '\n             ')}`);
-  lines.push(`  next:      ${failure.nextStep.replaceAll('\n', '\n             ')}`);
-  return lines.join('\n');
+export function noteFailure({ message, host, step, command, exitCode, stderr, nextStep }: Failure): void {
+  const details = Object.entries({
+    host,
+    step,
+    command,
+    'exit code': exitCode,
+    stderr: stderr?.trim(),
+    next: nextStep,
+  });
+  note(
+    `synod: ${message}`,
+    ...details.flatMap(([name, text]) => (text == null ? [] : labelled(`  ${name}:`.padEnd(13), String(text)))),
+  );
 }

@@ -8,7 +8,9 @@ import { installedPackage } from '../build/installed.js';
 import { makePrivateFolder } from '../engine/computer/private-files.ts';
 import { note } from './context.ts';
 import { START_AGAIN, STARTED_BY_COMMAND } from './electron-exit.ts';
+import { linesOf } from './lines.ts';
 import { hasDisplay } from './open-window.ts';
+import { print } from './output.ts';
 
 /** Time limit for the download of Electron's binary. */
 const FETCH_TIMEOUT_MS = 90_000;
@@ -54,7 +56,7 @@ async function endOf(child: ChildProcess, binary: string): ReturnType<() => Elec
   const startedAtMs = performance.now();
   let said = '';
   child.stderr?.on('data', (text: Buffer) => {
-    process.stderr.write(text);
+    print(linesOf(text.toString()), 'stderr');
     said = (said + text.toString()).slice(-KEPT_WORDS);
   });
   const exitCode = await new Promise<number | null>((resolve) => {

@@ -1,9 +1,10 @@
 import type { FaultView } from '../contract/model.ts';
+import type { Lines } from './lines.ts';
 import { localTime } from './moment.ts';
 import { table } from './table.ts';
 
 /** `until` is the deadline of an active fault, or when any other fault ended. Times are local, as `--from` expects. */
-export function faultTable(faults: readonly FaultView[]): string {
+export function faultTable(faults: readonly FaultView[]): Lines {
   if (faults.length === 0) return 'No faults.';
   const rows = faults.map(({ faultId, state, title, injectedAtUnixMs, endedAtUnixMs, healsAtUnixMs }) => [
     faultId,

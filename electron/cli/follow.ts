@@ -3,7 +3,7 @@ import type { EngineClient } from '../serve/engine-socket.ts';
 import { again, commandLine } from './again.ts';
 import { CommandFailure, Interrupted, note, stopOf } from './context.ts';
 import { hintsFor } from './hints.ts';
-import { clearLive, showLive } from './live.ts';
+import { clearLive, isTerminal, showLive } from './output.ts';
 import { interrupt, isAsking, wasInterrupted } from './terminal.ts';
 
 /** How often progress is redrawn at a terminal. */
@@ -71,8 +71,8 @@ export async function follow(
 }
 
 /** The outcome of an operation that succeeded, with the commands for what is left to do. */
-export function describeOutcome(operation: Operation): string {
-  return [operation.outcome ?? operation.title, ...hintsFor(operation)].join('\n');
+export function describeOutcome(operation: Operation): string[] {
+  return [operation.outcome ?? operation.title, ...hintsFor(operation)];
 }
 
 const nowhere = { host: null, step: null, command: null, exitCode: null, stderr: null };
@@ -118,9 +118,9 @@ export async function waitingFor<T>(what: string, work: Promise<T>): Promise<T> 
 
 /** Shows progress: redrawn at a terminal, else as occasional lines. Stops when the returned function is called. */
 function keepTelling(lines: () => readonly string[]): () => void {
-  const isLive = process.stderr.isTTY;
+  const isLive = isTerminal('stderr');
   const tell = (): void => {
-    if (!isLive) for (const line of lines()) note(line);
+    if (!isLive) note(...lines());
     else if (!isAsking()) showLive(lines());
   };
   const ticking = setInterval(tell, isLive ? REDRAWN_MS : SAID_AGAIN_MS);

@@ -1,5 +1,6 @@
 import { type Logger, pino } from 'pino';
-import { clearLive } from './live.ts';
+import { printableJson } from './lines.ts';
+import { isTerminal, print } from './output.ts';
 
 /**
  * The engine's log on stderr: plain text at a terminal, otherwise JSON lines. SYNOD_LOG sets the level (default:
@@ -8,12 +9,10 @@ import { clearLive } from './live.ts';
 export function engineLog(): Logger {
   const asked = process.env['SYNOD_LOG'];
   const options = { level: asked ?? 'warn', base: null };
-  if (asked !== undefined || !process.stderr.isTTY) return pino(options, pino.destination({ dest: 2, sync: true }));
-  const write = (line: string): void => {
-    clearLive();
-    process.stderr.write(`${plainLine(line)}\n`);
-  };
-  return pino(options, { write });
+  if (asked === undefined && isTerminal('stderr'))
+    return pino(options, { write: (line) => print(plainLine(line), 'stderr') });
+  const streamWrite = (line: string) => `${printableJson(line.trimEnd())}\n`;
+  return pino({ ...options, hooks: { streamWrite } }, pino.destination({ dest: 2, sync: true }));
 }
 
 interface LogLine {

@@ -3,15 +3,16 @@ import { CommanderError } from 'commander';
 import { asCalled } from './again.ts';
 import {
   Declined,
-  describeFailure,
   failureIn,
   type GlobalOptions,
   Interrupted,
   note,
+  noteFailure,
   planExitCodes,
   UsageError,
 } from './context.ts';
-import { outliveOutput, outputGone } from './output.ts';
+import { linesOf } from './lines.ts';
+import { outliveOutput, outputGone, print, printJson } from './output.ts';
 import { createProgram } from './program.ts';
 import { endAsInterrupted, wasInterrupted } from './terminal.ts';
 import { withWholeCommand } from './wrong-use.ts';
@@ -20,7 +21,8 @@ import { withWholeCommand } from './wrong-use.ts';
 declare const __SYNOD_VERSION__: string;
 
 const program = createProgram(__SYNOD_VERSION__, {
-  writeOut: (text) => (isJson() ? (helpText += text) : process.stdout.write(text)),
+  writeOut: (text) => (isJson() ? (helpText += text) : print(linesOf(text))),
+  writeErr: (text) => print(linesOf(text), 'stderr'),
   outputError: (text, write) => write(withWholeCommand(program, text.replace(/^error: /, 'synod: '))),
 });
 let helpText = '';
@@ -44,10 +46,6 @@ if (wasInterrupted()) endAsInterrupted();
 /** If the command line cannot be parsed, no options are set, so the arguments are searched. */
 function isJson(): boolean {
   return program.opts<GlobalOptions>().json ?? process.argv.includes('--json');
-}
-
-function printJson(result: unknown): void {
-  process.stdout.write(`${JSON.stringify(result)}\n`);
 }
 
 /** Returns the exit code. */
@@ -75,7 +73,7 @@ function report(error: unknown): number {
   if (outputGone.aborted && error === outputGone.reason) return Number(process.exitCode ?? 0);
   const failure = failureIn(error);
   if (isJson()) printJson({ ok: false, error: failure });
-  note(`synod: ${describeFailure(failure)}`);
+  noteFailure(failure);
   // Input that the contract rejects was typed wrongly.
   if (failure.kind === 'badInput') return wrongUse;
   return isPlan && failure.kind === 'planRefused' ? planExitCodes.refused : 1;

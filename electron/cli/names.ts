@@ -6,6 +6,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
+import { outliveOutput, print } from './output.ts';
 import { resolveStateDir } from './state-dir.ts';
 
 const questions: Readonly<Record<string, string>> = {
@@ -18,7 +19,7 @@ const [kinds = '', word = '', ...words] = process.argv.slice(2);
 const stateAt = words.indexOf('--state');
 const path = join(resolveStateDir(stateAt === -1 ? undefined : words[stateAt + 1]), 'fleet.db');
 // Errors are ignored: pressing Tab must print names or nothing.
-process.stdout.on('error', () => {});
+outliveOutput();
 try {
   if (existsSync(path)) complete(new DatabaseSync(path, { readOnly: true, timeout: 200 }));
 } catch {}
@@ -28,6 +29,6 @@ function complete(fleet: DatabaseSync): void {
   const before = word.slice(0, word.lastIndexOf(',') + 1);
   for (const kind of kinds.split(' '))
     for (const { name } of fleet.prepare(questions[kind] ?? 'SELECT 0 AS name WHERE 0').all())
-      process.stdout.write(`${before}${String(name)}\n`);
+      print(`${before}${String(name)}`);
   fleet.close();
 }

@@ -15,7 +15,8 @@ it('names the cluster in the next step, once for all hosts that need it', () => 
   expect(obstaclesIn({ hosts, clusters })).toEqual([
     '  note: db1: the agent ended.',
     '  note: db2: the agent ended.',
-    '  next: Apply it.\n        To apply the plan: synod cluster apply orders',
+    '  next: Apply it.',
+    '        To apply the plan: synod cluster apply orders',
   ]);
 });
 

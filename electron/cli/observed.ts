@@ -6,6 +6,7 @@ import type { EngineClient } from '../serve/engine-socket.ts';
 import { note } from './context.ts';
 import { findCluster } from './find.ts';
 import { hintsFor } from './hints.ts';
+import { labelled } from './lines.ts';
 import { isAsking } from './terminal.ts';
 
 /** Time for connecting, logging in and starting the agent on a slow host. */
@@ -65,13 +66,13 @@ export function obstaclesIn({ hosts, clusters }: Pick<FleetSnapshot, 'hosts' | '
     // The connection to a host does not know its clusters, so its remedies do not name one.
     const cluster = clusters.find(({ nodes }) => nodes.some((node) => node.hostId === hostId));
     const remedies = failure.remedies?.map((remedy) => ({ cluster: cluster?.name, ...remedy }));
-    const nextStep = [failure.nextStep, ...hintsFor({ remedies })].join('\n        ');
+    const nextStep = [failure.nextStep, ...hintsFor({ remedies })].join('\n');
     const message = failure.message.startsWith(name) ? failure.message : `${name}: ${failure.message}`;
     return [{ message: message.replace(/\.?$/, '.'), nextStep }];
   });
   return [...Map.groupBy(found, ({ nextStep }) => nextStep)].flatMap(([nextStep, all]) => [
     ...all.map(({ message }) => `  note: ${message}`),
-    `  next: ${nextStep}`,
+    ...labelled('  next: ', nextStep),
   ]);
 }
 
@@ -99,7 +100,7 @@ async function whenHeard(
     for await (const snapshot of wholes<FleetSnapshot>(changes)) {
       latest = snapshot;
       if (missingIn(latest).length > 0) continue;
-      for (const line of obstaclesIn(latest)) note(line);
+      note(...obstaclesIn(latest));
       return latest;
     }
   } catch (error) {

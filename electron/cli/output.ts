@@ -1,11 +1,65 @@
 /**
- * Handles a closed stdout or stderr. A command that changes something continues to its end; one that only prints stops.
+ * Everything that a command writes to stdout and stderr. The linter keeps other files from those streams, so all text
+ * passes through `lines.ts`.
  */
+import { once } from 'node:events';
+import { type Lines, linesOf, printableJson, rendered } from './lines.ts';
+
+const HOME = '\x1b[H';
+const CLEAR_LINE = '\x1b[K';
+const CLEAR_BELOW = '\x1b[J';
+
+type Stream = 'stdout' | 'stderr';
+
+export const isTerminal = (stream: Stream): boolean => process[stream].isTTY;
+export const stdoutColumns = (): number => (process.stdout.isTTY ? process.stdout.columns : Number.POSITIVE_INFINITY);
+
+const joined = (lines: readonly string[], end = '\n'): string => lines.map((line) => line + end).join('');
+
+export function print(lines: Lines, stream: Stream = 'stdout'): void {
+  clearLive();
+  process[stream].write(joined(rendered(lines)));
+}
+
+export function printJson(value: unknown): void {
+  print(printableJson(JSON.stringify(value)));
+}
+
+/** Data for a file or a program, which gets its exact bytes. A terminal gets it as text. */
+export async function printData(data: string | Buffer): Promise<void> {
+  if (isTerminal('stdout')) print(linesOf(data.toString()));
+  else if (!process.stdout.write(data)) await once(process.stdout, 'drain');
+}
+
+/** Replaces all that the terminal shows. */
+export function printScreen(lines: Lines): void {
+  process.stdout.write(HOME + joined(rendered(lines), `${CLEAR_LINE}\n`) + CLEAR_BELOW);
+}
+
+/** Lines of progress at the bottom of the terminal. */
+let liveLines = 0;
+
+export function clearLive(): void {
+  if (liveLines > 0) process.stderr.write(`\x1b[${liveLines}A${CLEAR_BELOW}`);
+  liveLines = 0;
+}
+
+/** Replaces the lines of progress. Each one is cut to the width of the terminal, so that it never wraps. */
+export function showLive(lines: readonly string[]): void {
+  // Some terminals report 0.
+  const columns = process.stderr.columns || 80;
+  const seen = rendered(lines.slice(0, (process.stderr.rows || 24) - 2));
+  clearLive();
+  process.stderr.write(joined(seen.map((line) => line.slice(0, columns - 1))));
+  liveLines = seen.length;
+}
+
 const gone = new AbortController();
 
 /** Aborts when stdout can no longer be written. The reason is the error. */
 export const outputGone: AbortSignal = gone.signal;
 
+/** When stdout or stderr is closed, a command that changes something continues to its end; one that only prints stops. */
 export function outliveOutput(): void {
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
     if (outputGone.aborted) return;
@@ -13,7 +67,7 @@ export function outliveOutput(): void {
     // EPIPE is no failure: the reader, such as `head`, has read enough.
     if (error.code === 'EPIPE') return;
     process.exitCode = 1;
-    process.stderr.write(`synod: cannot write to stdout: ${error.message}\n`);
+    print(`synod: cannot write to stdout: ${error.message}`, 'stderr');
   });
   // An error of stderr cannot be reported anywhere.
   process.stderr.on('error', () => {});

@@ -1,6 +1,7 @@
 /** Passes questions of logins and sudo to the person at the terminal. */
 import type { Prompt } from '../contract/login.ts';
 import type { EngineClient } from '../serve/engine-socket.ts';
+import { type Lines, labelled } from './lines.ts';
 import { ask, inTurn, tell } from './terminal.ts';
 
 /** Runs until `signal` aborts. A question that was answered elsewhere or is no longer needed is withdrawn. */
@@ -39,7 +40,7 @@ async function isToBeKept(signal: AbortSignal): Promise<boolean> {
 async function answersTo(prompt: Prompt, signal: AbortSignal): Promise<string[] | null> {
   if (signal.aborted) return null;
   if (prompt.wasWrong) tell('The answer was not accepted.');
-  if (prompt.title !== '') tell(prompt.title);
+  if (prompt.title !== '') tell(labelled(`${prompt.host}: `, prompt.title));
   const answers: string[] = [];
   for (const { text, echo } of prompt.fields) {
     const given = await ask({ text: labelOf(prompt, text), echo, signal });
@@ -49,7 +50,7 @@ async function answersTo(prompt: Prompt, signal: AbortSignal): Promise<string[] 
   return answers;
 }
 
-function labelOf({ kind, host, about }: Prompt, text: string): string {
-  if (kind === 'questions') return `${host}: ${text}`;
+function labelOf({ kind, host, about }: Prompt, text: string): Lines {
+  if (kind === 'questions') return labelled(`${host}: `, text);
   return kind === 'sudo' ? `${text} of ${about} for sudo: ` : `${text} of ${about}: `;
 }

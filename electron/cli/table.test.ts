@@ -1,5 +1,8 @@
 import { expect, it } from 'vitest';
-import { table } from './table.ts';
+import { rendered } from './lines.ts';
+import { table as tableLines } from './table.ts';
+
+const table = (...given: Parameters<typeof tableLines>) => rendered(tableLines(...given)).join('\n');
 
 const checks = [
   ['disk', 'warn', 'vda: turns', 'A sync waits for the platter; a solid-state disk is several times faster.'],
@@ -36,4 +39,8 @@ it.each([200, 80, 60, 50])('fits %i columns', (columns) => {
 it('never splits a word', () => {
   const path = '/srv/data/a-folder-with-a-long-name';
   expect(table(['host', 'home'], [['db1', path]], 20)).toContain(path);
+});
+
+it('keeps a value with control characters in its cell, and the next column aligned', () => {
+  expect(table(['why', 'who'], [['a\x1b[2J\nb', 'ann']])).toBe('why          who\na\\x1b[2J\\nb  ann');
 });

@@ -1,10 +1,16 @@
-import { coloured } from './colour.ts';
+import { type Colour, type Lines, printable } from './lines.ts';
+import { stdoutColumns } from './output.ts';
 
 type Cell = string | number | null;
 
 const GAP = '  ';
 /** Columns whose values are coloured. */
 const judged = new Set(['state', 'verdict', 'condition', 'result']);
+/** Only problems have a colour. The first word of the value decides. */
+const colours: readonly (readonly [RegExp, Colour])[] = [
+  [/^(bad|fail|failed|stopped|unreachable|authFailed|hostKeyChanged)\b/, 'red'],
+  [/^(warn|unknown|minority|hostKeyUnknown)\b/, 'yellow'],
+];
 
 /**
  * Formats rows as aligned columns. `null` is shown as "unknown". If the terminal is too narrow, long texts wrap within
@@ -13,27 +19,25 @@ const judged = new Set(['state', 'verdict', 'condition', 'result']);
 export function table(
   headers: readonly string[],
   rows: readonly (readonly Cell[])[],
-  columns = process.stdout.isTTY ? process.stdout.columns : Number.POSITIVE_INFINITY,
-): string {
-  const cells = rows.map((row) => row.map((cell) => (cell === null ? 'unknown' : String(cell))));
+  columns = stdoutColumns(),
+): Lines {
+  const cells = rows.map((row) => row.map((cell) => (cell === null ? 'unknown' : printable(String(cell)))));
   const widths = fit([headers, ...cells], columns);
   const isJudged = headers.map((header) => judged.has(header));
   const lines = (row: readonly string[]) => {
     const wrapped = row.map((cell, at) => wrap(cell, widths[at] ?? 0));
     const height = Math.max(...wrapped.map((parts) => parts.length));
     const last = (line: number) => wrapped.findLastIndex((parts) => (parts[line] ?? '') !== '');
-    return Array.from({ length: height }, (_, line) =>
-      wrapped
-        .slice(0, last(line) + 1)
-        .map((parts, at) => {
-          const text = parts[line] ?? '';
-          const blank = at === last(line) ? '' : ' '.repeat((widths[at] ?? 0) - text.length);
-          return (isJudged[at] ? coloured(text) : text) + blank;
-        })
-        .join(GAP),
-    );
+    return Array.from({ length: height }, (_, line) => ({
+      parts: wrapped.slice(0, last(line) + 1).flatMap((parts, at) => {
+        const text = parts[line] ?? '';
+        const blank = at === last(line) ? '' : ' '.repeat((widths[at] ?? 0) - text.length) + GAP;
+        const colour = isJudged[at] ? colours.find(([word]) => word.test(text))?.[1] : undefined;
+        return [{ text, colour }, { text: blank }];
+      }),
+    }));
   };
-  return [headers, ...cells].flatMap(lines).join('\n');
+  return [headers, ...cells].flatMap(lines);
 }
 
 /** Column widths. If there is not enough room, the widest columns shrink first. */

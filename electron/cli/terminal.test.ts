@@ -1,5 +1,5 @@
 import { afterEach, expect, it, vi } from 'vitest';
-import { clearLive, showLive } from './live.ts';
+import { clearLive, showLive } from './output.ts';
 import { tell } from './terminal.ts';
 
 afterEach(() => vi.unstubAllGlobals());

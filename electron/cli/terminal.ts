@@ -6,11 +6,12 @@ import { openSync, readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { Writable } from 'node:stream';
 import { WriteStream } from 'node:tty';
-import { clearLive } from './live.ts';
+import { type Lines, rendered } from './lines.ts';
+import { clearLive } from './output.ts';
 
 export interface Question {
   /** The answer is typed after the last line. */
-  readonly text: string;
+  readonly text: Lines;
   /** false: a secret, which is not shown. */
   readonly echo: boolean;
   /** Withdraws the question. */
@@ -59,11 +60,11 @@ function wasTyped(): boolean {
   return group === foreground && (group === String(process.pid) || group === parent);
 }
 
-/** Prints a line that belongs to a question. */
-export function tell(line: string): void {
-  // Otherwise the question, which clears the progress lines above it, would erase this line.
+/** Prints lines that belong to a question. */
+export function tell(lines: Lines): void {
+  // Otherwise the question, which clears the progress lines above it, would erase these lines.
   clearLive();
-  screen()?.write(`${line}\n`);
+  for (const line of rendered(lines)) screen()?.write(`${line}\n`);
 }
 
 /** Whether Ctrl-C was pressed at a question or during an operation. Then no more questions are asked. */
@@ -91,14 +92,15 @@ export async function inTurn<T>(ask: () => Promise<T>): Promise<T> {
 export async function ask({ text, echo, signal }: Question): Promise<string | null> {
   const output = isAtTerminal() ? screen() : null;
   if (output === null || isInterrupted || signal?.aborted === true) return null;
-  clearLive();
   // readline echoes typed text to its output, so a secret gets an output that discards everything.
   const nowhere = new Writable({ write: (_chunk, _encoding, done) => done() });
   // Created before the question is shown, because it also turns off the terminal's own echo.
   const reader = createInterface({ input: process.stdin, output: echo ? output : nowhere, terminal: true });
   const stop = (): void => reader.close();
-  const lastLine = echo ? text.lastIndexOf('\n') + 1 : text.length;
-  output.write(text.slice(0, lastLine));
+  const lines = rendered(text);
+  const lastLine = lines.pop() ?? '';
+  tell(lines);
+  if (!echo) output.write(lastLine);
   asking = true;
   const answer = await new Promise<string | null>((resolve) => {
     reader.once('close', () => resolve(null));
@@ -110,7 +112,7 @@ export async function ask({ text, echo, signal }: Question): Promise<string | nu
     // Without a listener, Ctrl-Z would stop only this process, but not the launcher that the shell waits for.
     reader.on('SIGTSTP', () => {});
     signal?.addEventListener('abort', stop, { once: true });
-    reader.question(text.slice(lastLine), resolve);
+    reader.question(lastLine, resolve);
   });
   asking = false;
   signal?.removeEventListener('abort', stop);
@@ -120,9 +122,9 @@ export async function ask({ text, echo, signal }: Question): Promise<string | nu
 }
 
 /** Asks until the answer is yes or no. No answer counts as no. */
-export async function confirm(question: string): Promise<boolean> {
+export async function confirm(question: string, above: Lines = []): Promise<boolean> {
   return await inTurn(async () => {
-    for (let text = `${question} [yes/no] `; ; text = 'Type yes or no: ') {
+    for (let text: Lines = [above, `${question} [yes/no] `]; ; text = 'Type yes or no: ') {
       const answer = (await ask({ text, echo: true }))?.trim().toLowerCase();
       if (answer === undefined || answer === 'no' || answer === 'n') return false;
       if (answer === 'yes' || answer === 'y') return true;
@@ -132,7 +134,7 @@ export async function confirm(question: string): Promise<boolean> {
 
 /** Asks the person to type `name`. true: the answer matches. */
 export async function confirmName(what: string, name: string): Promise<boolean> {
-  const answer = await inTurn(() => ask({ text: `${what}\nType ${name} to confirm: `, echo: true }));
+  const answer = await inTurn(() => ask({ text: [what, `Type ${name} to confirm: `], echo: true }));
   const typed = answer?.trim() ?? '';
   if (typed !== '' && typed !== name) tell(`That is not "${name}".`);
   return typed === name;

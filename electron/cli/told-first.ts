@@ -43,7 +43,7 @@ export async function tellFirst(preview: Preview, { options, isAgreed, more = []
     ...warnings.map((warning) => `note: ${warning}`),
     ...hintsFor(preview),
   ];
-  printResult(options, { ok: true, preview }, () => lines.join('\n'));
+  printResult(options, { ok: true, preview }, () => lines);
   if (!options.json && isAtTerminal() && (await (ask?.() ?? confirm('Do it?')))) return true;
   note(`Nothing was changed. To run it: ${again({ '--yes': true })}`);
   process.exitCode = planExitCodes.pending;

@@ -30,8 +30,9 @@ describe.runIf(noTerminals === '')('at a terminal', () => {
     ['', true],
     ['1', false],
   ])('NO_COLOR=%j: colours are %s', async (value, isColoured) => {
-    const colour = fileURLToPath(new URL('../../electron/cli/colour.ts', import.meta.url));
-    const program = `import { coloured } from ${JSON.stringify(colour)}; console.log(coloured('failed'));`;
+    const path = (name: string) =>
+      JSON.stringify(fileURLToPath(new URL(`../../electron/cli/${name}`, import.meta.url)));
+    const program = `import { print } from ${path('output.ts')}; import { table } from ${path('table.ts')}; print(table(['state'], [['failed']]));`;
     const words = [process.execPath, '--input-type=module-typescript', '-e', program];
     // Node takes no colours for granted where CI is set.
     const env = { NO_COLOR: value, FORCE_COLOR: undefined, CI: undefined, TERM: 'xterm-256color' };

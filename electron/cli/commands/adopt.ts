@@ -15,6 +15,7 @@ import {
   withEngineAnew,
 } from '../context.ts';
 import { findCluster, findHost } from '../find.ts';
+import type { Lines } from '../lines.ts';
 import { localPath } from '../local-path.ts';
 import { collect } from '../options.ts';
 import { secretFromStdin } from '../secret.ts';
@@ -107,9 +108,10 @@ async function adopt(client: EngineClient, options: GlobalOptions, given: AdoptO
     return;
   }
   const adopted = await client.clusters.adopt({ ...request, digest: found.digest });
-  printResult(options, { ok: true, adopted: true, adoption: { ...adopted, newHosts: found.newHosts } }, () =>
-    [describe(found), `${adopted.name} is taken over.`].join('\n'),
-  );
+  printResult(options, { ok: true, adopted: true, adoption: { ...adopted, newHosts: found.newHosts } }, () => [
+    describe(found),
+    `${adopted.name} is taken over.`,
+  ]);
   for (const { name } of found.newHosts)
     note(
       `${name} was added. Trust its host key (synod host trust ${name}), then run adopt again to get its certificates.`,
@@ -122,7 +124,7 @@ const standings: Readonly<Record<Adoption['standing'], string>> = {
   same: 'already known to this console',
 };
 
-function describe(found: Adoption): string {
+function describe(found: Adoption): Lines {
   const { lastOperation: last } = found;
   const when = new Date(last.startedAtUnixMs).toISOString();
   const believed = found.isAuthorityKnown
@@ -145,7 +147,7 @@ function describe(found: Adoption): string {
       ]),
     ),
     ...found.differences.map((difference) => `differs: ${difference}`),
-  ].join('\n');
+  ];
 }
 
 const fromStdin = (question: string) => secretFromStdin('--passphrase-stdin', question);

@@ -77,7 +77,7 @@ export function addBackupCommands(program: Command, cluster: Command): void {
         const goOn = commandLine(['cluster', 'create', name, '--hosts', given.hosts ?? '']);
         const operation = await follow(client, started.operationId, goOn);
         const { clusterId, manifest } = started;
-        printResult(program.opts(), { ok: true, clusterId, manifest, operation }, () => operation.outcome ?? '');
+        printResult(program.opts(), { ok: true, clusterId, manifest, operation }, () => operation.outcome ?? []);
       });
     });
 

@@ -4,6 +4,7 @@ import { fishCompletion } from '../completion/fish.ts';
 import { placesOf } from '../completion/words.ts';
 import { zshCompletion } from '../completion/zsh.ts';
 import { printResult } from '../context.ts';
+import { linesOf } from '../lines.ts';
 
 const scripts = { bash: bashCompletion, zsh: zshCompletion, fish: fishCompletion };
 type Shell = keyof typeof scripts;
@@ -16,6 +17,6 @@ export function addCompletionCommand(program: Command): void {
     .description('print a script for Tab completion; a comment at its top says how to install it')
     .action((shell: Shell) => {
       const script = scripts[shell](placesOf(program));
-      printResult(program.opts(), { ok: true, script }, () => script);
+      printResult(program.opts(), { ok: true, script }, () => linesOf(script));
     });
 }

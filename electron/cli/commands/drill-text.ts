@@ -10,14 +10,15 @@ import {
 } from '../../contract/drills.ts';
 import { asCalled } from '../again.ts';
 import { hintsFor } from '../hints.ts';
+import { type Lines, labelled, paragraphs } from '../lines.ts';
 import { table } from '../table.ts';
 
 const indented = (lines: readonly string[]) => lines.map((line) => `  ${line}`);
 const seconds = (ms: number) => `${(ms / 1000).toFixed(3)} s`;
 
-export function describePreview(preview: DrillPreview): string {
+export function describePreview(preview: DrillPreview): Lines {
   return [
-    [preview.name, preview.about].filter(Boolean).join(': '),
+    preview.about ? labelled(`${preview.name}: `, preview.about) : preview.name,
     ...indented(preview.steps),
     'Expected:',
     ...indented(preview.expects),
@@ -27,36 +28,36 @@ export function describePreview(preview: DrillPreview): string {
     ...[preview.stopsWrites, preview.deletesData].flatMap((one) => (one ? `It needs confirmation. ${one}` : [])),
     ...preview.refusals.map((one) => `It cannot run now. ${one}`),
     ...hintsFor(preview),
-  ].join('\n');
+  ];
 }
 
-export function describePrediction(prediction: Prediction, seed: number): string {
+export function describePrediction(prediction: Prediction, seed: number): Lines {
   const steps = prediction.steps.map(({ startedAtMs, step, outcome }) => [seconds(startedAtMs), step, outcome]);
-  return [
+  return paragraphs([
     table(['at', 'step', 'outcome'], steps),
     expectationsOf(prediction),
-    prediction.limits.join('\n'),
+    prediction.limits,
     `Simulated with seed ${seed}. ${prediction.summary}`,
-  ].join('\n\n');
+  ]);
 }
 
-export function describeReport(report: DrillReport, { comparison, again }: DrillPage): string {
+export function describeReport(report: DrillReport, { comparison, again }: DrillPage): Lines {
   const calls = report.figures.counterexample.map((call) => [
     call.client,
     seconds(call.calledAtMs),
     seconds(call.returnedAtMs),
     call.text,
   ]);
-  return [
+  return paragraphs([
     expectationsOf(report),
-    ...(calls.length > 0 ? [`Counterexample:\n${table(['client', 'asked', 'answered', 'call'], calls)}`] : []),
-    [table(comparison.head, comparison.rows), ...comparison.notes].join('\n'),
-    report.healing.map(({ text }) => text).join('\n'),
-    `${report.summary}\nTo run it again: ${asCalled(again)}`,
-  ].join('\n\n');
+    ...(calls.length > 0 ? [['Counterexample:', table(['client', 'asked', 'answered', 'call'], calls)]] : []),
+    [table(comparison.head, comparison.rows), ...comparison.notes],
+    report.healing.map(({ text }) => text),
+    [report.summary, `To run it again: ${asCalled(again)}`],
+  ]);
 }
 
-export function describeRuns(runs: readonly DrillRun[]): string {
+export function describeRuns(runs: readonly DrillRun[]): Lines {
   if (runs.length === 0) return 'No drill has run.';
   const rows = runs.map((run) => [
     run.operationId,
@@ -68,7 +69,7 @@ export function describeRuns(runs: readonly DrillRun[]): string {
   return table(['run', 'when', 'drill', 'cluster', 'result'], rows);
 }
 
-function expectationsOf({ expectations }: DrillOutcome): string {
+function expectationsOf({ expectations }: DrillOutcome): Lines {
   const rows = expectations.map(({ name, wanted, seen, holds }) => [name, wanted, seen, holdsWord(holds)]);
   return table(['expectation', 'wanted', 'seen', 'holds'], rows);
 }

@@ -21,6 +21,7 @@ import { follow, waitingFor } from '../follow.ts';
 import { hintsFor } from '../hints.ts';
 import { localPath } from '../local-path.ts';
 import { observedCluster } from '../observed.ts';
+import { printData, printJson } from '../output.ts';
 import { resolveStateDir } from '../state-dir.ts';
 import { table } from '../table.ts';
 import { wasInterrupted } from '../terminal.ts';
@@ -110,7 +111,8 @@ async function list(client: EngineClient, options: Options): Promise<void> {
 
 async function show(client: EngineClient, name: string, options: Options): Promise<void> {
   const { text } = await findDrill(client, name);
-  printResult(options, { ok: true, name, text }, () => text.trimEnd());
+  if (options.json) printJson({ ok: true, name, text });
+  else await printData(`${text.trimEnd()}\n`);
 }
 
 async function seeded(client: EngineClient, given: string, options: Options) {
@@ -206,7 +208,7 @@ async function printReport(client: EngineClient, result: Reported, options: Opti
   const page = await client.drills.page({ operationId: report.operationId });
   if (options.html !== undefined) writePage(localPath(options.html), page.html, report);
   const remedies = result.error?.remedies?.filter(({ kind }) => kind !== 'showDrillReport');
-  printResult(options, result, () => [describeReport(report, page), ...hintsFor({ remedies })].join('\n'));
+  printResult(options, result, () => [describeReport(report, page), ...hintsFor({ remedies })]);
 }
 
 function writePage(path: string, html: string, { operationId, summary }: DrillReport): void {

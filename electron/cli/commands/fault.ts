@@ -28,7 +28,7 @@ export function addFaultCommands(program: Command): void {
       const operations = await actAll(client, actionsOf(cluster, order), order);
       const result = { ok: true, operation: operations.at(-1), ...(operations.length > 1 && { operations }) };
       printResult(program.opts<GlobalOptions>(), result, () =>
-        operations.map(({ outcome, title }) => outcome ?? title).join('\n'),
+        operations.map(({ outcome, title }) => outcome ?? title),
       );
     });
   };

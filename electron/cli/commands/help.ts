@@ -1,5 +1,6 @@
 import type { Command } from 'commander';
 import { type GlobalOptions, printResult, UsageError } from '../context.ts';
+import { linesOf } from '../lines.ts';
 import { topics } from '../topics.ts';
 
 /** `synod help [COMMAND…|TOPIC]`. Replaces commander's help command, which supports only one word and no topics. */
@@ -13,7 +14,7 @@ export function addHelpCommand(program: Command): void {
     .action((words: string[]) => {
       const topic = topics[words.join('-')];
       if (topic !== undefined)
-        return printResult(program.opts<GlobalOptions>(), { ok: true, text: topic }, () => topic);
+        return printResult(program.opts<GlobalOptions>(), { ok: true, text: topic }, () => linesOf(topic));
       let command = program;
       for (const word of words) {
         const next = command.commands.find((one) => one.name() === word);

@@ -1,13 +1,14 @@
 /** `synod history`: recorded samples as CSV, JSON or OpenMetrics text. */
-import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import { type Command, Option } from 'commander';
 import { formatBytes } from '../../../cluster-node/contract/wording.ts';
 import type { HistoryBatch, HistoryCatalogue, HistoryStatus } from '../../contract/history.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { type GlobalOptions, note, printResult, UsageError, withEngine, withEngineAnew } from '../context.ts';
+import { type Lines, paragraphs } from '../lines.ts';
 import { localPath } from '../local-path.ts';
 import { type PeriodOptions, periodOf, since, upTo } from '../moment.ts';
+import { printData } from '../output.ts';
 import { resolveStateDir } from '../state-dir.ts';
 import { table } from '../table.ts';
 import { wholeNumber } from './lab.ts';
@@ -82,7 +83,7 @@ export function addHistoryCommands(program: Command): void {
           });
           return printResult(options, { ok: true, file: given.out }, () => `Saved to ${given.out}.`);
         }
-        for await (const piece of pieces) if (!process.stdout.write(piece)) await once(process.stdout, 'drain');
+        for await (const piece of pieces) await printData(piece);
       }),
     );
 
@@ -132,13 +133,13 @@ function keysOf(
   throw new UsageError(`none of these has the metric "${wanted?.join(',')}". For a list: \`synod history list\``);
 }
 
-function csv({ atUnixMs, series }: HistoryBatch): string {
+function csv({ atUnixMs, series }: HistoryBatch): Lines {
   const columns = Object.entries(series);
   const head = ['time', ...columns.map(([key]) => key)].map(quoted).join(',');
   const rows = atUnixMs.map((at, row) =>
     [new Date(at).toISOString(), ...columns.map(([, values]) => values[row] ?? '')].join(','),
   );
-  return [head, ...rows].join('\n');
+  return [head, ...rows];
 }
 
 /** Quotes a CSV cell (RFC 4180). */
@@ -146,8 +147,8 @@ function quoted(text: string): string {
   return /[",\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
 }
 
-function describeCatalogue({ metrics, subjects }: HistoryCatalogue): string {
-  return [
+function describeCatalogue({ metrics, subjects }: HistoryCatalogue): Lines {
+  return paragraphs([
     table(
       ['name', 'id', 'kind'],
       subjects.map(({ name, subject, kind }) => [name, subject, kind]),
@@ -156,10 +157,10 @@ function describeCatalogue({ metrics, subjects }: HistoryCatalogue): string {
       ['kind', 'metric', 'unit', 'description'],
       metrics.map(({ kind, metric, unit, help }) => [kind, metric, unit, help]),
     ),
-  ].join('\n\n');
+  ]);
 }
 
-function describeStatus(status: HistoryStatus): string {
+function describeStatus(status: HistoryStatus): Lines {
   const { file } = status;
   const oldest = file?.oldestUnixMs == null ? 'nothing yet' : new Date(file.oldestUnixMs).toISOString();
   return table(

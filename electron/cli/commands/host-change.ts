@@ -58,14 +58,12 @@ export function addHostChangeCommand(host: Command, program: Command): void {
           operations.push(await follow(client, operationId, goOn));
         }
         if (waiting.length > 0) process.exitCode = planExitCodes.pending;
-        printResult(options, { ok: true, host: view, operations, waiting, remedies }, () =>
-          [
-            `${view.name}: ${view.user}@${view.address}, port ${view.port}, is ${view.reachability.state}.`,
-            ...operations.map(({ title, outcome }) => outcome ?? title),
-            ...waiting,
-            ...hintsFor({ remedies }),
-          ].join('\n'),
-        );
+        printResult(options, { ok: true, host: view, operations, waiting, remedies }, () => [
+          `${view.name}: ${view.user}@${view.address}, port ${view.port}, is ${view.reachability.state}.`,
+          ...operations.map(({ title, outcome }) => outcome ?? title),
+          ...waiting,
+          ...hintsFor({ remedies }),
+        ]);
       });
     });
 }

@@ -11,6 +11,7 @@ import { type GlobalOptions, note, printResult, UsageError, withEngine } from '.
 import { findHost } from '../find.ts';
 import { follow, waitingFor } from '../follow.ts';
 import { hintsFor } from '../hints.ts';
+import { type Lines, labelled, paragraphs } from '../lines.ts';
 import { resolveStateDir } from '../state-dir.ts';
 import { table } from '../table.ts';
 import { confirm } from '../terminal.ts';
@@ -100,9 +101,9 @@ async function putRight(
   }
   for (const { host, fix } of fixable) {
     note(`${host.name}: ${fix.title}. Commands, run as root:`);
-    for (const line of fix.commands) note(`  ${line}`);
+    for (const command of fix.commands) note(...labelled('  ', command));
     note('To undo:');
-    for (const line of fix.undo) note(`  ${line}`);
+    for (const command of fix.undo) note(...labelled('  ', command));
   }
   if (!isAgreed && !(await confirm('Run these commands?')))
     throw new UsageError('nothing was run. In a script, use --yes');
@@ -114,29 +115,29 @@ async function putRight(
   return true;
 }
 
-function describe(report: { hosts: readonly CheckedHost[]; links: readonly CheckLink[] }): string {
+function describe(report: { hosts: readonly CheckedHost[]; links: readonly CheckLink[] }): Lines {
   const parts = report.hosts.map((checked) => describeHost(checked, report.hosts.length > 1));
   if (report.links.length > 0) parts.push(describeLinks(report));
-  return parts.join('\n\n');
+  return paragraphs(parts);
 }
 
 /** `isBrief`: only counts the checks that passed. */
-function describeHost({ host, items }: CheckedHost, isBrief: boolean): string {
+function describeHost({ host, items }: CheckedHost, isBrief: boolean): Lines {
   const shown = isBrief ? items.filter((item) => item.verdict !== 'pass') : items;
   const rows = shown.map((item) => [item.check, item.verdict, item.found, item.nextStep ?? '']);
   const fixes = shown
     .filter(({ fix }) => fix !== null)
     .map(({ check }) => `To fix it: ${commandLine(['host', 'check', host.name, '--fix', check])}`);
   const passed = items.filter((item) => item.verdict === 'pass').length;
-  const head = isBrief ? `${host.name}: ${passed} of ${items.length} checks passed\n` : '';
+  const head = isBrief ? `${host.name}: ${passed} of ${items.length} checks passed` : [];
   const found = rows.length === 0 ? [] : [table(['check', 'verdict', 'found', 'next step'], rows)];
-  return head + [...found, ...shown.flatMap((item) => hintsFor(item)), ...fixes].join('\n');
+  return [head, ...found, ...shown.flatMap((item) => hintsFor(item)), ...fixes];
 }
 
 /**
  * A table of connections from rows to columns, with the worst result of the ports. Then a description of each problem.
  */
-function describeLinks({ hosts, links }: { hosts: readonly CheckedHost[]; links: readonly CheckLink[] }): string {
+function describeLinks({ hosts, links }: { hosts: readonly CheckedHost[]; links: readonly CheckLink[] }): Lines {
   const nameOf = new Map(hosts.map(({ host }) => [host.hostId, host.name]));
   const called = hosts.filter(({ host }) => links.some((link) => link.toHostId === host.hostId));
   const rows = called.map(({ host: from }) => [
@@ -152,7 +153,7 @@ function describeLinks({ hosts, links }: { hosts: readonly CheckedHost[]; links:
       (link) =>
         `${link.verdict}: ${nameOf.get(link.fromHostId)} → ${nameOf.get(link.toHostId)} port ${link.port}: ${link.found}.${link.nextStep === null ? '' : ` ${link.nextStep}`}`,
     );
-  return [`Round-trip times on the cluster's ports:\n${matrix}`, ...wrong].join('\n');
+  return ["Round-trip times on the cluster's ports:", matrix, ...wrong];
 }
 
 function cell(links: readonly CheckLink[]): string {

@@ -4,6 +4,7 @@ import type { Forecast, HostHealth, HostHealthSummary } from '../../contract/hos
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { type GlobalOptions, printResult, withEngine } from '../context.ts';
 import { findHost } from '../find.ts';
+import { type Lines, labelled, paragraphs } from '../lines.ts';
 import { observedFleet } from '../observed.ts';
 import { resolveStateDir } from '../state-dir.ts';
 import { table } from '../table.ts';
@@ -60,23 +61,24 @@ async function printEach(
 ): Promise<HostHealth[]> {
   const hosts = await Promise.all(hostIds.map((hostId) => client.health.get({ hostId })));
   printResult(options, { ok: true, hosts }, () =>
-    hosts.map((host) => describe(host, names.get(host.hostId) ?? host.hostId)).join('\n\n'),
+    paragraphs(hosts.map((host) => describe(host, names.get(host.hostId) ?? host.hostId))),
   );
   return hosts;
 }
 
-function describe(host: HostHealth, name: string): string {
+function describe(host: HostHealth, name: string): Lines {
   const { disks, drives, syncs, unknowns, reasons } = host;
-  const parts = [
+  return [
     `${name}: ${host.level}. ${host.headline}`,
-    reasons
-      .map(({ level, subject, text, nextStep }) => `  ${level}  ${subject}: ${text}\n        next: ${nextStep}`)
-      .join('\n'),
+    reasons.map(({ level, subject, text, nextStep }) => [
+      `  ${level}  ${subject}: ${text}`,
+      labelled('        next: ', nextStep),
+    ]),
     disks.length === 0
-      ? ''
+      ? []
       : table(['disk', 'used', 'inodes', 'write ms', 'flush ms', 'queue', 'full'], disks.map(diskRow)),
     drives.length === 0
-      ? ''
+      ? []
       : table(
           ['drive', 'type', 'model', 'verdict', 'hours', '°C', 'changes'],
           drives.map((drive) => [
@@ -89,10 +91,9 @@ function describe(host: HostHealth, name: string): string {
             drive.changes.map(({ name, was, now }) => `${name} ${was} → ${now}`).join(', ') || '–',
           ]),
         ),
-    syncs.map(({ node, text }) => `syncs of ${node}: ${text}`).join('\n'),
-    unknowns.map(({ subject, why }) => `unknown: ${subject}: ${why}`).join('\n'),
+    syncs.map(({ node, text }) => `syncs of ${node}: ${text}`),
+    unknowns.map(({ subject, why }) => `unknown: ${subject}: ${why}`),
   ];
-  return parts.filter((part) => part !== '').join('\n');
 }
 
 function diskRow(disk: HostHealth['disks'][number]): (string | number | null)[] {

@@ -17,6 +17,7 @@ import {
 } from '../context.ts';
 import { findHost, parseName } from '../find.ts';
 import { parseFingerprint } from '../fingerprint.ts';
+import { type Lines, labelled } from '../lines.ts';
 import { observedFleet } from '../observed.ts';
 import { secretFromStdin } from '../secret.ts';
 import { resolveStateDir } from '../state-dir.ts';
@@ -213,18 +214,20 @@ interface Imported {
   readonly isNew: boolean;
 }
 
-function describeImport(results: readonly Imported[]): string {
+function describeImport(results: readonly Imported[]): Lines {
   if (results.length === 0) return 'Nothing to add. All hosts are in the fleet already.';
   const said = ({ failure, isNew, host }: Imported) =>
     failure?.message ?? (isNew ? 'added' : `already in the fleet as ${host?.name}`);
-  const next = results.flatMap(({ alias, failure }) => (failure === null ? [] : [`${alias}: ${failure.nextStep}`]));
+  const next = results.flatMap(({ alias, failure }) =>
+    failure === null ? [] : labelled(`${alias}: `, failure.nextStep),
+  );
   return [
     table(
       ['alias', 'result'],
       results.map((one) => [one.alias, said(one)]),
     ),
     ...next,
-  ].join('\n');
+  ];
 }
 
 /** Adds hosts one by one, because each may ask about its key. */
@@ -321,7 +324,10 @@ async function settleHostKey(client: EngineClient, host: HostView, choice: HostK
   const whose = jumpHost === undefined ? host.name : `the jump host ${jumpHost}`;
   const agreed =
     expected === undefined
-      ? await confirm(`The ${keyType} key of ${whose} is not known yet:\n  ${fingerprint}\nIs this the right key?`)
+      ? await confirm('Is this the right key?', [
+          `The ${keyType} key of ${whose} is not known yet:`,
+          `  ${fingerprint}`,
+        ])
       : expected === fingerprint;
   if (!agreed)
     throw new CommandFailure({
@@ -353,7 +359,7 @@ function describeReach(host: HostView): string {
   return failure === null ? state : `${state}: ${failure.message}`;
 }
 
-function describeConfigured(hosts: readonly ConfiguredHost[]): string {
+function describeConfigured(hosts: readonly ConfiguredHost[]): Lines {
   if (hosts.length === 0) return '~/.ssh/config has no hosts.';
   return table(
     ['alias', 'address', 'user', 'via', 'in the fleet as'],
@@ -361,10 +367,10 @@ function describeConfigured(hosts: readonly ConfiguredHost[]): string {
   );
 }
 
-function describeHosts(hosts: readonly HostView[]): string {
+function describeHosts(hosts: readonly HostView[]): Lines {
   if (hosts.length === 0) {
     note('No hosts yet. Add one with "synod host add NAME", or start some on this computer with "synod lab up".');
-    return '';
+    return [];
   }
   const unasked = hosts.filter((host) => host.nodeIds.length === 0 && host.reachability.state === 'unknown');
   if (unasked.length > 0)

@@ -7,6 +7,7 @@ import type { EngineClient } from '../../serve/engine-socket.ts';
 import { type GlobalOptions, printResult, UsageError, withEngine, withEngineAnew } from '../context.ts';
 import { findCluster } from '../find.ts';
 import { hintsFor } from '../hints.ts';
+import { type Lines, paragraphs } from '../lines.ts';
 import { localTime, type PeriodOptions, periodOf, since, upTo } from '../moment.ts';
 import { observedCluster, observedFleet } from '../observed.ts';
 import { resolveStateDir } from '../state-dir.ts';
@@ -97,18 +98,18 @@ async function show(client: EngineClient, id: string, options: GlobalOptions): P
   const explanation = period ? await client.causes.explain({ ...period, timeZone: timeZone() }) : null;
   const { events = [], actions = [], notes = [] } = period ? await client.incidents.happenings(period) : {};
   printResult(options, { ok: true, incident, explanation, events, actions, notes }, () =>
-    [
+    paragraphs([
       incidentTable([incident]),
       incident.text,
       explanation === null
         ? 'Its cluster is no longer in the fleet, so there are no recordings.'
         : describe(explanation),
       ...section('Events', chronicle({ events, actions, notes })),
-    ].join('\n\n'),
+    ]),
   );
 }
 
-function incidentTable(incidents: readonly Incident[]): string {
+function incidentTable(incidents: readonly Incident[]): Lines {
   const lasted = ({ beganAtUnixMs, endedAtUnixMs, isEndKnown }: Incident) =>
     endedAtUnixMs === null
       ? 'open'
@@ -131,8 +132,8 @@ function chronicle({ events, actions, notes }: Pick<Happenings, 'events' | 'acti
     .map(([atUnixMs, text]) => `${localTime(atUnixMs)}  ${text}`);
 }
 
-function describe({ sentence, causes, ruledOut, notKnown, remedies }: Explanation): string {
-  return [
+function describe({ sentence, causes, ruledOut, notKnown, remedies }: Explanation): Lines {
+  return paragraphs([
     sentence,
     ...section(
       'Causes',
@@ -145,9 +146,9 @@ function describe({ sentence, causes, ruledOut, notKnown, remedies }: Explanatio
       ruledOut.map(({ title, text }) => `${title}: ${text}`),
     ),
     ...section('Not known', [...notKnown, ...hintsFor({ remedies })]),
-  ].join('\n\n');
+  ]);
 }
 
-function section(title: string, lines: readonly string[]): string[] {
-  return lines.length === 0 ? [] : [[title, ...lines].join('\n  ')];
+function section(title: string, lines: readonly string[]): Lines[] {
+  return lines.length === 0 ? [] : [[title, lines.map((line) => `  ${line}`)]];
 }

@@ -10,6 +10,7 @@ import type { EngineClient } from '../../serve/engine-socket.ts';
 import { addConsentOption, agree, type Consent } from '../consent.ts';
 import { type GlobalOptions, note, printResult, UsageError, withEngine } from '../context.ts';
 import { findCluster, findNode } from '../find.ts';
+import { printData, printJson } from '../output.ts';
 import { resolveStateDir } from '../state-dir.ts';
 import { table } from '../table.ts';
 import { change, noSuchKey, read, revisionToDelete } from './kv-next.ts';
@@ -81,14 +82,12 @@ export function addKeyValueCommands(program: Command): void {
       const answer = await read(client, where.clusterId, () => client.kv.get(order));
       const { found, node, revision } = answer;
       if (found === null) throw noSuchKey(key, `according to ${node} at revision ${revision}`);
-      if (program.opts<GlobalOptions>().json) return printResult({ json: true }, { ok: true, ...answer }, () => '');
+      if (program.opts<GlobalOptions>().json) return printJson({ ok: true, ...answer });
       const lease = found.lease === null ? '' : `, deleted when lease ${found.lease} ends`;
       note(
         `version ${found.version}, written at revision ${found.modRevision}${lease}; read from ${node} at revision ${revision}`,
       );
-      process.stdout.write(Buffer.from(found.value, 'base64'));
-      // Only at a terminal: a line break, so that the shell's prompt starts on a new line.
-      if (process.stdout.isTTY) note('');
+      await printData(Buffer.from(found.value, 'base64'));
     });
   });
 

@@ -3,6 +3,7 @@ import { type Command, InvalidArgumentError } from 'commander';
 import { addConsentOption, agree, type Consent, refuseOtherName } from '../consent.ts';
 import { type GlobalOptions, printResult, withEngineAnew } from '../context.ts';
 import { follow } from '../follow.ts';
+import type { Lines } from '../lines.ts';
 import { resolveStateDir } from '../state-dir.ts';
 import { table } from '../table.ts';
 
@@ -69,14 +70,14 @@ function describeLab(status: {
   running: boolean;
   hosts: { name: string; address: string; port: number; running: boolean; home: string }[];
   residue: string[];
-}): string {
+}): Lines {
   if (status.hosts.length === 0)
-    return ['No lab on this computer.', ...status.residue.map((left) => `leftover: ${left}`)].join('\n');
+    return ['No lab on this computer.', ...status.residue.map((left) => `leftover: ${left}`)];
   const hosts = table(
     ['host', 'address', 'state'],
     status.hosts.map((host) => [host.name, `${host.address}:${host.port}`, host.running ? 'running' : 'stopped']),
   );
   // Not in the table, because paths are too long.
   const folders = new Set(status.hosts.map((host) => dirname(host.home)));
-  return [hosts, ...[...folders].map((folder) => `Home folders: ${folder}`)].join('\n');
+  return [hosts, ...[...folders].map((folder) => `Home folders: ${folder}`)];
 }

@@ -65,7 +65,7 @@ export function addNodeCommands(program: Command): void {
       await withEngine(resolveStateDir(options.state), async (client) => {
         const { nodeId } = findNode(await observedCluster(client, given.cluster), name);
         const { lines } = await client.nodes.log({ nodeId, lines: given.lines });
-        printResult(options, { ok: true, nodeId, lines }, () => lines.map(readable).join('\n'));
+        printResult(options, { ok: true, nodeId, lines }, () => lines.map(readable));
       });
     });
 }

@@ -20,6 +20,7 @@ import {
 import { findHost, parseName } from '../find.ts';
 import { follow } from '../follow.ts';
 import { hintsFor } from '../hints.ts';
+import { type Lines, labelled } from '../lines.ts';
 import { observedCluster } from '../observed.ts';
 import { collect, joinByComma } from '../options.ts';
 import { addSettingOptions, assertSameSettings, type SettingOptions, settingsChangeOf } from '../setting-options.ts';
@@ -214,21 +215,21 @@ function refused(plan: ClusterPlan): CommandFailure {
   });
 }
 
-function describePlan(plan: ClusterPlan): string {
+function describePlan(plan: ClusterPlan): Lines {
   const notes = [
     ...plan.warnings.map((warning) => `note: ${warning}`),
     ...plan.refusals.map((refusal) => `refused: ${refusal}`),
     ...hintsFor(plan),
   ];
-  if (plan.refusals.length > 0) return notes.join('\n');
-  if (plan.changes === 0) return [...notes, `Nothing to do: ${plan.name} needs no changes.`].join('\n');
+  if (plan.refusals.length > 0) return notes;
+  if (plan.changes === 0) return [...notes, `Nothing to do: ${plan.name} needs no changes.`];
   return [
     ...notes,
     ...plan.hosts.map(describeHost),
     `${plan.changes} changes on ${plan.hosts.filter((host) => host.steps.length > 0).length} hosts, plan ${plan.hash}.`,
     'Hosts are changed at the same time. Running nodes are restarted one by one, each after the previous one follows the leader.',
     `To apply exactly this plan: ${commandLine(['cluster', 'apply', plan.name])} --plan ${plan.hash}`,
-  ].join('\n');
+  ];
 }
 
 const marks: Readonly<Record<string, string>> = {
@@ -240,16 +241,16 @@ const marks: Readonly<Record<string, string>> = {
   update: '~',
 };
 
-function describeHost({ host, steps, hints }: HostPlan): string {
+function describeHost({ host, steps, hints }: HostPlan): Lines {
   if (steps.length === 0) return `${host}: nothing to do`;
   const lines = steps.flatMap((step) => [
     `  ${marks[step.change]} ${step.change} ${step.kind === 'shipped' ? 'file' : step.kind} ${step.target} (${step.why})`,
-    ...(step.diff === null ? [] : step.diff.split('\n').map((line) => `      ${line}`)),
+    ...(step.diff === null ? [] : labelled('      ', step.diff)),
   ]);
-  return [`${host}:`, ...lines, ...hints.map((hint) => `  firewall: ${hint}`)].join('\n');
+  return [`${host}:`, ...lines, ...hints.map((hint) => `  firewall: ${hint}`)];
 }
 
-function describeAudit(entries: readonly AuditEntry[]): string {
+function describeAudit(entries: readonly AuditEntry[]): Lines {
   if (entries.length === 0) return 'No entries found.';
   const rows = entries.map((entry) => [
     new Date(entry.startedAtUnixMs).toISOString(),

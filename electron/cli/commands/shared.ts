@@ -4,6 +4,7 @@ import { hasMajorityAnswered, type SharedRecord } from '../../contract/adoption.
 import { type GlobalOptions, printResult, withEngine } from '../context.ts';
 import { findCluster } from '../find.ts';
 import { withHints } from '../hints.ts';
+import { type Lines, labelled } from '../lines.ts';
 import { resolveStateDir } from '../state-dir.ts';
 
 export function addSharedCommand(program: Command, cluster: Command): void {
@@ -21,7 +22,7 @@ export function addSharedCommand(program: Command, cluster: Command): void {
     });
 }
 
-function describe(shared: SharedRecord): string {
+function describe(shared: SharedRecord): Lines {
   const { behind, lock, record, hosts, unreached } = shared;
   const isKnown = hasMajorityAnswered(shared);
   const by = lock?.owner == null ? '' : ` by ${lock.owner.who}: "${lock.owner.title}"`;
@@ -34,8 +35,8 @@ function describe(shared: SharedRecord): string {
     record === null
       ? 'no record was found'
       : `record ${record.sequence}: "${record.title}" by ${record.who} at ${new Date(record.startedAtUnixMs).toISOString()}: ${record.result}`,
-    behind === null ? upToDate : `${behind.message} ${withHints(behind)}`,
+    behind === null ? upToDate : [behind.message, labelled('  next: ', withHints(behind))],
     `${hosts - unreached.length} of ${hosts} hosts answered`,
     ...unreached,
-  ].join('\n');
+  ];
 }

@@ -4,6 +4,7 @@ import { formatBallot } from '../../../cluster-node/contract/ballot.ts';
 import type { ShownOperation, ShownValue } from '../../../cluster-node/contract/held-slots.ts';
 import type { SlotCell, SlotDetail, SlotRows } from '../../contract/slots.ts';
 import { type GlobalOptions, printResult, withEngine } from '../context.ts';
+import type { Lines } from '../lines.ts';
 import { observedCluster } from '../observed.ts';
 import { resolveStateDir } from '../state-dir.ts';
 import { table } from '../table.ts';
@@ -38,7 +39,7 @@ function slotNumber(text: string): number {
   return slot;
 }
 
-function describeRows({ acceptors, rows }: SlotRows): string {
+function describeRows({ acceptors, rows }: SlotRows): Lines {
   const silent = acceptors.flatMap(({ name, reason }) => (reason === null ? [] : [`${name} is unknown: ${reason}`]));
   const headers = ['slot', 'chosen', ...acceptors.map(({ name }) => name)];
   // Omits the empty slots after the end of the log.
@@ -46,7 +47,7 @@ function describeRows({ acceptors, rows }: SlotRows): string {
   const lines = rows
     .slice(0, head + 1)
     .map(({ slot, judgement, cells }) => [slot, words[judgement.state], ...cells.map(cellInWords)]);
-  return [table(headers, lines), ...silent].join('\n');
+  return [table(headers, lines), ...silent];
 }
 
 const words = { chosen: 'yes', open: 'maybe', notChosen: 'not yet', empty: '-' } as const;
@@ -56,7 +57,7 @@ function cellInWords(cell: SlotCell): string {
   return cell.state === 'none' ? '-' : cell.state;
 }
 
-function describeSlot({ acceptors, row, value, valueFrom }: SlotDetail): string {
+function describeSlot({ acceptors, row, value, valueFrom }: SlotDetail): Lines {
   const cells = row.cells.map((cell, at) => [
     acceptors[at]?.name ?? null,
     cellInWords(cell),
@@ -67,19 +68,21 @@ function describeSlot({ acceptors, row, value, valueFrom }: SlotDetail): string 
     table(['node', 'has', ''], cells),
     value === null
       ? 'None of the nodes that answer has an undamaged copy of the value.'
-      : `${describeValue(value)} (from ${valueFrom})`,
+      : describeValue(value).map((line, at, all) => (at === all.length - 1 ? `${line} (from ${valueFrom})` : line)),
     ...(value?.kind === 'command' ? ['This is the request. Its result is in the keys.'] : []),
-  ].join('\n');
+  ];
 }
 
-function describeValue(value: ShownValue): string {
+function describeValue(value: ShownValue): string[] {
   switch (value.kind) {
     case 'noOp':
-      return 'a no-op: it changes nothing';
+      return ['a no-op: it changes nothing'];
     case 'stopEntry':
-      return `configuration ${value.configId}: ${value.members.map(({ name, role }) => `${name} (${role})`).join(', ')}`;
+      return [
+        `configuration ${value.configId}: ${value.members.map(({ name, role }) => `${name} (${role})`).join(', ')}`,
+      ];
     case 'unreadable':
-      return `${value.bytes.byteCount} bytes that cannot be decoded: ${value.reason}`;
+      return [`${value.bytes.byteCount} bytes that cannot be decoded: ${value.reason}`];
     case 'command': {
       const lines = value.operations.map(
         ({ branch, operation }) => `${branch === 'always' ? '' : `${branch} `}${inWords(operation)}`,
@@ -89,7 +92,7 @@ function describeValue(value: ShownValue): string {
         ...(value.condition === null ? [] : [`if ${value.condition}`]),
         ...lines,
         ...(more > 0 ? [`and ${more} more`] : []),
-      ].join('\n');
+      ];
     }
   }
 }

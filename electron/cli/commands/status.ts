@@ -9,8 +9,9 @@ import type { EngineClient } from '../../serve/engine-socket.ts';
 import { commandLine } from '../again.ts';
 import { type GlobalOptions, note, printResult, withEngine } from '../context.ts';
 import { hintsFor } from '../hints.ts';
+import { type Lines, paragraphs } from '../lines.ts';
 import { observedClusters } from '../observed.ts';
-import { outputGone } from '../output.ts';
+import { isTerminal, outputGone, print, printJson, printScreen } from '../output.ts';
 import { resolveStateDir } from '../state-dir.ts';
 import { waysOut } from '../stopped.ts';
 import { table } from '../table.ts';
@@ -28,9 +29,6 @@ but writes work; 4 writes have stopped; 5 unknown, or there is no cluster. With
 several clusters, the worst one counts.`;
 
 const REDRAW_MS = 900;
-const HOME = '\x1b[H';
-const CLEAR_LINE = '\x1b[K';
-const CLEAR_BELOW = '\x1b[J';
 
 interface StatusOptions {
   readonly exitCode?: boolean;
@@ -75,8 +73,8 @@ async function follow(client: EngineClient, { options, clusterId }: Followed): P
   const ended = new AbortController();
   void interrupted().then(() => ended.abort());
   const signal = AbortSignal.any([ended.signal, outputGone]);
-  const isScreen = process.stdout.isTTY && !options.json;
-  if (isScreen) process.stdout.write(HOME + CLEAR_BELOW);
+  const isScreen = isTerminal('stdout') && !options.json;
+  if (isScreen) printScreen([]);
   const said = new Map<string, string>();
   let shown = { headlines: '', atMs: Number.NEGATIVE_INFINITY };
   try {
@@ -86,10 +84,8 @@ async function follow(client: EngineClient, { options, clusterId }: Followed): P
       const headlines = clusters.map(({ health }) => health.headline).join('\n');
       if (headlines === shown.headlines && performance.now() - shown.atMs < REDRAW_MS) continue;
       shown = { headlines, atMs: performance.now() };
-      if (isScreen) {
-        const lines = `${new Date(fleet.atUnixMs).toTimeString().slice(0, 8)}\n${describeClusters(clusters)}\n`;
-        process.stdout.write(HOME + lines.replaceAll('\n', `${CLEAR_LINE}\n`) + CLEAR_BELOW);
-      } else if (options.json) printResult(options, { ok: true, clusters }, () => '');
+      if (isScreen) printScreen([new Date(fleet.atUnixMs).toTimeString().slice(0, 8), describeClusters(clusters)]);
+      else if (options.json) printJson({ ok: true, clusters });
       else sayChanges(clusters, said);
       if (clusterId !== undefined && clusters.length === 0) return note('The cluster was destroyed.');
     }
@@ -104,12 +100,12 @@ function sayChanges(clusters: readonly ClusterView[], said: Map<string, string>)
     const line = `${name}: ${health.headline} ${health.detail}`;
     if (said.get(clusterId) === line) continue;
     said.set(clusterId, line);
-    process.stdout.write(`${new Date().toISOString()} ${line}\n`);
+    print(`${new Date().toISOString()} ${line}`);
   }
 }
 
-function describeClusters(clusters: readonly ClusterView[]): string {
-  return clusters.map(describeCluster).join('\n\n') || 'No clusters yet.';
+function describeClusters(clusters: readonly ClusterView[]): Lines {
+  return clusters.length === 0 ? 'No clusters yet.' : paragraphs(clusters.map(describeCluster));
 }
 
 function certificatesLine({ certificatesExpireAtUnixMs: expireAt, name }: ClusterView): string[] {
@@ -119,7 +115,7 @@ function certificatesLine({ certificatesExpireAtUnixMs: expireAt, name }: Cluste
   return [`certificates: valid until ${new Date(expireAt).toISOString().slice(0, 10)}${next}`];
 }
 
-function describeCluster(cluster: ClusterView): string {
+function describeCluster(cluster: ClusterView): Lines {
   const leader = cluster.leader;
   const leads = cluster.nodes.find((node) => node.nodeId === leader?.nodeId)?.name;
   const head = `${cluster.name} (${cluster.clusterId}): ${cluster.health.headline} ${cluster.health.detail}`;
@@ -144,5 +140,5 @@ function describeCluster(cluster: ClusterView): string {
     ...cluster.unfinished.map((sentence) => `unfinished: ${sentence}`),
     ...hintsFor(cluster).map((hint) => `  ${hint}`),
     table(['node', 'clients', 'condition', 'promised', 'decided', 'applied', 'behind'], rows),
-  ].join('\n');
+  ];
 }

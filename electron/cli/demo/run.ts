@@ -12,11 +12,13 @@ import { labScope } from '../../engine/provision/lab-scope.ts';
 import { FleetStore } from '../../engine/store/store.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { runConsole } from '../console.ts';
-import { describeFailure, failureIn, note } from '../context.ts';
+import { failureIn, note, noteFailure, printResult } from '../context.ts';
 import { openElectronWindow } from '../electron-window.ts';
 import { distDir, localClient, openEngine } from '../engine.ts';
 import { follow } from '../follow.ts';
+import { linesOf } from '../lines.ts';
 import { openAppWindow } from '../open-window.ts';
+import { print, printJson } from '../output.ts';
 import { interrupted } from '../terminal.ts';
 import { DemoCluster } from './endpoints.ts';
 import { exercise } from './exercise.ts';
@@ -38,8 +40,9 @@ export async function demo(options: DemoOptions): Promise<never> {
   // Provisioning must have stopped before the hosts are removed.
   await opened.close();
   const residue = await tearDown(place);
-  if (options.once) printOnce(options, { ...result, ok: result.ok && residue.length === 0, residue });
-  process.exit(result.ok && residue.length === 0 ? 0 : 1);
+  const outcome = { ...result, ok: result.ok && residue.length === 0, residue };
+  if (options.once) printResult(options, outcome, () => linesOf(JSON.stringify(outcome, null, 2)));
+  process.exit(outcome.ok ? 0 : 1);
 }
 
 type Outcome = { readonly ok: boolean } & Record<string, unknown>;
@@ -66,9 +69,9 @@ async function runDemo(place: DemoPlace, options: DemoOptions, opened: Opened): 
     ]);
   } catch (error) {
     const failure = failureIn(error);
-    note(`synod: ${describeFailure(failure)}`);
+    noteFailure(failure);
     const outcome = { ok: false, error: failure };
-    if (!options.once && options.json) process.stdout.write(`${JSON.stringify(outcome)}\n`);
+    if (!options.once && options.json) printJson(outcome);
     return outcome;
   }
 }
@@ -124,9 +127,7 @@ async function runUntilInterrupted(place: DemoPlace, options: DemoOptions, opene
   const url = console.server.newUrl();
   const fleet = await describeFleet(client);
   if (options.json)
-    process.stdout.write(
-      `${JSON.stringify({ ok: true, url, endpoints, tls: cluster.tls, state: place.stateDir, ...fleet, provisionMs })}\n`,
-    );
+    printJson({ ok: true, url, endpoints, tls: cluster.tls, state: place.stateDir, ...fleet, provisionMs });
   else sayHowToUse(place, endpoints, cluster.tls);
   await (options.headless ? showAddress(url, options) : showWindow(place, opened, url, options));
   return { ok: true };
@@ -148,7 +149,7 @@ const HOW_THE_WINDOW_ENDS =
 
 /** Prints the address and waits until Ctrl-C. */
 async function showAddress(url: string, options: DemoOptions): Promise<void> {
-  if (!options.json) process.stdout.write(`${url}\n`);
+  if (!options.json) print(url);
   note(`Open this address in a browser. It works only once. ${HOW_IT_ENDS}`);
   await interrupted();
 }
@@ -161,7 +162,7 @@ async function showWindow(place: DemoPlace, opened: Opened, url: string, options
     opened.hold(() => electron.close());
     const ended = await electron.ended;
     if ('exitCode' in ended) return;
-    note(`${ended.obstacle}\nThe console opens in a browser window instead.`);
+    note(...linesOf(ended.obstacle), 'The console opens in a browser window instead.');
   }
   const window = await openAppWindow(url);
   if (!window.opened) {
@@ -180,7 +181,7 @@ async function tearDown(place: DemoPlace): Promise<readonly unknown[]> {
   try {
     if (existsSync(labRoot)) await labDown(labRoot);
   } catch (error) {
-    note(`synod: ${describeFailure(failureIn(error))}`);
+    noteFailure(failureIn(error));
   }
   removePlace(place);
   const residue = await settledResidue(labRoot, scope);
@@ -198,7 +199,7 @@ async function whereItListened(place: DemoPlace, labRoot: string): Promise<Resid
     const store = new FleetStore({ path, clock: Date.now });
     return await labScope(labRoot, store).finally(() => store.close());
   } catch (error) {
-    note(`synod: cannot read the addresses of the demo: ${describeFailure(failureIn(error))}`);
+    note(`synod: cannot read the addresses of the demo: ${failureIn(error).message}`);
     return { hosts: [], ports: [] };
   }
 }
@@ -208,9 +209,4 @@ async function cleanUpAfterOthers(): Promise<void> {
     note(`Cleaning up after an earlier demo that was killed: ${place.root}`);
     await tearDown(place);
   }
-}
-
-function printOnce(options: DemoOptions, outcome: Outcome): void {
-  if (options.json) process.stdout.write(`${JSON.stringify(outcome)}\n`);
-  else process.stdout.write(`${JSON.stringify(outcome, null, 2)}\n`);
 }
