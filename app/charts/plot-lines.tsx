@@ -1,6 +1,6 @@
 /**
  * The lines of a chart. They use recharts' `Curve`, because its `Line` takes longer than one frame for all charts
- * (docs/reference/performance.md).
+ * (docs/internals/adr/0020-drawing.md).
  */
 import { memo, useContext } from 'react';
 import { Curve, usePlotArea } from 'recharts';

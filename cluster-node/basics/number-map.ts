@@ -3,8 +3,8 @@
  *
  * A `Map` is unsuitable for that. Whenever its table is full of deleted entries, V8 replaces it and leaves a pointer to
  * the new table in the old one. Once an old table has been promoted to the old generation, it keeps all later tables
- * and their entries alive until the next full collection (docs/reference/performance.md). This is a single table with linear
- * probing, where get, set and delete allocate only when it grows or shrinks.
+ * and their entries alive until the next full collection. This is a single table with linear probing, where get, set and
+ * delete allocate only when it grows or shrinks.
  */
 const FREE = -1;
 const LEAST_ROOM = 16;

@@ -1,6 +1,6 @@
 /**
- * Commands that stop writes or delete data need confirmation: a question at a terminal, `--yes` in a script. No other
- * command asks.
+ * Commands that stop writes or delete data need confirmation: a question at a terminal, `--yes` in a script.
+ * Commands that show a preview first ask through told-first.ts.
  */
 import type { Command } from 'commander';
 import type { ClusterView } from '../contract/model.ts';

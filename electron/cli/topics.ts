@@ -11,8 +11,8 @@ Some commands have more exit codes. Their --help lists all of them:
   cluster add-node, remove-node, replace-node, move-node, adopt
                                   2 the change was only shown`,
 
-  consent: `Commands that stop writes or delete data ask for confirmation. No other command
-asks.
+  consent: `Commands that stop writes or delete data ask for confirmation. So do add-node,
+host change and host check --fix, after they have shown what they would do.
 
 At a terminal, answer yes or no. If nodes and their data are deleted, type the
 name of what is deleted.

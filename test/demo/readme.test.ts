@@ -1,6 +1,6 @@
 /**
- * The commands of the README and of docs/reference/command-line.md, copied from them, in an empty home as an ordinary user: each ends with the exit
- * code that is documented.
+ * The commands of the README, of the tutorial and of the everyday tasks, copied from them, in an empty home as an ordinary user:
+ * each ends with the exit code that is documented.
  */
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -34,12 +34,20 @@ const EXIT_CODES: Readonly<Record<string, readonly number[]>> = {
   'cluster adopt': [2],
 };
 
+function commandsOf(page: string): string[] {
+  const blocks = [...readFileSync(join(root, page), 'utf8').matchAll(/```sh\n(.*?)```/gs)];
+  const lines = blocks.flatMap(([, block]) => (block as string).split('\n'));
+  return lines.filter((line) => line.startsWith('synod ')).map((line) => line.replace(/ +#.*/, ''));
+}
+
 describe.runIf(isBuilt)("the manual's commands", () => {
-  const manual = ['README.md', 'docs/reference/command-line.md']
-    .map((page) => readFileSync(join(root, page), 'utf8'))
-    .join('\n');
-  const blocks = [...manual.matchAll(/```sh\n(.*?)```/gs)].map(([, block]) => block as string);
-  const commands = blocks.flatMap((block) => block.split('\n').filter((line) => line.startsWith('synod ')));
+  const readme = commandsOf('README.md');
+  // The tutorial creates and destroys its cluster with the README's commands. Its other commands run while that cluster serves.
+  const tutorial = commandsOf('docs/start/tutorial.md').filter((command) => !readme.includes(command));
+  const commands = [
+    ...readme.flatMap((command) => (command.startsWith('synod cluster status') ? [command, ...tutorial] : [command])),
+    ...commandsOf('docs/operating/tasks.md'),
+  ];
   let home: string;
 
   function run(line: string, env: NodeJS.ProcessEnv = {}) {
@@ -79,7 +87,7 @@ describe.runIf(isBuilt)("the manual's commands", () => {
         ? hosts.map((host, at) => withHost(command, { host, name: `db${at + 1}`, lab: join(home, 'lab/lab') }))
         : [atHand(command, planned)];
       for (const line of lines) {
-        expect(line.split('#')[0]).not.toMatch(/…|192\.0\.2/);
+        expect(line).not.toMatch(/…|192\.0\.2/);
         const { code, stdout, said } = await run(line);
         const known = Object.entries(EXIT_CODES).find(([words]) => line.startsWith(`synod ${words}`));
         expect(known?.[1] ?? [0], `${code}: ${said}`).toContain(code);

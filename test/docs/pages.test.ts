@@ -80,3 +80,10 @@ it('comments name pages that are there', () => {
   const named = sources.flatMap((path) => [...textOf(path).matchAll(/\bdocs\/[\w/-]+\.md\b/g)].map(([page]) => page));
   expect(named.filter((page) => !pages.includes(page))).toEqual([]);
 });
+
+it('the contents list every page', () => {
+  const contents = textOf('docs/README.md');
+  const listed = pages.filter((page) => /^docs\/\w+\/[\w-]+\.md$/.test(page));
+  expect(listed.length).toBeGreaterThan(0);
+  expect(listed.filter((page) => !contents.includes(`](${relative('docs', page)})`))).toEqual([]);
+});

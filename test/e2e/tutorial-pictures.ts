@@ -1,0 +1,54 @@
+/** `npm run screenshots:tutorial`: goes through the tutorial on three hosts of the lab, and takes its pictures. Needs root. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { root, startSynod } from '../demo/synod.ts';
+import { startLab } from '../lab/lab.ts';
+import { launchBrowser, openConsole } from './browser.ts';
+
+const stateDir = mkdtempSync(join(tmpdir(), 'sy-tutorial-'));
+process.env['SYNOD_STATE'] = stateDir;
+
+async function synod(...words: string[]): Promise<void> {
+  const command = startSynod(words);
+  if ((await command.exited) !== 0) throw new Error(`synod ${words.join(' ')}: ${command.said()}`);
+}
+
+await using lab = await startLab({ hosts: 3 });
+await using browser = await launchBrowser();
+const server = startSynod(['serve', '--json']);
+try {
+  const url = String((await server.firstObject)['url']);
+  for (const [at, { address, keyPath, fingerprints }] of lab.hosts.entries()) {
+    const login = ['--user', 'ops', '--key', keyPath, '--fingerprint', String(fingerprints[0])];
+    await synod('host', 'add', `db${at + 1}`, '--address', address, ...login);
+  }
+  const { page } = await openConsole(browser, url, { colorScheme: 'light', width: 1280, height: 860 });
+  page.setDefaultTimeout(120_000);
+  const picture = (name: string) =>
+    page.screenshot({ path: join(root, `docs/screenshots/tutorial-${name}.png`), animations: 'disabled' });
+  const dialog = page.getByRole('dialog');
+
+  await page.getByRole('button', { name: 'Check hosts' }).click();
+  for (const box of await dialog.getByRole('checkbox').all()) await box.check();
+  await dialog.getByRole('button', { name: /^Check/ }).click();
+  await dialog.getByRole('button', { name: 'Select hosts' }).waitFor();
+  await picture('check');
+  await page.keyboard.press('Escape');
+
+  await synod('cluster', 'create', 'orders', '--hosts', 'db1,db2,db3');
+  await page.getByTestId('cluster-card').click();
+  // Some history, so that the charts have something to show.
+  await page.waitForTimeout(30_000);
+  await picture('overview');
+
+  await synod('drill', 'run', 'leader-alone');
+  await page.getByRole('link', { name: /^Faults/ }).click();
+  await page.getByTestId('drill-reports').getByRole('button').first().click();
+  await dialog.getByTestId('drill-verdict').waitFor();
+  await picture('drill');
+} finally {
+  server.process.kill('SIGINT');
+  await server.exited;
+  rmSync(stateDir, { recursive: true });
+}
