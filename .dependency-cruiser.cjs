@@ -91,6 +91,7 @@ const nodeOrder = [
   'machine',
   'storage',
   'paxos',
+  'formats',
   'contract',
   'basics',
 ];
@@ -126,7 +127,7 @@ module.exports = {
     ),
     forbid(
       'contract-imports-schemas-only',
-      { path: '^(electron/contract|cluster-node/(contract|basics))/', pathNot: tests },
+      { path: '^(electron/contract|cluster-node/(formats|contract|basics))/', pathNot: tests },
       { dependencyTypes: ['npm', 'core'], pathNot: 'node_modules/(zod|@orpc/contract|@bufbuild/protobuf)/' },
       'A schema library and nothing else.',
     ),
@@ -145,8 +146,8 @@ module.exports = {
     forbid(
       'engine-sees-node-contract-only',
       { path: '^electron/', pathNot: tests },
-      { path: '^cluster-node/(?!contract/)' },
-      'The node is shipped, not linked.',
+      { path: '^cluster-node/(?!(formats|contract|basics)/)' },
+      'The node is shipped, not linked: the engine shares only its three lowest folders, which do no input or output.',
     ),
     forbid(
       'pure-imports-pure',

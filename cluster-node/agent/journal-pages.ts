@@ -1,8 +1,8 @@
 /** Pages of a unit's log in the journal (contract/log-page.ts), read from journalctl until the page is full. */
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
-import { journalctlArguments, journalRecord } from '../contract/journalctl.ts';
 import type { LogEntry, LogPage, LogPageRequest } from '../contract/log-page.ts';
+import { journalctlArguments, journalRecord } from '../formats/journalctl.ts';
 import { failCall } from '../supervisor/socket-call.ts';
 import { shortenLine, TOTAL_BYTES_AT_MOST } from './log-tail.ts';
 

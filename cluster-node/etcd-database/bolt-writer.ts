@@ -1,5 +1,5 @@
 /**
- * Writes a bbolt file (contract/etcd-database/bolt-format.ts) as a stream. The first pages name the last ones, so the entries are read
+ * Writes a bbolt file (formats/bolt-format.ts) as a stream. The first pages name the last ones, so the entries are read
  * twice: once to count the pages, and once to fill them. Only the first key of each leaf stays in memory.
  */
 import {
@@ -14,7 +14,7 @@ import {
   PAGE_HEADER_BYTES,
   pageAt,
   pageKind,
-} from '../contract/etcd-database/bolt-format.ts';
+} from '../formats/bolt-format.ts';
 
 const PAGE_BYTES = 4096;
 const FREE_LIST_PAGE = 2;

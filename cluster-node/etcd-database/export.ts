@@ -5,8 +5,8 @@
  */
 import { encodeMessage } from '../basics/encode-message.ts';
 import { KeyValue } from '../contract/etcd/kv.ts';
-import type { BoltEntry } from '../contract/etcd-database/bolt-format.ts';
-import { revisionKey, stateBuckets } from '../contract/etcd-database/buckets.ts';
+import type { BoltEntry } from '../formats/bolt-format.ts';
+import { revisionKey, stateBuckets } from '../formats/etcd-buckets.ts';
 import type { MachineContent } from '../machine/machine.ts';
 import type { KeyText } from '../machine/ordered-map.ts';
 import type { StoreView } from '../machine/store.ts';

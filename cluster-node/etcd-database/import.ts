@@ -3,8 +3,8 @@
  * first pass notes where each key's versions are in the file, and a second one reads them key by key.
  */
 import { KeyValue } from '../contract/etcd/kv.ts';
-import { BoltReader, type ReadableFile } from '../contract/etcd-database/bolt-reader.ts';
-import { IMPORTED_SLOT, readChanges, readState } from '../contract/etcd-database/buckets.ts';
+import { BoltReader, type ReadableFile } from '../formats/bolt-reader.ts';
+import { IMPORTED_SLOT, readChanges, readState } from '../formats/etcd-buckets.ts';
 import { adminContentOf } from '../machine/admin/etcd-auth.ts';
 import { keyText, OrderedMap } from '../machine/ordered-map.ts';
 import {

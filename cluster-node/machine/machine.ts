@@ -19,8 +19,8 @@ import type {
   TxnRequest,
   TxnResponse,
 } from '../contract/etcd/rpc.ts';
-import type { DatabaseState } from '../contract/etcd-database/buckets.ts';
 import type { RequestId } from '../contract/peer.ts';
+import type { DatabaseState } from '../formats/etcd-buckets.ts';
 import { AdminState } from './admin/admin-state.ts';
 import { etcdAuthOf } from './admin/etcd-auth.ts';
 import { checkOperation, checkRange } from './check.ts';

@@ -1,9 +1,9 @@
 /** `kill -9` again and again under load: one follower, the leader, two at once, all at once. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { Random } from '../../cluster-node/basics/random.ts';
 import { measured } from '../fixtures/measured.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../fixtures/test-cluster.ts';
-import { Random } from '../../electron/engine/checker/random.ts';
 import { Load } from './load.ts';
 import { crashSeed, eventually, faultSeconds, PATIENCE_MS } from './patience.ts';
 import { expectNothingWrong } from './verdict.ts';

@@ -3,9 +3,9 @@
  * and deleted, and counters that are only counted up by compare-and-swap. All of it is recorded.
  */
 import { setTimeout as pause } from 'node:timers/promises';
+import { Random } from '../../cluster-node/basics/random.ts';
 import type { KeyState } from '../../electron/engine/checker/key-value.ts';
 import type { KvClient } from '../fixtures/kv-client.ts';
-import { Random } from '../../electron/engine/checker/random.ts';
 import { Recorder } from './recorded-client.ts';
 
 const REGISTERS = 4;

@@ -1,10 +1,10 @@
 /** Power cuts under load, of one node or of all: killed, and what was not on disk is lost, torn or kept as chance will have it. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { Random } from '../../cluster-node/basics/random.ts';
 import { nodeExitCodes } from '../../cluster-node/contract/exit-codes.ts';
 import { measured } from '../fixtures/measured.ts';
 import { createTestCluster, type TestCluster } from '../fixtures/test-cluster.ts';
-import { Random } from '../../electron/engine/checker/random.ts';
 import { Load } from './load.ts';
 import { crashSeed, eventually, faultSeconds, PATIENCE_MS } from './patience.ts';
 import { cutPower, killInWrite, noteWrites } from './power-cut.ts';

@@ -7,8 +7,8 @@
 import { closeSync, openSync, readdirSync, readFileSync, rmSync, statSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
+import type { Random } from '../../cluster-node/basics/random.ts';
 import type { TestNode } from '../fixtures/test-cluster.ts';
-import type { Random } from '../../electron/engine/checker/random.ts';
 import { type JournalLine, LAST_WRITE } from './write-journal.ts';
 
 const SECTOR_BYTES = 512;

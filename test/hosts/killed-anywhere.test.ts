@@ -7,12 +7,12 @@ import { createHash } from 'node:crypto';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { Random } from '../../cluster-node/basics/random.ts';
 import type { EngineResources } from '../../electron/engine/engine.ts';
 import { type Client, makeStateDir, startEngine, succeeded } from '../engine/engine-under-test.ts';
 import { killAfter } from '../engine/kill-engine.ts';
 import { type Lab, startLab } from '../lab/lab.ts';
 import { labObstacle } from '../lab/obstacle.ts';
-import { Random } from '../../electron/engine/checker/random.ts';
 import { buildLightResources } from './lab-fleet.ts';
 
 const obstacle = labObstacle();

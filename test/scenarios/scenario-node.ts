@@ -1,4 +1,5 @@
 /** One node of a scenario: the real core, the product's log over bytes in memory, and a machine that remembers what it applied. */
+import { Random } from '../../cluster-node/basics/random.ts';
 import type { MemberSlot, Slot } from '../../cluster-node/contract/ballot.ts';
 import {
   type Configuration,
@@ -11,7 +12,6 @@ import type { CoreEvent, CoreStatus, Effect, Input } from '../../cluster-node/pa
 import { exampleMember } from '../../cluster-node/paxos/under-test/member-example.ts';
 import { checkBirth } from '../../cluster-node/storage/birth.ts';
 import { LogDisk } from '../simulation/log-disk.ts';
-import { Random } from '../../electron/engine/checker/random.ts';
 import { ScenarioClients } from './clients.ts';
 import { EMPTY_MACHINE, executed, type Machine } from './machine.ts';
 import { entryWords, eventWords, recordWords, recoveredWords, statusWords, textOf } from './narration.ts';

@@ -2,8 +2,8 @@
  * A node's pending work: inputs that arrived while its process was paused, and work that takes a while. Both continue
  * once the node's faults end.
  */
+import type { Random } from '../../cluster-node/basics/random.ts';
 import type { Input } from '../../cluster-node/paxos/interface.ts';
-import type { Random } from '../../electron/engine/checker/random.ts';
 import type { World } from './world.ts';
 
 const CALM_WORK_MS = 1;

@@ -3,10 +3,10 @@
  * what followed, since a record may reach the platter without anyone having been told. A synced record may rot: its
  * content is lost, and only the slot of an acceptance, and perhaps its ballot, can still be identified.
  */
+import type { Random } from '../../cluster-node/basics/random.ts';
 import type { Ballot, Slot } from '../../cluster-node/contract/ballot.ts';
 import type { Entry, FaultySlot } from '../../cluster-node/contract/peer.ts';
 import type { DurableRecord, RecoveredState } from '../../cluster-node/paxos/interface.ts';
-import type { Random } from '../../electron/engine/checker/random.ts';
 import { CORRECT, type Control } from './controls.ts';
 import { type Damage, entriesFrom, type SimulatedDisk, type WrittenRecord } from './simulated-disk.ts';
 

@@ -1,10 +1,10 @@
 /**
  * Clients that take and renew locks, the clocks that expire their leases, and checks that each holder's belief is true.
  */
+import type { Random } from '../../cluster-node/basics/random.ts';
 import type { MemberSlot, Slot } from '../../cluster-node/contract/ballot.ts';
 import type { RequestId } from '../../cluster-node/contract/peer.ts';
 import { LeaseClock } from '../../cluster-node/runtime/clients/lease-clock.ts';
-import type { Random } from '../../electron/engine/checker/random.ts';
 import type { EndedLock, LockAction } from './lock-table.ts';
 import { encodeCommand, numberOf, type RegisterMachine } from './register-machine.ts';
 import { Violation } from './violation.ts';

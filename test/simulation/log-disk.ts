@@ -4,6 +4,7 @@
  * overwritten by another record) only once a later write vouches for them: damage to the last write cannot be told from
  * a torn write.
  */
+import type { Random } from '../../cluster-node/basics/random.ts';
 import type { Slot } from '../../cluster-node/contract/ballot.ts';
 import type { Entry } from '../../cluster-node/contract/peer.ts';
 import type { DurableRecord, RecoveredState } from '../../cluster-node/paxos/interface.ts';
@@ -14,7 +15,6 @@ import { LogPlanner } from '../../cluster-node/storage/log/planner.ts';
 import { emptyPosition } from '../../cluster-node/storage/log/position.ts';
 import { RECORD_HEADER_BYTES, saltOf } from '../../cluster-node/storage/log/record.ts';
 import { entryAt, type RecoveredLog, recoverLog } from '../../cluster-node/storage/log/scan.ts';
-import type { Random } from '../../electron/engine/checker/random.ts';
 import { type Damage, entriesFrom, type SimulatedDisk, type WrittenRecord } from './simulated-disk.ts';
 import { Violation } from './violation.ts';
 

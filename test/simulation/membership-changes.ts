@@ -1,8 +1,8 @@
 /** Draws membership changes, and classifies them. */
+import { Random } from '../../cluster-node/basics/random.ts';
 import type { MemberSlot } from '../../cluster-node/contract/ballot.ts';
 import { type Configuration, type ConfigurationChange, votersOf } from '../../cluster-node/contract/configuration.ts';
 import { exampleMember } from '../../cluster-node/paxos/under-test/member-example.ts';
-import { Random } from '../../electron/engine/checker/random.ts';
 import type { FaultEvent, FaultKind } from './fault-schedule.ts';
 
 /** Limit on the members that a simulated cluster ever has: the checker counts them in the bits of a number. */

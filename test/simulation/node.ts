@@ -2,13 +2,13 @@
  * One simulated node: the real core under a runtime that obeys its effects as the product's does, on a simulated disk, with a
  * small replicated machine, and with clients that send their requests to this node.
  */
+import type { Random } from '../../cluster-node/basics/random.ts';
 import type { MemberSlot, Slot } from '../../cluster-node/contract/ballot.ts';
 import type { ConfigurationChange } from '../../cluster-node/contract/configuration.ts';
 import { MORE_ON_REQUEST, type PeerMessage } from '../../cluster-node/contract/peer.ts';
 import { PaxosCore } from '../../cluster-node/paxos/core.ts';
 import type { CoreStatus, Effect, Input, RecoveredState } from '../../cluster-node/paxos/interface.ts';
 import { type HeldMessage, HeldMessages } from '../../cluster-node/runtime/loop/held-messages.ts';
-import type { Random } from '../../electron/engine/checker/random.ts';
 import { Backlog } from './backlog.ts';
 import { Bounds, boundsOf } from './bounds.ts';
 import { Clients } from './clients.ts';

@@ -2,10 +2,10 @@
  * The disk interface of a simulated node: either the product's log over bytes (log-disk.ts), or a cheap list of records
  * (disk.ts).
  */
+import type { Random } from '../../cluster-node/basics/random.ts';
 import type { Slot } from '../../cluster-node/contract/ballot.ts';
 import type { Entry } from '../../cluster-node/contract/peer.ts';
 import type { DurableRecord, RecoveredState } from '../../cluster-node/paxos/interface.ts';
-import type { Random } from '../../electron/engine/checker/random.ts';
 
 export interface WrittenRecord {
   readonly sequence: number;

@@ -4,9 +4,9 @@
  * and every request received by the core must end in bounded virtual time. Finally everything heals, and all nodes must
  * catch up.
  */
+import type { Random } from '../../cluster-node/basics/random.ts';
 import type { MemberSlot } from '../../cluster-node/contract/ballot.ts';
 import { type Configuration, votersOf } from '../../cluster-node/contract/configuration.ts';
-import type { Random } from '../../electron/engine/checker/random.ts';
 import { CORRECT, type Control } from './controls.ts';
 import { drawSchedule, type FaultEvent } from './fault-schedule.ts';
 import { Faults } from './faults.ts';

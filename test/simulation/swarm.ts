@@ -3,8 +3,8 @@
  * only shows under a few of them. This file draws what holds for a whole seed; single faults are drawn in
  * fault-schedule.ts.
  */
+import type { Random } from '../../cluster-node/basics/random.ts';
 import { DEFAULT_UNDECIDED_BYTES, type LeaseReads } from '../../cluster-node/paxos/interface.ts';
-import type { Random } from '../../electron/engine/checker/random.ts';
 import { drawPace, type Pace } from './pace.ts';
 
 /** The maximum drift between two clocks that operators may assume; lease reads rely on it. */

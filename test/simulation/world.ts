@@ -2,13 +2,13 @@
  * The simulated world: virtual time, randomness and shared state. Each concern draws from its own random stream, so
  * that leaving one fault out of a history disturbs the rest as little as possible.
  */
+import { Random } from '../../cluster-node/basics/random.ts';
 import type { MemberSlot } from '../../cluster-node/contract/ballot.ts';
 import { type Configuration, firstConfiguration, votersOf } from '../../cluster-node/contract/configuration.ts';
 import type { PeerMessage } from '../../cluster-node/contract/peer.ts';
 import { majorityQuorums } from '../../cluster-node/paxos/quorum.ts';
 import type { PaxosRules } from '../../cluster-node/paxos/rules.ts';
 import { exampleMember } from '../../cluster-node/paxos/under-test/member-example.ts';
-import { Random } from '../../electron/engine/checker/random.ts';
 import { Checker } from './checker.ts';
 import type { ClientOperation } from './clients.ts';
 import type { Control } from './controls.ts';

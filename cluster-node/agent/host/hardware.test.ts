@@ -3,10 +3,10 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { drivesSchema, hardwareSchema } from '../../contract/hardware.ts';
+import { parseDrive } from '../../formats/smartctl.ts';
 import { readHardware } from './hardware.ts';
 import { parseMdstat } from './mdstat.ts';
 import { SlowReader } from './slow-reader.ts';
-import { parseDrive } from '../../contract/smartctl.ts';
 import { controllersIn, typesBehind } from './controllers.ts';
 import { disksIn, readDrives, type SmartParts } from './smart-reader.ts';
 

@@ -1,6 +1,6 @@
 /** Users and roles as etcd stores them, so that they move in and out with their passwords. */
 import type * as authpb from '../../contract/etcd/auth.ts';
-import type { DatabaseState } from '../../contract/etcd-database/buckets.ts';
+import type { DatabaseState } from '../../formats/etcd-buckets.ts';
 import { type AdminContent, adminContentSchema, type Permission } from './admin-change.ts';
 import { textOf } from './rights.ts';
 

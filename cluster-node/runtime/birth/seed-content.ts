@@ -2,8 +2,8 @@
 import { readSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { beginsAsBolt, metaAt } from '../../contract/etcd-database/bolt-format.ts';
 import { importDatabase } from '../../etcd-database/import.ts';
+import { beginsAsBolt, metaAt } from '../../formats/bolt-format.ts';
 import { KeyValueMachine } from '../../machine/machine.ts';
 import { readSnapshotFile } from '../../storage/snapshot-file.ts';
 

@@ -6,14 +6,14 @@ import { createHash } from 'node:crypto';
 import { readSync } from 'node:fs';
 import type { FileHandle } from 'node:fs/promises';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { beginsAsBolt, metaAt } from '../../../cluster-node/contract/etcd-database/bolt-format.ts';
-import { BoltReader, type ReadableFile } from '../../../cluster-node/contract/etcd-database/bolt-reader.ts';
-import { IMPORTED_SLOT, readChanges, readState } from '../../../cluster-node/contract/etcd-database/buckets.ts';
 import {
   snapshotLength,
   snapshotRevisionIn,
   snapshotSlotIn,
 } from '../../../cluster-node/contract/snapshot-preamble.ts';
+import { beginsAsBolt, metaAt } from '../../../cluster-node/formats/bolt-format.ts';
+import { BoltReader, type ReadableFile } from '../../../cluster-node/formats/bolt-reader.ts';
+import { IMPORTED_SLOT, readChanges, readState } from '../../../cluster-node/formats/etcd-buckets.ts';
 import type { SavedSnapshot } from '../../contract/backup.ts';
 import { bad, bytesAt, eachPiece, type TakePiece } from './file-pieces.ts';
 

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
+import { Random } from '../../../cluster-node/basics/random.ts';
 import type { Model, Operation } from './history.ts';
 import { type KeyValueInput, type KeyValueOutput, keyValueModel } from './key-value.ts';
 import { checkLinearizable, checkPartitions } from './linearizability.ts';
-import { Random } from './random.ts';
 import { type RegisterInput, type RegisterOutput, registerModel } from './register.ts';
 
 type RegisterOp = Operation<RegisterInput, RegisterOutput>;

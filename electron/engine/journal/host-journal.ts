@@ -1,6 +1,6 @@
 /** Reads pages of a host's system journal over SSH. Needs no agent, and shows only what the login may read. */
-import { journalctlArguments, journalRecord } from '../../../cluster-node/contract/journalctl.ts';
 import type { LogEntry, LogPage, LogPageRequest } from '../../../cluster-node/contract/log-page.ts';
+import { journalctlArguments, journalRecord } from '../../../cluster-node/formats/journalctl.ts';
 import { ShellFragment, sh } from '../ssh/basics/shell-command.ts';
 import { SshError } from '../ssh/basics/ssh-error.ts';
 import type { HostConnection } from '../ssh/connection.ts';

@@ -9,7 +9,7 @@
 import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { Random } from '../../../electron/engine/checker/random.ts';
+import { Random } from '../../../cluster-node/basics/random.ts';
 import { startLab } from '../../lab/lab.ts';
 import { labObstacle } from '../../lab/obstacle.ts';
 import { judge } from './judge.ts';

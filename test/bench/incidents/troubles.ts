@@ -1,8 +1,8 @@
 /** What the benchmark does to hosts. All of it is done from outside of Synod, so no record carries a label of it. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Random } from '../../../cluster-node/basics/random.ts';
 import { Compare, Compare_CompareTarget, RequestOp } from '../../../cluster-node/contract/etcd/rpc.ts';
 import { defaultSnapshotRule } from '../../../cluster-node/machine/snapshot-schedule.ts';
-import type { Random } from '../../../electron/engine/checker/random.ts';
 import { until } from '../../fixtures/until.ts';
 import { startLoad } from './load.ts';
 import { CLOCK_FILE, PEER_PORT, type TestbedNode } from './testbed.ts';

@@ -1,8 +1,8 @@
 /** A drill's faults in the simulated world. Each step of time renews their effects, so ending one needs no undoing. */
+import type { Random } from '../../../cluster-node/basics/random.ts';
 import { endsProcess, faultName } from '../../../cluster-node/contract/fault.ts';
 import type { Action } from '../../../electron/contract/actions.ts';
 import type { DrillOutcome } from '../../../electron/contract/drills.ts';
-import type { Random } from '../../../electron/engine/checker/random.ts';
 import type { SimulatedNode } from '../node.ts';
 import { type Cluster, STEP_MS } from './cluster.ts';
 

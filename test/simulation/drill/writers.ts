@@ -1,5 +1,5 @@
 /** The writers of a drill's probe, in the simulated world. A swap is a read followed by a write. */
-import type { Random } from '../../../electron/engine/checker/random.ts';
+import type { Random } from '../../../cluster-node/basics/random.ts';
 import { CALL_TIMEOUT_MS, KEYS, thinkMs, WRITER_CALLS, WRITERS } from '../../../electron/engine/drills/probe/load.ts';
 import { ProbeLog } from '../../../electron/engine/drills/probe/probe-log.ts';
 import type { ClientOperation } from '../clients.ts';

@@ -1,9 +1,9 @@
 /** The verbs of drill steps, one entry each. Most of them map to an action that operators can run too. */
+import type { Random } from '../../../../cluster-node/basics/random.ts';
 import type { Link } from '../../../../cluster-node/contract/fault.ts';
 import { type Action, actionSchema } from '../../../contract/actions.ts';
 import { namedPartition, type PartitionName } from '../../../contract/partitions.ts';
 import { targetRoles } from '../../../contract/targets.ts';
-import type { Random } from '../../checker/random.ts';
 import { drawMs } from './duration.ts';
 import { type Entries, HOUR_MS } from './entries.ts';
 import { type DrilledNode, drillEvents, type Moment, type Move, type Plan } from './moves.ts';

@@ -5,9 +5,9 @@
  * that were sent after writes it has not seen.
  */
 import { setTimeout as delay } from 'node:timers/promises';
+import { Random } from '../../../../cluster-node/basics/random.ts';
 import type { DrillFigures } from '../../../contract/drills.ts';
 import type { KeyState, KeyValueOutput } from '../../checker/key-value.ts';
-import { Random } from '../../checker/random.ts';
 import { EtcdCallError } from '../../etcd/call-error.ts';
 import { EtcdClient, rangeOfPrefix } from '../../etcd/client.ts';
 import type { EtcdEndpoint } from '../../etcd/grpc-channel.ts';

@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
+import { Random } from '../../../../cluster-node/basics/random.ts';
 import type { Drive } from '../../../../cluster-node/contract/hardware.ts';
 import type { DiskSample, HostSample } from '../../../../cluster-node/contract/sample.ts';
-import { parseDrive } from '../../../../cluster-node/contract/smartctl.ts';
-import { Random } from '../../checker/random.ts';
+import { parseDrive } from '../../../../cluster-node/formats/smartctl.ts';
 import { judgeDrive } from './drive-verdict.ts';
 import { forecastFull } from './forecast.ts';
 import { type HostFindings, judgeHost } from './host-verdict.ts';

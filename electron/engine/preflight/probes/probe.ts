@@ -5,7 +5,7 @@
  */
 import { z } from 'zod';
 import type { Drive } from '../../../../cluster-node/contract/hardware.ts';
-import { parseDrive, smartctlQuestion } from '../../../../cluster-node/contract/smartctl.ts';
+import { parseDrive, smartctlQuestion } from '../../../../cluster-node/formats/smartctl.ts';
 import { FailureError } from '../../failures/failure.ts';
 import { shellQuote } from '../../ssh/basics/shell-command.ts';
 import { type InputRules, judgeInput } from './input-rules.ts';

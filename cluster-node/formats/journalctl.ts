@@ -1,6 +1,6 @@
 /** Builds the arguments of journalctl(1) for a page of the host's journal, and parses its lines. Pure. */
 import * as z from 'zod';
-import type { LogEntry, LogPageRequest } from './log-page.ts';
+import type { LogEntry, LogPageRequest } from '../contract/log-page.ts';
 
 /**
  * Arguments that make journalctl write the page and continue beyond it, newest first if `take` is `before`. The reader

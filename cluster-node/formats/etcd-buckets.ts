@@ -11,8 +11,8 @@
  * The other buckets describe members and alarms, which no restore keeps.
  */
 import { BinaryReader, BinaryWriter, WireType } from '@bufbuild/protobuf/wire';
-import { Role, User } from '../etcd/auth.ts';
-import { KeyValue } from '../etcd/kv.ts';
+import { Role, User } from '../contract/etcd/auth.ts';
+import { KeyValue } from '../contract/etcd/kv.ts';
 import type { BoltEntry } from './bolt-format.ts';
 import type { BoltReader } from './bolt-reader.ts';
 

@@ -3,7 +3,7 @@
  * drives. Pure.
  */
 import * as z from 'zod';
-import type { Drive } from './hardware.ts';
+import type { Drive } from '../contract/hardware.ts';
 
 export interface DriveAddress {
   /** "/dev/sda", "/dev/bus/0". */
