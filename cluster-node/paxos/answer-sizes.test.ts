@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
 import { firstConfiguration } from '../contract/configuration.ts';
+import { exampleMember } from '../simulator/example-member.ts';
 import { AnswerSizes } from './answer-sizes.ts';
 import { Membership } from './membership.ts';
 import { type Peer, Peers } from './peers.ts';
 import { PAXOS_RULES } from './rules.ts';
-import { exampleMember } from './under-test/member-example.ts';
 
 const HEARTBEAT_MS = 50;
 

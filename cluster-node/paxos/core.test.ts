@@ -2,9 +2,9 @@ import { describe, expect, it } from 'vitest';
 import { digestOf } from '../basics/digest.ts';
 import { firstConfiguration } from '../contract/configuration.ts';
 import type { PeerMessage } from '../contract/peer.ts';
+import { exampleMember } from '../simulator/example-member.ts';
 import { PaxosCore } from './core.ts';
 import type { CoreOptions, Effect, RecoveredState } from './interface.ts';
-import { exampleMember } from './under-test/member-example.ts';
 
 const OPTIONS: CoreOptions = {
   self: 1,

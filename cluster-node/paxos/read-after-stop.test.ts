@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { digestOf } from '../basics/digest.ts';
 import { encodeConfiguration, firstConfiguration } from '../contract/configuration.ts';
+import { exampleMember } from '../simulator/example-member.ts';
 import { PaxosCore } from './core.ts';
 import type { Effect } from './interface.ts';
 import { PAXOS_RULES } from './rules.ts';
-import { exampleMember } from './under-test/member-example.ts';
 
 const HASTY = { ...PAXOS_RULES, readSlot: (decidedUpTo: number) => decidedUpTo };
 

@@ -5,8 +5,8 @@ import {
   firstConfiguration,
   votersOf,
 } from '../contract/configuration.ts';
+import { exampleMember } from '../simulator/example-member.ts';
 import { type LeaderView, MAX_PROMOTION_LAG_SLOTS, type Plan, planChange } from './reconfiguration.ts';
-import { exampleMember } from './under-test/member-example.ts';
 
 const THREE = firstConfiguration([1, 2, 3].map(exampleMember));
 const { memberSlot: _, ...NEW_MEMBER } = exampleMember(4);

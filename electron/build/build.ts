@@ -89,7 +89,7 @@ async function buildProcesses(): Promise<void> {
     build(commandLine),
     build(esm('electron/engine/lab/server-main.ts', 'dist/lab/server.js')),
     build(esm('electron/engine/telemetry/store/thread-main.ts', 'dist/history/thread.js')),
-    build(esm('test/simulation/drill/main.ts', 'dist/simulator/drill.js')),
+    build(esm('electron/simulator/main.ts', 'dist/simulator/drill.js')),
     build(esm('electron/desktop/main.ts', 'dist/desktop/main.js')),
     build(esm('electron/desktop/engine-process.ts', 'dist/desktop/engine.js')),
     build(cjs('electron/desktop/preload.ts', 'dist/desktop/preload.cjs')),

@@ -53,7 +53,7 @@ export async function buildResources(outDir: string): Promise<EngineResources> {
     nodeBundleVersion: `0.0.0-${digest.slice(0, 12)}`,
     labServerPath: join(root, 'electron/engine/lab/server-main.ts'),
     historyThreadPath: join(root, 'electron/engine/telemetry/store/thread-main.ts'),
-    simulatorPath: join(root, 'test/simulation/drill/main.ts'),
+    simulatorPath: join(root, 'electron/simulator/main.ts'),
     nodeExecutable: process.execPath,
   };
 }

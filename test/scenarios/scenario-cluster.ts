@@ -7,7 +7,7 @@ import { firstConfiguration } from '../../cluster-node/contract/configuration.ts
 import type { PeerMessage } from '../../cluster-node/contract/peer.ts';
 import type { CoreOptions, Input } from '../../cluster-node/paxos/interface.ts';
 import type { PaxosRules } from '../../cluster-node/paxos/rules.ts';
-import { exampleMember } from '../../cluster-node/paxos/under-test/member-example.ts';
+import { exampleMember } from '../../cluster-node/simulator/example-member.ts';
 import type { ClusterLine } from './language.ts';
 import { isHeartbeat, messageWords } from './narration.ts';
 import { ScenarioNode } from './scenario-node.ts';

@@ -9,7 +9,7 @@ import {
 import type { Entry } from '../../cluster-node/contract/peer.ts';
 import { PaxosCore } from '../../cluster-node/paxos/core.ts';
 import type { CoreEvent, CoreStatus, Effect, Input } from '../../cluster-node/paxos/interface.ts';
-import { exampleMember } from '../../cluster-node/paxos/under-test/member-example.ts';
+import { exampleMember } from '../../cluster-node/simulator/example-member.ts';
 import { checkBirth } from '../../cluster-node/storage/birth.ts';
 import { LogDisk } from '../simulation/log-disk.ts';
 import { ScenarioClients } from './clients.ts';

@@ -1,9 +1,9 @@
 /** Checks periodically that a node's queues stay within the limits of its options, whatever happens to it. */
 import type { Ballot } from '../../cluster-node/contract/ballot.ts';
 import type { CoreOptions, CoreStatus } from '../../cluster-node/paxos/interface.ts';
+import { Violation } from '../../cluster-node/simulator/violation.ts';
 import type { Control } from './controls.ts';
 import type { Mix } from './swarm.ts';
-import { Violation } from './violation.ts';
 
 /** The limits that a core is configured with. */
 export function boundsOf(

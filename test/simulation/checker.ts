@@ -7,8 +7,8 @@ import type { Ballot, MemberSlot, Slot } from '../../cluster-node/contract/ballo
 import type { Configuration } from '../../cluster-node/contract/configuration.ts';
 import type { Entry, PeerMessage, PromiseMessage, RequestId } from '../../cluster-node/contract/peer.ts';
 import type { DurableRecord } from '../../cluster-node/paxos/interface.ts';
+import { Violation } from '../../cluster-node/simulator/violation.ts';
 import { numberOf } from './register-machine.ts';
-import { Violation } from './violation.ts';
 import { Votes } from './votes.ts';
 
 /** How many of an answer's topmost slots are looked up. */

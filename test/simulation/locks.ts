@@ -5,9 +5,9 @@ import type { Random } from '../../cluster-node/basics/random.ts';
 import type { MemberSlot, Slot } from '../../cluster-node/contract/ballot.ts';
 import type { RequestId } from '../../cluster-node/contract/peer.ts';
 import { LeaseClock } from '../../cluster-node/runtime/clients/lease-clock.ts';
+import { Violation } from '../../cluster-node/simulator/violation.ts';
 import type { EndedLock, LockAction } from './lock-table.ts';
 import { encodeCommand, numberOf, type RegisterMachine } from './register-machine.ts';
-import { Violation } from './violation.ts';
 import type { World } from './world.ts';
 
 interface Belief {

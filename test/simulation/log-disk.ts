@@ -8,6 +8,7 @@ import type { Random } from '../../cluster-node/basics/random.ts';
 import type { Slot } from '../../cluster-node/contract/ballot.ts';
 import type { Entry } from '../../cluster-node/contract/peer.ts';
 import type { DurableRecord, RecoveredState } from '../../cluster-node/paxos/interface.ts';
+import { Violation } from '../../cluster-node/simulator/violation.ts';
 import { type DiskCommand, MARK_FILE, segmentFile, segmentOf } from '../../cluster-node/storage/log/commands.ts';
 import { EntryIndex } from '../../cluster-node/storage/log/entry-index.ts';
 import { decodeMark, newMark } from '../../cluster-node/storage/log/mark.ts';
@@ -16,7 +17,6 @@ import { emptyPosition } from '../../cluster-node/storage/log/position.ts';
 import { RECORD_HEADER_BYTES, saltOf } from '../../cluster-node/storage/log/record.ts';
 import { entryAt, type RecoveredLog, recoverLog } from '../../cluster-node/storage/log/scan.ts';
 import { type Damage, entriesFrom, type SimulatedDisk, type WrittenRecord } from './simulated-disk.ts';
-import { Violation } from './violation.ts';
 
 const SEGMENT_BYTES = 32 * 1024;
 const BATCH_BYTES = 8 * 1024;

@@ -2,7 +2,7 @@
 import { Random } from '../../cluster-node/basics/random.ts';
 import type { MemberSlot } from '../../cluster-node/contract/ballot.ts';
 import { type Configuration, type ConfigurationChange, votersOf } from '../../cluster-node/contract/configuration.ts';
-import { exampleMember } from '../../cluster-node/paxos/under-test/member-example.ts';
+import { exampleMember } from '../../cluster-node/simulator/example-member.ts';
 import type { FaultEvent, FaultKind } from './fault-schedule.ts';
 
 /** Limit on the members that a simulated cluster ever has: the checker counts them in the bits of a number. */

@@ -9,7 +9,8 @@ import { MORE_ON_REQUEST, type PeerMessage } from '../../cluster-node/contract/p
 import { PaxosCore } from '../../cluster-node/paxos/core.ts';
 import type { CoreStatus, Effect, Input, RecoveredState } from '../../cluster-node/paxos/interface.ts';
 import { type HeldMessage, HeldMessages } from '../../cluster-node/runtime/loop/held-messages.ts';
-import { Backlog } from './backlog.ts';
+import { Backlog } from '../../cluster-node/simulator/backlog.ts';
+import { Strain } from '../../cluster-node/simulator/strain.ts';
 import { Bounds, boundsOf } from './bounds.ts';
 import { Clients } from './clients.ts';
 import { Disk } from './disk.ts';
@@ -19,7 +20,6 @@ import type { RegisterMachine } from './register-machine.ts';
 import { Replica } from './replica.ts';
 import type { SimulatedDisk } from './simulated-disk.ts';
 import type { Snapshot } from './snapshot-files.ts';
-import { Strain } from './strain.ts';
 import type { World } from './world.ts';
 
 export const HEARTBEAT_MS = 50;

@@ -11,10 +11,10 @@ import {
 } from '../../cluster-node/contract/configuration.ts';
 import type { Entry, RequestId } from '../../cluster-node/contract/peer.ts';
 import type { Input, RecoveredState } from '../../cluster-node/paxos/interface.ts';
+import { Violation } from '../../cluster-node/simulator/violation.ts';
 import { RegisterMachine } from './register-machine.ts';
 import type { SimulatedDisk } from './simulated-disk.ts';
 import { type Snapshot, SnapshotFiles } from './snapshot-files.ts';
-import { Violation } from './violation.ts';
 import type { World } from './world.ts';
 
 const CALM_FETCH_MS = 5;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { EventHeap } from '../../cluster-node/simulator/event-heap.ts';
 import { CONTROLS, type ControlName } from './controls.ts';
-import { EventHeap } from './event-heap.ts';
 import { minimise } from './minimise.ts';
 import { SeedRunner } from './seeds.ts';
 import { faultsOf, type Outcome, simulate } from './simulation.ts';

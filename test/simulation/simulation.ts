@@ -7,15 +7,15 @@
 import type { Random } from '../../cluster-node/basics/random.ts';
 import type { MemberSlot } from '../../cluster-node/contract/ballot.ts';
 import { type Configuration, votersOf } from '../../cluster-node/contract/configuration.ts';
+import { Violation } from '../../cluster-node/simulator/violation.ts';
+import { checkHistory } from '../../electron/simulator/history.ts';
 import { CORRECT, type Control } from './controls.ts';
 import { drawSchedule, type FaultEvent } from './fault-schedule.ts';
 import { Faults } from './faults.ts';
-import { checkHistory } from './history.ts';
 import { kindOfChange } from './membership-changes.ts';
 import { ELECTION_TIMEOUT_MS, SimulatedNode } from './node.ts';
 import { sizesMs } from './pace.ts';
 import { drawMix, type Mix } from './swarm.ts';
-import { Violation } from './violation.ts';
 import { World } from './world.ts';
 
 /** docs/internals/protocol.md explains this bound. */

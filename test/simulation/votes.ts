@@ -7,7 +7,7 @@ import {
   votersOf,
 } from '../../cluster-node/contract/configuration.ts';
 import type { Entry } from '../../cluster-node/contract/peer.ts';
-import { Violation } from './violation.ts';
+import { Violation } from '../../cluster-node/simulator/violation.ts';
 
 interface Vote {
   readonly ballot: Ballot;

@@ -8,11 +8,11 @@ import { type Configuration, firstConfiguration, votersOf } from '../../cluster-
 import type { PeerMessage } from '../../cluster-node/contract/peer.ts';
 import { majorityQuorums } from '../../cluster-node/paxos/quorum.ts';
 import type { PaxosRules } from '../../cluster-node/paxos/rules.ts';
-import { exampleMember } from '../../cluster-node/paxos/under-test/member-example.ts';
+import { EventHeap } from '../../cluster-node/simulator/event-heap.ts';
+import { exampleMember } from '../../cluster-node/simulator/example-member.ts';
 import { Checker } from './checker.ts';
 import type { ClientOperation } from './clients.ts';
 import type { Control } from './controls.ts';
-import { EventHeap } from './event-heap.ts';
 import { LockBeliefs } from './locks.ts';
 import { Network } from './network.ts';
 import type { Snapshot } from './snapshot-files.ts';

@@ -11,12 +11,12 @@ import {
   votersOf,
 } from '../../contract/configuration.ts';
 import type { Entry, PeerMessage } from '../../contract/peer.ts';
+import { exampleMember } from '../../simulator/example-member.ts';
 import { PaxosCore } from '../core.ts';
 import type { DurableRecord, Effect, Input } from '../interface.ts';
 import { Jitter } from '../jitter.ts';
 import { PAXOS_RULES, type PaxosRules } from '../rules.ts';
 import { Governance } from './governance.ts';
-import { exampleMember } from './member-example.ts';
 
 const TICK_MS = 10;
 const ELECTION_TIMEOUT_MS = 300;

@@ -1,8 +1,8 @@
 /** The writers of a drill's probe, in the simulated world. A swap is a read followed by a write. */
-import type { Random } from '../../../cluster-node/basics/random.ts';
-import { CALL_TIMEOUT_MS, KEYS, thinkMs, WRITER_CALLS, WRITERS } from '../../../electron/engine/drills/probe/load.ts';
-import { ProbeLog } from '../../../electron/engine/drills/probe/probe-log.ts';
-import type { ClientOperation } from '../clients.ts';
+import type { Random } from '../../cluster-node/basics/random.ts';
+import type { ClientOperation } from '../../test/simulation/clients.ts';
+import { CALL_TIMEOUT_MS, KEYS, thinkMs, WRITER_CALLS, WRITERS } from '../engine/drills/probe/load.ts';
+import { ProbeLog } from '../engine/drills/probe/probe-log.ts';
 import type { Cluster } from './cluster.ts';
 
 const WRITER_STREAM = 3;

@@ -1,6 +1,6 @@
 /** How slow one node's disk and event loop currently are, and the node's measurements of that. */
-import type { NodeHealth } from '../../cluster-node/contract/peer.ts';
-import type { World } from './world.ts';
+import type { World } from '../../test/simulation/world.ts';
+import type { NodeHealth } from '../contract/peer.ts';
 
 const CALM_DISK_MS = 1;
 const USUAL_LAG_MS = 1;

@@ -1,7 +1,7 @@
 import { expect, it, vi } from 'vitest';
-import { parseDrill } from '../../../electron/engine/drills/file/drill-file.ts';
-import { shippedDrills } from '../../../electron/engine/drills/file/library.ts';
-import { defaultModel } from '../../../electron/engine/drills/simulator.ts';
+import { parseDrill } from '../engine/drills/file/drill-file.ts';
+import { shippedDrills } from '../engine/drills/file/library.ts';
+import { defaultModel } from '../engine/drills/simulator.ts';
 import { simulateDrill } from './simulate-drill.ts';
 
 vi.setConfig({ testTimeout: 120_000 });

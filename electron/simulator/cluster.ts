@@ -1,14 +1,14 @@
 /** A simulated cluster with the size, timeouts and speed of a real one. */
-import { ballotMemberSlot } from '../../../cluster-node/contract/ballot.ts';
-import type { Configuration } from '../../../cluster-node/contract/configuration.ts';
-import { DEFAULT_UNDECIDED_BYTES } from '../../../cluster-node/paxos/interface.ts';
-import type { DrilledCluster } from '../../../electron/engine/drills/file/moves.ts';
-import { KEYS } from '../../../electron/engine/drills/probe/load.ts';
-import type { ClusterModel } from '../../../electron/engine/drills/simulator.ts';
-import { CORRECT } from '../controls.ts';
-import { SimulatedNode } from '../node.ts';
-import type { Mix } from '../swarm.ts';
-import { World } from '../world.ts';
+import { ballotMemberSlot } from '../../cluster-node/contract/ballot.ts';
+import type { Configuration } from '../../cluster-node/contract/configuration.ts';
+import { DEFAULT_UNDECIDED_BYTES } from '../../cluster-node/paxos/interface.ts';
+import { CORRECT } from '../../test/simulation/controls.ts';
+import { SimulatedNode } from '../../test/simulation/node.ts';
+import type { Mix } from '../../test/simulation/swarm.ts';
+import { World } from '../../test/simulation/world.ts';
+import type { DrilledCluster } from '../engine/drills/file/moves.ts';
+import { KEYS } from '../engine/drills/probe/load.ts';
+import type { ClusterModel } from '../engine/drills/simulator.ts';
 
 /** Clients, faults and conditions are checked at this interval. */
 export const STEP_MS = 10;

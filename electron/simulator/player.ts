@@ -1,10 +1,10 @@
 /** Makes a drill's moves in the simulated world. Virtual time passes only in `waitUntil`. */
-import type { ConfigurationChange } from '../../../cluster-node/contract/configuration.ts';
-import { formatDuration } from '../../../cluster-node/contract/wording.ts';
-import { exampleMember } from '../../../cluster-node/paxos/under-test/member-example.ts';
-import type { Action } from '../../../electron/contract/actions.ts';
-import type { AbortCondition } from '../../../electron/engine/drills/file/aborts.ts';
-import type { Drill } from '../../../electron/engine/drills/file/drill-file.ts';
+import type { ConfigurationChange } from '../../cluster-node/contract/configuration.ts';
+import { formatDuration } from '../../cluster-node/contract/wording.ts';
+import { exampleMember } from '../../cluster-node/simulator/example-member.ts';
+import type { Action } from '../contract/actions.ts';
+import type { AbortCondition } from '../engine/drills/file/aborts.ts';
+import type { Drill } from '../engine/drills/file/drill-file.ts';
 import {
   type DrillEvent,
   type DrilledCluster,
@@ -12,8 +12,8 @@ import {
   type MoveOf,
   NO_WRITES_MS,
   STEP_PATIENCE_MS,
-} from '../../../electron/engine/drills/file/moves.ts';
-import { Ended } from '../../../electron/engine/drills/file/verdict.ts';
+} from '../engine/drills/file/moves.ts';
+import { Ended } from '../engine/drills/file/verdict.ts';
 import type { Cluster } from './cluster.ts';
 import { HeldFaults } from './held-faults.ts';
 import { Writers } from './writers.ts';

@@ -2,9 +2,9 @@
  * A node's pending work: inputs that arrived while its process was paused, and work that takes a while. Both continue
  * once the node's faults end.
  */
-import type { Random } from '../../cluster-node/basics/random.ts';
-import type { Input } from '../../cluster-node/paxos/interface.ts';
-import type { World } from './world.ts';
+import type { World } from '../../test/simulation/world.ts';
+import type { Random } from '../basics/random.ts';
+import type { Input } from '../paxos/interface.ts';
 
 const CALM_WORK_MS = 1;
 const TICK: Input = { kind: 'tick' };

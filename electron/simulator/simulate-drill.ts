@@ -1,15 +1,14 @@
 /** Runs a drill's file on the real Paxos core in virtual time, and judges it like a real run. */
-
-import { formatDuration } from '../../../cluster-node/contract/wording.ts';
-import type { Prediction } from '../../../electron/contract/drills.ts';
-import { type Drill, parseDrill } from '../../../electron/engine/drills/file/drill-file.ts';
-import { Moves, RECOVERY_MS, STEP_PATIENCE_MS } from '../../../electron/engine/drills/file/moves.ts';
-import { Ended, verdictOf } from '../../../electron/engine/drills/file/verdict.ts';
-import type { ClusterModel, SimulatorRequest } from '../../../electron/engine/drills/simulator.ts';
-import { checkHistory } from '../history.ts';
-import { Violation } from '../violation.ts';
+import { formatDuration } from '../../cluster-node/contract/wording.ts';
+import { Violation } from '../../cluster-node/simulator/violation.ts';
+import type { Prediction } from '../contract/drills.ts';
+import { type Drill, parseDrill } from '../engine/drills/file/drill-file.ts';
+import { Moves, RECOVERY_MS, STEP_PATIENCE_MS } from '../engine/drills/file/moves.ts';
+import { Ended, verdictOf } from '../engine/drills/file/verdict.ts';
+import type { ClusterModel, SimulatorRequest } from '../engine/drills/simulator.ts';
 import { Cluster } from './cluster.ts';
 import { START_MS } from './held-faults.ts';
+import { checkHistory } from './history.ts';
 import { Player } from './player.ts';
 
 const NOT_SIMULATED = 'not simulated';

@@ -1,9 +1,9 @@
 /** A drill's faults in the simulated world. Each step of time renews their effects, so ending one needs no undoing. */
-import type { Random } from '../../../cluster-node/basics/random.ts';
-import { endsProcess, faultName } from '../../../cluster-node/contract/fault.ts';
-import type { Action } from '../../../electron/contract/actions.ts';
-import type { DrillOutcome } from '../../../electron/contract/drills.ts';
-import type { SimulatedNode } from '../node.ts';
+import type { Random } from '../../cluster-node/basics/random.ts';
+import { endsProcess, faultName } from '../../cluster-node/contract/fault.ts';
+import type { SimulatedNode } from '../../test/simulation/node.ts';
+import type { Action } from '../contract/actions.ts';
+import type { DrillOutcome } from '../contract/drills.ts';
 import { type Cluster, STEP_MS } from './cluster.ts';
 
 /** From the end of a fault until the node's new process works. */

@@ -3,11 +3,11 @@
  * (electron/engine/checker): each key is a register, and every write writes another value. The outcome of a request
  * whose node died, whose client gave up or that is still in progress is unknown.
  */
-import type { Operation } from '../../electron/engine/checker/history.ts';
-import type { RegisterInput, RegisterOutput } from '../../electron/engine/checker/register.ts';
-import { checkUniqueWrites } from '../../electron/engine/checker/unique-writes.ts';
-import type { ClientOperation } from './clients.ts';
-import { Violation } from './violation.ts';
+import { Violation } from '../../cluster-node/simulator/violation.ts';
+import type { ClientOperation } from '../../test/simulation/clients.ts';
+import type { Operation } from '../engine/checker/history.ts';
+import type { RegisterInput, RegisterOutput } from '../engine/checker/register.ts';
+import { checkUniqueWrites } from '../engine/checker/unique-writes.ts';
 
 /** Throws Violation unless the history is linearizable. */
 export function checkHistory(history: readonly ClientOperation[]): void {
