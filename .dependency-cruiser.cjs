@@ -69,6 +69,7 @@ const ordersWithin = {
 };
 
 const nodeOrder = [
+  'simulator',
   'agent',
   'supervisor',
   'inspect',
@@ -145,9 +146,21 @@ module.exports = {
     ),
     forbid(
       'engine-sees-node-contract-only',
-      { path: '^electron/', pathNot: tests },
+      { path: '^electron/', pathNot: [tests, '^electron/simulator/'] },
       { path: '^cluster-node/(?!(formats|contract|basics)/)' },
       'The node is shipped, not linked: the engine shares only its three lowest folders, which do no input or output.',
+    ),
+    forbid(
+      'simulator-sees-simulated-nodes-only',
+      { path: '^electron/simulator/', pathNot: tests },
+      { path: ['^cluster-node/(?!(simulator|contract|basics)/)', '^electron/(?!(simulator|engine|contract)/)'] },
+      'The simulator plays drills of the engine on simulated nodes.',
+    ),
+    forbid(
+      'simulator-is-a-program',
+      { pathNot: [tests, 'under-test', '^(electron|cluster-node)/simulator/', '^test/'] },
+      { path: '^(electron|cluster-node)/simulator/' },
+      'The engine starts the simulator; neither it nor the node links it.',
     ),
     forbid(
       'pure-imports-pure',
@@ -175,8 +188,8 @@ module.exports = {
     ),
     forbid(
       'product-knows-no-test-code',
-      { path: '^cluster-node/', pathNot: [tests, 'under-test'] },
-      { path: 'under-test' },
+      { path: '^(app|electron|cluster-node)/', pathNot: [tests, 'under-test'] },
+      { path: ['^test/', tests, 'under-test'] },
       'What stands in for the world in tests is not shipped.',
     ),
     forbid(

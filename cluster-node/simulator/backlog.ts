@@ -2,7 +2,7 @@
  * A node's pending work: inputs that arrived while its process was paused, and work that takes a while. Both continue
  * once the node's faults end.
  */
-import type { World } from '../../test/simulation/world.ts';
+import type { Scheduler } from './scheduler.ts';
 import type { Random } from '../basics/random.ts';
 import type { Input } from '../paxos/interface.ts';
 
@@ -10,7 +10,7 @@ const CALM_WORK_MS = 1;
 const TICK: Input = { kind: 'tick' };
 
 export class Backlog {
-  readonly #world: World;
+  readonly #time: Scheduler;
   readonly #random: Random;
   readonly #take: (input: Input) => void;
   #pausedUntilMs = 0;
@@ -18,21 +18,21 @@ export class Backlog {
   #isTickDue = false;
   #work = new Set<() => void>();
 
-  constructor(world: World, random: Random, take: (input: Input) => void) {
-    this.#world = world;
+  constructor(time: Scheduler, random: Random, take: (input: Input) => void) {
+    this.#time = time;
     this.#random = random;
     this.#take = take;
   }
 
   /** Pauses the process for `ms`. */
   pause(ms: number): void {
-    this.#pausedUntilMs = Math.max(this.#pausedUntilMs, this.#world.nowMs + ms);
-    this.#world.after(ms, () => this.#resume());
+    this.#pausedUntilMs = Math.max(this.#pausedUntilMs, this.#time.nowMs + ms);
+    this.#time.after(ms, () => this.#resume());
   }
 
   /** Whether this input arrived during a pause and is queued for later. */
   keeps(input: Input): boolean {
-    if (this.#world.nowMs >= this.#pausedUntilMs) return false;
+    if (this.#time.nowMs >= this.#pausedUntilMs) return false;
     if (input.kind === 'tick') this.#isTickDue = true;
     else this.#inputs.push(input);
     return true;
@@ -44,13 +44,13 @@ export class Backlog {
       if (this.#work.delete(work)) run();
     };
     this.#work.add(work);
-    this.#world.after(this.#random.gap(meanMs), work);
+    this.#time.after(this.#random.gap(meanMs), work);
   }
 
   calm(): void {
     this.#pausedUntilMs = 0;
     this.#resume();
-    for (const work of this.#work) this.#world.after(this.#random.gap(CALM_WORK_MS), work);
+    for (const work of this.#work) this.#time.after(this.#random.gap(CALM_WORK_MS), work);
   }
 
   /** The process died. */
@@ -63,7 +63,7 @@ export class Backlog {
 
   /** As in the product (core-loop.ts): all other inputs first, then a single tick. */
   #resume(): void {
-    if (this.#world.nowMs < this.#pausedUntilMs) return;
+    if (this.#time.nowMs < this.#pausedUntilMs) return;
     const inputs = this.#inputs;
     this.#inputs = [];
     for (const input of inputs) this.#take(input);

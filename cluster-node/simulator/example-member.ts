@@ -1,4 +1,4 @@
-/** Members for tests and the simulator: nothing ever connects to these addresses. */
+/** Members of a simulated cluster: nothing ever connects to these addresses. */
 import type { MemberSlot } from '../contract/ballot.ts';
 import type { MemberAddress } from '../contract/node-config.ts';
 

@@ -16,6 +16,7 @@ import { copyFileSync, readFileSync, renameSync, rmSync, writeFileSync } from 'n
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { type BuildOptions, build } from 'esbuild';
+import { refuseTestCode } from './refuse-test-code.ts';
 import { freshnessFile, sourcesDigest } from './sources.js';
 
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
@@ -50,6 +51,7 @@ const shared: BuildOptions = {
   legalComments: 'none',
   define: { __SYNOD_VERSION__: JSON.stringify(packageJson.version) },
   external: ['electron', 'cpu-features', '*.node'],
+  plugins: [refuseTestCode(root)],
 };
 
 /** ssh2 is CommonJS and needs globals that ES modules do not have. */

@@ -1,13 +1,9 @@
 /** A simulated cluster with the size, timeouts and speed of a real one. */
 import { ballotMemberSlot } from '../../cluster-node/contract/ballot.ts';
 import type { Configuration } from '../../cluster-node/contract/configuration.ts';
-import { DEFAULT_UNDECIDED_BYTES } from '../../cluster-node/paxos/interface.ts';
-import { CORRECT } from '../../test/simulation/controls.ts';
-import { SimulatedNode } from '../../test/simulation/node.ts';
-import type { Mix } from '../../test/simulation/swarm.ts';
-import { World } from '../../test/simulation/world.ts';
+import { SimulatedNode } from '../../cluster-node/simulator/node.ts';
+import { World } from '../../cluster-node/simulator/world.ts';
 import type { DrilledCluster } from '../engine/drills/file/moves.ts';
-import { KEYS } from '../engine/drills/probe/load.ts';
 import type { ClusterModel } from '../engine/drills/simulator.ts';
 
 /** Clients, faults and conditions are checked at this interval. */
@@ -23,12 +19,12 @@ export class Cluster {
 
   constructor(model: ClusterModel, seed: number) {
     this.#model = model;
-    this.world = new World(seed, mixOf(model), CORRECT);
+    this.world = new World(seed, { ...model, memberCount: model.voters.length });
     for (const [at, { isDown }] of model.voters.entries()) if (!isDown) this.add(at + 1);
   }
 
   get configuration(): Configuration {
-    return this.world.checker.votes.configuration;
+    return this.world.log.after().configuration;
   }
 
   /** The members, without those that were down from the start. */
@@ -41,11 +37,10 @@ export class Cluster {
     return node?.status()?.role === 'leader' ? node : undefined;
   }
 
-  add(member: number): SimulatedNode {
+  add(member: number): void {
     const node = new SimulatedNode(this.world, member);
     this.nodes.set(member, node);
     node.start();
-    return node;
   }
 
   nameOf(member: number): string {
@@ -80,33 +75,4 @@ export class Cluster {
       this.leaderChanges += 1;
     }
   }
-}
-
-function mixOf({ voters, heartbeatMs, electionTimeoutMs, roundTripMs, syncMs }: ClusterModel): Mix {
-  return {
-    memberCount: voters.length,
-    timing: { heartbeatMs, electionTimeoutMs },
-    delayMsMean: roundTripMs / 2,
-    syncMsMean: syncMs,
-    keys: KEYS,
-    maxBatchBytes: 1024 * 1024,
-    maxUndecidedSlots: 4096,
-    maxUndecidedBytes: DEFAULT_UNDECIDED_BYTES,
-    memorySlots: 4096,
-    hintsLinks: true,
-    tellsHealth: true,
-    changesMembers: true,
-    hasRealLog: false,
-    driftRatio: 0,
-    leaseReads: null,
-    snapshotSlots: null,
-    lockTtlMs: null,
-    pace: null,
-    // A drill brings its own clients and its own end.
-    proposeGapMs: 0,
-    readGapMs: 0,
-    maxValueBytes: 0,
-    fetchMsMean: 0,
-    safetyMs: 0,
-  };
 }

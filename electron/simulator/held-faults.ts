@@ -1,7 +1,7 @@
 /** A drill's faults in the simulated world. Each step of time renews their effects, so ending one needs no undoing. */
 import type { Random } from '../../cluster-node/basics/random.ts';
 import { endsProcess, faultName } from '../../cluster-node/contract/fault.ts';
-import type { SimulatedNode } from '../../test/simulation/node.ts';
+import type { SimulatedNode } from '../../cluster-node/simulator/node.ts';
 import type { Action } from '../contract/actions.ts';
 import type { DrillOutcome } from '../contract/drills.ts';
 import { type Cluster, STEP_MS } from './cluster.ts';
@@ -31,7 +31,7 @@ export class HeldFaults {
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
     this.#random = cluster.world.stream(LINK_STREAM);
-    for (const node of cluster.nodes.values()) this.filterLinksTo(node);
+    cluster.world.linkDelayMs = (from, to) => this.#delayOn(from, to);
   }
 
   get isEmpty(): boolean {
@@ -69,22 +69,6 @@ export class HeldFaults {
     }
   }
 
-  /** Lets the link faults drop or delay what this node receives. Messages keep their order. */
-  filterLinksTo(node: SimulatedNode): void {
-    const { world } = this.#cluster;
-    const lastArrivalMs = new Map<number, number>();
-    world.receivers.set(node.member, {
-      snapshots: () => node.snapshots(),
-      receive: (from, message) => {
-        const delayMs = this.#delayOn(from, node.member);
-        if (delayMs === null) return;
-        const arrivalMs = Math.max(world.nowMs + delayMs, lastArrivalMs.get(from) ?? 0);
-        lastArrivalMs.set(from, arrivalMs);
-        world.after(arrivalMs - world.nowMs, () => node.receive(from, message));
-      },
-    });
-  }
-
   /** null: the message is lost. */
   #delayOn(from: number, to: number): number | null {
     let delayMs = 0;
@@ -105,31 +89,31 @@ export class HeldFaults {
   }
 
   #strike(node: SimulatedNode, { action, period }: Held): void {
-    const { nowMs, mix } = this.#cluster.world;
+    const { nowMs, options } = this.#cluster.world;
     const heldMs = nowMs - period.fromMs;
     switch (action.kind) {
       case 'pause':
         return node.pause(EFFECT_MS);
       case 'slowDisk':
-        return node.strain.slowDisk(1 + action.delayMs / mix.syncMsMean, EFFECT_MS);
+        return node.strain.slowDisk(1 + action.delayMs / options.syncMs, EFFECT_MS);
       case 'stalledDisk':
         return node.strain.slowDisk(NEVER_MS, EFFECT_MS);
       case 'fullDisk':
         return node.strain.fillDisk(EFFECT_MS);
       case 'failingDisk':
-        return node.failNextSync(NEVER_MS);
+        return node.failNextSync();
       case 'starvedCpu': {
         const stillMs = CPU_PERIOD_MS * (1 - action.cpuRatio);
         if (heldMs % CPU_PERIOD_MS < STEP_MS) node.pause(stillMs);
         return node.strain.slowLoop(stillMs, EFFECT_MS);
       }
       case 'crashLoop':
-        if (heldMs % (START_MS + action.upMs) < STEP_MS) node.crashAfter(0, NEVER_MS);
+        if (heldMs % (START_MS + action.upMs) < STEP_MS) node.crash();
         return;
       case 'stop':
       case 'kill':
       case 'powerCut':
-        return node.crashAfter(0, NEVER_MS);
+        return node.crash();
       default:
         action satisfies { links: unknown };
     }

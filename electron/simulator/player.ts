@@ -18,8 +18,6 @@ import type { Cluster } from './cluster.ts';
 import { HeldFaults } from './held-faults.ts';
 import { Writers } from './writers.ts';
 
-/** The simulator's checker counts members in the bits of a number. */
-const MAX_MEMBER_SLOT = 30;
 const ASK_AGAIN_MS = 500;
 /** A real step takes at least a round trip over SSH. Here the time lets it take effect before the next one. */
 const ACTING_MS = 100;
@@ -151,17 +149,16 @@ export class Player {
     if (leader?.member === member && heir) this.#handOver(heir.member);
   }
 
-  #changeMembers({ leaves, comesOn }: MoveOf<'members'>): string | null {
+  #changeMembers({ leaves, comesOn }: MoveOf<'members'>): string {
     const cluster = this.#cluster;
     const { memberSlot, ...member } = exampleMember(cluster.configuration.nextMemberSlot);
-    if (memberSlot > MAX_MEMBER_SLOT) return null;
     if (leaves !== null) {
       this.#handOverFrom(leaves.memberSlot);
       this.#reconfigure({ kind: 'remove', memberSlot: leaves.memberSlot });
     }
     if (comesOn !== null) {
       this.#reconfigure({ kind: 'addLearner', member });
-      this.faults.filterLinksTo(cluster.add(memberSlot));
+      cluster.add(memberSlot);
       const isLevel = this.#watchCatchUp();
       this.waitUntil(() => isLevel(memberSlot));
       this.#reconfigure({ kind: 'promote', memberSlot });

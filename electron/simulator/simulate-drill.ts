@@ -34,7 +34,7 @@ export function simulateDrill({ text, seed, model }: SimulatorRequest): Predicti
     const ended = playSteps(player, { drill, seed }, steps);
     const unhealed = player.recover(RECOVERY_MS) ? [] : ['The simulated cluster did not recover.'];
     checkHistory(cluster.world.history);
-    // The world's checker throws as soon as a chosen value is lost, and `checkHistory` unless the calls are linearizable.
+    // The world's log throws as soon as a chosen value is lost, and `checkHistory` unless the calls are linearizable.
     const figures = { ...measured(), lostWrites: 0, linearizable: true };
     return { ...verdictOf(drill.expect, { figures, ended, unhealed }), ...connectivity(), figures };
   } catch (error) {

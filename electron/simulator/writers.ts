@@ -1,6 +1,5 @@
 /** The writers of a drill's probe, in the simulated world. A swap is a read followed by a write. */
 import type { Random } from '../../cluster-node/basics/random.ts';
-import type { ClientOperation } from '../../test/simulation/clients.ts';
 import { CALL_TIMEOUT_MS, KEYS, thinkMs, WRITER_CALLS, WRITERS } from '../engine/drills/probe/load.ts';
 import { ProbeLog } from '../engine/drills/probe/probe-log.ts';
 import type { Cluster } from './cluster.ts';
@@ -45,11 +44,10 @@ export class Writers {
       this.log.failed({ kind: 'notSent', message: 'cannot connect' }, world.nowMs);
       return false;
     }
-    if (isWrite) node.write(key, 0);
-    else node.read(key);
-    const call = world.history.at(-1) as ClientOperation;
+    const call = node.call(key, isWrite);
     while (call.returned === null && !call.isRefused && node.isUp && world.nowMs < call.calledAtMs + CALL_TIMEOUT_MS)
       yield;
+    node.abandon(call);
     if (call.returned) this.log.answered({ calledAt: call.calledAtMs, returnedAt: call.returned.atMs, isWrite });
     else if (call.isRefused) this.log.failed({ kind: 'unavailable', message: 'no leader' }, call.calledAtMs);
     else this.log.failed({ kind: 'timeout', message: 'no answer' }, call.calledAtMs);

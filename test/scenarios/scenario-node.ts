@@ -12,6 +12,7 @@ import type { CoreEvent, CoreStatus, Effect, Input } from '../../cluster-node/pa
 import { exampleMember } from '../../cluster-node/simulator/example-member.ts';
 import { checkBirth } from '../../cluster-node/storage/birth.ts';
 import { LogDisk } from '../simulation/log-disk.ts';
+import { readLog } from '../simulation/simulated-disk.ts';
 import { ScenarioClients } from './clients.ts';
 import { EMPTY_MACHINE, executed, type Machine } from './machine.ts';
 import { entryWords, eventWords, recordWords, recoveredWords, statusWords, textOf } from './narration.ts';
@@ -255,7 +256,7 @@ export class ScenarioNode {
   #readLog({ to, fromSlot, maxBytes }: Extract<Effect, { kind: 'readLog' }>): void {
     const upTo = this.#snapshot?.machine.appliedUpTo ?? 0;
     const snapshotSlot = fromSlot <= upTo ? upTo : 0;
-    const entries = snapshotSlot > 0 ? [] : this.#disk.read(fromSlot, maxBytes);
+    const entries = snapshotSlot > 0 ? [] : readLog(this.#disk, fromSlot, maxBytes);
     if (entries !== null) return this.give({ kind: 'logRead', to, fromSlot, entries, snapshotSlot });
     this.#say(`cannot read slot ${fromSlot} of its log and stops`);
     this.crash();

@@ -4,26 +4,14 @@
  */
 import type { MemberSlot, Slot } from '../../cluster-node/contract/ballot.ts';
 import type { RequestId } from '../../cluster-node/contract/peer.ts';
+import type { ClientOperation } from '../../cluster-node/simulator/world.ts';
 import { LockClient } from './locks.ts';
 import { encodeCommand, numberOf, type RegisterMachine } from './register-machine.ts';
-import type { World } from './world.ts';
+import type { SeededWorld } from './world.ts';
 
 /** Clients give up after this long in the safety phase. */
 const CLIENT_TIMEOUT_MS = 3000;
 const FIRST_LOCK_STREAM = 1000;
-
-/** One request as its client sees it. */
-export interface ClientOperation {
-  readonly client: number;
-  readonly key: number;
-  /** The number to write; null: a read. */
-  readonly writes: number | null;
-  readonly calledAtMs: number;
-  /** null while the outcome is unknown, which may be for ever. */
-  returned: { readonly atMs: number; readonly value: number } | null;
-  /** It certainly had and will have no effect. */
-  isRefused: boolean;
-}
 
 interface Waiting {
   readonly request: RequestId;
@@ -42,10 +30,10 @@ export class Clients {
   #sequence = 0;
   #life = 0;
   readonly locks: LockClient;
-  readonly #world: World;
+  readonly #world: SeededWorld;
   readonly #member: MemberSlot;
 
-  constructor(world: World, member: MemberSlot, propose: (request: RequestId, value: Uint8Array) => void) {
+  constructor(world: SeededWorld, member: MemberSlot, propose: (request: RequestId, value: Uint8Array) => void) {
     this.#world = world;
     this.#member = member;
     const random = world.stream(FIRST_LOCK_STREAM + member);

@@ -17,27 +17,27 @@ import {
   votersOf,
 } from '../../cluster-node/contract/configuration.ts';
 import { planChange } from '../../cluster-node/paxos/reconfiguration.ts';
-import type { SimulatedNode } from './node.ts';
+import type { SeededNode } from './node.ts';
 import type { Votes } from './votes.ts';
 
 export class DamageBudget {
   /** Configurations that may follow the one in force, because its leader was asked for them. */
   #successors: Configuration[] = [];
   readonly #votes: Votes;
-  readonly #nodes: ReadonlyMap<MemberSlot, SimulatedNode>;
+  readonly #nodes: ReadonlyMap<MemberSlot, SeededNode>;
 
-  constructor(votes: Votes, nodes: ReadonlyMap<MemberSlot, SimulatedNode>) {
+  constructor(votes: Votes, nodes: ReadonlyMap<MemberSlot, SeededNode>) {
     this.#votes = votes;
     this.#nodes = nodes;
   }
 
   /** Whether this copy of what was accepted in a slot may be damaged as well. */
-  allowsDamage(node: SimulatedNode, slot: Slot): boolean {
+  allowsDamage(node: SeededNode, slot: Slot): boolean {
     return this.#electorates(null).every((electorate) => this.#soundAt(electorate, slot, node) >= phase1Of(electorate));
   }
 
   /** Whether this disk may be lost as well. */
-  allowsLoss(node: SimulatedNode): boolean {
+  allowsLoss(node: SeededNode): boolean {
     return this.#electorates(node).every((electorate) => this.#survives(electorate, node));
   }
 
@@ -52,7 +52,7 @@ export class DamageBudget {
     return true;
   }
 
-  #electorates(lost: SimulatedNode | null): Configuration[] {
+  #electorates(lost: SeededNode | null): Configuration[] {
     const { configuration } = this.#votes;
     this.#successors = this.#successors.filter(({ configId }) => configId > configuration.configId);
     const previous = this.#votes.configurationBefore(configuration.configId);
@@ -60,13 +60,13 @@ export class DamageBudget {
   }
 
   /** A chosen stop entry may be known to nobody: then the members of the configuration that it ended must find it. */
-  #isKnown(configuration: Configuration, lost: SimulatedNode | null): boolean {
+  #isKnown(configuration: Configuration, lost: SeededNode | null): boolean {
     const { configurationFrom } = this.#votes;
     return this.#withDisk(configuration, lost).some(({ disk }) => disk.recoverableUpTo() >= configurationFrom - 1);
   }
 
   /** `lost` has no disk any more. */
-  #survives(electorate: Configuration, lost: SimulatedNode | null): boolean {
+  #survives(electorate: Configuration, lost: SeededNode | null): boolean {
     const { phase1, phase2 } = quorumSizesOf(electorate);
     const voters = this.#withDisk(electorate, lost);
     if (voters.length < Math.max(phase1, phase2)) return false;
@@ -75,11 +75,11 @@ export class DamageBudget {
   }
 
   /** Voters other than `except` whose copy of the slot, if they have one, is intact. */
-  #soundAt(electorate: Configuration, slot: Slot, except: SimulatedNode | null): number {
+  #soundAt(electorate: Configuration, slot: Slot, except: SeededNode | null): number {
     return this.#withDisk(electorate, except).filter(({ disk }) => !disk.damagedSlots.has(slot)).length;
   }
 
-  #withDisk(electorate: Configuration, except: SimulatedNode | null): SimulatedNode[] {
+  #withDisk(electorate: Configuration, except: SeededNode | null): SeededNode[] {
     const voters = votersOf(electorate).flatMap((member) => this.#nodes.get(member) ?? []);
     return voters.filter((node) => node !== except && !node.hasLostDisk);
   }

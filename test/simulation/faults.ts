@@ -4,8 +4,8 @@ import type { MemberSlot } from '../../cluster-node/contract/ballot.ts';
 import { DamageBudget } from './damage-budget.ts';
 import { type FaultEvent, inWords } from './fault-schedule.ts';
 import { drawChange } from './membership-changes.ts';
-import type { SimulatedNode } from './node.ts';
-import type { World } from './world.ts';
+import type { SeededNode } from './node.ts';
+import type { SeededWorld } from './world.ts';
 
 /** Share of the disks that are full at the same time. */
 const MOST = 0.7;
@@ -19,11 +19,11 @@ const CHANGES = ['addLearner', 'addLearner', 'promote', 'remove', 'setQuorums'] 
 const DAMAGES = ['bitRot', 'bitRot', 'lostWrite', 'misdirectedWrite'] as const;
 
 export class Faults {
-  #world: World;
-  #nodes: ReadonlyMap<MemberSlot, SimulatedNode>;
+  #world: SeededWorld;
+  #nodes: ReadonlyMap<MemberSlot, SeededNode>;
   readonly #budget: DamageBudget;
 
-  constructor(world: World, nodes: ReadonlyMap<MemberSlot, SimulatedNode>) {
+  constructor(world: SeededWorld, nodes: ReadonlyMap<MemberSlot, SeededNode>) {
     this.#world = world;
     this.#nodes = nodes;
     this.#budget = new DamageBudget(world.checker.votes, nodes);
@@ -101,7 +101,7 @@ export class Faults {
   }
 
   /** What happens to one running node. */
-  #strike(node: SimulatedNode, fault: FaultEvent): void {
+  #strike(node: SeededNode, fault: FaultEvent): void {
     switch (fault.kind) {
       case 'crash':
         node.crashAfter(Math.floor(fault.amount), fault.forMs);
@@ -118,7 +118,7 @@ export class Faults {
         this.#world.count('slowLoop');
         return node.strain.slowLoop(fault.amount, fault.forMs);
       case 'syncError':
-        return node.failNextSync(fault.forMs);
+        return node.crashAtNextSync(fault.forMs);
     }
   }
 
@@ -165,7 +165,7 @@ export class Faults {
     );
   }
 
-  #rot(node: SimulatedNode, fault: FaultEvent): void {
+  #rot(node: SeededNode, fault: FaultEvent): void {
     if (!this.#isMember(node) || !node.isUp) return;
     const random = new Random(fault.draw);
     const { checker } = this.#world;
@@ -182,7 +182,7 @@ export class Faults {
   }
 
   /** Only one member at a time may lack the snapshot that its log begins with. */
-  #damageSnapshots({ member, replica, disk, hasLostDisk }: SimulatedNode, count: number): void {
+  #damageSnapshots({ member, replica, disk, hasLostDisk }: SeededNode, count: number): void {
     const others = [...this.#nodes.values()].filter((node) => node.member !== member && !node.hasLostDisk);
     const { snapshots } = replica;
     if (hasLostDisk || snapshots.count === 0 || others.some((other) => other.replica.hasGap)) return;
@@ -191,20 +191,20 @@ export class Faults {
       replica: {
         snapshots: { newest },
       },
-    }: SimulatedNode) => (newest?.slot ?? 0) >= disk.firstSlot - 1;
+    }: SeededNode) => (newest?.slot ?? 0) >= disk.firstSlot - 1;
     if (leaves <= 0 && !(others.length > 1 && others.every(isSpare))) return;
     this.#world.count('snapshotDamage');
     snapshots.damage(count);
   }
 
-  #loseDisk(node: SimulatedNode): void {
+  #loseDisk(node: SeededNode): void {
     if (!this.#isMember(node) || node.hasLostDisk || !this.#budget.allowsLoss(node)) return;
     this.#world.count('lostDisk');
     node.loseDisk();
   }
 
   /** Asks the leader, which may refuse; the change is counted when it is chosen. */
-  #reconfigure(fault: FaultEvent, leader: SimulatedNode | undefined): void {
+  #reconfigure(fault: FaultEvent, leader: SeededNode | undefined): void {
     if (leader === undefined || !this.#world.mix.changesMembers) return;
     const { configuration } = this.#world.checker.votes;
     const isLost = (member: MemberSlot) => this.#nodes.get(member)?.hasLostDisk === true;
@@ -221,7 +221,7 @@ export class Faults {
     const { network, checker, mix } = this.#world;
     if (first === undefined || !mix.changesMembers) return;
     const random = new Random(fault.draw);
-    const ask = (leader: SimulatedNode) =>
+    const ask = (leader: SeededNode) =>
       this.#reconfigure({ ...fault, kind: random.pick(CHANGES), draw: random.integer(0, 0x7fffffff) }, leader);
     this.#cut(fault, (from) => from === first.member);
     const untilMs = this.#world.nowMs + fault.forMs;
@@ -274,11 +274,11 @@ export class Faults {
     return member !== other && this.#nodes.has(member) && this.#nodes.has(other);
   }
 
-  #isMember({ member }: SimulatedNode): boolean {
+  #isMember({ member }: SeededNode): boolean {
     return this.#world.checker.votes.configuration.members.some(({ memberSlot }) => memberSlot === member);
   }
 
-  #leader(): SimulatedNode | undefined {
+  #leader(): SeededNode | undefined {
     for (const node of this.#nodes.values()) if (node.status()?.role === 'leader') return node;
     return undefined;
   }

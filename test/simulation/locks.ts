@@ -8,7 +8,7 @@ import { LeaseClock } from '../../cluster-node/runtime/clients/lease-clock.ts';
 import { Violation } from '../../cluster-node/simulator/violation.ts';
 import type { EndedLock, LockAction } from './lock-table.ts';
 import { encodeCommand, numberOf, type RegisterMachine } from './register-machine.ts';
-import type { World } from './world.ts';
+import type { SeededWorld } from './world.ts';
 
 interface Belief {
   readonly token: Slot;
@@ -46,7 +46,7 @@ interface Sent {
 }
 
 export interface LockClientParts {
-  readonly world: World;
+  readonly world: SeededWorld;
   readonly member: MemberSlot;
   readonly random: Random;
   readonly nextRequest: () => RequestId;

@@ -8,6 +8,7 @@ import type { Random } from '../../cluster-node/basics/random.ts';
 import type { Slot } from '../../cluster-node/contract/ballot.ts';
 import type { Entry } from '../../cluster-node/contract/peer.ts';
 import type { DurableRecord, RecoveredState } from '../../cluster-node/paxos/interface.ts';
+import type { WrittenRecord } from '../../cluster-node/simulator/memory-disk.ts';
 import { Violation } from '../../cluster-node/simulator/violation.ts';
 import { type DiskCommand, MARK_FILE, segmentFile, segmentOf } from '../../cluster-node/storage/log/commands.ts';
 import { EntryIndex } from '../../cluster-node/storage/log/entry-index.ts';
@@ -16,7 +17,7 @@ import { LogPlanner } from '../../cluster-node/storage/log/planner.ts';
 import { emptyPosition } from '../../cluster-node/storage/log/position.ts';
 import { RECORD_HEADER_BYTES, saltOf } from '../../cluster-node/storage/log/record.ts';
 import { entryAt, type RecoveredLog, recoverLog } from '../../cluster-node/storage/log/scan.ts';
-import { type Damage, entriesFrom, type SimulatedDisk, type WrittenRecord } from './simulated-disk.ts';
+import type { Damage, SimulatedDisk } from './simulated-disk.ts';
 
 const SEGMENT_BYTES = 32 * 1024;
 const BATCH_BYTES = 8 * 1024;
@@ -102,8 +103,8 @@ export class LogDisk implements SimulatedDisk {
     return entry?.slot === slot ? entry : undefined;
   }
 
-  read(fromSlot: Slot, maxBytes: number): Entry[] | null {
-    return entriesFrom(this, { fromSlot, upTo: this.#index.decidedUpTo, maxBytes });
+  get writtenDecidedUpTo(): Slot {
+    return this.#index.decidedUpTo;
   }
 
   trim(snapshotSlot: Slot): void {

@@ -15,12 +15,12 @@ import { Violation } from '../../cluster-node/simulator/violation.ts';
 import { RegisterMachine } from './register-machine.ts';
 import type { SimulatedDisk } from './simulated-disk.ts';
 import { type Snapshot, SnapshotFiles } from './snapshot-files.ts';
-import type { World } from './world.ts';
+import type { SeededWorld } from './world.ts';
 
 const CALM_FETCH_MS = 5;
 
 export interface ReplicaParts {
-  readonly world: World;
+  readonly world: SeededWorld;
   readonly member: MemberSlot;
   readonly disk: () => SimulatedDisk;
   /** About how long a disk access takes now. */

@@ -15,7 +15,7 @@ test('nothing of the simulator and none of its known bugs are in the shipped pro
     const switches = Object.keys(CORRECT).filter(
       (name) => name !== 'rules' && name !== 'recovered' && name !== 'snapshot',
     );
-    const words = ['test/simulation', 'SimulatedNode', ...Object.keys(CONTROLS), ...switches];
+    const words = ['test/simulation', 'SimulatedRuntime', ...Object.keys(CONTROLS), ...switches];
     expect(words.filter((word) => new RegExp(`\\b${word}\\b`).test(program))).toEqual([]);
     const { sources } = JSON.parse(Buffer.from(map, 'base64').toString()) as { sources: string[] };
     expect(sources.some((source) => source.includes('cluster-node/paxos/rules.ts'))).toBe(true);

@@ -6,12 +6,7 @@ import type { Random } from '../../cluster-node/basics/random.ts';
 import type { Slot } from '../../cluster-node/contract/ballot.ts';
 import type { Entry } from '../../cluster-node/contract/peer.ts';
 import type { DurableRecord, RecoveredState } from '../../cluster-node/paxos/interface.ts';
-
-export interface WrittenRecord {
-  readonly sequence: number;
-  /** null: the runtime did not write it. */
-  readonly record: DurableRecord | null;
-}
+import { entriesFrom, type WrittenRecord } from '../../cluster-node/simulator/memory-disk.ts';
 
 export type Damage = 'bitRot' | 'lostWrite' | 'misdirectedWrite';
 
@@ -31,8 +26,8 @@ export interface SimulatedDisk {
   /** Entries of lower slots were trimmed. */
   readonly firstSlot: Slot;
   entry(slot: Slot): Entry | undefined;
-  /** Consecutive decided entries from `fromSlot`, as the runtime reads them; null when the first is damaged. */
-  read(fromSlot: Slot, maxBytes: number): Entry[] | null;
+  /** The decided slot on disk, whatever is damaged below it. */
+  readonly writtenDecidedUpTo: Slot;
   /** A snapshot of everything up to this slot is durable, so the log may forget that. */
   trim(snapshotSlot: Slot): void;
   /** The same for a snapshot that came from a peer: whatever the log lacks below it is decided. */
@@ -40,18 +35,11 @@ export interface SimulatedDisk {
   damage(slot: Slot, how: Damage, random: Random): void;
 }
 
-export function entriesFrom(
-  disk: SimulatedDisk,
-  range: { readonly fromSlot: Slot; readonly upTo: Slot; readonly maxBytes: number },
-): Entry[] | null {
-  const entries: Entry[] = [];
-  let bytes = 0;
-  for (let slot = range.fromSlot; slot <= range.upTo; slot++) {
-    if (disk.damagedSlots.has(slot)) return entries.length > 0 ? entries : null;
-    const entry = disk.entry(slot);
-    bytes += entry?.value.length ?? 0;
-    if (entry === undefined || (entries.length > 0 && bytes > range.maxBytes)) break;
-    entries.push(entry);
-  }
-  return entries;
+/** Consecutive decided entries from `fromSlot`, as the runtime reads them; null when the first is damaged. */
+export function readLog(disk: SimulatedDisk, fromSlot: Slot, maxBytes: number): Entry[] | null {
+  const upTo = disk.writtenDecidedUpTo;
+  const damaged = disk.damagedSlots;
+  if (fromSlot <= upTo && damaged.has(fromSlot)) return null;
+  const entry = (slot: Slot) => (damaged.has(slot) ? undefined : disk.entry(slot));
+  return entriesFrom({ entry }, { fromSlot, upTo, maxBytes });
 }

@@ -7,16 +7,17 @@
 import type { Random } from '../../cluster-node/basics/random.ts';
 import type { MemberSlot } from '../../cluster-node/contract/ballot.ts';
 import { type Configuration, votersOf } from '../../cluster-node/contract/configuration.ts';
+import { Scheduler } from '../../cluster-node/simulator/scheduler.ts';
 import { Violation } from '../../cluster-node/simulator/violation.ts';
 import { checkHistory } from '../../electron/simulator/history.ts';
 import { CORRECT, type Control } from './controls.ts';
 import { drawSchedule, type FaultEvent } from './fault-schedule.ts';
 import { Faults } from './faults.ts';
 import { kindOfChange } from './membership-changes.ts';
-import { ELECTION_TIMEOUT_MS, SimulatedNode } from './node.ts';
+import { ELECTION_TIMEOUT_MS, SeededNode } from './node.ts';
 import { sizesMs } from './pace.ts';
 import { drawMix, type Mix } from './swarm.ts';
-import { World } from './world.ts';
+import { SeededWorld } from './world.ts';
 
 /** docs/internals/protocol.md explains this bound. */
 const LIVENESS_BOUND_MS = 4 * ELECTION_TIMEOUT_MS;
@@ -62,18 +63,18 @@ class Simulation {
   readonly faults: FaultEvent[];
   readonly #seed: number;
   readonly #mix: Mix;
-  readonly #world: World;
+  readonly #world: SeededWorld;
   readonly #chance: Random;
-  readonly #nodes: Map<MemberSlot, SimulatedNode>;
+  readonly #nodes: Map<MemberSlot, SeededNode>;
 
   constructor(seed: number, { control = CORRECT, only = null, listener = null }: SimulationOptions) {
     this.#seed = seed;
-    this.#mix = drawMix(World.stream(seed, SEED_STREAM));
-    this.#world = new World(seed, this.#mix, control);
+    this.#mix = drawMix(new Scheduler(seed).stream(SEED_STREAM));
+    this.#world = new SeededWorld(seed, this.#mix, control);
     this.#world.trace.listener = listener;
     this.#chance = this.#world.stream(CLIENT_STREAM);
     const { members } = this.#world.firstConfiguration;
-    this.#nodes = new Map(members.map(({ memberSlot }) => [memberSlot, new SimulatedNode(this.#world, memberSlot)]));
+    this.#nodes = new Map(members.map(({ memberSlot }) => [memberSlot, new SeededNode(this.#world, memberSlot)]));
     const drawn = drawSchedule(this.#world.stream(FAULT_STREAM), this.#mix);
     this.faults = only === null ? drawn : only.flatMap((index) => drawn[index] ?? []);
   }
@@ -112,7 +113,7 @@ class Simulation {
     this.#world.runUntil(this.#mix.safetyMs, () => false);
   }
 
-  #begin(node: SimulatedNode): void {
+  #begin(node: SeededNode): void {
     const { keys, maxValueBytes, proposeGapMs, readGapMs } = this.#mix;
     const chance = this.#chance;
     node.start();
@@ -127,7 +128,7 @@ class Simulation {
     if (this.#world.isCalm) this.#world.after(0, () => this.#healAll());
     for (const { memberSlot } of next.members) {
       if (this.#nodes.has(memberSlot)) continue;
-      const node = new SimulatedNode(this.#world, memberSlot);
+      const node = new SeededNode(this.#world, memberSlot);
       this.#nodes.set(memberSlot, node);
       this.#world.after(0, () => this.#begin(node));
     }
@@ -176,7 +177,7 @@ class Simulation {
   }
 
   /** Somebody leads, and a write through each of them succeeds; one that is refused meanwhile is sent again. */
-  #expectLeader(nodes: readonly SimulatedNode[], boundMs: number): void {
+  #expectLeader(nodes: readonly SeededNode[], boundMs: number): void {
     const owed = new Map(nodes.map((node) => [node, node.clients.acknowledged + 1]));
     this.#expectWithin(boundMs, 'a leader, and a write through each node', () => {
       for (const [node, count] of owed) {
@@ -197,7 +198,7 @@ class Simulation {
   }
 
   /** A removed one need not answer its clients, and need not learn that it is removed. */
-  #isMember(node: SimulatedNode): boolean {
+  #isMember(node: SeededNode): boolean {
     return this.#world.checker.votes.configuration.members.some(({ memberSlot }) => memberSlot === node.member);
   }
 
@@ -205,11 +206,11 @@ class Simulation {
    * Members that can make progress by themselves. Repairing a disk's loss may need all the others, and so may a
    * configuration that not everyone knows of.
    */
-  #drawCore(nodes: readonly SimulatedNode[]): readonly SimulatedNode[] {
+  #drawCore(nodes: readonly SeededNode[]): readonly SeededNode[] {
     const { configuration } = this.#world.checker.votes;
     const voters = votersOf(configuration);
     const { phase1, phase2 } = configuration.quorumSizes ?? majorities(voters.length);
-    const isVoter = (node: SimulatedNode) => voters.includes(node.member);
+    const isVoter = (node: SeededNode) => voters.includes(node.member);
     const shuffled = this.#chance.shuffled(nodes.filter(isVoter));
     const size = this.#chance.integer(Math.min(Math.max(phase1, phase2), shuffled.length), shuffled.length);
     const isDivided = nodes.some((node) => node.status()?.configuration.configId !== configuration.configId);
@@ -225,13 +226,13 @@ class Simulation {
   }
 
   /** The time that they may need for the data that they have to learn. */
-  #sizesMs(core: readonly SimulatedNode[]): number {
+  #sizesMs(core: readonly SeededNode[]): number {
     const slots = this.#lagSlots(core);
     return slots * CATCH_UP_MS_PER_SLOT + sizesMs(this.#mix.pace, { slots, valueBytes: this.#mix.maxValueBytes });
   }
 
   /** How many slots the slowest node of the core may have to learn: what is decided anywhere, and what is about to be. */
-  #lagSlots(core: readonly SimulatedNode[]): number {
+  #lagSlots(core: readonly SeededNode[]): number {
     // A node outside the core may lead.
     const waiting = sum([...this.#nodes.values()], (node) => node.clients.waitingCount);
     const end = this.#world.checker.votes.lastAccepted + waiting;
@@ -239,19 +240,19 @@ class Simulation {
   }
 }
 
-function describe(node: SimulatedNode): string {
+function describe(node: SeededNode): string {
   const { role = 'down', promised, decidedUpTo, acceptedUpTo, undecidedSlots } = node.status() ?? {};
   const waiting = node.clients.waitingCount;
   return `${node.member}: ${JSON.stringify({ role, promised, decidedUpTo, acceptedUpTo, undecidedSlots, waiting })}`;
 }
 
 /** Whether it is a member as far as it knows. */
-function knowsItself(node: SimulatedNode): boolean {
+function knowsItself(node: SeededNode): boolean {
   return node.status()?.configuration.members.some(({ memberSlot }) => memberSlot === node.member) === true;
 }
 
 /** Leases that nobody renews must have expired, too. */
-function areLevel(nodes: readonly SimulatedNode[]): boolean {
+function areLevel(nodes: readonly SeededNode[]): boolean {
   const first = nodes[0]?.machine.appliedUpTo;
   return nodes.every(
     ({ machine, decidedUpTo }) =>
@@ -264,6 +265,6 @@ function majorities(voters: number): { readonly phase1: number; readonly phase2:
   return { phase1: size, phase2: size };
 }
 
-function sum(nodes: readonly SimulatedNode[], of: (node: SimulatedNode) => number): number {
+function sum(nodes: readonly SeededNode[], of: (node: SeededNode) => number): number {
   return nodes.reduce((total, node) => total + of(node), 0);
 }

@@ -12,8 +12,6 @@ const MAX_DRIFT_RATIO = 0.02;
 
 export interface Mix {
   readonly memberCount: number;
-  /** Replaces the simulator's own timeouts with those of a real cluster. */
-  readonly timing?: { readonly heartbeatMs: number; readonly electionTimeoutMs: number };
   readonly delayMsMean: number;
   readonly syncMsMean: number;
   /** Mean gap between proposals at one node. */

@@ -1,17 +1,13 @@
-/**
- * The simulated world: virtual time, randomness and shared state. Each concern draws from its own random stream, so
- * that leaving one fault out of a history disturbs the rest as little as possible.
- */
-import { Random } from '../../cluster-node/basics/random.ts';
+/** The world of one seed: its mix of faults, its network, and the checkers that watch all nodes. */
 import type { MemberSlot } from '../../cluster-node/contract/ballot.ts';
 import { type Configuration, firstConfiguration, votersOf } from '../../cluster-node/contract/configuration.ts';
 import type { PeerMessage } from '../../cluster-node/contract/peer.ts';
 import { majorityQuorums } from '../../cluster-node/paxos/quorum.ts';
 import type { PaxosRules } from '../../cluster-node/paxos/rules.ts';
-import { EventHeap } from '../../cluster-node/simulator/event-heap.ts';
 import { exampleMember } from '../../cluster-node/simulator/example-member.ts';
+import { Scheduler } from '../../cluster-node/simulator/scheduler.ts';
+import type { ClientOperation } from '../../cluster-node/simulator/world.ts';
 import { Checker } from './checker.ts';
-import type { ClientOperation } from './clients.ts';
 import type { Control } from './controls.ts';
 import { LockBeliefs } from './locks.ts';
 import { Network } from './network.ts';
@@ -27,10 +23,7 @@ interface Receiver {
 
 const NETWORK_STREAM = 1;
 
-export class World {
-  nowMs = 0;
-  /** Events taken from the heap. */
-  events = 0;
+export class SeededWorld extends Scheduler {
   readonly mix: Mix;
   readonly control: Control;
   readonly firstConfiguration: Configuration;
@@ -45,11 +38,9 @@ export class World {
   readonly history: ClientOperation[] = [];
   /** From this virtual time on no fault begins; what is broken stays broken. */
   calmSinceMs = Number.POSITIVE_INFINITY;
-  #seed: number;
-  #heap = new EventHeap();
 
   constructor(seed: number, mix: Mix, control: Control) {
-    this.#seed = seed;
+    super(seed);
     this.mix = mix;
     this.control = control;
     const voters = Array.from({ length: mix.memberCount }, (_, at) => exampleMember(at + 1));
@@ -78,36 +69,6 @@ export class World {
     if (!countsByEarlierConfiguration) return rules;
     const earlier = ({ configId }: Configuration) => votersOf(this.checker.votes.configurationBefore(configId));
     return { ...rules, voters: earlier, quorums: majorityQuorums };
-  }
-
-  /** The random stream for one concern: the same number gives the same draws, whatever others draw. */
-  stream(concern: number): Random {
-    return World.stream(this.#seed, concern);
-  }
-
-  static stream(seed: number, concern: number): Random {
-    return new Random(Math.imul(seed, 0x9e3779b1) ^ Math.imul(concern, 0x85ebca6b));
-  }
-
-  after(delayMs: number, run: () => void): void {
-    this.#heap.schedule(this.nowMs + delayMs, run);
-  }
-
-  /** Runs until virtual time `endMs`, or until `isDone` (asked after each event); returns whether it was done. */
-  runUntil(endMs: number, isDone: () => boolean): boolean {
-    while (!isDone()) {
-      const event = this.#heap.pop();
-      if (event === undefined) return isDone();
-      if (event.atMs > endMs) {
-        this.#heap.schedule(event.atMs, event.run);
-        this.nowMs = endMs;
-        return isDone();
-      }
-      this.nowMs = event.atMs;
-      this.events += 1;
-      event.run();
-    }
-    return true;
   }
 
   count(fault: string): void {

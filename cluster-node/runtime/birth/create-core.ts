@@ -5,12 +5,12 @@ import type { LeaseReads } from '../../paxos/interface.ts';
 import type { LoadedConfig } from './load-config.ts';
 import type { RecoveredNode } from './recover.ts';
 
-const MAX_UNDECIDED_SLOTS = 4096;
-/**
- * Byte limit on undecided values in memory: for the leader's proposals, and again for requests of this node's clients.
- */
-const MAX_UNDECIDED_BYTES = 64 * 1024 * 1024;
-const MAX_BATCH_BYTES = 1024 * 1024;
+export const CORE_LIMITS = {
+  maxUndecidedSlots: 4096,
+  /** For the leader's proposals, and again for requests of this node's clients. */
+  maxUndecidedBytes: 64 * 1024 * 1024,
+  maxBatchBytes: 1024 * 1024,
+} as const;
 
 /** `boot` seeds the jitter of this run. */
 export function createCore({ config, self }: LoadedConfig, recovered: RecoveredNode, boot: number): PaxosCore {
@@ -21,9 +21,7 @@ export function createCore({ config, self }: LoadedConfig, recovered: RecoveredN
     heartbeatMs,
     electionTimeoutMs,
     seed: boot % 2 ** 32,
-    maxUndecidedSlots: MAX_UNDECIDED_SLOTS,
-    maxUndecidedBytes: MAX_UNDECIDED_BYTES,
-    maxBatchBytes: MAX_BATCH_BYTES,
+    ...CORE_LIMITS,
     leaseReads: leaseReadsOf(config),
   };
   return new PaxosCore(options, recovered.core);
