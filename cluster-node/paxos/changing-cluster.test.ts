@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
+import { ChangingCluster } from '../simulator/under-test/changing-cluster.ts';
 import { countingQuorums } from './quorum.ts';
 import { PAXOS_RULES, type PaxosRules } from './rules.ts';
-import { ChangingCluster } from './under-test/changing-cluster.ts';
 
 /** `SEEDS=5000 npx vitest run cluster-node/paxos/changing-cluster.test.ts` runs more seeds. */
 const SEEDS = Number(process.env['SEEDS'] ?? 20);

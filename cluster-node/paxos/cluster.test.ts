@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { DiskCluster, ELECTION_TIMEOUT_MS, HEARTBEAT_MS, TICK_MS } from './under-test/disk-cluster.ts';
+import { DiskCluster, ELECTION_TIMEOUT_MS, HEARTBEAT_MS, TICK_MS } from '../simulator/under-test/disk-cluster.ts';
 
 describe('the core in a cluster', () => {
   it('elects one leader, decides what any member takes in, and delivers it in one order everywhere', () => {

@@ -3,8 +3,8 @@ import { digestOf } from '../basics/digest.ts';
 import { firstConfiguration } from '../contract/configuration.ts';
 import type { Entry, PeerMessage } from '../contract/peer.ts';
 import { exampleMember } from '../simulator/example-member.ts';
+import { DiskCluster } from '../simulator/under-test/disk-cluster.ts';
 import type { RecoveredState } from './interface.ts';
-import { DiskCluster } from './under-test/disk-cluster.ts';
 
 function entry(slot: number, ballot: number, text: string): Entry {
   const value = Buffer.from(text);

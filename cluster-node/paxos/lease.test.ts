@@ -2,9 +2,9 @@ import { describe, expect, it } from 'vitest';
 import { digestOf } from '../basics/digest.ts';
 import { nextBallot } from '../contract/ballot.ts';
 import type { PeerMessage } from '../contract/peer.ts';
+import { DiskCluster } from '../simulator/under-test/disk-cluster.ts';
 import type { CoreOptions } from './interface.ts';
 import { PAXOS_RULES, type PaxosRules } from './rules.ts';
-import { DiskCluster } from './under-test/disk-cluster.ts';
 
 const LEASE = { durationMs: 300, driftRatio: 0.1 };
 const OPTIONS: Partial<CoreOptions> = { leaseReads: LEASE };

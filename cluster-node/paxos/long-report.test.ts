@@ -1,7 +1,7 @@
 /** Acceptors may hold a lot of accepted but undecided data: up to 64 MiB in production. */
 import { describe, expect, it } from 'vitest';
 import { MORE_ON_REQUEST, type PromiseMessage } from '../contract/peer.ts';
-import { DiskCluster, ELECTION_TIMEOUT_MS, HEARTBEAT_MS } from './under-test/disk-cluster.ts';
+import { DiskCluster, ELECTION_TIMEOUT_MS, HEARTBEAT_MS } from '../simulator/under-test/disk-cluster.ts';
 
 const VALUES = 90;
 const VALUE = 'x'.repeat(99);

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { DiskCluster } from '../simulator/under-test/disk-cluster.ts';
 import { SendWindow } from './send-window.ts';
-import { DiskCluster } from './under-test/disk-cluster.ts';
 
 const LIMITS = { maxBatchBytes: 64 * 1024, heartbeatMs: 50 };
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
+import { DiskCluster, TICK_MS } from '../simulator/under-test/disk-cluster.ts';
 import { PaxosCore } from './core.ts';
 import { PAXOS_RULES, type PaxosRules } from './rules.ts';
-import { DiskCluster, TICK_MS } from './under-test/disk-cluster.ts';
 
 /** A cluster in which one follower slept while the others decided 30 slots, of which they keep only the last five in the log. */
 function slept(rules?: PaxosRules): { cluster: DiskCluster; sleeper: number; leader: number; other: number } {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Entry } from '../contract/peer.ts';
 import { exampleMember } from '../simulator/example-member.ts';
-import { DiskCluster, ELECTION_TIMEOUT_MS, TICK_MS } from './under-test/disk-cluster.ts';
+import { DiskCluster, ELECTION_TIMEOUT_MS, TICK_MS } from '../simulator/under-test/disk-cluster.ts';
 
 const { memberSlot: _, ...FOURTH } = exampleMember(4);
 const ADD_FOURTH = { kind: 'addLearner', member: FOURTH } as const;

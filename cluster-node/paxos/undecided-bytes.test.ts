@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { digestOf } from '../basics/digest.ts';
 import type { Entry } from '../contract/peer.ts';
+import { DiskCluster } from '../simulator/under-test/disk-cluster.ts';
 import { ReplicaLog } from './replica-log.ts';
-import { DiskCluster } from './under-test/disk-cluster.ts';
 
 const TEN = 'x'.repeat(10);
 

@@ -11,11 +11,11 @@ import {
   votersOf,
 } from '../../contract/configuration.ts';
 import type { Entry, PeerMessage } from '../../contract/peer.ts';
-import { exampleMember } from '../../simulator/example-member.ts';
-import { PaxosCore } from '../core.ts';
-import type { DurableRecord, Effect, Input } from '../interface.ts';
-import { Jitter } from '../jitter.ts';
-import { PAXOS_RULES, type PaxosRules } from '../rules.ts';
+import { PaxosCore } from '../../paxos/core.ts';
+import type { DurableRecord, Effect, Input } from '../../paxos/interface.ts';
+import { Jitter } from '../../paxos/jitter.ts';
+import { PAXOS_RULES, type PaxosRules } from '../../paxos/rules.ts';
+import { exampleMember } from '../example-member.ts';
 import { Governance } from './governance.ts';
 
 const TICK_MS = 10;

@@ -5,10 +5,18 @@
 import type { MemberSlot, Slot } from '../../contract/ballot.ts';
 import { type Configuration, type ConfigurationChange, firstConfiguration } from '../../contract/configuration.ts';
 import type { Entry, PeerMessage } from '../../contract/peer.ts';
-import { exampleMember } from '../../simulator/example-member.ts';
-import { PaxosCore } from '../core.ts';
-import type { CoreEvent, CoreOptions, CoreStatus, DurableRecord, Effect, Input, RecoveredState } from '../interface.ts';
-import { PAXOS_RULES, type PaxosRules } from '../rules.ts';
+import { PaxosCore } from '../../paxos/core.ts';
+import type {
+  CoreEvent,
+  CoreOptions,
+  CoreStatus,
+  DurableRecord,
+  Effect,
+  Input,
+  RecoveredState,
+} from '../../paxos/interface.ts';
+import { PAXOS_RULES, type PaxosRules } from '../../paxos/rules.ts';
+import { exampleMember } from '../example-member.ts';
 
 /** Within one tick a leader announces the decisions that no client waited for. */
 export const TICK_MS = 10;
