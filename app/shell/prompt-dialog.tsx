@@ -7,10 +7,9 @@ import { KeyRound } from 'lucide-react';
 import { useState } from 'react';
 import { createPortal } from 'react-dom';
 import type { Prompt } from '../../electron/contract/login.ts';
-import type { Failure } from '../../electron/contract/model.ts';
-import { failureOf } from '../live/failure.ts';
 import { isRunning, useOperations } from '../live/operations.ts';
 import { prompts } from '../live/prompts.ts';
+import { useAsking } from '../live/use-asking.ts';
 import { engine } from '../state/connection.ts';
 import { useStore } from '../state/store.ts';
 import { Button } from '../ui/button.tsx';
@@ -84,20 +83,13 @@ function PromptDialog(props: { prompt: Prompt; alike: readonly Prompt[]; onDecli
   const [answers, setAnswers] = useState<readonly string[]>(prompt.fields.map(() => ''));
   const [keep, setKeep] = useState(false);
   const [forAll, setForAll] = useState(false);
-  const [busy, setBusy] = useState(false);
-  const [failure, setFailure] = useState<Failure | null>(null);
+  const { isAsked, failure, ask } = useAsking();
   const alike = prompt.kind === 'questions' ? [] : props.alike;
-  const send = async () => {
-    setBusy(true);
-    setFailure(null);
-    try {
+  const send = () =>
+    ask(async () => {
       for (const { promptId } of [prompt, ...(forAll ? alike : [])])
         await engine().prompts.answer({ promptId, answers: [...answers], keep });
-    } catch (error) {
-      setFailure(failureOf(error));
-    }
-    setBusy(false);
-  };
+    });
   return (
     <Dialog
       open
@@ -114,7 +106,7 @@ function PromptDialog(props: { prompt: Prompt; alike: readonly Prompt[]; onDecli
             type="submit"
             form="prompt"
             data-testid="prompt-answer"
-            disabled={busy || answers.some((answer) => answer === '')}
+            disabled={isAsked || answers.some((answer) => answer === '')}
           >
             Answer
           </Button>

@@ -4,8 +4,7 @@
  */
 import { useState } from 'react';
 import type { Adoption } from '../../../electron/contract/adoption.ts';
-import type { Failure } from '../../../electron/contract/model.ts';
-import { failureOf } from '../../live/failure.ts';
+import { useAsking } from '../../live/use-asking.ts';
 import { goTo } from '../../route/router.ts';
 import { engine } from '../../state/connection.ts';
 import { Button } from '../../ui/button.tsx';
@@ -26,26 +25,15 @@ export function AdoptDialog(props: {
   });
   const [found, setFound] = useState<Adoption | null>(null);
   const [adopted, setAdopted] = useState<Adoption | null>(null);
-  const [busy, setBusy] = useState(false);
-  const [failure, setFailure] = useState<Failure | null>(null);
-  const attempt = async (run: () => Promise<void>) => {
-    setBusy(true);
-    setFailure(null);
-    try {
-      await run();
-    } catch (error) {
-      setFailure(failureOf(error));
-    }
-    setBusy(false);
-  };
+  const { isAsked, failure, ask } = useAsking();
   const request = {
     hostIds: [...fields.hostIds],
     cluster: fields.cluster.trim() === '' ? null : fields.cluster.trim(),
     authority: fields.authority.trim() === '' ? null : fields.authority.trim(),
   };
-  const look = () => attempt(async () => setFound(await engine().clusters.lookToAdopt(request)));
+  const look = () => ask(async () => setFound(await engine().clusters.lookToAdopt(request)));
   const adopt = ({ digest }: Adoption) =>
-    attempt(async () => setAdopted(await engine().clusters.adopt({ ...request, digest })));
+    ask(async () => setAdopted(await engine().clusters.adopt({ ...request, digest })));
   return (
     <Dialog
       open
@@ -78,17 +66,17 @@ export function AdoptDialog(props: {
             <Button
               needsEngine
               look={found === null ? 'primary' : 'plain'}
-              disabled={busy || fields.hostIds.length === 0}
+              disabled={isAsked || fields.hostIds.length === 0}
               data-testid="adopt-look"
               onClick={() => void look()}
             >
-              {busy ? 'Asking hosts…' : found === null ? 'Search' : 'Search again'}
+              {isAsked ? 'Asking hosts…' : found === null ? 'Search' : 'Search again'}
             </Button>
             {found !== null && (
               <Button
                 needsEngine
                 look="primary"
-                disabled={busy || found.standing === 'same'}
+                disabled={isAsked || found.standing === 'same'}
                 data-testid="adopt-run"
                 onClick={() => void adopt(found)}
               >

@@ -1,7 +1,6 @@
 import { Play } from 'lucide-react';
-import { useState } from 'react';
-import type { ClusterView, Failure } from '../../../electron/contract/model.ts';
-import { failureOf } from '../../live/failure.ts';
+import type { ClusterView } from '../../../electron/contract/model.ts';
+import { useAsking } from '../../live/use-asking.ts';
 import { engine } from '../../state/connection.ts';
 import { Button } from '../../ui/button.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
@@ -12,13 +11,10 @@ export function isTrialDown({ origin, nodes }: Pick<ClusterView, 'origin' | 'nod
 }
 
 export function RestartTrial({ cluster }: { cluster: ClusterView }) {
-  const [failure, setFailure] = useState<Failure | null>(null);
+  const { failure, ask } = useAsking();
   const start = () => {
-    setFailure(null);
     const hosts = new Set(cluster.nodes.map(({ hostId }) => hostId)).size;
-    engine()
-      .lab.up({ hosts })
-      .catch((error: unknown) => setFailure(failureOf(error)));
+    void ask(() => engine().lab.up({ hosts }));
   };
   return (
     <div className="grid gap-2 pl-9">

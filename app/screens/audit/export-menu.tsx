@@ -1,9 +1,7 @@
 import { Download } from 'lucide-react';
-import { useState } from 'react';
-import type { Failure } from '../../../electron/contract/model.ts';
 import { auditCsv, auditJson } from '../../actions/audit/audit-files.ts';
 import { listAudit } from '../../actions/audit/use-audit.ts';
-import { failureOf } from '../../live/failure.ts';
+import { useAsking } from '../../live/use-asking.ts';
 import { Button } from '../../ui/button.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { Menu, MenuItem } from '../../ui/menu.tsx';
@@ -20,17 +18,13 @@ const formats = {
 
 /** Exports the filtered entries as a file. */
 export function ExportMenu({ wanted }: { wanted: AuditWanted }) {
-  const [failure, setFailure] = useState<Failure | null>(null);
-  const save = async (format: keyof typeof formats) => {
-    setFailure(null);
-    try {
+  const { failure, ask } = useAsking();
+  const save = (format: keyof typeof formats) =>
+    ask(async () => {
       const entries = await listAudit({ ...wanted, limit: MOST });
       const { type, write } = formats[format];
       saveFile(`synod-audit-${new Date().toISOString().slice(0, 10)}.${format}`, write(entries), type);
-    } catch (error) {
-      setFailure(failureOf(error));
-    }
-  };
+    });
   return (
     <>
       <Menu

@@ -1,9 +1,9 @@
 import { EllipsisVertical } from 'lucide-react';
 import { useState } from 'react';
 import type { Access } from '../../../electron/contract/client-call.ts';
-import type { ClusterView, Failure } from '../../../electron/contract/model.ts';
+import type { ClusterView } from '../../../electron/contract/model.ts';
 import { ask } from '../../actions/requests.ts';
-import { failureOf } from '../../live/failure.ts';
+import { useAsking } from '../../live/use-asking.ts';
 import { engine } from '../../state/connection.ts';
 import { Button } from '../../ui/button.tsx';
 import { Menu, MenuItem } from '../../ui/menu.tsx';
@@ -12,16 +12,9 @@ import { AccessDialog } from './access-dialog.tsx';
 /** Less frequent actions on a cluster. */
 export function ClusterMenu({ cluster }: { cluster: ClusterView }) {
   const [access, setAccess] = useState<Access | null>(null);
-  const [failure, setFailure] = useState<Failure | null>(null);
+  const { failure, ask: askEngine, forgetFailure } = useAsking();
   const { clusterId } = cluster;
-  const showAccess = async () => {
-    setFailure(null);
-    try {
-      setAccess(await engine().clusters.access({ clusterId }));
-    } catch (error) {
-      setFailure(failureOf(error));
-    }
-  };
+  const showAccess = () => askEngine(async () => setAccess(await engine().clusters.access({ clusterId })));
   return (
     <>
       <Menu
@@ -44,7 +37,7 @@ export function ClusterMenu({ cluster }: { cluster: ClusterView }) {
         failure={failure}
         onClose={() => {
           setAccess(null);
-          setFailure(null);
+          forgetFailure();
         }}
       />
     </>

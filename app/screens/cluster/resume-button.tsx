@@ -1,7 +1,5 @@
-import { useState } from 'react';
-import type { Failure } from '../../../electron/contract/model.ts';
 import { openedOperation } from '../../actions/requests.ts';
-import { failureOf } from '../../live/failure.ts';
+import { useAsking } from '../../live/use-asking.ts';
 import { engine } from '../../state/connection.ts';
 import { Button } from '../../ui/button.tsx';
 import { Dialog } from '../../ui/dialog.tsx';
@@ -9,23 +7,15 @@ import { FailureNote } from '../../ui/failure-note.tsx';
 
 /** Continues provisioning at the step that failed. */
 export function ResumeButton({ clusterId }: { clusterId: string }) {
-  const [asked, setAsked] = useState(false);
-  const [failure, setFailure] = useState<Failure | null>(null);
-  const resume = async () => {
-    setAsked(true);
-    try {
-      openedOperation.set((await engine().clusters.resume({ clusterId })).operationId);
-    } catch (error) {
-      setFailure(failureOf(error));
-    }
-    setAsked(false);
-  };
+  const { isAsked: asked, failure, ask, forgetFailure } = useAsking();
+  const resume = () =>
+    ask(async () => openedOperation.set((await engine().clusters.resume({ clusterId })).operationId));
   return (
     <>
       <Button needsEngine look="primary" disabled={asked} data-testid="resume" onClick={() => void resume()}>
         Continue provisioning
       </Button>
-      <Dialog open={failure !== null} onClose={() => setFailure(null)} size="sm" title="Provisioning did not start">
+      <Dialog open={failure !== null} onClose={forgetFailure} size="sm" title="Provisioning did not start">
         {failure !== null && <FailureNote failure={failure} />}
       </Dialog>
     </>

@@ -1,9 +1,8 @@
 /** Adds a host. Then the host's screen opens, which asks to confirm the host key or to log in. */
 import { useState } from 'react';
-import type { Failure } from '../../../electron/contract/model.ts';
 import { LoginFields } from '../../actions/hosts/login-fields.tsx';
 import { blankLogin, loginOf } from '../../actions/hosts/login-form.ts';
-import { failureOf } from '../../live/failure.ts';
+import { useAsking } from '../../live/use-asking.ts';
 import { goTo } from '../../route/router.ts';
 import { engine } from '../../state/connection.ts';
 import { Button } from '../../ui/button.tsx';
@@ -12,25 +11,19 @@ import { FailureNote } from '../../ui/failure-note.tsx';
 
 export function AddHostDialog({ open, onClose }: { open: boolean; onClose: () => void }) {
   const [form, setForm] = useState(blankLogin);
-  const [busy, setBusy] = useState(false);
-  const [failure, setFailure] = useState<Failure | null>(null);
+  const { isAsked, failure, ask, forgetFailure } = useAsking();
   const login = loginOf(form);
   const close = () => {
     setForm(blankLogin);
-    setFailure(null);
+    forgetFailure();
     onClose();
   };
   const add = async () => {
     if (login === null) return;
-    setBusy(true);
-    setFailure(null);
-    try {
+    await ask(async () => {
       const added = await engine().hosts.add(login);
       goTo({ screen: 'host', hostId: added.hostId, tab: 'overview' });
-    } catch (error) {
-      setFailure(failureOf(error));
-    }
-    setBusy(false);
+    });
   };
   return (
     <Dialog
@@ -41,8 +34,8 @@ export function AddHostDialog({ open, onClose }: { open: boolean; onClose: () =>
       footer={
         <>
           <Button onClick={close}>Cancel</Button>
-          <Button needsEngine look="primary" type="submit" form="add-host" disabled={login === null || busy}>
-            {busy ? 'Connecting…' : 'Connect'}
+          <Button needsEngine look="primary" type="submit" form="add-host" disabled={login === null || isAsked}>
+            {isAsked ? 'Connecting…' : 'Connect'}
           </Button>
         </>
       }

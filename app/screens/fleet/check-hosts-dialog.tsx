@@ -1,9 +1,9 @@
 /** Checks several hosts and the connections between them. Problems are listed first. */
 import { useCallback, useState } from 'react';
-import type { CheckItem, CheckLink, Failure, HostView } from '../../../electron/contract/model.ts';
+import type { CheckItem, CheckLink, HostView } from '../../../electron/contract/model.ts';
 import { CheckList, verdictLooks } from '../../actions/hosts/check-list.tsx';
-import { failureOf } from '../../live/failure.ts';
 import { useHosts } from '../../live/fleet.ts';
+import { useAsking } from '../../live/use-asking.ts';
 import { engine } from '../../state/connection.ts';
 import { Button } from '../../ui/button.tsx';
 import { cn } from '../../ui/class-names.ts';
@@ -27,7 +27,7 @@ export function CheckHostsDialog({ open, onClose }: { open: boolean; onClose: ()
   const reachable = hosts.filter((host) => host.reachability.state === 'reachable').map((host) => host.hostId);
   const [picked, setPicked] = useState<readonly string[] | null>(null);
   const hostIds = picked ?? reachable;
-  const { report, failure, busy, check, forget } = useCheck(hostIds);
+  const { report, failure, isAsked, check, forget } = useCheck(hostIds);
   const close = () => {
     setPicked(null);
     forget();
@@ -44,8 +44,8 @@ export function CheckHostsDialog({ open, onClose }: { open: boolean; onClose: ()
         <>
           <Button onClick={close}>Close</Button>
           {report !== null && <Button onClick={forget}>Select hosts</Button>}
-          <Button needsEngine look="primary" disabled={busy || hostIds.length === 0} onClick={() => void check()}>
-            {busy ? 'Checking…' : report === null ? `Check ${plural(hostIds.length, 'host')}` : 'Check again'}
+          <Button needsEngine look="primary" disabled={isAsked || hostIds.length === 0} onClick={() => void check()}>
+            {isAsked ? 'Checking…' : report === null ? `Check ${plural(hostIds.length, 'host')}` : 'Check again'}
           </Button>
         </>
       }
@@ -64,21 +64,17 @@ export function CheckHostsDialog({ open, onClose }: { open: boolean; onClose: ()
 
 function useCheck(hostIds: readonly string[]) {
   const [report, setReport] = useState<Report | null>(null);
-  const [failure, setFailure] = useState<Failure | null>(null);
-  const [busy, setBusy] = useState(false);
+  const { isAsked, failure, ask } = useAsking();
   const key = hostIds.join(' ');
-  const check = useCallback(async () => {
-    setBusy(true);
-    setFailure(null);
-    try {
-      const wanted = { dataDir: null, peerPort: null, clientPort: null, heartbeatMs: null, electionTimeoutMs: null };
-      setReport(await engine().hosts.preflight({ hostIds: key.split(' '), ...wanted }));
-    } catch (error) {
-      setFailure(failureOf(error));
-    }
-    setBusy(false);
-  }, [key]);
-  return { report, failure, busy, check, forget: () => setReport(null) };
+  const check = useCallback(
+    () =>
+      ask(async () => {
+        const wanted = { dataDir: null, peerPort: null, clientPort: null, heartbeatMs: null, electionTimeoutMs: null };
+        setReport(await engine().hosts.preflight({ hostIds: key.split(' '), ...wanted }));
+      }),
+    [ask, key],
+  );
+  return { report, failure, isAsked, check, forget: () => setReport(null) };
 }
 
 function ReportView({ report, onFixed }: { report: Report; onFixed: () => Promise<void> }) {

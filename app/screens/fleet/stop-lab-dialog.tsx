@@ -1,6 +1,5 @@
 import { useState } from 'react';
-import type { Failure } from '../../../electron/contract/model.ts';
-import { failureOf } from '../../live/failure.ts';
+import { useAsking } from '../../live/use-asking.ts';
 import { engine } from '../../state/connection.ts';
 import { Button } from '../../ui/button.tsx';
 import { Dialog } from '../../ui/dialog.tsx';
@@ -10,15 +9,12 @@ import { TextField } from '../../ui/field.tsx';
 /** Deletes the trial hosts on this computer. Asks for confirmation, because their data is deleted too. */
 export function StopLabDialog({ onClose }: { onClose: () => void }) {
   const [typed, setTyped] = useState('');
-  const [failure, setFailure] = useState<Failure | null>(null);
-  const down = async () => {
-    try {
+  const { failure, ask } = useAsking();
+  const down = () =>
+    ask(async () => {
       await engine().lab.down({ confirm: 'lab' });
       onClose();
-    } catch (error) {
-      setFailure(failureOf(error));
-    }
-  };
+    });
   return (
     <Dialog
       open

@@ -1,21 +1,10 @@
-import { useState } from 'react';
 import type { Failure } from '../../../electron/contract/model.ts';
-import { failureOf } from '../../live/failure.ts';
+import { useAsking } from '../../live/use-asking.ts';
 import { engine } from '../../state/connection.ts';
 
 /** Starts hosts on this computer and creates a cluster on them. Continues an earlier attempt. */
 export function useTryIt(): { tryIt: (nodes: number) => void; asked: boolean; failure: Failure | null } {
-  const [asked, setAsked] = useState(false);
-  const [failure, setFailure] = useState<Failure | null>(null);
-  const run = async (nodes: number) => {
-    setAsked(true);
-    setFailure(null);
-    try {
-      await engine().lab.tryIt({ nodes });
-    } catch (error) {
-      setFailure(failureOf(error));
-    }
-    setAsked(false);
-  };
+  const { isAsked: asked, failure, ask } = useAsking();
+  const run = (nodes: number) => ask(() => engine().lab.tryIt({ nodes }));
   return { tryIt: (nodes) => void run(nodes), asked, failure };
 }

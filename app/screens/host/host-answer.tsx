@@ -1,8 +1,8 @@
 /** What the operator must do before a host can be used: confirm its key or log in. */
 import { Fingerprint, KeyRound } from 'lucide-react';
 import { useState } from 'react';
-import type { Failure, HostView } from '../../../electron/contract/model.ts';
-import { failureOf } from '../../live/failure.ts';
+import type { HostView } from '../../../electron/contract/model.ts';
+import { useAsking } from '../../live/use-asking.ts';
 import { engine } from '../../state/connection.ts';
 import { Button } from '../../ui/button.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
@@ -10,19 +10,13 @@ import { TextField } from '../../ui/field.tsx';
 
 export function HostAnswer({ host }: { host: HostView }) {
   const [secret, setSecret] = useState('');
-  const [busy, setBusy] = useState(false);
-  const [failure, setFailure] = useState<Failure | null>(null);
+  const { isAsked, failure, ask } = useAsking();
   const { state, offeredKey, failure: why } = host.reachability;
   const attempt = async (run: () => Promise<unknown>) => {
-    setBusy(true);
-    setFailure(null);
-    try {
+    await ask(async () => {
       await run();
       setSecret('');
-    } catch (error) {
-      setFailure(failureOf(error));
-    }
-    setBusy(false);
+    });
   };
   const { hostId } = host;
   return (
@@ -44,7 +38,7 @@ export function HostAnswer({ host }: { host: HostView }) {
           <Button
             needsEngine
             look="primary"
-            disabled={busy}
+            disabled={isAsked}
             onClick={() => void attempt(() => engine().hosts.trustKey({ hostId, fingerprint: offeredKey.fingerprint }))}
           >
             The keys match: trust this key
@@ -78,7 +72,7 @@ export function HostAnswer({ host }: { host: HostView }) {
               onChange={(event) => setSecret(event.target.value)}
               className="flex-1"
             />
-            <Button needsEngine look="primary" type="submit" disabled={busy || secret === ''}>
+            <Button needsEngine look="primary" type="submit" disabled={isAsked || secret === ''}>
               Log in
             </Button>
           </div>

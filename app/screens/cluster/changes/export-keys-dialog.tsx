@@ -1,8 +1,8 @@
 import { Download } from 'lucide-react';
 import { useState } from 'react';
 import { passphraseSchema } from '../../../../electron/contract/adoption.ts';
-import type { ClusterView, Failure } from '../../../../electron/contract/model.ts';
-import { failureOf } from '../../../live/failure.ts';
+import type { ClusterView } from '../../../../electron/contract/model.ts';
+import { useAsking } from '../../../live/use-asking.ts';
 import { engine } from '../../../state/connection.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Dialog } from '../../../ui/dialog.tsx';
@@ -20,7 +20,7 @@ export function ExportKeysDialog({ cluster, onClose }: { cluster: ClusterView; o
   const [passphrase, setPassphrase] = useState('');
   const [again, setAgain] = useState('');
   const [exported, setExported] = useState<Exported | null>(null);
-  const [failure, setFailure] = useState<Failure | null>(null);
+  const { failure, ask } = useAsking();
   const problem = passphrase === '' ? null : (passphraseSchema.safeParse(passphrase).error?.issues[0]?.message ?? null);
   const againProblem = again !== '' && !passphrase.startsWith(again) ? 'the passphrases differ' : null;
   const ready = passphrase !== '' && problem === null && passphrase === again;
@@ -28,12 +28,9 @@ export function ExportKeysDialog({ cluster, onClose }: { cluster: ClusterView; o
     const secret = passphrase;
     setPassphrase('');
     setAgain('');
-    setFailure(null);
-    try {
-      setExported(await engine().clusters.exportKeys({ clusterId: cluster.clusterId, passphrase: secret }));
-    } catch (error) {
-      setFailure(failureOf(error));
-    }
+    await ask(async () =>
+      setExported(await engine().clusters.exportKeys({ clusterId: cluster.clusterId, passphrase: secret })),
+    );
   };
   return (
     <Dialog

@@ -1,7 +1,7 @@
 import { useState } from 'react';
-import type { ClusterView, Failure } from '../../../../electron/contract/model.ts';
+import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { SettingsFields, settingsChangeOf, type TypedSettings } from '../../../actions/settings-fields.tsx';
-import { failureOf } from '../../../live/failure.ts';
+import { useAsking } from '../../../live/use-asking.ts';
 import { engine } from '../../../state/connection.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Dialog } from '../../../ui/dialog.tsx';
@@ -11,17 +11,14 @@ import { FailureNote } from '../../../ui/failure-note.tsx';
 export function SettingsDialog({ cluster, onClose }: { cluster: ClusterView; onClose: () => void }) {
   const { clusterId, heartbeatMs, electionTimeoutMs } = cluster;
   const [typed, setTyped] = useState<TypedSettings>({});
-  const [failure, setFailure] = useState<Failure | null>(null);
+  const { failure, ask } = useAsking();
   const settings = settingsChangeOf(typed);
   const save = async () => {
     if (settings === null) return;
-    setFailure(null);
-    try {
+    await ask(async () => {
       await engine().clusters.configure({ clusterId, heartbeatMs, electionTimeoutMs, settings });
       onClose();
-    } catch (error) {
-      setFailure(failureOf(error));
-    }
+    });
   };
   return (
     <Dialog

@@ -1,9 +1,9 @@
 import { type ReactNode, useState } from 'react';
 import { WhyField } from '../../../actions/why-field.tsx';
+import type { Asking } from '../../../live/use-asking.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Dialog } from '../../../ui/dialog.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
-import type { Asking } from './use-asking.ts';
 
 /** The cluster whose key is changed. */
 export interface ChangedCluster {

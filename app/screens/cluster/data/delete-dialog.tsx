@@ -1,11 +1,11 @@
 import { useState } from 'react';
 import { formatBytes } from '../../../../cluster-node/contract/wording.ts';
+import { useAsking } from '../../../live/use-asking.ts';
 import { engine } from '../../../state/connection.ts';
 import { TextField } from '../../../ui/field.tsx';
 import { formatCount } from '../../../words/format.ts';
 import { ChangeDialog, type ChangedCluster } from './change-dialog.tsx';
 import type { SeenKey } from './key-detail.tsx';
-import { useAsking } from './use-asking.ts';
 
 export type DeleteTarget = SeenKey & ChangedCluster;
 

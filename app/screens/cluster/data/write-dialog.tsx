@@ -2,6 +2,7 @@
 import { useState } from 'react';
 import { keyBytes } from '../../../../electron/contract/key-text.ts';
 import { type KeyValue, MAX_VALUE_BYTES } from '../../../../electron/contract/kv.ts';
+import { useAsking } from '../../../live/use-asking.ts';
 import { engine } from '../../../state/connection.ts';
 import { Button } from '../../../ui/button.tsx';
 import { TextField } from '../../../ui/field.tsx';
@@ -10,7 +11,6 @@ import { ChangeDialog, type ChangedCluster } from './change-dialog.tsx';
 import { base64OfDraft, draftOf } from './draft.ts';
 import { readKey } from './key-detail.tsx';
 import { latest } from './reading.ts';
-import { useAsking } from './use-asking.ts';
 import { problemOf, ValueField } from './value-field.tsx';
 import { ValueView } from './value-view.tsx';
 

@@ -1,6 +1,6 @@
 import { useState } from 'react';
-import type { Failure, HostView } from '../../../../electron/contract/model.ts';
-import { failureOf } from '../../../live/failure.ts';
+import type { HostView } from '../../../../electron/contract/model.ts';
+import { useAsking } from '../../../live/use-asking.ts';
 import { engine } from '../../../state/connection.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Dialog } from '../../../ui/dialog.tsx';
@@ -9,20 +9,13 @@ import { FailureNote } from '../../../ui/failure-note.tsx';
 /** Accepts the drives' current SMART values as the new baseline for changes. */
 export function AcceptDrives({ host, onAccepted }: { host: HostView; onAccepted: () => void }) {
   const [open, setOpen] = useState(false);
-  const [busy, setBusy] = useState(false);
-  const [failure, setFailure] = useState<Failure | null>(null);
-  const accept = async () => {
-    setBusy(true);
-    setFailure(null);
-    try {
+  const { isAsked, failure, ask } = useAsking();
+  const accept = () =>
+    ask(async () => {
       await engine().health.acceptDrives({ hostId: host.hostId });
       setOpen(false);
       onAccepted();
-    } catch (error) {
-      setFailure(failureOf(error));
-    }
-    setBusy(false);
-  };
+    });
   return (
     <>
       <Button size="sm" onClick={() => setOpen(true)}>
@@ -39,7 +32,7 @@ export function AcceptDrives({ host, onAccepted }: { host: HostView; onAccepted:
             <Button
               needsEngine
               look="primary"
-              disabled={busy}
+              disabled={isAsked}
               data-testid="accept-drives"
               onClick={() => void accept()}
             >

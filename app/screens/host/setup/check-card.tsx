@@ -1,7 +1,7 @@
 import { useCallback, useState } from 'react';
-import type { CheckItem, Failure, HostView } from '../../../../electron/contract/model.ts';
+import type { CheckItem, HostView } from '../../../../electron/contract/model.ts';
 import { CheckList } from '../../../actions/hosts/check-list.tsx';
-import { failureOf } from '../../../live/failure.ts';
+import { useAsking } from '../../../live/use-asking.ts';
 import { engine } from '../../../state/connection.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
@@ -11,25 +11,18 @@ import { FailureNote } from '../../../ui/failure-note.tsx';
 export function CheckCard({ host }: { host: HostView }) {
   const { hostId } = host;
   const [items, setItems] = useState<readonly CheckItem[] | null>(null);
-  const [busy, setBusy] = useState(false);
-  const [failure, setFailure] = useState<Failure | null>(null);
-  const check = useCallback(async () => {
-    setBusy(true);
-    setFailure(null);
-    try {
-      setItems((await engine().hosts.check({ hostId })).items);
-    } catch (error) {
-      setFailure(failureOf(error));
-    }
-    setBusy(false);
-  }, [hostId]);
+  const { isAsked, failure, ask } = useAsking();
+  const check = useCallback(
+    () => ask(async () => setItems((await engine().hosts.check({ hostId })).items)),
+    [ask, hostId],
+  );
   const again = useCallback(() => void check(), [check]);
   return (
     <Card title="Suitable for a node?" testId="host-check">
       <div className="grid gap-3">
         <div className="flex items-center gap-3">
-          <Button needsEngine disabled={busy || host.reachability.state !== 'reachable'} onClick={again}>
-            {busy ? 'Checking…' : items === null ? 'Check this host' : 'Check again'}
+          <Button needsEngine disabled={isAsked || host.reachability.state !== 'reachable'} onClick={again}>
+            {isAsked ? 'Checking…' : items === null ? 'Check this host' : 'Check again'}
           </Button>
           <p className="text-xs text-faint">Reads settings and measures. Nothing is installed.</p>
         </div>

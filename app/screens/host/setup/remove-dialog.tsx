@@ -3,10 +3,10 @@
  * start that. If the host is lost, files that are still on it are ignored.
  */
 import { useState } from 'react';
-import type { Failure, HostView } from '../../../../electron/contract/model.ts';
+import type { HostView } from '../../../../electron/contract/model.ts';
 import { MembersDialog } from '../../../actions/members/members-dialog.tsx';
-import { failureOf } from '../../../live/failure.ts';
 import { fleet } from '../../../live/fleet.ts';
+import { useAsking } from '../../../live/use-asking.ts';
 import { goTo } from '../../../route/router.ts';
 import { engine } from '../../../state/connection.ts';
 import { useStore } from '../../../state/store.ts';
@@ -18,8 +18,7 @@ import { Sentences } from '../../../ui/sentences.tsx';
 import { type Carried, carriedBy } from './carried.ts';
 
 export function RemoveDialog({ host, onClose }: { host: HostView; onClose: () => void }) {
-  const [busy, setBusy] = useState(false);
-  const [failure, setFailure] = useState<Failure | null>(null);
+  const { isAsked, failure, ask } = useAsking();
   const [typed, setTyped] = useState('');
   const [asked, setAsked] = useState<{ kind: 'replace' | 'remove'; node: Carried } | null>(null);
   const carried = carriedBy(host.hostId, useStore(fleet, (value) => value?.clusters) ?? []);
@@ -27,17 +26,11 @@ export function RemoveDialog({ host, onClose }: { host: HostView; onClose: () =>
   const isReached = host.reachability.state === 'reachable';
   const isGone = carried.length > 0 && counted.length === 0 && !isReached;
   const mayRemove = counted.length === 0 && (carried.length === 0 || (isGone && typed === host.name));
-  const remove = async () => {
-    setBusy(true);
-    setFailure(null);
-    try {
+  const remove = () =>
+    ask(async () => {
       await engine().hosts.remove({ hostId: host.hostId, isGone, confirmName: isGone ? typed : null });
       goTo({ screen: 'fleet' });
-    } catch (error) {
-      setFailure(failureOf(error));
-      setBusy(false);
-    }
-  };
+    });
   if (asked !== null) {
     const { kind, node } = asked;
     return <MembersDialog cluster={node.cluster} kind={kind} nodeId={node.nodeId} onClose={() => setAsked(null)} />;
@@ -55,11 +48,11 @@ export function RemoveDialog({ host, onClose }: { host: HostView; onClose: () =>
           <Button
             needsEngine
             look="danger"
-            disabled={busy || !mayRemove}
+            disabled={isAsked || !mayRemove}
             data-testid="host-remove-run"
             onClick={() => void remove()}
           >
-            {busy ? 'Removing…' : isGone ? 'Remove the lost host' : 'Remove from the fleet'}
+            {isAsked ? 'Removing…' : isGone ? 'Remove the lost host' : 'Remove from the fleet'}
           </Button>
         </>
       }
