@@ -34,7 +34,6 @@ import type { DiskEvents } from './runtime/events/disk-events.ts';
 import type { EventLog } from './runtime/events/event-log.ts';
 import type { DowntimePort } from './runtime/faults/effects.ts';
 import { NodeFaults } from './runtime/faults/node-faults.ts';
-import { bootClock } from './runtime/loop/boot-clock.ts';
 import { CoreLoop } from './runtime/loop/core-loop.ts';
 import { LogDisk } from './runtime/loop/log-disk.ts';
 import { PeerLinks } from './runtime/loop/peer-links.ts';
@@ -293,7 +292,7 @@ export class SynodNode {
     const { loaded, recovered, storage, snapshots, membership, eventLog, alarms } = this.#parts;
     const { self } = loaded;
     return new CoreLoop(createCore(loaded, recovered, this.#boot), {
-      nowMs: loaded.config.leaseReads === null ? () => performance.now() : bootClock(),
+      nowMs: () => performance.now(),
       log: storage,
       apply: (slot, value) => this.#state.apply(slot, value),
       decidesAlone: () => quorumSizesOf(membership.configuration).phase2 === 1,

@@ -12,7 +12,6 @@ import { firstConfiguration } from './contract/configuration.ts';
 import { type NodeParts, SynodNode } from './node.ts';
 import { helloOf } from './peer/codec.ts';
 import { Recorder } from './recorder/recorder.ts';
-import { leaseReadsOf } from './runtime/birth/create-core.ts';
 import { Alarms } from './runtime/events/alarms.ts';
 import type { DiskEvents } from './runtime/events/disk-events.ts';
 import { EventLog } from './runtime/events/event-log.ts';
@@ -25,7 +24,6 @@ import { StateAudit } from './runtime/state/state-audit.ts';
 import { NodeMeters } from './runtime/telemetry/sample.ts';
 import { plantSeed, refuseLessThanSeed } from './runtime/birth/seed.ts';
 import { type InstalledState, Snapshots } from './runtime/state/snapshots.ts';
-import { noteGrants } from './runtime/birth/grant-note.ts';
 import { type EntryDamagedError, isNoSpace } from './storage/errors.ts';
 import { dropFetched, openSnapshotStore } from './storage/snapshot-store.ts';
 import { openStorage } from './storage/storage.ts';
@@ -172,12 +170,6 @@ async function prepare(first: FirstParts, hooks: ProcessHooks, progress: (doing:
     onProgress: progress,
   });
   refuseLessThanSeed(loaded.seed, recovered.machine.appliedUpTo);
-  await noteGrants(dataDir, leaseReadsOf(config)?.durationMs ?? 0, (milliseconds) => {
-    const doing = `it waits ${milliseconds} ms for the end of read leases granted before electionTimeoutMs or leaseReads was changed`;
-    progress(doing);
-    logger.info({ milliseconds }, doing);
-    return sleep(milliseconds);
-  });
   membership.change(
     { configuration: recovered.configuration, fromSlot: recovered.configurationFrom },
     performance.now(),

@@ -24,9 +24,6 @@ export const memberAddressSchema = z.object({
 });
 export type MemberAddress = z.infer<typeof memberAddressSchema>;
 
-/** Milliseconds; also the longest that a read lease lasts. */
-export const MAX_ELECTION_TIMEOUT_MS = 60_000;
-
 export const nodeConfigSchema = z
   .object({
     formatVersion: z.literal(1),
@@ -72,7 +69,7 @@ export const nodeConfigSchema = z
       client: z.object({ ca: filePath, cert: filePath, key: filePath }).nullable(),
     }),
     heartbeatMs: z.number().int().min(5).max(10_000),
-    electionTimeoutMs: z.number().int().min(20).max(MAX_ELECTION_TIMEOUT_MS),
+    electionTimeoutMs: z.number().int().min(20).max(60_000),
     /** When a snapshot is due, as machine/snapshot-schedule.ts counts it; null: by its defaults. The same on all members. */
     snapshotRule: z
       .object({
@@ -82,14 +79,8 @@ export const nodeConfigSchema = z
       })
       .nullable()
       .default(null),
-    /**
-     * Whether the leader may answer reads under a lease; meant to be the same on all members. Clocks may differ in rate
-     * by `driftRatio` at most.
-     */
-    leaseReads: z
-      .object({ driftRatio: z.number().min(0).max(0.5) })
-      .nullable()
-      .default(null),
+    /** Has no effect. Earlier releases wrote it, and a file without it would count as changed on every host. */
+    leaseReads: z.null().default(null).catch(null),
     ...clusterSettingsSchema.shape,
   })
   .refine((config) => [...config.members, config.joining].some((member) => member?.nodeId === config.nodeId), {

@@ -50,8 +50,6 @@ export interface Prepare {
   /** The configuration that the candidate knows of at `fromSlot`; an acceptor that knows a later one refuses. */
   readonly configId: number;
   readonly fromSlot: Slot;
-  /** The leader of this ballot handed over to the candidate and no longer uses its lease; 0: none did. */
-  readonly leaseReleased: Ballot;
 }
 
 /** Something was accepted in this slot, but the disk lost the value. */
@@ -153,8 +151,6 @@ export interface HeartbeatReply {
   readonly decidedUpTo: Slot;
   /** It answers a heartbeat of the leader of the ballot `promised`. */
   readonly confirms: boolean;
-  /** For this many whole milliseconds after sending this, the sender promises no ballot above `promised`; 0: no such lease. */
-  readonly leaseGrantedMs: number;
 }
 
 /** Asks any peer for decided entries from `fromSlot` (inclusive). */

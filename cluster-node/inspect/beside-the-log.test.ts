@@ -146,8 +146,8 @@ test('what goes while one looks is passed over, and a link that leads nowhere is
   };
   checkKinds(dataDir, vanish);
   expect(seen.length).toBeGreaterThan(5);
-  symlinkSync('nowhere', join(dataDir, 'vowed'));
-  expect(() => checkKinds(dataDir)).toThrow(/vowed cannot be looked at, perhaps a link that leads nowhere/);
+  symlinkSync('nowhere', join(dataDir, 'disk-failed'));
+  expect(() => checkKinds(dataDir)).toThrow(/disk-failed cannot be looked at, perhaps a link that leads nowhere/);
 });
 
 test('a folder of a node without its log says to replace the node, and one that is none does not', async () => {

@@ -6,7 +6,6 @@
 import type { Ballot, MemberSlot, Slot } from '../contract/ballot.ts';
 import { type Accept, type Entry, MORE_ON_REQUEST, type Prepare } from '../contract/peer.ts';
 import { AnswerSizes } from './answer-sizes.ts';
-import type { LeaseGrant } from './lease.ts';
 import type { Membership } from './membership.ts';
 import type { Outbox } from './outbox.ts';
 import type { Peers } from './peers.ts';
@@ -41,7 +40,6 @@ interface Parts {
   readonly rules: PaxosRules;
   readonly membership: Membership;
   readonly peers: Peers;
-  readonly grant: LeaseGrant;
   readonly maxBatchBytes: number;
   readonly heartbeatMs: number;
   /** The limits that every leader observes. */
@@ -87,10 +85,9 @@ export class Acceptor {
     return configId >= this.#parts.membership.configId && ballot >= this.promised;
   }
 
-  /** Phase 1b. While a lease is granted a higher ballot gets no answer yet; its candidate asks again every heartbeat. */
+  /** Phase 1b. */
   onPrepare(from: MemberSlot, message: Prepare): void {
     if (!this.mayPromise(message)) return this.#refuse(from, message.ballot);
-    if (message.ballot > this.promised && this.#parts.grant.forbids(message.leaseReleased)) return;
     if (message.ballot > this.promised) this.raise(message.ballot);
     this.#sendPromise(from, message);
   }

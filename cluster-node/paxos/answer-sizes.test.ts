@@ -20,7 +20,6 @@ function sizeAfter(roundTripsMs: readonly number[], tookMs: number): number {
       promised: 0,
       confirms: false,
       decidedUpTo: 0,
-      leaseGrantedMs: 0,
     } as const;
     peers.onReply(peers.get(2) as Peer, reply, round * HEARTBEAT_MS + roundTripMs);
   }

@@ -55,7 +55,6 @@ export class Candidacy {
   /** When this candidacy last made progress. */
   progressAtMs: number;
   readonly #beganAtMs: number;
-  #leaseReleased: Ballot;
   #ownRecord: number;
   /** When the latest page arrived that was not the last of its report. */
   #pagedAtMs = Number.NEGATIVE_INFINITY;
@@ -64,11 +63,10 @@ export class Candidacy {
   #reported = new Map<Slot, Entry>();
   #parts: Parts;
 
-  /** Call right after this node's promise to itself was queued for the disk. For `leaseReleased`, see `Prepare`. */
-  constructor(parts: Parts, ballot: Ballot, leaseReleased: Ballot) {
+  /** Call right after this node's promise to itself was queued for the disk. */
+  constructor(parts: Parts, ballot: Ballot) {
     this.#parts = parts;
     this.ballot = ballot;
-    this.#leaseReleased = leaseReleased;
     this.configId = parts.membership.configId;
     this.fromSlot = parts.log.decidedUpTo + 1;
     this.progressAtMs = this.#beganAtMs = parts.out.nowMs;
@@ -107,7 +105,7 @@ export class Candidacy {
     if (report?.isComplete) return this.#pagedAtMs > atMs || this.#isPaging();
     // The other member probably holds the same undecided values.
     const isLong = report !== undefined || log.undecidedBytes > maxBatchBytes;
-    // A short answer is requested at every heartbeat: an acceptor may refuse because of a read lease, which can end at any time.
+    // A short answer is requested at every heartbeat: repeating it costs little, and a lost prepare delays the election.
     return isLong ? out.nowMs - atMs >= PAGE_PATIENCE_HEARTBEATS * heartbeatMs : out.nowMs > atMs;
   }
 
@@ -118,7 +116,7 @@ export class Candidacy {
     const fromSlot = this.#nextSlot(member);
     this.#questions.set(member, { fromSlot, atMs: out.nowMs });
     // The ballot must not be forgotten and used again, so it is on disk before anyone hears of it.
-    out.sendDurable(member, { kind: 'prepare', ballot, configId, fromSlot, leaseReleased: this.#leaseReleased });
+    out.sendDurable(member, { kind: 'prepare', ballot, configId, fromSlot });
   }
 
   #nextSlot(member: MemberSlot): Slot {

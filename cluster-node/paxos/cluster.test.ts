@@ -149,7 +149,7 @@ describe('a change of leader', () => {
     expect([1, 2, 3].map((member) => cluster.status(member).promised)).toEqual(ballots);
   });
 
-  it('is left to another candidate that a voter has promised more, while grants keep both waiting', () => {
+  it('is left to another candidate that a voter has promised more', () => {
     const cluster = new DiskCluster([1, 2, 3]);
     cluster.run(1000);
     const leader = cluster.leader();
@@ -160,7 +160,7 @@ describe('a change of leader', () => {
     cluster.give(candidate, { kind: 'message', from: leader, message: { kind: 'transferLeadership', ballot } });
     expect(cluster.status(candidate).role).toBe('candidate');
     // As if the third one had asked it meanwhile: nothing that this candidate proposes would be accepted there.
-    const message = { kind: 'prepare', ballot: ballot + 5 * 1024, configId: 1, fromSlot: 1, leaseReleased: 0 } as const;
+    const message = { kind: 'prepare', ballot: ballot + 5 * 1024, configId: 1, fromSlot: 1 } as const;
     cluster.give(voter, { kind: 'message', from: leader, message });
     cluster.run(HEARTBEAT_MS);
     expect(cluster.status(candidate).role).toBe('follower');

@@ -30,7 +30,7 @@ describe('an acceptor, by the sentences of Paxos Made Simple', () => {
       {
         kind: 'message',
         from: 3,
-        message: { kind: 'prepare', ballot: 2051, configId: 1, fromSlot: 1, leaseReleased: 0 },
+        message: { kind: 'prepare', ballot: 2051, configId: 1, fromSlot: 1 },
       },
       0,
     );
@@ -57,7 +57,7 @@ describe('an acceptor, by the sentences of Paxos Made Simple', () => {
       {
         kind: 'message',
         from: 3,
-        message: { kind: 'prepare', ballot: 2051, configId: 1, fromSlot: 1, leaseReleased: 0 },
+        message: { kind: 'prepare', ballot: 2051, configId: 1, fromSlot: 1 },
       },
       1,
     );
@@ -72,7 +72,7 @@ describe('an acceptor, by the sentences of Paxos Made Simple', () => {
       {
         kind: 'message',
         from: 2,
-        message: { kind: 'prepare', ballot: 1026, configId: 1, fromSlot: 1, leaseReleased: 0 },
+        message: { kind: 'prepare', ballot: 1026, configId: 1, fromSlot: 1 },
       },
       0,
     );
@@ -81,7 +81,7 @@ describe('an acceptor, by the sentences of Paxos Made Simple', () => {
       {
         kind: 'message',
         from: 2,
-        message: { kind: 'prepare', ballot: 3074, configId: 1, fromSlot: 1, leaseReleased: 0 },
+        message: { kind: 'prepare', ballot: 3074, configId: 1, fromSlot: 1 },
       },
       1,
     );
@@ -99,7 +99,7 @@ describe('an acceptor, by the sentences of Paxos Made Simple', () => {
       {
         kind: 'message',
         from: 3,
-        message: { kind: 'prepare', ballot: 2051, configId: 1, fromSlot: 1, leaseReleased: 0 },
+        message: { kind: 'prepare', ballot: 2051, configId: 1, fromSlot: 1 },
       },
       1,
     );
@@ -163,7 +163,6 @@ describe('a proposer, by the sentences of Paxos Made Simple', () => {
         promised: 0,
         decidedUpTo: 0,
         confirms: true,
-        leaseGrantedMs: 0,
       } as const;
       core.step({ kind: 'message', from, message: reply }, nowMs);
     }
@@ -231,7 +230,6 @@ describe('a proposer, by the sentences of Paxos Made Simple', () => {
       promised,
       decidedUpTo: 0,
       confirms,
-      leaseGrantedMs: 0,
     });
     const ready = expect.objectContaining({ kind: 'readReady' });
     expect(core.step({ kind: 'message', from: 2, message: reply(ballot - 1024, true) }, 502)).not.toContainEqual(ready);
@@ -363,15 +361,14 @@ describe('a follower', () => {
 });
 
 describe('client requests', () => {
-  it('wait for a leader for as long as grants to a dead one may keep others from leading, and four timeouts more', () => {
-    const leaseReads = { durationMs: 700, driftRatio: 0.01 };
-    const core = new PaxosCore({ ...OPTIONS, leaseReads }, null);
+  it('wait for a leader for four election timeouts', () => {
+    const core = new PaxosCore(OPTIONS, null);
     core.step({ kind: 'propose', request: { origin: 1, boot: 1, sequence: 1 }, value: Buffer.from('a write') }, 0);
     core.step({ kind: 'read', request: { origin: 1, boot: 1, sequence: 2 } }, 0);
     const refusedAt: number[] = [];
     for (let nowMs = 0; nowMs < 5000; nowMs += 10)
       for (const effect of core.step({ kind: 'tick' }, nowMs)) if (effect.kind === 'refuse') refusedAt.push(nowMs);
-    expect(refusedAt).toEqual([2700, 2700]);
+    expect(refusedAt).toEqual([2000, 2000]);
   });
 
   it('are given back as busy, not as leaderless, when the leader here had no room for them', () => {

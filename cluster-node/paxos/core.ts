@@ -25,7 +25,6 @@ import {
 import { Jitter } from './jitter.ts';
 import { Lag } from './lag.ts';
 import { Learner } from './learner.ts';
-import { LeaderLease, LeaseGrant } from './lease.ts';
 import { Membership } from './membership.ts';
 import { Outbox } from './outbox.ts';
 import { type Peer, Peers } from './peers.ts';
@@ -43,8 +42,6 @@ export class PaxosCore {
   readonly #membership: Membership;
   readonly #out: Outbox;
   readonly #log: ReplicaLog;
-  readonly #grant: LeaseGrant;
-  readonly #lease: LeaderLease;
   readonly #health: HealthComparison;
   readonly #peers: Peers;
   readonly #acceptor: Acceptor;
@@ -74,13 +71,9 @@ export class PaxosCore {
     this.#log = log;
     const peers = new Peers({ membership, rules, timeoutMs: options.electionTimeoutMs });
     this.#peers = peers;
-    const lease = options.leaseReads ?? null;
-    const grant = new LeaseGrant({ out, rules, lease }, recovered !== null);
-    this.#grant = grant;
     const { heartbeatMs } = options;
-    this.#lease = new LeaderLease({ out, rules, lease, membership, peers, heartbeatMs });
     const bounds = { maxBatchBytes, maxUndecidedSlots, maxUndecidedBytes, heartbeatMs };
-    this.#acceptor = new Acceptor({ out, log, rules, membership, peers, grant, ...bounds }, promised);
+    this.#acceptor = new Acceptor({ out, log, rules, membership, peers, ...bounds }, promised);
     this.#health = new HealthComparison({ out, peers, membership, options });
     const jitter = new Jitter(options.seed ^ Math.imul(self, 0x9e3779b1));
     this.#election = new Election({ out, peers, options, jitter }, promised);
@@ -129,8 +122,6 @@ export class PaxosCore {
       peers,
       election: this.#election,
       confirmation: this.#confirmation,
-      grant,
-      lease: this.#lease,
       health: this.#health,
       onNewLeader: () => this.#onNewLeader(),
       onLeadershipLost: () => this.#requests.onLeadershipLost(),
@@ -264,7 +255,6 @@ export class PaxosCore {
     const lateMs = nowMs - this.#tickedAtMs - heartbeatMs;
     this.#tickedAtMs = nowMs;
     if (lateMs > 0) this.#excuse(lateMs);
-    this.#lease.onTick();
     this.#proposer.onTick();
     if (nowMs - this.#roundAtMs < heartbeatMs) return;
     this.#roundAtMs = nowMs;
@@ -337,8 +327,7 @@ export class PaxosCore {
     } else if (this.#election.leader === peer.member && this.#election.forget()) this.#election.hasNewView = true;
     const { decidedUpTo } = this.#log;
     const confirms = leads && leaderBallot === promised;
-    const leaseGrantedMs = leads ? this.#grant.give(leaderBallot, promised) : 0;
-    this.#out.send(peer.member, { kind: 'heartbeatReply', sequence, promised, decidedUpTo, confirms, leaseGrantedMs });
+    this.#out.send(peer.member, { kind: 'heartbeatReply', sequence, promised, decidedUpTo, confirms });
   }
 
   #onHeartbeatReply(peer: Peer, message: HeartbeatReply): void {

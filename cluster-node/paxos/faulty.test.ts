@@ -32,7 +32,7 @@ const CHOSEN = entry(1, 2051, 'chosen');
 describe('a slot whose accepted value the disk lost', () => {
   it('is reported with every promise, and never as empty', () => {
     const cluster = started({ 1: { faulty: [{ slot: 3, ballot: 1026 }] }, 2: {}, 3: {} }, [1]);
-    const prepare = { kind: 'prepare', ballot: 4098, configId: 1, fromSlot: 5, leaseReleased: 0 } as const;
+    const prepare = { kind: 'prepare', ballot: 4098, configId: 1, fromSlot: 5 } as const;
     cluster.give(1, { kind: 'message', from: 2, message: prepare });
     expect(cluster.messagesOf(1, 'promise')).toEqual([
       expect.objectContaining({ last: true, entries: [], faulty: [{ slot: 3, ballot: 1026 }] }),
@@ -41,7 +41,7 @@ describe('a slot whose accepted value the disk lost', () => {
 
   it('of an unknown ballot was accepted under what was promised at most', () => {
     const cluster = started({ 1: { faulty: [{ slot: 3, ballot: null }] }, 2: {}, 3: {} }, [1]);
-    const prepare = { kind: 'prepare', ballot: 4098, configId: 1, fromSlot: 1, leaseReleased: 0 } as const;
+    const prepare = { kind: 'prepare', ballot: 4098, configId: 1, fromSlot: 1 } as const;
     cluster.give(1, { kind: 'message', from: 2, message: prepare });
     expect(cluster.messagesOf(1, 'promise')[0]?.faulty).toEqual([{ slot: 3, ballot: 2051 }]);
   });

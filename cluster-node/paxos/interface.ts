@@ -2,7 +2,7 @@
  * What goes into the core and what comes out of it.
  *
  * `step(state, input, nowMs) → effects`: the core does no I/O and has no clock or randomness of its own. The runtime
- * (cluster-node/node.ts) and the simulator (test/simulation) obey the same effects. An effect with `afterDurable: n`
+ * (cluster-node/node.ts) and the simulator (simulator/runtime.ts) obey the same effects. An effect with `afterDurable: n`
  * may only happen once every record with sequence ≤ n is on disk.
  */
 import type { Ballot, MemberSlot, Slot } from '../contract/ballot.ts';
@@ -36,18 +36,6 @@ export interface CoreOptions {
   readonly maxBatchBytes: number;
   /** Decided and applied slots kept in memory for peers that are a little behind; 4096 when left out. */
   readonly memorySlots?: number;
-  /**
-   * Lets the leader answer reads locally while a quorum has granted it a lease. null or omitted: off. After a restart
-   * it must not be shortened or turned off until the previous run's lease duration has passed.
-   */
-  readonly leaseReads?: LeaseReads | null;
-}
-
-export interface LeaseReads {
-  /** How long a grant binds, by the granter's clock. */
-  readonly durationMs: number;
-  /** Upper bound on how much faster or slower one member's clock runs than another's: 0.01 is one percent. */
-  readonly driftRatio: number;
 }
 
 /**

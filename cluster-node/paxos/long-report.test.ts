@@ -73,7 +73,7 @@ describe('a long report', () => {
     let rounds = 0;
     for (; pages.at(-1)?.last !== true && rounds < 20; rounds++) {
       const before = reports(cluster, acceptor).length;
-      const prepare = { kind: 'prepare', ballot, configId: 1, fromSlot, leaseReleased: 0 } as const;
+      const prepare = { kind: 'prepare', ballot, configId: 1, fromSlot } as const;
       cluster.give(acceptor, { kind: 'message', from: candidate, message: prepare });
       pages = reports(cluster, acceptor).slice(before);
       expect(pages.at(-1)?.last || pages.at(-1)?.page === MORE_ON_REQUEST).toBe(true);
@@ -109,7 +109,7 @@ describe('a long report', () => {
     for (const member of others) cluster.restart(member);
     const ballot = 1024 * 1000 + gone;
     for (const [at, timeouts] of [0.8, 0.8, 2.4].entries()) {
-      const prepare = { kind: 'prepare', ballot, configId: 1, fromSlot: at * 10 + 1, leaseReleased: 0 } as const;
+      const prepare = { kind: 'prepare', ballot, configId: 1, fromSlot: at * 10 + 1 } as const;
       for (const member of others) cluster.give(member, { kind: 'message', from: gone, message: prepare });
       cluster.run(timeouts * ELECTION_TIMEOUT_MS);
     }

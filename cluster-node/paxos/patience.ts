@@ -3,10 +3,7 @@ import type { CoreOptions } from './interface.ts';
 
 const GIVE_BACK_AFTER_TIMEOUTS = 4;
 
-/**
- * Milliseconds after which a request that found no leader is refused. While grants to a dead leader are in force no
- * other can lead, so that much is added.
- */
-export function patienceMs({ electionTimeoutMs, leaseReads }: CoreOptions): number {
-  return GIVE_BACK_AFTER_TIMEOUTS * electionTimeoutMs + (leaseReads?.durationMs ?? 0);
+/** Milliseconds after which a request that found no leader is refused. */
+export function patienceMs({ electionTimeoutMs }: CoreOptions): number {
+  return GIVE_BACK_AFTER_TIMEOUTS * electionTimeoutMs;
 }

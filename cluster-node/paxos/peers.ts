@@ -25,11 +25,6 @@ export interface Peer {
   /** Highest sequence of our heartbeats as leader of `repliedUnder` that it answered while it had promised that ballot. */
   repliedSequence: number;
   repliedUnder: Ballot;
-  /** Send time of the last heartbeat that it answered with a lease grant, to the leader of `grantedUnder`. */
-  grantSentAtMs: number;
-  /** Duration of that grant, which began some time after `grantSentAtMs`. */
-  grantedMs: number;
-  grantedUnder: Ballot;
   health: NodeHealth;
   /** As the peer claims; not verified. */
   decidedUpTo: Slot;
@@ -142,7 +137,6 @@ export class Peers {
       peer.repliedSequence = 0;
     }
     peer.repliedSequence = Math.max(peer.repliedSequence, message.sequence);
-    if (message.leaseGrantedMs > 0) this.#onGrant(peer, message);
   }
 
   /** Discounts `ms` of every peer's silence. */
@@ -211,15 +205,6 @@ export class Peers {
     return Math.max(claims[1] ?? 0, this.all.find(({ member }) => member === leader)?.decidedUpTo ?? 0);
   }
 
-  #onGrant(peer: Peer, { promised, sequence, leaseGrantedMs }: HeartbeatReply): void {
-    const sentAtMs = this.#sentAtMs[sequence % SENT_TIMES_KEPT] as number;
-    if (promised !== peer.grantedUnder) peer.grantSentAtMs = Number.NEGATIVE_INFINITY;
-    peer.grantedUnder = promised;
-    if (sentAtMs < peer.grantSentAtMs) return;
-    peer.grantSentAtMs = sentAtMs;
-    peer.grantedMs = leaseGrantedMs;
-  }
-
   #isAnswering(peer: Peer, nowMs: number): boolean {
     return peer.repliedAtMs !== null && nowMs - peer.repliedAtMs < this.#parts.timeoutMs;
   }
@@ -241,9 +226,6 @@ function unheard(member: MemberSlot): Peer {
     latencyMs: 0,
     repliedSequence: 0,
     repliedUnder: 0,
-    grantSentAtMs: Number.NEGATIVE_INFINITY,
-    grantedMs: 0,
-    grantedUnder: 0,
     health: { syncMs: 0, loopLagMs: 0, isDiskFull: false },
     decidedUpTo: 0,
     believedLeader: 0,

@@ -15,7 +15,6 @@ import type { HealthComparison } from './health-comparison.ts';
 import type { CoreOptions, CoreStatus } from './interface.ts';
 import { Leadership } from './leadership.ts';
 import type { Learner } from './learner.ts';
-import type { LeaderLease, LeaseGrant } from './lease.ts';
 import type { Membership } from './membership.ts';
 import type { Outbox } from './outbox.ts';
 import type { Peers } from './peers.ts';
@@ -36,8 +35,6 @@ interface Parts {
   readonly peers: Peers;
   readonly election: Election;
   readonly confirmation: ReadConfirmation;
-  readonly grant: LeaseGrant;
-  readonly lease: LeaderLease;
   readonly health: HealthComparison;
   readonly onNewLeader: () => void;
   readonly onLeadershipLost: () => void;
@@ -139,8 +136,7 @@ export class Proposer {
 
   /**
    * An acceptor that promised a higher ballot will never accept from this leader, so step down in favor of one that it
-   * can accept from. A candidate gives up for the same reason. Otherwise two candidates that wait for old leases to
-   * expire could keep deposing each other.
+   * can accept from. A candidate gives up for the same reason.
    */
   onForeignPromise(promised: Ballot): void {
     this.#parts.election.sawBallot(promised);
@@ -150,15 +146,13 @@ export class Proposer {
 
   /** The leader of the ballot that this node has promised hands over to it. */
   onTransferredTo(ballot: Ballot): void {
-    const { acceptor, membership, options, grant } = this.#parts;
+    const { acceptor, membership, options } = this.#parts;
     if (ballot !== acceptor.promised || this.leadership !== null || !membership.isVoter(options.self)) return;
-    // A grant from before a restart may still be in force. The leader repeats its message every heartbeat.
-    if (grant.forbids(ballot)) return;
-    this.#campaign('transfer', ballot);
+    this.#campaign('transfer');
   }
 
   onTransferAsked(target: MemberSlot): void {
-    const { out, peers, options, membership, lease } = this.#parts;
+    const { out, peers, options, membership } = this.#parts;
     const { leadership } = this;
     const peer = peers.get(target);
     const refuse = (reason: string) => out.event({ kind: 'transferFailed', target, reason });
@@ -169,8 +163,7 @@ export class Proposer {
       return refuse('the target is not another voter of the cluster');
     if (!peers.isConnected(peer, out.nowMs)) return refuse('the target is not connected');
     if (peer.health.isDiskFull) return refuse("the target's disk is full");
-    const release = () => lease.release(leadership.ballot);
-    this.#transfer = new Transfer({ out, options, leadership, release }, target);
+    this.#transfer = new Transfer({ out, options, leadership }, target);
   }
 
   onReconfigureAsked(change: ConfigurationChange): void {
@@ -202,28 +195,23 @@ export class Proposer {
   }
 
   registerRead(request: RequestId, replyTo: MemberSlot): boolean {
-    const { rules, log, lease, confirmation, options } = this.#parts;
+    const { rules, log, confirmation } = this.#parts;
     if (this.leadership === null || !rules.mayAnswerReads(this.leadership.tookOverStop)) return false;
     const readSlot = rules.readSlot(log.decidedUpTo, this.leadership.recoveredUpTo);
-    if (readSlot <= log.decidedUpTo && lease.holds(this.leadership.ballot)) {
-      // No heartbeat round will carry the decided slot to the origin, so send it now.
-      if (replyTo !== options.self) this.leadership.sendNotice(replyTo);
-      confirmation.answer(request, replyTo, readSlot);
-    } else confirmation.add(request, replyTo, readSlot);
+    confirmation.add(request, replyTo, readSlot);
     return true;
   }
 
   #considerCampaign(): void {
-    const { election, acceptor, peers, log, membership, grant, health } = this.#parts;
+    const { election, acceptor, peers, log, membership, health } = this.#parts;
     if (election.isContent(acceptor.promised)) return;
     if (election.forget()) election.hasNewView = true;
-    if (!membership.isVoter(membership.self) || grant.forbids(0)) return;
+    if (!membership.isVoter(membership.self)) return;
     const isBehind = log.lostSlots > 0 || peers.all.some((peer) => peer.decidedUpTo > log.decidedUpTo);
-    if (election.isDue({ isBehind, isImpaired: health.isImpaired() })) this.#campaign('noLeader', 0);
+    if (election.isDue({ isBehind, isImpaired: health.isImpaired() })) this.#campaign('noLeader');
   }
 
-  /** `leaseReleased`: the ballot whose leader handed over to this node; 0 otherwise. */
-  #campaign(reason: 'noLeader' | 'transfer' | 'reconfigured', leaseReleased: Ballot): void {
+  #campaign(reason: 'noLeader' | 'transfer' | 'reconfigured'): void {
     const { out, log, rules, membership, election, acceptor, options } = this.#parts;
     const ballot = rules.nextBallot(Math.max(election.highestSeen, acceptor.promised), options.self);
     acceptor.raise(ballot);
@@ -233,7 +221,7 @@ export class Proposer {
     out.event({ kind: 'electionStarted', ballot, reason });
     const { heartbeatMs, maxBatchBytes } = options;
     const parts = { out, log, rules, membership, heartbeatMs, maxBatchBytes };
-    this.#candidacy = new Candidacy(parts, ballot, leaseReleased);
+    this.#candidacy = new Candidacy(parts, ballot);
     this.#candidacy.sendPrepares();
   }
 
@@ -278,16 +266,14 @@ export class Proposer {
    * it campaigns.
    */
   #endReconfigured(): void {
-    const { membership, election, lease, options } = this.#parts;
+    const { membership, election, options } = this.#parts;
     const { configId } = membership;
     if (this.#candidacy !== null && this.#candidacy.configId !== configId) this.#candidacy = null;
     if (this.leadership === null || this.leadership.configId === configId) return;
-    const { ballot } = this.leadership;
-    lease.release(ballot);
     this.#change = null;
     this.#stepDown('reconfigured');
     if (!membership.isVoter(options.self)) return;
-    this.#campaign('reconfigured', ballot);
+    this.#campaign('reconfigured');
     // The others stay content until the prepare reaches them. If they were told earlier, they would campaign
     // themselves.
     election.hasNewView = false;

@@ -22,7 +22,7 @@ test.each([
     digest: digestOf(value),
   }));
   const options = { self: 1, configuration, heartbeatMs: 50, electionTimeoutMs: 500, seed: 1 };
-  const limits = { maxUndecidedSlots: 64, maxBatchBytes: 65536, memorySlots: 64, leaseReads: null };
+  const limits = { maxUndecidedSlots: 64, maxBatchBytes: 65536, memorySlots: 64 };
   const core = new PaxosCore(
     { ...options, ...limits },
     { promised: 1025, decidedUpTo: 0, accepted, faulty: [] },

@@ -48,11 +48,6 @@ export class ReadConfirmation {
     this.#waiting.push({ request, replyTo, readSlot, round: rules.confirmingRound(peers.sequence) });
   }
 
-  /** No proof is needed: this node holds a lease. */
-  answer(request: RequestId, replyTo: MemberSlot, readSlot: Slot): void {
-    this.#parts.answer(replyTo, { kind: 'readIndexReply', request, readSlot });
-  }
-
   /** Whether reads wait for a round that has not begun while no earlier one is in progress. */
   needsRound(): boolean {
     const oldest = this.#waiting[0];
@@ -76,7 +71,7 @@ export class ReadConfirmation {
     let count = 0;
     for (const read of this.#waiting) {
       if (read.round > confirmed || read.readSlot > decidedUpTo) break;
-      this.answer(read.request, read.replyTo, read.readSlot);
+      this.#parts.answer(read.replyTo, { kind: 'readIndexReply', request: read.request, readSlot: read.readSlot });
       count += 1;
     }
     if (count > 0) this.#waiting = this.#waiting.slice(count);

@@ -1,7 +1,7 @@
 /**
  * The rules on which safety rests, pure and in one place, so that they can be read beside their sources and broken one at a
  * time by the simulator's negative controls. First those of the paper (Lamport, "Paxos Made Simple", section 2.2), then what
- * a log of many slots, disks that lose things, reads and leases add to them.
+ * a log of many slots, disks that lose things, and reads add to them.
  *
  * Elections, batching, resending and routing are not here: they are about progress alone.
  */
@@ -10,7 +10,6 @@ import { digestOf } from '../basics/digest.ts';
 import { type Ballot, type MemberSlot, nextBallot, type Slot } from '../contract/ballot.ts';
 import { type Configuration, type QuorumSizes, votersOf } from '../contract/configuration.ts';
 import type { Entry, HeartbeatReply, PeerMessage } from '../contract/peer.ts';
-import type { LeaseReads } from './interface.ts';
 import { type QuorumSystem, quorumsOf } from './quorum.ts';
 
 export interface PaxosRules {
@@ -88,21 +87,6 @@ export interface PaxosRules {
    * before that leader restarted.
    */
   replyConfirms(reply: HeartbeatReply): boolean;
-
-  /** A member grants a lease only to the leader whose ballot it has promised. */
-  mayGrant(leaderBallot: Ballot, promised: Ballot): boolean;
-  /** When a grant made now ends. */
-  grantEnd(nowMs: number, lease: LeaseReads): number;
-  /** The latest time at which a grant made before a restart can end. */
-  grantEndAfterRestart(nowMs: number, lease: LeaseReads): number;
-  /** While a grant is in force the granting member answers no prepare of another ballot and does not campaign. */
-  isGrantInForce(untilMs: number, nowMs: number): boolean;
-  /** The leader of `released` gave up its lease: grants to it or to an earlier leader no longer bind. */
-  releases(released: Ballot, grantedTo: Ballot): boolean;
-  /** Until when a leader may rely on a grant for `grantedMs` that answers a heartbeat sent at `sentAtMs`. */
-  leaseEnd(sentAtMs: number, lease: LeaseReads, grantedMs: number): number;
-  /** A leader that starts a hand-over gives up its lease for as long as it leads under this ballot. */
-  isLeaseReleased(ballot: Ballot, released: Ballot): boolean;
 }
 
 const AFTER_DISK: ReadonlySet<PeerMessage['kind']> = new Set(['prepare', 'promise', 'accepted']);
@@ -135,12 +119,4 @@ export const PAXOS_RULES: PaxosRules = {
   readSlot: (decidedUpTo, recoveredUpTo) => Math.max(decidedUpTo, recoveredUpTo),
   confirmingRound: (sequence) => sequence + 1,
   replyConfirms: (reply) => reply.confirms,
-
-  mayGrant: (leaderBallot, promised) => leaderBallot === promised,
-  grantEnd: (nowMs, lease) => nowMs + lease.durationMs,
-  grantEndAfterRestart: (nowMs, lease) => nowMs + lease.durationMs,
-  isGrantInForce: (untilMs, nowMs) => nowMs < untilMs,
-  releases: (released, grantedTo) => released >= grantedTo && released > 0,
-  leaseEnd: (sentAtMs, lease, grantedMs) => sentAtMs + Math.min(lease.durationMs, grantedMs) * (1 - lease.driftRatio),
-  isLeaseReleased: (ballot, released) => ballot <= released,
 };

@@ -55,7 +55,6 @@ describe('a removed member', () => {
       ballot: 1024 * 1000 + goes,
       configId: 1,
       fromSlot: 1,
-      leaseReleased: 0,
     } as const;
     cluster.give(stays, { kind: 'message', from: goes, message: prepare });
     const nack = cluster.effects.findLast(({ effect }) => effect.kind === 'send' && effect.message.kind === 'nack');

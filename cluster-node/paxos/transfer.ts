@@ -12,8 +12,6 @@ interface Parts {
   readonly out: Outbox;
   readonly options: CoreOptions;
   readonly leadership: Leadership;
-  /** Releases the lease. This must happen before the target can announce the release. */
-  readonly release: () => void;
 }
 
 export class Transfer {
@@ -31,7 +29,7 @@ export class Transfer {
 
   /** Hands over once the target has caught up. Returns false on timeout; the leader then continues. */
   advance(): boolean {
-    const { out, options, leadership, release } = this.#parts;
+    const { out, options, leadership } = this.#parts;
     if (out.nowMs >= this.#deadlineMs) {
       leadership.isPaused = false;
       leadership.flush();
@@ -43,7 +41,6 @@ export class Transfer {
     const isWaiting = this.#sentAtMs !== null && out.nowMs - this.#sentAtMs < options.heartbeatMs;
     if (!isWaiting && leadership.isLevel(this.target)) {
       this.#sentAtMs = out.nowMs;
-      release();
       out.send(this.target, { kind: 'transferLeadership', ballot: leadership.ballot });
     }
     return true;

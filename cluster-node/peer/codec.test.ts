@@ -59,7 +59,6 @@ const messages: ((draw: Draw) => PeerMessage)[] = [
     ballot: d.integer(),
     configId: d.integer(),
     fromSlot: d.integer(),
-    leaseReleased: d.integer(),
   }),
   (d) => ({
     kind: 'promise',
@@ -92,7 +91,6 @@ const messages: ((draw: Draw) => PeerMessage)[] = [
     promised: d.integer(),
     decidedUpTo: d.integer(),
     confirms: d.flag(),
-    leaseGrantedMs: d.integer(),
   }),
   (d) => ({ kind: 'catchUpRequest', fromSlot: d.integer() }),
   (d) => ({
@@ -214,4 +212,15 @@ test('a frame that is empty or too long ends the stream', () => {
     bytes.writeUInt32LE(length, 0);
     expect(() => [...new FrameSplitter().push(bytes)]).toThrow(FrameError);
   }
+});
+
+test.each<[Frame, string]>([
+  [{ kind: 'prepare', ballot: 2051, configId: 1, fromSlot: 7 }, '04030800000000000001000000000000000700000000000000'],
+  [
+    { kind: 'heartbeatReply', sequence: 9, promised: 2051, decidedUpTo: 6, confirms: true },
+    '0a09000000000000000308000000000000060000000000000001',
+  ],
+])('a $kind has the bytes of earlier releases, and their field for read leases is skipped', (frame, hex) => {
+  expect(bodyOf(frame).toString('hex')).toBe(`${hex}0000000000000000`);
+  expect(decodeFrame(Buffer.from(`${hex}2c01000000000000`, 'hex'))).toEqual(frame);
 });

@@ -16,6 +16,8 @@ export const MAX_FRAME_BYTES = 16 * 1024 * 1024;
 const ENTRY_HEADER_BYTES = 24;
 const FAULTY_SLOT_BYTES = 16;
 const MAX_MEMBER_SLOT = 1023;
+/** The last field of a prepare and of a heartbeat's reply. Earlier releases expect it, and take 0 for "no read lease". */
+const UNUSED = 0;
 
 /** First frame of both sides. */
 export interface Hello {
@@ -157,7 +159,7 @@ function writeFields(writer: ByteWriter, frame: Frame): void {
     case 'pong':
       return;
     case 'prepare':
-      writer.integer(frame.ballot).integer(frame.configId).integer(frame.fromSlot).integer(frame.leaseReleased);
+      writer.integer(frame.ballot).integer(frame.configId).integer(frame.fromSlot).integer(UNUSED);
       return;
     case 'promise':
       writer.integer(frame.ballot).integer(frame.fromSlot).u32(frame.page).u8(Number(frame.last));
@@ -184,7 +186,7 @@ function writeFields(writer: ByteWriter, frame: Frame): void {
       return;
     case 'heartbeatReply':
       writer.integer(frame.sequence).integer(frame.promised).integer(frame.decidedUpTo);
-      writer.u8(Number(frame.confirms)).integer(frame.leaseGrantedMs);
+      writer.u8(Number(frame.confirms)).integer(UNUSED);
       return;
     case 'catchUpRequest':
       writer.integer(frame.fromSlot);
@@ -238,13 +240,12 @@ function readFields(reader: ByteReader, kind: Frame['kind']): Frame {
     case 'pong':
       return { kind };
     case 'prepare':
-      return {
+      return skipUnused(reader, {
         kind,
         ballot: reader.integer(),
         configId: reader.integer(),
         fromSlot: reader.integer(),
-        leaseReleased: reader.integer(),
-      };
+      });
     case 'promise':
       return {
         kind,
@@ -276,14 +277,13 @@ function readFields(reader: ByteReader, kind: Frame['kind']): Frame {
         health: readHealth(reader),
       };
     case 'heartbeatReply':
-      return {
+      return skipUnused(reader, {
         kind,
         sequence: reader.integer(),
         promised: reader.integer(),
         decidedUpTo: reader.integer(),
         confirms: reader.flag(),
-        leaseGrantedMs: reader.integer(),
-      };
+      });
     case 'catchUpRequest':
       return { kind, fromSlot: reader.integer() };
     case 'catchUpEntries':
@@ -305,6 +305,11 @@ function readFields(reader: ByteReader, kind: Frame['kind']): Frame {
     case 'transferLeadership':
       return { kind, ballot: reader.integer() };
   }
+}
+
+function skipUnused(reader: ByteReader, frame: Frame): Frame {
+  reader.integer();
+  return frame;
 }
 
 function writeEntries(writer: ByteWriter, entries: readonly Entry[]): void {

@@ -12,7 +12,6 @@ const FOLDERS = new Set([LOG_FOLDER, 'snapshots']);
 const FILES = new Set([
   'superblock',
   MARK_FILE,
-  'vowed',
   'disk-failed',
   'lock',
   'lock-owner',

@@ -33,11 +33,8 @@ async function readThrough(sleeper: TestNode, load: Load): Promise<void> {
   client.close();
 }
 
-test.each([
-  { reads: 'by asking', leaseReads: null },
-  { reads: 'under leases', leaseReads: { driftRatio: 0.1 } },
-])('a leader that was paused answers no read from the past, $reads, and follows', async ({ leaseReads }) => {
-  cluster = await createTestCluster(3, { leaseReads });
+test('a leader that was paused answers no read from the past, and follows', async () => {
+  cluster = await createTestCluster(3);
   cluster.start();
   await cluster.leader(cluster.nodes, PATIENCE_MS);
   const load = new Load(cluster.clients(), { seed: crashSeed, clients: 6 });

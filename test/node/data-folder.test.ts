@@ -254,7 +254,7 @@ test.each([
   'lock-owner',
   'peers.json',
   'quarantine.json',
-  'vowed.tmp',
+  'disk-failed.tmp',
   'log/0000000000000001.log',
   'snapshots/writing.tmp',
   '../born.json',
@@ -295,9 +295,9 @@ test.each(['log', 'snapshots', '.'])('a file in the place of the folder %s refus
 test('a socket and a link that leads nowhere refuse the start, and what a file system keeps in the folder does not', async () => {
   await writeAndKill(1);
   const at = (file: string) => join(node.dir, 'data', file);
-  const server = createServer().listen(at('vowed.tmp'));
+  const server = createServer().listen(at('disk-failed.tmp'));
   await once(server, 'listening');
-  await expectRefusal(nodeExitCodes.dataRefused, /vowed.tmp is a socket where a file should be/);
+  await expectRefusal(nodeExitCodes.dataRefused, /disk-failed.tmp is a socket where a file should be/);
   server.close();
   symlinkSync('/nowhere/at/all', at('peers.json.tmp'));
   await expectRefusal(nodeExitCodes.dataRefused, /peers.json.tmp cannot be looked at, perhaps a link/);

@@ -147,26 +147,22 @@ export interface ClusterLine {
   /** Who leads when the story begins; 0: nobody yet. */
   readonly leader: MemberSlot;
   readonly seed: number;
-  /** 0: no lease reads. */
-  readonly leaseMs: number;
   /** Decided slots kept in memory. */
   readonly memorySlots: number;
 }
 
 /** The first input line of every scenario. */
-export const CLUSTER_USAGE =
-  'cluster 3 [led by 1] [seed 7] [leases 200ms] [memory 2]     nodes 1 to 3 start, all voters';
+export const CLUSTER_USAGE = 'cluster 3 [led by 1] [seed 7] [memory 2]     nodes 1 to 3 start, all voters';
 
 /** null: the line is another sentence. */
 export function parseCluster(line: string): ClusterLine | null {
-  const found = /^cluster (\d+)(?: led by (\d+))?(?: seed (\d+))?(?: leases (\d+)ms)?(?: memory (\d+))?$/.exec(line);
+  const found = /^cluster (\d+)(?: led by (\d+))?(?: seed (\d+))?(?: memory (\d+))?$/.exec(line);
   if (found === null) return null;
-  const [, size, leader = 0, seed = 1, leaseMs = 0, memorySlots = 4096] = found;
+  const [, size, leader = 0, seed = 1, memorySlots = 4096] = found;
   return {
     size: Number(size),
     leader: Number(leader),
     seed: Number(seed),
-    leaseMs: Number(leaseMs),
     memorySlots: Number(memorySlots),
   };
 }

@@ -64,10 +64,8 @@ export function isHeartbeat({ kind }: PeerMessage): boolean {
 
 export function messageWords(message: PeerMessage): string {
   switch (message.kind) {
-    case 'prepare': {
-      const released = message.leaseReleased === 0 ? '' : `, after ${formatBallot(message.leaseReleased)} handed over`;
-      return `prepare ${formatBallot(message.ballot)} from slot ${message.fromSlot}${released}`;
-    }
+    case 'prepare':
+      return `prepare ${formatBallot(message.ballot)} from slot ${message.fromSlot}`;
     case 'promise':
       return `promise ${formatBallot(message.ballot)}: ${reportWords(message)}`;
     case 'accept': {
@@ -85,8 +83,7 @@ export function messageWords(message: PeerMessage): string {
     }
     case 'heartbeatReply': {
       const confirms = message.confirms ? ', confirms' : '';
-      const grants = message.leaseGrantedMs > 0 ? `, grants ${message.leaseGrantedMs} ms` : '';
-      return `reply ${message.sequence}: promised ${formatBallot(message.promised)}${confirms}${grants}`;
+      return `reply ${message.sequence}: promised ${formatBallot(message.promised)}${confirms}`;
     }
     case 'catchUpRequest':
       return `what is decided from slot ${message.fromSlot} on?`;

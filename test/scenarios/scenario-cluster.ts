@@ -32,7 +32,7 @@ export class ScenarioCluster {
   #story = new Story();
   #chosen = new Map<Slot, string>();
 
-  constructor({ size, leader, seed, leaseMs, memorySlots }: ClusterLine, rules: PaxosRules) {
+  constructor({ size, leader, seed, memorySlots }: ClusterLine, rules: PaxosRules) {
     const members = Array.from({ length: size }, (_, at) => at + 1);
     this.rules = rules;
     this.options = {
@@ -43,7 +43,6 @@ export class ScenarioCluster {
       maxUndecidedSlots: 100,
       maxBatchBytes: 4096,
       memorySlots,
-      leaseReads: leaseMs === 0 ? null : { durationMs: leaseMs, driftRatio: 0.01 },
     };
     for (const member of members) this.#nodes.set(member, new ScenarioNode(this, member));
     for (const node of this.#nodes.values()) node.start();

@@ -45,7 +45,6 @@ describe('a scenario', () => {
       'promise-waits-for-disk.txt': { waitsForDisk: () => false },
       'corrupt-record.txt': { mayHide: () => false },
       'reconfiguration-remove.txt': { isLast: () => false },
-      'lease-read.txt': { isGrantInForce: () => false },
       'read-index.txt': { confirmingRound: () => 0 },
       'duel.txt': { mayAccept: () => true },
     };

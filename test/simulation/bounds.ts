@@ -15,7 +15,6 @@ export function boundsOf(
     maxUndecidedBytes: isUnbounded ? Number.MAX_SAFE_INTEGER : mix.maxUndecidedBytes,
     maxBatchBytes: sendsAll ? Number.MAX_SAFE_INTEGER : mix.maxBatchBytes,
     memorySlots: mix.memorySlots,
-    leaseReads: mix.leaseReads,
   };
 }
 

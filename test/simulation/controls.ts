@@ -145,16 +145,11 @@ export const CONTROLS = {
       firstSlot === 1 ? state : { ...state, promised: Math.max(0, ...state.accepted.map(({ ballot }) => ballot)) },
   }),
 
-  // Reads and leases.
+  // Reads.
   'reads before it has applied': runtime({ readsBeforeApplied: true }),
   'reads past what earlier leaders decided': rule({ readSlot: (decidedUpTo) => decidedUpTo }),
   'reads without a round': rule({ confirmingRound: () => 0 }),
   'reads on the strength of an earlier round': rule({ confirmingRound: (sequence) => sequence }),
-  'grants a lease and promises all the same': rule({ isGrantInForce: () => false }),
-  'ends a grant when anyone asks': rule({ releases: () => true }),
-  'forgets its grant at a crash': rule({ grantEndAfterRestart: (nowMs) => nowMs }),
-  'a lease that never ends': rule({ leaseEnd: (sentAtMs) => sentAtMs + 1e9 }),
-  'keeps its lease when it hands over': rule({ isLeaseReleased: () => false }),
 
   // Leases of clients, and the locks on them.
   'ends a lease that was renewed since': runtime({ endsRenewedLeases: true }),

@@ -250,7 +250,7 @@ export class SeededNode extends SimulatedRuntime {
   #reportAll(to: MemberSlot, report: Extract<PeerMessage, { kind: 'promise' }>): void {
     this.send(to, { ...report, page: 0 });
     const fromSlot = (report.entries.at(-1)?.slot ?? 0) + 1;
-    const next = { kind: 'prepare', configId: Number.MAX_SAFE_INTEGER, fromSlot, leaseReleased: 0 } as const;
+    const next = { kind: 'prepare', configId: Number.MAX_SAFE_INTEGER, fromSlot } as const;
     this.give({ kind: 'message', from: to, message: { ...next, ballot: report.ballot } });
   }
 

@@ -158,9 +158,7 @@ class Simulation {
     }
     // A newly added member may not know yet that it is one; until then it has no leader.
     const aware = core.filter(knowsItself);
-    // Nobody may lead before the grants to the last leader have ended.
-    const grantedMs = this.#mix.leaseReads?.durationMs ?? 0;
-    const boundMs = LIVENESS_BOUND_MS + grantedMs + this.#sizesMs(core);
+    const boundMs = LIVENESS_BOUND_MS + this.#sizesMs(core);
     this.#expectWithin(boundMs, 'every request ends', () =>
       core.every((node) => node.clients.waitingCount === 0 || !this.#isMember(node)),
     );
@@ -173,7 +171,7 @@ class Simulation {
     this.#expectWithin(levelMs, 'all nodes level', () => areLevel(nodes.filter((node) => this.#isMember(node))));
     // Nodes that have caught up may still have a backlog of undecided values, and full links.
     const members = nodes.filter((node) => this.#isMember(node));
-    this.#expectLeader(members, LIVENESS_BOUND_MS + grantedMs + this.#sizesMs(members));
+    this.#expectLeader(members, LIVENESS_BOUND_MS + this.#sizesMs(members));
   }
 
   /** Somebody leads, and a write through each of them succeeds; one that is refused meanwhile is sent again. */

@@ -4,10 +4,10 @@
  * fault-schedule.ts.
  */
 import type { Random } from '../../cluster-node/basics/random.ts';
-import { DEFAULT_UNDECIDED_BYTES, type LeaseReads } from '../../cluster-node/paxos/interface.ts';
+import { DEFAULT_UNDECIDED_BYTES } from '../../cluster-node/paxos/interface.ts';
 import { drawPace, type Pace } from './pace.ts';
 
-/** The maximum drift between two clocks that operators may assume; lease reads rely on it. */
+/** The maximum drift between two clocks. */
 const MAX_DRIFT_RATIO = 0.02;
 
 export interface Mix {
@@ -27,7 +27,6 @@ export interface Mix {
   readonly hintsLinks: boolean;
   /** Each node's clock runs faster or slower by up to this share; 0: all alike. */
   readonly driftRatio: number;
-  readonly leaseReads: LeaseReads | null;
   /** Learners are added and promoted, members are removed, and quorum sizes change. */
   readonly changesMembers: boolean;
   /** Nodes have the product's log over bytes, not a list of records. */
@@ -54,7 +53,7 @@ const HEAVY = {
 } as const;
 
 export function drawMix(random: Random): Mix {
-  const mix = {
+  const first = {
     memberCount: random.pick([1, 2, 3, 3, 3, 3, 3, 4, 5, 5, 5, 7]),
     delayMsMean: random.pick([0.2, 1, 5, 30]),
     syncMsMean: random.pick([0.1, 1, 10, 60]),
@@ -67,9 +66,11 @@ export function drawMix(random: Random): Mix {
     memorySlots: random.pick([2, 20, 4096]),
     hintsLinks: random.chance(0.5),
     driftRatio: random.pick([0, 0, 0.005, MAX_DRIFT_RATIO]),
-    leaseReads: random.chance(0.4)
-      ? { durationMs: random.pick([200, 450, 1000]), driftRatio: MAX_DRIFT_RATIO * 1.01 }
-      : null,
+  };
+  // These draws decide nothing. Without them, the seeds that tests name would tell other histories.
+  if (random.chance(0.4)) random.next();
+  const mix = {
+    ...first,
     changesMembers: random.chance(0.4),
     hasRealLog: random.chance(0.4),
     safetyMs: random.between(800, 5000),

@@ -1,7 +1,5 @@
 /** Creates the Paxos core from the node's configuration and its recovered state. */
 import { PaxosCore } from '../../paxos/core.ts';
-import type { NodeConfig } from '../../contract/node-config.ts';
-import type { LeaseReads } from '../../paxos/interface.ts';
 import type { LoadedConfig } from './load-config.ts';
 import type { RecoveredNode } from './recover.ts';
 
@@ -22,12 +20,6 @@ export function createCore({ config, self }: LoadedConfig, recovered: RecoveredN
     electionTimeoutMs,
     seed: boot % 2 ** 32,
     ...CORE_LIMITS,
-    leaseReads: leaseReadsOf(config),
   };
   return new PaxosCore(options, recovered.core);
-}
-
-/** The read leases that this node grants, if any. They last no longer than an election timeout, so they do not delay a failover much. */
-export function leaseReadsOf({ leaseReads, electionTimeoutMs }: NodeConfig): LeaseReads | null {
-  return leaseReads && { durationMs: electionTimeoutMs, driftRatio: leaseReads.driftRatio };
 }

@@ -8,7 +8,6 @@ const prepare = (ballot: number): PeerMessage => ({
   ballot,
   configId: 1,
   fromSlot: 1,
-  leaseReleased: 0,
 });
 
 it('lets no entry in whose ballot is above that of its message', () => {

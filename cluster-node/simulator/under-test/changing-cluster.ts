@@ -44,7 +44,6 @@ export class ChangingCluster {
   changes = 0;
   reads = 0;
   readonly #rules: PaxosRules;
-  readonly #hasLeases: boolean;
   #random: Jitter;
   #underWay: { readonly from: MemberSlot; readonly to: MemberSlot; readonly message: PeerMessage }[] = [];
   #later: { readonly member: MemberSlot; readonly input: Input }[] = [];
@@ -54,7 +53,6 @@ export class ChangingCluster {
   constructor(seed: number, rules: PaxosRules = PAXOS_RULES) {
     this.#rules = rules;
     this.#random = new Jitter(seed);
-    this.#hasLeases = seed % 2 === 0;
     const members = Array.from({ length: 1 + (seed % 5) }, (_, at) => at + 1);
     this.governance = new Governance(firstConfiguration(members.map(exampleMember)));
     for (const member of members) this.#start(member);
@@ -131,7 +129,6 @@ export class ChangingCluster {
       seed: this.#below(2 ** 31),
       maxUndecidedSlots: 20,
       maxBatchBytes: 100,
-      leaseReads: this.#hasLeases ? { durationMs: 200, driftRatio: 0.01 } : null,
     };
     node.life += 1;
     node.durable = 0;

@@ -1,4 +1,5 @@
-/** With leases the leader answers reads by itself, for as long as what the others granted lasts; without, it has to ask. */
+/** A leader answers a read only after asking a quorum, whatever its configuration says. */
+import { readFileSync, writeFileSync } from 'node:fs';
 import { afterEach, expect, test, vi } from 'vitest';
 import { createTestCluster, type TestCluster } from '../fixtures/test-cluster.ts';
 import { until } from '../fixtures/until.ts';
@@ -12,17 +13,16 @@ const READ_TIMEOUT_MS = 700;
 let cluster: TestCluster;
 afterEach(() => cluster.close());
 
-test.each([
-  { leaseReads: { driftRatio: 0.1 }, answers: true },
-  { leaseReads: null, answers: false },
-])('leases $leaseReads: a leader whose followers have just fallen silent answers: $answers', async (given) => {
-  const { leaseReads, answers } = given;
-  cluster = await createTestCluster(3, { leaseReads, electionTimeoutMs: ELECTION_TIMEOUT_MS });
+test('a leader whose followers are silent answers no read, also with a configuration that names lease reads', async () => {
+  cluster = await createTestCluster(3, { electionTimeoutMs: ELECTION_TIMEOUT_MS });
+  for (const { configPath } of cluster.nodes) {
+    const config: unknown = JSON.parse(readFileSync(configPath, 'utf8'));
+    writeFileSync(configPath, JSON.stringify(Object.assign({}, config, { leaseReads: { driftRatio: 0.1 } })));
+  }
   const leader = await cluster.begin(20_000);
   const client = cluster.client(leader);
   await client.put('key', 'old');
   await client.put('key', 'new');
-  // A round of heartbeats after that, so that there is a lease.
   await until('a read', async () => (await client.get('key')) === 'new');
   const others = cluster.nodes.filter((node) => node !== leader);
   for (const node of others) node.signal('SIGSTOP');
@@ -31,9 +31,7 @@ test.each([
       (value) => value,
       () => 'no answer',
     );
-  expect(await read()).toBe(answers ? 'new' : 'no answer');
-  // No lease lasts longer than an election takes.
-  await until('the end of it', async () => (await read()) === 'no answer');
+  expect(await read()).toBe('no answer');
   for (const node of others) node.signal('SIGCONT');
   expect(await until('an answer', async () => (await read()) === 'new', 20_000)).toBe(true);
   client.close();
