@@ -2,7 +2,8 @@
 import { describe, expect, it } from 'vitest';
 import { digestOf } from '../basics/digest.ts';
 import type { Entry } from '../contract/peer.ts';
-import { DiskCluster, ELECTION_TIMEOUT_MS } from '../simulator/under-test/disk-cluster.ts';
+import { DiskCluster } from '../simulator/under-test/disk-cluster.ts';
+import { ELECTION_TIMEOUT_MS } from '../simulator/under-test/stepped-cluster.ts';
 
 const MAX_UNDECIDED_SLOTS = 10;
 

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { DiskCluster, ELECTION_TIMEOUT_MS, HEARTBEAT_MS, TICK_MS } from '../simulator/under-test/disk-cluster.ts';
+import { DiskCluster } from '../simulator/under-test/disk-cluster.ts';
+import { ELECTION_TIMEOUT_MS, HEARTBEAT_MS, TICK_MS } from '../simulator/under-test/stepped-cluster.ts';
 
 describe('the core in a cluster', () => {
   it('elects one leader, decides what any member takes in, and delivers it in one order everywhere', () => {
@@ -18,7 +19,7 @@ describe('the core in a cluster', () => {
     cluster.run(500);
     cluster.propose(1, 'v', 1);
     cluster.give(1, { kind: 'read', request: { origin: 1, boot: 1, sequence: 2 } });
-    for (const member of cluster.cores.keys()) expect(cluster.delivered(member)).toEqual(['v']);
+    for (const member of cluster.processes.keys()) expect(cluster.delivered(member)).toEqual(['v']);
     expect(cluster.effects.map(({ effect }) => effect)).toContainEqual(
       expect.objectContaining({ kind: 'readReady', readSlot: 1 }),
     );

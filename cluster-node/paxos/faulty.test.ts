@@ -57,7 +57,7 @@ describe('a slot whose accepted value the disk lost', () => {
     expect(cluster.leaders()).toHaveLength(1);
     for (const member of [1, 2, 3]) expect(cluster.delivered(member)).toEqual(['chosen']);
     expect(cluster.status(1).faultySlots).toBe(0);
-    expect(cluster.disk(1).accepted.get(1)?.value).toEqual(CHOSEN.value);
+    expect(cluster.disk(1).entry(1)?.value).toEqual(CHOSEN.value);
   });
 
   it('does not stop a quorum of the others, and is accepted anew', () => {
@@ -129,7 +129,7 @@ describe('a slot whose accepted value the disk lost', () => {
     cluster.restart(damaged, (state) => ({
       ...state,
       decidedUpTo: 1,
-      accepted: [3, 5].map((slot) => cluster.disk(damaged).accepted.get(slot) as Entry),
+      accepted: [3, 5].map((slot) => cluster.disk(damaged).entry(slot) as Entry),
       faulty: [2, 4].map((slot) => ({ slot, ballot: null })),
     }));
     expect(cluster.status(damaged).faultySlots).toBe(2);
@@ -160,8 +160,8 @@ describe('a learner', () => {
     cluster.isolate(sleeper);
     for (let i = 1; i <= 20; i++) cluster.propose(leader, `v${i}`, i);
     for (const damaged of [leader, other]) {
-      const lost = cluster.disk(damaged).accepted.get(damaged === leader ? 3 : 7) as Entry;
-      cluster.disk(damaged).accepted.delete(lost.slot);
+      const lost = cluster.disk(damaged).entry(damaged === leader ? 3 : 7) as Entry;
+      cluster.disk(damaged).entries[lost.slot] = undefined;
     }
     cluster.cut.clear();
     cluster.run(2000);

@@ -36,7 +36,7 @@ describe('a leader that is ill', () => {
     const leader = cluster.leader();
     const [unheard, ...others] = [1, 2, 3, 4].filter((member) => member !== leader) as [number, number, number];
     cluster.cutBoth(leader, unheard);
-    cluster.hanging.set(leader, 0);
+    cluster.hanging.add(leader);
     cluster.propose(leader, 'a', 1);
     cluster.give(leader, { kind: 'health', health: { ...WELL, syncMs: 100 } });
     expect(cluster.delivered(others[0])).toEqual([]);

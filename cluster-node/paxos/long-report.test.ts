@@ -1,7 +1,8 @@
 /** Acceptors may hold a lot of accepted but undecided data: up to 64 MiB in production. */
 import { describe, expect, it } from 'vitest';
 import { MORE_ON_REQUEST, type PromiseMessage } from '../contract/peer.ts';
-import { DiskCluster, ELECTION_TIMEOUT_MS, HEARTBEAT_MS } from '../simulator/under-test/disk-cluster.ts';
+import { DiskCluster } from '../simulator/under-test/disk-cluster.ts';
+import { ELECTION_TIMEOUT_MS, HEARTBEAT_MS } from '../simulator/under-test/stepped-cluster.ts';
 
 const VALUES = 90;
 const VALUE = 'x'.repeat(99);
@@ -51,7 +52,7 @@ describe('a long report', () => {
   it('is not asked for page by page where the acceptor sends all of it at once, as version 0.1.0 does', () => {
     const { cluster, candidate, acceptor, ballot } = campaign();
     const asked = cluster.messagesOf(candidate, 'prepare').length;
-    const accepted = [...cluster.disk(acceptor).accepted.values()];
+    const accepted = cluster.disk(acceptor).entries.filter((entry) => entry !== undefined);
     const PAGE = 30;
     for (let page = 0; page * PAGE < VALUES; page++) {
       const entries = accepted.slice(page * PAGE, (page + 1) * PAGE);
@@ -86,7 +87,7 @@ describe('a long report', () => {
 
   it('is not discarded by its candidate when nothing arrives for two election timeouts near its end', () => {
     const { cluster, candidate, acceptor, ballot } = campaign();
-    const accepted = [...cluster.disk(acceptor).accepted.values()];
+    const accepted = cluster.disk(acceptor).entries.filter((entry) => entry !== undefined);
     const PAGE = VALUES / 3;
     for (const [at, timeouts] of [0.8, 0.8, 2].entries()) {
       cluster.run(timeouts * ELECTION_TIMEOUT_MS);

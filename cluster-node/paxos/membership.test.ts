@@ -2,7 +2,8 @@ import { describe, expect, it } from 'vitest';
 import { digestOf } from '../basics/digest.ts';
 import { encodeConfiguration } from '../contract/configuration.ts';
 import { exampleMember } from '../simulator/example-member.ts';
-import { DiskCluster, ELECTION_TIMEOUT_MS, HEARTBEAT_MS, TICK_MS } from '../simulator/under-test/disk-cluster.ts';
+import { DiskCluster } from '../simulator/under-test/disk-cluster.ts';
+import { ELECTION_TIMEOUT_MS, HEARTBEAT_MS, TICK_MS } from '../simulator/under-test/stepped-cluster.ts';
 
 const { memberSlot: _, ...FOURTH } = exampleMember(4);
 const ADD_FOURTH = { kind: 'addLearner', member: FOURTH } as const;

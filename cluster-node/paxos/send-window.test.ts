@@ -38,7 +38,7 @@ describe('what followers send to a leader that decides nothing for long', () => 
     const leader = cluster.leader();
     const origin = leader === 1 ? 2 : 1;
     const decidedUpTo = cluster.status(leader).decidedUpTo;
-    for (const member of [1, 2, 3]) cluster.hanging.set(member, 0);
+    for (const member of [1, 2, 3]) cluster.hanging.add(member);
     for (const sequence of [1, 2, 3]) cluster.propose(origin, `value ${sequence}`, sequence);
     cluster.run(5000);
     expect(cluster.messagesOf(origin, 'forward').length).toBeGreaterThan(9);

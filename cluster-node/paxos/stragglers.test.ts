@@ -1,7 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import type { Entry } from '../contract/peer.ts';
 import { exampleMember } from '../simulator/example-member.ts';
-import { DiskCluster, ELECTION_TIMEOUT_MS, TICK_MS } from '../simulator/under-test/disk-cluster.ts';
+import { DiskCluster } from '../simulator/under-test/disk-cluster.ts';
+import { ELECTION_TIMEOUT_MS, TICK_MS } from '../simulator/under-test/stepped-cluster.ts';
 
 const { memberSlot: _, ...FOURTH } = exampleMember(4);
 const ADD_FOURTH = { kind: 'addLearner', member: FOURTH } as const;
@@ -168,7 +169,7 @@ describe('a node that missed changes', () => {
     expect(cluster.status(lagging).role).toBe('follower');
     expect(cluster.messagesOf(lagging, 'catchUpRequest')).toHaveLength(1);
     stand();
-    const stop = cluster.disk(other).accepted.get(1);
+    const stop = cluster.disk(other).entry(1);
     const message = {
       kind: 'catchUpEntries',
       fromSlot: 1,

@@ -3,47 +3,31 @@
  * script says. It tells what happens, one line each, and stops at two values for one slot.
  */
 import type { MemberSlot, Slot } from '../../cluster-node/contract/ballot.ts';
-import { firstConfiguration } from '../../cluster-node/contract/configuration.ts';
 import type { PeerMessage } from '../../cluster-node/contract/peer.ts';
-import type { CoreOptions, Input } from '../../cluster-node/paxos/interface.ts';
+import type { Effect, Input } from '../../cluster-node/paxos/interface.ts';
 import type { PaxosRules } from '../../cluster-node/paxos/rules.ts';
-import { exampleMember } from '../../cluster-node/simulator/example-member.ts';
+import { type Parcel, SteppedCluster, TICK_MS } from '../../cluster-node/simulator/under-test/stepped-cluster.ts';
+import type { LogDisk } from '../simulation/log-disk.ts';
 import type { ClusterLine } from './language.ts';
 import { isHeartbeat, messageWords } from './narration.ts';
 import { ScenarioNode } from './scenario-node.ts';
 import { Story } from './story.ts';
-import { type Fate, type Parcel, Wires } from './wires.ts';
+import { type Fate, Wires } from './wires.ts';
 
-const TICK_MS = 10;
-const HEARTBEAT_MS = 50;
-const ELECTION_TIMEOUT_MS = 500;
 /** `stand` gives up after it. */
 const STAND_LIMIT_MS = 5000;
 const FATES: Record<Fate, string> = { arrives: '', waits: '   (waits)', lost: '   (lost)' };
 
-export class ScenarioCluster {
-  nowMs = 0;
+export class ScenarioCluster extends SteppedCluster {
   isVerbose = false;
   readonly wires = new Wires();
-  readonly rules: PaxosRules;
-  readonly options: Omit<CoreOptions, 'self'>;
   #nodes = new Map<MemberSlot, ScenarioNode>();
-  #queue: { readonly node: ScenarioNode; readonly input: Input }[] = [];
   #story = new Story();
   #chosen = new Map<Slot, string>();
 
   constructor({ size, leader, seed, memorySlots }: ClusterLine, rules: PaxosRules) {
     const members = Array.from({ length: size }, (_, at) => at + 1);
-    this.rules = rules;
-    this.options = {
-      configuration: firstConfiguration(members.map(exampleMember)),
-      heartbeatMs: HEARTBEAT_MS,
-      electionTimeoutMs: ELECTION_TIMEOUT_MS,
-      seed,
-      maxUndecidedSlots: 100,
-      maxBatchBytes: 4096,
-      memorySlots,
-    };
+    super(members, { seed, memorySlots, maxBatchBytes: 4096 }, rules);
     for (const member of members) this.#nodes.set(member, new ScenarioNode(this, member));
     for (const node of this.#nodes.values()) node.start();
     if (leader === 0) return;
@@ -104,17 +88,30 @@ export class ScenarioCluster {
     }
   }
 
-  /** An input for a node, to be taken with everything that follows from it by `settle`. */
-  give(node: ScenarioNode, input: Input): void {
-    this.#queue.push({ node, input });
+  disk(member: MemberSlot): LogDisk {
+    return this.node(member).disk;
   }
 
-  settle(): void {
-    for (let next = this.#queue.shift(); next !== undefined; next = this.#queue.shift()) next.node.step(next.input);
+  override enqueue(member: MemberSlot, input: Input): void {
+    const { frozen } = this.node(member);
+    if (frozen === null) super.enqueue(member, input);
+    else frozen.push(input);
   }
 
-  /** What left a node in one step. */
-  send(parcels: readonly Parcel[]): void {
+  protected override step(member: MemberSlot, input: Input): void {
+    super.step(member, input);
+    this.node(member).answerReads();
+  }
+
+  protected isDiskHeld(member: MemberSlot): boolean {
+    return this.node(member).isDiskHeld;
+  }
+
+  protected carryOut(member: MemberSlot, effects: readonly Effect[]): void {
+    this.node(member).carryOut(effects);
+  }
+
+  protected send(parcels: readonly Parcel[]): void {
     const told = new Map<string, { from: MemberSlot; to: Set<MemberSlot>; what: string }>();
     for (const parcel of parcels) {
       const { from, to, message } = parcel;

@@ -1,4 +1,4 @@
-/** One node of a scenario: the real core, the product's log over bytes in memory, and a machine that remembers what it applied. */
+/** One node of a scenario: the product's log over bytes in memory, and a machine that remembers what it applied. */
 import { Random } from '../../cluster-node/basics/random.ts';
 import type { MemberSlot, Slot } from '../../cluster-node/contract/ballot.ts';
 import {
@@ -7,7 +7,6 @@ import {
   isConfigurationValue,
 } from '../../cluster-node/contract/configuration.ts';
 import type { Entry } from '../../cluster-node/contract/peer.ts';
-import { PaxosCore } from '../../cluster-node/paxos/core.ts';
 import type { CoreEvent, CoreStatus, Effect, Input } from '../../cluster-node/paxos/interface.ts';
 import { exampleMember } from '../../cluster-node/simulator/example-member.ts';
 import { checkBirth } from '../../cluster-node/storage/birth.ts';
@@ -17,8 +16,6 @@ import { ScenarioClients } from './clients.ts';
 import { EMPTY_MACHINE, executed, type Machine } from './machine.ts';
 import { entryWords, eventWords, recordWords, recoveredWords, statusWords, textOf } from './narration.ts';
 import type { ScenarioCluster } from './scenario-cluster.ts';
-
-type Send = Extract<Effect, { kind: 'send' }>;
 
 interface Snapshot {
   readonly machine: Machine;
@@ -37,16 +34,13 @@ export class ScenarioNode {
   /** Its timers fired in this life. */
   hasTicked = false;
   #cluster: ScenarioCluster;
-  #core: PaxosCore | null = null;
-  #disk = new LogDisk();
+  disk = new LogDisk();
   #life = 0;
   #hasLostDisk = false;
   #isHeld = false;
   #isFull = false;
   /** What came since its process stands still; null while it runs. */
-  #frozen: Input[] | null = null;
-  #durable = 0;
-  #unsent: Send[] = [];
+  frozen: Input[] | null = null;
   #machine = EMPTY_MACHINE;
   #snapshot: Snapshot | null = null;
   #clients: ScenarioClients;
@@ -58,7 +52,7 @@ export class ScenarioNode {
   }
 
   get isUp(): boolean {
-    return this.#core !== null;
+    return this.#cluster.processes.has(this.member);
   }
 
   get snapshot(): Snapshot | null {
@@ -67,7 +61,7 @@ export class ScenarioNode {
 
   /** null while it is down. */
   status(): CoreStatus | null {
-    return this.#core?.status(this.#cluster.nowMs) ?? null;
+    return this.#cluster.processes.get(this.member)?.core.status(this.#cluster.nowMs) ?? null;
   }
 
   statusWords(): string {
@@ -76,27 +70,23 @@ export class ScenarioNode {
   }
 
   get isContent(): boolean {
-    return this.#frozen === null && (this.status()?.believedLeader ?? 0) > 0;
+    return this.frozen === null && (this.status()?.believedLeader ?? 0) > 0;
   }
 
   start(): void {
     if (this.isUp) throw new Error(`node ${this.member} runs`);
     if (this.#hasLostDisk) return this.#refuseToStart();
-    const { options, rules } = this.#cluster;
     const isFirst = this.#life++ === 0;
-    const recovered = isFirst ? null : this.#disk.recover();
+    const recovered = isFirst ? null : this.disk.recover();
     if (recovered !== null) this.#say(`starts: ${recoveredWords(recovered)}`);
     const configuration = this.#replay(recovered?.decidedUpTo ?? 0);
-    const seed = options.seed + this.#life;
-    this.#core = new PaxosCore({ ...options, seed, configuration, self: this.member }, recovered, rules);
+    this.#cluster.boot(this.member, recovered, { seed: this.#cluster.options.seed + this.#life, configuration });
   }
 
   crash(): void {
-    this.#disk.crash(new NoLuck(0));
-    this.#core = null;
+    this.disk.crash(new NoLuck(0));
+    this.#cluster.stop(this.member);
     this.hasTicked = false;
-    this.#durable = 0;
-    this.#unsent = [];
     this.#clients.forget();
   }
 
@@ -115,18 +105,15 @@ export class ScenarioNode {
 
   releaseDisk(): void {
     this.#isHeld = false;
-    if (this.#disk.unsyncedCount > 0) this.sync();
+    if (this.disk.unsyncedCount > 0) this.sync();
   }
 
-  /** Everything written becomes durable, and what waited for that leaves. */
+  get isDiskHeld(): boolean {
+    return this.#isHeld || this.#isFull;
+  }
+
   sync(): void {
-    if (this.#core === null || this.#isFull) return;
-    const synced = this.#disk.sync(this.#disk.unsyncedCount);
-    const last = synced.at(-1);
-    if (last === undefined) return;
-    this.#durable = last.sequence;
-    this.#send();
-    this.give({ kind: 'durable', upTo: this.#durable });
+    if (!this.#isFull) this.#cluster.sync(this.member);
   }
 
   fillDisk(isFull: boolean): void {
@@ -146,12 +133,12 @@ export class ScenarioNode {
   }
 
   rot(slot: Slot): void {
-    this.#disk.damage(slot, 'bitRot', new Random(slot));
+    this.disk.damage(slot, 'bitRot', new Random(slot));
   }
 
   loseDisk(): void {
     if (this.isUp) this.crash();
-    this.#disk = new LogDisk();
+    this.disk = new LogDisk();
     this.#hasLostDisk = true;
   }
 
@@ -161,35 +148,32 @@ export class ScenarioNode {
   }
 
   tick(): void {
-    if (this.#frozen !== null) return;
+    if (this.frozen !== null) return;
     this.hasTicked = true;
     this.give({ kind: 'tick' });
   }
 
   freeze(): void {
-    this.#frozen ??= [];
+    this.frozen ??= [];
   }
 
   /** It goes on as if no time had passed. */
   thaw(): void {
-    const missed = this.#frozen ?? [];
-    this.#frozen = null;
+    const missed = this.frozen ?? [];
+    this.frozen = null;
     for (const input of missed) this.give(input);
   }
 
   give(input: Input): void {
-    if (this.#frozen === null) this.#cluster.give(this, input);
-    else this.#frozen.push(input);
+    this.#cluster.enqueue(this.member, input);
   }
 
-  /** One step of the core, and what it asks for, in order. */
-  step(input: Input): void {
-    if (this.#core === null) return;
-    const effects = this.#core.step(input, this.#cluster.nowMs);
+  carryOut(effects: readonly Effect[]): void {
     this.#tell(effects);
     for (const effect of effects) this.#obey(effect);
-    if (!this.#isHeld && !this.#isFull) this.sync();
-    this.#send();
+  }
+
+  answerReads(): void {
     this.#clients.answerReads(this.#machine);
   }
 
@@ -215,11 +199,6 @@ export class ScenarioNode {
 
   #obey(effect: Effect): void {
     switch (effect.kind) {
-      case 'send':
-        this.#unsent.push(effect);
-        return;
-      case 'persist':
-        return this.#disk.write(effect.sequence, effect.record);
       case 'deliver':
         return this.#apply(effect.entry);
       case 'readReady':
@@ -236,14 +215,6 @@ export class ScenarioNode {
     }
   }
 
-  /** Whatever need not wait for the disk any more. */
-  #send(): void {
-    const isFree = ({ afterDurable }: Send) => afterDurable <= this.#durable;
-    const free = this.#unsent.filter(isFree);
-    this.#unsent = this.#unsent.filter((send) => !isFree(send));
-    this.#cluster.send(free.map(({ to, message }) => ({ from: this.member, to, message })));
-  }
-
   #apply(entry: Entry): void {
     const { slot, value } = entry;
     this.#cluster.onDecided(slot, entryWords(entry));
@@ -256,7 +227,7 @@ export class ScenarioNode {
   #readLog({ to, fromSlot, maxBytes }: Extract<Effect, { kind: 'readLog' }>): void {
     const upTo = this.#snapshot?.machine.appliedUpTo ?? 0;
     const snapshotSlot = fromSlot <= upTo ? upTo : 0;
-    const entries = snapshotSlot > 0 ? [] : readLog(this.#disk, fromSlot, maxBytes);
+    const entries = snapshotSlot > 0 ? [] : readLog(this.disk, fromSlot, maxBytes);
     if (entries !== null) return this.give({ kind: 'logRead', to, fromSlot, entries, snapshotSlot });
     this.#say(`cannot read slot ${fromSlot} of its log and stops`);
     this.crash();
@@ -279,7 +250,7 @@ export class ScenarioNode {
     let { configuration } = this.#cluster.options;
     this.#machine = EMPTY_MACHINE;
     for (let slot = 1; slot <= upTo; slot++) {
-      const { value } = this.#disk.entry(slot) as Entry;
+      const { value } = this.disk.entry(slot) as Entry;
       this.#machine = executed(this.#machine, slot, value);
       if (!isConfigurationValue(value)) continue;
       const next = decodeConfiguration(value);

@@ -1,13 +1,7 @@
 /** Who can reach whom, and what waits on the way. Delivery itself is the cluster's. */
 import type { MemberSlot } from '../../cluster-node/contract/ballot.ts';
-import type { PeerMessage } from '../../cluster-node/contract/peer.ts';
+import type { Parcel } from '../../cluster-node/simulator/under-test/stepped-cluster.ts';
 import { isHeartbeat } from './narration.ts';
-
-export interface Parcel {
-  readonly from: MemberSlot;
-  readonly to: MemberSlot;
-  readonly message: PeerMessage;
-}
 
 export type Fate = 'arrives' | 'waits' | 'lost';
 

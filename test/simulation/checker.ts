@@ -4,9 +4,9 @@
  * force at its slot has it durably under one ballot, and nothing may be decided that is not chosen.
  */
 import type { Ballot, MemberSlot, Slot } from '../../cluster-node/contract/ballot.ts';
-import type { Configuration } from '../../cluster-node/contract/configuration.ts';
+import { type Configuration, quorumSizesOf, votersOf } from '../../cluster-node/contract/configuration.ts';
 import type { Entry, PeerMessage, PromiseMessage, RequestId } from '../../cluster-node/contract/peer.ts';
-import type { DurableRecord } from '../../cluster-node/paxos/interface.ts';
+import type { CoreStatus, DurableRecord } from '../../cluster-node/paxos/interface.ts';
 import { Violation } from '../../cluster-node/simulator/violation.ts';
 import { numberOf } from './register-machine.ts';
 import { Votes } from './votes.ts';
@@ -37,6 +37,8 @@ export class Checker {
   readonly votes: Votes;
   /** The highest slot that some client knows of: acknowledged, or seen by a finished read. */
   visibleUpTo: Slot = 0;
+  /** The highest slot that some node has delivered. */
+  deliveredUpTo: Slot = 0;
   #acceptors = new Map<MemberSlot, Acceptor>();
   #proposers = new Map<Ballot, string>();
   #refused = new Set<number>();
@@ -130,6 +132,24 @@ export class Checker {
       throw new Violation('delivery in order', `member ${member} delivered ${entry.slot} after ${previous}`);
     if (!this.votes.isChosen(entry))
       throw new Violation('decided is chosen', `member ${member}, slot ${entry.slot}, ballot ${entry.ballot}`);
+    this.deliveredUpTo = Math.max(this.deliveredUpTo, entry.slot);
+  }
+
+  /** A leader's ballot is promised on the disks of a phase 1 quorum of the configuration of its first slot. */
+  onLeader({ ballot, fromSlot }: { readonly ballot: Ballot; readonly fromSlot: Slot }): void {
+    const configuration = this.votes.configurationAt(fromSlot);
+    const { length } = votersOf(configuration).filter((voter) => this.#acceptor(voter).durablePromise >= ballot);
+    if (length < quorumSizesOf(configuration).phase1)
+      throw new Violation('a leader has a quorum of promises', `ballot ${ballot} from slot ${fromSlot} has ${length}`);
+  }
+
+  /** A node acts by the configuration of the slot after its decided ones, and has delivered exactly those. */
+  onStatus(member: MemberSlot, { configuration, decidedUpTo }: CoreStatus, deliveredUpTo: Slot): void {
+    const { configId } = this.votes.configurationAt(decidedUpTo + 1);
+    const at = `member ${member}, slot ${decidedUpTo}`;
+    if (configuration.configId !== configId)
+      throw new Violation('a node knows its configuration', `${at}: ${configuration.configId}, not ${configId}`);
+    if (deliveredUpTo !== decidedUpTo) throw new Violation('delivered is decided', `${at}: ${deliveredUpTo}`);
   }
 
   /** What a restarted node replays from its own log must be what was chosen. */
@@ -165,6 +185,14 @@ export class Checker {
 
   onVisible(slot: Slot): void {
     this.visibleUpTo = Math.max(this.visibleUpTo, slot);
+  }
+
+  onReadReady(member: MemberSlot, readSlot: Slot, deliveredAtInvocation: Slot): void {
+    if (readSlot < deliveredAtInvocation)
+      throw new Violation(
+        'a read waits for all that was decided',
+        `member ${member}: ${readSlot} of ${deliveredAtInvocation}`,
+      );
   }
 
   /** A read is answered from a machine that has applied everything up to `appliedUpTo`. */

@@ -16,6 +16,7 @@ const FIRST_LOCK_STREAM = 1000;
 interface Waiting {
   readonly request: RequestId;
   readonly visibleAtInvocation: Slot;
+  readonly deliveredAtInvocation: Slot;
   readonly operation: ClientOperation;
   /** Set once a read may be answered at that applied slot. */
   readSlot: Slot | null;
@@ -91,6 +92,7 @@ export class Clients {
   onReadReady(request: RequestId, readSlot: Slot, machine: RegisterMachine): void {
     const waiting = this.#waiting.get(request.sequence);
     if (waiting === undefined || request.boot !== this.#life) return;
+    this.#world.checker.onReadReady(this.#member, readSlot, waiting.deliveredAtInvocation);
     waiting.readSlot = readSlot;
     this.#answerRead(waiting, machine);
   }
@@ -137,7 +139,13 @@ export class Clients {
     const client = numberOf(request);
     const operation: ClientOperation = { client, key, writes, calledAtMs: nowMs, returned: null, isRefused: false };
     history.push(operation);
-    const visibleAtInvocation = checker.visibleUpTo;
-    this.#waiting.set(request.sequence, { request, visibleAtInvocation, operation, readSlot: null });
+    const { visibleUpTo: visibleAtInvocation, deliveredUpTo: deliveredAtInvocation } = checker;
+    this.#waiting.set(request.sequence, {
+      request,
+      visibleAtInvocation,
+      deliveredAtInvocation,
+      operation,
+      readSlot: null,
+    });
   }
 }

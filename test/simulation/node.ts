@@ -41,6 +41,8 @@ export class SeededNode extends SimulatedRuntime {
   #downForMs = 0;
   #hasLostDisk = false;
   #decidedApart = 0;
+  /** Its decided slot or its configuration has changed since the checker saw its status. */
+  #isUnchecked = false;
 
   constructor(world: SeededWorld, member: MemberSlot) {
     super(world, member);
@@ -92,6 +94,7 @@ export class SeededNode extends SimulatedRuntime {
     const timing = { heartbeatMs: HEARTBEAT_MS, electionTimeoutMs: ELECTION_TIMEOUT_MS };
     const own = { self: this.member, configuration, seed: this.random.integer(0, 0x7fffffff) };
     const options = { ...own, ...timing, ...boundsOf(mix, control) };
+    this.#isUnchecked = true;
     this.run(new PaxosCore(options, isFirst ? null : recovered, this.#world.rules));
   }
 
@@ -191,6 +194,9 @@ export class SeededNode extends SimulatedRuntime {
       if (this.#crashAfterEffects !== null && this.#crashAfterEffects-- <= 0) return this.crash();
       this.obey(effect);
     }
+    if (this.isUp && (this.#isUnchecked || input.kind === 'snapshotInstalled'))
+      this.#world.checker.onStatus(this.member, core.status(this.localMs), this.decidedUpTo);
+    this.#isUnchecked = false;
     const workMs = this.#effort.workMs(input, effects);
     if (workMs > 0) this.backlog.pause(workMs);
   }
@@ -218,6 +224,8 @@ export class SeededNode extends SimulatedRuntime {
       case 'lost':
         return this.clients.onLost(effect.request);
       case 'event':
+        if (effect.event.kind === 'becameLeader') checker.onLeader(effect.event);
+        if (effect.event.kind === 'configurationChanged') this.#isUnchecked = true;
         if (effect.event.kind === 'handingOver') this.#world.count('handOver');
         return this.#world.tell(() => `${this.member}: ${JSON.stringify(effect.event)}`);
     }
@@ -273,6 +281,7 @@ export class SeededNode extends SimulatedRuntime {
 
   #deliver(effect: Extract<Effect, { kind: 'deliver' }>): void {
     this.#world.checker.onDeliver(this.member, effect.entry, this.decidedUpTo);
+    this.#isUnchecked = true;
     this.#delivered.push(effect);
     if (this.#delivered.length === 1) this.backlog.later(APPLY_MS, () => this.#apply());
   }

@@ -12,7 +12,6 @@ const CONTROL_SEEDS = 90;
 /** These controls need more seeds than that; `npm run sim -- --controls` finds them. */
 const RARE: readonly ControlName[] = [
   'binds the lowest ballot',
-  'counts a learner as a voter',
   'votes with an empty disk after a lost one',
   'saves the decided slot apart from the log',
   'overlooks a missing page of a promise',
@@ -40,13 +39,28 @@ describe('the simulator', () => {
     timeout: 60_000,
   }, () => {
     let losingAndChanging = 0;
+    let changes = 0;
+    let reads = 0;
     for (let seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
-      const { violation, faults } = simulate(seed);
+      const { violation, faults, readsAnswered } = simulate(seed);
       expect(violation, `replay: npm run sim -- --seeds 1 --seed ${seed}`).toBeNull();
-      const { bitRot = 0, lostWrite = 0, lostDisk = 0, promote = 0, remove = 0 } = faults;
+      const {
+        bitRot = 0,
+        lostWrite = 0,
+        lostDisk = 0,
+        addLearner = 0,
+        promote = 0,
+        remove = 0,
+        setQuorums = 0,
+      } = faults;
+      changes += addLearner + promote + remove + setQuorums;
+      reads += readsAnswered;
       if (bitRot + lostWrite + lostDisk > 0 && promote + remove > 0) losingAndChanging += 1;
     }
     expect(losingAndChanging).toBeGreaterThan(0);
+    // Histories in which nothing changes would prove nothing.
+    expect(changes).toBeGreaterThan(SEEDS / 2);
+    expect(reads).toBeGreaterThan(SEEDS * 20);
   });
 
   it.for([

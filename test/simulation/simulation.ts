@@ -172,6 +172,13 @@ class Simulation {
     // Nodes that have caught up may still have a backlog of undecided values, and full links.
     const members = nodes.filter((node) => this.#isMember(node));
     this.#expectLeader(members, LIVENESS_BOUND_MS + this.#sizesMs(members));
+    this.#expectWithin(levelMs, 'one leader, and no request left in a core', () => {
+      const statuses = members.filter((node) => this.#isMember(node)).map((node) => node.status());
+      const leaders = [...this.#nodes.values()].filter(
+        (node) => this.#isMember(node) && node.status()?.role === 'leader',
+      );
+      return leaders.length === 1 && statuses.every((status) => status?.pendingRequests === 0);
+    });
   }
 
   /** Somebody leads, and a write through each of them succeeds; one that is refused meanwhile is sent again. */

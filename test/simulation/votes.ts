@@ -4,6 +4,7 @@ import {
   type Configuration,
   decodeConfiguration,
   isConfigurationValue,
+  quorumSizesOf,
   votersOf,
 } from '../../cluster-node/contract/configuration.ts';
 import type { Entry } from '../../cluster-node/contract/peer.ts';
@@ -52,6 +53,11 @@ export class Votes {
   configurationBefore(configId: number): Configuration {
     const at = this.#electorates.findIndex(({ configuration }) => configuration.configId === configId);
     return (this.#electorates[Math.max(0, at - 1)] as Electorate).configuration;
+  }
+
+  /** The one in force in this slot, as far as the stop entries before it are chosen. */
+  configurationAt(slot: Slot): Configuration {
+    return this.#electorateAt(slot).configuration;
   }
 
   /** The highest slot in which anyone accepted anything. */
@@ -110,6 +116,7 @@ export class Votes {
     const next = decodeConfiguration(value);
     const previous = this.#electorateAt(slot).configuration;
     if (next.configId !== previous.configId + 1) return;
+    checkStep(previous, next);
     while ((this.#electorates.at(-1) as Electorate).fromSlot > slot) this.#electorates.pop();
     this.#electorates.push(electorateOf(next, slot + 1));
     this.#chosen.length = Math.min(this.#chosen.length, slot + 1);
@@ -146,6 +153,16 @@ export function areEqual(a: Uint8Array, b: Uint8Array): boolean {
   if (a.length !== b.length) return false;
   for (let at = 0; at < a.length; at++) if (a[at] !== b[at]) return false;
   return true;
+}
+
+function checkStep(now: Configuration, next: Configuration): void {
+  const [before, after] = [votersOf(now), votersOf(next)];
+  const union = new Set([...before, ...after]).size;
+  const step = `configurations ${now.configId} and ${next.configId}`;
+  if (union - before.length + (union - after.length) > 1) throw new Violation('one voter changes at a time', step);
+  const [from, to] = [quorumSizesOf(now), quorumSizesOf(next)];
+  if (to.phase1 + from.phase2 <= union || from.phase1 + to.phase2 <= union)
+    throw new Violation('quorums of successive configurations meet', step);
 }
 
 function electorateOf(configuration: Configuration, fromSlot: Slot): Electorate {
