@@ -68,7 +68,6 @@ describe('the file of a drill', () => {
     [drill('  - wait: 1 s', 'expect:\n  write gap: 5'), 'line 5: "write gap" is a time with its unit'],
     [drill('  - wait: 1 s', 'budget: 3 h'), '"budget" is 1 h at most'],
     [drill('  - wait: "1 s'), 'line '],
-    [drill('  - wait: &a 1 s\n  - wait: *a'), 'line 4: "wait" is a time'],
   ])('%j is refused with the place', (text, message) => expect(refusal(text)).toContain(message));
 
   it('is right for all that are shipped', () => {

@@ -1,9 +1,11 @@
 /** Reads the entries of a YAML map. The error for an invalid entry gives its line and the allowed values. */
-import { isAlias, isMap, isScalar, isSeq, LineCounter, type Node, type Pair, parseDocument } from 'yaml';
+import { isMap, isScalar, isSeq, type Node, type Pair } from 'yaml';
 import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
 import { readPercent } from '../../../contract/quantities.ts';
+import { encodingProblem } from '../../../contract/text-file.ts';
 import { FailureError } from '../../failures/failure.ts';
 import { type Duration, parseDuration } from './duration.ts';
+import { yamlTree } from './yaml-tree.ts';
 
 export const HOUR_MS = 3_600_000;
 
@@ -17,18 +19,15 @@ export class Entries {
 
   /** `source`: name of the file in error messages. */
   static ofFile(text: string, source: string): Entries {
-    const lineCounter = new LineCounter();
-    // Text that was copied from a web page or a chat is indented with no-break spaces.
-    const { errors, contents } = parseDocument(text.replaceAll('\u00a0', ' '), { lineCounter, prettyErrors: false });
     const refuseAt = (offset: number, message: string): never => {
       throw new FailureError({
         kind: 'drillInvalid',
-        message: `${source}, line ${Math.max(1, lineCounter.linePos(offset).line)}: ${message}`,
+        message: `${source}, line ${text.slice(0, offset).split('\n').length}: ${message}`,
         nextStep: 'Correct the file and check it again. Nothing was changed.',
       });
     };
-    const [error] = errors;
-    if (error) refuseAt(error.pos[0], error.code === 'MULTIPLE_DOCS' ? 'a file holds one drill.' : `${error.message}.`);
+    // Text that was copied from a web page or a chat is indented with no-break spaces.
+    const contents = yamlTree(text.replaceAll('\u00a0', ' '), refuseAt);
     const hint = 'a drill has the entries name and steps; this file has none.';
     return new Entries(contents, hint, (at, message) => refuseAt(at?.range?.[0] ?? 0, message));
   }
@@ -58,10 +57,14 @@ export class Entries {
     return other === undefined ? this : this.refuse(other, notKnown(other, known));
   }
 
-  /** "" if it is missing or not a string. A list of words is joined by commas. */
+  /** "" if it is missing. A list of words is joined by commas. */
   text(key: string): string {
     const value = this.#value(key);
-    return isSeq<Node>(value) ? value.items.map(textIn).join(', ') : textIn(value);
+    const words = isSeq<Node | null>(value) ? value.items : [value];
+    if (!words.every((word) => word === null || isScalar(word))) this.#wrong(key, 'a text, without entries of its own');
+    const text = words.map(textIn).join(', ');
+    const problem = encodingProblem(text);
+    return problem === null ? text : this.refuse(key, `${problem}.`);
   }
 
   oneOf<T extends string>(key: string, known: readonly T[]): T {
@@ -109,8 +112,7 @@ export class Entries {
   }
 
   #wrong(key: string, wanted: string): never {
-    const alias = isAlias(this.#value(key)) ? ' Write the value out: YAML aliases are not supported.' : '';
-    return this.refuse(key, this.has(key) ? `"${key}" is ${wanted}.${alias}` : `"${key}" is missing: ${wanted}.`);
+    return this.refuse(key, this.has(key) ? `"${key}" is ${wanted}.` : `"${key}" is missing: ${wanted}.`);
   }
 }
 

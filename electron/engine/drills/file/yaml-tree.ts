@@ -1,0 +1,74 @@
+/** Parses the YAML of a drill into a tree without aliases. Its depth and size are limited, so readers may recurse. */
+import { Composer, isAlias, isMap, isScalar, isSeq, Lexer, type Node, type Pair, Parser, visit } from 'yaml';
+
+/** Lists and maps within each other. Each `repeat` takes two. */
+export const MAX_NESTING = 64;
+/** With aliases written out. A few lines of aliases can stand for billions of values. */
+export const MAX_VALUES = 100_000;
+
+const TOO_DEEP = `lists and maps are nested ${MAX_NESTING} deep at most.`;
+
+/** `offset`: a position in the text. */
+type Refuse = (offset: number, message: string) => never;
+type Entry = Pair<Node | null, Node | null>;
+
+/** null: there is no content. Empty documents, such as the one after a final "---", are ignored. */
+export function yamlTree(text: string, refuse: Refuse): Node | null {
+  const documents = [...new Composer().compose(tokensOf(text, refuse), true, text.length)];
+  const [error] = documents.flatMap(({ errors }) => errors);
+  if (error) refuse(error.pos[0], `${error.message}.`);
+  const [first, second] = documents.filter(({ contents }) => contents && !(isScalar(contents) && !contents.source));
+  if (second) refuse(second.range[0], 'a file holds one drill.');
+  return first ? withoutAliases(first.contents, refuse) : null;
+}
+
+/** The library recurses, so it is stopped before it runs out of stack. */
+function* tokensOf(text: string, refuse: Refuse) {
+  const parser = new Parser();
+  for (const lexeme of new Lexer().lex(text)) {
+    yield* parser.next(lexeme);
+    if (parser.stack.length > 2 * MAX_NESTING) refuse(parser.offset, TOO_DEEP);
+  }
+  yield* parser.end();
+}
+
+function withoutAliases(root: Node | null, refuse: Refuse): Node | null {
+  const fail = (node: Node, message: string) => refuse(node.range?.[0] ?? 0, message);
+  const anchors = new Map<string, Node>();
+  const targets = new Map<Node | null, Node>();
+  visit(root, {
+    Node(_, node) {
+      if (isAlias(node))
+        targets.set(
+          node,
+          anchors.get(node.source) ?? fail(node, `no "&${node.source}" comes before "*${node.source}".`),
+        );
+      else if (node.anchor) anchors.set(node.anchor, node);
+    },
+  });
+  let values = 0;
+  const expand = (given: Node | null, depth: number): Node | null => {
+    const node = targets.get(given) ?? given;
+    if (node === null) return null;
+    if (++values > MAX_VALUES) fail(node, `with its aliases written out, a drill has ${MAX_VALUES} values at most.`);
+    if (depth > MAX_NESTING && !isScalar(node)) fail(node, TOO_DEEP);
+    if (isSeq<Node | null>(node)) node.items = node.items.map((item) => expand(item, depth + 1));
+    if (isMap<Node | null, Node | null>(node)) {
+      for (const pair of node.items)
+        [pair.key, pair.value] = [expand(pair.key, depth + 1), expand(pair.value, depth + 1)];
+      node.items = merged(node.items);
+    }
+    return node;
+  };
+  return expand(root, 1);
+}
+
+/** `<<: *other` adds the entries of one map or several. The first entry of a name counts, and a map's own come first. */
+function merged(entries: Entry[]): Entry[] {
+  const nameOf = ({ key }: Entry) => (isScalar(key) ? key.source : key);
+  const merge = entries.find((entry) => nameOf(entry) === '<<');
+  const others = isSeq(merge?.value) ? merge.value.items : [merge?.value];
+  if (!others.every((other) => isMap<Node | null, Node | null>(other))) return entries;
+  const all = [...entries.filter((entry) => entry !== merge), ...others.flatMap(({ items }) => items)];
+  return [...Map.groupBy(all, nameOf).values()].flatMap((same) => same.slice(0, 1));
+}
