@@ -46,6 +46,8 @@ export const configuredHostSchema = z.object({
   identityFiles: z.array(z.string()),
   /** Name of this host in the fleet. null: not in the fleet. */
   inFleetAs: z.string().nullable(),
+  /** Lines for this host that were ignored, each with file and line. */
+  warnings: z.array(z.string()).readonly().optional(),
 });
 export type ConfiguredHost = z.infer<typeof configuredHostSchema>;
 

@@ -25,6 +25,7 @@ import { table } from '../table.ts';
 import { confirm, endAsInterrupted, wasInterrupted } from '../terminal.ts';
 import { addHostChangeCommand } from './host-change.ts';
 import { addHostCheckCommand } from './host-check.ts';
+import { describeConfigured, noteWarnings } from './host-configured.ts';
 import { addHostHealthCommand } from './host-health.ts';
 import { addLoginOptions, authOf, type LoginOptions } from './host-login.ts';
 import { addHostWayCommand, transportOption } from './host-way.ts';
@@ -189,15 +190,17 @@ function addImportCommand(host: Command, program: Command): void {
       await withEngineAnew(resolveStateDir(options.state), async (client) => {
         const configured = await client.hosts.listConfigured();
         if (aliases.length === 0 && !all) {
+          noteWarnings(configured);
           printResult(options, { ok: true, configured }, () => describeConfigured(configured));
           return;
         }
-        const missing = aliases.filter((alias) => !configured.some((one) => one.alias === alias));
+        const named = new Set(aliases);
+        const missing = [...named.difference(new Set(configured.map(({ alias }) => alias)))];
         // The list omits hosts with an invalid entry. This call throws the error for such an entry.
         for (const alias of missing) await client.hosts.resolve({ alias });
         if (missing.length > 0) throw new UsageError(`~/.ssh/config has no host ${missing.join(', ')}`);
         const wanted = configured.filter(({ alias, inFleetAs }) =>
-          aliases.length > 0 ? aliases.includes(alias) : inFleetAs === null,
+          named.size > 0 ? named.has(alias) : inFleetAs === null,
         );
         const results = await importHosts(client, wanted, { mayRepeat: aliases.length > 0 });
         const ok = results.every(({ failure }) => failure === null);
@@ -292,6 +295,7 @@ async function newHost(client: EngineClient, name: string, given: LoginOptions):
   if (given.address === '') throw new UsageError('--address is empty');
   const alias = given.alias ?? (given.address === undefined ? name : null);
   const configured = await client.hosts.resolve({ alias: alias ?? given.address ?? name });
+  noteWarnings([configured]);
   return {
     name,
     address: given.address ?? configured.address,
@@ -357,14 +361,6 @@ function notReached(host: HostView) {
 function describeReach(host: HostView): string {
   const { state, failure } = host.reachability;
   return failure === null ? state : `${state}: ${failure.message}`;
-}
-
-function describeConfigured(hosts: readonly ConfiguredHost[]): Lines {
-  if (hosts.length === 0) return '~/.ssh/config has no hosts.';
-  return table(
-    ['alias', 'address', 'user', 'via', 'in the fleet as'],
-    hosts.map((one) => [one.alias, `${one.address}:${one.port}`, one.user, one.via ?? 'directly', one.inFleetAs ?? '']),
-  );
 }
 
 function describeHosts(hosts: readonly HostView[]): Lines {

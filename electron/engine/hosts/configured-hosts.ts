@@ -4,13 +4,18 @@ import type { ConfiguredHost } from '../../contract/login.ts';
 import { failureOf } from '../failures/failure.ts';
 import { type SshTarget, targetLabel } from '../ssh/basics/target.ts';
 
+/** Each host may open files, and start a process for `Match exec`. */
+const AT_ONCE = 32;
+
 /** Leaves out hosts whose configuration cannot be read. If none can be read, throws the first error. */
 export async function allReadable(
   aliases: readonly string[],
   resolve: (alias: string) => Promise<ConfiguredHost>,
   log: Logger,
 ): Promise<ConfiguredHost[]> {
-  const settled = await Promise.allSettled(aliases.map(resolve));
+  const settled: PromiseSettledResult<ConfiguredHost>[] = [];
+  for (let at = 0; at < aliases.length; at += AT_ONCE)
+    settled.push(...(await Promise.allSettled(aliases.slice(at, at + AT_ONCE).map(resolve))));
   const problems = settled.flatMap((one, at) => (one.status === 'rejected' ? [{ alias: aliases[at], one }] : []));
   if (problems.length === aliases.length && problems[0] !== undefined) throw problems[0].one.reason;
   for (const { alias, one } of problems)
@@ -33,6 +38,7 @@ export function configuredHostOf(of: {
     via: via === undefined ? null : via.kind === 'jump' ? describeHops(via.hop) : via.command,
     identityFiles: auth.flatMap((one) => (one.kind === 'key' ? [one.path] : [])),
     inFleetAs: of.twin?.name ?? null,
+    warnings: of.target.unknownKeywords,
   };
 }
 

@@ -4,7 +4,7 @@ import type { Logger } from 'pino';
 import type { ConfiguredHost } from '../../contract/login.ts';
 import { type KnownHostLine, knownHostName, knownKeysOf } from '../ssh/basics/known-hosts.ts';
 import { type SshTarget, targetKey, targetLabel } from '../ssh/basics/target.ts';
-import { configuredAliases } from '../ssh/config/aliases.ts';
+import { snapshotOf } from '../ssh/config/config-files.ts';
 import { configuredTarget } from '../ssh/config/configured-target.ts';
 import type { ConfigWorld } from '../ssh/config/world.ts';
 import { addKnownKeys, readKnownHosts } from '../ssh/keys/host-keys.ts';
@@ -56,15 +56,14 @@ export class HostTargets {
    * Combines the SSH configuration and the host's record. Reads the configuration for each login, so changes apply to
    * the next one.
    */
-  async of(host: StoredHost, sources = this.#options.secretSources): Promise<SshTarget> {
-    const { world } = this.#options;
+  async of(host: StoredHost, sources = this.#options.secretSources, world = this.#options.world): Promise<SshTarget> {
     const { address: hostName, port, user, name, auth, via, transport } = host;
     const secrets = loginSecrets(host, sources);
     const overrides = { hostName, port, user, proxyJump: via ?? undefined };
     const wish = { alias: host.alias ?? host.address, name, overrides, auth, transport };
     // Lab hosts have addresses of this computer and keys that Synod created, so the SSH configuration is not for them.
     const isLab = host.origin === 'lab';
-    const target = await configuredTarget(wish, secrets, isLab ? { ...world, files: [] } : world);
+    const target = await configuredTarget(wish, secrets, isLab ? { ...this.#options.world, files: [] } : world);
     // The address always comes from the record. A later change of the configuration must not connect to a different
     // host.
     return { ...target, address: host.address, ...this.#labKnownHosts(host), ...(await this.#ownName(host)) };
@@ -119,33 +118,32 @@ export class HostTargets {
 
   /** Reads the SSH configuration for a name. Throws SshError `badConfiguration`. */
   async resolve(alias: string): Promise<ConfiguredHost> {
-    const { world } = this.#options;
-    const auth = { kind: 'default' } as const;
-    const wish = { alias, overrides: {}, auth } as const;
-    const target = await configuredTarget(
-      wish,
-      loginSecrets({ hostId: '', name: alias }, this.#options.secretSources),
-      world,
-    );
-    return configuredHostOf({ alias, target, twin: await this.#reachedBy(alias, target) });
-  }
-
-  /** The fleet's host with this alias, or with the same login and jump hosts under another alias. */
-  async #reachedBy(alias: string, target: SshTarget): Promise<StoredHost | null> {
-    const hosts = this.#options.store.listHosts();
-    const named = hosts.find((host) => host.alias === alias);
-    if (named) return named;
-    for (const host of hosts) {
-      if (targetLabel(this.bare(host)) !== targetLabel(target)) continue;
-      const known = await this.of(host).catch(() => null);
-      if (known !== null && targetKey(known) === targetKey(target)) return host;
-    }
-    return null;
+    return await this.#resolver(this.#options.world)(alias);
   }
 
   /** All names in the SSH configuration that stand for a single host. */
   async listConfigured(): Promise<ConfiguredHost[]> {
-    const aliases = await configuredAliases(this.#options.world);
-    return await allReadable(aliases, (alias) => this.resolve(alias), this.#options.log);
+    const snapshot = await snapshotOf(this.#options.world);
+    return await allReadable(snapshot.aliases, this.#resolver(snapshot), this.#options.log);
+  }
+
+  #resolver(world: ConfigWorld): (alias: string) => Promise<ConfiguredHost> {
+    const { store, secretSources } = this.#options;
+    const hosts = store.listHosts();
+    const byAlias = Map.groupBy(hosts, ({ alias }) => alias);
+    const byLabel = Map.groupBy(hosts, (host) => targetLabel(this.bare(host)));
+    /** The fleet's host with the same login and jump hosts, under another alias. */
+    const reachedBy = async (target: SshTarget): Promise<StoredHost | null> => {
+      for (const host of byLabel.get(targetLabel(target)) ?? []) {
+        const known = await this.of(host, secretSources, world).catch(() => null);
+        if (known !== null && targetKey(known) === targetKey(target)) return host;
+      }
+      return null;
+    };
+    return async (alias) => {
+      const secrets = loginSecrets({ hostId: '', name: alias }, secretSources);
+      const target = await configuredTarget({ alias, overrides: {}, auth: { kind: 'default' } }, secrets, world);
+      return configuredHostOf({ alias, target, twin: byAlias.get(alias)?.[0] ?? (await reachedBy(target)) });
+    };
   }
 }

@@ -82,6 +82,8 @@ export interface SshTarget {
   refusal?: string | undefined;
   /** Parts of the SSH configuration that Synod ignored. The login may need them. */
   passedOver?: readonly string[] | undefined;
+  /** Lines of the configuration that were ignored, because ssh does not know their keyword. */
+  unknownKeywords?: readonly string[] | undefined;
 }
 
 /** "user@address:port" */

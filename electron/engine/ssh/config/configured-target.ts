@@ -85,6 +85,7 @@ async function targetOf(wish: TargetWish, parts: Parts): Promise<SshTarget> {
     ...(parts.transport === 'openssh' ? { openSsh: openSshLogin(wish, parts) } : {}),
     refusal: settings.refusal ?? undefined,
     passedOver: settings.unknownCriteria,
+    unknownKeywords: settings.unknownKeywords,
     onlyOpenSsh: (await onlyForOpenSsh(wish.auth, settings, parts.world)) ?? undefined,
   };
 }

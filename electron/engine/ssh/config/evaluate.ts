@@ -1,17 +1,17 @@
 /**
- * Evaluates ssh_config files for one host: which blocks apply (Host, Match), which files are included, and which
- * value comes first. `settings.ts` interprets the values. Like OpenSSH, reads the files a second time if they contain
+ * Evaluates ssh_config files for one host: which blocks apply (Host, Match), and which value comes first.
+ * `settings.ts` interprets the values. Like OpenSSH, reads the files a second time if they contain
  * `Match final`.
  *
- * Less strict than ssh in one point: does not check keywords that Synod does not use, and lines in blocks that do not
+ * Less strict than ssh in one point: only warns of unknown keywords, and does not check lines in blocks that do not
  * apply. So it accepts configurations for newer versions of OpenSSH.
  */
 import { matchesPattern, matchesPatternList } from '../basics/patterns.ts';
-import { ConfigError } from './config-error.ts';
+import { ConfigError, located } from './config-error.ts';
+import { type ConfigSnapshot, type FileLine, readIncluded, wordsOf } from './config-files.ts';
 import { isOnNetwork } from './networks.ts';
-import { expandHostName, expandPath, expandTokens } from './tokens.ts';
-import { argumentsOf, type ConfigLine, configLines } from './words.ts';
-import type { ConfigWorld } from './world.ts';
+import { otherKeywords } from './other-keywords.ts';
+import { expandHostName, expandTokens } from './tokens.ts';
 
 /**
  * `word`: one word. `words`: several words on one line. `each`: one word on each of several lines. `rest`: the whole
@@ -33,6 +33,7 @@ const keywords: Readonly<Record<string, 'word' | 'words' | 'each' | 'rest'>> = {
   identitiesonly: 'word',
   identityagent: 'word',
   identityfile: 'each',
+  ignoreunknown: 'word',
   kbdinteractiveauthentication: 'word',
   passwordauthentication: 'word',
   pkcs11provider: 'word',
@@ -61,19 +62,8 @@ const olderNames: Readonly<Record<string, string>> = {
 /** Match criteria that may have an empty value. */
 const MAY_BE_EMPTY = new Set(['tagged', 'command']);
 
-/** Like ssh. Also ends files that include themselves. */
-const MAX_INCLUDE_DEPTH = 16;
-
 /** Values by keyword (lower case), in file order. Except for `each`, only the words of the first line that applies. */
 export type RawSettings = Map<string, string[]>;
-
-interface FileContext {
-  path: string;
-  kind: 'user' | 'system';
-  depth: number;
-  /** false in a block that does not apply. Then nothing in an included file applies either. */
-  mayApply: boolean;
-}
 
 export class Evaluation {
   readonly settings: RawSettings;
@@ -81,87 +71,55 @@ export class Evaluation {
   wantsFinalPass = false;
   /** Criteria of newer OpenSSH versions, with file and line. Their blocks were ignored. */
   readonly unknownCriteria = new Set<string>();
+  /** Lines for this host whose keyword ssh does not know. They were ignored. */
+  readonly unknownKeywords = new Set<string>();
+  /** The Host and Match lines that apply. */
+  readonly #applying = new Set<FileLine>();
   readonly #originalHost: string;
-  readonly #world: ConfigWorld;
+  readonly #world: ConfigSnapshot;
   /** The final host name. null: in the first pass. */
   readonly #finalHost: string | null;
 
-  readonly #onHostNames: (names: readonly string[]) => void;
-
-  /**
-   * `settings`: values from the command line or the first pass, which take precedence. `onHostNames` is called with
-   * the names in each Host line, even if it does not apply.
-   */
-  constructor(
-    asked: {
-      host: string;
-      settings: RawSettings;
-      finalHost: string | null;
-      onHostNames?: (names: readonly string[]) => void;
-    },
-    world: ConfigWorld,
-  ) {
-    this.#onHostNames = asked.onHostNames ?? (() => {});
+  /** `settings`: values from the command line or the first pass, which take precedence. */
+  constructor(asked: { host: string; settings: RawSettings; finalHost: string | null }, world: ConfigSnapshot) {
     this.#originalHost = asked.host;
     this.settings = asked.settings;
     this.#finalHost = asked.finalHost;
     this.#world = world;
   }
 
-  async run(): Promise<void> {
-    for (const file of this.#world.files) await this.#readFile({ ...file, depth: 0, mayApply: true });
-  }
-
-  async #readFile(place: FileContext): Promise<void> {
-    if (place.depth > MAX_INCLUDE_DEPTH) throw new ConfigError(`${place.path}: too many nested Includes`);
-    const text = await this.#world.read(place.path);
-    if (text === null) return;
-    let applies = place.mayApply;
-    for (const line of configLines(text)) {
+  async run(lines = this.#world.linesFor(this.#finalHost ?? this.#originalHost)): Promise<void> {
+    for (const line of lines) {
       try {
-        if (line.keyword === 'host') applies = this.#isHost(wordsOf(line)) && place.mayApply;
-        else if (line.keyword === 'match') applies = await this.#matches(line, place);
-        else if (line.keyword === 'include') await this.#include(wordsOf(line), { ...place, mayApply: applies });
-        else if (applies) this.#set(line);
+        await this.#heed(line, line.under === null || this.#applying.has(line.under));
       } catch (error) {
-        if (!(error instanceof ConfigError) || error.message.includes(' line ')) throw error;
-        throw new ConfigError(`${place.path} line ${line.number}: ${error.message}`, { cause: error });
+        throw ConfigError.at(line, error);
       }
     }
   }
 
+  async #heed(line: FileLine, mayApply: boolean): Promise<void> {
+    if (line.keyword === 'host' || line.keyword === 'match') {
+      const holds = line.keyword === 'host' ? this.#isHost(wordsOf(line)) : await this.#matches(line, mayApply);
+      if (holds && mayApply) this.#applying.add(line);
+    } else if (line.keyword === 'include') {
+      const included: FileLine[] = [];
+      await readIncluded(line, this.#tokens(), this.#world, included);
+      await this.run(included);
+    } else if (mayApply) this.#set(line);
+  }
+
   /** Compares the requested name, or the final one in the last pass. */
   #isHost(patterns: readonly string[]): boolean {
-    this.#onHostNames(patterns);
     const name = this.#finalHost ?? this.#originalHost;
     if (patterns.some((one) => one.startsWith('!') && matchesPattern(one.slice(1), name))) return false;
     return patterns.some((one) => !one.startsWith('!') && matchesPattern(one, name));
   }
 
-  async #include(patterns: readonly string[], place: FileContext): Promise<void> {
-    const folder = place.kind === 'user' ? `${this.#world.home}/.ssh` : '/etc/ssh';
-    for (const pattern of patterns) {
-      const path = this.#includedPath(pattern);
-      if (path === null) continue;
-      const found = await this.#world.glob(path.startsWith('/') ? path : `${folder}/${path}`);
-      for (const one of found) await this.#readFile({ ...place, path: one, depth: place.depth + 1 });
-    }
-  }
-
-  /** null: it contains a variable that is not set. Like ssh, ignores the line. */
-  #includedPath(pattern: string): string | null {
-    try {
-      return expandPath(pattern, this.#tokens(), this.#world);
-    } catch (error) {
-      if (error instanceof ConfigError && /\$\{/.test(pattern)) return null;
-      throw error;
-    }
-  }
-
-  #set(line: ConfigLine): void {
+  #set(line: FileLine): void {
     const name = olderNames[line.keyword] ?? line.keyword;
     const kind = keywords[name];
-    if (kind === undefined) return;
+    if (kind === undefined) return this.#passOver(line);
     const words = wordsOf(line);
     if (kind === 'rest') {
       this.#setProxy(name, line.rest.replace(/^[ \t=]+/, ''));
@@ -175,6 +133,12 @@ export class Evaluation {
     else if (kind === 'each' && !present.includes(first)) present.push(first);
   }
 
+  #passOver(line: FileLine): void {
+    const ignored = this.settings.get('ignoreunknown')?.[0]?.toLowerCase() ?? '';
+    if (otherKeywords.has(line.keyword) || matchesPatternList(ignored, line.keyword)) return;
+    this.unknownKeywords.add(located(line, `"${line.written}" is no keyword of ssh_config, so the line is ignored`));
+  }
+
   /**
    * ProxyJump and ProxyCommand exclude each other, so the first one counts. But after `ProxyJump none`, a
    * ProxyCommand still applies.
@@ -186,9 +150,9 @@ export class Evaluation {
     this.settings.set(name, [name === 'proxyjump' ? value.replace(/#.*$/, '').trimEnd() : value]);
   }
 
-  async #matches(line: ConfigLine, place: FileContext): Promise<boolean> {
+  async #matches(line: FileLine, mayApply: boolean): Promise<boolean> {
     const words = wordsOf(line);
-    let holds = place.mayApply;
+    let holds = mayApply;
     let count = 0;
     for (let at = 0; at < words.length; at++) {
       // `host db1`, `host=db1` and `host = db1` mean the same.
@@ -212,7 +176,7 @@ export class Evaluation {
       // Like ssh, does not run the command if the result is already known.
       if (criterion === 'exec' && !holds) continue;
       const held = await this.#holds(criterion, argument);
-      if (held === null && holds) this.unknownCriteria.add(`${place.path} line ${line.number}: Match ${criterion}`);
+      if (held === null && holds) this.unknownCriteria.add(located(line, `Match ${criterion}`));
       if (held === null || held === negated) holds = false;
     }
     if (words.length === 0) throw new ConfigError('Match has no criteria');
@@ -269,10 +233,4 @@ export class Evaluation {
 /** An empty text only matches an empty pattern. */
 function matchesOrEmpty(pattern: string, text: string): boolean {
   return text === '' ? pattern === '' : matchesPatternList(pattern, text);
-}
-
-function wordsOf(line: ConfigLine): string[] {
-  const words = argumentsOf(line.rest);
-  if (words === null) throw new ConfigError('a quote is not closed');
-  return words;
 }

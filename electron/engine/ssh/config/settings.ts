@@ -4,6 +4,7 @@
  * configurations.
  */
 import { ConfigError } from './config-error.ts';
+import { snapshotOf } from './config-files.ts';
 import { Evaluation, type RawSettings } from './evaluate.ts';
 import { type JumpHost, parseJumps } from './jumps.ts';
 import {
@@ -55,6 +56,8 @@ export interface SshSettings {
   refusal: string | null;
   /** Match lines with criteria that Synod does not know, such as "file line 3: Match tomorrow". They might apply. */
   unknownCriteria: readonly string[];
+  /** Lines for this host with a keyword that ssh does not know, each with file and line. */
+  unknownKeywords: readonly string[];
 }
 
 /** Values from the operator. They take precedence over the files, like ssh's options. */
@@ -71,8 +74,9 @@ export interface SshOverrides {
 export async function resolveSettings(
   host: string,
   overrides: SshOverrides = {},
-  world: ConfigWorld = realWorld(),
+  computer: ConfigWorld = realWorld(),
 ): Promise<SshSettings> {
+  const world = await snapshotOf(computer);
   const settings = overridden(overrides);
   const first = new Evaluation({ host, settings, finalHost: null }, world);
   await first.run();
@@ -84,9 +88,14 @@ export async function resolveSettings(
     const final = new Evaluation({ host, settings, finalHost: canonical ?? settled }, world);
     await final.run();
     for (const line of final.unknownCriteria) first.unknownCriteria.add(line);
+    for (const line of final.unknownKeywords) first.unknownKeywords.add(line);
   }
   const names = { host, hostName: canonical ?? settled, user: overrides.user };
-  return { ...settingsFrom(settings, names, world), unknownCriteria: [...first.unknownCriteria] };
+  return {
+    ...settingsFrom(settings, names, world),
+    unknownCriteria: [...first.unknownCriteria],
+    unknownKeywords: [...first.unknownKeywords],
+  };
 }
 
 /** Like ssh: the system reads 010.0.0.1 as 8.0.0.1, so known_hosts contains that. */
@@ -130,7 +139,7 @@ interface Names {
   user: string | undefined;
 }
 
-function settingsFrom(raw: RawSettings, names: Names, world: ConfigWorld): Omit<SshSettings, 'unknownCriteria'> {
+function settingsFrom(raw: RawSettings, names: Names, world: ConfigWorld): Omit<SshSettings, `unknown${string}`> {
   const first = (name: string): string | null => raw.get(name)?.[0] ?? null;
   const port = portNumber(first('port') ?? '22');
   const alias = first('hostkeyalias')?.toLowerCase() ?? null;

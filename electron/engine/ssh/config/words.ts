@@ -5,22 +5,21 @@ export interface ConfigLine {
   number: number;
   /** In lower case. */
   keyword: string;
+  /** The keyword as it was written. */
+  written: string;
   /** The unchanged text after the keyword. */
   rest: string;
 }
 
 /** Omits empty lines and comments. */
 export function configLines(text: string): ConfigLine[] {
-  // Windows editors add a byte order mark. ssh refuses such a file.
-  return text
-    .replace(/^\uFEFF/, '')
-    .split('\n')
-    .flatMap((line, index) => {
-      const trimmed = line.replace(/[ \t\r\n\f]+$/, '').replace(/^[ \t]+/, '');
-      if (trimmed === '' || trimmed.startsWith('#')) return [];
-      const { word, rest } = keywordOf(trimmed);
-      return [{ number: index + 1, keyword: word.toLowerCase(), rest }];
-    });
+  return text.split('\n').flatMap((line, index) => {
+    // Text that was copied from a web page or a chat is indented with no-break spaces.
+    const trimmed = line.trim();
+    if (trimmed === '' || trimmed.startsWith('#')) return [];
+    const { word, rest } = keywordOf(trimmed);
+    return [{ number: index + 1, keyword: word.toLowerCase(), written: word, rest }];
+  });
 }
 
 /**

@@ -3,9 +3,10 @@ import { execFile, spawn } from 'node:child_process';
 import { lookup } from 'node:dns/promises';
 import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
-import { readdir, readFile } from 'node:fs/promises';
+import { lstat, readdir, readFile } from 'node:fs/promises';
 import { homedir, hostname, networkInterfaces } from 'node:os';
 import { isAbsolute, join } from 'node:path';
+import { decodeText } from '../../../contract/text-file.ts';
 import { ownUser } from '../../computer/own-user.ts';
 
 export interface ConfigWorld {
@@ -70,7 +71,7 @@ function homeInPasswd(user: string): string | null {
 
 export async function readIfPresent(path: string): Promise<string | null> {
   try {
-    return await readFile(path, 'utf8');
+    return decodeText(await readFile(path));
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     // Like ssh, ignores folders among included files.
@@ -106,14 +107,12 @@ async function expandGlob(pattern: string): Promise<string[]> {
   let found = [isAbsolute(pattern) ? '/' : '.'];
   for (const part of pattern.split('/').filter((name) => name !== '')) {
     const pattern = patternOf(part);
+    const fits = (name: string) => pattern?.test(name) && (part.startsWith('.') || !name.startsWith('.'));
+    // A plain name needs no listing, which would be repeated for each of many Include lines.
+    const namesIn = (folder: string) =>
+      pattern === null ? lstat(join(folder, part)).then(() => [part]) : readdir(folder).then((all) => all.filter(fits));
     const grown = await Promise.all(
-      found.map(async (folder) => {
-        const names = await readdir(folder).catch(() => [] as string[]);
-        const fits = (name: string): boolean =>
-          pattern === null ? name === part : pattern.test(name) && (part.startsWith('.') || !name.startsWith('.'));
-        const special = part === '..' || part === '.';
-        return special ? [join(folder, part)] : names.filter(fits).map((name) => join(folder, name));
-      }),
+      found.map(async (folder) => (await namesIn(folder).catch(() => [])).map((name) => join(folder, name))),
     );
     found = grown.flat();
   }
