@@ -1,4 +1,6 @@
 /** Reads secrets for options such as `--password-stdin`. */
+import { buffer } from 'node:stream/consumers';
+import { decodeText } from '../contract/text-file.ts';
 import { UsageError } from './context.ts';
 import { ask, inTurn, isAtTerminal } from './terminal.ts';
 
@@ -9,9 +11,7 @@ export async function secretFromStdin(option: string, question: string): Promise
     if (answer) return answer;
     throw new UsageError(`${option}: nothing was typed`);
   }
-  let text = '';
-  for await (const chunk of process.stdin) text += String(chunk);
-  const secret = text.split('\n')[0]?.replace(/\r$/, '') ?? '';
+  const [secret = ''] = decodeText(await buffer(process.stdin)).split('\n');
   if (secret === '') throw new UsageError(`${option}: nothing came from stdin`);
   return secret;
 }

@@ -9,10 +9,13 @@ import { explanationSchema } from './causes.ts';
 import { downsample } from './downsample.ts';
 import { faultPeriodSchema } from './history.ts';
 import { clusterPeriodSchema, happeningsSchema, momentSchema, periodJournalSchema } from './incidents.ts';
+import { decodeText } from './text-file.ts';
 
 export const BUNDLE_FORMAT = { format: 'synod-incident', version: 1 } as const;
 export const MAX_PACKED_BYTES = 32 << 20;
 export const MAX_UNPACKED_BYTES = 128 << 20;
+/** The console recurses into attachments to show them. */
+export const MAX_BUNDLE_NESTING = 64;
 export const LONGEST_BUNDLE_MS = 24 * 3_600_000;
 export const MOST_EXPLANATIONS = 21;
 
@@ -60,6 +63,7 @@ const bundleSchema = happeningsSchema
 export type Bundle = z.infer<typeof bundleSchema>;
 
 const headSchema = z.object({ format: z.literal(BUNDLE_FORMAT.format), version: z.number() });
+const GZIP_FIRST_BYTE = '\x1f';
 const NO_BUNDLE = 'The file is not an incident bundle, or it is damaged or incomplete.';
 
 /** Throws an Error that says why the file cannot be opened. */
@@ -71,10 +75,17 @@ export async function readBundle(file: Blob): Promise<Bundle> {
   if (!head.success) throw new Error(NO_BUNDLE);
   if (head.data.version > BUNDLE_FORMAT.version)
     throw new Error(`The bundle has format ${head.data.version}. It needs a later version of Synod.`);
+  if (isDeeperThan(MAX_BUNDLE_NESTING, content))
+    throw new Error(`The bundle is damaged: its lists and objects are nested more than ${MAX_BUNDLE_NESTING} deep.`);
   const parsed = bundleSchema.safeParse(content);
   if (parsed.success) return parsed.data;
   const [issue] = parsed.error.issues;
   throw new Error(`The bundle is damaged at "${String(issue?.path[0] ?? 'its times')}": ${issue?.message}.`);
+}
+
+function isDeeperThan(levels: number, value: unknown): boolean {
+  if (typeof value !== 'object' || value === null) return false;
+  return levels === 0 || Object.values(value).some((inner) => isDeeperThan(levels - 1, inner));
 }
 
 async function unpacked(file: Blob): Promise<unknown> {
@@ -88,9 +99,9 @@ async function unpacked(file: Blob): Promise<unknown> {
   });
   try {
     // The file may be unpacked already: some programs do that on download, and people do it to read the JSON.
-    const isUnpacked = (await file.slice(0, 1).text()) === '{';
-    const json = isUnpacked ? file.stream() : file.stream().pipeThrough(new DecompressionStream('gzip'));
-    return await new Response(json.pipeThrough(limited)).json();
+    const isPacked = (await file.slice(0, 1).text()) === GZIP_FIRST_BYTE;
+    const json = isPacked ? file.stream().pipeThrough(new DecompressionStream('gzip')) : file.stream();
+    return JSON.parse(decodeText(new Uint8Array(await new Response(json.pipeThrough(limited)).arrayBuffer())));
   } catch (cause) {
     const tooLarge = `When unpacked, the file exceeds the size limit for bundles, ${formatBytes(MAX_UNPACKED_BYTES)}.`;
     throw new Error(bytes > MAX_UNPACKED_BYTES ? tooLarge : NO_BUNDLE, { cause });

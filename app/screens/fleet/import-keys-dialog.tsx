@@ -1,5 +1,6 @@
 import { useState } from 'react';
 import type { Failure } from '../../../electron/contract/model.ts';
+import { decodeText } from '../../../electron/contract/text-file.ts';
 import { failureOf } from '../../live/failure.ts';
 import { engine } from '../../state/connection.ts';
 import { Button } from '../../ui/button.tsx';
@@ -20,7 +21,7 @@ export function ImportKeysDialog({ onClose }: { onClose: () => void }) {
     setSealed(null);
     const isRight = file !== undefined && file.size > 0 && file.size <= MOST_BYTES;
     setProblem(file === undefined || isRight ? null : 'this is not a file of exported keys');
-    if (isRight) setSealed(await file.text());
+    if (isRight) setSealed(decodeText(new Uint8Array(await file.arrayBuffer())));
   };
   const open = async () => {
     const secret = passphrase;

@@ -3,6 +3,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import type { Command } from 'commander';
 import type { Adoption } from '../../contract/adoption.ts';
 import { passphraseSchema } from '../../contract/adoption.ts';
+import { decodeText } from '../../contract/text-file.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { again } from '../again.ts';
 import {
@@ -81,7 +82,7 @@ export function addAdoptCommands(program: Command, cluster: Command): void {
     .option('--passphrase-stdin', 'read the passphrase from stdin')
     .action(async (file: string, given: { passphraseStdin?: boolean }) => {
       await withEngineAnew(stateDir(), async (client) => {
-        const sealed = await readFile(localPath(file), 'utf8').catch((error: unknown) => {
+        const sealed = await readFile(localPath(file)).then(decodeText, (error: unknown) => {
           throw new UsageError(`cannot read ${file}: ${(error as Error).message}`);
         });
         const passphrase = await (given.passphraseStdin ? fromStdin('Passphrase: ') : asked('Passphrase: '));

@@ -2,9 +2,13 @@
 import { createReadStream, existsSync } from 'node:fs';
 import { MAX_DRILL_CHARACTERS } from '../../contract/drills.ts';
 import { operationIdSchema } from '../../contract/model.ts';
+import { decodeText } from '../../contract/text-file.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { UsageError } from '../context.ts';
 import { localPath } from '../local-path.ts';
+
+/** No encoding takes more than four bytes for a character. */
+const MAX_BYTES = 4 * MAX_DRILL_CHARACTERS;
 
 /** `seed`: that of the earlier run, if `given` names one. Throws UsageError. */
 export async function findDrill(
@@ -30,12 +34,12 @@ async function read(stream: AsyncIterable<Buffer>, source: string): Promise<{ te
   try {
     for await (const chunk of stream) {
       bytes = Buffer.concat([bytes, chunk]);
-      if (bytes.length > MAX_DRILL_CHARACTERS)
-        throw new Error(`a drill file must not exceed ${MAX_DRILL_CHARACTERS / 1000} kB`);
+      if (bytes.length > MAX_BYTES) break;
     }
   } catch (error) {
     throw new UsageError(`cannot read ${source}: ${(error as Error).message}`);
   }
-  // Windows PowerShell writes UTF-16 when output is redirected into a file.
-  return { text: bytes.toString(bytes[0] === 0xff && bytes[1] === 0xfe ? 'utf16le' : 'utf8'), source };
+  const text = decodeText(bytes);
+  if (text.length <= MAX_DRILL_CHARACTERS && bytes.length <= MAX_BYTES) return { text, source };
+  throw new UsageError(`cannot read ${source}: a drill file must not exceed ${MAX_DRILL_CHARACTERS / 1000} kB`);
 }

@@ -105,6 +105,8 @@ describe('a file from a stranger', () => {
 
   it('is read if it was unpacked', async () => {
     expect(await readBundle(new Blob([JSON.stringify(bundle, null, 2)]))).toEqual(bundle);
+    const fromWindows = Buffer.from(`\ufeff\r\n${JSON.stringify(bundle)}`, 'utf16le');
+    expect(await readBundle(new Blob([fromWindows]))).toEqual(bundle);
   });
 
   it.each([
@@ -117,6 +119,11 @@ describe('a file from a stranger', () => {
       'has a time that no date holds',
       () => packed({ explanations: [{ ...bundle.explanations[0], toUnixMs: 1e20 }] }),
       /out of range/,
+    ],
+    [
+      'is nested deeply',
+      () => packed({ attachments: [{ name: 'a', content: JSON.parse('['.repeat(99) + ']'.repeat(99)) }] }),
+      /more than 64 deep/,
     ],
     ['is too large', () => Buffer.alloc(MAX_PACKED_BYTES + 1), /The file exceeds/],
     [

@@ -6,6 +6,7 @@
 import { randomBytes } from 'node:crypto';
 import { mkdir, open, readdir, readFile, rename } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { decodeText } from '../../contract/text-file.ts';
 import type { KeyPair } from './certificates.ts';
 
 /** Reads each of the two files from the first folder that has it. null: no folder has the certificate. */
@@ -46,7 +47,7 @@ export async function movePairs(from: string, to: string, isWanted: (name: strin
 
 /** null: the file does not exist. */
 export function readText(path: string): Promise<string | null> {
-  return readFile(path, 'utf8').catch((error: NodeJS.ErrnoException) => {
+  return readFile(path).then(decodeText, (error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOENT') return null;
     throw error;
   });

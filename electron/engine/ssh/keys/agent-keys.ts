@@ -4,6 +4,7 @@
  */
 import { readFile } from 'node:fs/promises';
 import ssh2, { type BaseAgent, type IdentityCallback, type ParsedKey } from 'ssh2';
+import { decodeText } from '../../../contract/text-file.ts';
 import { openKey } from './private-key.ts';
 
 type Key = ParsedKey | string | Buffer;
@@ -55,7 +56,7 @@ export function chooseKeys(
  * private key file itself, where OpenSSH's format has it unencrypted. null: neither can be read.
  */
 export async function publicKeyOf(path: string): Promise<string | null> {
-  const text = async (file: string): Promise<string> => await readFile(file, 'utf8').catch(() => '');
+  const text = async (file: string): Promise<string> => await readFile(file).then(decodeText, () => '');
   const beside = /^(?:ssh|ecdsa|sk)-\S+ (\S+)/.exec(await text(path.endsWith('.pub') ? path : `${path}.pub`))?.[1];
   return beside ?? publicPartOf(await text(path));
 }

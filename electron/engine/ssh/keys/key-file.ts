@@ -3,6 +3,7 @@
  * host.
  */
 import { readFile } from 'node:fs/promises';
+import { decodeText } from '../../../contract/text-file.ts';
 import { type Advice, advice, asNextStep, joined } from '../../status/advice.ts';
 import { SshError } from '../basics/ssh-error.ts';
 import { hostLabel, type SshTarget } from '../basics/target.ts';
@@ -28,7 +29,7 @@ export async function assertKeyFile(target: SshTarget): Promise<void> {
   if (target.openSsh !== undefined) return;
   const opened = openKey(text);
   if (opened.kind !== 'unusable') return;
-  const why = PUBLIC_KEY.test(text.toString()) ? 'it is a public key' : NOT_UNDERSTOOD;
+  const why = PUBLIC_KEY.test(decodeText(text)) ? 'it is a public key' : NOT_UNDERSTOOD;
   throw unreadable(target, only.path, { why, cause: opened.cause });
 }
 

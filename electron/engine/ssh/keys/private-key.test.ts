@@ -41,3 +41,14 @@ it('tells what is no private key', () => {
   expect(openKey(Buffer.from(text)).kind).toBe('unusable');
   expect(openKey(Buffer.from('-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n')).kind).toBe('unusable');
 });
+
+it("opens OpenSSH's format as Windows saves it, or indented", () => {
+  const { private: text } = ssh2.utils.generateKeyPairSync('ed25519');
+  const windows = `\ufeff${text.replaceAll('\n', '\r\n')}`;
+  for (const file of [
+    Buffer.from(windows),
+    Buffer.from(windows, 'utf16le'),
+    Buffer.from(text.replace(/^(?=.)/gm, '  ')),
+  ])
+    expect(openKey(file)).toMatchObject({ kind: 'open', key: Buffer.from(text) });
+});

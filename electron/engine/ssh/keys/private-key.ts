@@ -4,6 +4,7 @@
  */
 import { createPrivateKey, type KeyObject, randomBytes } from 'node:crypto';
 import ssh2 from 'ssh2';
+import { decodeText } from '../../../contract/text-file.ts';
 
 /** `key`: text that ssh2 can read, with `passphrase` if it is encrypted. */
 export type OpenedKey =
@@ -12,7 +13,16 @@ export type OpenedKey =
   | { readonly kind: 'locked' }
   | { readonly kind: 'unusable'; readonly cause: Error };
 
-export function openKey(text: Buffer, passphrase?: string): OpenedKey {
+export function openKey(file: Buffer, passphrase?: string): OpenedKey {
+  // A key that was pasted from a ticket or a YAML file is indented. PuTTY's format signs its own text, so it stays.
+  const isPutty = file.includes('PuTTY-User-Key-File');
+  const text = isPutty
+    ? file
+    : Buffer.from(
+        decodeText(file)
+          .replace(/^[^\S\n]+|(?<=\S)[^\S\n]+$/gm, '')
+          .trimStart(),
+      );
   const parsed = ssh2.utils.parseKey(text, passphrase);
   if (!(parsed instanceof Error))
     return parsed.isPrivateKey()

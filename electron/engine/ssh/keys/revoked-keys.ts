@@ -4,6 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
+import { decodeText } from '../../../contract/text-file.ts';
 import { type HostKeyJudgement, judgeHostKey, type KnownHostLine, type OfferedHostKey } from '../basics/known-hosts.ts';
 import { SshError } from '../basics/ssh-error.ts';
 import { WireReader } from '../basics/wire.ts';
@@ -56,7 +57,7 @@ function revokedIn(list: Buffer): RevokedKeys['has'] {
 }
 
 function revokedInText(list: Buffer): RevokedKeys['has'] {
-  const lines = list.toString('utf8').split('\n');
+  const lines = decodeText(list).split('\n');
   const keys = new Set<string>();
   for (const [index, line] of lines.entries()) {
     if (/^\s*(#|$)/.test(line)) continue;
