@@ -2,7 +2,6 @@
  * Reads ssh_config files into one list of lines, with included files in their place. A snapshot finds the lines that
  * can concern a host without visiting the blocks of other hosts, so that listing all hosts takes linear time.
  */
-import { encodingProblem } from '../../../contract/text-file.ts';
 import { ConfigError } from './config-error.ts';
 import { expandPath, type TokenValues } from './tokens.ts';
 import { argumentsOf, type ConfigLine, configLines } from './words.ts';
@@ -115,7 +114,5 @@ export async function readIncluded(line: FileLine, tokens: TokenValues, world: C
 export function wordsOf(line: FileLine): string[] {
   const words = argumentsOf(line.rest);
   if (words === null) throw new ConfigError('a quote is not closed', line);
-  const problem = encodingProblem(words.join(''));
-  if (problem !== null) throw new ConfigError(problem, line);
   return words;
 }

@@ -1,11 +1,12 @@
 /**
  * Evaluates ssh_config files for one host: which blocks apply (Host, Match), and which value comes first.
- * `settings.ts` interprets the values. Like OpenSSH, reads the files a second time if they contain
- * `Match final`.
+ * `settings.ts` interprets the values. Like OpenSSH, reads the files a second time if they contain `Match final`.
  *
  * Less strict than ssh in one point: only warns of unknown keywords, and does not check lines in blocks that do not
  * apply. So it accepts configurations for newer versions of OpenSSH.
  */
+
+import { encodingProblem } from '../../../contract/text-file.ts';
 import { matchesPattern, matchesPatternList } from '../basics/patterns.ts';
 import { ConfigError, located } from './config-error.ts';
 import { type ConfigSnapshot, type FileLine, readIncluded, wordsOf } from './config-files.ts';
@@ -113,7 +114,9 @@ export class Evaluation {
   #isHost(patterns: readonly string[]): boolean {
     const name = this.#finalHost ?? this.#originalHost;
     if (patterns.some((one) => one.startsWith('!') && matchesPattern(one.slice(1), name))) return false;
-    return patterns.some((one) => !one.startsWith('!') && matchesPattern(one, name));
+    const matching = patterns.filter((one) => !one.startsWith('!') && matchesPattern(one, name));
+    assertDecoded(matching);
+    return matching.length > 0;
   }
 
   #set(line: FileLine): void {
@@ -121,6 +124,7 @@ export class Evaluation {
     const kind = keywords[name];
     if (kind === undefined) return this.#passOver(line);
     const words = wordsOf(line);
+    assertDecoded(words);
     if (kind === 'rest') {
       this.#setProxy(name, line.rest.replace(/^[ \t=]+/, ''));
       return;
@@ -233,4 +237,9 @@ export class Evaluation {
 /** An empty text only matches an empty pattern. */
 function matchesOrEmpty(pattern: string, text: string): boolean {
   return text === '' ? pattern === '' : matchesPatternList(pattern, text);
+}
+
+function assertDecoded(words: readonly string[]): void {
+  const problem = encodingProblem(words.join(''));
+  if (problem !== null) throw new ConfigError(problem);
 }
