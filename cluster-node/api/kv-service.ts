@@ -3,7 +3,7 @@
  * was acknowledged before them, unless the caller settles for this node's own state (`serializable`).
  */
 import * as pb from '../contract/etcd/rpc.ts';
-import { checkOperation, checkRange, checkTxn, MAX_REQUEST_BYTES } from '../machine/check.ts';
+import { checkLoggedTxn, checkOperation, checkRange, checkTxn, MAX_REQUEST_BYTES } from '../machine/check.ts';
 import type { Operation } from '../machine/command.ts';
 import { etcdErrors } from '../machine/errors.ts';
 import type { OperationResult } from '../machine/machine.ts';
@@ -26,7 +26,7 @@ export function kvMethods(port: NodePort): [string, UnaryMethod][] {
     responseIn: (result: OperationResult) => T,
   ): Promise<T> {
     if (call.requestBytes > MAX_REQUEST_BYTES) fail(etcdErrors.requestTooLarge);
-    const error = checkOperation(operation);
+    const error = checkOperation(operation) ?? (operation.kind === 'txn' ? checkLoggedTxn(operation.request) : null);
     if (error) fail(error);
     const startedMs = performance.now();
     return proposePermitted(port, operation, call).then((result) => {

@@ -11,12 +11,17 @@ import {
   type TxnRequest,
 } from '../contract/etcd/rpc.ts';
 import type { Operation } from './command.ts';
-import { type EtcdError, etcdErrors } from './errors.ts';
+import { type EtcdError, etcdErrors, grpcCode } from './errors.ts';
 import { type KeyText, keyText } from './ordered-map.ts';
 import { isFromKeyOn, type KeyRange } from './store.ts';
 
 /** Maximum number of operations in each list of a transaction, including nested ones. */
-const MAX_TXN_OPS = 128;
+export const MAX_TXN_OPS = 128;
+/**
+ * Levels of operations in a transaction that is written to the log. Nodes of earlier releases cannot decode more, and
+ * would stop at that entry.
+ */
+export const MAX_LOGGED_TXN_LEVELS = 49;
 /** Largest request that changes anything. */
 export const MAX_REQUEST_BYTES = 1.5 * 1024 * 1024;
 
@@ -54,6 +59,20 @@ export function checkTxn(request: TxnRequest): EtcdError | null {
   const error = checkLists(request, MAX_TXN_OPS);
   if (error) return error;
   return touched(request.success) === null || touched(request.failure) === null ? etcdErrors.duplicateKey : null;
+}
+
+/** For a transaction that is about to be proposed. */
+export function checkLoggedTxn(request: TxnRequest): EtcdError | null {
+  if (levelsOf(request) <= MAX_LOGGED_TXN_LEVELS) return null;
+  const message = `a transaction that changes keys has at most ${MAX_LOGGED_TXN_LEVELS} levels of operations`;
+  return { code: grpcCode.invalidArgument, message };
+}
+
+function levelsOf({ success, failure }: TxnRequest): number {
+  return [...success, ...failure].reduce(
+    (most, { request: op }) => Math.max(most, 1 + (op?.$case === 'requestTxn' ? levelsOf(op.value) : 0)),
+    0,
+  );
 }
 
 function checkPut(request: PutRequest): EtcdError | null {

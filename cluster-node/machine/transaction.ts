@@ -42,7 +42,9 @@ interface Path {
 const nothing = new Uint8Array(0);
 
 export function isReadOnly(request: TxnRequest): boolean {
-  return [...request.success, ...request.failure].every((op) => op.request?.$case === 'requestRange');
+  return [...request.success, ...request.failure].every(
+    ({ request: op }) => op?.$case === 'requestRange' || (op?.$case === 'requestTxn' && isReadOnly(op.value)),
+  );
 }
 
 /** Whether it may put anything, in whichever branch. */

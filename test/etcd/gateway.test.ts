@@ -214,3 +214,21 @@ test('tells balancers whether there is a leader, and clients which etcd it behav
   expect(await ask(alone, '/health')).toMatchObject({ status: 503, body: { health: 'false' } });
   expect([(await ask(alone, '/livez')).status, (await ask(alone, '/readyz')).status]).toEqual([200, 503]);
 });
+
+test('takes transactions as deep as etcd does, and writes only those to the log that earlier releases can decode', async () => {
+  const port = await serve();
+  const nested = (depth: number, op: object) =>
+    ask(
+      port,
+      '/v3/kv/txn',
+      `${'{"success":[{"request_txn":'.repeat(depth)}${JSON.stringify({ success: [op] })}${'}]}'.repeat(depth)}`,
+    );
+  const refusal = (words: string) => ({ status: 400, body: { message: expect.stringContaining(words) } });
+  const put = { request_put: { key: base64('a'), value: base64('deep') } };
+  const range = { request_range: { key: base64('a') } };
+  expect(await nested(49, put)).toMatchObject(refusal('at most 49 levels'));
+  expect(await nested(48, put)).toMatchObject({ status: 200, body: { header: { revision: '2' } } });
+  expect(JSON.stringify(await nested(127, range))).toContain(base64('deep'));
+  expect(await nested(128, range)).toMatchObject(refusal('too many operations'));
+  expect(await nested(20_000, range)).toMatchObject(refusal('nested 400 deep at most'));
+});

@@ -1,7 +1,9 @@
 /** Reads the JSON of the gateway's requests. */
 
 /** The requests of one body are handled in one turn of the event loop. */
-const MAX_OBJECTS = 1024;
+export const MAX_OBJECTS = 1024;
+/** Lists and objects within each other. Each of etcd's 128 nested transactions takes three. */
+export const MAX_JSON_NESTING = 400;
 
 /** Keeps all digits of 64-bit numbers, such as a lease's id. Its error does not quote the text, which may hold a password. */
 export function parseJson(text: string): unknown {
@@ -100,8 +102,9 @@ export function fieldsIn(rpc: string): Fields {
 }
 
 /** Clients may write "rangeEnd" for "range_end". Throws an error that names the field that cannot be read. */
-export function namedAsInProtocol(json: unknown, fields: Fields): unknown {
-  if (Array.isArray(json)) return json.map((one) => namedAsInProtocol(one, fields));
+export function namedAsInProtocol(json: unknown, fields: Fields, depth = 0): unknown {
+  if (depth > MAX_JSON_NESTING) throw new RangeError(`lists and objects are nested ${MAX_JSON_NESTING} deep at most`);
+  if (Array.isArray(json)) return json.map((one) => namedAsInProtocol(one, fields, depth + 1));
   if (!isObject(json)) return json;
   return Object.fromEntries(
     Object.entries(json).map(([given, value]) => {
@@ -109,7 +112,7 @@ export function namedAsInProtocol(json: unknown, fields: Fields): unknown {
       const kind = fields.get(name);
       if (kind === undefined || value == null) return [name, value];
       if (!kinds[kind](value)) throw new TypeError(`"${name}" must be ${kind}`);
-      return [name, namedAsInProtocol(value, fields)];
+      return [name, namedAsInProtocol(value, fields, depth + 1)];
     }),
   );
 }
