@@ -66,7 +66,8 @@ export function readExpectations(file: Entries, usesLock: boolean): Expected[] {
   const given = file.map('expect', [...Object.keys(limitKinds), ...guarantees.map(({ name }) => name)]);
   if (given === null) return guarantees;
   for (const { name, wanted } of guarantees)
-    if (given.has(name) && given.text(name) !== wanted) given.refuse(name, `"${name}" can only be ${wanted}.`);
+    if (given.has(name) && given.text(name).toLowerCase() !== wanted)
+      given.refuse(name, `"${name}" can only be ${wanted}.`);
   const limits = Object.entries(limitKinds)
     .filter(([name]) => given.has(name))
     .map(([name, read]) => ({

@@ -28,6 +28,10 @@ it('ignores empty documents', () => {
   expect(parse('---\n---\nname: mine\nsteps: [wait: 1 s]\n---\n# the end\n').name).toBe('mine');
 });
 
+it('reads true in any case', () => {
+  expect(parse('name: a\nsteps: [wait: 1 s]\nexpect: {linearizable: TRUE}').expect).toHaveLength(2);
+});
+
 it('takes nesting up to the limit', () => {
   expect(parse(repeats(30)).steps).toHaveLength(1);
   expect(() => parse(repeats(31))).toThrow('line 2: lists and maps are nested 64 deep at most');
