@@ -1,0 +1,61 @@
+/** The manual's table of limits has the figures of the code. */
+import { readFileSync } from 'node:fs';
+import { expect, it } from 'vitest';
+import { defaultClientBounds } from '../../cluster-node/api/client-server.ts';
+import { MAX_STREAMS } from '../../cluster-node/api/http2/connection.ts';
+import { MAX_JSON_NESTING, MAX_OBJECTS } from '../../cluster-node/api/plain/gateway-json.ts';
+import { MAX_MEMBER_SLOT } from '../../cluster-node/contract/ballot.ts';
+import { MAX_WINDOW_SLOTS } from '../../cluster-node/contract/held-slots.ts';
+import { MAX_LOGGED_TXN_LEVELS, MAX_REQUEST_BYTES, MAX_TXN_OPS } from '../../cluster-node/machine/check.ts';
+import { passphraseSchema, sealedKeysSchema } from '../../electron/contract/adoption.ts';
+import {
+  LONGEST_BUNDLE_MS,
+  MAX_BUNDLE_NESTING,
+  MAX_PACKED_BYTES,
+  MAX_UNPACKED_BYTES,
+} from '../../electron/contract/bundle.ts';
+import { MAX_DRILL_CHARACTERS, MAX_SEED, MAX_SIMULATED_NODES } from '../../electron/contract/drills.ts';
+import { keySchema } from '../../electron/contract/kv.ts';
+import { folderSchema } from '../../electron/contract/model.ts';
+import { MAX_LEADER_CHANGES } from '../../electron/engine/drills/file/expectations.ts';
+import { MAX_NESTING, MAX_VALUES } from '../../electron/engine/drills/file/yaml-tree.ts';
+import { MAX_INCLUDE_DEPTH } from '../../electron/engine/ssh/config/config-files.ts';
+
+const page = readFileSync(new URL('../../docs/reference/limits.md', import.meta.url), 'utf8');
+const units: Readonly<Record<string, number>> = { MiB: 2 ** 20, s: 1000, min: 60_000, h: 3_600_000, '%': 0.01 };
+
+/** The figures in the row that begins with `what`, in bytes, milliseconds or as ratios. */
+function figuresOf(group: string, what: string): number[] {
+  const rows = page.slice(page.indexOf(`\n| ${group} |`)).split('\n');
+  const limit = rows.map((row) => row.split('|')).find((cells) => cells[2]?.trim().startsWith(what))?.[3] ?? '';
+  const figures = [...limit.replaceAll(',', '').matchAll(/([\d.]+) (\S*)/g)];
+  return figures.map(([, figure, unit = '']) => Number((Number(figure) * (units[unit] ?? 1)).toFixed(2)));
+}
+
+it.for([
+  ['names', 'a data folder', folderSchema.maxLength],
+  ['hosts', '`Include`', MAX_INCLUDE_DEPTH],
+  ['nodes', 'ever added', MAX_MEMBER_SLOT],
+  ['nodes', 'in the simulator', MAX_SIMULATED_NODES],
+  ['keys', 'a key', keySchema.maxLength],
+  ['keys', 'a request', MAX_REQUEST_BYTES],
+  ['transactions', 'compares', MAX_TXN_OPS],
+  ['transactions', 'levels of operations, if it only reads', MAX_TXN_OPS],
+  ['transactions', 'levels of operations, if it puts', MAX_LOGGED_TXN_LEVELS],
+  ['requests', 'lists', MAX_JSON_NESTING],
+  ['requests', 'requests', MAX_OBJECTS],
+  ['connections', 'clients', defaultClientBounds.connections],
+  ['connections', 'streams', MAX_STREAMS],
+  ['drills', 'the file', MAX_DRILL_CHARACTERS],
+  ['drills', 'lists', MAX_NESTING],
+  ['drills', 'values', MAX_VALUES],
+  ['drills', '`leader changes`', MAX_LEADER_CHANGES],
+  ['drills', 'a seed', MAX_SEED],
+  ['bundles', 'the period', LONGEST_BUNDLE_MS],
+  ['bundles', 'the file', MAX_PACKED_BYTES],
+  ['bundles', 'its content', MAX_UNPACKED_BYTES],
+  ['bundles', 'lists', MAX_BUNDLE_NESTING],
+  ['exported keys', 'the file', sealedKeysSchema.maxLength],
+  ['exported keys', 'its passphrase', passphraseSchema.minLength, passphraseSchema.maxLength],
+  ['queries', 'slots', MAX_WINDOW_SLOTS],
+] as const)('%s: %s', ([group, what, ...figures]) => expect(figuresOf(group, what)).toEqual(figures));
