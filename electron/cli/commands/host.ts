@@ -195,7 +195,8 @@ function addImportCommand(host: Command, program: Command): void {
           return;
         }
         const named = new Set(aliases);
-        const missing = [...named.difference(new Set(configured.map(({ alias }) => alias)))];
+        const known = new Set(configured.map(({ alias }) => alias));
+        const missing = aliases.filter((alias) => !known.has(alias));
         // The list omits hosts with an invalid entry. This call throws the error for such an entry.
         for (const alias of missing) await client.hosts.resolve({ alias });
         if (missing.length > 0) throw new UsageError(`~/.ssh/config has no host ${missing.join(', ')}`);

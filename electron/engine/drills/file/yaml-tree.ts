@@ -67,8 +67,10 @@ function withoutAliases(root: Node | null, refuse: Refuse): Node | null {
 function merged(entries: Entry[]): Entry[] {
   const nameOf = ({ key }: Entry) => (isScalar(key) ? key.source : key);
   const merge = entries.find((entry) => nameOf(entry) === '<<');
-  const others = isSeq(merge?.value) ? merge.value.items : [merge?.value];
-  if (!others.every((other) => isMap<Node | null, Node | null>(other))) return entries;
-  const all = [...entries.filter((entry) => entry !== merge), ...others.flatMap(({ items }) => items)];
+  const given = merge?.value;
+  const others: unknown[] = isSeq(given) ? given.items : [given];
+  if (others.some((other) => !isMap(other))) return entries;
+  const added = others.flatMap((other): Entry[] => (isMap<Node | null, Node | null>(other) ? other.items : []));
+  const all = [...entries.filter((entry) => entry !== merge), ...added];
   return [...Map.groupBy(all, nameOf).values()].flatMap((same) => same.slice(0, 1));
 }

@@ -24,7 +24,7 @@ interface Source {
 
 export interface FileLine extends ConfigLine, Source {
   /** Only hosts whose name begins with one of these can match the Host lines that this line is, or is under. */
-  readonly prefixes: readonly string[];
+  prefixes: readonly string[];
 }
 
 /** The environment with the configuration as it was at one moment. It reads each file once. */
@@ -79,8 +79,8 @@ async function readLines(source: Source, world: ConfigWorld, into: FileLine[]): 
   let block = source.under;
   for (const written of configLines((await world.read(source.path)) ?? '')) {
     const beginsBlock = written.keyword === 'host' || written.keyword === 'match';
-    const under = beginsBlock ? source.under : block;
-    const line = { ...written, ...source, under, prefixes: under?.prefixes ?? [''] };
+    const under: FileLine | null = beginsBlock ? source.under : block;
+    const line: FileLine = { ...written, ...source, under, prefixes: under?.prefixes ?? [''] };
     if (line.keyword === 'host') {
       const own = wordsOf(line).flatMap((word) => (word.startsWith('!') ? [] : word.split(/[*?]/, 1)));
       if (!own.includes('')) line.prefixes = own;
