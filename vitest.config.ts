@@ -10,7 +10,7 @@ export default defineConfig({
     hookTimeout: 120_000,
     maxWorkers: 2,
     setupFiles: ['./test/equal-bytes.ts'],
-    // Tests start this program some hundred times, mostly from its sources: each start is a second of work less with it.
+    // Workers and the programs that tests start keep their compiled code there.
     env: { NODE_COMPILE_CACHE: join(import.meta.dirname, 'node_modules/.cache/compiled') },
     sequence: { sequencer: LongestFirst },
     projects: [
@@ -18,7 +18,7 @@ export default defineConfig({
       { extends: true, test: { name: 'unit-isolated', include: testFiles['unit-isolated'] ?? [] } },
       {
         extends: true,
-        test: { name: 'processes', include: testFiles.processes ?? [], sequence: { groupOrder: 1 } },
+        test: { name: 'processes', include: testFiles.processes ?? [], sequence: { groupOrder: 1 }, globalSetup: './test/build-once.ts', maxWorkers: 3, testTimeout: 60_000 },
       },
     ],
   },

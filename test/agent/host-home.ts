@@ -3,13 +3,13 @@ import { spawn } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { hostLayout, nodeLayout } from '../../cluster-node/contract/host-layout.ts';
 import { type ProcessIdentity, processIdentitySchema } from '../../cluster-node/supervisor/process-identity.ts';
+import { testProgram } from '../fixtures/built.ts';
 import { until } from '../fixtures/until.ts';
 import { AgentClient } from './agent-client.ts';
 
-export const standInRelease = fileURLToPath(new URL('../fixtures/stand-in-node.ts', import.meta.url));
+export const standInRelease = testProgram('stand-in-node');
 
 export class HostHome {
   readonly path = mkdtempSync(join(tmpdir(), 'synod-agent-'));

@@ -1,5 +1,5 @@
 /** The shipped bundle on one host as provisioning leaves it: three real nodes of one cluster, their supervisors, one agent. */
-import { existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { copyFileSync, existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { NodeEvent } from '../../cluster-node/contract/admin.ts';
@@ -8,26 +8,26 @@ import { hostLayout, hostPlace } from '../../cluster-node/contract/host-layout.t
 import type { MemberAddress } from '../../cluster-node/contract/node-config.ts';
 import { clientApiLeaf, createAuthority, issue, peerLeaf } from '../../electron/engine/certificates/certificates.ts';
 import { desiredOfHost } from '../../electron/engine/provision/plan/desired.ts';
+import packageJson from '../../package.json' with { type: 'json' };
+import { nodeBundle } from '../fixtures/built.ts';
 import { freePorts } from '../fixtures/free-ports.ts';
-import { buildNodeBundle } from '../fixtures/node-bundle.ts';
 import { until } from '../fixtures/until.ts';
 import type { AgentClient } from './agent-client.ts';
 import { HostHome } from './host-home.ts';
 
 const versions = { runtimeVersion: '24', releaseVersion: 'test' };
 const nodeIds = ['n-test0001', 'n-test0002', 'n-test0003'];
-const START_DEADLINE_MS = 20_000;
 let home: HostHome;
 let agent: AgentClient;
 let bundle: string;
 
 beforeAll(async () => {
   home = new HostHome();
-  const releaseDir = dirname(join(home.path, hostLayout.release(versions.releaseVersion)));
+  bundle = join(home.path, hostLayout.release(versions.releaseVersion));
   const runtime = join(home.path, hostLayout.runtime(versions.runtimeVersion));
-  for (const folder of [releaseDir, dirname(runtime)]) mkdirSync(folder, { recursive: true });
+  for (const folder of [dirname(bundle), dirname(runtime)]) mkdirSync(folder, { recursive: true });
   symlinkSync(process.execPath, runtime);
-  bundle = await buildNodeBundle(releaseDir);
+  copyFileSync(nodeBundle, bundle);
   await writeNodeFolders();
   agent = await home.agent(bundle);
 });
@@ -99,10 +99,10 @@ function eventsOf(nodeId: string): NodeEvent[] {
 }
 
 it('starts three nodes at once, samples them and gives their events in order', async () => {
-  expect(agent.messages[0]).toMatchObject({ kind: 'hello', version: '0.0.0-test' });
+  expect(agent.messages[0]).toMatchObject({ kind: 'hello', version: packageJson.version });
   const states = await Promise.all(nodeIds.map((nodeId) => agent.call('start', { nodeId })));
   expect(states.map(({ state }) => state)).toEqual(['running', 'running', 'running']);
-  const leading = await until('a leader', leader, START_DEADLINE_MS);
+  const leading = await until('a leader', leader);
   await until('its event', () => eventsOf(leading.nodeId).some(({ kind }) => kind === 'becameLeader'));
   const sequences = eventsOf(leading.nodeId).map(({ sequence }) => sequence);
   expect(sequences).toEqual(sequences.map((_, index) => index + 1));
@@ -144,7 +144,7 @@ describe('a paused node', () => {
   };
   const pause = (nodeId: string, ttlMs: number, by = agent) => by.call('injectFault', leaseOf(nodeId, ttlMs));
   const answers = (nodeId: string, pid: number) =>
-    until(`process ${pid} of ${nodeId} answers`, () => figures(nodeId)?.pid === pid, START_DEADLINE_MS);
+    until(`process ${pid} of ${nodeId} answers`, () => figures(nodeId)?.pid === pid);
 
   it('answers nothing, loses the lead, and goes on when it is healed', async () => {
     const { nodeId, pid } = await until('a leader', leader);
@@ -158,7 +158,7 @@ describe('a paused node', () => {
       isComplete: false,
     });
     expect(await agent.refusal('injectFault', leaseOf(nodeId, 1000))).toMatchObject({ kind: 'refused' });
-    await until('another leader', () => leader()?.nodeId !== nodeId && leader(), START_DEADLINE_MS);
+    await until('another leader', () => leader()?.nodeId !== nodeId && leader());
 
     expect(await agent.call('healFault', { nodeId, faultId: 'f-bbbbbbbb' })).toEqual({ healed: true });
     await answers(nodeId, pid);
@@ -191,15 +191,15 @@ describe('a paused node', () => {
   it('is restarted in an orderly way, or after a kill, and its holder ends', async () => {
     const { nodeId, pid } = await until('a leader', leader);
     await pause(nodeId, 60_000);
-    const beganMs = performance.now();
     const restarted = await agent.call('restart', { nodeId });
-    // A stopped process would take no SIGTERM, and be killed after 5 s.
-    expect(performance.now() - beganMs).toBeLessThan(5000);
+    // A stopped process would take no SIGTERM, and be killed.
+    const { lines } = await agent.call('logTail', { nodeId, lines: 200 });
+    expect(lines.findLast((line) => /the node (exited|was)/.test(line))).toContain('exited with code 0 (stopped)');
     expect(restarted.pid).not.toBe(pid);
     await pause(nodeId, 60_000);
     process.kill(restarted.pid as number, 'SIGKILL');
     const isNext = () => ![undefined, pid, restarted.pid].includes(figures(nodeId)?.pid);
-    await until('the next process', isNext, START_DEADLINE_MS);
+    await until('the next process', isNext);
     await until('the end of its holder', () => home.processes('pause').length === 0);
     expect(await agent.call('listFaults', { nodeId })).toEqual({ faults: [], isComplete: true });
   });

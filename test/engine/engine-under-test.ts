@@ -1,13 +1,11 @@
-/** An engine of its own for a test: state folder, bundles built from the sources as they are, and a client of its contract. */
-import { createHash } from 'node:crypto';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+/** An engine of its own for a test: state folder, the built programs, and a client of its contract. */
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import type { ContractRouterClient } from '@orpc/contract';
 import { createRouterClient } from '@orpc/server';
-import { build } from 'esbuild';
 import { pino } from 'pino';
+import { loadResources } from '../../electron/cli/resources.ts';
 import { wholes } from '../../electron/contract/changes.ts';
 import type { Contract } from '../../electron/contract/contract.ts';
 import type { FleetSnapshot } from '../../electron/contract/fleet.ts';
@@ -17,45 +15,20 @@ import type { Operation } from '../../electron/contract/model.ts';
 import { createEngine, type Engine, type EngineOptions, type EngineResources } from '../../electron/engine/engine.ts';
 import { labDown } from '../../electron/engine/lab/lab.ts';
 import { labRootFor } from '../../electron/engine/lab/lab-place.ts';
+import { dist } from '../fixtures/built.ts';
+import { DEADLINE_MS } from '../fixtures/until.ts';
 
 export type Client = ContractRouterClient<Contract>;
-
-const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 
 /** A short path: unix sockets of nodes lie below it. */
 export function makeStateDir(): string {
   return mkdtempSync(join(tmpdir(), 'sy-'));
 }
 
-/** Bundles the node into `outDir` and names everything else as it lies in the checkout. */
+/** What was built, as the command line finds it. Runtimes that are fetched go into `outDir`. */
 export async function buildResources(outDir: string): Promise<EngineResources> {
   mkdirSync(outDir, { recursive: true });
-  const nodeBundlePath = join(outDir, 'synod-node.cjs');
-  await build({
-    absWorkingDir: root,
-    entryPoints: ['cluster-node/cli.ts'],
-    outfile: nodeBundlePath,
-    bundle: true,
-    platform: 'node',
-    target: 'node24',
-    format: 'cjs',
-    define: { __SYNOD_VERSION__: '"0.0.0-test"' },
-    external: ['*.node'],
-    logLevel: 'error',
-  });
-  const digest = createHash('sha256').update(readFileSync(nodeBundlePath)).digest('hex');
-  return {
-    runtimeVersion: 'node-test',
-    runtimes: { [process.arch]: join(root, `node_modules/node-linux-${process.arch}/bin/node`) },
-    runtimePackages: {},
-    runtimeCacheDir: join(outDir, 'runtimes'),
-    nodeBundlePath,
-    nodeBundleVersion: `0.0.0-${digest.slice(0, 12)}`,
-    labServerPath: join(root, 'electron/engine/lab/server-main.ts'),
-    historyThreadPath: join(root, 'electron/engine/telemetry/store/thread-main.ts'),
-    simulatorPath: join(root, 'electron/simulator/main.ts'),
-    nodeExecutable: process.execPath,
-  };
+  return { ...loadResources(dist), runtimePackages: {}, runtimeCacheDir: join(outDir, 'runtimes') };
 }
 
 /**
@@ -104,12 +77,12 @@ export async function ended(client: Client, operationId: string): Promise<Operat
   return last;
 }
 
-/** The first snapshot in which it holds, within ten seconds. */
+/** The first snapshot in which it holds. */
 export async function snapshotWhere(client: Client, holds: (fleet: FleetSnapshot) => boolean): Promise<FleetSnapshot> {
-  const signal = AbortSignal.timeout(10_000);
+  const signal = AbortSignal.timeout(DEADLINE_MS);
   const changes = await client.fleet.changes(undefined, { signal });
   for await (const fleet of wholes<FleetSnapshot>(changes)) if (holds(fleet)) return fleet;
-  throw new Error('it did not come to that within 10 s');
+  throw new Error(`it did not come to that within ${DEADLINE_MS} ms`);
 }
 
 /** What has to be repeated for a change of members. */

@@ -4,14 +4,14 @@
  */
 import { appendFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { Frame } from '../../electron/engine/telemetry/rings/frame.ts';
 import { HistoryStore } from '../../electron/engine/telemetry/store/history-store.ts';
+import { dist } from '../fixtures/built.ts';
 import { until } from '../fixtures/until.ts';
 
 const [path = '', what = '', folder = ''] = process.argv.slice(2);
 const T = 1_700_000_000_000;
-const program = fileURLToPath(new URL('../../electron/engine/telemetry/store/thread-main.ts', import.meta.url));
+const program = join(dist, 'history/thread.js');
 const store = new HistoryStore({ program, path, nowUnixMs: T, onNotice: () => {} });
 let second = 0;
 

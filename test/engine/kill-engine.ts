@@ -2,10 +2,8 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
-import { fileURLToPath } from 'node:url';
 import type { EngineResources } from '../../electron/engine/engine.ts';
-
-const program = fileURLToPath(new URL('killed-engine.ts', import.meta.url));
+import { testProgram } from '../fixtures/built.ts';
 
 export interface KilledEngine {
   readonly stateDir: string;
@@ -72,7 +70,7 @@ export async function pauseAtStep(engine: KilledEngine, step: string): Promise<P
 }
 
 function start({ stateDir, resources, work }: KilledEngine) {
-  return spawn(process.execPath, [program, stateDir, JSON.stringify(resources), ...work], {
+  return spawn(process.execPath, [testProgram('killed-engine'), stateDir, JSON.stringify(resources), ...work], {
     stdio: ['ignore', 'pipe', 'inherit'],
   });
 }

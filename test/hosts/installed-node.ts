@@ -10,7 +10,7 @@ import type { MemberAddress } from '../../cluster-node/contract/node-config.ts';
 import { clientApiLeaf, createAuthority, issue, peerLeaf } from '../../electron/engine/certificates/certificates.ts';
 import { unitOf } from '../../electron/engine/provision/plan/unit.ts';
 import { AgentClient } from '../agent/agent-client.ts';
-import { buildNodeBundle } from '../fixtures/node-bundle.ts';
+import { nodeBundle } from '../fixtures/built.ts';
 import { until } from '../fixtures/until.ts';
 import type { LabHost } from '../lab/host.ts';
 
@@ -95,15 +95,15 @@ async function writeFiles(tree: string, { host, place, nodeId, ...options }: Ins
     mkdirSync(dirname(join(tree, path)), { recursive: true });
     writeFileSync(join(tree, path), content, { mode: 0o600 });
   }
-  await writeProgram(tree, place, node);
+  writeProgram(tree, place, node);
 }
 
-async function writeProgram(tree: string, place: HostPlace, { versionLinks }: NodePlace): Promise<void> {
+function writeProgram(tree: string, place: HostPlace, { versionLinks }: NodePlace): void {
   const [runtime, release] = [place.runtime(VERSION), place.release(VERSION)];
   for (const path of [runtime, release, versionLinks.runtime])
     mkdirSync(dirname(join(tree, path)), { recursive: true });
   copyFileSync(process.execPath, join(tree, runtime));
-  await buildNodeBundle(dirname(join(tree, release)));
+  copyFileSync(nodeBundle, join(tree, release));
   symlinkSync(`../../runtime/${VERSION}`, join(tree, versionLinks.runtime));
   symlinkSync(`../../releases/${VERSION}`, join(tree, versionLinks.release));
 }

@@ -150,7 +150,6 @@ test('two processes on one data folder: the second is refused, the first goes on
   const second = new (node.constructor as typeof TestNode)({
     dir: node.dir,
     member: node.member,
-    bundle: cluster.bundle,
   });
   second.start();
   expect(await second.exited()).toBe(nodeExitCodes.dataLocked);

@@ -2,6 +2,7 @@
 import { cpSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, it, vi } from 'vitest';
+import { nodeBundle } from '../fixtures/built.ts';
 import { buildReleasedBundle, hasReleased } from '../fixtures/released-bundle.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../fixtures/test-cluster.ts';
 import { until } from '../fixtures/until.ts';
@@ -29,7 +30,7 @@ it.for(hasReleased() ? directions : [])(
   'a $candidate candidate leads with a $acceptor acceptor, over a backlog of undecided writes',
   async ({ candidate, acceptor }) => {
     cluster = await createTestCluster(3, { electionTimeoutMs: 5000 });
-    const bundles = { new: cluster.bundle, released: await buildReleasedBundle(cluster.root) };
+    const bundles = { new: nodeBundle, released: await buildReleasedBundle(cluster.root) };
     for (const node of cluster.nodes) node.start(node.configPath, bundles.released);
     await leaveUndecided(cluster);
     const [first, second, third] = cluster.nodes as [TestNode, TestNode, TestNode];

@@ -6,6 +6,7 @@ import { CONSOLE_USER } from '../../cluster-node/contract/console-user.ts';
 import { base64, enableAuth } from '../etcd/any-call.ts';
 import { clientOf, etcdctlOf } from '../etcd/node-clients.ts';
 import { hasEtcdctl } from '../etcd/real-etcd.ts';
+import { nodeBundle } from '../fixtures/built.ts';
 import { buildReleasedBundle, hasReleased } from '../fixtures/released-bundle.ts';
 import { createTestCluster, type TestCluster } from '../fixtures/test-cluster.ts';
 import { until } from '../fixtures/until.ts';
@@ -82,7 +83,7 @@ test.skipIf(!hasReleased())(
     cluster = await createTestCluster(3, calm);
     const released = await buildReleasedBundle(cluster.root);
     const old = cluster.node(3);
-    for (const node of cluster.nodes) node.start(node.configPath, node === old ? released : cluster.bundle);
+    for (const node of cluster.nodes) node.start(node.configPath, node === old ? released : nodeBundle);
     await cluster.node(1).ready();
     const client = await clientOf(cluster, cluster.node(1));
     const addRole = () => client.must('auth/role/add', { name: `r${Date.now()}` });

@@ -82,7 +82,7 @@ describe.runIf(hasSshd)('jump hosts', { timeout: 60_000 }, () => {
   it('are made again with the host behind them', async () => {
     const connection = await pool.connection(await home.target('db1'));
     // The parent of what runs is the sshd that serves this connection.
-    await connection.exec(sh`kill -KILL $PPID; sleep 600`).catch(() => {});
+    await connection.exec(sh`kill -KILL $PPID; sleep 1`).catch(() => {});
     await eventually('the loss is noticed', () => connection.state.kind === 'lost');
     expect((await connection.exec(sh`echo again`)).stdout).toBe('again\n');
   });

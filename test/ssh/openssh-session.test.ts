@@ -40,7 +40,7 @@ describe.runIf(canRun)("a connection of the system's ssh", { timeout: 60_000 }, 
   it('is made again when it is lost, and says what became of the command', async () => {
     const connection = await pool.connection(place.target);
     // The parent of what runs is the sshd that serves this connection.
-    const cut = connection.exec(sh`kill -KILL $PPID; sleep 600`);
+    const cut = connection.exec(sh`kill -KILL $PPID; sleep 1`);
     await expect(cut).rejects.toMatchObject({ kind: 'outcomeUnknown', cause: { kind: 'connectionLost' } });
     await eventually('the loss is noticed', () => connection.state.kind === 'lost');
     expect((await connection.exec(sh`echo again`)).stdout).toBe('again\n');
@@ -104,7 +104,7 @@ import { SshPool } from '${root}pool.ts';
 mkdirSync('${sockets}');
 const target = { ...${JSON.stringify(plain)}, openSsh: ${JSON.stringify({ ...target.openSsh, secrets: {} })} };
 const connection = await new SshPool({ knownHostsPaths: [] }).connection(target);
-const channel = await connection.channel('echo running; exec sleep 600');
+const channel = await connection.channel('echo running; exec cat');
 channel.stdout.on('data', (text) => process.stdout.write(text));
 channel.stderr.resume();`,
     );

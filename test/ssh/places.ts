@@ -7,11 +7,11 @@ import { type AddressInfo, connect, createServer, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
 import { ownUser } from '../../electron/engine/computer/own-user.ts';
 import { type LabServerProgram, labDown, labUp } from '../../electron/engine/lab/lab.ts';
 import type { LabState } from '../../electron/engine/lab/lab-state.ts';
 import type { LoginSecrets, SshTarget } from '../../electron/engine/ssh/basics/target.ts';
+import { dist } from '../fixtures/built.ts';
 
 export interface SshServer {
   target: SshTarget;
@@ -24,7 +24,7 @@ export interface SshServer {
 
 export const labServer: LabServerProgram = {
   execPath: process.execPath,
-  script: fileURLToPath(new URL('../../electron/engine/lab/server-main.ts', import.meta.url)),
+  script: join(dist, 'lab/server.js'),
 };
 
 /** Debian's, or another version to test against; its `ssh` is the first one in $PATH. */
