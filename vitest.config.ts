@@ -18,7 +18,14 @@ export default defineConfig({
       { extends: true, test: { name: 'unit-isolated', include: testFiles['unit-isolated'] ?? [] } },
       {
         extends: true,
-        test: { name: 'processes', include: testFiles.processes ?? [], sequence: { groupOrder: 1 }, globalSetup: './test/build-once.ts', maxWorkers: 3, testTimeout: 60_000 },
+        test: {
+          name: 'processes',
+          include: testFiles.processes ?? [],
+          sequence: { groupOrder: 1 },
+          globalSetup: './test/build-once.ts',
+          maxWorkers: 3,
+          testTimeout: 60_000,
+        },
       },
     ],
   },

@@ -2,6 +2,7 @@
  * `npm run bench -- SUITE [--json] [...]`: timings, kept apart from the tests because they depend on the machine.
  *
  *   demo       the whole main job: provisioning, unavailability after failover, kill and partition
+ *   limits     the times that Synod promises: writes during restarts, failovers and partitions
  *   node       three nodes beside three of etcd
  *   recovery   five nodes beside five of etcd, after all went at once or had full disks
  *   memory     resident memory of one node beside one of etcd, for millions of versions
@@ -21,6 +22,7 @@ import { benchDemo } from './demo.ts';
 import { benchDrill } from './drill.ts';
 import { benchHosts } from './hosts/suite.ts';
 import { benchIncidents } from './incidents/suite.ts';
+import { benchLimits } from './limits.ts';
 import { benchMemory } from './memory/suite.ts';
 import { benchNode } from './node/suite.ts';
 import { benchRecorder } from './recorder.ts';
@@ -35,6 +37,7 @@ interface Suite {
 
 const suites: Readonly<Record<string, Suite>> = {
   demo: { run: benchDemo, file: 'demo.ts' },
+  limits: { run: benchLimits, file: 'limits.ts' },
   node: { run: benchNode, file: 'node/suite.ts' },
   recovery: { run: benchRecovery, file: 'recovery/suite.ts' },
   memory: { run: benchMemory, file: 'memory/suite.ts' },

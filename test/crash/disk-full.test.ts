@@ -6,7 +6,6 @@ import { memberIdOf } from '../../cluster-node/api/identity.ts';
 import { AlarmType } from '../../cluster-node/contract/etcd/rpc.ts';
 import { measured } from '../fixtures/measured.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../fixtures/test-cluster.ts';
-import { missingWrites } from '../fixtures/writer.ts';
 import { Load } from './load.ts';
 import { crashSeed, eventually, PATIENCE_MS } from './patience.ts';
 import { SmallDisk } from './small-disk.ts';
@@ -96,7 +95,7 @@ test('a leader whose disk is full hands over, and is back when there is room', a
   await cluster.level(cluster.nodes, PATIENCE_MS);
   expect(await small.sample()).toMatchObject({ pid, votes: true });
   for (const refusal of load.recorder.refusals.keys()) expect(refusal).toMatch(CLEAR_REFUSAL);
-  for (const node of cluster.nodes) expect(await missingWrites(cluster, node, acknowledged)).toEqual([]);
+  for (const node of cluster.nodes) expect(await cluster.missingWrites(node, acknowledged)).toEqual([]);
   await expectNothingWrong(cluster, load);
 
   // It is as good as the others again: it can lead, and what it holds survives its death.

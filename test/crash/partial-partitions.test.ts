@@ -5,9 +5,8 @@
  */
 import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
 import type { Link } from '../../cluster-node/contract/fault.ts';
-import { measured } from '../fixtures/measured.ts';
+import { expectQuick } from '../fixtures/measured.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../fixtures/test-cluster.ts';
-import { until } from '../fixtures/until.ts';
 import { Load } from './load.ts';
 import { crashSeed, eventually, PATIENCE_MS } from './patience.ts';
 import { expectNothingWrong } from './verdict.ts';
@@ -62,11 +61,8 @@ async function cut(links: readonly Link[], ttlMs: number): Promise<() => Promise
     (await active()).some(({ droppedMessages }) => droppedMessages > 0),
   );
   return async () => {
-    await until(
-      'the leases to end by themselves',
-      async () => (await active()).length === 0,
-      untilMs - performance.now() + 2000,
-    );
+    await eventually('the leases to end by themselves', async () => (await active()).length === 0);
+    expectQuick('end of the leases, after their deadline', performance.now() - untilMs, { limitMs: 2000 });
   };
 }
 
@@ -77,9 +73,12 @@ async function expectService(name: string, links: readonly Link[], through: read
   const ended = await cut(links, LEASE_MS);
   await ended();
   const before = load.answered;
-  measured(`${name}: longest time without an acknowledged change`, load.longestGapMs, 'ms');
-  expect(load.longestGapMs).toBeLessThan(4 * ELECTION_TIMEOUT_MS);
   await eventually('answers after the links have healed', () => load.answered > before + 20);
+  // A cluster that waits for the links to heal stands still for the whole lease.
+  expectQuick(`${name}: longest time without an acknowledged change`, load.longestGapMs, {
+    limitMs: 4 * ELECTION_TIMEOUT_MS,
+    failedMs: LEASE_MS - ELECTION_TIMEOUT_MS,
+  });
   await load.stop();
   await cluster.level(cluster.nodes, PATIENCE_MS);
   await expectNothingWrong(cluster, load);

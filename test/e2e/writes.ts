@@ -1,5 +1,7 @@
-/** A client that writes to the cluster all the time, through its client API, and counts what was acknowledged. */
+/** Lets the demo's writer work on a cluster that a command has described, with one worker for each node. */
 import { readFileSync } from 'node:fs';
+import type { TlsFiles } from '../../electron/cli/demo/endpoints.ts';
+import { Writer } from '../../electron/cli/demo/writer.ts';
 import { EtcdClient } from '../../electron/engine/etcd/client.ts';
 
 export interface Writes {
@@ -7,35 +9,18 @@ export interface Writes {
   readonly stop: () => Promise<void>;
 }
 
-export function startWrites(cluster: {
-  endpoints: readonly string[];
-  tls: { ca: string; cert: string; key: string } | null;
-}): Writes {
+export function startWrites({ endpoints, tls: files }: { endpoints: readonly string[]; tls: TlsFiles }): Writes {
   const read = (path: string) => readFileSync(path, 'utf8');
-  const files = cluster.tls;
-  const tls = files === null ? null : { ca: read(files.ca), cert: read(files.cert), key: read(files.key) };
-  const scheme = tls === null ? 'http' : 'https';
-  const urlOf = (endpoint: string) => (endpoint.includes('://') ? endpoint : `${scheme}://${endpoint}`);
-  const stopping = new AbortController();
-  let acknowledged = 0;
-  const workers = cluster.endpoints.map(async (endpoint) => {
-    const client = new EtcdClient({ endpoint: urlOf(endpoint), tls }, { callMs: 2000, connectMs: 1000 });
-    for (let sequence = 0; !stopping.signal.aborted; sequence += 1) {
-      try {
-        await client.put(`load/${endpoint}/${sequence % 1000}`, 'x'.repeat(64));
-        acknowledged += 1;
-      } catch {
-        // This node is down or cut off; the others' writers go on.
-      }
-      await new Promise((resolve) => setTimeout(resolve, 10));
-    }
-    client.close();
-  });
+  const tls = { ca: read(files.ca), cert: read(files.cert), key: read(files.key) };
+  const urls = endpoints.map((endpoint) => (endpoint.includes('://') ? endpoint : `https://${endpoint}`));
+  const clients = urls.map((endpoint) => new EtcdClient({ endpoint, tls }, { callMs: 2000, connectMs: 1000 }));
+  const entryOf = (worker: number, sequence: number) => [`load/${worker}/${sequence}`, 'x'.repeat(64)] as const;
+  const writer = new Writer(clients, { pauseMs: 20, entryOf }).start(clients.length);
   return {
-    acknowledged: () => acknowledged,
+    acknowledged: () => writer.acknowledged.size,
     stop: async () => {
-      stopping.abort();
-      await Promise.all(workers);
+      await writer.stop();
+      for (const client of clients) client.close();
     },
   };
 }

@@ -6,7 +6,6 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:f
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { DemoCluster } from '../../electron/cli/demo/endpoints.ts';
-import { Writer } from '../../electron/cli/demo/writer.ts';
 import type { MembersChange } from '../../electron/contract/members.ts';
 import type { ClusterView } from '../../electron/contract/model.ts';
 import type { EngineResources } from '../../electron/engine/engine.ts';
@@ -22,6 +21,7 @@ import {
 import { killAtStep } from './kill-engine.ts';
 import { printed } from './printed.ts';
 import { type Console, Consoles } from './two-consoles.ts';
+import { whileWriting } from './under-load.ts';
 
 const ports = { peerPort: 17_780, clientPort: 17_779 };
 /** Possible error of the times that hosts report. */
@@ -88,17 +88,10 @@ describe.skipIf(process.platform !== 'linux')('the members of a cluster', { time
   /** Clients of the nodes of now write during the work; afterwards every node of then has everything. */
   const underLoad = async (work: () => Promise<void>) => {
     const before = await DemoCluster.connect(at.client);
-    const writer = new Writer(before.nodes.map((node) => node.client));
-    writer.start(3);
-    await writer.progress(50, 20_000);
-    const beganAtMs = performance.now();
-    await work();
-    await writer.progress(50, 20_000);
-    const gapMs = writer.longestGapMs(beganAtMs);
-    await writer.stop();
+    const { acknowledged, gapMs } = await whileWriting(before.nodes, work);
     before.close();
     const after = await DemoCluster.connect(at.client);
-    expect(await after.lost(writer.acknowledged, 20_000)).toEqual([]);
+    expect(await after.lost(acknowledged, 20_000)).toEqual([]);
     after.close();
     return gapMs;
   };

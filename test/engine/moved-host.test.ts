@@ -7,13 +7,11 @@ import { appendFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { DemoCluster } from '../../electron/cli/demo/endpoints.ts';
-import { Writer } from '../../electron/cli/demo/writer.ts';
 import type { EngineResources } from '../../electron/engine/engine.ts';
 import { EtcdClient } from '../../electron/engine/etcd/client.ts';
 import { labRootFor } from '../../electron/engine/lab/lab-place.ts';
 import { endLabProcesses } from '../../electron/engine/lab/lab-processes.ts';
 import { labLayout, readLabState } from '../../electron/engine/lab/lab-state.ts';
-import { expectRightAnswers } from '../crash/verdict.ts';
 import { expectShortGap } from '../fixtures/measured.ts';
 import {
   buildResources,
@@ -26,10 +24,10 @@ import {
   succeeded,
   withSmallRuntime,
 } from './engine-under-test.ts';
-import { startJudgedLoad } from './judged-load.ts';
 import { killAtStep } from './kill-engine.ts';
 import { LabAddresses } from './lab-addresses.ts';
 import { trusted } from './two-consoles.ts';
+import { whileJudged, whileWriting } from './under-load.ts';
 
 describe.skipIf(process.platform !== 'linux')('a host with a new address', { timeout: 240_000 }, () => {
   const stateDir = makeStateDir();
@@ -78,20 +76,11 @@ describe.skipIf(process.platform !== 'linux')('a host with a new address', { tim
     const { hostId } = await hostNamed(moving);
     const demo = await DemoCluster.connect(under.client);
     const staying = demo.nodes.filter((node) => node.hostId !== hostId);
-    const writer = new Writer(staying.map((node) => node.client));
-    writer.start(3);
-    const load = startJudgedLoad(demo, 1);
-    await writer.progress(50, 20_000);
-    const beganAtMs = performance.now();
-    await work();
-    await writer.progress(50, 20_000);
-    const gapMs = writer.longestGapMs(beganAtMs);
-    await Promise.all([writer.stop(), load.stop()]);
+    const { acknowledged, gapMs } = await whileJudged(demo, () => whileWriting(staying, work));
     demo.close();
     const after = await DemoCluster.connect(under.client);
-    expect(await after.lost(writer.acknowledged, 20_000)).toEqual([]);
+    expect(await after.lost(acknowledged, 20_000)).toEqual([]);
     after.close();
-    expectRightAnswers(load);
     expectShortGap(gapMs);
   };
 

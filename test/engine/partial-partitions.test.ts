@@ -43,7 +43,10 @@ describe('a cluster that serves in a partial partition', { timeout: 180_000 }, (
     under = await startEngine(stateDir, withSmallRuntime(await buildResources(build), build));
     await succeeded(under.client, (await under.client.lab.tryIt({ nodes: 5 })).operationId);
     clients = await DemoCluster.connect(under.client);
-    writer = new Writer(clients.nodes.map((node) => node.client));
+    writer = new Writer(
+      clients.nodes.map((node) => node.client),
+      { pauseMs: 20 },
+    );
     writer.start(5);
   }, 180_000);
   afterAll(async () => {

@@ -5,16 +5,13 @@
 import { createHash } from 'node:crypto';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { afterAll, aroundEach, beforeAll, describe, expect, it } from 'vitest';
 import { DemoCluster } from '../../electron/cli/demo/endpoints.ts';
-import { Writer } from '../../electron/cli/demo/writer.ts';
 import type { Action } from '../../electron/contract/actions.ts';
 import type { EngineResources } from '../../electron/engine/engine.ts';
 import { labRootFor } from '../../electron/engine/lab/lab-place.ts';
 import { readLabState } from '../../electron/engine/lab/lab-state.ts';
-import type { Load } from '../crash/load.ts';
-import { expectRightAnswers } from '../crash/verdict.ts';
-import { expectShortGap } from '../fixtures/measured.ts';
+import { expectQuick, expectShortGap } from '../fixtures/measured.ts';
 import { until } from '../fixtures/until.ts';
 import {
   buildResources,
@@ -26,8 +23,8 @@ import {
   succeeded,
   withSmallRuntime,
 } from './engine-under-test.ts';
-import { startJudgedLoad } from './judged-load.ts';
 import { printed } from './printed.ts';
+import { whileJudged, whileWriting } from './under-load.ts';
 
 /** The same program in another version; `prologue` runs first in it. */
 function anotherVersion(resources: EngineResources, outDir: string, prologue: string): EngineResources {
@@ -45,9 +42,6 @@ describe.skipIf(process.platform !== 'linux')('changing a cluster that serves', 
   let under: EngineUnderTest;
   let clusterId = '';
   let demo: DemoCluster;
-  let writer: Writer;
-  let load: Load;
-  let beganAtMs = 0;
 
   beforeAll(async () => {
     resources = withSmallRuntime(await buildResources(dist), dist);
@@ -62,19 +56,9 @@ describe.skipIf(process.platform !== 'linux')('changing a cluster that serves', 
     await cleanUp(stateDir);
   });
 
-  beforeEach(async () => {
-    writer = new Writer(demo.nodes.map((node) => node.client));
-    writer.start(3);
-    load = startJudgedLoad(demo, 1);
-    await writer.progress(50, 20_000);
-    beganAtMs = performance.now();
-  });
-  afterEach(async () => {
-    await writer.progress(50, 20_000);
-    const gapMs = writer.longestGapMs(beganAtMs);
-    await Promise.all([writer.stop(), load.stop()]);
-    expect(await demo.lost(writer.acknowledged, 20_000)).toEqual([]);
-    expectRightAnswers(load);
+  aroundEach(async (test) => {
+    const { acknowledged, gapMs } = await whileJudged(demo, () => whileWriting(demo.nodes, test));
+    expect(await demo.lost(acknowledged, 20_000)).toEqual([]);
     expectShortGap(gapMs);
   });
 
@@ -109,7 +93,7 @@ describe.skipIf(process.platform !== 'linux')('changing a cluster that serves', 
     for await (const { steps } of await operations.watch({ operationId })) if (turnsOf(steps).length > 0) break;
     const askedAtMs = performance.now();
     const stopped = await operations.stop({ operationId });
-    expect(performance.now() - askedAtMs).toBeLessThan(10_000);
+    expectQuick('stop of a rolling restart', performance.now() - askedAtMs, { limitMs: 10_000 });
     expect(stopped).toMatchObject({ state: 'unknown', failure: { kind: 'aborted' } });
     expect(turnsOf(stopped.steps).length).toBeLessThan(3);
     await succeeded(under.client, (await clusters.restart({ clusterId, why: null })).operationId);

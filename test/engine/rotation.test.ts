@@ -7,10 +7,8 @@ import { existsSync, readdirSync, readFileSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { DemoCluster } from '../../electron/cli/demo/endpoints.ts';
-import { Writer } from '../../electron/cli/demo/writer.ts';
 import type { EngineResources } from '../../electron/engine/engine.ts';
 import { EtcdClient } from '../../electron/engine/etcd/client.ts';
-import { expectRightAnswers } from '../crash/verdict.ts';
 import { expectShortGap } from '../fixtures/measured.ts';
 import {
   buildResources,
@@ -23,9 +21,9 @@ import {
   succeeded,
   withSmallRuntime,
 } from './engine-under-test.ts';
-import { startJudgedLoad } from './judged-load.ts';
 import { killAtStep } from './kill-engine.ts';
 import { printed } from './printed.ts';
+import { whileJudged, whileWriting } from './under-load.ts';
 
 describe.skipIf(process.platform !== 'linux')('replacing certificates', { timeout: 240_000 }, () => {
   const stateDir = makeStateDir();
@@ -64,18 +62,9 @@ describe.skipIf(process.platform !== 'linux')('replacing certificates', { timeou
   /** Clients with the files of now write during the work, and read everything from every node after it. */
   const underLoad = async (work: () => Promise<void>) => {
     const demo = await DemoCluster.connect(under.client);
-    const writer = new Writer(demo.nodes.map((node) => node.client));
-    writer.start(3);
-    const load = startJudgedLoad(demo, 1);
-    await writer.progress(50, 20_000);
-    const beganAtMs = performance.now();
-    await work();
-    await writer.progress(50, 20_000);
-    const gapMs = writer.longestGapMs(beganAtMs);
-    await Promise.all([writer.stop(), load.stop()]);
-    expect(await demo.lost(writer.acknowledged, 20_000)).toEqual([]);
+    const { acknowledged, gapMs } = await whileJudged(demo, () => whileWriting(demo.nodes, work));
+    expect(await demo.lost(acknowledged, 20_000)).toEqual([]);
     demo.close();
-    expectRightAnswers(load);
     expectShortGap(gapMs);
   };
 

@@ -6,7 +6,6 @@ import { nodeExitCodes } from '../../cluster-node/contract/exit-codes.ts';
 import { flip, inspect, rot } from '../fixtures/data-folder.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../fixtures/test-cluster.ts';
 import { until } from '../fixtures/until.ts';
-import { missingWrites } from '../fixtures/writer.ts';
 
 // Real processes on a machine that may be busy.
 vi.setConfig({ testTimeout: 90_000, hookTimeout: 60_000 });
@@ -93,7 +92,7 @@ test('two disks lose values in different slots, and in one slot both: all are re
     return samples.every(({ faultySlots }) => faultySlots === 0);
   });
   await cluster.level();
-  for (const node of [second, third]) expect(await missingWrites(cluster, node, acknowledged)).toEqual([]);
+  for (const node of [second, third]) expect(await cluster.missingWrites(node, acknowledged)).toEqual([]);
 
   // What was lost stands in the log again, further behind: a restart finds nothing to repair.
   for (const node of [second, third]) {
@@ -109,7 +108,7 @@ test('two disks lose values in different slots, and in one slot both: all are re
     await until('the log to say so', () => node.log.includes('nothing to repair, no data is missing'));
   }
   await cluster.level();
-  for (const node of [second, third]) expect(await missingWrites(cluster, node, acknowledged)).toEqual([]);
+  for (const node of [second, third]) expect(await cluster.missingWrites(node, acknowledged)).toEqual([]);
 });
 
 test('damage below a snapshot counts when the snapshot is gone: one comes from a peer', async () => {
@@ -128,7 +127,7 @@ test('damage below a snapshot counts when the snapshot is gone: one comes from a
     /fetching a snapshot from a peer, because the snapshot above it is gone: .*slot 500 is damaged/,
   );
   await cluster.level();
-  expect(await missingWrites(cluster, node, new Map([...acknowledged].slice(0, 600)))).toEqual([]);
+  expect(await cluster.missingWrites(node, new Map([...acknowledged].slice(0, 600)))).toEqual([]);
 });
 
 test('damage that may hide a promise keeps the node down, and inspect says why', async () => {

@@ -4,7 +4,6 @@ import type { ConfigurationChange } from '../../cluster-node/contract/configurat
 import { freePorts } from '../fixtures/free-ports.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../fixtures/test-cluster.ts';
 import { until } from '../fixtures/until.ts';
-import { missingWrites, Writer } from '../fixtures/writer.ts';
 
 // Real processes on a machine that may be busy.
 vi.setConfig({ testTimeout: 180_000, hookTimeout: 60_000 });
@@ -54,7 +53,7 @@ async function addLearner(name: string, nodeId: string): Promise<TestNode> {
 }
 
 test('a fourth node joins, learns from a snapshot, is promoted, and replaces one of the first', async () => {
-  const writer = new Writer(cluster, cluster.node(2), 'before');
+  const writer = cluster.write(cluster.node(2), 'before', 0);
   // More than two snapshots, so that the log has been trimmed and the new node cannot have it from there.
   await until(
     'two snapshots and a trimmed log',
@@ -82,7 +81,7 @@ test('a fourth node joins, learns from a snapshot, is promoted, and replaces one
 
   await writer.stop();
   await cluster.level();
-  for (const node of cluster.nodes) expect(await missingWrites(cluster, node, writer.acknowledged)).toEqual([]);
+  for (const node of cluster.nodes) expect(await cluster.missingWrites(node, writer.acknowledged)).toEqual([]);
 });
 
 test('what would be unsafe is refused with the reason, and nothing changes', async () => {

@@ -3,7 +3,6 @@ import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { nodeExitCodes } from '../../cluster-node/contract/exit-codes.ts';
 import { inspect, rot } from '../fixtures/data-folder.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../fixtures/test-cluster.ts';
-import { missingWrites } from '../fixtures/writer.ts';
 
 // Real processes on a machine that may be busy.
 vi.setConfig({ testTimeout: 90_000, hookTimeout: 60_000 });
@@ -60,7 +59,7 @@ test('ends the node with its own exit code, is repaired at the next start, and n
   level.abort();
   expect(exits.length).toBeGreaterThan(0);
   expect(new Set(exits)).toEqual(new Set([nodeExitCodes.entryDamaged]));
-  for (const node of cluster.nodes) expect(await missingWrites(cluster, node, written)).toEqual([]);
+  for (const node of cluster.nodes) expect(await cluster.missingWrites(node, written)).toEqual([]);
   await cluster.close();
   await Promise.all(kept);
 });

@@ -5,7 +5,6 @@ import { measured } from '../fixtures/measured.ts';
 import { canBeSlow } from '../fixtures/slow-disk.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../fixtures/test-cluster.ts';
 import { until } from '../fixtures/until.ts';
-import { Writer } from '../fixtures/writer.ts';
 
 // Real processes on a machine that may be busy.
 vi.setConfig({ testTimeout: 90_000, hookTimeout: 60_000 });
@@ -26,7 +25,7 @@ test('a leader whose disk is slow hands over, says why, and leadership stays whe
   const slowWhile = new Map(cluster.nodes.map((node) => [node, canBeSlow(node, SLOWER_BY_MS)]));
   const leader = await cluster.begin();
   const others = cluster.nodes.filter((node) => node !== leader);
-  const writers = others.map((node) => new Writer(cluster, node, `through-${node.member.name}`));
+  const writers = others.map((node) => cluster.write(node, `through-${node.member.name}`));
   await until('first writes', () => writers.every(({ acknowledged }) => acknowledged.size > 20));
   expect(await eventsOf(leader)).toEqual([]);
 

@@ -9,7 +9,6 @@ import { nodeExitCodes } from '../../cluster-node/contract/exit-codes.ts';
 import { flip, inspect } from '../fixtures/data-folder.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../fixtures/test-cluster.ts';
 import { until } from '../fixtures/until.ts';
-import { missingWrites } from '../fixtures/writer.ts';
 
 // Real processes on a machine that may be busy.
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 60_000 });
@@ -108,7 +107,7 @@ test('a node for which no log reaches back gets a snapshot, though the transfer 
   // Whatever came upon it, it went on hearing its leader.
   expect(absent.log).not.toContain('"event":"electionStarted"');
   await cluster.level(cluster.nodes, 40_000);
-  expect(await missingWrites(cluster, absent, acknowledged)).toEqual([]);
+  expect(await cluster.missingWrites(absent, acknowledged)).toEqual([]);
 });
 
 test('a damaged snapshot: the older one and the log; both damaged: one from a peer', async () => {
@@ -145,5 +144,5 @@ test('a damaged snapshot: the older one and the log; both damaged: one from a pe
   const { text, report } = inspect(cluster, node);
   expect(text).toMatch(/in use +by a running node \(pid \d+\)/);
   expect(report.snapshots).toHaveLength(snapshotsOf(node).length);
-  for (const each of cluster.nodes) expect(await missingWrites(cluster, each, acknowledged)).toEqual([]);
+  for (const each of cluster.nodes) expect(await cluster.missingWrites(each, acknowledged)).toEqual([]);
 });

@@ -11,7 +11,6 @@ import { nodeExitCodes } from '../../cluster-node/contract/exit-codes.ts';
 import { buildNodeBundle } from '../fixtures/node-bundle.ts';
 import { createTestCluster, type TestCluster } from '../fixtures/test-cluster.ts';
 import { until } from '../fixtures/until.ts';
-import { Writer } from '../fixtures/writer.ts';
 
 // Real processes on a machine that may be busy.
 vi.setConfig({ testTimeout: 90_000, hookTimeout: 60_000 });
@@ -41,7 +40,7 @@ test('a node whose state is not the majority’s stops, and has built it again a
   await cluster.node(1).ready();
   const client = cluster.client(cluster.node(1));
   await client.put('poisoned', 'value');
-  const writer = new Writer(cluster, cluster.node(1), 'on');
+  const writer = cluster.write(cluster.node(1), 'on', 0);
   const read = async () => {
     const own = cluster.client(bad);
     return own.get('poisoned', { serializable: true }).finally(() => own.close());

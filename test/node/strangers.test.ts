@@ -19,6 +19,7 @@ import {
   operatorLeaf,
   peerLeaf,
 } from '../../electron/engine/certificates/certificates.ts';
+import { expectQuick } from '../fixtures/measured.ts';
 import { createTestCluster, type TestCluster } from '../fixtures/test-cluster.ts';
 import { until } from '../fixtures/until.ts';
 
@@ -127,7 +128,7 @@ test('a node stops at once though strangers hold connections on which TLS was ne
   node.signal('SIGTERM');
   expect(await node.exited()).toBe(0);
   // The supervisor would kill it after five seconds.
-  expect(performance.now() - began).toBeLessThan(3000);
+  expectQuick('stop beside silent connections', performance.now() - began, { limitMs: 3000, failedMs: 5000 });
   for (const socket of silent) socket.destroy();
   node.start();
   await cluster.level();

@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { measured } from '../fixtures/measured.ts';
+import type { Writer } from '../../electron/cli/demo/writer.ts';
+import { expectQuick, measured } from '../fixtures/measured.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../fixtures/test-cluster.ts';
 import { until } from '../fixtures/until.ts';
-import { missingWrites, Writer } from '../fixtures/writer.ts';
 
 // Real processes on a machine that may be busy.
 vi.setConfig({ testTimeout: 60_000, hookTimeout: 60_000 });
@@ -22,7 +22,7 @@ const slotOf = (node: TestNode) => node.member.memberSlot;
 async function expectNothingLost(writer: Writer): Promise<void> {
   expect(writer.acknowledged.size).toBeGreaterThan(0);
   await cluster.level();
-  for (const node of cluster.nodes) expect(await missingWrites(cluster, node, writer.acknowledged)).toEqual([]);
+  for (const node of cluster.nodes) expect(await cluster.missingWrites(node, writer.acknowledged)).toEqual([]);
 }
 
 test('three nodes elect a leader and take writes at every node', async () => {
@@ -46,8 +46,9 @@ test('three nodes elect a leader and take writes at every node', async () => {
 test('after kill -9 of the leader another one leads, writes go on, and the killed one catches up', async () => {
   const leader = await cluster.leader();
   const survivors = others(leader);
-  const writer = new Writer(cluster, survivors[0] as TestNode, 'kill');
+  const writer = cluster.write(survivors[0] as TestNode, 'kill');
   await until('first writes', () => writer.acknowledged.size > 20);
+  const beganMs = performance.now();
   await leader.kill();
   const next = await cluster.leader(survivors);
   expect(next).not.toBe(leader);
@@ -62,24 +63,23 @@ test('after kill -9 of the leader another one leads, writes go on, and the kille
   });
   measured('catching up after kill -9', performance.now() - restartedAtMs, 'ms');
   await writer.stop();
-  measured('kill -9 of the leader, without an acknowledged write', writer.longestGapMs, 'ms');
-  expect(writer.longestGapMs).toBeLessThan(5000);
+  expectQuick('kill -9 of the leader, without an acknowledged write', writer.longestGapMs(beganMs), { limitMs: 5000 });
   await expectNothingLost(writer);
 });
 
 test('a node asked to stop hands leadership over first', async () => {
   const leader = await cluster.leader();
   const survivors = others(leader);
-  const writer = new Writer(cluster, survivors[0] as TestNode, 'stop');
+  const writer = cluster.write(survivors[0] as TestNode, 'stop');
   await until('first writes', () => writer.acknowledged.size > 20);
+  const beganMs = performance.now();
   leader.signal('SIGTERM');
   expect(await leader.exited()).toBe(0);
   await cluster.leader(survivors);
   const before = writer.acknowledged.size;
   await until('writes under the new leader', () => writer.acknowledged.size > before + 20);
   await writer.stop();
-  measured('SIGTERM of the leader, without an acknowledged write', writer.longestGapMs, 'ms');
-  expect(writer.longestGapMs).toBeLessThan(2000);
+  expectQuick('SIGTERM of the leader, without an acknowledged write', writer.longestGapMs(beganMs), { limitMs: 2000 });
   leader.start();
   await leader.ready();
   await expectNothingLost(writer);
@@ -87,8 +87,9 @@ test('a node asked to stop hands leadership over first', async () => {
 
 test('leadership moves to the member asked for', async () => {
   const target = others(await cluster.leader())[0] as TestNode;
-  const writer = new Writer(cluster, target, 'transfer');
+  const writer = cluster.write(target, 'transfer');
   await until('first writes', () => writer.acknowledged.size > 20);
+  const beganMs = performance.now();
   // On a machine that is very busy the lead may move by itself in the meantime: then whoever has it is asked.
   const leader = await until('a hand-over', async () => {
     const asked = await cluster.leader();
@@ -106,15 +107,16 @@ test('leadership moves to the member asked for', async () => {
   const before = writer.acknowledged.size;
   await until('writes under the new leader', () => writer.acknowledged.size > before + 20);
   await writer.stop();
-  measured('transfer, without an acknowledged write', writer.longestGapMs, 'ms');
+  measured('transfer, without an acknowledged write', writer.longestGapMs(beganMs), 'ms');
   await expectNothingLost(writer);
 });
 
 test('a leader cut off steps down, the majority goes on, and the cut heals by itself', async () => {
   const leader = await cluster.leader();
   const majority = others(leader);
-  const writer = new Writer(cluster, majority[0] as TestNode, 'cut');
+  const writer = cluster.write(majority[0] as TestNode, 'cut');
   await until('first writes', () => writer.acknowledged.size > 20);
+  const beganMs = performance.now();
   const links = majority.flatMap((node) => [
     { from: slotOf(leader), to: slotOf(node) },
     { from: slotOf(node), to: slotOf(leader) },
@@ -137,7 +139,7 @@ test('a leader cut off steps down, the majority goes on, and the cut heals by it
 
   await until('the lease to end', async () => (await leader.admin('listFaults', {})).faults.length === 0);
   await writer.stop();
-  measured('cut of the leader, without an acknowledged write', writer.longestGapMs, 'ms');
+  measured('cut of the leader, without an acknowledged write', writer.longestGapMs(beganMs), 'ms');
   await expectNothingLost(writer);
   const { events } = await leader.admin('events', { boot: null, afterSequence: 0 });
   expect(events.map((event) => event.kind)).toEqual(
@@ -160,7 +162,7 @@ test('a fault is healed before its time when asked, and healing it twice is no e
 });
 
 test('all nodes killed at once come back with everything', async () => {
-  const writer = new Writer(cluster, cluster.node(1), 'crash');
+  const writer = cluster.write(cluster.node(1), 'crash');
   await until('writes', () => writer.acknowledged.size > 100);
   await Promise.all(cluster.nodes.map((node) => node.kill()));
   await writer.stop();

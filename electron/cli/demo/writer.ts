@@ -2,12 +2,21 @@
  * The demo's client. Several workers write unique keys all the time, and record which writes were acknowledged and
  * when. A write without an answer may or may not have happened, so it is not checked later.
  */
-import type { EtcdClient } from '../../engine/etcd/client.ts';
 
 export const KEY_PREFIX = 'demo/';
 
 /** Pause between two writes of a worker, so that the demo does not overload the computer. */
 const PAUSE_MS = 5;
+
+interface PutClient {
+  put(key: string, value: string): Promise<unknown>;
+}
+
+export interface WriterOptions {
+  readonly pauseMs?: number;
+  /** Key and value of a worker's next write. */
+  readonly entryOf?: (worker: number, sequence: number) => readonly [string, string];
+}
 
 export class Writer {
   /** Key and value of each acknowledged write. */
@@ -15,21 +24,24 @@ export class Writer {
   #unknownOutcomes = 0;
   /** Times of the acknowledgements (`performance.now()`), ascending. */
   readonly #acknowledgedAtMs: number[] = [];
-  readonly #clients: readonly EtcdClient[];
+  readonly #clients: readonly PutClient[];
+  readonly #options: WriterOptions;
   #running = true;
   #workers: Promise<void>[] = [];
 
   /** One client per endpoint. Each worker starts with a different one, and changes it when a write fails. */
-  constructor(clients: readonly EtcdClient[]) {
+  constructor(clients: readonly PutClient[], options: WriterOptions = {}) {
     this.#clients = clients;
+    this.#options = options;
   }
 
   get unknownOutcomes(): number {
     return this.#unknownOutcomes;
   }
 
-  start(workers: number): void {
+  start(workers: number): this {
     this.#workers = Array.from({ length: workers }, (_, worker) => this.#work(worker));
+    return this;
   }
 
   async stop(): Promise<void> {
@@ -61,11 +73,11 @@ export class Writer {
   }
 
   async #work(worker: number): Promise<void> {
+    const { pauseMs = PAUSE_MS, entryOf = uniqueEntry } = this.#options;
     let endpoint = worker;
     for (let sequence = 1; this.#running; sequence += 1) {
-      const key = `${KEY_PREFIX}${worker}/${String(sequence).padStart(8, '0')}`;
-      const value = `${worker}-${sequence}`;
-      const client = this.#clients[endpoint % this.#clients.length] as EtcdClient;
+      const [key, value] = entryOf(worker, sequence);
+      const client = this.#clients[endpoint % this.#clients.length] as PutClient;
       try {
         await client.put(key, value);
         this.#acknowledgedAtMs.push(performance.now());
@@ -74,9 +86,13 @@ export class Writer {
         this.#unknownOutcomes += 1;
         endpoint += 1;
       }
-      await pause(PAUSE_MS);
+      await pause(pauseMs);
     }
   }
+}
+
+function uniqueEntry(worker: number, sequence: number): [string, string] {
+  return [`${KEY_PREFIX}${worker}/${String(sequence).padStart(8, '0')}`, `${worker}-${sequence}`];
 }
 
 export function pause(ms: number): Promise<void> {

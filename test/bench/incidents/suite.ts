@@ -13,8 +13,7 @@ import { Random } from '../../../cluster-node/basics/random.ts';
 import { startLab } from '../../lab/lab.ts';
 import { labObstacle } from '../../lab/obstacle.ts';
 import { judge } from './judge.ts';
-import { startLoad } from './load.ts';
-import { Testbed, type TestbedNode } from './testbed.ts';
+import { startLoad, Testbed, type TestbedNode } from './testbed.ts';
 import { type Setting, type Trouble, troubles } from './troubles.ts';
 
 type Role = 'leader' | 'follower' | 'any';

@@ -1,6 +1,7 @@
 /** Three hosts of the lab with a cluster under systemd, and a console that can be closed. */
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { Writer } from '../../../electron/cli/demo/writer.ts';
 import type { EngineResources } from '../../../electron/engine/engine.ts';
 import { EtcdClient } from '../../../electron/engine/etcd/client.ts';
 import {
@@ -109,4 +110,20 @@ async function giveOwnClock({ host, unit }: TestbedNode): Promise<void> {
   const folder = `/etc/systemd/system/${unit}.d`;
   await host.root(`set -e; echo +0 > ${CLOCK_FILE}; mkdir ${folder}; echo '${OWN_CLOCK}' > ${folder}/clock.conf
     sync ${CLOCK_FILE} ${folder}/clock.conf ${folder}; systemctl daemon-reload; systemctl restart ${unit}`);
+}
+
+/** Each writer changes a key of its own through this node. Returns the function that ends the load. */
+export function startLoad(
+  node: TestbedNode,
+  { writers, restMs, valueBytes }: { readonly writers: number; readonly restMs: number; readonly valueBytes: number },
+): () => Promise<void> {
+  const client = node.connect();
+  const value = 'v'.repeat(valueBytes);
+  const writer = new Writer([client], { pauseMs: restMs, entryOf: (worker) => [`load/${worker}`, value] });
+  writer.start(writers);
+  return async () => {
+    const stopped = writer.stop();
+    client.close();
+    await stopped;
+  };
 }

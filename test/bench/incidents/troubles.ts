@@ -4,8 +4,7 @@ import type { Random } from '../../../cluster-node/basics/random.ts';
 import { Compare, Compare_CompareTarget, RequestOp } from '../../../cluster-node/contract/etcd/rpc.ts';
 import { defaultSnapshotRule } from '../../../cluster-node/machine/snapshot-schedule.ts';
 import { until } from '../../fixtures/until.ts';
-import { startLoad } from './load.ts';
-import { CLOCK_FILE, PEER_PORT, type TestbedNode } from './testbed.ts';
+import { startLoad, CLOCK_FILE, PEER_PORT, type TestbedNode } from './testbed.ts';
 
 const MIB = 2 ** 20;
 
