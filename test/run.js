@@ -3,7 +3,8 @@
  * JavaScript, because it may run before anything is installed. Where Debian's packages can be installed (root, apt-get) they are;
  * elsewhere the tests that need them are skipped, and the run ends with what was skipped and why.
  */
-import { spawnSync } from 'node:child_process';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -58,16 +59,18 @@ const clientPackages = {
   'golang-etcd-server-dev': GO_CLIENT,
 };
 
-function run(command, args) {
+async function run(command, args) {
   process.stdout.write(`\n> ${command} ${args.join(' ')}\n`);
   const env = { ...process.env, PATH: `${binaries}:${process.env.PATH}` };
-  const result = spawnSync(command, args, { cwd: root, stdio: ['ignore', 'inherit', 'inherit'], env });
-  return result.status ?? 1;
+  const child = spawn(command, args, { cwd: root, stdio: ['ignore', 'inherit', 'inherit'], env });
+  const [status] = await once(child, 'exit').catch(() => [1]);
+  return status ?? 1;
 }
 
-function must(command, args) {
-  const status = run(command, args);
-  if (status !== 0) process.exit(status);
+/** Waits for all, so that none is left half done. Ends the run if one has failed. */
+async function must(...steps) {
+  const status = (await Promise.all(steps)).find((one) => one !== 0);
+  if (status !== undefined) process.exit(status);
 }
 
 function missingOf(packages) {
@@ -81,34 +84,34 @@ function install(names) {
   return run('env', [...settings, 'apt-get', 'install', '-y', '-qq', '--no-install-recommends', ...names]);
 }
 
-function installDebianPackages() {
+async function installDebianPackages() {
   const missing = missingOf(debianPackages);
   const optional = [labPackages, clientPackages].map(missingOf);
-  if (missing.length + optional.flat().length === 0) return;
+  if (missing.length + optional.flat().length === 0) return 0;
   if (process.getuid?.() !== 0 || !existsSync('/usr/bin/apt-get')) {
     const names = [...missing, ...optional.flat()].join(', ');
     process.stdout.write(`Some tests are skipped, because only root can install, from Debian's packages: ${names}\n`);
-    return;
+    return 0;
   }
-  must('apt-get', ['update', '-qq']);
-  if (install(missing) !== 0) process.exit(1);
-  for (const names of optional) install(names);
+  if ((await run('apt-get', ['update', '-qq'])) !== 0 || (await install(missing)) !== 0) return 1;
+  for (const names of optional) await install(names);
+  return 0;
 }
 
 /** Installs what Debian lacks, and fills Go's build cache. If that fails, the tests that need it say so. */
-function prepareClients() {
-  if (existsSync(GO_CLIENT)) run('env', [...goSettings, '/usr/bin/go', 'build', 'go.etcd.io/etcd/clientv3']);
+async function prepareClients() {
+  if (existsSync(GO_CLIENT)) await run('env', [...goSettings, '/usr/bin/go', 'build', 'go.etcd.io/etcd/clientv3']);
   if (Object.keys(condaPackages).every((program) => existsSync(join(condaFolder, 'bin', program)))) return;
   const packages = Object.values(condaPackages);
-  if (run('micromamba', ['create', '-y', '-q', '-p', condaFolder, '-c', 'conda-forge', ...packages]) !== 0)
+  if ((await run('micromamba', ['create', '-y', '-q', '-p', condaFolder, '-c', 'conda-forge', ...packages])) !== 0)
     process.stdout.write(
       `Some tests are skipped, because micromamba is missing or could not install: ${packages.join(', ')}\n`,
     );
 }
 
 /** Built before the tests, whose time is limited. Where it cannot be, the tests that stand on it are skipped with that reason. */
-function prepareLab() {
-  if (run('node', ['test/lab/main.ts', 'prepare']) !== 0)
+async function prepareLab() {
+  if ((await run('node', ['test/lab/main.ts', 'prepare'])) !== 0)
     process.env.SYNOD_LAB_OBSTACLE = 'the root file system of the hosts could not be built';
 }
 
@@ -122,21 +125,21 @@ function hasLoginShell() {
 }
 
 const chosen = process.argv.slice(2);
-installDebianPackages();
+const isWanted = (files) => chosen.length === 0 || chosen.some((file) => files.test(file));
+
+async function check() {
+  return (await built) || (chosen.length === 0 ? run('node', ['test/check.ts']) : 0);
+}
+
+async function prepare() {
+  const status = (await installDebianPackages()) || (await built);
+  if (status === 0) await Promise.all([isWanted(/lab|hosts/) && prepareLab(), isWanted(/clients/) && prepareClients()]);
+  return status;
+}
+
 if (!hasLoginShell())
   process.stdout.write('Tests that log in over sshd are skipped: this account has no login shell.\n');
-must(process.execPath, ['electron/cli/launch.js', '--prepare-only']);
-if (chosen.length > 0) {
-  if (chosen.some((file) => /lab|hosts/.test(file))) prepareLab();
-  if (chosen.some((file) => file.includes('clients'))) prepareClients();
-  must('vitest', ['run', ...chosen]);
-} else {
-  must('node', ['test/check.ts']);
-  prepareLab();
-  prepareClients();
-  // What measures how long writes stand still has the machine to itself.
-  const alone = ['rolling', 'rotation', 'members', 'moved-host'].map((name) => `test/engine/${name}.test.ts`);
-  const others = run('vitest', ['run', ...alone.flatMap((file) => ['--exclude', file])]);
-  must('vitest', ['run', '--maxWorkers', '1', ...alone]);
-  process.exit(others);
-}
+// On a new machine the preparation mostly waits for downloads, so the checks run meanwhile.
+const built = run(process.execPath, ['electron/cli/launch.js', '--prepare-only']);
+await must(check(), prepare());
+await must(run('vitest', ['run', ...chosen]));

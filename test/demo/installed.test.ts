@@ -1,9 +1,19 @@
 /** Synod installed outside its checkout, by the README's lines, and used there without a network by an ordinary user. */
 import { execFileSync } from 'node:child_process';
-import { existsSync, lstatSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  lstatSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { linkedInto } from '../desktop/ordinary-user.ts';
 import { emptyHome, type Installation, noNamespaces } from './installation.ts';
 import { isBuilt, root } from './synod.ts';
 
@@ -36,6 +46,14 @@ function scriptsIn(file: string): Record<string, string> {
   return (JSON.parse(text) as { scripts: Record<string, string> }).scripts;
 }
 
+/** Packing changes package.json for a moment. In the checkout itself, another test's launcher would then build `dist/` again. */
+function copyOfCheckout(folder: string): string {
+  for (const name of readdirSync(root))
+    if (!['.git', 'node_modules', 'release'].includes(name)) linkedInto(folder, join(root, name));
+  symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'));
+  return folder;
+}
+
 describe.runIf(obstacle === '')('installed with npm', () => {
   let packed: string;
   let place: Installation;
@@ -54,9 +72,9 @@ describe.runIf(obstacle === '')('installed with npm', () => {
   };
 
   it('from a package that was built here, and away again', async () => {
-    const before = readFileSync(join(root, 'package.json'), 'utf8');
-    const file = await place.npm(['pack', '--silent', '--pack-destination', packed], root);
-    expect(readFileSync(join(root, 'package.json'), 'utf8')).toBe(before);
+    const checkout = copyOfCheckout(join(packed, 'checkout'));
+    const file = await place.npm(['pack', '--silent', '--pack-destination', packed], checkout);
+    expect(readFileSync(join(checkout, 'package.json'), 'utf8')).toBe(readFileSync(join(root, 'package.json'), 'utf8'));
     expect(scriptsIn(join(packed, file))).not.toHaveProperty('prepare');
     await timed(
       'from a package',

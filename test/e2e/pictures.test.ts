@@ -90,24 +90,27 @@ async function expectSame(page: Page, name: string): Promise<void> {
     await page.waitForTimeout(REWRITTEN_AFTER_MS);
     return writeFileSync(path, await take());
   }
-  const before = readFileSync(path);
+  const before = PNG.sync.read(readFileSync(path));
   const endMs = performance.now() + SAME_WITHIN_MS;
   let seen = await take();
-  while (compare(before, seen).ratio > DIFFERENT_RATIO && performance.now() < endMs) seen = await take();
-  const { ratio, marked } = compare(before, seen);
+  let { ratio, marked } = compare(before, seen);
+  while (ratio > DIFFERENT_RATIO && performance.now() < endMs) {
+    seen = await take();
+    ({ ratio, marked } = compare(before, seen));
+  }
   if (ratio <= DIFFERENT_RATIO) return;
   const kept = mkdtempSync(join(tmpdir(), 'synod-pictures-'));
   writeFileSync(join(kept, 'seen.png'), seen);
-  writeFileSync(join(kept, 'differences.png'), marked);
+  writeFileSync(join(kept, 'differences.png'), PNG.sync.write(marked));
   expect(ratio, `see ${kept} beside ${path}`).toBeLessThanOrEqual(DIFFERENT_RATIO);
 }
 
 /** `marked`: a picture that shows where. Of another size is altogether different. */
-function compare(before: Buffer, after: Buffer): { ratio: number; marked: Buffer } {
-  const [one, other] = [PNG.sync.read(before), PNG.sync.read(after)];
+function compare(one: PNG, after: Buffer): { ratio: number; marked: PNG } {
+  const other = PNG.sync.read(after);
   const { width, height } = one;
-  if (width !== other.width || height !== other.height) return { ratio: 1, marked: after };
+  if (width !== other.width || height !== other.height) return { ratio: 1, marked: other };
   const marked = new PNG({ width, height });
   const pixels = pixelmatch(one.data, other.data, marked.data, width, height);
-  return { ratio: pixels / (width * height), marked: PNG.sync.write(marked) };
+  return { ratio: pixels / (width * height), marked };
 }
