@@ -1,29 +1,32 @@
+import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { defineConfig } from 'vitest/config';
+import FileOrder from './test/file-order.ts';
 import { testFiles } from './test/groups.ts';
-import LongestFirst from './test/longest-first.ts';
+
+const cores = Math.min(availableParallelism(), 4);
+const unit = { maxWorkers: cores, testTimeout: 20_000 };
 
 export default defineConfig({
   test: {
     reporters: ['default', './test/count-reporter.ts'],
-    testTimeout: 20_000,
     hookTimeout: 120_000,
-    maxWorkers: 2,
     setupFiles: ['./test/equal-bytes.ts'],
     // Workers and the programs that tests start keep their compiled code there.
     env: { NODE_COMPILE_CACHE: join(import.meta.dirname, 'node_modules/.cache/compiled') },
-    sequence: { sequencer: LongestFirst },
+    sequence: { sequencer: FileOrder },
     projects: [
-      { extends: true, test: { name: 'unit', include: testFiles.unit ?? [], isolate: false } },
-      { extends: true, test: { name: 'unit-isolated', include: testFiles['unit-isolated'] ?? [] } },
+      { extends: true, test: { ...unit, name: 'unit', include: testFiles.unit ?? [], isolate: false } },
+      { extends: true, test: { ...unit, name: 'unit-isolated', include: testFiles['unit-isolated'] ?? [] } },
       {
         extends: true,
         test: {
           name: 'processes',
           include: testFiles.processes ?? [],
-          sequence: { groupOrder: 1 },
           globalSetup: './test/build-once.ts',
-          maxWorkers: 3,
+          sequence: { groupOrder: 1 },
+          // These wait about half of their time.
+          maxWorkers: 2 * cores,
           testTimeout: 60_000,
         },
       },

@@ -1,0 +1,25 @@
+/**
+ * The order of the test files that start processes. The files of each folder are spread over the run, so that those that mostly wait
+ * run beside those that keep a core busy. Folders with long files end early, so that all workers end together.
+ */
+import { relative } from 'node:path';
+import { BaseSequencer, type TestSpecification } from 'vitest/node';
+
+const WITH_LONG_FILES = /^test\/(hosts|lab|engine|demo|e2e|desktop|clients|bench)$/;
+/** The share of the run in which they start. */
+const LONG_ONES_WITHIN = 0.7;
+
+export default class FileOrder extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const sorted = await super.sort(files);
+    const { unit = [], processes = [] } = Object.groupBy(sorted, ({ project }) =>
+      project.name === 'processes' ? 'processes' : 'unit',
+    );
+    const folders = Map.groupBy(processes, ({ moduleId }) => relative(process.cwd(), moduleId).split('/', 2).join('/'));
+    const spread = [...folders].flatMap(([folder, ofFolder]) => {
+      const within = WITH_LONG_FILES.test(folder) ? LONG_ONES_WITHIN : 1;
+      return ofFolder.map((file, at) => ({ file, startsAt: (within * at) / ofFolder.length }));
+    });
+    return [...unit, ...spread.toSorted((one, other) => one.startsAt - other.startsAt).map(({ file }) => file)];
+  }
+}
