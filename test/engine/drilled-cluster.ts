@@ -28,8 +28,8 @@ export class DrilledCluster {
 
   async begin(nodes: number, sabotage?: Sabotage): Promise<void> {
     const build = join(this.stateDir, 'build');
-    const sound = withSmallRuntime(await buildResources(build), build);
-    const resources = sabotage ? { ...sound, nodeBundlePath: await buildNodeBundle(build, { sabotage }) } : sound;
+    const resources = withSmallRuntime(await buildResources(build), build);
+    if (sabotage) await buildNodeBundle(build, { sabotage });
     this.#started = { ...(await startEngine(this.stateDir, resources)), resources };
     await succeeded(this.client, (await this.client.lab.tryIt({ nodes })).operationId);
   }

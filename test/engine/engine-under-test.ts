@@ -1,5 +1,6 @@
 /** An engine of its own for a test: state folder, the built programs, and a client of its contract. */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { ContractRouterClient } from '@orpc/contract';
@@ -15,7 +16,7 @@ import type { Operation } from '../../electron/contract/model.ts';
 import { createEngine, type Engine, type EngineOptions, type EngineResources } from '../../electron/engine/engine.ts';
 import { labDown } from '../../electron/engine/lab/lab.ts';
 import { labRootFor } from '../../electron/engine/lab/lab-place.ts';
-import { dist } from '../fixtures/built.ts';
+import { dist, nodeBundle } from '../fixtures/built.ts';
 import { DEADLINE_MS } from '../fixtures/until.ts';
 
 export type Client = ContractRouterClient<Contract>;
@@ -25,10 +26,12 @@ export function makeStateDir(): string {
   return mkdtempSync(join(tmpdir(), 'sy-'));
 }
 
-/** What was built, as the command line finds it. Runtimes that are fetched go into `outDir`. */
+/** What was built, as the command line finds it. The node's program is copied into `outDir`, so that a build meanwhile does not change it. */
 export async function buildResources(outDir: string): Promise<EngineResources> {
   mkdirSync(outDir, { recursive: true });
-  return { ...loadResources(dist), runtimePackages: {}, runtimeCacheDir: join(outDir, 'runtimes') };
+  const nodeBundlePath = join(outDir, 'synod-node.cjs');
+  await copyFile(nodeBundle, nodeBundlePath);
+  return { ...loadResources(dist), nodeBundlePath, runtimePackages: {}, runtimeCacheDir: join(outDir, 'runtimes') };
 }
 
 /**

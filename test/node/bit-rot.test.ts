@@ -46,12 +46,12 @@ async function stop(node: TestNode): Promise<void> {
 
 /** Damages what this stopped node accepted in these slots; what `inspect` makes of it before and after. */
 function damage(node: TestNode, slots: { readonly value: readonly number[]; readonly header: readonly number[] }) {
-  const before = inspect(cluster, node);
+  const before = inspect(node);
   expect(before).toMatchObject({ exitCode: 0, report: { verdict: 'sound', damages: [], faulty: [] } });
   expect(before.text).toMatch(/verdict +sound: would start/);
   rot(node, before.report, { slots: slots.value, part: 'value' });
   rot(node, before.report, { slots: slots.header, part: 'header' });
-  const after = inspect(cluster, node);
+  const after = inspect(node);
   const damaged = [...slots.value, ...slots.header].sort((left, right) => left - right);
   expect(after).toMatchObject({ exitCode: 1, report: { verdict: 'faulty' } });
   expect(after.report.faulty.map(({ slot }) => slot)).toEqual(damaged);
@@ -97,7 +97,7 @@ test('two disks lose values in different slots, and in one slot both: all are re
   // What was lost stands in the log again, further behind: a restart finds nothing to repair.
   for (const node of [second, third]) {
     await stop(node);
-    const { exitCode, report, text } = inspect(cluster, node);
+    const { exitCode, report, text } = inspect(node);
     expect(report.faulty).toEqual([]);
     expect(exitCode).toBe(1);
     expect(text).toContain('would start: nothing that counts is lost, but the disk has damaged the log');
@@ -117,8 +117,8 @@ test('damage below a snapshot counts when the snapshot is gone: one comes from a
   await until('two snapshots', async () => (await node.sample()).snapshotSlot >= 2 * RULE.slotInterval);
   await until('two snapshots there', async () => (await peer.sample()).snapshotSlot >= 2 * RULE.slotInterval);
   await stop(node);
-  rot(node, inspect(cluster, node).report, { slots: [500], part: 'value' });
-  expect(inspect(cluster, node).report.faulty).toEqual([]);
+  rot(node, inspect(node).report, { slots: [500], part: 'value' });
+  expect(inspect(node).report.faulty).toEqual([]);
   rmSync(join(node.dir, 'data/snapshots'), { recursive: true });
   node.log = '';
   node.start();
@@ -133,12 +133,12 @@ test('damage below a snapshot counts when the snapshot is gone: one comes from a
 test('damage that may hide a promise keeps the node down, and inspect says why', async () => {
   const node = cluster.node(3);
   await stop(node);
-  const { report } = inspect(cluster, node);
+  const { report } = inspect(node);
   // The head that vouches for the last records, and the last record itself: nothing behind them says what they were.
   const last = report.records.slice(-3);
   for (const { segment, offset } of last)
     flip(join(node.dir, `data/log/${String(segment).padStart(16, '0')}.log`), offset);
-  const refused = inspect(cluster, node);
+  const refused = inspect(node);
   expect(refused).toMatchObject({ exitCode: 5, report: { verdict: 'refuses', state: null } });
   expect(refused.text).toMatch(/verdict +refuses: .*record \d+/);
   expect(refused.text).toContain('replace the node: the other nodes have its data');

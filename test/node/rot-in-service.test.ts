@@ -30,7 +30,7 @@ test('ends the node with its own exit code, is repaired at the next start, and n
   for (const node of [first, second]) {
     node.signal('SIGTERM');
     await node.exited();
-    reports.push(inspect(cluster, node).report);
+    reports.push(inspect(node).report);
   }
   for (const node of [first, second]) node.start();
   await cluster.leader([first, second]);

@@ -141,7 +141,7 @@ test('a damaged snapshot: the older one and the log; both damaged: one from a pe
   for (const peer of peers) peer.start();
   await until('a snapshot from a peer and the start', () => node.sample(), 40_000);
   await cluster.level(cluster.nodes, 40_000);
-  const { text, report } = inspect(cluster, node);
+  const { text, report } = inspect(node);
   expect(text).toMatch(/in use +by a running node \(pid \d+\)/);
   expect(report.snapshots).toHaveLength(snapshotsOf(node).length);
   for (const each of cluster.nodes) expect(await cluster.missingWrites(each, acknowledged)).toEqual([]);
