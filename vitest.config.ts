@@ -2,6 +2,7 @@ import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { defineConfig } from 'vitest/config';
 import FileOrder from './test/file-order.ts';
+import { DEADLINE_MS } from './test/fixtures/until.ts';
 import { testFiles } from './test/groups.ts';
 
 const cores = Math.min(availableParallelism(), 4);
@@ -28,6 +29,7 @@ export default defineConfig({
           // These wait about half of their time.
           maxWorkers: 2 * cores,
           testTimeout: 60_000,
+          expect: { poll: { timeout: DEADLINE_MS } },
         },
       },
     ],

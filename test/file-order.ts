@@ -5,6 +5,8 @@
 import { relative } from 'node:path';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
+/** These take minutes, and start first. */
+const LONGEST = /\/(shipped-drills|installed|simulation|members|rolling|rotation|moved-host|system-place)\.test\.ts$/;
 const WITH_LONG_FILES = /^test\/(hosts|lab|engine|demo|e2e|desktop|clients|bench)$/;
 /** The share of the run in which they start. */
 const LONG_ONES_WITHIN = 0.7;
@@ -18,7 +20,10 @@ export default class FileOrder extends BaseSequencer {
     const folders = Map.groupBy(processes, ({ moduleId }) => relative(process.cwd(), moduleId).split('/', 2).join('/'));
     const spread = [...folders].flatMap(([folder, ofFolder]) => {
       const within = WITH_LONG_FILES.test(folder) ? LONG_ONES_WITHIN : 1;
-      return ofFolder.map((file, at) => ({ file, startsAt: (within * at) / ofFolder.length }));
+      return ofFolder.map((file, at) => ({
+        file,
+        startsAt: LONGEST.test(file.moduleId) ? -1 : (within * at) / ofFolder.length,
+      }));
     });
     return [...unit, ...spread.toSorted((one, other) => one.startsAt - other.startsAt).map(({ file }) => file)];
   }

@@ -96,7 +96,7 @@ it('says why a node ends again and again, does not wait for it for ever, and goe
 
   // The cause is gone: the operator need not do anything.
   home.behave(nodeId, '');
-  await until('the node by itself', answeringPid, 15_000);
+  await until('the node by itself', answeringPid);
   expect(agent.latest(nodeId)?.service).toMatchObject({ state: 'running', reason: null });
 }, 40_000);
 
@@ -114,7 +114,7 @@ it('starts a node again that was killed from outside more often than a crash loo
     last = await until('a process', () => answeringPid() !== last && answeringPid());
     process.kill(last, 'SIGKILL');
   }
-  await until('an eighth process', () => answeringPid() !== last && answeringPid(), 15_000);
+  await until('an eighth process', () => answeringPid() !== last && answeringPid());
 }, 60_000);
 
 it('does not start a node again that calls its configuration bad', async () => {

@@ -5,11 +5,10 @@ import { Random } from '../../cluster-node/basics/random.ts';
 import { measured } from '../fixtures/measured.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../fixtures/test-cluster.ts';
 import { Load } from './load.ts';
-import { crashSeed, eventually, faultSeconds, PATIENCE_MS } from './patience.ts';
+import { crashSeed, eventually, faultRounds, longRunMs, PATIENCE_MS } from './patience.ts';
 import { expectNothingWrong } from './verdict.ts';
 
-const stormMs = faultSeconds(12) * 1000;
-vi.setConfig({ testTimeout: stormMs * 2 + 120_000, hookTimeout: 90_000 });
+vi.setConfig({ testTimeout: longRunMs * 2 + 120_000, hookTimeout: 90_000 });
 
 let cluster: TestCluster;
 
@@ -24,8 +23,7 @@ test('nothing acknowledged is lost or done twice, however often nodes are killed
   const random = new Random(crashSeed);
   const load = new Load(cluster.clients(), { seed: crashSeed, clients: 8 });
   const kills = { leader: 0, follower: 0, two: 0, all: 0 };
-  const endMs = performance.now() + stormMs;
-  do {
+  for (const _ of faultRounds(10)) {
     const answered = load.answered;
     await eventually('some answers', () => load.answered > answered + 20);
     await pause(random.between(0, 500));
@@ -42,7 +40,7 @@ test('nothing acknowledged is lost or done twice, however often nodes are killed
     kills[kind]++;
     await pause(random.between(0, 500));
     for (const node of victims[kind]) node.start();
-  } while (performance.now() < endMs);
+  }
   await cluster.leader(cluster.nodes, PATIENCE_MS);
   await load.stop();
   for (const [kind, count] of Object.entries(kills)) measured(`kill -9: ${kind}`, count, 'times');

@@ -1,8 +1,12 @@
 import { until } from '../fixtures/until.ts';
 
-/** `SYNOD_CRASH_SECONDS=600 npm test -- test/crash` makes each loop of faults last ten minutes instead of some seconds. */
-export function faultSeconds(inCi: number): number {
-  return Number(process.env.SYNOD_CRASH_SECONDS ?? inCi);
+/** `SYNOD_CRASH_SECONDS=600 npm test -- test/crash` makes each loop of faults last ten minutes. */
+export const longRunMs = Number(process.env.SYNOD_CRASH_SECONDS ?? 0) * 1000;
+
+/** The rounds of a loop of faults: this many, however busy the machine is, and more in a long run. */
+export function* faultRounds(count: number): Generator<number> {
+  const endMs = performance.now() + longRunMs;
+  for (let round = 1; round <= count || performance.now() < endMs; round++) yield round;
 }
 
 /** `SYNOD_CRASH_SEED` draws other victims and moments; without it they are always the same. */

@@ -9,11 +9,10 @@ import {
   type TestNode,
 } from '../fixtures/test-cluster.ts';
 import { Load } from './load.ts';
-import { crashSeed, eventually, faultSeconds, PATIENCE_MS } from './patience.ts';
+import { crashSeed, eventually, faultRounds, longRunMs, PATIENCE_MS } from './patience.ts';
 import { expectNothingWrong } from './verdict.ts';
 
-const pausesMs = faultSeconds(6) * 1000;
-vi.setConfig({ testTimeout: pausesMs * 3 + 120_000, hookTimeout: 90_000 });
+vi.setConfig({ testTimeout: longRunMs * 3 + 120_000, hookTimeout: 90_000 });
 
 let cluster: TestCluster;
 
@@ -38,9 +37,8 @@ test('a leader that was paused answers no read from the past, and follows', asyn
   cluster.start();
   await cluster.leader(cluster.nodes, PATIENCE_MS);
   const load = new Load(cluster.clients(), { seed: crashSeed, clients: 6 });
-  const endMs = performance.now() + pausesMs;
   let pauses = 0;
-  do {
+  for (const _ of faultRounds(6)) {
     const sleeper = await cluster.leader(cluster.nodes, PATIENCE_MS);
     const others = cluster.nodes.filter((node) => node !== sleeper);
     const warm = cluster.client(sleeper);
@@ -58,7 +56,7 @@ test('a leader that was paused answers no read from the past, and follows', asyn
     // Whoever leads by now, and that may be this one again, it must be under a later ballot than before.
     await eventually('the one that slept to follow', async () => (await sleeper.sample()).leaderBallot > ballot);
     pauses++;
-  } while (performance.now() < endMs);
+  }
   await load.stop();
   measured('SIGSTOP of the leader', pauses, 'times');
   measured('SIGSTOP, longest time without an acknowledged change', load.longestGapMs, 'ms');

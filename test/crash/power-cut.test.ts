@@ -6,12 +6,11 @@ import { nodeExitCodes } from '../../cluster-node/contract/exit-codes.ts';
 import { measured } from '../fixtures/measured.ts';
 import { createTestCluster, type TestCluster } from '../fixtures/test-cluster.ts';
 import { Load } from './load.ts';
-import { crashSeed, eventually, faultSeconds, PATIENCE_MS } from './patience.ts';
+import { crashSeed, eventually, faultRounds, longRunMs, PATIENCE_MS } from './patience.ts';
 import { cutPower, killInWrite, noteWrites } from './power-cut.ts';
 import { expectNothingWrong } from './verdict.ts';
 
-const cutsMs = faultSeconds(12) * 1000;
-vi.setConfig({ testTimeout: cutsMs * 2 + 120_000, hookTimeout: 90_000 });
+vi.setConfig({ testTimeout: longRunMs * 2 + 120_000, hookTimeout: 90_000 });
 
 let cluster: TestCluster;
 
@@ -27,8 +26,7 @@ test('nothing acknowledged is lost when the power fails again and again', async 
   const random = new Random(crashSeed);
   const load = new Load(cluster.clients(), { seed: crashSeed, clients: 8 });
   const total = { cuts: 0, writes: 0, sectorsLost: 0, sectorsKept: 0 };
-  const endMs = performance.now() + cutsMs;
-  do {
+  for (const _ of faultRounds(12)) {
     const leader = await cluster.leader(cluster.nodes, PATIENCE_MS);
     const answered = load.answered;
     await eventually('some answers', () => load.answered > answered + 20);
@@ -44,7 +42,7 @@ test('nothing acknowledged is lost when the power fails again and again', async 
       total.sectorsKept += sectorsKept;
       node.start();
     }
-  } while (performance.now() < endMs);
+  }
   await cluster.leader(cluster.nodes, PATIENCE_MS);
   await load.stop();
   measured('power cuts', total.cuts, 'times');

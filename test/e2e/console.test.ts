@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import type { Browser, Locator } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { isBuilt, type RunningCommand, startSynod } from '../demo/synod.ts';
+import { expectQuick } from '../fixtures/measured.ts';
 import { axeFinds, type ConsolePage, hasChromium, launchBrowser, openConsole } from './browser.ts';
 import { ClusterOnScreen, type NodeName, nodeNames } from './cluster-on-screen.ts';
 import { startWrites, type Writes } from './writes.ts';
@@ -230,10 +231,14 @@ describe.skipIf(!runs)('the console', () => {
     await shown(at('health-headline'), /Ready for writes/);
     try {
       command.process.kill('SIGSTOP');
-      await expect.poll(() => at('health-headline').innerText(), { timeout: 5_000 }).toMatch(/^Unknown/);
+      const frozenAtMs = performance.now();
+      await shown(at('health-headline'), /^Unknown/);
+      expectQuick('from a frozen engine to "Unknown"', performance.now() - frozenAtMs, { limitMs: 5000 });
       expect(await at('connection-lost').innerText()).toMatch(/The engine does not answer/);
       const conditions = () => Promise.all(nodeNames.map((name) => cluster.condition(name)));
-      await expect.poll(conditions, { timeout: 5_000 }).toEqual(nodeNames.map(() => 'unknown'));
+      const unknownAtMs = performance.now();
+      await expect.poll(conditions).toEqual(nodeNames.map(() => 'unknown'));
+      expectQuick('from there to unknown nodes', performance.now() - unknownAtMs, { limitMs: 5000 });
       await tab('Fleet').first().click();
       await shown(at('cluster-card'), /believed leader\s+unknown\s+ballot\s+unknown\s+writes\s+unknown/);
     } finally {

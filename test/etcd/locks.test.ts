@@ -45,8 +45,7 @@ it('gives a lock to one after the other, and passes over who has gone', async ()
   };
   const first = await take('first');
   const gone = new AbortController();
-  const waiting = (count: number) =>
-    until(`${count} keys`, () => Promise.resolve(node.machine.keyCount === count), 5000);
+  const waiting = (count: number) => until(`${count} keys`, () => Promise.resolve(node.machine.keyCount === count));
   const second = take('second', gone.signal).catch(() => 'gone');
   await waiting(2);
   const third = take('third');
@@ -66,7 +65,7 @@ it('gives no lock to a waiter whose lease has ended on the nodes that are ahead'
   const { key } = await ask<{ key: string }>(port, 'lock/lock', { name });
   await ask(port, 'lease/grant', { ID: 7, TTL: 60 });
   const waiter = ask(port, 'lock/lock', { name, lease: 7 });
-  await until('the waiter', () => Promise.resolve(node.machine.keyCount === 2), 5000);
+  await until('the waiter', () => Promise.resolve(node.machine.keyCount === 2));
   node.readBarrier = async () => void (await node.propose({ kind: 'leaseRevoke', request: { ID: 7n } }));
   await ask(port, 'lock/unlock', { key });
   expect(await waiter).toMatchObject({ message: 'mutex: session is expired' });
@@ -129,12 +128,12 @@ it('elects whoever campaigned first, and tells who observes', async () => {
       }
   })().catch(() => undefined);
   const next = ask(port, 'election/campaign', { name, value: base64('b') });
-  await until('the first', () => Promise.resolve(seen.length === 1), 5000);
+  await until('the first', () => Promise.resolve(seen.length === 1));
   await ask(port, 'election/proclaim', { leader, value: base64('a2') });
-  await until('what it proclaims', () => Promise.resolve(seen.length === 2), 5000);
+  await until('what it proclaims', () => Promise.resolve(seen.length === 2));
   await ask(port, 'election/resign', { leader });
   await next;
-  await until('the next', () => Promise.resolve(seen.length === 3), 5000);
+  await until('the next', () => Promise.resolve(seen.length === 3));
   expect(seen).toEqual(['a', 'a2', 'b']);
   expect(await ask(port, 'election/proclaim', { leader, value: base64('c') })).toMatchObject({
     message: 'election: not leader',
@@ -152,7 +151,7 @@ it('goes on observing after the node has caught up past a compaction', async () 
   await peer.propose({ kind: 'compact', request: { revision: 4n, physical: false } });
   node.machine = peer.machine;
   node.watches.onApplied();
-  await until('a look at the new state', () => Promise.resolve(looks === 1), 5000);
+  await until('a look at the new state', () => Promise.resolve(looks === 1));
   await node.propose({ kind: 'put', request: { ...request, key: Buffer.from('leader/1') } });
   await nextTurn();
   expect(looks).toBe(2);

@@ -31,7 +31,7 @@ test('a leader whose disk is slow hands over, says why, and leadership stays whe
 
   closeSync(openSync(slowWhile.get(leader) as string, 'w'));
   const startedMs = performance.now();
-  await until('another leader', () => cluster.leader(others), 15_000);
+  await until('another leader', () => cluster.leader(others));
   measured('from a slow disk to the next leader', performance.now() - startedMs, 'ms');
   expect(await eventsOf(leader)).toEqual([expect.stringMatching(/disk/)]);
   // Leadership may move for other reasons on a busy machine, but not back to the slow disk.

@@ -121,7 +121,7 @@ test('a leader cut off steps down, the majority goes on, and the cut heals by it
     { from: slotOf(leader), to: slotOf(node) },
     { from: slotOf(node), to: slotOf(leader) },
   ]);
-  const lease = { faultId: 'f-cutcut01', fault: { kind: 'partition' as const, links }, ttlMs: 3000 };
+  const lease = { faultId: 'f-cutcut01', fault: { kind: 'partition' as const, links }, ttlMs: 60_000 };
   // Only the cut-off node drops: it hears and says nothing, which is enough.
   await leader.admin('injectFault', lease);
   await cluster.leader(majority);
@@ -137,6 +137,9 @@ test('a leader cut off steps down, the majority goes on, and the cut heals by it
   expect(active?.droppedMessages).toBeGreaterThan(0);
   expect((await leader.sample()).peers.every((peer) => peer.connected)).toBe(true);
 
+  // A short lease takes over, so that nothing above has to be quick.
+  await leader.admin('injectFault', { ...lease, faultId: 'f-cutcut02', ttlMs: 1000 });
+  await leader.admin('healFault', { faultId: lease.faultId });
   await until('the lease to end', async () => (await leader.admin('listFaults', {})).faults.length === 0);
   await writer.stop();
   measured('cut of the leader, without an acknowledged write', writer.longestGapMs(beganMs), 'ms');
@@ -146,7 +149,7 @@ test('a leader cut off steps down, the majority goes on, and the cut heals by it
     expect.arrayContaining(['faultInjected', 'steppedDown', 'faultEnded', 'leaderChanged']),
   );
   // It may be handed leadership, for a better disk, but must not take it.
-  const afterwards = events.slice(events.findIndex((event) => event.kind === 'faultEnded'));
+  const afterwards = events.slice(events.findLastIndex((event) => event.kind === 'faultEnded'));
   const campaigns = afterwards.filter((event) => event.kind === 'electionStarted');
   expect(campaigns.filter((event) => !event.text.includes('handed'))).toEqual([]);
 });

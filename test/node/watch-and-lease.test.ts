@@ -51,13 +51,14 @@ test('a watcher that changes the node misses nothing, and a lease outlives the l
   const stillThere = async () => (await writing.get('leased', { timeoutMs: 10_000 })) === 'v';
   const killedAtMs = performance.now();
   for (let at = 50; at < 100; at++) await writing.put(`key-${at}`, 'v', 10_000);
+  let renewedAtMs = 0;
   await until('twice its time', async () => {
+    renewedAtMs = performance.now();
     holder.send({ ID: 7n });
     expect((await holder.next()).TTL).toBe(BigInt(TTL_SECONDS));
     expect(await stillThere()).toBe(true);
     return performance.now() > killedAtMs + 2 * TTL_SECONDS * 1000;
   });
-  const renewedAtMs = performance.now();
   holder.close();
   const after = follow(other);
   await until('the end of the lease', () => (after.take(), heard.at(-1) === '-leased'));

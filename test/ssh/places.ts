@@ -12,6 +12,7 @@ import { type LabServerProgram, labDown, labUp } from '../../electron/engine/lab
 import type { LabState } from '../../electron/engine/lab/lab-state.ts';
 import type { LoginSecrets, SshTarget } from '../../electron/engine/ssh/basics/target.ts';
 import { dist } from '../fixtures/built.ts';
+import { DEADLINE_MS } from '../fixtures/until.ts';
 
 export interface SshServer {
   target: SshTarget;
@@ -41,7 +42,7 @@ export async function makeFolder(): Promise<string> {
 export async function eventually(
   what: string,
   holds: () => boolean | Promise<boolean>,
-  withinMs = 10_000,
+  withinMs = DEADLINE_MS,
 ): Promise<void> {
   const endsAt = performance.now() + withinMs;
   while (!(await holds())) {
