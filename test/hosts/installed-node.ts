@@ -45,7 +45,8 @@ export async function install(node: InstalledNode): Promise<void> {
 export async function agentOf({ host, place, user }: InstalledNode): Promise<AgentClient> {
   const command = `${place.runtime(VERSION)} ${place.release(VERSION)} agent --place ${place.name} --interval-ms 200`;
   const elevated = place.name === 'system' ? `sudo -n ${command}` : command;
-  const agent = new AgentClient(spawn('ssh', [...host.sshArguments(user), elevated]));
+  // Without this, the client of a host that has lost its power would wait for ever, long after the test.
+  const agent = new AgentClient(spawn('ssh', ['-o', 'ServerAliveInterval=20', ...host.sshArguments(user), elevated]));
   await until('the hello', () => agent.messages.find(({ kind }) => kind === 'hello'), 30_000);
   return agent;
 }

@@ -63,7 +63,7 @@ describe('a lab', () => {
   it('comes up once when two ask at the same time', async () => {
     const [one, other] = await Promise.all([up(2), up(2)]);
     expect(one).toEqual(other);
-    const servers = (await findLabProcesses(root)).filter(({ command }) => command.includes('server-main'));
+    const servers = (await findLabProcesses(root)).filter(({ command }) => command.includes(labServer.script));
     expect(servers).toHaveLength(1);
   });
 
@@ -116,7 +116,7 @@ describe('a lab', () => {
     expect(await labStatus(root)).toMatchObject({ running: true, serverPid: pid });
     expect(await up(2)).toEqual(before);
     expect(await serverPid()).not.toBe(pid);
-    const servers = (await findLabProcesses(root)).filter(({ command }) => command.includes('server-main'));
+    const servers = (await findLabProcesses(root)).filter(({ command }) => command.includes(labServer.script));
     expect(servers).toHaveLength(1);
     await pool.connection(targetOf(before));
   });
