@@ -53,13 +53,15 @@ async function addLearner(name: string, nodeId: string): Promise<TestNode> {
 }
 
 test('a fourth node joins, learns from a snapshot, is promoted, and replaces one of the first', async () => {
-  const writer = cluster.write(cluster.node(2), 'before', 0);
+  const filler = cluster.write(cluster.node(2), 'before', 32);
   // More than two snapshots, so that the log has been trimmed and the new node cannot have it from there.
   await until(
     'two snapshots and a trimmed log',
     async () => (await cluster.node(1).sample()).snapshotSlot >= 3072,
     120_000,
   );
+  await filler.stop();
+  const writer = cluster.write(cluster.node(2), 'meanwhile', 2);
   const joined = await addLearner('node-4', 'n-test0004');
   expect(joined.member.memberSlot).toBe(4);
   await until('the learner to catch up', async () => {
@@ -81,7 +83,8 @@ test('a fourth node joins, learns from a snapshot, is promoted, and replaces one
 
   await writer.stop();
   await cluster.level();
-  for (const node of cluster.nodes) expect(await cluster.missingWrites(node, writer.acknowledged)).toEqual([]);
+  const acknowledged = new Map([...filler.acknowledged, ...writer.acknowledged]);
+  for (const node of cluster.nodes) expect(await cluster.missingWrites(node, acknowledged)).toEqual([]);
 });
 
 test('what would be unsafe is refused with the reason, and nothing changes', async () => {

@@ -40,7 +40,7 @@ test('a node whose state is not the majority’s stops, and has built it again a
   await cluster.node(1).ready();
   const client = cluster.client(cluster.node(1));
   await client.put('poisoned', 'value');
-  const writer = cluster.write(cluster.node(1), 'on', 0);
+  const writer = cluster.write(cluster.node(1), 'on', 16);
   const read = async () => {
     const own = cluster.client(bad);
     return own.get('poisoned', { serializable: true }).finally(() => own.close());
