@@ -35,7 +35,8 @@ const abortKinds: Record<string, (given: Entries, key: string) => AbortCondition
   errors: (given, key) =>
     above(
       'recentErrors',
-      given.share(key) * RECENT_CALLS,
+      // 0.29 * 100 is a little less than 29.
+      Number((given.share(key) * RECENT_CALLS).toFixed(6)),
       `more than ${given.text(key)} of the last ${RECENT_CALLS} calls failed`,
     ),
   'leader changes': (given, key) =>
