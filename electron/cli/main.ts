@@ -53,7 +53,10 @@ function report(error: unknown): number {
   const wrongUse = isPlan ? planExitCodes.wrongUse : 2;
   const refuse = (kind: string, text: string): void => {
     const message = asCalled(text);
-    if (isJson()) printJson({ ok: false, error: { kind, message } });
+    const nextStep = kind === 'usage' ? 'Correct the command, then run it again.' : 'Run the command again.';
+    // Scripts read the same fields of every error.
+    const nowhere = { host: null, step: null, command: null, exitCode: null, stderr: null };
+    if (isJson()) printJson({ ok: false, error: { kind, message, ...nowhere, nextStep } });
     // Commander has already printed its errors.
     if (!(error instanceof CommanderError)) note(`synod: ${message}`);
   };

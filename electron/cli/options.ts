@@ -16,18 +16,18 @@ export function joinByComma(value: string, before?: string): string {
 const FREE_TEXT = /<(text|words)>$/;
 
 /**
- * Refuses repeated options that take one value, where the last would win silently. Also refuses empty values, which are
- * often unset variables in scripts. Throws UsageError.
+ * Warns of a repeated option that takes one value: the last wins. Refuses empty values, which are often unset variables
+ * in scripts, with UsageError.
  */
-export function refuseUnclearOptions(command: Command): void {
+export function checkOptionValues(command: Command, warn: (text: string) => void): void {
   for (const option of command.options.filter(({ required }) => required)) {
     const takesOne = option.parseArg !== collect && option.parseArg !== joinByComma;
     let isGiven = false;
     command.on(`option:${option.name()}`, (value: unknown) => {
       if (value === '' && !FREE_TEXT.test(option.flags)) throw new UsageError(`${option.long} has an empty value`);
-      if (isGiven && takesOne) throw new UsageError(`${option.long} was given twice; it takes one value`);
+      if (isGiven && takesOne) warn(`warning: ${option.long} was given more than once. The last value is used.`);
       isGiven = true;
     });
   }
-  for (const one of command.commands) refuseUnclearOptions(one);
+  for (const one of command.commands) checkOptionValues(one, warn);
 }

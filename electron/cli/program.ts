@@ -16,8 +16,8 @@ import { addNodeCommands } from './commands/node.ts';
 import { addServeCommands } from './commands/serve.ts';
 import { addSlotsCommand } from './commands/slots.ts';
 import { addStatusCommand } from './commands/status.ts';
-import type { GlobalOptions } from './context.ts';
-import { refuseUnclearOptions } from './options.ts';
+import { type GlobalOptions, note } from './context.ts';
+import { checkOptionValues } from './options.ts';
 import { secretFromStdin } from './secret.ts';
 import { keepSudoPassword } from './sudo-password.ts';
 import { sayUsageAfterErrors } from './wrong-use.ts';
@@ -57,7 +57,7 @@ export function createProgram(version: string, output: OutputConfiguration): Com
   addKeyValueCommands(program);
   addCompletionCommand(program);
   addHelpCommand(program);
-  refuseUnclearOptions(program);
+  checkOptionValues(program, note);
   sayUsageAfterErrors(program);
   return program;
 }

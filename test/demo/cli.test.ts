@@ -233,7 +233,6 @@ describe.skipIf(!isBuilt)('synod, one command after another', () => {
       ['cluster', 'create', 'twice', '--hosts', 'host-1,host-1'],
       ['no-such-word'],
       ['kv'],
-      ['fault', 'inject', '--isolate', 'node-1', '--isolate', 'node-2'],
       ['fault', 'heal', 'everything'],
       ['host', 'add', 'x', '--via', 'a;b'],
       ['cluster', 'adopt'],

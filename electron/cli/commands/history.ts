@@ -71,11 +71,9 @@ export function addHistoryCommands(program: Command): void {
     )
     .addOption(since('1d'))
     .addOption(upTo())
-    .option('--out <file>', 'write to this file (default: stdout)')
+    .option('--out <file>', 'write to this file (default: stdout, also with --json)')
     .action((given: PeriodOptions & { out?: string }) =>
       withClient(async (client, options) => {
-        if (given.out === undefined && options.json)
-          throw new UsageError('--json needs --out, because the export itself is not JSON');
         const pieces = await client.history.export(periodOf(given));
         if (given.out !== undefined) {
           await writeFile(localPath(given.out), pieces, { mode: 0o600 }).catch((error: NodeJS.ErrnoException) => {
