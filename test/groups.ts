@@ -5,7 +5,8 @@ import { join } from 'node:path';
 const root = join(import.meta.dirname, '..');
 
 /** Tests in test/ that run within one process. */
-const WITHIN_ONE_PROCESS = /^test\/(docs\/|scenarios\/|etcd\/model|bench\/node\/(figures|http2-frames))/;
+const WITHIN_ONE_PROCESS =
+  /^test\/(docs\/|scenarios\/|etcd\/model|released\/recordings|bench\/node\/(figures|http2-frames))/;
 const STARTS_PROCESSES = /from 'node:child_process'/;
 const REPLACES_MODULES_OR_GLOBALS = /vi\.(mock|stubGlobal)\(/;
 

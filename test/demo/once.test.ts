@@ -1,5 +1,8 @@
 /** The main job without a person, as the README gives it. Figures are printed here and judged in benchmarks. */
 import { describe, expect, it } from 'vitest';
+import { RELEASES } from '../fixtures/released-bundle.ts';
+import { callNamed } from '../released/calls.ts';
+import { breaksSince } from '../released/recordings.ts';
 import { isBuilt, startSynod } from './synod.ts';
 
 describe.skipIf(!isBuilt)('synod demo --headless --once --json', () => {
@@ -16,6 +19,8 @@ describe.skipIf(!isBuilt)('synod demo --headless --once --json', () => {
     expect(failover?.['from']).not.toBe(failover?.['to']);
     expect(kill?.['node']).toBe(failover?.['to']);
     expect(partition?.['isolated']).not.toBe(partition?.['newLeader']);
+    const played = { call: callNamed('demo --once'), exitCode: 0, stdout: JSON.stringify(result), stderr: '' };
+    for (const release of RELEASES) expect(breaksSince(release, [played]), release).toEqual({});
   }, 120_000);
 
   it('says what is wrong with its options and exits with 2', async () => {

@@ -1,0 +1,24 @@
+/** What was released keeps working: the recorded calls of each release, replayed against today's program. */
+import { join } from 'node:path';
+import { beforeAll, describe, expect, test } from 'vitest';
+import { isBuilt, root } from '../demo/synod.ts';
+import { RELEASES } from '../fixtures/released-bundle.ts';
+import { deliberate } from './deliberate.ts';
+import { type Played, play } from './play.ts';
+import { breaksSince } from './recordings.ts';
+
+describe.skipIf(!isBuilt)("today's program", () => {
+  const today: Played[] = [];
+
+  beforeAll(async () => {
+    for await (const played of play(join(root, 'dist/cli/synod.js'), null)) today.push(played);
+  }, 900_000);
+
+  test.for(RELEASES)('ends each call as %s did, with the same fields', (release) => {
+    const meant = deliberate.flatMap(({ against, calls }) => (against.includes(release) ? Object.entries(calls) : []));
+    const found = breaksSince(release, today);
+    const surprises = today.filter(({ call }) => call.name in found && !meant.some(([name]) => name === call.name));
+    const said = surprises.map(({ call, stderr }) => `synod ${call.name}\n${stderr}`);
+    expect(found, said.join('\n')).toEqual(Object.fromEntries(meant));
+  });
+});
