@@ -21,6 +21,7 @@ function find(text: string, down: readonly number[]) {
 it.each<[string, number[], unknown]>([
   ['leader, node-2, n-5', [], [2, 5]],
   ['follower,follower', [1], [3, 4]],
+  ['LEADER, Follower, NODE-5', [], [2, 1, 5]],
   ['minority', [], [1, 3]],
   ['majority', [], [2, 1, 3]],
   ['all', [4], [1, 2, 3, 5]],

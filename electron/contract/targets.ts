@@ -16,12 +16,12 @@ interface Candidates<N extends Target> {
 export const targetRoles = ['leader', 'follower', 'any', 'minority', 'majority', 'all'] as const;
 
 /**
- * `text` lists roles, names or ids, separated by commas. A name wins over a role, and "follower,follower" selects two
- * nodes. Returns a sentence if there are no such nodes.
+ * `text` lists roles, names or ids, separated by commas. Case does not matter. A name wins over a role, and
+ * "follower,follower" selects two nodes. Returns a sentence if there are no such nodes.
  */
 export function findTargets<N extends Target>(text: string, among: Candidates<N>): N[] | string {
   const found = new Set<N>();
-  for (const word of text.split(',').map((part) => part.trim())) {
+  for (const word of text.split(',').map((part) => part.trim().toLowerCase())) {
     const named = among.nodes.find(({ name, nodeId }) => word === name || word === nodeId);
     const nodes = named ? [named] : withRole(word, among, found);
     if (typeof nodes === 'string') return nodes;

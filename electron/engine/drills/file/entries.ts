@@ -14,7 +14,7 @@ type Refuse = (at: Node | null, message: string) => never;
 /** All methods throw FailureError `drillInvalid`. */
 export class Entries {
   readonly #node: Node | null;
-  readonly #pairs: ReadonlyMap<string, Pair<Node, Node | null>>;
+  readonly #pairs = new Map<string, Pair<Node, Node | null>>();
   readonly #refuse: Refuse;
 
   /** `source`: name of the file in error messages. */
@@ -36,24 +36,24 @@ export class Entries {
   private constructor(node: Node | null, hint: string, refuse: Refuse) {
     const pairs = isMap<Node, Node | null>(node) ? node.items : refuse(node, hint);
     this.#node = node;
-    this.#pairs = new Map(pairs.map((pair) => [textIn(pair.key), pair]));
     this.#refuse = refuse;
-  }
-
-  get keys(): string[] {
-    return [...this.#pairs.keys()];
+    for (const pair of pairs) {
+      const key = textIn(pair.key);
+      if (this.has(key)) refuse(pair.key, `"${key}" is given twice.`);
+      this.#pairs.set(letters(key), pair);
+    }
   }
 
   has(key: string): boolean {
-    return this.#pairs.has(key);
+    return this.#pairs.has(letters(key));
   }
 
   refuse(key: string, message: string): never {
-    return this.#refuse(this.#pairs.get(key)?.key ?? this.#node, message);
+    return this.#refuse(this.#pairs.get(letters(key))?.key ?? this.#node, message);
   }
 
   allowOnly(known: readonly string[]): this {
-    const other = this.keys.find((key) => !known.includes(key));
+    const other = [...this.#pairs.values()].map(({ key }) => textIn(key)).find((key) => !spelledAs(key, known));
     return other === undefined ? this : this.refuse(other, notKnown(other, known));
   }
 
@@ -69,7 +69,7 @@ export class Entries {
 
   oneOf<T extends string>(key: string, known: readonly T[]): T {
     const text = this.text(key);
-    return known.find((one) => one === text) ?? this.refuse(key, notKnown(text, known));
+    return spelledAs(text, known) ?? this.refuse(key, notKnown(text, known));
   }
 
   time(key: string, fromMs = 0, upToMs = HOUR_MS): Duration {
@@ -108,12 +108,21 @@ export class Entries {
   }
 
   #value(key: string): Node | null {
-    return this.#pairs.get(key)?.value ?? null;
+    return this.#pairs.get(letters(key))?.value ?? null;
   }
 
   #wrong(key: string, wanted: string): never {
     return this.refuse(key, this.has(key) ? `"${key}" is ${wanted}.` : `"${key}" is missing: ${wanted}.`);
   }
+}
+
+/** The known word that people mean, whatever their case and separators: "Slow_Links" is "slow links". */
+export function spelledAs<T extends string>(text: string, known: readonly T[]): T | undefined {
+  return known.find((one) => letters(one) === letters(text));
+}
+
+function letters(word: string): string {
+  return word.toLowerCase().replaceAll(/[\s_-]/g, '');
 }
 
 function notKnown(word: string, known: readonly string[]): string {

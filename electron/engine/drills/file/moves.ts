@@ -69,7 +69,7 @@ export class Moves {
     const random = new Random(this.#seeds.get(step) ?? 0);
     const picking = random.fork();
     const find = (targets: string) => {
-      const text = targets === 'same' ? this.#same : targets;
+      const text = targets.toLowerCase() === 'same' ? this.#same : targets;
       if (text === null) return '"same" needs an earlier step that names nodes';
       const found = findTargets(text, {
         ...drilled,
