@@ -4,6 +4,16 @@
  * node.
  */
 import * as z from 'zod';
+import type { FaultDescription, FaultSetting } from './fault-description.ts';
+import {
+  describeFault,
+  type faultDescriptions,
+  type FaultKindName,
+  type FieldOf,
+  faultKinds,
+  faultSettings,
+  faultTtl,
+} from './fault-kinds.ts';
 import { type PlaceName, WATCHDOG_SECONDS } from './host-layout.ts';
 
 /** An ordered pair of member slots, `from` → `to`. */
@@ -13,76 +23,70 @@ export const linkSchema = z.object({
 });
 export type Link = z.infer<typeof linkSchema>;
 
-export const MAX_FAULT_TTL_MS = 60 * 60 * 1000;
-
 /**
  * In `system`, systemd's watchdog restarts a node that is stopped for too long. The last keep-alive may be a third of
  * the watchdog interval old when the pause begins, so half the interval is safe.
  */
 export const LONGEST_PAUSE_MS: Readonly<Record<PlaceName, number>> = {
-  home: MAX_FAULT_TTL_MS,
+  home: faultTtl.max,
   system: (WATCHDOG_SECONDS * 1000) / 2,
 };
 
-const links = z.array(linkSchema).min(1).max(1000);
-const delayMs = z.number().int().min(1).max(10_000);
+/** The default, which is short enough wherever a node is installed. */
+export const USUAL_PAUSE_MS = 10_000;
 
-/** Messages on these links are dropped. Each node drops what it would send on a cut link and what arrives on one. */
-export const partitionFaultSchema = z.object({
-  kind: z.literal('partition'),
-  links,
-});
-export type PartitionFault = z.infer<typeof partitionFaultSchema>;
+export const linksSchema = z.array(linkSchema).min(1).max(1000);
 
-function kindOf<const K extends string, S extends z.ZodRawShape>(kind: K, settings: S) {
-  return z.object({ kind: z.literal(kind), ...settings });
+export function settingSchema({ unit, min, max }: FaultSetting): z.ZodNumber {
+  return (unit === 'ms' ? z.number().int() : z.number()).min(min).max(max);
 }
 
-export const faultSchemas = {
-  /** The sender delays each message by `delayMs` ± `jitterMs`, and keeps their order. */
-  slowLinks: kindOf('slowLinks', { links, delayMs, jitterMs: z.number().int().min(0).max(10_000) }),
-  /** The sender drops this share of the messages. */
-  lossyLinks: kindOf('lossyLinks', { links, lossRatio: z.number().min(0.01).max(0.99) }),
-  /** Each write of the log takes this much longer. */
-  slowDisk: kindOf('slowDisk', { delayMs }),
-  /** No write of the log returns. */
-  stalledDisk: kindOf('stalledDisk', {}),
-  /** Writes of the log fail with ENOSPC. */
-  fullDisk: kindOf('fullDisk', {}),
-  /** The next write of the log fails with EIO. The node exits and stays down. */
-  failingDisk: kindOf('failingDisk', {}),
-  /** The node's main thread runs for only this share of the time. */
-  starvedCpu: kindOf('starvedCpu', { cpuRatio: z.number().min(0.02).max(0.9) }),
-  /** The node gets SIGTERM and stays down. */
-  stop: kindOf('stop', {}),
-  /** The node gets SIGKILL and stays down. */
-  kill: kindOf('kill', {}),
-  /** The node gets SIGKILL, and again `upMs` after each start. */
-  crashLoop: kindOf('crashLoop', { upMs: z.number().int().min(100).max(60_000) }),
-  /** A kill that all nodes get at the same time. */
-  powerCut: kindOf('powerCut', {}),
-};
+type Described = typeof faultDescriptions;
+/** The fields that a schema has besides the kind and its settings, by what the kind is aimed at. */
+type MoreFields = Record<FaultDescription['on'], z.ZodRawShape>;
+type SchemaOf<K, More extends MoreFields> = K extends FaultKindName
+  ? z.ZodObject<
+      { kind: z.ZodLiteral<K> } & Record<FieldOf<Described[K]['settings'][number]>, z.ZodNumber> &
+        More[Described[K]['on']]
+    >
+  : never;
 
+/** One schema for each of the kinds. */
+export function faultSchemas<K extends FaultKindName, More extends MoreFields>(kinds: readonly K[], more: More) {
+  const schemas: z.ZodObject[] = kinds.map((kind) => {
+    const { on, settings } = describeFault(kind);
+    const numbers = settings.map((name) => [faultSettings[name].field, settingSchema(faultSettings[name])] as const);
+    return z.object({ kind: z.literal(kind), ...more[on], ...Object.fromEntries(numbers) });
+  });
+  return schemas as [SchemaOf<K, More>, ...SchemaOf<K, More>[]];
+}
+
+/** A fault names no nodes: it hits the one that is given it. */
+const held = { links: { links: linksSchema }, node: {}, nodes: {}, cluster: {} };
+
+export const faultSchema = z.discriminatedUnion('kind', faultSchemas(faultKinds, held));
+export type Fault = z.infer<typeof faultSchema>;
+export type FaultOf<K extends FaultKindName> = Extract<Fault, { kind: K }>;
+export const faultKindSchema = z.enum(faultKinds);
+
+const nodeKinds = faultKinds.filter((kind) => kind !== 'pause');
 /** The faults that a node can hold itself. */
-export const nodeFaultSchema = z.discriminatedUnion('kind', [partitionFaultSchema, ...Object.values(faultSchemas)]);
+export const nodeFaultSchema = z.discriminatedUnion('kind', faultSchemas(nodeKinds, held));
 export type NodeFault = z.infer<typeof nodeFaultSchema>;
 
-/** The node's process is stopped (SIGSTOP). Its connections stay open, and it answers nothing. */
-const pauseFaultSchema = kindOf('pause', {});
-
-export const faultSchema = z.discriminatedUnion('kind', [pauseFaultSchema, ...nodeFaultSchema.options]);
-export type Fault = z.infer<typeof faultSchema>;
-export type FaultOf<K extends Fault['kind']> = Extract<Fault, { kind: K }>;
-export const faultKindSchema = z.enum(faultSchema.options.map(({ shape }) => shape.kind.value));
-
 /** "slow disk". */
-export function faultName(kind: Fault['kind']): string {
+export function faultName(kind: FaultKindName): string {
   return kind.replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`).replace('cpu', 'CPU');
 }
 
+/** "Slow disk". */
+export function faultTitle(kind: FaultKindName): string {
+  return faultName(kind).replace(/^./, (letter) => letter.toUpperCase());
+}
+
 /** Whether the fault ends the node's process, so that a supervisor or systemd must start another. */
-export function endsProcess(kind: Fault['kind']): boolean {
-  return ['stop', 'kill', 'crashLoop', 'powerCut', 'failingDisk'].includes(kind);
+export function endsProcess(kind: FaultKindName): boolean {
+  return describeFault(kind).disables === 'process';
 }
 
 function leaseOf<F extends z.ZodType>(fault: F) {
@@ -93,7 +97,7 @@ function leaseOf<F extends z.ZodType>(fault: F) {
      */
     faultId: z.string().regex(/^f-[a-z0-9]{8}$/),
     fault,
-    ttlMs: z.number().int().min(100).max(MAX_FAULT_TTL_MS),
+    ttlMs: z.number().int().min(100).max(faultTtl.max),
   });
 }
 

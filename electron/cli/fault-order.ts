@@ -1,25 +1,26 @@
 /** Turns the words of `synod fault inject` into actions. */
 import { faultName, type Link } from '../../cluster-node/contract/fault.ts';
-import { type Action, actionSchema } from '../contract/actions.ts';
 import {
+  describeFault,
   type FaultKindName,
-  type FaultSetting,
-  faultFields,
-  faultForms,
   faultSettings,
-} from '../contract/fault-forms.ts';
+  type SettingName,
+} from '../../cluster-node/contract/fault-kinds.ts';
+import { type Action, actionSchema } from '../contract/actions.ts';
+import { faultFields } from '../contract/fault-forms.ts';
 import type { ClusterView, NodeView } from '../contract/model.ts';
 import { between, namedPartition, type PartitionName } from '../contract/partitions.ts';
 import { findTargetsIn } from '../contract/targets.ts';
 import { UsageError } from './context.ts';
 
-export interface FaultOrder extends Partial<Record<FaultSetting, number>> {
+export interface FaultOrder extends Partial<Record<SettingName, number>> {
   readonly kind: FaultKindName;
   readonly targets?: string | undefined;
   readonly partition?: PartitionName;
   readonly isolate?: string;
   readonly cut?: string;
   readonly link?: string[];
+  /** In milliseconds. */
   readonly ttl: number;
 }
 
@@ -30,10 +31,10 @@ export function wordOf(kind: FaultKindName): string {
 
 /** Throws UsageError for targets and options that do not fit the kind. */
 export function checkOrder(order: FaultOrder): void {
-  const { on, settings } = faultForms[order.kind];
+  const { on, settings } = describeFault(order.kind);
   const word = wordOf(order.kind);
   const foreign = [
-    ...(Object.keys(faultSettings) as FaultSetting[]).filter((name) => !settings.includes(name)),
+    ...(Object.keys(faultSettings) as SettingName[]).filter((name) => !settings.includes(name)),
     ...(on === 'links' ? [] : (['partition', 'isolate', 'cut', 'link'] as const)),
   ].find((name) => order[name] !== undefined);
   if (foreign) throw new UsageError(`--${foreign} does not apply to ${word}`);
@@ -55,8 +56,8 @@ export function actionsOf(cluster: ClusterView, order: FaultOrder): Action[] {
     node: () => nodeIds().map((nodeId) => ({ nodeId })),
     nodes: () => [{ nodeIds: nodeIds() }],
     cluster: () => [{}],
-  }[faultForms[order.kind].on]();
-  const fields = { ...faultFields(order.kind, order), clusterId: cluster.clusterId, ttlMs: order.ttl * 1000 };
+  }[describeFault(order.kind).on]();
+  const fields = { ...faultFields(order.kind, order), clusterId: cluster.clusterId, ttlMs: order.ttl };
   return aims.map((aim) => actionSchema.parse({ ...fields, ...aim }));
 }
 
@@ -79,7 +80,9 @@ function linksOf(cluster: ClusterView, order: FaultOrder): Link[] {
   };
   const links: Link[] = [];
   if (order.partition !== undefined || order.targets !== undefined)
-    links.push(...named(order.partition ?? (order.targets === 'all' ? 'all' : 'isolate'), order.targets));
+    links.push(
+      ...named(order.partition ?? (order.targets?.toLowerCase() === 'all' ? 'all' : 'isolate'), order.targets),
+    );
   if (order.isolate !== undefined) links.push(...named('isolate', order.isolate));
   if (order.cut !== undefined) {
     const [left, right, ...more] = order.cut.split('|').map(slots);

@@ -1,40 +1,30 @@
 /** Actions on a cluster: their input, their names on the screen and the consequences computed before they run. */
 import * as z from 'zod';
-import { faultSchemas, linkSchema, partitionFaultSchema } from '../../cluster-node/contract/fault.ts';
+import { faultSchemas, linkSchema, linksSchema, settingSchema } from '../../cluster-node/contract/fault.ts';
+import { faultKinds, faultTtl } from '../../cluster-node/contract/fault-kinds.ts';
 import { call } from './call.ts';
 import { clusterIdSchema, faultIdSchema, nodeIdSchema } from './model.ts';
 import { startedSchema } from './operations.ts';
 import { remediesSchema } from './remedies.ts';
 
-const lease = { clusterId: clusterIdSchema, ttlMs: z.number().int().min(1000).max(3_600_000) };
-const leaseOnNodes = { ...lease, nodeIds: z.array(nodeIdSchema).min(1).max(31) };
+const lease = { clusterId: clusterIdSchema, ttlMs: settingSchema(faultTtl) };
+const nodeIds = z.array(nodeIdSchema).min(1).max(31);
 
 /** Every action that changes a running cluster. */
 export const actionSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('nodeStart'), clusterId: clusterIdSchema, nodeId: nodeIdSchema }),
   /** Starts them together: after a lost quorum no node can catch up alone. */
-  z.object({
-    kind: z.literal('nodesStart'),
-    clusterId: clusterIdSchema,
-    nodeIds: z.array(nodeIdSchema).min(1).max(31),
-  }),
+  z.object({ kind: z.literal('nodesStart'), clusterId: clusterIdSchema, nodeIds }),
   z.object({ kind: z.literal('nodeStop'), clusterId: clusterIdSchema, nodeId: nodeIdSchema }),
   z.object({ kind: z.literal('nodeRestart'), clusterId: clusterIdSchema, nodeId: nodeIdSchema }),
   z.object({ kind: z.literal('nodeKill'), clusterId: clusterIdSchema, nodeId: nodeIdSchema }),
   z.object({ kind: z.literal('failover'), clusterId: clusterIdSchema, target: nodeIdSchema }),
-  partitionFaultSchema.extend(lease),
-  z.object({ kind: z.literal('pause'), ...lease, nodeId: nodeIdSchema }),
-  faultSchemas.slowLinks.extend(lease),
-  faultSchemas.lossyLinks.extend(lease),
-  faultSchemas.slowDisk.extend(leaseOnNodes),
-  faultSchemas.stalledDisk.extend(leaseOnNodes),
-  faultSchemas.fullDisk.extend(leaseOnNodes),
-  faultSchemas.failingDisk.extend(leaseOnNodes),
-  faultSchemas.starvedCpu.extend(leaseOnNodes),
-  faultSchemas.stop.extend(leaseOnNodes),
-  faultSchemas.kill.extend(leaseOnNodes),
-  faultSchemas.crashLoop.extend(leaseOnNodes),
-  faultSchemas.powerCut.extend(lease),
+  ...faultSchemas(faultKinds, {
+    links: { ...lease, links: linksSchema },
+    node: { ...lease, nodeId: nodeIdSchema },
+    nodes: { ...lease, nodeIds },
+    cluster: lease,
+  }),
   z.object({ kind: z.literal('heal'), clusterId: clusterIdSchema, faultId: faultIdSchema }),
   z.object({ kind: z.literal('healAll'), clusterId: clusterIdSchema }),
   /** `confirmName` must repeat the cluster's name: its data is deleted. */

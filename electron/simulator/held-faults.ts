@@ -84,8 +84,9 @@ export class HeldFaults {
 
   #holdersOf(action: FaultAction): number[] {
     if ('links' in action) return action.links.flatMap(({ from, to }) => [from, to]);
-    if (action.kind === 'powerCut') return this.#cluster.members.map(({ member }) => member);
-    return ('nodeIds' in action ? action.nodeIds : [action.nodeId]).map((nodeId) => this.#cluster.slotOf(nodeId));
+    if ('nodeId' in action) return [this.#cluster.slotOf(action.nodeId)];
+    if ('nodeIds' in action) return action.nodeIds.map((nodeId) => this.#cluster.slotOf(nodeId));
+    return this.#cluster.members.map(({ member }) => member);
   }
 
   #strike(node: SimulatedNode, { action, period }: Held): void {

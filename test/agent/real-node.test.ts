@@ -3,7 +3,7 @@ import { copyFileSync, existsSync, mkdirSync, symlinkSync, writeFileSync } from 
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { NodeEvent } from '../../cluster-node/contract/admin.ts';
-import type { PartitionFault } from '../../cluster-node/contract/fault.ts';
+import type { FaultOf } from '../../cluster-node/contract/fault.ts';
 import { hostLayout, hostPlace } from '../../cluster-node/contract/host-layout.ts';
 import type { MemberAddress } from '../../cluster-node/contract/node-config.ts';
 import { clientApiLeaf, createAuthority, issue, peerLeaf } from '../../electron/engine/certificates/certificates.ts';
@@ -127,7 +127,7 @@ it('hands leadership over', async () => {
 it('cuts a link, counts what it drops, and heals it', async () => {
   const { nodeId, memberSlot } = await until('a leader', leader);
   const to = (memberSlot % nodeIds.length) + 1;
-  const fault: PartitionFault = { kind: 'partition', links: [{ from: memberSlot, to }] };
+  const fault: FaultOf<'partition'> = { kind: 'partition', links: [{ from: memberSlot, to }] };
   await agent.call('injectFault', { nodeId, lease: { faultId: 'f-aaaaaaaa', ttlMs: 30_000, fault } });
   await until('dropped messages', async () => {
     const { faults } = await agent.call('listFaults', { nodeId });

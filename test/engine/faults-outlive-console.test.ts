@@ -10,11 +10,12 @@ import { askNode } from '../../cluster-node/agent/ask-node.ts';
 import { listFaults } from '../../cluster-node/agent/faults.ts';
 import { type NodeFolder, openNodeFolder } from '../../cluster-node/agent/node-folders.ts';
 import { Random } from '../../cluster-node/basics/random.ts';
-import type { Fault } from '../../cluster-node/contract/fault.ts';
+import { describeFault, faultKinds, faultSettings, type SettingName } from '../../cluster-node/contract/fault-kinds.ts';
 import { hostPlace, nodeLayout } from '../../cluster-node/contract/host-layout.ts';
 import { identify, signalProcess } from '../../cluster-node/supervisor/process-identity.ts';
 import { findPause } from '../../cluster-node/supervisor/pause-holder.ts';
 import { findNode } from '../../cluster-node/supervisor/run-records.ts';
+import { bareNumber, bareUnit } from '../../electron/contract/fault-forms.ts';
 import { labRootFor } from '../../electron/engine/lab/lab-place.ts';
 import { crashSeed, eventually, PATIENCE_MS } from '../crash/patience.ts';
 import { measured } from '../fixtures/measured.ts';
@@ -27,21 +28,15 @@ const MOMENTS = Number(process.env['SYNOD_KILL_MOMENTS'] ?? 3);
 const GRACE_MS = process.env['SYNOD_KILL_MOMENTS'] ? 2000 : PATIENCE_MS;
 const TTL_MS = 2000;
 
-const steps: Record<Fault['kind'], string> = {
-  partition: 'isolate: NODE',
-  slowLinks: 'slow links: NODE, delay: 200 ms, jitter: 50 ms',
-  lossyLinks: 'lossy links: NODE, loss: 50 %',
-  slowDisk: 'slow disk: NODE, delay: 300 ms',
-  stalledDisk: 'stalled disk: NODE',
-  fullDisk: 'full disk: NODE',
-  failingDisk: 'failing disk: NODE',
-  starvedCpu: 'starved cpu: NODE, cpu: 10 %',
-  pause: 'pause: NODE',
-  stop: 'stop: NODE',
-  kill: 'kill: NODE',
-  crashLoop: 'crash loop: NODE, up: 100 ms',
-  powerCut: 'power cut: all',
-};
+const harsh: Partial<Record<SettingName, number>> = { delay: 300, jitter: 50, loss: 0.5, up: 100 };
+const steps = faultKinds.map((kind) => {
+  const { on, settings } = describeFault(kind);
+  const entries = settings.map((name) => {
+    const setting = faultSettings[name];
+    return `${name}: ${bareNumber(setting, harsh[name] ?? setting.usual)} ${bareUnit(setting)}`;
+  });
+  return [`${kind}: ${on === 'cluster' ? 'all' : 'NODE'}`, ...entries].join(', ');
+});
 
 const cluster = new DrilledCluster();
 const labRoot = labRootFor(cluster.stateDir);
@@ -116,7 +111,7 @@ async function nothingIsLeft(): Promise<true> {
 
 it(`ends every fault by itself (${MOMENTS} moments, seed ${crashSeed})`, { timeout: MOMENTS * 240_000 }, async () => {
   const random = new Random(crashSeed);
-  const firsts = random.shuffled(Object.values(steps));
+  const firsts = random.shuffled(steps);
   const ends: { kinds: string[]; lateMs: number }[] = [];
   for (let moment = 0; moment < MOMENTS; moment++) {
     const nodes = random.shuffled(['node-1', 'node-2', 'node-3']);

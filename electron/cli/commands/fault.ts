@@ -1,5 +1,8 @@
 import { Argument, type Command, Option } from 'commander';
-import { faultForms, faultKinds, faultSettings } from '../../contract/fault-forms.ts';
+import { LONGEST_PAUSE_MS, USUAL_PAUSE_MS } from '../../../cluster-node/contract/fault.ts';
+import { describeFault, faultKinds, faultSettings, faultTtl } from '../../../cluster-node/contract/fault-kinds.ts';
+import { formatDuration } from '../../../cluster-node/contract/wording.ts';
+import { bareNumber, bareRange, bareUnit, readSetting } from '../../contract/fault-forms.ts';
 import { partitionNames } from '../../contract/partitions.ts';
 import { targetRoles } from '../../contract/targets.ts';
 import { act, actAll } from '../act.ts';
@@ -10,7 +13,7 @@ import { faultTable } from '../fault-table.ts';
 import { observedCluster, observedClusters } from '../observed.ts';
 import { collect } from '../options.ts';
 import { resolveStateDir } from '../state-dir.ts';
-import { wholeNumber } from './lab.ts';
+import { accepted } from '../values.ts';
 
 type InjectOptions = Consent & Omit<FaultOrder, 'kind' | 'targets'> & { readonly cluster?: string };
 
@@ -44,7 +47,7 @@ export function addFaultCommands(program: Command): void {
     .option('--isolate <node>', 'all links of this node, in both directions')
     .option('--cut <groups>', 'all links between two groups: "node-1,node-2|node-3"')
     .option('--link <pair>', 'one directed link: "node-1->node-2"; can be repeated', collect)
-    .option('--ttl <seconds>', 'the fault ends after this time', wholeNumber(1, 3600), 60)
+    .addOption(ttlOption(faultTtl.usual, `at most ${formatDuration(faultTtl.max)}`))
     .addHelpText('after', kindsHelp())
     .action((word: string, targets: string | undefined, given: InjectOptions) =>
       inject({ ...given, targets, kind: faultKinds.find((kind) => wordOf(kind) === word) ?? 'partition' }),
@@ -55,11 +58,8 @@ export function addFaultCommands(program: Command): void {
     .argument('<node>', TARGETS)
     .description("pause a node's process (SIGSTOP); it does not answer, but its connections stay open")
     .option('--cluster <cluster>', 'the cluster, if there are several')
-    .option(
-      '--ttl <seconds>',
-      'the fault ends after this time; at most 15 for nodes in system folders',
-      wholeNumber(1, 3600),
-      10,
+    .addOption(
+      ttlOption(USUAL_PAUSE_MS, `at most ${formatDuration(LONGEST_PAUSE_MS.system)} for nodes in system folders`),
     )
     .action((targets: string, given: InjectOptions) => inject({ ...given, targets, kind: 'pause' }));
 
@@ -97,18 +97,27 @@ export function addFaultCommands(program: Command): void {
     });
 }
 
+function ttlOption(usualMs: number, limit: string): Option {
+  return new Option('--ttl <duration>', `the fault ends after this time, in seconds or with a unit; ${limit}`)
+    .argParser((text) => accepted(readSetting(faultTtl, text, 's')))
+    .default(usualMs, formatDuration(usualMs));
+}
+
 function addSettings(command: Command): void {
-  for (const [name, { label, unit, min, max, usual }] of Object.entries(faultSettings)) {
-    const kinds = faultKinds.filter((kind) => faultForms[kind].settings.some((setting) => setting === name));
-    const what = label.replace(/^[A-Z](?=[a-z])/, (letter) => letter.toLowerCase());
+  for (const [name, setting] of Object.entries(faultSettings)) {
+    const kinds = faultKinds.filter((kind) => describeFault(kind).settings.some((one) => one === name));
+    const what = setting.label.replace(/^[A-Z](?=[a-z])/, (letter) => letter.toLowerCase());
+    const values = `${bareRange(setting)} ${bareUnit(setting)} (default: ${bareNumber(setting, setting.usual)})`;
     command.option(
-      `--${name} <${unit}>`,
-      `${what}, for ${kinds.map(wordOf).join(' and ')} (default: ${usual})`,
-      wholeNumber(min, max),
+      `--${name} <${setting.unit === 'ms' ? 'duration' : 'percent'}>`,
+      `${what}, for ${kinds.map(wordOf).join(' and ')}: ${values}`,
+      (text) => accepted(readSetting(setting, text)),
     );
   }
 }
 
 function kindsHelp(): string {
-  return ['\nKinds:', ...faultKinds.map((kind) => `  ${wordOf(kind).padEnd(14)}${faultForms[kind].about}`)].join('\n');
+  return ['\nKinds:', ...faultKinds.map((kind) => `  ${wordOf(kind).padEnd(14)}${describeFault(kind).about}`)].join(
+    '\n',
+  );
 }

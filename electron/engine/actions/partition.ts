@@ -1,5 +1,6 @@
 /** Cuts links between nodes for a limited time. */
-import type { Link, PartitionFault } from '../../../cluster-node/contract/fault.ts';
+import type { FaultOf, Link } from '../../../cluster-node/contract/fault.ts';
+import { faultTtl } from '../../../cluster-node/contract/fault-kinds.ts';
 import { listed } from '../../../cluster-node/contract/wording.ts';
 import { isolate } from '../../contract/partitions.ts';
 import { type FaultNature, mustBite } from '../faults/pure/fault-state.ts';
@@ -15,9 +16,6 @@ import { holdersOf, whyIdle } from './holders.ts';
 import { injectFault } from './inject.ts';
 import { electionMs, nodesNotDown, runsOn } from './on-node.ts';
 import { PROVE, proveCut, whyUnproven } from './prove-cut.ts';
-
-/** Default duration of an isolation. */
-const ISOLATED_MS = 60_000;
 
 export const partition: ActionKind<ActionOf<'partition'>> & FaultKind<'partition'> = {
   recordedAs: 'faultInject',
@@ -41,14 +39,14 @@ export const partition: ActionKind<ActionOf<'partition'>> & FaultKind<'partition
     const nodes = slots.length > 2 ? nodesNotDown(status) : status.members.slice(1);
     return nodes
       .map(({ memberSlot }) => isolate(memberSlot, slots))
-      .map((links) => ({ kind: 'partition', clusterId, links, ttlMs: ISOLATED_MS }));
+      .map((links) => ({ kind: 'partition', clusterId, links, ttlMs: faultTtl.usual }));
   },
   consequence,
   nature: (fault, { members }) => natureOf(fault, members),
   run: cut,
 };
 
-function natureOf({ kind, links }: PartitionFault, members: Parameters<typeof partitionTitle>[1]): FaultNature {
+function natureOf({ kind, links }: FaultOf<'partition'>, members: Parameters<typeof partitionTitle>[1]): FaultNature {
   return { kind, links, pausesNodes: false, title: partitionTitle(links, members) };
 }
 
@@ -64,7 +62,7 @@ async function cut({ faults: port }: ActionPort, run: OperationRun, action: Acti
   const biting = mustBite(links, { holders: holders.map((one) => one.memberSlot), alive });
   const nodes = holders.filter((one) => biting.includes(one.memberSlot));
   const unproven = nodes.length === 0 ? whyUnproven(observed, idle) : null;
-  const fault: PartitionFault = { kind: 'partition', links: [...links] };
+  const fault: FaultOf<'partition'> = { kind: 'partition', links: [...links] };
   const nature = natureOf(fault, members);
   return injectFault(port, run, {
     clusterId,

@@ -1,5 +1,5 @@
 /** Pauses a node's process for a while, as on a host that hangs. Then the process resumes. */
-import { LONGEST_PAUSE_MS } from '../../../cluster-node/contract/fault.ts';
+import { LONGEST_PAUSE_MS, USUAL_PAUSE_MS } from '../../../cluster-node/contract/fault.ts';
 import type { FaultNature } from '../faults/pure/fault-state.ts';
 import { type Advice } from '../status/advice.ts';
 import type { ClusterStatus, MemberStatus } from '../status/cluster-status.ts';
@@ -12,9 +12,6 @@ import { followLeader } from './next-leader.ts';
 import { beginning, isServiceWork, markEnd, whole } from './node-service.ts';
 import * as connectivity from './on-node.ts';
 
-/** Short enough for both places. */
-const PAUSED_MS = 10_000;
-
 export const pause: ActionKind<ActionOf<'pause'>> & FaultKind<'pause'> = {
   recordedAs: 'faultInject',
   title: (status, { nodeId }) => `Pause ${connectivity.nameOf(status, nodeId)}`,
@@ -26,7 +23,7 @@ export const pause: ActionKind<ActionOf<'pause'>> & FaultKind<'pause'> = {
   offers: (status) => {
     const { clusterId } = status.cluster;
     const running = connectivity.nodesThatAre(status, 'leader', 'follower', 'candidate', 'minority');
-    return running.map(({ nodeId }) => ({ kind: 'pause', clusterId, nodeId, ttlMs: PAUSED_MS }));
+    return running.map(({ nodeId }) => ({ kind: 'pause', clusterId, nodeId, ttlMs: USUAL_PAUSE_MS }));
   },
   already: ({ members }, { nodeId }) => {
     const member = members.find((one) => one.nodeId === nodeId);

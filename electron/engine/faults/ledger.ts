@@ -6,7 +6,7 @@
  */
 import type { Logger } from 'pino';
 import type { AgentResult } from '../../../cluster-node/contract/agent.ts';
-import { type ActiveFault, type Fault, faultName } from '../../../cluster-node/contract/fault.ts';
+import { type ActiveFault, type Fault, faultTitle } from '../../../cluster-node/contract/fault.ts';
 import type { FaultPeriod, FaultPeriodsQuestion } from '../../contract/history.ts';
 import type { Failure, FaultView } from '../../contract/model.ts';
 import type { ReceivedSample } from '../agents/agent-session.ts';
@@ -264,20 +264,15 @@ export class FaultLedger {
     const about = { clusterId: view.clusterId, hostId: null, nodeId: null };
     const at = new Date(view.healsAtUnixMs).toISOString().slice(11, 19);
     const text = `${what}: ${view.title}. It ends by itself by ${at} UTC.`;
-    this.#options.store.appendEvent({ ...about, level: 'fault', subject: subjectOf(view), text });
+    this.#options.store.appendEvent({ ...about, level: 'fault', subject: faultTitle(view.kind), text });
   }
 
   #tellEnd(view: FaultView): void {
     const how = { healed: 'is healed', expired: 'ended at its deadline', notInjected: 'was not injected' };
     const text = `${how[view.state as keyof typeof how]}: ${view.title}.`;
     const about = { clusterId: view.clusterId, hostId: null, nodeId: null };
-    this.#options.store.appendEvent({ ...about, level: 'fault', subject: subjectOf(view), text });
+    this.#options.store.appendEvent({ ...about, level: 'fault', subject: faultTitle(view.kind), text });
   }
-}
-
-/** "Partition". */
-function subjectOf({ kind }: FaultView): string {
-  return faultName(kind).replace(/^./, (letter) => letter.toUpperCase());
 }
 
 function holds(state: FaultView['nodes'][number]['state']): boolean {

@@ -1,37 +1,39 @@
 /** Fields for the kind of a fault and its settings. */
-import { faultName } from '../../../../cluster-node/contract/fault.ts';
-import { type Action, actionSchema } from '../../../../electron/contract/actions.ts';
+import { faultTitle } from '../../../../cluster-node/contract/fault.ts';
 import {
+  describeFault,
   type FaultKindName,
-  type FaultSetting,
-  faultFields,
-  faultForms,
   faultKinds,
   faultSettings,
+  type SettingName,
+} from '../../../../cluster-node/contract/fault-kinds.ts';
+import { type Action, actionSchema } from '../../../../electron/contract/actions.ts';
+import {
+  bareNumber,
+  bareRange,
+  bareUnit,
+  faultFields,
+  readSetting,
 } from '../../../../electron/contract/fault-forms.ts';
 import { SelectField, TextField } from '../../../ui/field.tsx';
 
 export interface FaultChoice {
   readonly kind: FaultKindName;
   /** What was typed into the fields. */
-  readonly texts: Partial<Record<FaultSetting, string>>;
-}
-
-export function labelOf(kind: FaultKindName): string {
-  return faultName(kind).replace(/^./, (letter) => letter.toUpperCase());
+  readonly texts: Partial<Record<SettingName, string>>;
 }
 
 /** `rest` has the action's other fields. null: a setting is not valid, or no target is selected. */
 export function actionOf(choice: FaultChoice, rest: object): Action | null {
-  const numbers = Object.fromEntries(faultForms[choice.kind].settings.map((name) => [name, numberOf(choice, name)]));
+  const numbers = Object.fromEntries(describeFault(choice.kind).settings.map((name) => [name, numberOf(choice, name)]));
   return actionSchema.safeParse({ ...faultFields(choice.kind, numbers), ...rest }).data ?? null;
 }
 
-/** NaN: the text is not a whole number within the limits. */
-function numberOf({ texts }: FaultChoice, name: FaultSetting): number {
-  const { min, max, usual } = faultSettings[name];
-  const text = texts[name]?.trim() ?? String(usual);
-  return /^\d+$/.test(text) && Number(text) >= min && Number(text) <= max ? Number(text) : Number.NaN;
+/** NaN: the text is not a value within the limits. */
+function numberOf({ texts }: FaultChoice, name: SettingName): number {
+  const text = texts[name];
+  const value = text === undefined ? faultSettings[name].usual : readSetting(faultSettings[name], text);
+  return typeof value === 'number' ? value : Number.NaN;
 }
 
 /** Offers link faults if the current choice is a link fault, otherwise node faults. */
@@ -42,26 +44,25 @@ export function FaultChoiceFields({
   choice: FaultChoice;
   onChange: (choice: FaultChoice) => void;
 }) {
-  const { on, settings } = faultForms[choice.kind];
-  const kinds = faultKinds.filter((kind) => (faultForms[kind].on === 'links') === (on === 'links'));
+  const { on, settings } = describeFault(choice.kind);
+  const kinds = faultKinds.filter((kind) => (describeFault(kind).on === 'links') === (on === 'links'));
   return (
     <>
       <SelectField
         label="Fault"
-        options={kinds.map((kind) => ({ value: kind, label: labelOf(kind) }))}
+        options={kinds.map((kind) => ({ value: kind, label: faultTitle(kind) }))}
         value={choice.kind}
         onChange={(event) => onChange({ ...choice, kind: event.target.value as FaultKindName })}
         className="w-36"
       />
       {settings.map((name) => {
-        const { label, unit, min, max, usual } = faultSettings[name];
+        const setting = faultSettings[name];
         return (
           <TextField
             key={name}
-            label={`${label}, ${unit === 'percent' ? '%' : unit}`}
-            inputMode="numeric"
-            value={choice.texts[name] ?? usual}
-            problem={Number.isNaN(numberOf(choice, name)) ? `${min} to ${max}` : null}
+            label={`${setting.label}, ${bareUnit(setting)}`}
+            value={choice.texts[name] ?? bareNumber(setting, setting.usual)}
+            problem={Number.isNaN(numberOf(choice, name)) ? bareRange(setting) : null}
             onChange={(event) => onChange({ ...choice, texts: { ...choice.texts, [name]: event.target.value } })}
             className="w-24"
           />

@@ -1,5 +1,6 @@
 /** Selects links for a fault in a matrix. A graph and the consequences, which the engine computes, are shown while drawing. */
 import { useMemo, useState } from 'react';
+import { faultTtl } from '../../../../cluster-node/contract/fault-kinds.ts';
 import type { ClusterView, Link } from '../../../../electron/contract/model.ts';
 import { ConsequenceView } from '../../../actions/consequence-view.tsx';
 import { ask } from '../../../actions/requests.ts';
@@ -39,7 +40,7 @@ const NO_LINKS: readonly Link[] = [];
 export function FaultsTab({ cluster }: { cluster: ClusterView }) {
   const [draft, setDraft] = useState(emptyDraft);
   const [bothWays, setBothWays] = useState(true);
-  const [ttl, setTtl] = useState('60000');
+  const [ttl, setTtl] = useState(String(faultTtl.usual));
   const [choice, setChoice] = useState<FaultChoice>({ kind: 'partition', texts: {} });
   const { clusterId } = cluster;
   const links = useMemo(() => linksOf(draft), [draft]);
@@ -87,7 +88,7 @@ export function FaultsTab({ cluster }: { cluster: ClusterView }) {
               Both directions
             </label>
             <SelectField
-              label="Heals by itself after"
+              label={faultTtl.label}
               options={ttls}
               value={ttl}
               onChange={(event) => setTtl(event.target.value)}

@@ -1,13 +1,14 @@
 /** Faults of processes and disks: choose the kind, then click the nodes that get it. */
 import { useState } from 'react';
-import { faultForms } from '../../../../electron/contract/fault-forms.ts';
+import { faultTitle, USUAL_PAUSE_MS } from '../../../../cluster-node/contract/fault.ts';
+import { describeFault, faultTtl } from '../../../../cluster-node/contract/fault-kinds.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { findTargetsIn } from '../../../../electron/contract/targets.ts';
 import { ask } from '../../../actions/requests.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { SelectField } from '../../../ui/field.tsx';
-import { actionOf, type FaultChoice, FaultChoiceFields, labelOf } from './fault-choice.tsx';
+import { actionOf, type FaultChoice, FaultChoiceFields } from './fault-choice.tsx';
 
 const durations = [
   { value: '5000', label: '5 seconds' },
@@ -18,9 +19,9 @@ const durations = [
 ];
 
 export function NodeFaults({ cluster }: { cluster: ClusterView }) {
-  const [duration, setDuration] = useState('10000');
+  const [duration, setDuration] = useState(String(USUAL_PAUSE_MS));
   const [choice, setChoice] = useState<FaultChoice>({ kind: 'pause', texts: {} });
-  const { on, about } = faultForms[choice.kind];
+  const { on, about } = describeFault(choice.kind);
   const names = cluster.nodes.map(({ name }) => name);
   const targets = on === 'cluster' ? ['all'] : on === 'node' ? names : [...names, 'minority', 'majority', 'all'];
   const actionOn = (target: string) => {
@@ -34,7 +35,7 @@ export function NodeFaults({ cluster }: { cluster: ClusterView }) {
       <div className="flex flex-wrap items-start gap-4">
         <FaultChoiceFields choice={choice} onChange={setChoice} />
         <SelectField
-          label="Heals by itself after"
+          label={faultTtl.label}
           options={durations}
           value={duration}
           onChange={(event) => setDuration(event.target.value)}
@@ -48,7 +49,7 @@ export function NodeFaults({ cluster }: { cluster: ClusterView }) {
                 key={target}
                 needsEngine
                 look="fault"
-                aria-label={`${labelOf(choice.kind)} ${target}…`}
+                aria-label={`${faultTitle(choice.kind)} ${target}…`}
                 disabled={action === null}
                 onClick={() => action !== null && ask(action)}
               >

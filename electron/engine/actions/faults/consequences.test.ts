@@ -1,7 +1,8 @@
 import { expect, it } from 'vitest';
 import type { Fault } from '../../../../cluster-node/contract/fault.ts';
+import { faultKinds } from '../../../../cluster-node/contract/fault-kinds.ts';
 import { actionSchema } from '../../../contract/actions.ts';
-import { faultFields, faultKinds } from '../../../contract/fault-forms.ts';
+import { faultFields } from '../../../contract/fault-forms.ts';
 import { between, isolate } from '../../../contract/partitions.ts';
 import { healthOf } from '../../status/cluster-health.ts';
 import { clusterStatusOf } from '../../status/cluster-status.ts';

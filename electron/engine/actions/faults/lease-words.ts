@@ -3,10 +3,6 @@ export function seconds(ms: number): string {
   return `${Math.round(ms / 1000)} s`;
 }
 
-export function percent(ratio: number): string {
-  return `${Math.round(ratio * 100)} %`;
-}
-
 export function undoOf(ttlMs: number): string {
   return `Heal it. It ends by itself after ${seconds(ttlMs)}, with or without this console.`;
 }

@@ -1,5 +1,7 @@
-/** Makes the action for a fault that impairs links without cutting them. The sender of each link holds it. */
-import { type FaultOf, faultName, faultSchema } from '../../../../cluster-node/contract/fault.ts';
+/** The action for a fault that impairs links without cutting them. The sender of each link holds it. */
+import { type Fault, type FaultOf, faultName, faultSchema } from '../../../../cluster-node/contract/fault.ts';
+import type { LinkFaultDescription } from '../../../../cluster-node/contract/fault-description.ts';
+import { faultDescriptions } from '../../../../cluster-node/contract/fault-kinds.ts';
 import type { FoundAt } from '../../faults/ledger.ts';
 import type { FaultNature } from '../../faults/pure/fault-state.ts';
 import { partitionTitle } from '../../faults/pure/fault-title.ts';
@@ -14,56 +16,52 @@ import { injectFault } from '../inject.ts';
 import { electionMs, refused, runsOn } from '../on-node.ts';
 import { PROVE } from '../prove-cut.ts';
 import { seconds, undoOf } from './lease-words.ts';
-import { type Proof, proveBite } from './prove-bite.ts';
+import { proveBite } from './prove-bite.ts';
 
-type Kind = 'slowLinks' | 'lossyLinks';
+type Kind = Exclude<Extract<Fault, { links: unknown }>['kind'], 'partition'>;
 type Order = ActionOf<Kind>;
 
-interface LinkFaultSpec<F> {
-  /** Start of the title, followed by the number of links: "Slow down". */
-  readonly verb: string;
-  /** Its settings, for its title: "100 ± 20 ms". */
-  figures(fault: F): string;
-  /** What a sender does after it has set the deadline. */
-  readonly does: string;
-  impairs(fault: F): Impairment;
-  readonly proof: Proof;
+function described({ kind }: FaultOf<Kind>): LinkFaultDescription {
+  return faultDescriptions[kind];
 }
 
-type Spec = LinkFaultSpec<FaultOf<Kind>>;
-
-export function faultOnLinks<K extends Kind>(spec: LinkFaultSpec<FaultOf<K>>): ActionKind<ActionOf<K>> & FaultKind<K> {
-  const title = ({ links }: Order) => `${spec.verb} ${counted(links.length, 'link')}`;
-  return {
-    recordedAs: 'faultInject',
-    title: (_, order) => title(order),
-    words: (_, order: Order) => ({ title: `${title(order)} for ${seconds(order.ttlMs)}`, tone: 'fault' }),
-    // Links and settings are chosen in a form.
-    offers: () => [],
-    alias: '',
-    consequence: (status, order) => consequence(spec, status, order),
-    nature: (fault, { members }) => natureOf(spec, fault, members),
-    run: ({ nodes, faults }, run, order: Order) => {
-      const { clusterId, ttlMs } = order;
-      const status = nodes.status(clusterId);
-      const { holders } = sendersOf(status, order);
-      const nature = natureOf(spec, order, status.members);
-      return injectFault(faults, run, {
-        clusterId,
-        fault: faultSchema.parse(order),
-        nature,
-        ttlMs,
-        holders,
-        step: 'Set the deadline and impair the links',
-        proofs: [PROVE],
-        proven: async (faultId) => {
-          const { sentence } = await proveBite(faults, run, { faultId, holders, proof: spec.proof });
-          return `Injected for ${seconds(ttlMs)}: ${nature.title}. ${sentence}`;
-        },
-      });
-    },
-  };
+function title(order: Order): string {
+  return `${described(order).verb} ${counted(order.links.length, 'link')}`;
 }
+
+function impairmentOf(fault: FaultOf<Kind>): Impairment {
+  return { links: fault.links, ...described(fault).impairs(fault) };
+}
+
+export const faultOnLinks: ActionKind<Order> & FaultKind<Kind> = {
+  recordedAs: 'faultInject',
+  title: (_, order) => title(order),
+  words: (_, order) => ({ title: `${title(order)} for ${seconds(order.ttlMs)}`, tone: 'fault' }),
+  // Links and settings are chosen in a form.
+  offers: () => [],
+  alias: '',
+  consequence,
+  nature: (fault, { members }) => natureOf(fault, members),
+  run: ({ nodes, faults }, run, order) => {
+    const { clusterId, ttlMs } = order;
+    const status = nodes.status(clusterId);
+    const { holders } = sendersOf(status, order);
+    const nature = natureOf(order, status.members);
+    return injectFault(faults, run, {
+      clusterId,
+      fault: faultSchema.parse(order),
+      nature,
+      ttlMs,
+      holders,
+      step: 'Set the deadline and impair the links',
+      proofs: [PROVE],
+      proven: async (faultId) => {
+        const { sentence } = await proveBite(faults, run, { faultId, holders, proof: described(order).proof });
+        return `Injected for ${seconds(ttlMs)}: ${nature.title}. ${sentence}`;
+      },
+    });
+  },
+};
 
 function sendersOf(status: ClusterStatus, { links }: Order) {
   return holdersOf(
@@ -72,12 +70,12 @@ function sendersOf(status: ClusterStatus, { links }: Order) {
   );
 }
 
-function natureOf(spec: Spec, fault: FaultOf<Kind>, members: FoundAt['members']): FaultNature {
-  const title = `${partitionTitle(fault.links, members)} (${faultName(fault.kind)}, ${spec.figures(fault)})`;
-  return { kind: fault.kind, links: [], pausesNodes: false, impairs: spec.impairs(fault), title };
+function natureOf(fault: FaultOf<Kind>, members: FoundAt['members']): FaultNature {
+  const title = `${partitionTitle(fault.links, members)} (${faultName(fault.kind)}, ${described(fault).figures(fault)})`;
+  return { kind: fault.kind, links: [], pausesNodes: false, impairs: impairmentOf(fault), title };
 }
 
-function consequence(spec: Spec, status: ClusterStatus, order: Order): Draft {
+function consequence(status: ClusterStatus, order: Order): Draft {
   const { links, ttlMs } = order;
   const { members, quorumSize, cluster } = status;
   const strange = links
@@ -91,7 +89,7 @@ function consequence(spec: Spec, status: ClusterStatus, order: Order): Draft {
   );
   if (holders.length === 0) return refused(status, unheld.join(' '));
   const now = connectivityNow(status);
-  const after = { ...now, impairments: [...now.impairments, spec.impairs(order)] };
+  const after = { ...now, impairments: [...now.impairments, impairmentOf(order)] };
   const unreliable = unreliableLinks(after.impairments, cluster);
   const leaderNeeds = (some: Order['links']) =>
     now.leader !== null &&
@@ -109,7 +107,7 @@ function consequence(spec: Spec, status: ClusterStatus, order: Order): Draft {
       runsOn(
         status,
         member,
-        `${member.name} sets the fault to end in ${seconds(ttlMs)}, then ${spec.does} (${spec.figures(order)})`,
+        `${member.name} sets the fault to end in ${seconds(ttlMs)}, then ${described(order).does} (${described(order).figures(order)})`,
       ),
     ),
     after: mayLoseLeader ? { ...after, leader: null } : after,

@@ -1,5 +1,6 @@
 /** Verifies that the nodes have the fault, and checks whether it has affected them yet. */
 import { setTimeout as delay } from 'node:timers/promises';
+import type { Proof } from '../../../../cluster-node/contract/fault-description.ts';
 import { listed } from '../../../../cluster-node/contract/wording.ts';
 import type { OperationRun } from '../../operations/operations.ts';
 import type { MemberStatus } from '../../status/cluster-status.ts';
@@ -8,14 +9,6 @@ import { unlessNotRunning } from '../healing.ts';
 import { PROVE } from '../prove-cut.ts';
 
 const LOOK_EVERY_MS = 50;
-
-export interface Proof {
-  readonly withinMs: number;
-  /** Text if the fault had an effect: "messages are delayed". */
-  readonly seen: string;
-  /** Text if it had none: "no message was delayed yet". */
-  readonly unseen: string;
-}
 
 /** Returns a sentence for the outcome, and the nodes on which the fault had an effect. */
 export async function proveBite(

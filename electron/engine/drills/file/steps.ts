@@ -1,11 +1,20 @@
-/** The verbs of drill steps, one entry each. Most of them map to an action that operators can run too. */
+/** The verbs of drill steps. Each kind of fault is one, and most of the others are actions that operators can run too. */
 import type { Random } from '../../../../cluster-node/basics/random.ts';
-import type { Link } from '../../../../cluster-node/contract/fault.ts';
+import { faultName, type Link } from '../../../../cluster-node/contract/fault.ts';
+import type { FaultSetting } from '../../../../cluster-node/contract/fault-description.ts';
+import {
+  describeFault,
+  type FaultKindName,
+  faultKinds,
+  faultSettings,
+  faultTtl,
+} from '../../../../cluster-node/contract/fault-kinds.ts';
 import { type Action, actionSchema } from '../../../contract/actions.ts';
-import { namedPartition, type PartitionName } from '../../../contract/partitions.ts';
+import { bareNumber } from '../../../contract/fault-forms.ts';
+import { namedPartition, type PartitionName, partitionNames } from '../../../contract/partitions.ts';
 import { targetRoles } from '../../../contract/targets.ts';
 import { drawMs } from './duration.ts';
-import { type Entries, HOUR_MS } from './entries.ts';
+import { type Entries, spelledAs } from './entries.ts';
 import { type DrilledNode, drillEvents, type Moment, type Move, type Plan } from './moves.ts';
 
 interface StepKind {
@@ -16,8 +25,6 @@ interface StepKind {
 
 /** Parses a step's target. The returned function resolves it when the step begins, or says why it cannot. */
 type Aim<T> = (given: Entries, verb: string) => (moment: Moment) => T | string;
-/** Parses one entry of a step. The returned function picks the value for the action's field. */
-type Setting = (given: Entries, key: string) => (random: Random) => Record<string, number>;
 
 const someNodes: Aim<DrilledNode[]> = (given, verb) => {
   const text = given.text(verb) || given.refuse(verb, `say which nodes: ${targetRoles.join(', ')}, same, or names.`);
@@ -33,33 +40,23 @@ const theirLinks = refined(someNodes, (nodes, moment) =>
   linksOf(nodes.length < moment.nodes.filter(({ alive }) => alive).length ? 'isolate' : 'all', moment, nodes),
 );
 const shape = refined(word(['halves', 'leader-in-minority', 'ring', 'all']), ({ is }, moment) => linksOf(is, moment));
-
-const lease = { for: time('ttlMs', 1000, HOUR_MS) };
-const delay = time('delayMs', 1, 10_000);
-const jitter: Setting = (given, key) =>
-  given.has(key) ? time('jitterMs', 0, 10_000)(given, key) : () => ({ jitterMs: 0 });
+const shapeOrNodes: Aim<{ links: Link[] }> = (given, verb) => {
+  const name = spelledAs(given.text(verb), partitionNames);
+  return name === undefined ? theirLinks(given, verb) : (moment) => linksOf(name, moment);
+};
+const faultAims = { links: theirLinks, node: nodeId, nodes: nodeIds, cluster: word(['all']) };
 
 export const stepKinds: Readonly<Record<string, StepKind>> = {
   wait: { settings: [], read: readWait },
   until: plain(word(drillEvents), ({ is }) => ({ kind: 'until', event: is })),
-  isolate: acting('partition', around('isolate'), lease),
-  mute: acting('partition', around('mute'), lease),
-  deafen: acting('partition', around('deafen'), lease),
-  bridge: acting('partition', around('bridge'), lease),
-  chain: acting('partition', around('chain'), lease),
-  cut: acting('partition', shape, lease),
-  'slow links': acting('slowLinks', theirLinks, { ...lease, delay, jitter }),
-  'lossy links': acting('lossyLinks', theirLinks, { ...lease, loss: share('lossRatio', 1, 99) }),
-  'slow disk': acting('slowDisk', nodeIds, { ...lease, delay }),
-  'stalled disk': acting('stalledDisk', nodeIds, lease),
-  'full disk': acting('fullDisk', nodeIds, lease),
-  'failing disk': acting('failingDisk', nodeIds, lease),
-  'starved cpu': acting('starvedCpu', nodeIds, { ...lease, cpu: share('cpuRatio', 2, 90) }),
-  pause: acting('pause', nodeId, lease),
-  stop: acting('stop', nodeIds, lease),
-  kill: acting('kill', nodeIds, lease),
-  'crash loop': acting('crashLoop', nodeIds, { ...lease, up: time('upMs', 100, 60_000) }),
-  'power cut': acting('powerCut', word(['all']), lease),
+  isolate: injecting('partition', around('isolate')),
+  mute: injecting('partition', around('mute')),
+  deafen: injecting('partition', around('deafen')),
+  bridge: injecting('partition', around('bridge')),
+  chain: injecting('partition', around('chain')),
+  cut: injecting('partition', shape),
+  ...Object.fromEntries(faultKinds.map((kind) => [faultName(kind).toLowerCase(), injecting(kind)])),
+  partition: injecting('partition', shapeOrNodes),
   'pause client': { settings: ['for', 'fencing'], read: readClientPause },
   heal: plain(word(['all']), () => ({ kind: 'heal' })),
   restart: acting('nodeRestart', nodeId),
@@ -79,7 +76,7 @@ function readWait(given: Entries, verb: string): Plan {
 
 function readClientPause(given: Entries, verb: string): Plan {
   given.oneOf(verb, ['lock holder']);
-  const lasts = given.time('for', 1000);
+  const lasts = given.time('for', faultTtl.min, faultTtl.max);
   const isFenced = !given.has('fencing') || given.oneOf('fencing', ['true', 'false']) === 'true';
   return ({ random }) => ({ kind: 'pauseClient', ms: drawMs(lasts, random), isFenced });
 }
@@ -99,11 +96,16 @@ function plain<T extends object>(aim: Aim<T>, moveOf: (found: T) => Move): StepK
   return { settings: [], read: refined(aim, moveOf) };
 }
 
-function acting(kind: Action['kind'], aim: Aim<object>, settings: Record<string, Setting> = {}): StepKind {
+function injecting(kind: FaultKindName, aim: Aim<object> = faultAims[describeFault(kind).on]): StepKind {
+  const settings = describeFault(kind).settings.map((name) => [name, faultSettings[name]] as const);
+  return acting(kind, aim, { for: faultTtl, ...Object.fromEntries(settings) });
+}
+
+function acting(kind: Action['kind'], aim: Aim<object>, settings: Record<string, FaultSetting> = {}): StepKind {
   return {
     settings: Object.keys(settings),
     read: (given, verb) => {
-      const draws = Object.entries(settings).map(([key, read]) => read(given, key));
+      const draws = Object.entries(settings).map(([key, setting]) => readSetting(given, key, setting));
       const moveOf = (aimed: object, { clusterId, random }: Moment): Move => {
         const fields: unknown = Object.assign({ kind, clusterId }, aimed, ...draws.map((draw) => draw(random)));
         return { kind: 'act', action: actionSchema.parse(fields) };
@@ -139,16 +141,11 @@ function linksOf(name: PartitionName, { nodes, leader }: Moment, about?: Drilled
   return typeof links === 'string' ? links : { links };
 }
 
-function time(field: string, fromMs: number, upToMs: number): Setting {
-  return (given, key) => {
-    const range = given.time(key, fromMs, upToMs);
-    return (random) => ({ [field]: drawMs(range, random) });
-  };
-}
-
-function share(field: string, fromPercent: number, upToPercent: number): Setting {
-  return (given, key) => {
-    const ratio = given.share(key, fromPercent, upToPercent);
-    return () => ({ [field]: ratio });
-  };
+/** Parses one entry of a step. The returned function picks the value for the action's field. */
+function readSetting(given: Entries, key: string, setting: FaultSetting) {
+  const { field, unit, usual } = setting;
+  const [min, max] = [bareNumber(setting, setting.min), bareNumber(setting, setting.max)];
+  if (usual === 0 && !given.has(key)) return () => ({ [field]: 0 });
+  const value = unit === 'ms' ? given.time(key, min, max) : given.share(key, min, max);
+  return (random: Random) => ({ [field]: typeof value === 'number' ? value : drawMs(value, random) });
 }

@@ -1,0 +1,65 @@
+/** The form in which fault-kinds.ts describes a kind of fault. `F` has the numbers that a fault of the kind carries. */
+
+/** A number that a person chooses for a fault. Limits and default are in the unit of the field. */
+export interface FaultSetting {
+  /** The field of the fault that it fills. */
+  readonly field: string;
+  readonly label: string;
+  /** Milliseconds are whole numbers. People write a ratio in percent. */
+  readonly unit: 'ms' | 'ratio';
+  readonly min: number;
+  readonly max: number;
+  /** The default in forms and options. A drill may leave a setting out only if this is 0. */
+  readonly usual: number;
+}
+
+export interface FaultDescription {
+  /** What a person aims it at. `node`: each action takes one node. */
+  readonly on: 'links' | 'node' | 'nodes' | 'cluster';
+  /** For the help and the form. */
+  readonly about: string;
+  /** `votes`: the node runs, but cannot write its votes. `process`: a supervisor or systemd must start another one. */
+  readonly disables?: 'process' | 'votes';
+  /** The node gets it as soon as the fault begins. */
+  readonly signal?: 'SIGTERM' | 'SIGKILL';
+}
+
+/** How the engine reports whether a fault has had an effect. */
+export interface Proof {
+  readonly withinMs: number;
+  /** Text if the fault had an effect: "messages are delayed". */
+  readonly seen: string;
+  /** Text if it had none: "no message was delayed yet". */
+  readonly unseen: string;
+}
+
+/** The engine makes a fault's action from these. */
+interface ActionDescription extends FaultDescription {
+  /** Start of the title, followed by the nodes or the number of links: "Slow down the disk of". */
+  readonly verb: string;
+  /** What a node does after it has set the deadline: "delays each write of its log". */
+  readonly does: string;
+  readonly proof: Proof;
+}
+
+/** A fault that impairs links without cutting them. The sender of each link holds it. */
+export interface LinkFaultDescription<F = object> extends ActionDescription {
+  readonly on: 'links';
+  /** Its settings, for its title: "100 ± 20 ms". */
+  figures(fault: F): string;
+  /** The most that it does to a link. */
+  impairs(fault: F): { delayMs: number; lossRatio: number };
+}
+
+/** A fault that nodes inject into their own disk, processor time or process. */
+export interface NodeFaultDescription<F = object> extends ActionDescription {
+  readonly on: 'nodes' | 'cluster';
+  /** Its settings, for its title: "200 ms per write". */
+  figures?(fault: F): string;
+  /** The nodes vote, but perhaps too late for clients. */
+  votesTooLate?(fault: F): boolean;
+  /** A disabled leader hands over after this many heartbeats. Default: the others elect a new one. */
+  readonly handsOverAfterHeartbeats?: number;
+  /** `isInEveryQuorum`: the other nodes cannot decide without these. */
+  warnings?(fault: F, at: { hitsLeader: boolean; isInEveryQuorum: boolean }): string[];
+}

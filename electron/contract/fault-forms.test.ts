@@ -1,0 +1,45 @@
+import { expect, it } from 'vitest';
+import { faultSettings, faultTtl, type SettingName } from '../../cluster-node/contract/fault-kinds.ts';
+import { actionSchema } from './actions.ts';
+import { faultFields, readSetting } from './fault-forms.ts';
+
+it.each<[SettingName, string, number | string]>([
+  ['delay', '80', 80],
+  ['delay', '1.5s', 1500],
+  ['delay', '1.5', 'outOfRange'],
+  ['delay', '30%', 'unknownUnit'],
+  ['up', '1m', 60_000],
+  ['up', '60001', 'outOfRange'],
+  ['loss', '30', 0.3],
+  ['loss', '30 %', 0.3],
+  ['loss', '99', 0.99],
+  ['loss', '100', 'outOfRange'],
+  ['loss', '0.3', 'outOfRange'],
+  ['cpu', '', 'malformed'],
+])('reads the %s "%s" as %s', (name, text, expected) => {
+  const value = readSetting(faultSettings[name], text);
+  expect(typeof value === 'number' ? value : value.kind).toBe(expected);
+});
+
+it('reads a bare lifetime as seconds where it is told to', () => {
+  expect(['30', '30s', '0.5m'].map((text) => readSetting(faultTtl, text, 's'))).toEqual([30_000, 30_000, 30_000]);
+});
+
+it('gives a missing setting its default', () => {
+  const kinds = ['slowLinks', 'lossyLinks', 'starvedCpu', 'crashLoop'] as const;
+  expect(kinds.map((kind) => faultFields(kind, {}))).toMatchObject([
+    { delayMs: 100, jitterMs: 0 },
+    { lossRatio: 0.1 },
+    { cpuRatio: 0.1 },
+    { upMs: 1000 },
+  ]);
+});
+
+it('makes an action that lasts from a second to an hour, on 1 to 31 nodes', () => {
+  const isTaken = (ttlMs: number, length: number) => {
+    const nodeIds = Array.from({ length }, () => 'n-00000001');
+    return actionSchema.safeParse({ ...faultFields('kill', {}), clusterId: 'c-00000001', ttlMs, nodeIds }).success;
+  };
+  expect([999, 1000, 3_600_000, 3_600_001].map((ttlMs) => isTaken(ttlMs, 1))).toEqual([false, true, true, false]);
+  expect([0, 1, 31, 32].map((length) => isTaken(1000, length))).toEqual([false, true, true, false]);
+});

@@ -1,0 +1,57 @@
+import { expect, it } from 'vitest';
+import { faultName } from '../../../../cluster-node/contract/fault.ts';
+import { describeFault, faultKinds, faultSettings } from '../../../../cluster-node/contract/fault-kinds.ts';
+import { bareNumber, bareUnit, faultFields } from '../../../contract/fault-forms.ts';
+import { parseDrill } from './drill-file.ts';
+import { Moves } from './moves.ts';
+
+const nodes = [1, 2, 3, 4, 5].map((slot) => ({
+  nodeId: `n-0000000${slot}`,
+  hostId: `h-0000000${slot}`,
+  name: `node-${slot}`,
+  memberSlot: slot,
+  standing: 'voter' as const,
+  alive: true,
+}));
+
+/** The moves of steps, which are separated by semicolons, on five nodes. */
+function movesOf(written: string) {
+  const { steps } = parseDrill(`name: mine\nsteps: [{${written.replaceAll(';', '}, {')}}]`, 'mine.yaml');
+  const moves = new Moves(steps, 7);
+  return steps.map((step) => moves.of(step, { clusterId: 'c-00000001', nodes, leader: 2 }));
+}
+
+it.each(faultKinds)('has a step for %s, with its settings', (kind) => {
+  const { on, settings } = describeFault(kind);
+  const entries = settings.map((name) => {
+    const setting = faultSettings[name];
+    return `, ${name}: ${bareNumber(setting, setting.usual)} ${bareUnit(setting)}`;
+  });
+  const [move] = movesOf(`${faultName(kind)}: ${on === 'cluster' ? 'all' : 'leader'}, for: 2 s${entries.join('')}`);
+  expect(move).toMatchObject({ kind: 'act', action: { ...faultFields(kind, {}), ttlMs: 2000 } });
+});
+
+it.each([
+  ['slow-links: follower, delay: 80ms, for: 2s', 'slow links: follower, delay: 80 ms, for: 2 s'],
+  ['slow_links: Follower, Delay: 0.08 s, FOR: 2 S', 'slow links: follower, delay: 80 ms, for: 2 s'],
+  ['lossyLinks: ALL, loss: 30%, for: 1m30s', 'lossy links: all, loss: 30 %, for: 90 s'],
+  ['Starved-CPU: NODE-3, cpu: 30%, for: 2s', 'starved cpu: node-3, cpu: 30 %, for: 2 s'],
+  ['partition: LEADER, for: 2 s', 'isolate: leader, for: 2 s'],
+  ['partition: Leader In Minority, for: 2 s', 'cut: leader-in-minority, for: 2 s'],
+  ['partition: bridge, for: 2 s', 'bridge: leader, for: 2 s'],
+  ['power-cut: All, for: 2 s', 'power cut: all, for: 2 s'],
+  ['restart: any; Failover: SAME', 'restart: any; failover: same'],
+  ['until: new-leader; Heal: ALL', 'until: new leader; heal: all'],
+  ['pause_client: lock-holder, for: 3 s, fencing: False', 'pause client: lock holder, for: 3 s, fencing: false'],
+])('reads "%s" as "%s"', (typed, clean) => {
+  expect(movesOf(clean).map((move) => typeof move)).not.toContain('string');
+  expect(movesOf(typed)).toEqual(movesOf(clean));
+});
+
+it.each([
+  ['kill: leader, for: 2 s, loss: 5 %', '"loss" is not known here'],
+  ['slow disk: leader, for: 2 s', '"delay" is missing'],
+  ['lossy links: leader, for: 2 s, loss: 30', '"loss"'],
+  ['kill: leader, for: 2 s, For: 9 s', '"For" is given twice'],
+  ['full-disk: leader, full_disk: follower, for: 2 s', '"full_disk" is given twice'],
+])('refuses "%s"', (typed, message) => expect(() => movesOf(typed)).toThrow(message));
