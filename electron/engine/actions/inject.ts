@@ -3,6 +3,7 @@
  * them fails, the others are healed immediately, because a partly applied fault is not the one that was requested.
  */
 import type { Fault, FaultLease } from '../../../cluster-node/contract/fault.ts';
+import { formatDuration } from '../../../cluster-node/contract/wording.ts';
 import { AgentError, isOutcomeUnknown } from '../agents/agent-error.ts';
 import { FailureError, failureOf } from '../failures/failure.ts';
 import type { FaultNature } from '../faults/pure/fault-state.ts';
@@ -43,6 +44,10 @@ export async function injectFault(port: FaultPort, run: OperationRun, injection:
   }
 }
 
+export function undoOf(ttlMs: number): string {
+  return `Heal it. It ends by itself after ${formatDuration(ttlMs)}, with or without this console.`;
+}
+
 function stepOf(port: FaultPort, { clusterId, step }: Injection, { hostId }: MemberStatus): StepName {
   return { hostId, host: hostName(port.observed(clusterId), hostId), step };
 }
@@ -57,7 +62,7 @@ async function injectOnAll(
     holders.map((holder) =>
       run.step(stepOf(port, injection, holder), async () => {
         await injectOn(port, { holder, lease: { faultId, fault, ttlMs } });
-        return { state: 'succeeded', detail: `on ${holder.name} it ends by itself in ${Math.round(ttlMs / 1000)} s` };
+        return { state: 'succeeded', detail: `on ${holder.name} it ends by itself in ${formatDuration(ttlMs)}` };
       }),
     ),
   );

@@ -1,7 +1,7 @@
 /** Cuts links between nodes for a limited time. */
 import type { FaultOf, Link } from '../../../cluster-node/contract/fault.ts';
 import { faultTtl } from '../../../cluster-node/contract/fault-kinds.ts';
-import { listed } from '../../../cluster-node/contract/wording.ts';
+import { formatDuration, listed } from '../../../cluster-node/contract/wording.ts';
 import { isolate } from '../../contract/partitions.ts';
 import { type FaultNature, mustBite } from '../faults/pure/fault-state.ts';
 import { partitionTitle } from '../faults/pure/fault-title.ts';
@@ -25,7 +25,7 @@ export const partition: ActionKind<ActionOf<'partition'>> & FaultKind<'partition
     const isolated = isolatedBy(links, status.members);
     const title = isolated ? `Isolate ${isolated.name}` : `Partition ${name}`;
     return {
-      title: `${title} for ${Math.round(ttlMs / 1000)} s`,
+      title: `${title} for ${formatDuration(ttlMs)}`,
       run: isolated ? title : 'Cut the links',
       targetId: isolated?.nodeId ?? clusterId,
       tone: 'fault',
@@ -91,7 +91,6 @@ function consequence(status: ClusterStatus, { links, ttlMs }: ActionOf<'partitio
   const after: Connectivity = { ...now, cut: [...now.cut, ...links] };
   const ends = status.members.filter((one) => links.some(({ from, to }) => [from, to].includes(one.memberSlot)));
   const { holders, idle } = holdersOf(status, ends);
-  const seconds = Math.round(ttlMs / 1000);
   return {
     refusals: partitionRefusals(status, links, holders),
     warnings: [
@@ -104,12 +103,16 @@ function consequence(status: ClusterStatus, { links, ttlMs }: ActionOf<'partitio
     ],
     runs: holders.map((member) => {
       const dropped = droppedAt(links, member.memberSlot, status);
-      return runsOn(status, member, `${member.name} sets the fault to end in ${seconds} s, then drops ${dropped}`);
+      return runsOn(
+        status,
+        member,
+        `${member.name} sets the fault to end in ${formatDuration(ttlMs)}, then drops ${dropped}`,
+      );
     }),
     after,
     interruptionMs: leaderLosesQuorum(status, after) ? electionMs(status) : 0,
     quorumBackMs: null,
-    undo: `Heal it. The nodes heal it by themselves after ${seconds} s, with or without this console.`,
+    undo: `Heal it. The nodes heal it by themselves after ${formatDuration(ttlMs)}, with or without this console.`,
     cutLinks: [...links],
   };
 }

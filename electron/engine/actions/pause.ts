@@ -1,11 +1,11 @@
 /** Pauses a node's process for a while, as on a host that hangs. Then the process resumes. */
 import { LONGEST_PAUSE_MS, USUAL_PAUSE_MS } from '../../../cluster-node/contract/fault.ts';
+import { formatDuration } from '../../../cluster-node/contract/wording.ts';
 import type { FaultNature } from '../faults/pure/fault-state.ts';
 import { type Advice } from '../status/advice.ts';
 import type { ClusterStatus, MemberStatus } from '../status/cluster-status.ts';
 import { connectivityNow } from '../status/connectivity.ts';
 import type { ActionKind, ActionOf, FaultKind } from './action-kind.ts';
-import { seconds } from './faults/lease-words.ts';
 import { whyIdle } from './holders.ts';
 import { injectFault } from './inject.ts';
 import { followLeader } from './next-leader.ts';
@@ -16,7 +16,7 @@ export const pause: ActionKind<ActionOf<'pause'>> & FaultKind<'pause'> = {
   recordedAs: 'faultInject',
   title: (status, { nodeId }) => `Pause ${connectivity.nameOf(status, nodeId)}`,
   words: (status, { nodeId, ttlMs }) => ({
-    title: `Pause ${connectivity.nameOf(status, nodeId)} for ${seconds(ttlMs)}`,
+    title: `Pause ${connectivity.nameOf(status, nodeId)} for ${formatDuration(ttlMs)}`,
     tone: 'fault',
   }),
   alias: 'freeze hang suspend sigstop halt',
@@ -37,19 +37,19 @@ export const pause: ActionKind<ActionOf<'pause'>> & FaultKind<'pause'> = {
         refusals: refusals(status, member, ttlMs),
         warnings: [
           ...connectivity.leaderWarning(status, member, after),
-          `Connections to ${name} stay open, but it answers nothing for ${seconds(ttlMs)}.`,
+          `Connections to ${name} stay open, but it answers nothing for ${formatDuration(ttlMs)}.`,
         ],
         runs: [
           connectivity.runsOn(
             status,
             member,
-            `arm the end in ${seconds(ttlMs)}, then kill -STOP ${service?.pid} (${name})`,
+            `arm the end in ${formatDuration(ttlMs)}, then kill -STOP ${service?.pid} (${name})`,
           ),
         ],
         after,
         interruptionMs: connectivity.interruptionMs(status, member),
         quorumBackMs: ttlMs + connectivity.electionMs(status),
-        undo: `Heal it. Its host resumes ${name} after ${seconds(ttlMs)}, with or without this console.`,
+        undo: `Heal it. Its host resumes ${name} after ${formatDuration(ttlMs)}, with or without this console.`,
       };
     }),
   clashesWith: ({ nodeId }, running) => isServiceWork(running, [nodeId]),
@@ -71,7 +71,7 @@ export const pause: ActionKind<ActionOf<'pause'>> & FaultKind<'pause'> = {
         markEnd(nodes, began);
         const otherwise = ' No other node leads: writes wait until it resumes.';
         const leader = led ? await followLeader(nodes, run, began, { withinMs: ttlMs, otherwise }) : '';
-        return `${member.name} is paused and resumes after ${seconds(ttlMs)}.${leader}`;
+        return `${member.name} is paused and resumes after ${formatDuration(ttlMs)}.${leader}`;
       },
     });
   },
@@ -87,7 +87,7 @@ function refusals(status: ClusterStatus, member: MemberStatus, ttlMs: number): A
   const longestMs = LONGEST_PAUSE_MS[cluster.place];
   if (ttlMs > longestMs)
     return [
-      `On ${cluster.name} a pause may last ${seconds(longestMs)} at most: systemd restarts a node that stands still for longer.`,
+      `On ${cluster.name} a pause may last ${formatDuration(longestMs)} at most: systemd restarts a node that stands still for longer.`,
     ];
   return connectivity.unaskable(status, member);
 }

@@ -2,6 +2,7 @@
 import { type Fault, type FaultOf, faultName, faultSchema } from '../../../../cluster-node/contract/fault.ts';
 import type { LinkFaultDescription } from '../../../../cluster-node/contract/fault-description.ts';
 import { faultDescriptions } from '../../../../cluster-node/contract/fault-kinds.ts';
+import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
 import type { FoundAt } from '../../faults/ledger.ts';
 import type { FaultNature } from '../../faults/pure/fault-state.ts';
 import { partitionTitle } from '../../faults/pure/fault-title.ts';
@@ -12,10 +13,9 @@ import { counted } from '../../status/wording.ts';
 import type { ActionKind, ActionOf, FaultKind } from '../action-kind.ts';
 import type { Draft } from '../draft.ts';
 import { holdersOf, whyIdle } from '../holders.ts';
-import { injectFault } from '../inject.ts';
+import { injectFault, undoOf } from '../inject.ts';
 import { electionMs, refused, runsOn } from '../on-node.ts';
 import { PROVE } from '../prove-cut.ts';
-import { seconds, undoOf } from './lease-words.ts';
 import { proveBite } from './prove-bite.ts';
 
 type Kind = Exclude<Extract<Fault, { links: unknown }>['kind'], 'partition'>;
@@ -36,7 +36,7 @@ function impairmentOf(fault: FaultOf<Kind>): Impairment {
 export const faultOnLinks: ActionKind<Order> & FaultKind<Kind> = {
   recordedAs: 'faultInject',
   title: (_, order) => title(order),
-  words: (_, order) => ({ title: `${title(order)} for ${seconds(order.ttlMs)}`, tone: 'fault' }),
+  words: (_, order) => ({ title: `${title(order)} for ${formatDuration(order.ttlMs)}`, tone: 'fault' }),
   // Links and settings are chosen in a form.
   offers: () => [],
   alias: '',
@@ -57,7 +57,7 @@ export const faultOnLinks: ActionKind<Order> & FaultKind<Kind> = {
       proofs: [PROVE],
       proven: async (faultId) => {
         const { sentence } = await proveBite(faults, run, { faultId, holders, proof: described(order).proof });
-        return `Injected for ${seconds(ttlMs)}: ${nature.title}. ${sentence}`;
+        return `Injected for ${formatDuration(ttlMs)}: ${nature.title}. ${sentence}`;
       },
     });
   },
@@ -107,7 +107,7 @@ function consequence(status: ClusterStatus, order: Order): Draft {
       runsOn(
         status,
         member,
-        `${member.name} sets the fault to end in ${seconds(ttlMs)}, then ${described(order).does} (${described(order).figures(order)})`,
+        `${member.name} sets the fault to end in ${formatDuration(ttlMs)}, then ${described(order).does} (${described(order).figures(order)})`,
       ),
     ),
     after: mayLoseLeader ? { ...after, leader: null } : after,

@@ -8,7 +8,7 @@ import {
 } from '../../../../cluster-node/contract/fault.ts';
 import type { NodeFaultDescription } from '../../../../cluster-node/contract/fault-description.ts';
 import { faultDescriptions } from '../../../../cluster-node/contract/fault-kinds.ts';
-import { listed } from '../../../../cluster-node/contract/wording.ts';
+import { formatDuration, listed } from '../../../../cluster-node/contract/wording.ts';
 import type { FaultNature } from '../../faults/pure/fault-state.ts';
 import type { OperationRun } from '../../operations/operations.ts';
 import { type Advice } from '../../status/advice.ts';
@@ -17,11 +17,10 @@ import { availabilityAt, connectivityNow } from '../../status/connectivity.ts';
 import type { ActionKind, ActionOf, ActionPort, FaultKind } from '../action-kind.ts';
 import type { Draft } from '../draft.ts';
 import { whyIdle } from '../holders.ts';
-import { injectFault } from '../inject.ts';
+import { injectFault, undoOf } from '../inject.ts';
 import { beginning, isServiceWork, markEnd } from '../node-service.ts';
 import { backMs, electionMs, goneFrom, noSuchNode, refused, runsOn, unaskable } from '../on-node.ts';
 import { PROVE } from '../prove-cut.ts';
-import { seconds, undoOf } from './lease-words.ts';
 import { proveBite } from './prove-bite.ts';
 
 type Kind = Exclude<Fault, { links: unknown } | { kind: 'pause' }>['kind'];
@@ -39,7 +38,7 @@ export const faultOnNodes: ActionKind<Order> & FaultKind<Kind> = {
   recordedAs: 'faultInject',
   title,
   words: (status, order) => ({
-    title: `${title(status, order)} for ${seconds(order.ttlMs)}`,
+    title: `${title(status, order)} for ${formatDuration(order.ttlMs)}`,
     targetId: 'nodeIds' in order ? order.nodeIds.join(' ') : order.clusterId,
     tone: 'fault',
   }),
@@ -100,7 +99,7 @@ function consequence(status: ClusterStatus, order: Order): Draft {
       ...(spec.warnings?.(order, { hitsLeader: leader !== undefined, isInEveryQuorum }) ?? []),
     ],
     runs: targets.map((member) =>
-      runsOn(status, member, `${member.name} sets a deadline in ${seconds(order.ttlMs)}, then ${spec.does}`),
+      runsOn(status, member, `${member.name} sets a deadline in ${formatDuration(order.ttlMs)}, then ${spec.does}`),
     ),
     after: disables ? without : spec.votesTooLate?.(order) ? doubtful : now,
     interruptionMs: gapMs,
@@ -144,7 +143,7 @@ function inject({ nodes, faults }: ActionPort, run: OperationRun, order: Order) 
       // The last sample still shows these nodes running, and the next action would be judged by it.
       for (const { service } of nature.disables === 'process' ? bitten : [])
         if (service) nodes.observations.takeAnswer({ ...service, state: 'restarting', pid: null }, nodes.clock());
-      return `Injected for ${seconds(ttlMs)}: ${nature.title}. ${sentence}`;
+      return `Injected for ${formatDuration(ttlMs)}: ${nature.title}. ${sentence}`;
     },
   });
 }
