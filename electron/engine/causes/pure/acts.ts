@@ -1,6 +1,7 @@
 /** Drills and faults stop nodes and move the leader without an operation of that kind. The rules need these acts too. */
 import type { Facts } from '../../../contract/causes.ts';
 import type { FaultView, OperationStep } from '../../../contract/model.ts';
+import { describeFault } from '../../../../cluster-node/contract/fault-kinds.ts';
 import { endingAt, overlap } from './periods.ts';
 
 type Act = Facts['acts'][number];
@@ -8,12 +9,7 @@ type Step = Pick<OperationStep, 'step' | 'startedAtUnixMs' | 'endedAtUnixMs'>;
 
 /** The key is the verb of a drill's step, as in "3. restart follower". */
 const KIND_OF_STEP: Readonly<Record<string, string>> = { failover: 'failover', restart: 'nodeRestart' };
-const KIND_OF_FAULT: Partial<Record<FaultView['kind'], string>> = {
-  stop: 'nodeStop',
-  kill: 'nodeKill',
-  crashLoop: 'nodeKill',
-  powerCut: 'nodeKill',
-};
+const KIND_OF_SIGNAL = { SIGTERM: 'nodeStop', SIGKILL: 'nodeKill' };
 
 /** `steps`: those of the act's operation. `faults`: all of its cluster. */
 export function actsWithin(act: Act, steps: readonly Step[], faults: readonly FaultView[]): Act[] {
@@ -24,8 +20,9 @@ export function actsWithin(act: Act, steps: readonly Step[], faults: readonly Fa
     return { ...act, kind, fromUnixMs: startedAtUnixMs, toUnixMs: endedAtUnixMs ?? act.toUnixMs };
   });
   const ofFaults = faults.flatMap(({ kind: faultKind, nodes, injectedAtUnixMs, endedAtUnixMs, healsAtUnixMs }) => {
-    const kind = KIND_OF_FAULT[faultKind];
-    if (kind === undefined || !overlap(act, endingAt(injectedAtUnixMs, 0))) return [];
+    const { signal } = describeFault(faultKind);
+    if (signal === undefined || !overlap(act, endingAt(injectedAtUnixMs, 0))) return [];
+    const kind = KIND_OF_SIGNAL[signal];
     const held = { ...act, kind, fromUnixMs: injectedAtUnixMs, toUnixMs: endedAtUnixMs ?? healsAtUnixMs };
     return nodes.flatMap(({ nodeId, state }) => (state === 'failed' ? [] : { ...held, nodeId }));
   });
