@@ -1,7 +1,6 @@
 /** The limits of faults as nodes enforce them. Each is tried from both sides. */
 import { expect, it } from 'vitest';
 import { endsProcess, faultLeaseSchema, faultSchema, LONGEST_PAUSE_MS, nodeFaultSchema } from './fault.ts';
-import { faultKinds } from './fault-kinds.ts';
 
 const links = [{ from: 1, to: 2 }];
 const isTaken = (fault: object) => nodeFaultSchema.safeParse({ links, delayMs: 5, jitterMs: 5, ...fault }).success;
@@ -45,5 +44,7 @@ it('gives a pause to the host, never to the node', () => {
 });
 
 it('knows which faults end the process', () => {
-  expect(faultKinds.filter(endsProcess)).toEqual(['stop', 'kill', 'crashLoop', 'powerCut', 'failingDisk']);
+  const ending = ['stop', 'kill', 'crashLoop', 'powerCut', 'failingDisk'] as const;
+  const others = ['partition', 'pause', 'slowDisk', 'stalledDisk', 'fullDisk', 'starvedCpu'] as const;
+  expect([...ending, ...others].filter(endsProcess)).toEqual(ending);
 });

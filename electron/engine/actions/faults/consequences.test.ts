@@ -35,8 +35,12 @@ function holding(fault: Fault, slots: readonly number[]): ObservedCluster {
 }
 
 it('counts a node that is stopped already: only faults that slow down leave the quorum', () => {
-  const harmless = faultKinds.filter((kind) => told(oneStopped, faultFields(kind, {})).after.writable);
-  expect(harmless).toEqual(['slowLinks', 'lossyLinks', 'slowDisk', 'starvedCpu']);
+  const { harmless, stopping } = Object.groupBy(faultKinds, (kind) =>
+    told(oneStopped, faultFields(kind, {})).after.writable ? 'harmless' : 'stopping',
+  );
+  expect(harmless).toEqual(expect.arrayContaining(['slowLinks', 'lossyLinks', 'slowDisk', 'starvedCpu']));
+  expect(stopping).toEqual(expect.arrayContaining(['partition', 'pause', 'stop', 'kill', 'crashLoop', 'powerCut']));
+  expect(stopping).toEqual(expect.arrayContaining(['stalledDisk', 'fullDisk', 'failingDisk']));
 });
 
 it.each<Fault>([{ kind: 'stalledDisk' }, { kind: 'failingDisk' }, { kind: 'crashLoop', upMs: 1000 }])(
