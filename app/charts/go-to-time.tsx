@@ -1,37 +1,49 @@
 import { type SubmitEvent, useState } from 'react';
+import { readTime } from '../../electron/contract/times.ts';
+import { timeZone } from '../state/preferences.ts';
 import { cn } from '../ui/class-names.ts';
-import { parseMoment } from '../words/moment.ts';
-
-const FORMS = 'Type 14:02, 2026-01-31 14:02 or -10m';
 
 /** A field for a time. A time without a date is the last such time before `now()`. */
-export function GoToTime({ now, onMoment }: { now: () => number; onMoment: (unixMs: number) => void }) {
+export function GoToTime(props: {
+  label: string;
+  now: () => number;
+  onMoment: (unixMs: number) => void;
+  className?: string;
+}) {
   const [text, setText] = useState('');
-  const [isWrong, setWrong] = useState(false);
+  const [problem, setProblem] = useState<string | null>(null);
   const submit = (event: SubmitEvent) => {
     event.preventDefault();
-    const moment = parseMoment(text, now()) ?? 0;
-    setWrong(moment <= 0);
-    if (moment > 0) onMoment(moment);
+    const moment = readTime(text, {
+      nowUnixMs: props.now(),
+      timeZone: timeZone.store.get() === 'utc' ? 'UTC' : undefined,
+    });
+    if (typeof moment !== 'number') setProblem(moment.message);
+    else if (moment === 0) setProblem('nothing was recorded that long ago');
+    else props.onMoment(moment);
   };
   return (
     <form onSubmit={submit} className="flex items-center gap-2 text-xs">
       <input
-        aria-label="Go to time"
-        aria-invalid={isWrong}
+        aria-label={props.label}
+        aria-invalid={problem !== null}
         placeholder="Go to time"
-        title={FORMS}
+        title="Such as 14:02, yesterday 14:02, 2026-01-31 14:02 UTC or -1h30m"
         autoComplete="off"
         value={text}
-        onChange={(event) => setText(event.target.value)}
+        onChange={(event) => {
+          setText(event.target.value);
+          setProblem(null);
+        }}
         className={cn(
           'h-7 w-24 rounded-md border border-edge bg-bg px-2 placeholder:text-faint',
-          isWrong && 'border-bad',
+          problem !== null && 'border-bad',
+          props.className,
         )}
       />
-      {isWrong && (
+      {problem !== null && (
         <span role="alert" className="text-bad">
-          {FORMS}
+          {problem}
         </span>
       )}
     </form>

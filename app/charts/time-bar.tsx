@@ -81,7 +81,11 @@ export const TimeBar = memo(function TimeBar(props: {
           <ZoomOut aria-hidden className="size-4" />
         </IconAction>
       </span>
-      <GoToTime now={now} onMoment={(at) => goToQuery(choiceSettings(choiceAround(at, now()), Math.min(at, now())))} />
+      <GoToTime
+        label="Go to time"
+        now={now}
+        onMoment={(at) => goToQuery(choiceSettings(choiceAround(at, now()), Math.min(at, now())))}
+      />
       {choice.kind === 'latest' ? (
         <Button size="sm" disabled={!isKnown} onClick={move(fixedChoice)} data-testid="charts-pause">
           <Pause aria-hidden className="size-3.5" /> Pause

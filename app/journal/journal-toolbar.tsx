@@ -1,14 +1,13 @@
 import { ArrowDownToLine, Copy, Download, Pause } from 'lucide-react';
-import { type ReactNode, type SubmitEvent, useEffect, useRef, useState } from 'react';
+import { type ReactNode, useEffect, useRef } from 'react';
+import { GoToTime } from '../charts/go-to-time.tsx';
 import { engineNow } from '../state/clock.ts';
 import { Button } from '../ui/button.tsx';
-import { TextField } from '../ui/field.tsx';
 import { FilterField } from '../ui/filter-field.tsx';
 import { IconAction } from '../ui/icon-action.tsx';
 import { Segmented } from '../ui/segmented.tsx';
 import { plural } from '../words/format.ts';
 import type { LineFilter } from './filter.ts';
-import { parseMoment } from '../words/moment.ts';
 
 const levels = [
   { value: 0, label: 'All' },
@@ -50,7 +49,7 @@ export function JournalToolbar(props: {
         {props.children}
       </div>
       <div className="ml-auto flex items-end gap-1.5">
-        <MomentField onMoment={props.onMoment} />
+        <GoToTime label="Go to a time in the journal" now={engineNow} onMoment={props.onMoment} className="h-8" />
         {newLines === null ? (
           <Button onClick={props.onHold} data-testid="journal-hold">
             <Pause aria-hidden className="size-4" /> Pause
@@ -69,30 +68,6 @@ export function JournalToolbar(props: {
         </IconAction>
       </div>
     </div>
-  );
-}
-
-function MomentField({ onMoment }: { onMoment: (unixMs: number) => void }) {
-  const [text, setText] = useState('');
-  const [isWrong, setWrong] = useState(false);
-  const submit = (event: SubmitEvent) => {
-    event.preventDefault();
-    const moment = parseMoment(text, engineNow());
-    setWrong(moment === null);
-    if (moment !== null) onMoment(moment);
-  };
-  return (
-    <form onSubmit={submit}>
-      <TextField
-        label={isWrong ? 'Use 03:12 or -10m' : 'Go to'}
-        placeholder="03:12 or -10m"
-        aria-invalid={isWrong}
-        value={text}
-        onChange={(event) => setText(event.target.value)}
-        className="w-32"
-        data-testid="journal-moment"
-      />
-    </form>
   );
 }
 

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import type { FaultView } from '../contract/model.ts';
+import { formatTime } from '../contract/times.ts';
 import { faultTable } from './fault-table.ts';
 import { rendered } from './lines.ts';
-import { localTime } from './moment.ts';
 
 it('gives the end of a healed fault, and the deadline only of one that holds', () => {
   const fault = { faultId: 'f-1', title: 'node-1 (kill)', injectedAtUnixMs: 0, healsAtUnixMs: 60_000 } as FaultView;
@@ -12,5 +12,5 @@ it('gives the end of a healed fault, and the deadline only of one that holds', (
       { ...fault, state: 'healed', endedAtUnixMs: 5000 },
     ]),
   );
-  expect(lines.slice(1).map((line) => line.slice(-19))).toEqual([localTime(60_000), localTime(5000)]);
+  expect(lines.slice(1).map((line) => line.slice(-19))).toEqual([formatTime(60_000), formatTime(5000)]);
 });

@@ -1,6 +1,6 @@
 import type { FaultView } from '../contract/model.ts';
+import { formatTime } from '../contract/times.ts';
 import type { Lines } from './lines.ts';
-import { localTime } from './moment.ts';
 import { table } from './table.ts';
 
 /** `until` is the deadline of an active fault, or when any other fault ended. Times are local, as `--from` expects. */
@@ -10,8 +10,8 @@ export function faultTable(faults: readonly FaultView[]): Lines {
     faultId,
     state,
     title,
-    localTime(injectedAtUnixMs),
-    localTime(endedAtUnixMs ?? healsAtUnixMs),
+    formatTime(injectedAtUnixMs),
+    formatTime(endedAtUnixMs ?? healsAtUnixMs),
   ]);
   return table(['fault', 'state', 'what', 'from', 'until'], rows);
 }

@@ -30,6 +30,6 @@ it('ends now where the end is yet to come, and refuses an end before the start',
 it.each(['5', '6/10 13:04', '2026-02-30', 'noon', '1402', '03.06.2026 14:02', '3/6/2026', 'node 2026'])(
   'does not guess what %s means',
   (text) => {
-    expect(() => period(text)).toThrow('is not a time');
+    expect(() => period(text)).toThrow(`--from ${text}: `);
   },
 );

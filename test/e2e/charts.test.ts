@@ -62,9 +62,22 @@ describe.skipIf(!runs)('charts on one time axis', { timeout: 60_000 }, () => {
 
   it('go to a time that is typed, and say so if it is none', async () => {
     const field = page.getByLabel('Go to time');
-    await field.fill('noon');
-    await field.press('Enter');
-    await page.getByRole('alert').getByText('Type 14:02').waitFor(PATIENCE);
+    for (const [text, cause] of [
+      ['noon', 'not a time'],
+      ['-2 months', 'months and years differ'],
+      ['14:00-14:05', 'looks like a period'],
+    ] as const) {
+      await field.fill(text);
+      await field.press('Enter');
+      await page.getByRole('alert').getByText(cause).waitFor(PATIENCE);
+    }
+    const ageAfter = async (text: string) => {
+      await field.fill(text);
+      await field.press('Enter');
+      return Date.now() - Date.parse(new URLSearchParams(page.url().split('?')[1]).get('at') ?? '');
+    };
+    await expect.poll(async () => (await ageAfter('-1h30m')) / 60_000, PATIENCE).toBeCloseTo(90, 0);
+    await expect.poll(async () => (await ageAfter('-500ms')) / 60_000, PATIENCE).toBeCloseTo(0, 0);
     const clock = (await page.evaluate('new Date(Date.now() - 300_000).toTimeString().slice(0, 8)')) as string;
     await field.fill(clock);
     await field.press('Enter');

@@ -1,6 +1,7 @@
 /** The thresholds at which the engine opens incidents. */
 import { type SubmitEvent, useState } from 'react';
 import { type Thresholds, thresholdsSchema } from '../../../electron/contract/incidents.ts';
+import { readDuration } from '../../../electron/contract/quantities.ts';
 import { failureOf } from '../../live/failure.ts';
 import { useAnswer } from '../../live/use-answer.ts';
 import { engine, useEngineReached } from '../../state/connection.ts';
@@ -18,6 +19,9 @@ const fields = [
   ['slowFloorMs', 'Slow commits, at least ms', 'Faster commits are never an incident.'],
 ] as const;
 
+const { minValue, maxValue } = thresholdsSchema.shape.slowFactor.unwrap();
+const factorInput = { type: 'number', min: minValue ?? undefined, max: maxValue ?? undefined, step: 'any' };
+
 const askThresholds = () => engine().incidents.thresholds();
 
 export function ThresholdSettings() {
@@ -31,8 +35,13 @@ function Form({ kept }: { kept: Thresholds }) {
   const save = (event: SubmitEvent<HTMLFormElement>) => {
     event.preventDefault();
     const given = new FormData(event.currentTarget);
+    const text = (name: keyof Thresholds) => given.get(name) as string;
+    const lastsMs = readDuration(text('lastsSeconds'), { bare: 's', min: 2000, max: 600_000, step: 1000 });
+    const slowFloorMs = readDuration(text('slowFloorMs'), { bare: 'ms', min: 1, max: 60_000 });
+    if (typeof lastsMs !== 'number') return setSaid(`Shortest incident: ${lastsMs.message}.`);
+    if (typeof slowFloorMs !== 'number') return setSaid(`Slow commits: ${slowFloorMs.message}.`);
     engine()
-      .incidents.setThresholds(Object.fromEntries(fields.map(([name]) => [name, Number(given.get(name))])))
+      .incidents.setThresholds({ lastsSeconds: lastsMs / 1000, slowFactor: Number(text('slowFactor')), slowFloorMs })
       .then(
         () => setSaid('Saved.'),
         (error: unknown) => setSaid(failureOf(error).message),
@@ -40,22 +49,16 @@ function Form({ kept }: { kept: Thresholds }) {
   };
   return (
     <form onSubmit={save} className="grid grid-cols-3 gap-3 border-t border-line pt-2.5">
-      {fields.map(([name, label, hint]) => {
-        const { minValue, maxValue } = thresholdsSchema.shape[name].unwrap();
-        return (
-          <TextField
-            key={name}
-            {...{ name, label, hint }}
-            type="number"
-            required
-            min={minValue ?? undefined}
-            max={maxValue ?? undefined}
-            step={name === 'lastsSeconds' ? 1 : 'any'}
-            defaultValue={kept[name]}
-            onChange={() => setSaid('')}
-          />
-        );
-      })}
+      {fields.map(([name, label, hint]) => (
+        <TextField
+          key={name}
+          {...{ name, label, hint }}
+          {...(name === 'slowFactor' && factorInput)}
+          required
+          defaultValue={kept[name]}
+          onChange={() => setSaid('')}
+        />
+      ))}
       <p className="col-span-3 flex items-center gap-3">
         <Button needsEngine type="submit" size="sm">
           Save thresholds

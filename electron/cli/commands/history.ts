@@ -1,7 +1,7 @@
 /** `synod history`: recorded samples as CSV, JSON or OpenMetrics text. */
 import { writeFile } from 'node:fs/promises';
 import { type Command, Option } from 'commander';
-import { formatBytes } from '../../../cluster-node/contract/wording.ts';
+import { formatBytes, listed } from '../../../cluster-node/contract/wording.ts';
 import type { HistoryBatch, HistoryCatalogue, HistoryStatus } from '../../contract/history.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { type GlobalOptions, note, printResult, UsageError, withEngine, withEngineAnew } from '../context.ts';
@@ -51,7 +51,8 @@ export function addHistoryCommands(program: Command): void {
     )
     .action((of: string[], given: QueryOptions) =>
       withClient(async (client, options) => {
-        const keys = keysOf(await client.history.catalogue(), of, given.metric?.split(',') ?? null);
+        const { keys, leftOut } = keysOf(await client.history.catalogue(), of, given.metric?.match(/[^\s,]+/g) ?? null);
+        if (leftOut !== null) note(`Left out: ${leftOut}.`);
         const batch = await client.history.query({
           keys,
           ...periodOf(given),
@@ -111,11 +112,12 @@ export function addHistoryCommands(program: Command): void {
 }
 
 /** The series to query. Throws UsageError with the existing names. */
-function keysOf(
+export function keysOf(
   { subjects, metrics }: HistoryCatalogue,
   of: readonly string[],
   wanted: readonly string[] | null,
-): string[] {
+): { keys: string[]; leftOut: string | null } {
+  const known = new Set<string>();
   const keys = of.flatMap((asked) => {
     const found = subjects.find(({ subject, name }) => subject === asked || name === asked);
     if (!found) {
@@ -125,10 +127,18 @@ function keysOf(
       );
     }
     const names = metrics.filter(({ kind }) => kind === found.kind).map(({ metric }) => metric);
+    for (const metric of names) known.add(metric);
     return names.filter((metric) => wanted?.includes(metric) ?? true).map((metric) => `${found.subject}/${metric}`);
   });
-  if (keys.length > 0) return keys;
-  throw new UsageError(`none of these has the metric "${wanted?.join(',')}". For a list: \`synod history list\``);
+  const missing = wanted?.filter((metric) => !known.has(metric)) ?? [];
+  if (missing.length === 0) return { keys, leftOut: null };
+  const cause = `there is no metric ${listed(
+    missing.map((metric) => `"${metric}"`),
+    'or',
+  )} of ${listed(of, 'or')}`;
+  const isMisspelt = missing.some((name) => !metrics.some(({ metric }) => metric === name));
+  if (isMisspelt || keys.length === 0) throw new UsageError(`${cause}. There are: ${[...known].join(', ')}.`);
+  return { keys, leftOut: cause };
 }
 
 function csv({ atUnixMs, series }: HistoryBatch): Lines {

@@ -119,6 +119,6 @@ function rounded(figure: number | null): string | null {
 
 function sayForecast(forecast: Forecast): string {
   if (forecast.kind === 'none') return forecast.why;
-  const day = (at: number) => new Date(at).toISOString().slice(0, 16);
+  const day = (at: number) => `${new Date(at).toISOString().slice(0, 16)}Z`;
   return `about ${day(forecast.fullAtUnixMs)} (${day(forecast.earliestUnixMs)} to ${day(forecast.latestUnixMs)})`;
 }

@@ -3,15 +3,18 @@ import type { Command } from 'commander';
 import { formatDuration } from '../../../cluster-node/contract/wording.ts';
 import type { Explanation } from '../../contract/causes.ts';
 import { concerns, type Happenings, type Incident, periodAround, type Thresholds } from '../../contract/incidents.ts';
+import { readDuration } from '../../contract/quantities.ts';
+import { formatTime } from '../../contract/times.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { type GlobalOptions, printResult, UsageError, withEngine, withEngineAnew } from '../context.ts';
 import { findCluster } from '../find.ts';
 import { hintsFor } from '../hints.ts';
 import { type Lines, paragraphs } from '../lines.ts';
-import { localTime, type PeriodOptions, periodOf, since, upTo } from '../moment.ts';
+import { type PeriodOptions, periodOf, since, upTo } from '../moment.ts';
 import { observedCluster, observedFleet } from '../observed.ts';
 import { resolveStateDir } from '../state-dir.ts';
 import { table } from '../table.ts';
+import { accepted, milliseconds } from '../values.ts';
 import { addBundleCommands } from './incident-bundle.ts';
 import { wholeNumber } from './lab.ts';
 
@@ -64,13 +67,17 @@ export function addIncidentCommands(program: Command): void {
   incident
     .command('thresholds')
     .description('show or change when incidents are opened')
-    .option('--lasts-seconds <n>', 'how long a problem must last to open an incident', wholeNumber(2, 600))
+    .option(
+      '--lasts-seconds <n>',
+      'how long a problem must last to open an incident',
+      (text) => accepted(readDuration(text, { bare: 's', min: 2000, max: 600_000, step: 1000 })) / 1000,
+    )
     .option(
       '--slow-factor <n>',
       'commits count as slow at this many times their usual 99th percentile',
       wholeNumber(2, 1000),
     )
-    .option('--slow-floor-ms <n>', 'commits faster than this never count as slow', wholeNumber(1, 60_000))
+    .option('--slow-floor-ms <n>', 'commits faster than this never count as slow', milliseconds(1, 60_000))
     .action((given: Partial<Thresholds>) => {
       const isChange = Object.keys(given).length > 0;
       return (isChange ? withEngineAnew : withEngine)(resolveStateDir(options().state), async (client) => {
@@ -116,7 +123,7 @@ function incidentTable(incidents: readonly Incident[]): Lines {
       : `${isEndKnown ? '' : 'at least '}${formatDuration(endedAtUnixMs - beganAtUnixMs)}`;
   return table(
     ['id', 'began', 'lasted', 'level', 'what'],
-    incidents.map((one) => [one.incidentId, localTime(one.beganAtUnixMs), lasted(one), one.level, one.title]),
+    incidents.map((one) => [one.incidentId, formatTime(one.beganAtUnixMs), lasted(one), one.level, one.title]),
   );
 }
 
@@ -129,7 +136,7 @@ function chronicle({ events, actions, notes }: Pick<Happenings, 'events' | 'acti
     ...notes.map(({ atUnixMs, who, text }) => [atUnixMs, `note by ${who}: ${text}`] as const),
   ]
     .sort(([a], [b]) => a - b)
-    .map(([atUnixMs, text]) => `${localTime(atUnixMs)}  ${text}`);
+    .map(([atUnixMs, text]) => `${formatTime(atUnixMs)}  ${text}`);
 }
 
 function describe({ sentence, causes, ruledOut, notKnown, remedies }: Explanation): Lines {

@@ -1,5 +1,6 @@
 import { useState } from 'react';
 import type { ClusterView, Failure } from '../../../../electron/contract/model.ts';
+import { readDuration } from '../../../../electron/contract/quantities.ts';
 import { failureOf } from '../../../live/failure.ts';
 import { engine } from '../../../state/connection.ts';
 import { Button } from '../../../ui/button.tsx';
@@ -12,15 +13,12 @@ export function TimeoutsDialog({ cluster, onClose }: { cluster: ClusterView; onC
   const [heartbeat, setHeartbeat] = useState(String(cluster.heartbeatMs));
   const [election, setElection] = useState(String(cluster.electionTimeoutMs));
   const [failure, setFailure] = useState<Failure | null>(null);
-  const heartbeatMs = Number(heartbeat);
-  const electionTimeoutMs = Number(election);
-  const heartbeatProblem = isWithin(heartbeatMs, 5, 10_000) ? null : '5 to 10 000 ms';
-  const electionProblem = !isWithin(electionTimeoutMs, 20, 60_000)
-    ? '20 to 60 000 ms'
-    : electionTimeoutMs < 3 * heartbeatMs
-      ? 'at least three heartbeats'
-      : null;
+  const heartbeatMs = readDuration(heartbeat, { bare: 'ms', min: 5, max: 10_000, step: 1 });
+  const leastMs = Math.max(20, typeof heartbeatMs === 'number' ? 3 * heartbeatMs : 0);
+  const electionTimeoutMs = readDuration(election, { bare: 'ms', min: leastMs, max: 60_000, step: 1 });
+  const isValid = typeof heartbeatMs === 'number' && typeof electionTimeoutMs === 'number';
   const choose = async () => {
+    if (!isValid) return;
     setFailure(null);
     try {
       await engine().clusters.configure({ clusterId: cluster.clusterId, heartbeatMs, electionTimeoutMs });
@@ -39,14 +37,8 @@ export function TimeoutsDialog({ cluster, onClose }: { cluster: ClusterView; onC
       footer={
         <>
           <Button onClick={onClose}>Cancel</Button>
-          <Button
-            needsEngine
-            look="primary"
-            disabled={heartbeatProblem !== null || electionProblem !== null}
-            onClick={() => void choose()}
-          >
-            {' '}
-            Save{' '}
+          <Button needsEngine look="primary" disabled={!isValid} onClick={() => void choose()}>
+            Save
           </Button>
         </>
       }
@@ -55,25 +47,19 @@ export function TimeoutsDialog({ cluster, onClose }: { cluster: ClusterView; onC
         {failure !== null && <FailureNote failure={failure} />}
         <TextField
           label="Heartbeat, ms"
-          inputMode="numeric"
           hint="how often the leader contacts the other nodes"
-          problem={heartbeatProblem}
+          problem={typeof heartbeatMs === 'number' ? null : heartbeatMs.message}
           value={heartbeat}
           onChange={(event) => setHeartbeat(event.target.value)}
         />
         <TextField
           label="Election timeout, ms"
-          inputMode="numeric"
-          hint="how long the leader may be silent before the others elect a new one"
-          problem={electionProblem}
+          hint="how long the leader may be silent before the others elect a new one; at least three heartbeats"
+          problem={typeof electionTimeoutMs === 'number' ? null : electionTimeoutMs.message}
           value={election}
           onChange={(event) => setElection(event.target.value)}
         />
       </div>
     </Dialog>
   );
-}
-
-function isWithin(value: number, least: number, most: number): boolean {
-  return Number.isInteger(value) && value >= least && value <= most;
 }

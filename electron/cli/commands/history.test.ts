@@ -1,0 +1,37 @@
+import { expect, it } from 'vitest';
+import { keysOf } from './history.ts';
+
+const catalogue = {
+  subjects: [
+    { subject: 'h-1', name: 'db1', kind: 'host' as const },
+    { subject: 'n-1', name: 'node-1', kind: 'node' as const },
+  ],
+  metrics: [
+    { kind: 'host' as const, metric: 'cpuRatio', unit: 'ratio' as const, help: '' },
+    { kind: 'host' as const, metric: 'stealRatio', unit: 'ratio' as const, help: '' },
+    { kind: 'node' as const, metric: 'fsyncP99Ms', unit: 'ms' as const, help: '' },
+  ],
+};
+
+it('asks each subject for the metrics that it has', () => {
+  expect(keysOf(catalogue, ['db1'], null).keys).toEqual(['h-1/cpuRatio', 'h-1/stealRatio']);
+  expect(keysOf(catalogue, ['db1', 'n-1'], ['cpuRatio', 'fsyncP99Ms']).keys).toEqual([
+    'h-1/cpuRatio',
+    'n-1/fsyncP99Ms',
+  ]);
+});
+
+it('refuses a misspelt name with the known ones, also beside a right one', () => {
+  expect(() => keysOf(catalogue, ['db1'], ['cpuRatio', 'steal'])).toThrow(
+    'no metric "steal" of db1. There are: cpuRatio, stealRatio.',
+  );
+  expect(() => keysOf(catalogue, ['db1'], ['fsyncP99Ms'])).toThrow('There are: cpuRatio, stealRatio.');
+  expect(() => keysOf(catalogue, ['db2'], null)).toThrow('There are: db1, node-1.');
+});
+
+it('says that it leaves out a metric of another kind of subject', () => {
+  expect(keysOf(catalogue, ['db1'], ['cpuRatio', 'fsyncP99Ms'])).toEqual({
+    keys: ['h-1/cpuRatio'],
+    leftOut: 'there is no metric "fsyncP99Ms" of db1',
+  });
+});

@@ -1,0 +1,110 @@
+/** Reads the times that people type: on the command line and in the console. */
+import { readDuration, type Unreadable } from './quantities.ts';
+import { splitTime, type WrittenTime } from './written-time.ts';
+
+const DAY_MS = 86_400_000;
+/** The longest wait for a 29 February. */
+const SEARCHED_DAYS = 8 * 366;
+/** By zone, because they are slow to make. */
+const offsetFormats = new Map<string | undefined, Intl.DateTimeFormat>();
+
+export interface TimeContext {
+  readonly nowUnixMs: number;
+  /** The zone of a time that names none, such as "UTC" or "Europe/Berlin". Absent: this computer's. */
+  readonly timeZone?: string | undefined;
+}
+
+/** In Unix milliseconds, 0 at the earliest. A time without a day or a year is the last such time. */
+export function readTime(text: string, context: TimeContext): number | Unreadable {
+  const time = parse(text, context);
+  const unixMs = typeof time === 'number' || 'kind' in time ? time : locate(time, context);
+  return typeof unixMs === 'number' ? Math.max(0, unixMs) : unixMs;
+}
+
+/** Reads the end of the period whose start is `from`. */
+export function readEnd(from: string, to: string, context: TimeContext): number | Unreadable {
+  const [fromUnixMs, toUnixMs] = [readTime(from, context), readTime(to, context)];
+  const [start, end] = [parse(from, context), parse(to, context)];
+  if (typeof fromUnixMs !== 'number' || !isTimeOfDay(end)) return toUnixMs;
+  const next = locate(end, context, fromUnixMs);
+  // After a start with a date, "14:05" is the next time that the clock showed that, however long ago.
+  const isDated = ageIn(from) === null && !isTimeOfDay(start);
+  if (typeof next !== 'number') return isDated ? next : toUnixMs;
+  // At 14:05, "from 14:00 to 14:30" ends now, not yesterday.
+  const endsSoon = next > context.nowUnixMs && next - context.nowUnixMs < DAY_MS / 2;
+  return isDated || endsSoon ? Math.min(next, context.nowUnixMs) : toUnixMs;
+}
+
+/** "2026-01-31 14:02:11", with the zone if the clock showed that twice. */
+export function formatTime(unixMs: number, timeZone?: string): string {
+  const aheadMs = aheadOfUtcMs(unixMs, timeZone);
+  const text = new Date(unixMs + aheadMs).toISOString().slice(0, 19).replace('T', ' ');
+  return momentsOf(unixMs + aheadMs, timeZone).length > 1 ? `${text} ${offsetAt(unixMs, timeZone)}` : text;
+}
+
+function parse(typed: string, { nowUnixMs }: TimeContext): number | WrittenTime | Unreadable {
+  const text = typed.trim();
+  const ageMs = ageIn(text);
+  if (ageMs !== null) return typeof ageMs === 'number' ? nowUnixMs - Math.round(ageMs) : ageMs;
+  // The number of digits tells seconds from milliseconds, microseconds and nanoseconds.
+  const [, seconds, fraction = ''] =
+    /^@?(\d{10})((?:\d{3}){1,3})$/.exec(text) ?? /^@?(0|\d{9,10})(?:\.(\d+))?$/.exec(text) ?? [];
+  return seconds === undefined ? splitTime(text) : Number(seconds + fraction.padEnd(3, '0').slice(0, 3));
+}
+
+/** "now", "15m", "-1h30m", "now-1h" or "2 h ago". null: the text is none of these. */
+function ageIn(typed: string): number | Unreadable | null {
+  const text = typed.trim().toLowerCase();
+  if (text === 'now') return 0;
+  const age = text.replace(/^(now\s*)?[-−]|\s*ago$/g, '');
+  const ms = readDuration(age, { max: Number.POSITIVE_INFINITY });
+  return typeof ms === 'number' || age !== text || /^[\d.]+\s*(mo|y)/.test(age) ? ms : null;
+}
+
+function isTimeOfDay(time: number | WrittenTime | Unreadable): time is WrittenTime {
+  return typeof time !== 'number' && !('kind' in time) && (time.day ?? time.daysAgo ?? time.weekday) === null;
+}
+
+/** Finds the moment. If the text leaves day or year open, it is the last one up to now, or the first one from `after` on. */
+function locate(time: WrittenTime, { nowUnixMs, timeZone }: TimeContext, after?: number): number | Unreadable {
+  const { year, month, day, weekday, daysAgo, sinceMidnightMs } = time;
+  const [originUnixMs, direction] = after === undefined ? [nowUnixMs, -1] : [after, 1];
+  // "Wall" values are what the zone's clock shows, counted as if it were UTC.
+  const originWallMs = originUnixMs + (time.aheadOfUtcMs ?? aheadOfUtcMs(originUnixMs, timeZone));
+  const today = Math.floor(originWallMs / DAY_MS);
+  const first = year === null ? today - (daysAgo ?? 0) : Date.UTC(year, (month ?? 1) - 1, day ?? 1) / DAY_MS;
+  const isOpen = year === null && daysAgo === null;
+  for (let days = 0; days < (isOpen ? SEARCHED_DAYS : 1); days++) {
+    const date = new Date((first + direction * days) * DAY_MS);
+    if (day !== null && (date.getUTCDate() !== day || date.getUTCMonth() + 1 !== month)) continue;
+    const isOtherWeekday = weekday !== null && date.getUTCDay() !== weekday;
+    if (isOtherWeekday && day === null) continue;
+    const wallMs = date.getTime() + sinceMidnightMs;
+    const all = time.aheadOfUtcMs === null ? momentsOf(wallMs, timeZone) : [wallMs - time.aheadOfUtcMs];
+    const [one, other] = all.filter((unixMs) => !isOpen || direction * (unixMs - originUnixMs) >= 0);
+    if (isOpen && one === undefined && (all.length > 0 || direction * (wallMs - originWallMs) < 0)) continue;
+    if (isOtherWeekday) return { kind: 'impossible', message: 'that date is on another day of the week' };
+    if (one === undefined) return { kind: 'impossible', message: 'the clocks were put forward and skipped that time' };
+    if (other === undefined) return one;
+    const offsets = `${offsetAt(one, timeZone)} or ${offsetAt(other, timeZone)}`;
+    return { kind: 'ambiguous', message: `the clocks were put back and showed that time twice: add ${offsets}` };
+  }
+  return { kind: 'impossible', message: 'the calendar has no such day' };
+}
+
+/** When the zone's clock shows this: never or twice around a change of daylight saving, else once. */
+function momentsOf(wallMs: number, timeZone: string | undefined): number[] {
+  const offsets = new Set([wallMs - DAY_MS, wallMs + DAY_MS].map((unixMs) => aheadOfUtcMs(unixMs, timeZone)));
+  return [...offsets].filter((ms) => aheadOfUtcMs(wallMs - ms, timeZone) === ms).map((ms) => wallMs - ms);
+}
+
+function aheadOfUtcMs(unixMs: number, timeZone: string | undefined): number {
+  return -Date.parse(`1970-01-01T00:00${offsetAt(unixMs, timeZone)}`);
+}
+
+/** "+01:00". */
+function offsetAt(unixMs: number, timeZone: string | undefined): string {
+  const format = offsetFormats.get(timeZone) ?? new Intl.DateTimeFormat('en', { timeZone, timeZoneName: 'longOffset' });
+  offsetFormats.set(timeZone, format);
+  return /[+-]\d\d:\d\d/.exec(format.format(unixMs))?.[0] ?? '+00:00';
+}

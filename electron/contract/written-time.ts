@@ -1,0 +1,103 @@
+/** Splits a date and time into its parts, in whatever order logs, programs and people write them. */
+import type { Unreadable } from './quantities.ts';
+
+/** null: the text does not say. */
+export interface WrittenTime {
+  readonly year: number | null;
+  /** January is 1. */
+  readonly month: number | null;
+  readonly day: number | null;
+  /** Sunday is 0. */
+  readonly weekday: number | null;
+  /** "today" is 0, "yesterday" 1. */
+  readonly daysAgo: number | null;
+  readonly sinceMidnightMs: number;
+  readonly aheadOfUtcMs: number | null;
+}
+
+const HOUR_MS = 3_600_000;
+const months = 'january february march april may june july august september october november december'.split(' ');
+const weekdays = 'sunday monday tuesday wednesday thursday friday saturday'.split(' ');
+/** Hours ahead of UTC: the names of RFC 2822, and Europe's. */
+const zones = new Map([
+  ...Object.entries({ z: 0, ut: 0, utc: 0, gmt: 0, wet: 0, west: 1, cet: 1, cest: 2, eet: 2, eest: 3 }),
+  ...Object.entries({ est: -5, edt: -4, cst: -6, cdt: -5, mst: -7, mdt: -6, pst: -8, pdt: -7 }),
+]);
+const CLOCK = /(?<!\d)(\d\d?):(\d\d?)(?::(\d\d?)(?:[.,](\d+))?)?(?!\d)(?:\s*([+-])\s*(\d\d?)(?::?(\d\d))?(?!\d))?/;
+
+export function splitTime(typed: string): WrittenTime | Unreadable {
+  const forms = 'write 14:02, yesterday 14:02, 2026-01-31 14:02 or -10m';
+  const malformed: Unreadable = { kind: 'malformed', message: `this is not a time: ${forms}` };
+  // The compact form of ISO 8601 and git's form are brought into the usual shape; filler words go.
+  const text = typed
+    .toLowerCase()
+    .replace(/^(\d{4})(\d\d)(\d\d)t(\d\d)(\d\d)(\d\d)/, '$1-$2-$3t$4:$5:$6')
+    .replace(/(:\d\d) (\d{4}) ([+-]\d{4})$/, '$1 $3 $2')
+    .replace(/\([^()]*\)$|\bat\b|(?<=\d)(st|nd|rd|th)\b/g, ' ');
+  if (looksLikePeriod(text))
+    return { kind: 'ambiguous', message: 'this looks like a period: give one time, or write a zone as -0500' };
+
+  const words = text.replace(/(?<=\d)t(?=\d)/, ' ').match(/[a-z]+/g) ?? [];
+  /** Removes the first word that has a value. */
+  const take = (valueOf: (word: string) => number) => {
+    const at = words.findIndex((word) => valueOf(word) !== -1);
+    return at === -1 ? null : valueOf(words.splice(at, 1).join());
+  };
+  const among = (names: string[]) => (word: string) =>
+    names.findIndex((name) => word.length > 2 && name.startsWith(word));
+  const [month, weekday] = [take(among(months)), take(among(weekdays))];
+  const daysAgo = take((word) => ['today', 'yesterday'].indexOf(word));
+  const halfDay = take((word) => ['am', 'pm'].indexOf(word));
+  const zoneMs = take((word) => (zones.has(word) ? Number(zones.get(word)) * HOUR_MS : -1));
+
+  const figures = text.replace(/[a-z]+/g, ' ');
+  const clock = CLOCK.exec(figures);
+  const rest = figures.replace(CLOCK, ' ');
+  if (clock && words.length > 0)
+    return { kind: 'unknownUnit', message: `"${words[0]}" is not a known month, day or zone (a zone is UTC or +0100)` };
+  if (words.length > 0 || /[^\d\s,./-]|^\s*-/.test(rest) || (halfDay !== null && !clock)) return malformed;
+  const date = dateOf(rest.match(/\d+/g) ?? [], { month, hasClock: clock !== null }) ?? malformed;
+  if ('kind' in date) return date;
+  if (date.day === null ? !clock && daysAgo === null : daysAgo !== null) return malformed;
+
+  const [, hours = '0', minutes = '0', seconds = '0', fraction = '', sign, zoneHours, zoneMinutes = '00'] = clock ?? [];
+  const hour = halfDay === null ? Number(hours) : (Number(hours) % 12) + 12 * halfDay;
+  const ms = Number(fraction.padEnd(3, '0').slice(0, 3));
+  const sinceMidnightMs = hour * HOUR_MS + Number(minutes) * 60_000 + Number(seconds) * 1000 + ms;
+  if (sinceMidnightMs > 24 * HOUR_MS || Math.max(+minutes, +seconds) > 59 || (halfDay !== null && Number(hours) > 12))
+    return { kind: 'impossible', message: 'no clock shows that time' };
+  if (sign === undefined) return { ...date, weekday, daysAgo, sinceMidnightMs, aheadOfUtcMs: zoneMs };
+  const aheadOfUtcMs = Number(`${sign}1`) * (Number(zoneHours) * HOUR_MS + Number(zoneMinutes) * 60_000);
+  if (Math.abs(aheadOfUtcMs - HOUR_MS) > 13 * HOUR_MS || Number(zoneMinutes) > 45 || Number(zoneMinutes) % 15 !== 0)
+    return { kind: 'impossible', message: `no zone is ${sign}${zoneHours}:${zoneMinutes} from UTC` };
+  if (zoneMs && zoneMs !== aheadOfUtcMs) return { kind: 'ambiguous', message: 'this names two zones' };
+  return { ...date, weekday, daysAgo, sinceMidnightMs, aheadOfUtcMs };
+}
+
+/** "14:00-14:05" is a period. After a date, "04:00-05:00" is a zone only as programs write it: after T or seconds. */
+function looksLikePeriod(text: string): boolean {
+  if (/\d:\d\d\s*(–|to|\.\.|- )\s*\d\d?:\d\d|^\d\d?:[\d:.]+-\d\d?:\d\d/.test(text)) return true;
+  const [, from, to] = /\s(\d\d?):\d\d-(\d\d?):\d\d/.exec(text) ?? [];
+  return (Number(to) - Number(from) + 24) % 24 < 12;
+}
+
+/** `month`: the index of a month that was named by a word. null: the numbers are not a date. */
+function dateOf(
+  numbers: readonly string[],
+  { month, hasClock }: { month: number | null; hasClock: boolean },
+): Pick<WrittenTime, 'year' | 'month' | 'day'> | Unreadable | null {
+  const shape = numbers.map(({ length }) => (length === 4 ? 'Y' : length <= 2 ? 'n' : '?')).join('');
+  const year = shape.includes('Y') ? Number(numbers[shape.indexOf('Y')]) : null;
+  const [one = 1, other = 1] = numbers.filter(({ length }) => length <= 2).map(Number);
+  if (month !== null) return ['n', 'nY', 'Yn', 'Y'].includes(shape) ? { year, month: month + 1, day: one } : null;
+  if (shape === '') return { year, month, day: null };
+  if (shape === 'Ynn' || (!hasClock && (shape === 'Yn' || (shape === 'Y' && Number(year) >= 1970))))
+    return { year, month: one, day: other };
+  if (shape === 'nnY' && (one === other || Math.max(one, other) > 12))
+    return { year, month: Math.min(one, other), day: Math.max(one, other) };
+  if (!shape.startsWith('nn')) return null;
+  return {
+    kind: 'ambiguous',
+    message: 'the order of day and month is unclear: write the year first, as in 2026-01-31',
+  };
+}
