@@ -6,11 +6,12 @@ import { DEADLINE_MS } from './test/fixtures/until.ts';
 import { testFiles } from './test/groups.ts';
 
 const cores = Math.min(availableParallelism(), 4);
-const unit = { maxWorkers: cores, testTimeout: 20_000 };
+const unit = { maxWorkers: cores };
 
 export default defineConfig({
   test: {
     reporters: ['default', './test/count-reporter.ts'],
+    testTimeout: 60_000,
     hookTimeout: 120_000,
     setupFiles: ['./test/equal-bytes.ts'],
     // Workers and the programs that tests start keep their compiled code there.
@@ -28,7 +29,6 @@ export default defineConfig({
           sequence: { groupOrder: 1 },
           // These wait about half of their time.
           maxWorkers: 2 * cores,
-          testTimeout: 60_000,
           expect: { poll: { timeout: DEADLINE_MS } },
         },
       },

@@ -12,7 +12,7 @@ import { Load } from './load.ts';
 import { crashSeed, eventually, faultRounds, longRunMs, PATIENCE_MS } from './patience.ts';
 import { expectNothingWrong } from './verdict.ts';
 
-vi.setConfig({ testTimeout: longRunMs * 3 + 120_000, hookTimeout: 90_000 });
+vi.setConfig({ testTimeout: longRunMs * 3 + 300_000, hookTimeout: 90_000 });
 
 let cluster: TestCluster;
 

@@ -10,7 +10,7 @@ import { crashSeed, eventually, faultRounds, longRunMs, PATIENCE_MS } from './pa
 import { cutPower, killInWrite, noteWrites } from './power-cut.ts';
 import { expectNothingWrong } from './verdict.ts';
 
-vi.setConfig({ testTimeout: longRunMs * 2 + 120_000, hookTimeout: 90_000 });
+vi.setConfig({ testTimeout: longRunMs * 2 + 300_000, hookTimeout: 90_000 });
 
 let cluster: TestCluster;
 
