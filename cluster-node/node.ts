@@ -32,6 +32,7 @@ import { PendingCalls } from './runtime/clients/pending.ts';
 import type { Alarms } from './runtime/events/alarms.ts';
 import type { DiskEvents } from './runtime/events/disk-events.ts';
 import type { EventLog } from './runtime/events/event-log.ts';
+import { alarmEvent } from './runtime/events/event-text.ts';
 import type { DowntimePort } from './runtime/faults/effects.ts';
 import { NodeFaults } from './runtime/faults/node-faults.ts';
 import { CoreLoop } from './runtime/loop/core-loop.ts';
@@ -117,7 +118,7 @@ export class SynodNode {
     const submit = (input: Input) => this.#loop.submit(input);
     this.#memory = new MemoryWatch({
       quotaBytes: config.quotaBytes,
-      onChange: (isShort, text) => alarms[isShort ? 'raise' : 'clear']('memory', text),
+      onChange: (isShort, text) => alarms[isShort ? 'raise' : 'clear']({ kind: 'memoryShort', text }),
     });
     const filter = new LinkFilter(self.memberSlot);
     this.#faults = new NodeFaults({
@@ -126,7 +127,8 @@ export class SynodNode {
       downtime: parts.downtime,
       random: Math.random,
       nowMs: () => performance.now(),
-      onEnd: (faultId, reason) => eventLog.record({ kind: 'faultEnded', text: `fault ${faultId} ended: ${reason}` }),
+      onEnd: (faultId, reason) =>
+        eventLog.record({ kind: 'faultEnded', faultId, text: `fault ${faultId} ended: ${reason}` }),
     });
     this.#logDisk = new LogDisk({ ...parts, dataDir: loaded.dataDir });
     this.#links = new PeerLinks({
@@ -282,7 +284,7 @@ export class SynodNode {
   /** Nobody may read a state that is known to be wrong. */
   #onDiverged(text: string): void {
     const { eventLog, audit, onStateDiverged } = this.#parts;
-    eventLog.record({ kind: 'alarm', text: `${text}; it stops and builds its state again` });
+    eventLog.record(alarmEvent({ kind: 'stateDiffers', text: `${text}; it stops and builds its state again` }));
     this.#port.isStopping = true;
     this.#loop.stop();
     onStateDiverged(text, audit.agreedContentUpTo);
@@ -310,7 +312,8 @@ export class SynodNode {
       onRefused: ({ sequence }, reason) => this.#pending.refused(sequence, reason),
       onLost: ({ sequence }) => this.#pending.lost(sequence),
       onEvent: (event) => eventLog.onCoreEvent(event),
-      onLogUnreadable: ({ message }) => alarms.raise('unreadable', `the log could not be read for a peer: ${message}`),
+      onLogUnreadable: ({ message }) =>
+        alarms.raise({ kind: 'logUnreadable', text: `the log could not be read for a peer: ${message}` }),
       onEntryDamaged: this.#parts.onEntryDamaged,
       snapshotSlot: () => snapshots.newestSlot,
       onFetchSnapshot: (from, minSlot) =>
@@ -329,9 +332,11 @@ export class SynodNode {
 
   #startRecording(): RecorderSampler {
     const { recorder, eventLog, meters, storage, logger } = this.#parts;
-    eventLog.follow(({ kind, text, sequence, ballot, memberSlot }) =>
-      recorder.event({ kind, text, sequence, ballot, memberSlot, boot: this.#boot }),
-    );
+    eventLog.follow((event) => {
+      // The recorder stamps each line itself.
+      const { atUnixMs: _, ...told } = event;
+      recorder.event({ ...told, boot: this.#boot });
+    });
     const look = () => ({
       core: this.#loop.status(),
       pendingRequests: this.#pending.size,
@@ -352,7 +357,6 @@ export class SynodNode {
       machine: this.#state.machine,
       snapshotSlot: snapshots.newestSlot,
       alarms: alarms.list(),
-      isDiskFull: this.#logDisk.isFull,
       pendingCalls: this.#pending.size,
       isConnected: (member) => this.#links.transport.isConnected(member),
       faults: this.#faults.list(),

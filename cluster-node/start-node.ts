@@ -6,7 +6,6 @@ import { EventEmitter } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
 import { createAdminServer } from './api/admin.ts';
-import { ALARM_OVER } from './contract/admin.ts';
 import type { Slot } from './contract/ballot.ts';
 import { firstConfiguration } from './contract/configuration.ts';
 import { type NodeParts, SynodNode } from './node.ts';
@@ -67,10 +66,7 @@ async function start(loaded: LoadedConfig, hooks: ProcessHooks): Promise<SynodNo
     contacts: config.contacts,
   });
   const eventLog = new EventLog({ logger, meters, nameOf: (member) => membership.nameOf(member) });
-  const alarms = new Alarms({
-    onRaised: (text) => eventLog.record({ kind: 'alarm', text }),
-    onCleared: (text) => eventLog.record({ kind: 'alarm', text: ALARM_OVER + text }),
-  });
+  const alarms = new Alarms(eventLog);
   const diskEvents: DiskEvents = new EventEmitter();
   const storage = await openStorage({
     dataDir,

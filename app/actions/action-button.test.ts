@@ -13,7 +13,7 @@ const of = (words: object, after: boolean | null, changes: Partial<Consequence> 
     expectedUnavailabilityMs: null,
     ...changes,
   };
-  const { run, look } = buttonOf(consequence as Consequence);
+  const { run, look } = buttonOf(consequence as Consequence, words === stop ? 'nodeStop' : 'nodeKill');
   return `${run} (${look})`;
 };
 

@@ -1,4 +1,4 @@
-import type { Consequence } from '../../electron/contract/actions.ts';
+import type { Action, Consequence } from '../../electron/contract/actions.ts';
 import { writeLossOf } from './write-loss.ts';
 
 export interface ActionButton {
@@ -11,11 +11,11 @@ export interface ActionButton {
 const looks = { plain: 'primary', fault: 'faultSolid', danger: 'dangerSolid' } as const;
 
 /** The button names lost writes, so that nobody stops all writes with a button that only says "Stop node-2". */
-export function buttonOf(consequence: Consequence): ActionButton {
+export function buttonOf(consequence: Consequence, kind: Action['kind']): ActionButton {
   const { run, tone } = consequence.words;
   const loss = writeLossOf(consequence);
   // A button that deletes data need not mention writes.
   if (loss === null || tone === 'danger') return { run, look: looks[tone] };
-  const verb = run.startsWith('Stop ') ? '' : 'stop ';
+  const verb = kind === 'nodeStop' ? '' : 'stop ';
   return { run: `${run} and ${loss.isCertain ? '' : 'perhaps '}${verb}${loss.what}`, look: 'dangerSolid' };
 }

@@ -44,7 +44,7 @@ function ActionDialogOf({ action, open }: { action: Action; open: boolean }) {
   const previewed: Action = destroys ? { ...action, confirmName: cluster?.name ?? '' } : action;
   const preview = usePreview(open && operationId === null ? previewed : null);
   const told = useLast(preview.consequence);
-  const button = told === null ? null : buttonOf(told);
+  const button = told === null ? null : buttonOf(told, action.kind);
   const wrongName = typed !== '' && cluster !== null && !cluster.name.startsWith(typed);
   const mayRun = preview.consequence?.refusals.length === 0 && !asked && (!destroys || typed === cluster?.name);
 

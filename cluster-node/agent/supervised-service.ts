@@ -4,6 +4,7 @@
  */
 import { closeSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
+import type { CallError } from '../contract/admin.ts';
 import type { ServiceState } from '../contract/sample.ts';
 import { askSupervisor, type SupervisorCall, type SupervisorStatus } from '../supervisor/control.ts';
 import { launchRelease, readLaunch, supervisorArguments } from '../supervisor/launch.ts';
@@ -73,8 +74,8 @@ async function serviceState(folder: SupervisedFolder): Promise<ServiceState> {
 
 function stateOfStatus(folder: SupervisedFolder, status: SupervisorStatus): ServiceState {
   const state = status.state === 'stopping' ? (status.node ? 'running' : 'stopped') : status.state;
-  const { restarts, reason } = status;
-  return { nodeId: folder.nodeId, state, pid: status.node?.pid ?? null, restarts, reason };
+  const { restarts, reason, exitReason } = status;
+  return { nodeId: folder.nodeId, state, pid: status.node?.pid ?? null, restarts, reason, exitReason };
 }
 
 async function stateWithoutSupervisor(folder: SupervisedFolder): Promise<ServiceState> {
@@ -171,11 +172,14 @@ async function waitUntilAnswering(
     const status = await askIfThere(folder, 'status', STATUS_TIMEOUT_MS).catch(lateAsUnknown);
     firstPid ??= status?.node?.pid;
     if (status && isFailing(status))
-      throw await startFailure(folder, 'failed', status.reason ?? 'for an unknown reason');
+      throw await startFailure(folder, status.reason ?? 'for an unknown reason', {
+        kind: 'failed',
+        exitReason: status.exitReason,
+      });
     const admin = status?.node ? await lookAtAdmin(folder) : null;
     if (status && admin?.starting === null) return stateOfStatus(folder, status);
     const why = status === null ? whyNoSupervisor() : null;
-    if (why !== null) throw await startFailure(folder, 'failed', why);
+    if (why !== null) throw await startFailure(folder, why, { kind: 'failed' });
     if (performance.now() > deadline) {
       // It may have to wait for a snapshot from a peer, and says so.
       if (status && admin) return { ...stateOfStatus(folder, status), reason: admin.starting };
@@ -184,7 +188,7 @@ async function waitUntilAnswering(
       if (status && pid !== undefined && pid === firstPid && (await isStillWorking(pid, WORKING_FOR_MS)))
         return { ...stateOfStatus(folder, status), reason: STILL_READING };
       const waited = `it did not answer on ${folder.adminSocket} within ${START_TIMEOUT_MS / 1000} s`;
-      throw await startFailure(folder, 'timeout', status?.reason ? `${waited}; ${status.reason}` : waited);
+      throw await startFailure(folder, status?.reason ? `${waited}; ${status.reason}` : waited, { kind: 'timeout' });
     }
     await pause(POLL_MS);
   }
@@ -192,14 +196,15 @@ async function waitUntilAnswering(
 
 async function startFailure(
   folder: SupervisedFolder,
-  kind: 'failed' | 'timeout',
   why: string,
+  facts: Pick<CallError, 'kind' | 'exitReason'>,
 ): Promise<CallFailedError> {
   // The supervisor's reason ends with the node's last log lines, if it had any.
   const lines = why.includes('\n') ? [] : await tailLogFile(folder.logPath, REASON_LINES).catch(() => []);
   const log = lines.length > 0 ? ['last lines of its log:', ...lines.map(lineInWords)] : [];
   const message = [`node ${folder.nodeId} did not start: ${why}`, ...log].join('\n');
-  return failCall(kind, message, `look at ${folder.logPath}, fix the cause, then start the node again`);
+  const nextStep = `look at ${folder.logPath}, fix the cause, then start the node again`;
+  return new CallFailedError({ ...facts, message, nextStep });
 }
 
 async function stopNode(folder: SupervisedFolder): Promise<ServiceState> {

@@ -3,10 +3,11 @@
  * finishes a request even if this agent dies.
  */
 import { setTimeout as pause } from 'node:timers/promises';
+import type { CallError } from '../contract/admin.ts';
 import type { ServiceState } from '../contract/sample.ts';
 import { lineInWords } from '../supervisor/node-log.ts';
 import { identify, isAlive, type ProcessIdentity, signalProcess } from '../supervisor/process-identity.ts';
-import { type CallFailedError, failCall } from '../supervisor/socket-call.ts';
+import { CallFailedError, failCall } from '../supervisor/socket-call.ts';
 import { lookAtAdmin, STILL_READING, unknownState } from './answering.ts';
 import { pageOfJournal, tailJournal } from './journal-pages.ts';
 import type { UnitFolder } from './node-folders.ts';
@@ -134,7 +135,10 @@ async function waitUntilAnswering(folder: UnitFolder, before: Before): Promise<S
     const isNewLife = invocation !== '' && invocation !== before.endedLife;
     const failedAgain = state === 'restarting' && status.restarts - before.restarts >= FAILING_RESTARTS;
     if ((state === 'failed' && isNewLife) || failedAgain)
-      throw await startFailure(folder, 'failed', whyFailing(status, failedAgain));
+      throw await startFailure(folder, whyFailing(status, failedAgain), {
+        kind: 'failed',
+        exitReason: status.exitReason,
+      });
     firstPid ??= mainPid;
     const admin = isNewLife && mainPid !== null ? await lookAtAdmin(folder) : null;
     if (state === 'running' && admin?.starting === null) return serviceStateOf(folder.nodeId, folder.unit, status);
@@ -146,7 +150,7 @@ async function waitUntilAnswering(folder: UnitFolder, before: Before): Promise<S
       if (mainPid !== null && mainPid === firstPid && (await isStillWorking(mainPid, WORKING_FOR_MS)))
         return { ...running, reason: STILL_READING };
       const waited = `it did not answer on ${folder.adminSocket} within ${START_TIMEOUT_MS / 1000} s`;
-      throw await startFailure(folder, 'timeout', status.reason ? `${waited}; ${status.reason}` : waited);
+      throw await startFailure(folder, status.reason ? `${waited}; ${status.reason}` : waited, { kind: 'timeout' });
     }
     // The process that is stopping may still answer.
     await (isNewLife ? untilAnswering(folder) : pause(ASK_WHILE_ENDING_EVERY_MS));
@@ -165,14 +169,15 @@ function whyFailing({ reason, restarts }: UnitStatus, failedAgain: boolean): str
   return failedAgain ? `${why}; systemd has started it again ${restarts} times in a row and keeps trying` : why;
 }
 
-async function startFailure(folder: UnitFolder, kind: 'failed' | 'timeout', why: string): Promise<CallFailedError> {
+async function startFailure(folder: UnitFolder, why: string, facts: Pick<CallError, 'kind' | 'exitReason'>) {
   const lines = await tailJournal(folder.unit, FAILURE_LINES).catch(() => []);
   const message = [
     `node ${folder.nodeId} did not start: ${why}`,
     'last lines of its log:',
     ...lines.map(lineInWords),
   ].join('\n');
-  return failCall(kind, message, `look at 'journalctl -u ${folder.unit}', fix the cause, then start the node again`);
+  const nextStep = `look at 'journalctl -u ${folder.unit}', fix the cause, then start the node again`;
+  return new CallFailedError({ ...facts, message, nextStep });
 }
 
 async function stopNode(folder: UnitFolder): Promise<ServiceState> {

@@ -80,3 +80,13 @@ it('does not take silence for a stopped node', () => {
   expect(() => parseUnitStatus('')).toThrow(/did not say/);
   expect(() => parseUnitStatus('MainPID=0\nLoadState=loaded\n')).toThrow(/did not say/);
 });
+
+it.each([
+  [{ Result: 'exit-code', ExecMainCode: 1, ExecMainStatus: 5 }, 'dataRefused'],
+  [{ Result: 'exit-code', ExecMainCode: 1, ExecMainStatus: 226 }, 'notStarted'],
+  [{ Result: 'signal', ExecMainCode: 2, ExecMainStatus: 5 }, 'signal'],
+  [{ Result: 'oom-kill' }, 'outOfMemory'],
+  [{ Result: 'something-new' }, 'unknown'],
+])('gives %j the exit reason %s', (change, exitReason) => {
+  expect(state({ ActiveState: 'failed', SubState: 'failed', MainPID: 0, ...change }).exitReason).toBe(exitReason);
+});

@@ -1,8 +1,8 @@
 /** Parses systemd's status of a node's unit and describes it in words. Pure. */
 import { constants } from 'node:os';
-import { restartIsFutile } from '../contract/exit-codes.ts';
+import { type ExitReason, exitReasonOf, restartIsFutile } from '../contract/exit-codes.ts';
 import type { ServiceState } from '../contract/sample.ts';
-import { describeExit } from '../supervisor/restart-policy.ts';
+import { describeExit, FUTILE } from '../supervisor/restart-policy.ts';
 import { failCall } from '../supervisor/socket-call.ts';
 
 /** Unit properties, described in org.freedesktop.systemd1(5). */
@@ -27,6 +27,7 @@ export interface UnitStatus {
   readonly restarts: number;
   /** Why it is not running, or what it is doing while it starts. */
   readonly reason: string | null;
+  readonly exitReason: ExitReason | undefined;
   /** Identifies one run of the unit; empty before the first. */
   readonly invocation: string;
 }
@@ -42,12 +43,13 @@ export function parseUnitStatus(text: string): UnitStatus {
     throw failCall('failed', `systemctl did not say how the unit is: '${text.slice(0, 200)}'`);
   const state = stateOf(of);
   const mainPid = Number(of('MainPID')) || null;
-  const isDown = state === 'failed' || state === 'restarting';
+  const [exitReason, why] = state === 'failed' || state === 'restarting' ? whyDown(of) : [];
   return {
     state,
     mainPid: state === 'restarting' ? null : mainPid,
     restarts: Number(of('NRestarts')) || 0,
-    reason: isDown ? whyDown(of) : state === 'starting' ? of('StatusText') || null : null,
+    reason: why ?? (state === 'starting' ? of('StatusText') || null : null),
+    exitReason,
     invocation: of('InvocationID'),
   };
 }
@@ -77,33 +79,26 @@ function stateOf(of: Shown): UnitStatus['state'] {
   }
 }
 
+type Down = readonly [ExitReason, why: string];
+
+/** By the unit's `Result`, for ends without an exit code or signal of the node. */
+const byResult: Readonly<Record<string, Down>> = {
+  watchdog: ['watchdog', 'the node gave no sign of life for too long and was ended by the watchdog'],
+  'start-limit-hit': ['startLimit', 'it was started too often within a short time, and systemd has given up'],
+  timeout: ['timeout', 'it took too long to start or to stop and was ended by systemd'],
+  'oom-kill': ['outOfMemory', 'the host ran out of memory and the kernel ended the node'],
+  protocol: ['unknown', 'the node ended before it had said that it is ready'],
+  resources: ['notStarted', 'systemd could not set up what the unit asks for, such as a folder of its own'],
+};
+
 /** `ExecMainCode` is si_code of waitid(2): 1 exited, 2 killed, 3 dumped. */
-function whyDown(of: Shown): string {
-  const status = Number(of('ExecMainStatus'));
-  const exited = Number(of('ExecMainCode')) === 1;
-  switch (of('Result')) {
-    case 'exit-code':
-      return exited ? whyExited(status) : 'the node ended in an unknown way';
-    case 'signal':
-    case 'core-dump':
-      return describeExit({ code: null, signal: signalName(status) });
-    case 'watchdog':
-      return 'the node gave no sign of life for too long and was ended by the watchdog';
-    case 'start-limit-hit':
-      return 'it was started too often within a short time, and systemd has given up';
-    case 'timeout':
-      return 'it took too long to start or to stop and was ended by systemd';
-    case 'oom-kill':
-      return 'the host ran out of memory and the kernel ended the node';
-    case 'protocol':
-      return 'the node ended before it had said that it is ready';
-    case 'resources':
-      return 'systemd could not set up what the unit asks for, such as a folder of its own';
-    case 'success':
-      return describeExit({ code: 0, signal: null });
-    default:
-      return `systemd says: ${of('Result') || 'nothing'}`;
-  }
+function whyDown(of: Shown): Down {
+  const [result, status] = [of('Result'), Number(of('ExecMainStatus'))];
+  if (result === 'success') return whyExited(0);
+  if (result === 'exit-code') return whyExited(Number(of('ExecMainCode')) === 1 ? status : null);
+  if (result === 'signal' || result === 'core-dump')
+    return ['signal', describeExit({ code: null, signal: signalName(status) })];
+  return byResult[result] ?? ['unknown', `systemd says: ${result || 'nothing'}`];
 }
 
 function signalName(number: number): string {
@@ -114,21 +109,25 @@ function signalName(number: number): string {
  * Exit codes from 200 on are systemd's own, for failures before the program starts (systemd.exec(5), "Process exit
  * codes").
  */
-function whyExited(status: number): string {
-  if (status === EXIT_NAMESPACE) return 'a folder that the unit names is not there: is the data disk mounted?';
-  if (status === EXIT_EXEC) return 'the program that the unit names is not there or cannot be executed';
-  if (status === EXIT_USER) return 'the user that the unit names does not exist';
-  if (status >= 200) return `systemd could not start the program (exit code ${status}, see systemd.exec(5))`;
-  const why = describeExit({ code: status, signal: null });
-  return restartIsFutile.has(status) ? `${why}, with which it says that starting it again cannot help` : why;
+function whyExited(code: number | null): Down {
+  if (code !== null && code >= 200)
+    return [
+      'notStarted',
+      bySystemdCode[code] ?? `systemd could not start the program (exit code ${code}, see systemd.exec(5))`,
+    ];
+  const exit = { code, signal: null };
+  const isFutile = code !== null && restartIsFutile.has(code);
+  return [exitReasonOf(exit), describeExit(exit) + (isFutile ? FUTILE : '')];
 }
 
-const EXIT_EXEC = 203;
-const EXIT_USER = 217;
-const EXIT_NAMESPACE = 226;
+const bySystemdCode: Readonly<Record<number, string>> = {
+  203: 'the program that the unit names is not there or cannot be executed',
+  217: 'the user that the unit names does not exist',
+  226: 'a folder that the unit names is not there: is the data disk mounted?',
+};
 
 export function serviceStateOf(nodeId: string, unit: string, status: UnitStatus): ServiceState {
-  const { restarts, mainPid: pid, reason } = status;
+  const { restarts, mainPid: pid, reason, exitReason } = status;
   switch (status.state) {
     case 'absent':
       return { nodeId, state: 'stopped', pid: null, restarts, reason: `systemd knows no unit ${unit}` };
@@ -136,6 +135,6 @@ export function serviceStateOf(nodeId: string, unit: string, status: UnitStatus)
     case 'stopping':
       return { nodeId, state: pid === null ? 'restarting' : 'running', pid, restarts, reason };
     default:
-      return { nodeId, state: status.state, pid, restarts, reason };
+      return { nodeId, state: status.state, pid, restarts, reason, exitReason };
   }
 }

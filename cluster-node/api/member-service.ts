@@ -87,7 +87,7 @@ async function change(port: NodePort, wanted: ConfigurationChange, { timeoutMs }
   if (outcome.kind === 'unknown') fail(etcdErrors.timeout);
   if (outcome.kind === 'refused') {
     // Tools repeat a promotion for as long as they get exactly this error.
-    if (/is not connected|has not caught up/.test(outcome.reason)) fail(memberErrors.learnerNotReady);
+    if (outcome.refusal === 'learnerNotReady') fail(memberErrors.learnerNotReady);
     refuse(outcome.reason);
   }
   // The client's next list should show the change. A node that has removed itself cannot wait for that.

@@ -3,16 +3,16 @@
  * one answer a line, matched by `id`.
  */
 import * as z from 'zod';
-import { configurationChangeSchema, configurationSchema } from './configuration.ts';
+import { alarmKindSchema } from './alarms.ts';
+import { changeRefusalSchema, configurationChangeSchema, configurationSchema } from './configuration.ts';
+import { withEventFacts, withExitReason } from './earlier-releases.ts';
+import { exitReasonSchema } from './exit-codes.ts';
 import { activeNodeFaultSchema, nodeLeaseSchema } from './fault.ts';
 import { heldSlotsSchema, heldValueSchema, slotWindowSchema } from './held-slots.ts';
 import { nodeSampleSchema } from './sample.ts';
 
-/** The text of an `alarm` event begins with this if the alarm has ended. */
-export const ALARM_OVER = 'over: ';
-
 const nothing = z.object({});
-export const nodeEventSchema = z.object({
+export const nodeEventFields = z.object({
   /** Consecutive from 1 within one run of the node. */
   sequence: z.number().int(),
   atUnixMs: z.number(),
@@ -36,7 +36,12 @@ export const nodeEventSchema = z.object({
   memberSlot: z.number().int().nullable(),
   /** One sentence in words. */
   text: z.string(),
+  /** Only `alarm` has this. */
+  alarm: z.object({ kind: alarmKindSchema, isOver: z.boolean() }).optional(),
+  /** Only `faultInjected` and `faultEnded` have this. */
+  faultId: z.string().optional(),
 });
+export const nodeEventSchema = nodeEventFields.overwrite(withEventFacts);
 export type NodeEvent = z.infer<typeof nodeEventSchema>;
 
 /** Every admin call with the schema of its parameters and of its result. */
@@ -72,6 +77,7 @@ export const adminCalls = {
     result: z.object({
       outcome: z.enum(['changed', 'refused', 'unknown']),
       believedLeader: z.number().int(),
+      refusal: changeRefusalSchema.optional(),
       reason: z.string(),
       configuration: configurationSchema,
     }),
@@ -94,12 +100,16 @@ export type AdminResult<C extends AdminCall> = z.infer<AdminCalls[C]['result']>;
 export const adminRequestSchema = z.object({ id: z.number().int(), call: z.string(), params: z.unknown() });
 export type AdminRequest = z.infer<typeof adminRequestSchema>;
 
-export const callErrorSchema = z.object({
-  /** `starting`: the node reads its data folder and answers no call yet; the message reports its progress. */
-  kind: z.enum(['badRequest', 'notFound', 'notRunning', 'starting', 'refused', 'timeout', 'failed']),
-  message: z.string(),
-  nextStep: z.string().optional(),
-});
+export const callErrorSchema = z
+  .object({
+    /** `starting`: the node reads its data folder and answers no call yet; the message reports its progress. */
+    kind: z.enum(['badRequest', 'notFound', 'notRunning', 'starting', 'refused', 'timeout', 'failed']),
+    message: z.string(),
+    nextStep: z.string().optional(),
+    /** How the node ended, if it did not start. */
+    exitReason: exitReasonSchema.optional(),
+  })
+  .overwrite((error) => withExitReason(error, error.message));
 export type CallError = z.infer<typeof callErrorSchema>;
 
 export const adminReplySchema = z.union([

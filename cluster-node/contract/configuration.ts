@@ -106,3 +106,12 @@ export function quorumSizesOf(configuration: Configuration): NonNullable<QuorumS
   const majority = majorityOf(votersOf(configuration).length);
   return configuration.quorumSizes ?? { phase1: majority, phase2: majority };
 }
+
+/**
+ * Why a change was not made. `busy` and `learnerNotReady` pass by themselves; `invalid`: it does not fit the members;
+ * `unsafe`: the quorums would not intersect or not be reached; `unknown`: a refusal of another release.
+ */
+export const changeRefusalSchema = z
+  .enum(['notLeader', 'busy', 'learnerNotReady', 'invalid', 'unsafe', 'olderRelease', 'unknown'])
+  .catch('unknown');
+export type ChangeRefusal = z.infer<typeof changeRefusalSchema>;

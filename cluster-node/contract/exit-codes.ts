@@ -1,4 +1,6 @@
 /** Exit codes of `synod-node run`, so that its service manager can tell whether a restart helps. */
+import * as z from 'zod';
+
 export const nodeExitCodes = {
   /** Stopped on request. */
   stopped: 0,
@@ -26,6 +28,19 @@ export const nodeExitCodes = {
   entryDamaged: 10,
 } as const;
 export type NodeExitCode = (typeof nodeExitCodes)[keyof typeof nodeExitCodes];
+
+type OwnExit = keyof typeof nodeExitCodes;
+const ownExits = Object.keys(nodeExitCodes) as OwnExit[];
+
+/** How a run ended: the name of its exit code, or what the service manager saw. */
+export const exitReasonSchema = z
+  .enum([...ownExits, 'signal', 'watchdog', 'outOfMemory', 'timeout', 'startLimit', 'notStarted', 'unknown'])
+  .catch('unknown');
+export type ExitReason = z.infer<typeof exitReasonSchema>;
+
+export function exitReasonOf({ code, signal }: { code: number | null; signal: string | null }): ExitReason {
+  return signal === null ? (ownExits.find((name) => nodeExitCodes[name] === code) ?? 'unknown') : 'signal';
+}
 
 /** Exit codes after which a restart cannot help, so the supervisor or systemd leaves the node down. */
 export const restartIsFutile: ReadonlySet<number> = new Set([

@@ -1,10 +1,13 @@
 /** How a node asks the leader for a change of the members, and the answer. These are not Paxos messages. */
 import * as z from 'zod';
-import { configurationChangeSchema, memberSchema } from './configuration.ts';
+import { changeRefusalSchema, configurationChangeSchema, memberSchema } from './configuration.ts';
+import { changeRefusalIn } from './earlier-releases.ts';
 
 const changeOutcomeSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('changed'), members: z.array(memberSchema) }),
-  z.object({ kind: z.literal('refused'), reason: z.string() }),
+  z
+    .object({ kind: z.literal('refused'), refusal: changeRefusalSchema.optional(), reason: z.string() })
+    .overwrite((refused) => ({ refusal: changeRefusalIn(refused.reason), ...refused })),
   z.object({ kind: z.literal('notLeader') }),
   /** The change may still be decided. */
   z.object({ kind: z.literal('unknown') }),

@@ -3,6 +3,8 @@
  * Files and pages hold figures by position, so add new ones at the end of their list.
  */
 import * as z from 'zod';
+import { nodeEventFields } from './admin.ts';
+import { withEventFacts } from './earlier-releases.ts';
 
 /** How the values of several seconds become one. */
 export type Combination = 'last' | 'max' | 'mean' | 'sum';
@@ -137,7 +139,7 @@ export type RecorderEventKind =
   | 'snapshotFetched'
   | 'recordLost';
 
-export const recordedEventSchema = z.object({
+export const recordedEventFields = z.object({
   /** For an event with a duration, this is its end. */
   atUnixMs: z.number(),
   /** A `RecorderEventKind`, a kind of `NodeEvent`, or a kind of a later release. */
@@ -153,10 +155,9 @@ export const recordedEventSchema = z.object({
   exitCode: z.number().optional(),
   /** Fields of a `NodeEvent`, as the admin socket gives them. */
   boot: z.number().optional(),
-  sequence: z.number().optional(),
-  ballot: z.number().nullable().optional(),
-  memberSlot: z.number().nullable().optional(),
+  ...nodeEventFields.omit({ atUnixMs: true, kind: true, text: true }).partial().shape,
 });
+export const recordedEventSchema = recordedEventFields.overwrite(withEventFacts);
 export type RecordedEvent = z.infer<typeof recordedEventSchema>;
 
 export const recordingRequestSchema = z.object({ fromUnixMs: z.number(), toUnixMs: z.number() });

@@ -2,6 +2,9 @@
  * What an agent reports once a second. A figure that could not be read is null (unknown), never zero.
  */
 import * as z from 'zod';
+import { alarmSchema, stops } from './alarms.ts';
+import { alarmKindIn, withExitReason } from './earlier-releases.ts';
+import { exitReasonSchema } from './exit-codes.ts';
 import { drivesSchema, hardwareSchema } from './hardware.ts';
 
 const ratio = z.number().min(0).max(1);
@@ -26,8 +29,7 @@ export const peerSampleSchema = z.object({
   decidedUpTo: z.number().int().min(0),
 });
 
-/** A node's own claims about itself and the cluster, at one moment. */
-export const nodeSampleSchema = z.object({
+const nodeClaimsSchema = z.object({
   nodeId: z.string(),
   memberSlot: z.number().int(),
   version: z.string(),
@@ -42,10 +44,7 @@ export const nodeSampleSchema = z.object({
   decidedUpTo: z.number().int().min(0),
   appliedUpTo: z.number().int().min(0),
   quorumConnected: z.boolean(),
-  /**
-   * It promises and accepts; false: its disk accepts no writes, as an alarm says. Nodes of earlier releases do not
-   * report this.
-   */
+  /** It promises and accepts; false: its disk accepts no writes, as an alarm says. */
   votes: z.boolean().default(true),
   /** In force at this node. */
   configuration: z.object({
@@ -59,7 +58,9 @@ export const nodeSampleSchema = z.object({
   faultySlots: z.number().int().min(0),
   /** The newest snapshot on disk covers everything up to this slot; 0: there is none. */
   snapshotSlot: z.number().int().min(0),
-  /** What is wrong with this node now, in words; empty when nothing is. */
+  /** What is wrong with this node now; empty when nothing is. */
+  activeAlarms: z.array(alarmSchema).default([]),
+  /** The texts of `activeAlarms`. Nodes of earlier releases send only these. */
   alarms: z.array(z.string()),
   /** Revision of the key-value machine. */
   revision: z.number().int().min(0),
@@ -83,6 +84,13 @@ export const nodeSampleSchema = z.object({
   residentBytes: nullableCount,
   peers: z.array(peerSampleSchema),
   faults: z.array(z.object({ faultId: z.string(), remainingMs: z.number().min(0) })),
+});
+
+/** A node's own claims about itself and the cluster, at one moment. */
+export const nodeSampleSchema = nodeClaimsSchema.overwrite((sample) => {
+  if (sample.activeAlarms.length === sample.alarms.length) return sample;
+  const activeAlarms = sample.alarms.map((text) => ({ kind: alarmKindIn(text), text }));
+  return { ...sample, activeAlarms, votes: sample.votes && !stops(activeAlarms, 'votes') };
 });
 export type NodeSample = z.infer<typeof nodeSampleSchema>;
 
@@ -135,15 +143,19 @@ export const hostSampleSchema = z.object({
 export type HostSample = z.infer<typeof hostSampleSchema>;
 
 /** State of the process as the service manager on the host sees it. */
-export const serviceStateSchema = z.object({
-  nodeId: z.string(),
-  state: z.enum(['running', 'stopped', 'restarting', 'failed', 'unknown']),
-  pid: z.number().int().nullable(),
-  /** How often the service manager has started it again since the last requested start. */
-  restarts: z.number().int().min(0),
-  /** Why it is not running, or runs but does not answer yet, in words; null when it does or when it was stopped on request. */
-  reason: z.string().nullable(),
-});
+export const serviceStateSchema = z
+  .object({
+    nodeId: z.string(),
+    state: z.enum(['running', 'stopped', 'restarting', 'failed', 'unknown']),
+    pid: z.number().int().nullable(),
+    /** How often the service manager has started it again since the last requested start. */
+    restarts: z.number().int().min(0),
+    /** Why it is not running, or runs but does not answer yet, in words; null when it does or when it was stopped on request. */
+    reason: z.string().nullable(),
+    /** How its last run ended, while it is down for that. */
+    exitReason: exitReasonSchema.optional(),
+  })
+  .overwrite((service) => withExitReason(service, service.reason ?? ''));
 export type ServiceState = z.infer<typeof serviceStateSchema>;
 
 /** One second on one host. `capturedAtUnixMs` is the host's own clock. */

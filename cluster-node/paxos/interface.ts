@@ -6,7 +6,7 @@
  * may only happen once every record with sequence ≤ n is on disk.
  */
 import type { Ballot, MemberSlot, Slot } from '../contract/ballot.ts';
-import type { Configuration, ConfigurationChange } from '../contract/configuration.ts';
+import type { ChangeRefusal, Configuration, ConfigurationChange } from '../contract/configuration.ts';
 import type { Entry, FaultySlot, NodeHealth, PeerMessage, RequestId } from '../contract/peer.ts';
 
 export const DEFAULT_UNDECIDED_BYTES = 64 * 1024 * 1024;
@@ -94,7 +94,7 @@ export type Input =
     }
   /**
    * Asks this node, which must lead, for the next configuration. Ends with a `configurationChanged` event or `reconfigureRefused`. A
-   * refusal is final, unless its reason is that leadership was lost meanwhile: then the change may still come into force.
+   * refusal is final, except `leadershipLost`: then the change may still come into force.
    */
   | { readonly kind: 'reconfigure'; readonly change: ConfigurationChange }
   /**
@@ -147,7 +147,12 @@ export type CoreEvent =
   | { readonly kind: 'transferFailed'; readonly target: MemberSlot; readonly reason: string }
   /** From the next slot on this configuration is in force here. Comes after the `deliver` of its stop entry. */
   | { readonly kind: 'configurationChanged'; readonly configuration: Configuration; readonly slot: Slot }
-  | { readonly kind: 'reconfigureRefused'; readonly change: ConfigurationChange; readonly reason: string }
+  | {
+      readonly kind: 'reconfigureRefused';
+      readonly change: ConfigurationChange;
+      readonly refusal: ChangeRefusal | 'leadershipLost';
+      readonly reason: string;
+    }
   /** The leader hands over because its own disk or event loop is much worse than the target's. */
   | { readonly kind: 'handingOver'; readonly target: MemberSlot; readonly reason: 'slowDisk' | 'slowLoop' | 'diskFull' }
   /** A promise from `from` reported an accepted value in a slot too far above all others; it was dropped. */

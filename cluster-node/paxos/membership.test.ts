@@ -80,7 +80,7 @@ describe('a stop entry', () => {
     expect(cluster.change(leader, ADD_FOURTH)).toBeNull();
     cluster.propose(others[0] as number, 'meanwhile', 1);
     cluster.run(4 * ELECTION_TIMEOUT_MS);
-    expect(cluster.events(leader, 'reconfigureRefused').at(-1)?.reason).toContain('leadership was lost');
+    expect(cluster.events(leader, 'reconfigureRefused').at(-1)?.refusal).toBe('leadershipLost');
     cluster.cut.clear();
     cluster.run(1000);
     expect(cluster.status(leader).configuration.configId).toBe(1);

@@ -6,7 +6,7 @@
  * a ballot and a phase 1 of its own.
  */
 import type { Ballot, MemberSlot, Slot } from '../contract/ballot.ts';
-import type { ConfigurationChange } from '../contract/configuration.ts';
+import type { ChangeRefusal, ConfigurationChange } from '../contract/configuration.ts';
 import type { Nack, PromiseMessage, RequestId } from '../contract/peer.ts';
 import type { Acceptor } from './acceptor.ts';
 import { Candidacy } from './candidacy.ts';
@@ -169,22 +169,26 @@ export class Proposer {
   onReconfigureAsked(change: ConfigurationChange): void {
     const { out, log, peers, membership, options, election } = this.#parts;
     const { leadership } = this;
-    const refuse = (reason: string) => out.event({ kind: 'reconfigureRefused', change, reason });
+    const refuse = (refusal: ChangeRefusal, reason: string) =>
+      out.event({ kind: 'reconfigureRefused', change, refusal, reason });
     if (leadership === null) {
       const { leader } = election;
-      return refuse(leader === 0 ? 'no leader is known here' : `${membership.nameOf(leader)} leads, not this node`);
+      return refuse(
+        'notLeader',
+        leader === 0 ? 'no leader is known here' : `${membership.nameOf(leader)} leads, not this node`,
+      );
     }
-    if (this.#transfer !== null) return refuse('leadership is being handed over');
-    if (leadership.isStopping) return refuse('another change is under way');
+    if (this.#transfer !== null) return refuse('busy', 'leadership is being handed over');
+    if (leadership.isStopping) return refuse('busy', 'another change is under way');
     if (log.decidedUpTo < leadership.recoveredUpTo)
-      return refuse('this leader has not yet decided the slots left by earlier leaders: try again in a moment');
+      return refuse('busy', 'this leader has not yet decided the slots left by earlier leaders: try again in a moment');
     const plan = planChange(membership.configuration, change, {
       leader: options.self,
       isPresent: (member) => peers.isPresent(member, out.nowMs),
       decidedUpTo: log.decidedUpTo,
       durableUpTo: (member) => leadership.durableUpTo(member),
     });
-    if (plan.kind === 'refused') return refuse(plan.reason);
+    if (plan.kind === 'refused') return refuse(plan.refusal, plan.reason);
     this.#change = change;
     leadership.stop(plan.configuration);
   }
@@ -291,7 +295,7 @@ export class Proposer {
     out.event({ kind: 'steppedDown', ballot: leadership.ballot, reason: isHandedOver ? 'transfer' : reason });
     if (this.#change !== null) {
       const why = 'leadership was lost before the change was decided; it may still come into force';
-      out.event({ kind: 'reconfigureRefused', change: this.#change, reason: why });
+      out.event({ kind: 'reconfigureRefused', change: this.#change, refusal: 'leadershipLost', reason: why });
     }
     this.#change = null;
     confirmation.fail();

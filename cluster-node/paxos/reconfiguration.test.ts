@@ -5,6 +5,7 @@ import {
   firstConfiguration,
   votersOf,
 } from '../contract/configuration.ts';
+import { changeRefusalIn } from '../contract/earlier-releases.ts';
 import { exampleMember } from '../simulator/example-member.ts';
 import { type LeaderView, MAX_PROMOTION_LAG_SLOTS, type Plan, planChange } from './reconfiguration.ts';
 
@@ -117,3 +118,13 @@ describe('a change is refused', () => {
     expect(refusal(THREE, change(3, 2), { isPresent: (member) => member !== 3 })).toContain('needs 3 of its 3');
   });
 });
+
+it.each([{ isPresent: () => false }, { durableUpTo: () => 0 }])(
+  'tells that a learner is not ready, also to a node of an earlier release, which reads the words',
+  (around) => {
+    const promotion = { kind: 'promote', memberSlot: 4 } as const;
+    expect(planChange(withLearner, promotion, { ...FINE, ...around })).toMatchObject({ refusal: 'learnerNotReady' });
+    expect(changeRefusalIn(refusal(withLearner, promotion, around))).toBe('learnerNotReady');
+    expect(planChange(withFour, promotion, { ...FINE, ...around })).toMatchObject({ refusal: 'invalid' });
+  },
+);

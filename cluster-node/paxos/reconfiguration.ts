@@ -6,6 +6,7 @@
  */
 import { MAX_MEMBER_SLOT, type MemberSlot, type Slot } from '../contract/ballot.ts';
 import {
+  type ChangeRefusal,
   type Configuration,
   type ConfigurationChange,
   type Member,
@@ -31,12 +32,17 @@ export interface LeaderView {
 
 export type Plan =
   | { readonly kind: 'next'; readonly configuration: Configuration }
-  | { readonly kind: 'refused'; readonly reason: string };
+  | { readonly kind: 'refused'; readonly refusal: ChangeRefusal; readonly reason: string };
+
+const refused = (refusal: ChangeRefusal, reason: string): Plan => ({ kind: 'refused', refusal, reason });
 
 /** The configuration that this change leads to, or the reason why it must not be made now. */
 export function planChange(now: Configuration, change: ConfigurationChange, around: LeaderView): Plan {
   const obstacle = obstacleTo(now, change, around);
-  if (obstacle !== null) return { kind: 'refused', reason: obstacle };
+  if (obstacle !== null) return refused('invalid', obstacle);
+  const learner = now.members.find(({ memberSlot }) => change.kind === 'promote' && memberSlot === change.memberSlot);
+  const lack = learner ? lackOfLearner(learner, around) : null;
+  if (lack !== null) return refused('learnerNotReady', lack);
   const members = membersAfter(now, change);
   const voters = members.filter(({ role }) => role === 'voter').map(({ memberSlot }) => memberSlot);
   const asked = change.kind === 'setQuorums' ? change.quorumSizes : now.quorumSizes;
@@ -45,7 +51,7 @@ export function planChange(now: Configuration, change: ConfigurationChange, arou
   const configuration = { configId: now.configId + 1, members, quorumSizes, nextMemberSlot };
   if (change.kind === 'addLearner') return { kind: 'next', configuration };
   const flaw = flawOfSizes(now, configuration) ?? absenceIn(configuration, around);
-  return flaw === null ? { kind: 'next', configuration } : { kind: 'refused', reason: flaw };
+  return flaw === null ? { kind: 'next', configuration } : refused('unsafe', flaw);
 }
 
 function obstacleTo(now: Configuration, change: ConfigurationChange, around: LeaderView): string | null {
@@ -53,7 +59,7 @@ function obstacleTo(now: Configuration, change: ConfigurationChange, around: Lea
     case 'addLearner':
       return obstacleToAdding(now, change.member);
     case 'promote':
-      return obstacleToPromoting(now, change.memberSlot, around);
+      return obstacleToPromoting(now, change.memberSlot);
     case 'remove':
       return obstacleToRemoving(now, change.memberSlot, around);
     case 'setQuorums':
@@ -71,12 +77,15 @@ function obstacleToAdding({ members, nextMemberSlot }: Configuration, added: Omi
   return null;
 }
 
-function obstacleToPromoting(now: Configuration, memberSlot: MemberSlot, around: LeaderView): string | null {
+function obstacleToPromoting(now: Configuration, memberSlot: MemberSlot): string | null {
   const member = now.members.find((candidate) => candidate.memberSlot === memberSlot);
   if (member === undefined) return `there is no member ${memberSlot} in configuration ${now.configId}`;
-  if (member.role === 'voter') return `${nameOf(member)} is a voter already`;
-  if (!around.isPresent(memberSlot)) return `${nameOf(member)} is not connected to the leader`;
-  const lag = around.decidedUpTo - around.durableUpTo(memberSlot);
+  return member.role === 'voter' ? `${nameOf(member)} is a voter already` : null;
+}
+
+function lackOfLearner(member: Member, around: LeaderView): string | null {
+  if (!around.isPresent(member.memberSlot)) return `${nameOf(member)} is not connected to the leader`;
+  const lag = around.decidedUpTo - around.durableUpTo(member.memberSlot);
   if (lag <= MAX_PROMOTION_LAG_SLOTS) return null;
   return `${nameOf(member)} has not caught up: it lacks ${lag} decided slots, at most ${MAX_PROMOTION_LAG_SLOTS} are allowed`;
 }

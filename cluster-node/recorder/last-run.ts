@@ -2,7 +2,7 @@
  * How a node's newest run ended. A killed process cannot record that, so it is inferred from its last lines and the
  * kernel's counters.
  */
-import { nodeExitCodes } from '../contract/exit-codes.ts';
+import { exitReasonOf, nodeExitCodes } from '../contract/exit-codes.ts';
 import { type RunEnd, unpack } from '../contract/recording.ts';
 import { type Stamp, stampNow } from './format.ts';
 import { oomKillsNow } from './host-figures.ts';
@@ -48,6 +48,6 @@ export async function readLastRun(
 /** Follows the node's name. */
 export function exitInWords(exitCode: number): string {
   if (exitCode === nodeExitCodes.stopped) return 'was stopped';
-  const name = Object.entries(nodeExitCodes).find(([, code]) => code === exitCode)?.[0] ?? 'unknown';
+  const name = exitReasonOf({ code: exitCode, signal: null });
   return `ended itself with exit code ${exitCode} (${name.replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`)})`;
 }

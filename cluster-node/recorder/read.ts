@@ -5,7 +5,7 @@ import {
   type RecordedEvent,
   type RecordingPage,
   type RecordingRequest,
-  recordedEventSchema,
+  recordedEventFields,
 } from '../contract/recording.ts';
 import {
   contentOf,
@@ -22,7 +22,7 @@ import {
 
 /** The two clocks of a stamp are not read at the same moment. A smaller difference is not a clock step. */
 const SAME_CLOCK_MS = 250;
-const eventSchema = recordedEventSchema.omit({ atUnixMs: true });
+const eventSchema = recordedEventFields.omit({ atUnixMs: true });
 
 export interface Line {
   readonly track: Track;
@@ -54,7 +54,7 @@ export async function readRecording(
   const events = await read('events');
   // A pause shows in the sample after it, and the end of a run in the start of the next. Both may come long after the
   // requested range.
-  const after = [samples, events.filter(({ text }) => text.includes('"runBegan"'))].flatMap(
+  const after = [samples, events.filter(({ text: json }) => json.includes('"kind":"runBegan"'))].flatMap(
     (lines) => lines.find(({ atUnixMs }) => atUnixMs > toUnixMs) ?? [],
   );
   const within = [...samples, ...events].filter(({ atUnixMs }) => atUnixMs >= fromUnixMs && atUnixMs <= toUnixMs);

@@ -3,6 +3,7 @@ import { createServer, type Server, type Socket } from 'node:net';
 import * as z from 'zod';
 import { LineSplitter } from '../api/line-splitter.ts';
 import { type AdminReply, adminRequestSchema } from '../contract/admin.ts';
+import { exitReasonSchema } from '../contract/exit-codes.ts';
 import { processIdentitySchema } from './process-identity.ts';
 import { CallFailedError, callSocket } from './socket-call.ts';
 
@@ -23,6 +24,7 @@ export const supervisorStatusSchema = z.object({
    */
   isFailing: z.boolean().default(false),
   reason: z.string().nullable(),
+  exitReason: exitReasonSchema.optional(),
 });
 export type SupervisorStatus = z.infer<typeof supervisorStatusSchema>;
 

@@ -6,6 +6,7 @@
 import type { ChildProcess } from 'node:child_process';
 import { closeSync } from 'node:fs';
 import { join } from 'node:path';
+import { type ExitReason, exitReasonOf } from '../contract/exit-codes.ts';
 import { nodeLayout } from '../contract/host-layout.ts';
 import type { SupervisorStatus } from './control.ts';
 import { readDowntimeSync } from './downtime-note.ts';
@@ -53,6 +54,7 @@ export class NodeKeeper {
   #life: Life | null = null;
   #state: SupervisorStatus['state'] = 'restarting';
   #reason: string | null = null;
+  #exitReason: ExitReason | undefined;
   #restarts = 0;
   #fastExits = 0;
   #isFailing = false;
@@ -71,6 +73,7 @@ export class NodeKeeper {
       restarts: this.#restarts,
       isFailing: this.#isFailing,
       reason: this.#reason,
+      exitReason: this.#reason === null ? undefined : this.#exitReason,
     };
   }
 
@@ -195,11 +198,13 @@ export class NodeKeeper {
       livedMs,
       onRequest: life.endRequested || fault?.node.pid === life.identity.pid,
     });
+    this.#exitReason = exitReasonOf(exit);
     this.#carryOut(decision, lastLines);
   }
 
   #failToStart(error: Error): void {
     if (this.#state === 'stopping') return;
+    this.#exitReason = 'notStarted';
     const why = `the node cannot be started: ${error.message}`;
     if (!passingCodes.has((error as NodeJS.ErrnoException).code)) this.#fail(why);
     else this.#carryOut(restartAfterFastExit(this.#options.policy, this.#fastExits + 1, why), []);

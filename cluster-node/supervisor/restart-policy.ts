@@ -4,7 +4,7 @@
  * disk space, a port in use) are temporary and a cluster must heal by itself. Only a node whose exit code says that a
  * restart cannot help is left down.
  */
-import { nodeExitCodes, restartIsFutile } from '../contract/exit-codes.ts';
+import { exitReasonOf, restartIsFutile } from '../contract/exit-codes.ts';
 
 export interface RestartPolicy {
   /** A run shorter than this counts as a fast exit. */
@@ -43,13 +43,14 @@ export type RestartDecision =
     }
   | { readonly kind: 'giveUp'; readonly why: string };
 
+/** Follows the description of an exit after which the node is left down. */
+export const FUTILE = ', with which it says that starting it again cannot help';
+
 /** `fastExits` is how many consecutive runs before this one were fast exits. */
 export function decideRestart(policy: RestartPolicy, fastExits: number, exit: NodeExit): RestartDecision {
   const why = describeExit(exit);
   if (exit.onRequest) return { kind: 'restart', afterMs: 0, fastExits: 0, isFailing: false, why };
-  if (exit.code !== null && policy.fatalExitCodes.has(exit.code)) {
-    return { kind: 'giveUp', why: `${why}, with which it says that starting it again cannot help` };
-  }
+  if (exit.code !== null && policy.fatalExitCodes.has(exit.code)) return { kind: 'giveUp', why: why + FUTILE };
   if (exit.livedMs >= policy.fastExitMs) return { kind: 'restart', afterMs: 0, fastExits: 0, isFailing: false, why };
   return restartAfterFastExit(policy, fastExits + 1, why);
 }
@@ -67,6 +68,6 @@ export function describeExit(exit: Pick<NodeExit, 'code' | 'signal'>): string {
   if (exit.signal !== null) return `the node was ended by ${exit.signal}`;
   if (exit.code === null) return 'the node ended in an unknown way';
   // The exit code's name says what is wrong even if a full disk lost the log.
-  const name = Object.entries(nodeExitCodes).find(([, code]) => code === exit.code)?.[0];
-  return `the node exited with code ${exit.code}${name ? ` (${name})` : ''}`;
+  const name = exitReasonOf(exit);
+  return `the node exited with code ${exit.code}${name === 'unknown' ? '' : ` (${name})`}`;
 }

@@ -18,7 +18,7 @@ it('adds nothing to other failures', () => {
 
 it('adds each command once, for the same state folder, with names quoted and placeholders for missing ones', () => {
   const remedy: Remedy = { kind: 'replaceNode', cluster: 'orders', node: 'odd name' };
-  const failure = { kind: 'unreachable', nextStep: 'Replace it.', remedies: [remedy, remedy] };
+  const failure = { kind: 'unreachable' as const, nextStep: 'Replace it.', remedies: [remedy, remedy] };
   const nextStep = withHints(failure, ['--state', 'dir', 'cluster', 'status']);
   expect(nextStep).toBe(
     "Replace it.\nTo replace the node: synod --state dir cluster replace-node orders 'odd name' HOST",

@@ -62,7 +62,7 @@ const byRemedy: Readonly<Record<Remedy['kind'], (names: Names) => Hint>> = {
   setPrometheus: () => ['To set the address', ['history', 'prometheus', 'URL']],
 };
 
-const byFailure: Readonly<Record<string, Hint>> = {
+const byFailure: Readonly<Partial<Record<Failure['kind'], Hint>>> = {
   authoritiesDiffer: ['Run', { '--authority': 'FINGERPRINT' }],
   fileExists: ['To replace a regular file', { '--force': true }],
   notAgreed: ['To accept it', { '--accept-outage': true }],

@@ -4,9 +4,11 @@
  */
 import * as z from 'zod';
 import { clusterSettingsSchema } from '../../cluster-node/contract/cluster-settings.ts';
+import { exitReasonSchema } from '../../cluster-node/contract/exit-codes.ts';
 import { faultKindSchema, linkSchema } from '../../cluster-node/contract/fault.ts';
 import { hostSampleSchema, nodeSampleSchema, serviceStateSchema } from '../../cluster-node/contract/sample.ts';
 import { addressSchema, givenAddressSchema } from './address.ts';
+import type { FailureKind } from './failure-kinds.ts';
 import { givenJumpsSchema, hostAuthSchema, jumpsSchema, transportSchema } from './login.ts';
 import { remediesSchema } from './remedies.ts';
 
@@ -33,7 +35,8 @@ export const folderSchema = z
 
 /** A failure with everything the operator needs: host, command, output and next step. */
 export const failureSchema = z.object({
-  kind: z.string(),
+  /** The kind of another release is kept as it is. It equals none of ours. */
+  kind: z.string() as z.ZodType<FailureKind, FailureKind>,
   message: z.string(),
   host: z.string().nullable(),
   step: z.string().nullable(),
@@ -43,6 +46,8 @@ export const failureSchema = z.object({
   stderr: z.string().nullable(),
   nextStep: z.string(),
   remedies: remediesSchema,
+  /** How a node ended that did not start. */
+  exitReason: exitReasonSchema.optional(),
 });
 export type Failure = z.infer<typeof failureSchema>;
 
@@ -275,6 +280,8 @@ export const operationStepSchema = z.object({
   hostId: hostIdSchema.nullable(),
   host: z.string().nullable(),
   step: z.string(),
+  /** For a step of a drill: what it is, such as "restart". */
+  verb: z.string().optional(),
   state: stepStateSchema,
   detail: z.string().nullable(),
   /** From 0 to 1 while running, if known. */

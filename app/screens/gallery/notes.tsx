@@ -7,7 +7,7 @@ import { Fold } from '../../ui/fold.tsx';
 import { Sentences } from '../../ui/sentences.tsx';
 
 const failure: Failure = {
-  kind: 'command',
+  kind: 'commandFailed',
   message: 'node-2 did not start within 10 s.',
   host: 'db2',
   step: 'start',

@@ -38,7 +38,7 @@ export function adminHandlers(parts: AdminParts): AdminHandlers {
       const active = faults.inject(lease);
       const what = describeFault(lease.fault, (member) => membership.nameOf(member));
       const text = `fault ${lease.faultId} for ${lease.ttlMs} ms: ${what}`;
-      eventLog.record({ kind: 'faultInjected', text });
+      eventLog.record({ kind: 'faultInjected', faultId: lease.faultId, text });
       return active;
     },
     healFault: ({ faultId }) => ({ healed: faults.heal(faultId) }),

@@ -30,6 +30,11 @@ import type { StateKeeper } from '../state/state-keeper.ts';
 /** Maximum number of client requests that may wait at this node; further ones are told to try later. */
 const MAX_PENDING_CALLS = 20_000;
 
+export const activatedAlarm = {
+  kind: 'activated',
+  text: 'puts are refused because a client has activated an alarm; etcdctl alarm disarm ends it',
+} as const;
+
 export interface ClientPortParts {
   readonly config: Pick<NodeConfig, 'clusterId' | 'electionTimeoutMs' | 'autoCompaction'>;
   readonly self: MemberAddress;
@@ -84,12 +89,9 @@ export class ClientPort implements NodePort {
     this.#leases.tick(nowMs, leads);
     this.#compactor?.tick(nowMs, leads);
     const { alarms } = this.#parts;
-    if (this.machine.admin.alarms.length === 0) alarms.clear('activated', "a client's alarm was disarmed");
-    else
-      alarms.raise(
-        'activated',
-        'puts are refused because a client has activated an alarm; etcdctl alarm disarm ends it',
-      );
+    if (this.machine.admin.alarms.length === 0)
+      alarms.clear({ kind: 'activated', text: "a client's alarm was disarmed" });
+    else alarms.raise(activatedAlarm);
   }
 
   get clusterId(): string {

@@ -1,28 +1,33 @@
 /** Current problems of this node. An alarm is reported once, stays until it is cleared, and says what to do. */
+import type { Alarm } from '../../contract/alarms.ts';
+import type { EventLog } from './event-log.ts';
+import { alarmEvent } from './event-text.ts';
+
 export class Alarms {
-  readonly #active = new Map<string, string>();
-  readonly #onRaised: (text: string) => void;
-  readonly #onCleared: (text: string) => void;
+  readonly #active = new Map<string, Alarm>();
+  readonly #eventLog: Pick<EventLog, 'record'>;
 
-  constructor(options: { readonly onRaised: (text: string) => void; readonly onCleared: (text: string) => void }) {
-    this.#onRaised = options.onRaised;
-    this.#onCleared = options.onCleared;
+  constructor(eventLog: Pick<EventLog, 'record'>) {
+    this.#eventLog = eventLog;
   }
 
-  /** `key` identifies the problem, `text` describes it in a sentence. Raising an active alarm again only changes its text. */
-  raise(key: string, text: string): void {
-    const isNew = !this.#active.has(key);
-    this.#active.set(key, text);
-    if (isNew) this.#onRaised(text);
+  /** Kind and member identify the problem. Raising an active alarm again only changes its text. */
+  raise(alarm: Alarm): void {
+    const isNew = !this.#active.has(keyOf(alarm));
+    this.#active.set(keyOf(alarm), alarm);
+    if (isNew) this.#eventLog.record(alarmEvent(alarm));
   }
 
-  /** `text` says in a sentence that the problem is over. */
-  clear(key: string, text: string): void {
-    if (this.#active.delete(key)) this.#onCleared(text);
+  /** The text says that the problem is over. */
+  clear(alarm: Alarm): void {
+    if (this.#active.size > 0 && this.#active.delete(keyOf(alarm)))
+      this.#eventLog.record(alarmEvent(alarm, { isOver: true }));
   }
 
   /** Oldest first. */
-  list(): string[] {
+  list(): Alarm[] {
     return [...this.#active.values()];
   }
 }
+
+const keyOf = ({ kind, memberSlot }: Alarm) => `${kind} ${memberSlot}`;

@@ -4,10 +4,10 @@ import type { NodeEvent } from '../../contract/admin.ts';
 import type { MemberSlot } from '../../contract/ballot.ts';
 import { LineLimit } from '../../net/line-limit.ts';
 import type { CoreEvent } from '../../paxos/interface.ts';
-import { type Damage, damagesInWords } from '../../storage/log/damage.ts';
+import { type Damage, damageAlarms } from '../../storage/log/damage.ts';
 import type { NodeMeters } from '../telemetry/sample.ts';
 import { EventRing } from './event-ring.ts';
-import { nodeEventOf } from './event-text.ts';
+import { alarmEvent, nodeEventOf } from './event-text.ts';
 
 /** Limit for events that other nodes can cause with every message. */
 const COMPLAINTS = { atMost: 20, perMs: 10_000 };
@@ -31,7 +31,7 @@ export class EventLog {
     this.#nameOf = options.nameOf;
   }
 
-  record(event: Pick<NodeEvent, 'kind' | 'text'> & Partial<Pick<NodeEvent, 'ballot' | 'memberSlot'>>): void {
+  record(event: Pick<NodeEvent, 'kind' | 'text'> & Partial<Omit<NodeEvent, 'sequence' | 'atUnixMs'>>): void {
     const added = this.#events.add({ ballot: null, memberSlot: null, ...event });
     const { sequence, kind, ballot, memberSlot, text } = added;
     this.#logger.info({ event: kind, sequence, ballot, memberSlot }, text);
@@ -58,9 +58,9 @@ export class EventLog {
    * they raise no alarm.
    */
   onDamages(damages: readonly Damage[], isDataMissing: boolean): void {
-    for (const text of damagesInWords(damages))
-      if (isDataMissing) this.record({ kind: 'alarm', text });
-      else this.#logger.warn(`nothing to repair, no data is missing; ${text}`);
+    for (const alarm of damageAlarms(damages))
+      if (isDataMissing) this.record(alarmEvent(alarm));
+      else this.#logger.warn(`nothing to repair, no data is missing; ${alarm.text}`);
   }
 
   /** A protocol event. */

@@ -1,7 +1,10 @@
 /** Protocol events in words, for the log and the console's timeline. */
 import type { NodeEvent } from '../../contract/admin.ts';
+import type { Alarm } from '../../contract/alarms.ts';
 import { ballotMemberSlot, formatBallot, type MemberSlot } from '../../contract/ballot.ts';
 import type { CoreEvent } from '../../paxos/interface.ts';
+
+type Told = Omit<NodeEvent, 'sequence' | 'atUnixMs'>;
 
 const stepDownReasons = {
   noQuorum: 'it does not hear a quorum any more',
@@ -26,10 +29,7 @@ const changeTexts = {
 const healthTexts = { slowDisk: 'its disk is slow', slowLoop: 'its event loop is late', diskFull: 'its disk is full' };
 
 /** `nameOf` returns a member's display name. */
-export function nodeEventOf(
-  event: CoreEvent,
-  nameOf: (member: MemberSlot) => string,
-): Omit<NodeEvent, 'sequence' | 'atUnixMs'> {
+export function nodeEventOf(event: CoreEvent, nameOf: (member: MemberSlot) => string): Told {
   switch (event.kind) {
     case 'electionStarted': {
       const why = electionReasons[event.reason];
@@ -71,23 +71,22 @@ export function nodeEventOf(
       const text = `hands leadership to ${nameOf(event.target)}: ${healthTexts[event.reason]}`;
       return { kind: event.kind, ballot: null, memberSlot: event.target, text };
     }
-    case 'absurdPromise':
-      return {
-        kind: 'alarm',
-        ballot: null,
-        memberSlot: event.from,
-        text:
-          `the promise of ${nameOf(event.from)} was dropped: it names slot ${event.slot}, far above all others that it has. ` +
-          'Inspect its data folder; if this continues, replace the node',
-      };
-    case 'digestMismatch':
-      return {
-        kind: 'alarm',
-        ballot: null,
-        memberSlot: event.from,
-        text: `the value of slot ${event.slot} came damaged from ${nameOf(event.from)} and was dropped`,
-      };
+    case 'absurdPromise': {
+      const text =
+        `the promise of ${nameOf(event.from)} was dropped: it names slot ${event.slot}, far above all others that it has. ` +
+        'Inspect its data folder; if this continues, replace the node';
+      return alarmEvent({ kind: 'peerMessage', memberSlot: event.from, text });
+    }
+    case 'digestMismatch': {
+      const text = `the value of slot ${event.slot} came damaged from ${nameOf(event.from)} and was dropped`;
+      return alarmEvent({ kind: 'peerMessage', memberSlot: event.from, text });
+    }
   }
+}
+
+export function alarmEvent({ kind, memberSlot, text }: Alarm, { isOver } = { isOver: false }): Told {
+  const alarm = { kind, isOver };
+  return { kind: 'alarm', alarm, ballot: null, memberSlot: memberSlot ?? null, text: isOver ? `over: ${text}` : text };
 }
 
 function about<K extends CoreEvent['kind']>({ kind, ballot }: { readonly kind: K; readonly ballot: number }) {

@@ -29,9 +29,9 @@ export class LogDisk {
   onStalled(isStalled: boolean, error: unknown): void {
     const { dataDir, alarms, logger } = this.#parts;
     this.isFull = isStalled;
-    if (!isStalled) return alarms.clear('diskFull', `there is room for the log in ${dataDir} again`);
+    if (!isStalled) return alarms.clear({ kind: 'diskFull', text: `there is room for the log in ${dataDir} again` });
     logger.error({ err: error }, `no space left for the log in ${dataDir}`);
     const text = `no space left for the log in ${dataDir}: this node votes for nothing until there is room; free some space`;
-    alarms.raise('diskFull', text);
+    alarms.raise({ kind: 'diskFull', text });
   }
 }

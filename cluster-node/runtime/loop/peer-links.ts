@@ -122,9 +122,9 @@ export class PeerLinks {
     const { membership, disks, alarms } = this.#parts;
     const nowMs = performance.now();
     membership.change({ configuration, fromSlot }, nowMs);
-    for (const member of disks.keep(membership.slots))
-      for (const trouble of ['disk', 'log', 'release'])
-        alarms.clear(`${trouble}-${member}`, `${membership.nameOf(member)} is no longer a member`);
+    for (const memberSlot of disks.keep(membership.slots))
+      for (const kind of ['peerDisk', 'peerLog', 'peerRelease'] as const)
+        alarms.clear({ kind, memberSlot, text: `${membership.nameOf(memberSlot)} is no longer a member` });
     this.#reach(nowMs);
   }
 
@@ -138,10 +138,10 @@ export class PeerLinks {
     const { membership, alarms, needsCurrentRelease } = this.#parts;
     const name = membership.nameOf(member);
     this.#releases.set(member, release);
-    if (release === 'current') alarms.clear(`release-${member}`, `${name} is upgraded`);
+    if (release === 'current') alarms.clear({ kind: 'peerRelease', memberSlot: member, text: `${name} is upgraded` });
     if (release === 'current' || !needsCurrentRelease()) return null;
     const flaw = `${name} runs an older release of Synod, which cannot read this cluster's users, roles and alarms: upgrade it`;
-    if (membership.slots.includes(member)) alarms.raise(`release-${member}`, flaw);
+    if (membership.slots.includes(member)) alarms.raise({ kind: 'peerRelease', memberSlot: member, text: flaw });
     return flaw;
   }
 

@@ -18,13 +18,13 @@ export function diskChecks({
     flawOf: ({ memberSlot, incarnation }: Hello) => {
       // A node that is not a member yet may be misconfigured. Noting its disk could lock out the real member of that slot.
       const flaw = membership.slots.includes(memberSlot) ? disks.meet(memberSlot, incarnation) : null;
-      if (flaw !== null) alarms.raise(`disk-${memberSlot}`, flaw);
+      if (flaw !== null) alarms.raise({ kind: 'peerDisk', memberSlot, text: flaw });
       return flaw;
     },
     flawOfLog: (from, syncedUpTo) => {
       const flaw = disks.follow(from, syncedUpTo);
-      if (flaw !== null) alarms.raise(`log-${from}`, flaw);
-      else alarms.clear(`log-${from}`, `${membership.nameOf(from)} is back with its complete log`);
+      const text = flaw ?? `${membership.nameOf(from)} is back with its complete log`;
+      alarms[flaw === null ? 'clear' : 'raise']({ kind: 'peerLog', memberSlot: from, text });
       return flaw;
     },
   };

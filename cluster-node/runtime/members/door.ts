@@ -2,6 +2,7 @@
 import type { Ballot, MemberSlot } from '../../contract/ballot.ts';
 import type { PeerMessage } from '../../contract/peer.ts';
 import type { Alarms } from '../events/alarms.ts';
+import { alarmEvent } from '../events/event-text.ts';
 import { BallotGuard } from './ballot-guard.ts';
 import { flawOf } from './forwarded.ts';
 import type { EventLog } from '../events/event-log.ts';
@@ -30,12 +31,14 @@ export class Door {
     const { kind } = message;
     const flaw = kind === 'forward' ? flawOf(message) : null;
     if (flaw !== null) {
-      eventLog.complain({ kind: 'alarm', text: `dropped a request forwarded by ${nameOf(from)}: ${flaw}` });
+      const text = `dropped a request forwarded by ${nameOf(from)}: ${flaw}`;
+      eventLog.complain(alarmEvent({ kind: 'peerMessage', memberSlot: from, text }));
       return false;
     }
     const leap = this.#ballots.flawOf(message);
     if (leap !== null) {
-      alarms.raise(`ballot-${from}`, `dropped a message from ${nameOf(from)}: ${leap}; check that node`);
+      const text = `dropped a message from ${nameOf(from)}: ${leap}; check that node`;
+      alarms.raise({ kind: 'peerMessage', memberSlot: from, text });
       return false;
     }
     const makesRecords = kind === 'accept' || kind === 'catchUpEntries' || kind === 'promise' || kind === 'forward';

@@ -60,6 +60,7 @@ export class MemberChanges {
     if (release === 'older')
       return {
         kind: 'refused',
+        refusal: 'olderRelease',
         reason: `the leader ${nameOf(leader)} runs an older release of Synod: upgrade it first`,
       };
     const id = randomInt(2 ** 47);
@@ -77,9 +78,8 @@ export class MemberChanges {
     const { self, status, stepDown, reconfiguring } = this.#parts;
     if (change.kind === 'remove' && change.memberSlot === self) await stepDown();
     if (status().role !== 'leader') return { kind: 'notLeader' };
-    const { outcome, reason, configuration } = await reconfiguring.change(change, DECIDED_WITHIN_MS);
+    const { outcome, refusal, reason, configuration } = await reconfiguring.change(change, DECIDED_WITHIN_MS);
     if (outcome === 'changed') return { kind: 'changed', members: configuration.members };
-    // The core also reports a refusal when it loses the leadership after it has proposed the change.
-    return outcome === 'unknown' || reason.includes('may still') ? { kind: 'unknown' } : { kind: 'refused', reason };
+    return outcome === 'unknown' ? { kind: 'unknown' } : { kind: 'refused', refusal, reason };
   }
 }

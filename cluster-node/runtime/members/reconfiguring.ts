@@ -9,6 +9,9 @@ import type { Configuration, ConfigurationChange } from '../../contract/configur
 import type { CoreEvent, CoreStatus, Input } from '../../paxos/interface.ts';
 
 type Outcome = AdminResult<'reconfigure'>;
+type Verdict = Pick<Outcome, 'outcome' | 'refusal' | 'reason'>;
+
+const busy = (reason: string): Verdict => ({ outcome: 'refused', refusal: 'busy', reason });
 
 export interface ReconfiguringParts {
   readonly status: () => Pick<CoreStatus, 'believedLeader'>;
@@ -28,8 +31,7 @@ export class Reconfiguring {
   }
 
   async change(change: ConfigurationChange, timeoutMs: number): Promise<Outcome> {
-    if (this.#isUnderWay)
-      return this.#outcome('refused', 'another change of the configuration is in progress at this node');
+    if (this.#isUnderWay) return this.#outcome(busy('another change of the configuration is in progress at this node'));
     this.#isUnderWay = true;
     try {
       return await this.#follow(change, timeoutMs);
@@ -42,26 +44,32 @@ export class Reconfiguring {
     const { submit, onEvent, configuration } = this.#parts;
     const before = configuration().configId;
     return new Promise((resolve) => {
-      const finish = (outcome: Outcome['outcome'], reason: string) => {
+      const finish = (verdict: Verdict) => {
         clearTimeout(timer);
         stopListening();
-        resolve(this.#outcome(outcome, reason));
+        resolve(this.#outcome(verdict));
       };
       const late = `it was not decided within ${timeoutMs} ms and may still be; ask for the configuration before trying again`;
-      const timer = setTimeout(() => finish('unknown', late), timeoutMs);
+      const timer = setTimeout(() => finish({ outcome: 'unknown', reason: late }), timeoutMs);
       const stopListening = onEvent((event) => {
-        if (event.kind === 'reconfigureRefused' && event.change === change) finish('refused', event.reason);
+        if (event.kind === 'reconfigureRefused' && event.change === change) {
+          const { refusal, reason } = event;
+          finish(
+            refusal === 'leadershipLost' ? { outcome: 'unknown', reason } : { outcome: 'refused', refusal, reason },
+          );
+        }
         if (event.kind !== 'configurationChanged' || event.configuration.configId !== before + 1) return;
-        if (isResultOf(change, event.configuration)) finish('changed', `configuration ${before + 1} is in force`);
-        else finish('refused', `another change was decided first, as configuration ${before + 1}`);
+        if (isResultOf(change, event.configuration))
+          finish({ outcome: 'changed', reason: `configuration ${before + 1} is in force` });
+        else finish(busy(`another change was decided first, as configuration ${before + 1}`));
       });
       submit({ kind: 'reconfigure', change });
     });
   }
 
-  #outcome(outcome: Outcome['outcome'], reason: string): Outcome {
+  #outcome(verdict: Verdict): Outcome {
     const { status, configuration } = this.#parts;
-    return { outcome, reason, believedLeader: status().believedLeader, configuration: configuration() };
+    return { ...verdict, believedLeader: status().believedLeader, configuration: configuration() };
   }
 }
 

@@ -24,7 +24,7 @@ export async function fetchState(
     first: from,
     minSlot,
     begunFrom: state.machine.appliedUpTo + 1,
-    onTrouble: (text) => alarms.raise('fetch', text),
+    onTrouble: (text) => alarms.raise({ kind: 'fetchFailed', text }),
   });
   if (fetched === null) return submit({ kind: 'snapshotFailed', slot: minSlot });
   const slot = fetched.machine.appliedUpTo;

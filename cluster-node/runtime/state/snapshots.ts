@@ -111,7 +111,7 @@ export class Snapshots {
       logger.info({ slot, bytes: snapshot.fileBytes, tookMs }, 'took a snapshot');
       const text = `took a snapshot of ${snapshot.fileBytes} bytes at slot ${slot}`;
       this.#parts.recorder.event({ kind: 'snapshotTaken', ms: tookMs, text });
-      alarms.clear('snapshot', 'a snapshot could be taken again');
+      alarms.clear({ kind: 'snapshotFailed', text: 'a snapshot could be taken again' });
       onTaken(snapshot);
       if (before > 0) this.#parts.trim(before);
     } catch (error) {
@@ -120,7 +120,7 @@ export class Snapshots {
       const { message, cause } = error as Error;
       const next = isNoSpace(cause) ? 'free some space; ' : '';
       const why = cause instanceof Error ? `${message} (${cause.message})` : message;
-      alarms.raise('snapshot', `${why}; ${next}the log is kept whole until then`);
+      alarms.raise({ kind: 'snapshotFailed', text: `${why}; ${next}the log is kept whole until then` });
     }
   }
 
@@ -207,7 +207,7 @@ export class Snapshots {
         const state = await this.loadNewest();
         const text = `fetched the snapshot of slot ${slot} from ${peer.name}`;
         this.#parts.recorder.event({ kind: 'snapshotFetched', ms: Math.round(performance.now() - startedMs), text });
-        alarms.clear('fetch', 'a snapshot came from a peer');
+        alarms.clear({ kind: 'fetchFailed', text: 'a snapshot came from a peer' });
         return state;
       } catch (error) {
         logger.warn({ peer: peer.name, err: error }, 'could not get a snapshot');

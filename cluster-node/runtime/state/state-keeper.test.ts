@@ -16,7 +16,7 @@ function machineAt(slot: number): KeyValueMachine {
   return machine;
 }
 
-const alarms = new Alarms({ onRaised: () => undefined, onCleared: () => undefined });
+const alarms = new Alarms({ record: () => undefined });
 
 function keeperAt(slot: number): StateKeeper {
   return new StateKeeper(machineAt(slot), {
@@ -32,7 +32,7 @@ function keeperAt(slot: number): StateKeeper {
 }
 
 test('a node that goes on is not too far behind any more', () => {
-  alarms.raise('fetch', 'this node is too far behind');
+  alarms.raise({ kind: 'fetchFailed', text: 'this node is too far behind' });
   keeperAt(1).apply(2, new Uint8Array(0));
   expect(alarms.list()).toEqual([]);
 });

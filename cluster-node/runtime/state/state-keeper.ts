@@ -49,7 +49,7 @@ export class StateKeeper {
     const { membership, onConfiguration, snapshots, alarms } = this.#parts;
     const applied = this.#machine.apply(slot, value);
     // The alarm is raised when no peer gives a snapshot. A peer whose log reaches back far enough also solves the problem.
-    alarms.clear('fetch', 'a peer’s log reached back far enough');
+    alarms.clear({ kind: 'fetchFailed', text: 'a peer’s log reached back far enough' });
     const configuration = configurationAfter(membership.configuration, value);
     if (configuration !== membership.configuration) onConfiguration(configuration, slot + 1);
     if (slot % AGREED_SLOT_INTERVAL === 0) this.#noteOwn({ kind: 'changes', slot, digest: this.#machine.stateHash() });
@@ -100,13 +100,13 @@ export class StateKeeper {
     const text = findingText(finding, (member) => membership.nameOf(member));
     switch (finding.kind) {
       case 'split':
-        return alarms.raise('split', text);
+        return alarms.raise({ kind: 'stateSplit', text });
       case 'splitIsOver':
-        return alarms.clear('split', text);
+        return alarms.clear({ kind: 'stateSplit', text });
       case 'peerIsOdd':
-        return alarms.raise(`odd-${finding.member}`, text);
+        return alarms.raise({ kind: 'stateDiffers', memberSlot: finding.member, text });
       case 'agreesAgain':
-        return alarms.clear(`odd-${finding.member}`, text);
+        return alarms.clear({ kind: 'stateDiffers', memberSlot: finding.member, text });
       case 'selfIsOdd':
         return onDiverged(text);
     }

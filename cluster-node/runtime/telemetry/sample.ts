@@ -1,4 +1,5 @@
 /** The figures that a node reports once a second. */
+import { type Alarm, stops } from '../../contract/alarms.ts';
 import type { MemberRole } from '../../contract/configuration.ts';
 import type { ActiveNodeFault } from '../../contract/fault.ts';
 import type { MemberAddress } from '../../contract/node-config.ts';
@@ -9,7 +10,7 @@ import { Histogram } from '../../metrics/histogram.ts';
 import { LatencyWindow } from '../../metrics/latency.ts';
 import type { CoreStatus } from '../../paxos/interface.ts';
 import { Tally } from '../../recorder/tally.ts';
-import { damagesInWords } from '../../storage/log/damage.ts';
+import { damageAlarms } from '../../storage/log/damage.ts';
 import type { Storage } from '../../storage/storage.ts';
 
 export class NodeMeters {
@@ -64,9 +65,7 @@ export interface SampleSources {
   readonly storage: Storage;
   readonly meters: NodeMeters;
   readonly snapshotSlot: number;
-  readonly alarms: readonly string[];
-  /** Nothing becomes durable, so this node cannot vote. */
-  readonly isDiskFull: boolean;
+  readonly alarms: readonly Alarm[];
   readonly pendingCalls: number;
   readonly isConnected: (member: number) => boolean;
   readonly faults: readonly ActiveNodeFault[];
@@ -77,6 +76,7 @@ export function nodeSample(sources: SampleSources): NodeSample {
   const { self, core, machine, storage, meters } = sources;
   const slotsWith = (role: MemberRole) =>
     core.configuration.members.filter((member) => member.role === role).map(({ memberSlot }) => memberSlot);
+  const activeAlarms = [...(core.faultySlots > 0 ? damageAlarms(storage.damages) : []), ...sources.alarms];
   return {
     nodeId: self.nodeId,
     memberSlot: self.memberSlot,
@@ -91,7 +91,7 @@ export function nodeSample(sources: SampleSources): NodeSample {
     decidedUpTo: core.decidedUpTo,
     appliedUpTo: core.appliedUpTo,
     quorumConnected: core.quorumConnected,
-    votes: !sources.isDiskFull,
+    votes: !stops(activeAlarms, 'votes'),
     configuration: {
       configId: core.configuration.configId,
       voters: slotsWith('voter'),
@@ -100,7 +100,8 @@ export function nodeSample(sources: SampleSources): NodeSample {
     behind: core.behind,
     faultySlots: core.faultySlots,
     snapshotSlot: sources.snapshotSlot,
-    alarms: [...(core.faultySlots > 0 ? damagesInWords(storage.damages) : []), ...sources.alarms],
+    activeAlarms,
+    alarms: activeAlarms.map(({ text }) => text),
     revision: machine.revision,
     keys: machine.keyCount,
     ...meters.takeLatencies(),

@@ -1,4 +1,6 @@
 /** Kinds of disk damage to a log, and where it was found. */
+import type { Alarm } from '../../contract/alarms.ts';
+
 export type DamageKind =
   /** Bytes changed. */
   | 'bitRot'
@@ -26,9 +28,10 @@ export interface Damage {
 }
 
 /** The damage to report to the operator at startup: everything except a torn tail, which an ordinary crash leaves. */
-export function damagesInWords(damages: readonly Damage[]): string[] {
+export function damageAlarms(damages: readonly Damage[]): Alarm[] {
   const real = damages.filter(({ kind }) => kind !== 'tornTail');
-  return real.map(
-    ({ kind, file, offset, text }) => `the disk damaged the log: ${kind} in ${file}, offset ${offset}: ${text}`,
-  );
+  return real.map(({ kind, file, offset, text }) => ({
+    kind: 'logDamaged',
+    text: `the disk damaged the log: ${kind} in ${file}, offset ${offset}: ${text}`,
+  }));
 }

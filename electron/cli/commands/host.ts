@@ -356,7 +356,7 @@ function notReached(host: HostView) {
     exitCode: null,
     stderr: null,
     nextStep: 'Correct the address, port or login.',
-  };
+  } as const;
 }
 
 function describeReach(host: HostView): string {

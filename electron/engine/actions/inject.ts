@@ -97,7 +97,7 @@ function unknownThere({ name }: MemberStatus, { fault }: FaultLease, cause: Agen
     command: cause.command,
     message: `${name} runs an earlier release of Synod, which does not support faults of the kind "${fault.kind}".`,
     nextStep: 'Apply the plan of the cluster, which upgrades its hosts to this release, then inject the fault again.',
-  };
+  } as const;
   return new FailureError(facts, { cause });
 }
 

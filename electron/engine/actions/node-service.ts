@@ -10,7 +10,7 @@ import { FailureError, failureOf } from '../failures/failure.ts';
 import type { OperationRun, StepName } from '../operations/operations.ts';
 import { asNextStep, seeLog } from '../status/advice.ts';
 import type { MemberStatus } from '../status/cluster-status.ts';
-import { refusesData, wayOut } from '../status/refused-data.ts';
+import { wayOut } from '../status/refused-data.ts';
 import { headNow, memberOf } from './follow.ts';
 import type { NodePort, ServicePort } from './node-port.ts';
 
@@ -95,7 +95,7 @@ export async function askService(
   const answer = await orUnknown<AgentResult<ServiceCall>>(() =>
     port.agents.call(request.hostId, request.call, params),
   ).catch((error: unknown) => {
-    throw error instanceof AgentError && refusesData(error.message) ? dataRefused(port, request, error) : error;
+    throw error instanceof AgentError && error.exitReason === 'dataRefused' ? dataRefused(port, request, error) : error;
   });
   if (answer === 'unknown') return await readBack(port, request, signal);
   // An older sample would show the node's previous state, and the next action would be judged by it.

@@ -1,19 +1,7 @@
 /** Why a call to an agent failed. */
-import type { CallError } from '../../../cluster-node/contract/admin.ts';
+import type { ExitReason } from '../../../cluster-node/contract/exit-codes.ts';
+import type { AgentErrorKind } from '../../contract/failure-kinds.ts';
 import { type Remedy } from '../../contract/remedies.ts';
-
-/**
- * `silent`: the channel is open, but no data arrives. The host may be frozen, or the network cut. `notStarted`: the
- * host said why it cannot run the agent, for example because its programs are missing.
- */
-export type AgentErrorKind =
-  | CallError['kind']
-  | 'notConnected'
-  | 'connectionLost'
-  | 'notStarted'
-  | 'silent'
-  | 'badAnswer'
-  | 'wrongVersion';
 
 export interface AgentErrorFacts {
   readonly kind: AgentErrorKind;
@@ -23,6 +11,7 @@ export interface AgentErrorFacts {
   readonly message: string;
   readonly nextStep: string;
   readonly remedies?: readonly Remedy[] | undefined;
+  readonly exitReason?: ExitReason | undefined;
   /** true: the call may have taken effect, so the caller must check. */
   readonly outcomeUnknown: boolean;
 }
@@ -34,6 +23,7 @@ export class AgentError extends Error {
   readonly command: string;
   readonly nextStep: string;
   readonly remedies: readonly Remedy[] | undefined;
+  readonly exitReason: ExitReason | undefined;
   readonly outcomeUnknown: boolean;
 
   constructor(facts: AgentErrorFacts, options?: ErrorOptions) {
@@ -44,6 +34,7 @@ export class AgentError extends Error {
     this.command = facts.command;
     this.nextStep = facts.nextStep;
     this.remedies = facts.remedies;
+    this.exitReason = facts.exitReason;
     this.outcomeUnknown = facts.outcomeUnknown;
   }
 }

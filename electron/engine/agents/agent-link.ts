@@ -14,8 +14,9 @@ import {
   agentMessageSchema,
   MAX_AGENT_LINE_BYTES,
 } from '../../../cluster-node/contract/agent.ts';
+import type { AgentErrorKind } from '../../contract/failure-kinds.ts';
 import { type Advice, advice, asNextStep } from '../status/advice.ts';
-import { AgentError, type AgentErrorKind } from './agent-error.ts';
+import { AgentError } from './agent-error.ts';
 import { LineReader } from './line-reader.ts';
 
 /** The streams of a running agent: an SSH channel or a child process. The agent exits when its input ends. */
@@ -185,8 +186,7 @@ export class AgentLink {
       }, request.timeoutMs);
       this.#pending.set(id, {
         fail: request.fail,
-        refused: (error) =>
-          this.#callError({ ...request, kind: error.kind, message: error.message, nextStep: error.nextStep }),
+        refused: (error) => this.#callError({ ...request, ...error }),
         settle: (reply) => {
           clearTimeout(timer);
           if ('error' in reply) reject(reply.error);
@@ -197,13 +197,7 @@ export class AgentLink {
     });
   }
 
-  #callError(about: {
-    name: AgentCall;
-    params: unknown;
-    kind: AgentErrorKind;
-    message: string;
-    nextStep?: string | undefined;
-  }): AgentError {
+  #callError(about: Omit<CallError, 'kind'> & { name: AgentCall; params: unknown; kind: AgentErrorKind }): AgentError {
     const lost = about.kind === 'timeout' || about.kind === 'connectionLost' || about.kind === 'badAnswer';
     const subject = (about.params as { nodeId?: string }).nodeId ?? '';
     return new AgentError({
@@ -212,6 +206,7 @@ export class AgentLink {
       command: `synod-node agent: ${about.name} ${subject}`.trimEnd(),
       message: `${this.#options.host}: ${about.message}`,
       ...asNextStep(about.nextStep ?? nextStepFor(about.kind)),
+      exitReason: about.exitReason,
       outcomeUnknown: lost && changing.has(about.name),
     });
   }

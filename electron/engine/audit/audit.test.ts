@@ -91,7 +91,7 @@ describe('the audit', () => {
       () => 'SHA256:abc',
       (fingerprint) => fingerprint,
     );
-    const refused = new FailureError({ kind: 'x', message: 'It is another key.', nextStep: 'Look.' });
+    const refused = new FailureError({ kind: 'refused', message: 'It is another key.', nextStep: 'Look.' });
     await expect(audit.act(act, () => Promise.reject(refused))).rejects.toBe(refused);
     expect(audit.list({ limit: 10 }).map(({ result, outcome, nextStep }) => [result, outcome, nextStep])).toEqual(
       expect.arrayContaining([

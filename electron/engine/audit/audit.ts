@@ -21,6 +21,7 @@ export interface Act {
   /** Name of the cluster. */
   readonly cluster?: string;
   readonly host?: string;
+  readonly address?: string;
 }
 
 export class Audit {
@@ -121,6 +122,7 @@ export class Audit {
         ...emptyEntry(operationId, act),
         cluster: act.cluster ?? null,
         host: act.host ?? null,
+        address: act.address,
         startedAtUnixMs,
         endedAtUnixMs: this.#clock(),
         result,

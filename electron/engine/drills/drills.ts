@@ -8,6 +8,7 @@ import type {
   ShippedDrill,
   SimulationOrder,
 } from '../../contract/drills.ts';
+import type { FailureKind } from '../../contract/failure-kinds.ts';
 import type { Operation } from '../../contract/model.ts';
 import type { Outcome } from '../actions/action-kind.ts';
 import { whole } from '../actions/node-service.ts';
@@ -35,7 +36,7 @@ import { defaultModel, modelOf, predict, type SimulatorRequest } from './simulat
 const PARTING_MS = 1500;
 /** A host that does not answer holds up a closing engine for this long. */
 const HEALING_MS = 10_000;
-const FAILURE_KINDS = { fail: 'drillFailed', aborted: 'drillAborted', notInjected: 'drillNotInjected' };
+const FAILURE_KINDS = { fail: 'drillFailed', aborted: 'drillAborted', notInjected: 'drillNotInjected' } as const;
 
 interface DrillsOptions extends Pick<DrillPort, 'nodes' | 'faults' | 'store' | 'operations'> {
   readonly audit: Audit;
@@ -205,7 +206,7 @@ function refuseUnlessAllowed(
   order: DrillOrder,
   cluster: string,
 ): void {
-  const refusal = (kind: string, message: string, next: string) =>
+  const refusal = (kind: FailureKind, message: string, next: string) =>
     new FailureError({ kind, message, nextStep: `Nothing was done. ${next}`, remedies });
   if (refusals.length > 0) throw refusal('refused', refusals.join(' '), 'Fix that, then run the drill again.');
   if (stopsWrites !== null && !order.mayStopWrites)

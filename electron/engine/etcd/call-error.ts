@@ -1,6 +1,9 @@
 /** Why a call to the etcd API failed, and whether it may have been executed. */
 import type { IncomingHttpHeaders } from 'node:http2';
 
+type Refusal = 'noSpace' | 'compacted' | 'futureRevision';
+type Details = { code?: number; refusal?: Refusal | undefined; cause?: unknown };
+
 export class EtcdCallError extends Error {
   override readonly name = 'EtcdCallError';
   /**
@@ -12,11 +15,14 @@ export class EtcdCallError extends Error {
   readonly kind: 'notSent' | 'refused' | 'unavailable' | 'timeout';
   /** The gRPC status code. null: the node sent none. */
   readonly code: number | null;
+  /** Set for the refusals that callers tell apart. */
+  readonly refusal: Refusal | undefined;
 
-  constructor(kind: EtcdCallError['kind'], message: string, details: { code?: number; cause?: unknown } = {}) {
+  constructor(kind: EtcdCallError['kind'], message: string, details: Details = {}) {
     super(message, details.cause === undefined ? {} : { cause: details.cause });
     this.kind = kind;
     this.code = details.code ?? null;
+    this.refusal = details.refusal;
   }
 
   get outcomeIsUnknown(): boolean {
@@ -34,12 +40,21 @@ const certainlyNotNow = new Set([
   'etcdserver: too many requests',
   'etcdserver: server stopped',
 ]);
+/** etcd's API fixes these texts, and has nothing else to tell its errors apart. */
+const refusals = new Map<string, Refusal>([
+  ['etcdserver: mvcc: database space exceeded', 'noSpace'],
+  ['etcdserver: mvcc: required revision has been compacted', 'compacted'],
+  ['etcdserver: mvcc: required revision is a future revision', 'futureRevision'],
+]);
 
 export function errorOfStatus(trailers: IncomingHttpHeaders, endpoint: string): EtcdCallError {
   const code = Number(trailers['grpc-status']);
   const text = decodeMessage(String(trailers['grpc-message'] ?? ''));
   const kind = certainlyNotNow.has(text) ? 'unavailable' : openCodes.has(code) ? 'timeout' : 'refused';
-  return new EtcdCallError(kind, `${endpoint}: ${text || `gRPC status ${code}`}`, { code });
+  return new EtcdCallError(kind, `${endpoint}: ${text || `gRPC status ${code}`}`, {
+    code,
+    refusal: refusals.get(text),
+  });
 }
 
 function decodeMessage(encoded: string): string {

@@ -2,7 +2,8 @@
  * Failures with a next step for the operator. The engine throws them as `FailureError`. The contract's calls return the
  * `Failure` in it.
  */
-import type { Failure } from '../../contract/model.ts';
+import type { FailureKind } from '../../contract/failure-kinds.ts';
+import { type Failure, failureSchema } from '../../contract/model.ts';
 import { remediesSchema } from '../../contract/remedies.ts';
 
 const MAX_STDERR_BYTES = 4096;
@@ -33,6 +34,7 @@ function completed(facts: FailureFacts): Failure {
     stderr: stderr === null || stderr === '' ? null : bounded(stderr),
     nextStep: facts.nextStep,
     ...(facts.remedies && { remedies: facts.remedies }),
+    ...(facts.exitReason && { exitReason: facts.exitReason }),
   };
 }
 
@@ -68,7 +70,7 @@ export function failureOf(error: unknown, place: FailurePlace = {}): Failure {
     };
   const fields = fieldsOf(error);
   return completed({
-    kind: fields.text('kind') ?? (isAbort(error) ? 'aborted' : 'internal'),
+    kind: (fields.text('kind') as FailureKind | null) ?? (isAbort(error) ? 'aborted' : 'internal'),
     // `problem` does not repeat what is in the other fields.
     message: fields.text('problem') ?? (error instanceof Error ? error.message : String(error)),
     host: fields.text('host') ?? place.host ?? null,
@@ -78,6 +80,7 @@ export function failureOf(error: unknown, place: FailurePlace = {}): Failure {
     stderr: fields.text('stderr'),
     nextStep: fields.text('nextStep') ?? nextStepAfter(error),
     remedies: fields.remedies,
+    exitReason: fields.exitReason,
   });
 }
 
@@ -101,6 +104,7 @@ function fieldsOf(error: unknown) {
   const record: Record<string, unknown> = typeof error === 'object' && error !== null ? { ...error } : {};
   return {
     remedies: remediesSchema.safeParse(record['remedies']).data,
+    exitReason: failureSchema.shape.exitReason.parse(record['exitReason']),
     text(name: string): string | null {
       const value = record[name];
       return typeof value === 'string' && value !== '' ? value : null;

@@ -29,7 +29,7 @@ export class HostActs {
 
   async add(host: NewHost): Promise<string> {
     const { audit, hosts } = this.#parts;
-    const act = { kind: 'hostAdd', title: `Add host ${host.name}`, host: host.name };
+    const act = { kind: 'hostAdd', title: `Add host ${host.name}`, host: host.name, address: host.address };
     const say = () => `${host.user}@${host.address}, port ${host.port}`;
     return (await audit.act(act, () => hosts.add(host), say)).hostId;
   }

@@ -37,7 +37,7 @@ export function wayToClean(store: FleetStore, { clusterId, name: node, isLeaving
 export function hostInUse(store: FleetStore, { name }: StoredHost, member: StoredMember): FailureError {
   const cluster = store.getCluster(member.clusterId);
   const clusterName = cluster?.name ?? member.clusterId;
-  const facts = { kind: 'hostInUse', host: name };
+  const facts = { kind: 'hostInUse', host: name } as const;
   if (isGivenUp(store, member))
     return new FailureError({
       ...facts,

@@ -53,7 +53,7 @@ export async function askNodes<T>(
       if (error.kind !== 'refused') continue;
       refused = refusal(cluster, member, error);
       // Only some nodes may be out of space. Any other refusal would be the same on the next node.
-      if (!error.message.includes('database space exceeded')) break;
+      if (error.refusal !== 'noSpace') break;
     } finally {
       client.close();
     }
@@ -79,18 +79,16 @@ function unknownChange(cluster: string, reasons: readonly string[]): FailureErro
   });
 }
 
-/** gRPC's status OUT_OF_RANGE. etcd uses it for revisions that were compacted or do not exist yet. */
-const OUT_OF_RANGE = 11;
-
 function refusal(cluster: string, { name }: StoredMember, error: EtcdCallError): FailureError {
-  if (error.code === OUT_OF_RANGE) {
-    const why = error.message.includes('compacted') ? 'it was compacted away' : 'it is still to come';
+  if (error.refusal === 'compacted' || error.refusal === 'futureRevision') {
+    const why = error.refusal === 'compacted' ? 'it was compacted away' : 'it is still to come';
     const message = `${name} does not have this revision: ${why}.`;
     return new FailureError({ kind: 'noSuchRevision', message, nextStep: 'Read another revision.' }, { cause: error });
   }
-  const way = error.message.includes('database space exceeded')
-    ? advice("The cluster's health says which limit was reached and what to do.", { kind: 'showStatus', cluster })
-    : 'Fix the problem that the node reports.';
+  const way =
+    error.refusal === 'noSpace'
+      ? advice("The cluster's health says which limit was reached and what to do.", { kind: 'showStatus', cluster })
+      : 'Fix the problem that the node reports.';
   const next = asNextStep(joined(['Nothing was changed.', way]));
   return new FailureError({ kind: 'refused', message: error.message, ...next }, { cause: error });
 }

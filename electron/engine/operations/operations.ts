@@ -22,6 +22,7 @@ export interface StepName {
   readonly host: string | null;
   /** A few words, such as "Upload runtime". Unique for each host of an operation. */
   readonly step: string;
+  readonly verb?: OperationStep['verb'];
   /** The step cleans up, so it also runs after the operation was stopped. */
   readonly runsAfterStop?: true;
 }
@@ -188,6 +189,7 @@ export class Operations {
       hostId: name.hostId,
       host: name.host,
       step: name.step,
+      ...(name.verb && { verb: name.verb }),
       state: 'pending',
       detail: null,
       progressRatio: null,

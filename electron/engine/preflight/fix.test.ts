@@ -1,7 +1,8 @@
 import { expect, it } from 'vitest';
+import type { SshErrorKind } from '../../contract/failure-kinds.ts';
 import type { CheckItem } from '../../contract/model.ts';
 import type { OperationRun } from '../operations/operations.ts';
-import { SshError, type SshErrorKind } from '../ssh/basics/ssh-error.ts';
+import { SshError } from '../ssh/basics/ssh-error.ts';
 import { runFix } from './fix.ts';
 
 const commands = ['sysctl vm.swappiness=1'];

@@ -209,15 +209,14 @@ async function withDiskFull<T>(connection: Executor, request: UploadRequest, run
   try {
     return await run();
   } catch (error) {
-    const stderr = error instanceof SshError ? (error.stderr ?? '') : '';
-    if (!/no space left on device|disk quota exceeded/i.test(stderr)) throw error;
+    if (!(error instanceof SshError && error.isOutOfSpace)) throw error;
     await connection.exec(sh`rm -f -- ${partOf(request)}`).catch(() => {});
     throw new SshError({
       kind: 'diskFull',
       host: connection.label,
-      command: (error as SshError).command ?? undefined,
-      exitCode: (error as SshError).exitCode,
-      stderr,
+      command: error.command ?? undefined,
+      exitCode: error.exitCode,
+      stderr: error.stderr ?? undefined,
       problem: `no space left on the host for ${request.remotePath}`,
       nextStep:
         'Free some space on that file system (df -h shows it) and run the step again; the partial file was removed.',

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import type { AlarmKind } from '../../../cluster-node/contract/alarms.ts';
 import { isolate } from '../../contract/partitions.ts';
 import { FailureError } from '../failures/failure.ts';
 import { healthOf } from './cluster-health.ts';
@@ -13,8 +14,12 @@ const stray: Change = { sample: { believedLeader: 0, leaderBallot: 0, role: 'fol
 /** This node reaches the leader, but no quorum. */
 const spoke: Change = { sample: { quorumConnected: false } };
 const ofThree: Change = { sample: { configuration: { configId: 2, voters: [1, 2, 3], learners: [] } } };
-const diskFull: Change = { sample: { votes: false, alarms: ['no space left for the log'] } };
-const aboveQuota: Change = { sample: { alarms: ['memory is short: puts are refused'] } };
+const diskFull: Change = {
+  sample: { votes: false, activeAlarms: [{ kind: 'diskFull', text: 'no space left for the log' }] },
+};
+const aboveQuota: Change = {
+  sample: { activeAlarms: [{ kind: 'memoryShort', text: 'memory is short: puts are refused' }] },
+};
 /** Each node only hears its neighbours. */
 const chain = [1, 2, 3, 4, 5].flatMap((from) =>
   [1, 2, 3, 4, 5].filter((to) => Math.abs(from - to) > 1).map((to) => ({ from, to })),
@@ -47,7 +52,12 @@ const table: [string, Example, string, string, string][] = [
   ],
   [
     'one with an alarm',
-    { voters: 3, change: { 2: { sample: { alarms: ['the disk is full; free some space'] } } } },
+    {
+      voters: 3,
+      change: {
+        2: { sample: { activeAlarms: [{ kind: 'snapshotFailed', text: 'the disk is full; free some space' }] } },
+      },
+    },
     'warn',
     'Serving writes.',
     '3 of 3 nodes work, writes need 2; tolerates 1. node-2: the disk is full; free some space.',
@@ -151,7 +161,15 @@ const table: [string, Example, string, string, string][] = [
     'a full disk of an earlier release',
     {
       voters: 3,
-      change: { 3: { isDiskHanging: true, sample: { alarms: ['this node votes for nothing until there is room'] } } },
+      change: {
+        3: {
+          isDiskHanging: true,
+          sample: {
+            votes: false,
+            activeAlarms: [{ kind: 'diskFull', text: 'this node votes for nothing until there is room' }],
+          },
+        },
+      },
     },
     'warn',
     'Serving writes.',
@@ -207,7 +225,10 @@ const table: [string, Example, string, string, string][] = [
     {
       voters: 3,
       change: {
-        2: { service: { state: 'failed', pid: null, reason: 'it exited with code 5 (dataRefused)' }, sample: false },
+        2: {
+          service: { state: 'failed', pid: null, reason: 'in any words', exitReason: 'dataRefused' },
+          sample: false,
+        },
       },
     },
     'warn',
@@ -234,7 +255,9 @@ const table: [string, Example, string, string, string][] = [
     {
       voters: 3,
       change: {
-        2: { sample: { alarms: [1, 2, 3].map((slot) => `the disk damaged the log: bitRot at slot ${slot}`) } },
+        2: {
+          sample: { activeAlarms: [1, 2, 3].map((slot) => ({ kind: 'logDamaged', text: `bitRot at slot ${slot}` })) },
+        },
       },
     },
     'warn',
@@ -311,3 +334,16 @@ describe('is it fine?', () => {
     expect(healthOf(clusterStatusOf({ ...observed, faults: [fault] }))).toMatchObject({ level: 'warn' });
   });
 });
+
+// The level is the exit code of the status command.
+it.each(['puts are refused, and this node votes for nothing', 'in other words'])(
+  'goes by the kind of an alarm: %s',
+  (text) => {
+    const levelUnder = (kind: AlarmKind) => {
+      const alarmed: Change = { sample: { activeAlarms: [{ kind, text }], alarms: [text] } };
+      return healthOf(clusterStatusOf(observedExample({ voters: 3, change: { 1: alarmed, 2: alarmed, 3: alarmed } })))
+        .level;
+    };
+    expect((['memoryShort', 'activated', 'snapshotFailed'] as const).map(levelUnder)).toEqual(['bad', 'bad', 'warn']);
+  },
+);

@@ -3,6 +3,7 @@
  * which are missing and why. Contains no figures that change every second, such as ages. The view has those
  * separately.
  */
+import { stops } from '../../../cluster-node/contract/alarms.ts';
 import { faultName } from '../../../cluster-node/contract/fault.ts';
 import { listed } from '../../../cluster-node/contract/wording.ts';
 import type { ClusterView, Failure } from '../../contract/model.ts';
@@ -17,7 +18,6 @@ import {
 } from './cluster-status.ts';
 import { quorumConnected } from './links.ts';
 import { DISK_HANGS_AFTER_MS, holdingFaults, isObstacle } from './observed-cluster.ts';
-import { refusesData } from './refused-data.ts';
 
 type Health = ClusterView['health'];
 
@@ -56,10 +56,10 @@ function nothingHeard({ members, cluster, hosts }: ClusterStatus): Health {
   };
 }
 
-/** A node above its quota, or under a client's alarm, still votes, but takes no puts. Nodes report that only as an alarm. */
+/** A node above its quota, or under a client's alarm, still votes, but takes no puts. */
 function isEveryPutRefused({ members, working }: ClusterStatus): boolean {
   const serving = members.filter(({ memberSlot }) => working.includes(memberSlot));
-  const refuses = ({ sample }: MemberStatus) => sample?.alarms.some((alarm) => alarm.includes('puts are refused'));
+  const refuses = ({ sample }: MemberStatus) => stops(sample?.activeAlarms ?? [], 'puts');
   return serving.length > 0 && serving.every(refuses);
 }
 
@@ -116,18 +116,18 @@ export function losses(status: ClusterStatus): string[] {
 }
 
 /**
- * Alarms of the nodes, in their own words. If a node has many of one kind, only their common part. Nodes that say the same
+ * Alarms of the nodes, in their own words. Damage in several places of a log is only counted. Nodes that say the same
  * share a sentence.
  */
 function alarmsOf({ members }: ClusterStatus): string[] {
   const said = members.flatMap(({ name, sample, disabledBy }) => {
     // The node cannot tell an injected fault from a real one, so its advice would mislead.
     if (disabledBy.length > 0) return [];
-    const kinds = Map.groupBy(sample?.alarms ?? [], (alarm) => alarm.split(': ', 1)[0] ?? alarm);
-    return [...kinds].map(([kind, alarms]) => ({
-      name,
-      sentence: alarms.length === 1 ? sentenceOf(alarms[0] ?? kind) : `${kind}, ${alarms.length} times.`,
-    }));
+    const alarms = sample?.activeAlarms ?? [];
+    const damages = alarms.filter(({ kind }) => kind === 'logDamaged').length;
+    const counted = `the disk damaged the log, ${damages} times`;
+    const texts = alarms.map(({ kind, text }) => (kind === 'logDamaged' && damages > 1 ? counted : text));
+    return [...new Set(texts)].map((text) => ({ name, sentence: sentenceOf(text) }));
   });
   return [...Map.groupBy(said, ({ sentence }) => sentence)].map(
     ([sentence, nodes]) => `${listed(nodes.map(({ name }) => name))}: ${sentence}`,
@@ -181,7 +181,7 @@ function reasonOf(member: MemberStatus, status: ClusterStatus): Reason {
     case 'stopped':
       return be('stopped');
     case 'failed':
-      return failedFor(member.service?.reason ?? null);
+      return failedFor(member.service);
     case 'starting':
       return startingFor(member.service);
     case 'unknown':
@@ -209,13 +209,13 @@ function timeOf(unixMs: number): string {
   return `${new Date(unixMs + 500).toISOString().slice(11, 19)} UTC`;
 }
 
-function failedFor(reason: string | null): Reason {
-  if (refusesData(reason))
+function failedFor(service: MemberStatus['service']): Reason {
+  if (service?.exitReason === 'dataRefused')
     return {
       one: 'refuses to start with its data; its log says why. If that cannot be repaired, replace the node',
       many: 'refuse to start with their data; their logs say why. If that cannot be repaired, replace the nodes',
     };
-  const why = reason ? `: ${withoutLog(reason)}` : '';
+  const why = service?.reason ? `: ${withoutLog(service.reason)}` : '';
   return { one: `has failed${why}`, many: `have failed${why}` };
 }
 

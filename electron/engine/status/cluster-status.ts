@@ -117,7 +117,7 @@ function memberStatus(member: MemberDesired, observed: ObservedCluster, standing
   const pausedBy = heard === null || isConfirmed ? pause : null;
   const said = pausedBy === null ? heard : null;
   // Writes also wait for a full disk, but then the node says so itself.
-  const isDiskHanging = said !== null && saysItVotes(said) && observation?.isDiskHanging === true;
+  const isDiskHanging = said !== null && said.votes && observation?.isDiskHanging === true;
   const sample = isDiskHanging ? { ...said, votes: false } : said;
   return {
     ...member,
@@ -187,12 +187,7 @@ export function isSilentPeer(
 /** True if the node answers and votes. */
 export function votes({ sample, disabledBy }: MemberStatus): boolean {
   if (disabledBy.some(({ disables }) => disables === 'votes')) return false;
-  return sample !== null && saysItVotes(sample);
-}
-
-/** Earlier releases report that they do not vote only as an alarm. */
-function saysItVotes(sample: NodeSample): boolean {
-  return sample.votes && !sample.alarms.some((alarm) => alarm.includes('votes for nothing'));
+  return sample?.votes ?? false;
 }
 
 /**

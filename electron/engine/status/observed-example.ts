@@ -139,6 +139,7 @@ function sampleExample(slot: number, slots: readonly number[], leader: number): 
     behind: null,
     faultySlots: 0,
     snapshotSlot: 0,
+    activeAlarms: [],
     alarms: [],
     revision: 900,
     keys: 12,

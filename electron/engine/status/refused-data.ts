@@ -1,18 +1,10 @@
 /** Advice for a node that refuses to start because its data is damaged or is not its own. */
-import { nodeExitCodes } from '../../../cluster-node/contract/exit-codes.ts';
 import { type Advice, advice } from './advice.ts';
-
-/** How the agent writes that exit code in a service's `reason`. */
-const SAID = `code ${nodeExitCodes.dataRefused} (`;
 
 export interface Refusing {
   readonly cluster: string;
   readonly node: string;
   readonly host: string;
-}
-
-export function refusesData(reason: string | null): boolean {
-  return reason?.includes(SAID) ?? false;
 }
 
 export function wayOut({ cluster, node, host }: Refusing): Advice {

@@ -133,7 +133,7 @@ describe('host view', () => {
       offeredKey: null,
       failure: silence,
     });
-    const missing = { ...silence, kind: 'notStarted' };
+    const missing = { ...silence, kind: 'notStarted' } as const;
     expect(at(9000, missing).reachability).toEqual({ ...reachable, failure: missing });
     const unreachable = { ...reachable, state: 'unreachable', sinceUnixMs: NOW - 1600 } as const;
     expect(at(60_000, null, unreachable).reachability).toEqual({ ...unreachable, sinceUnixMs: NOW - 60_000 });

@@ -5,7 +5,7 @@
  */
 
 import { z } from 'zod';
-import { ALARM_OVER, type NodeEvent } from '../../../cluster-node/contract/admin.ts';
+import type { NodeEvent } from '../../../cluster-node/contract/admin.ts';
 import { formatBallot } from '../../../cluster-node/contract/ballot.ts';
 import type { Operation, TimelineEvent } from '../../contract/model.ts';
 import type { AgentState, ReceivedNodeEvents } from '../agents/agent-session.ts';
@@ -120,7 +120,7 @@ export class Timeline {
       case 'handingOver':
         return { level: 'warn', subject: member.name, text: event.text };
       case 'alarm':
-        return { level: event.text.startsWith(ALARM_OVER) ? 'info' : 'bad', subject: member.name, text: event.text };
+        return { level: event.alarm?.isOver ? 'info' : 'bad', subject: member.name, text: event.text };
       case 'peerUp':
       case 'peerDown':
         return this.#wordingOfPeer(member, event);

@@ -50,7 +50,7 @@ function withoutData(whole: AuditEntry, keyNames: boolean): AuditEntry {
   const entry = { ...whole, nextStep: undefined, remedies: undefined };
   if (entry.kind !== 'keyPut' && entry.kind !== 'keyDelete') return entry;
   if (keyNames) return { ...entry, outcome: null };
-  return { ...entry, title: `${entry.title.split(' ')[0]} a key`, outcome: null, why: null };
+  return { ...entry, title: entry.kind === 'keyPut' ? 'Write a key' : 'Delete a key', outcome: null, why: null };
 }
 
 /** These fields hold fixed words or ids. They must not be replaced even if a host has the same name. */

@@ -1,21 +1,22 @@
 /** Drills and faults stop nodes and move the leader without an operation of that kind. The rules need these acts too. */
+import { verbIn } from '../../../../cluster-node/contract/earlier-releases.ts';
 import type { Facts } from '../../../contract/causes.ts';
 import type { FaultView, OperationStep } from '../../../contract/model.ts';
 import { describeFault } from '../../../../cluster-node/contract/fault-kinds.ts';
 import { endingAt, overlap } from './periods.ts';
 
 type Act = Facts['acts'][number];
-type Step = Pick<OperationStep, 'step' | 'startedAtUnixMs' | 'endedAtUnixMs'>;
+type Step = Pick<OperationStep, 'step' | 'verb' | 'startedAtUnixMs' | 'endedAtUnixMs'>;
 
-/** The key is the verb of a drill's step, as in "3. restart follower". */
+/** By the verb of a drill's step. */
 const KIND_OF_STEP: Readonly<Record<string, string>> = { failover: 'failover', restart: 'nodeRestart' };
 const KIND_OF_SIGNAL = { SIGTERM: 'nodeStop', SIGKILL: 'nodeKill' };
 
 /** `steps`: those of the act's operation. `faults`: all of its cluster. */
 export function actsWithin(act: Act, steps: readonly Step[], faults: readonly FaultView[]): Act[] {
   if (act.kind !== 'drillRun' && act.kind !== 'faultInject') return [];
-  const ofSteps = steps.flatMap(({ step, startedAtUnixMs, endedAtUnixMs }) => {
-    const kind = KIND_OF_STEP[/^\d+\. (\w+)/.exec(step)?.[1] ?? ''];
+  const ofSteps = steps.flatMap(({ step, verb = verbIn(step), startedAtUnixMs, endedAtUnixMs }) => {
+    const kind = KIND_OF_STEP[verb ?? ''];
     if (kind === undefined || startedAtUnixMs === null) return [];
     return { ...act, kind, fromUnixMs: startedAtUnixMs, toUnixMs: endedAtUnixMs ?? act.toUnixMs };
   });

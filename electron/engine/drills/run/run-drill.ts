@@ -31,7 +31,8 @@ export async function runDrill(
   closed: AbortSignal,
 ): Promise<DrillOutcome & Pick<DrillReport, 'healing'>> {
   const { drill, probe, watch } = running;
-  run.announce([BEGIN, ...drill.steps.map(({ name }) => name), HEAL, JUDGE].map(whole));
+  const own = drill.steps.map(({ name, verb }) => ({ ...whole(name), verb }));
+  run.announce([whole(BEGIN), ...own, whole(HEAL), whole(JUDGE)]);
   const always = <R extends StepResult>(name: string, limitMs: number, work: (signal: AbortSignal) => Promise<R>) => {
     const limit = new AbortController();
     // If the clients never reached the cluster, no step was done and waiting would not help.

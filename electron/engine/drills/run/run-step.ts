@@ -2,6 +2,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
 import type { Action } from '../../../contract/actions.ts';
+import type { FailureKind } from '../../../contract/failure-kinds.ts';
 import { type Remedy } from '../../../contract/remedies.ts';
 import { alreadyThere, consequenceOf } from '../../actions/consequence.ts';
 import { PROVE } from '../../actions/prove-cut.ts';
@@ -23,7 +24,7 @@ import { drilledOf, innerRun, type Running, waitUntil } from './running.ts';
 
 const RETRY_MS = 250;
 /** After these failures nothing has changed. */
-const RETRIED = new Set(['refused', 'notLeader', 'transferFailed']);
+const RETRIED = new Set<FailureKind>(['refused', 'notLeader', 'transferFailed']);
 
 /** Each entry begins to watch, and returns a function that tells whether the event has happened. */
 const events: Record<DrillEvent, (running: Running) => () => boolean> = {

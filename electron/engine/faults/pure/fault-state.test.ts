@@ -67,7 +67,7 @@ describe('what is known of a fault', () => {
       exitCode: null,
       stderr: null,
       nextStep: 'n',
-    };
+    } as const;
     const lost = withNode(withNode(onBoth(), { nodeId: 'n-a', state: 'unknown', atUnixMs: T + 50, failure }), {
       nodeId: 'n-b',
       state: 'healed',

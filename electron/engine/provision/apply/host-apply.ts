@@ -232,7 +232,7 @@ export class HostApply {
     const facts = { host: this.#wish.host.name, exitCode, stderr, command: 'sh -s (steps of the plan)' };
     const what = steps.map(targetOfStep).slice(0, 5).join(', ');
     const said = (stderr ?? '').trim().split('\n').at(-1) ?? '';
-    if (/no space left on device|disk quota exceeded/i.test(stderr ?? ''))
+    if (error.isOutOfSpace)
       return new FailureError(
         {
           ...facts,

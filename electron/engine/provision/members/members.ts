@@ -9,7 +9,7 @@ import { follow, isHeardSince } from '../../actions/follow.ts';
 import { FailureError, failureOf } from '../../failures/failure.ts';
 import type { Operations } from '../../operations/operations.ts';
 import { type Advice, failureAsAdvice, joined, remediesOf, textOf } from '../../status/advice.ts';
-import { refusesData, wayOut } from '../../status/refused-data.ts';
+import { wayOut } from '../../status/refused-data.ts';
 import type { StoredCluster, StoredMember } from '../../store/records.ts';
 import type { ClusterChanges } from '../record/cluster-changes.ts';
 import { refusedBy } from '../rollout/planning.ts';
@@ -211,9 +211,9 @@ export class Members {
     if (dataFolder === change.dataFolder) return [`The data of ${name} are in ${sayFolder(dataFolder)} already.`];
     const { hosts, nodes } = this.#parts.provisioning;
     const { members, cluster } = nodes.status(change.clusterId);
-    const reason = members.find((one) => one.nodeId === member.nodeId)?.service?.reason ?? null;
+    const service = members.find((one) => one.nodeId === member.nodeId)?.service;
     const names = { cluster: cluster.name, node: name, host: hosts.get(member.hostId).name };
-    return refusesData(reason)
+    return service?.exitReason === 'dataRefused'
       ? [joined([`${name} refuses its data, and would refuse a copy of them.`, wayOut(names)])]
       : [];
   }

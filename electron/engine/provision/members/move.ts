@@ -5,13 +5,13 @@
  * the node has caught up.
  */
 import type { HostPlace } from '../../../../cluster-node/contract/host-layout.ts';
+import type { FailureKind } from '../../../contract/failure-kinds.ts';
 import { follow, headNow, isLevel, memberOf } from '../../actions/follow.ts';
 import { askService, sayService } from '../../actions/node-service.ts';
 import { FailureError } from '../../failures/failure.ts';
 import { scriptFromStdin } from '../../ssh/basics/shell-command.ts';
 import { SshError } from '../../ssh/basics/ssh-error.ts';
 import { advice, asNextStep, seeLog } from '../../status/advice.ts';
-import { refusesData } from '../../status/refused-data.ts';
 import { dataFoldersOf, type StoredMember } from '../../store/records.ts';
 import { agentReady } from '../apply/agent-ready.ts';
 import { takeCapture } from '../apply/capture.ts';
@@ -77,10 +77,10 @@ export async function moveData(work: MembersWork, member: StoredMember, to: stri
     return folders.new;
   } catch (error) {
     // Copying again would not help.
-    if (error instanceof FailureError && refusesData(error.message)) throw error;
+    if (error instanceof FailureError && error.failure.exitReason === 'dataRefused') throw error;
     throw stopped(error, {
       done: `No data of ${member.name} were lost. The cluster runs without it until it has caught up.`,
-      goOn: advice('Then move the node again with the same folder, which continues where it stopped.', {
+      goOn: advice('To continue where it stopped, move the node again with the same folder.', {
         kind: 'moveNode',
         cluster: cluster.name,
         node: member.name,
@@ -194,7 +194,7 @@ function failureOfScript(error: unknown, { host, what }: { host: string; what: s
   if (!(error instanceof SshError) || error.kind !== 'commandFailed') return error;
   const { exitCode, stderr } = error;
   const said = (stderr ?? '').trim().split('\n').at(-1) ?? '';
-  const kinds: Readonly<Record<number, string>> = { [NO_ROOM]: 'diskFull', [THERE_IS_SOMETHING]: 'foreignFiles' };
+  const kinds: Record<number, FailureKind> = { [NO_ROOM]: 'diskFull', [THERE_IS_SOMETHING]: 'foreignFiles' };
   return new FailureError(
     {
       kind: kinds[exitCode ?? 0] ?? 'stepFailed',

@@ -71,7 +71,7 @@ export function stopped(error: unknown, at: { done: string; goOn: Advice }): unk
     return Object.assign(new Error(at.done, { cause: error }), {
       name: 'AbortError',
       kind: 'stoppedMidway',
-      nextStep: textOf(at.goOn).replace(/^Then (.)/, (_, first: string) => first.toUpperCase()),
+      nextStep: textOf(at.goOn),
       ...remediesOf([at.goOn]),
     });
   const failure = failureOf(error);

@@ -4,11 +4,11 @@ import { hostLabel, type SshTarget } from './target.ts';
 
 /** Converts a failure at a jump host into one of the host behind it. The jump host's key can still be trusted. */
 export function atTheHop(target: SshTarget, error: SshError): SshError {
-  const said = /^(?:the )?jump host /.test(error.problem) ? error.problem : `jump host ${error.host}: ${error.problem}`;
   return new SshError({
     kind: error.kind,
     host: hostLabel(target),
-    problem: said,
+    problem: error.isAtHop ? error.problem : `jump host ${error.host}: ${error.problem}`,
+    isAtHop: true,
     nextStep: error.nextStep,
     // The jump host is no host of the fleet. It is reached with the SSH client of the host behind it.
     remedies: error.remedies?.map((remedy) =>

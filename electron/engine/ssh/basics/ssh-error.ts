@@ -1,46 +1,8 @@
 /** All failures of SSH, as one typed error. It says where it happened, which command it was, and what to do next. */
 
+import type { SshErrorKind } from '../../../contract/failure-kinds.ts';
 import { type Remedy } from '../../../contract/remedies.ts';
 import type { OfferedHostKey } from './known-hosts.ts';
-
-export type SshErrorKind =
-  /** No route, unknown name, or no network. Nothing was executed. */
-  | 'unreachable'
-  /** The connection was refused. Nothing was executed. */
-  | 'refused'
-  /** The time was up before the command could be sent. Nothing was executed. */
-  | 'timeout'
-  | 'authFailed'
-  /** The only key file cannot be read. The host was not contacted. */
-  | 'keyFileUnreadable'
-  /** The only key is encrypted, and the passphrase is missing or wrong. */
-  | 'passphraseNeeded'
-  | 'hostKeyUnknown'
-  | 'hostKeyChanged'
-  | 'hostKeyRevoked'
-  /** The SSH configuration is invalid. The host was not contacted. */
-  | 'badConfiguration'
-  /** The host needs the system's ssh, which is missing or not usable. */
-  | 'noSshClient'
-  /** The connection ended before the command could be sent. Nothing was executed. */
-  | 'connectionLost'
-  /** The command ended with an unexpected exit code, or was killed by a signal. */
-  | 'commandFailed'
-  /** The command was sent, but its end was not seen. Check its effect before deciding. `cause` has the reason. */
-  | 'outcomeUnknown'
-  | 'outputTooLarge'
-  /** The caller's signal was aborted. If the command had been sent, it may have been executed. */
-  | 'aborted'
-  | 'diskFull'
-  /** The uploaded file had the wrong digest twice in a row. */
-  | 'uploadCorrupted'
-  | 'localFile'
-  /** The login may not become root. Nothing was executed. */
-  | 'sudoRefused'
-  /** sudo needs a password, which is missing or wrong. Nothing was executed. */
-  | 'sudoPasswordNeeded'
-  /** The answer is not SSH, or there is no common algorithm. */
-  | 'protocol';
 
 /** Maximum size of stderr in an error, in bytes. The end is kept. */
 export const MAX_ERROR_STDERR_BYTES = 4096;
@@ -58,6 +20,7 @@ export interface SshErrorDetails {
   exitCode?: number | null | undefined;
   stderr?: string | undefined;
   offeredKey?: OfferedHostKey | undefined;
+  isAtHop?: boolean;
   cause?: unknown;
 }
 
@@ -78,6 +41,8 @@ export class SshError extends Error {
   readonly remedies: readonly Remedy[] | undefined;
   /** The key that the host offered. Only with the `hostKey…` kinds. */
   readonly offeredKey: OfferedHostKey | null;
+  /** It happened at a jump host, which `problem` names. */
+  readonly isAtHop: boolean;
 
   constructor(details: SshErrorDetails) {
     const stderr = details.stderr === undefined ? null : tailOf(details.stderr);
@@ -95,6 +60,12 @@ export class SshError extends Error {
     this.nextStep = details.nextStep;
     this.remedies = details.remedies;
     this.offeredKey = details.offeredKey ?? null;
+    this.isAtHop = details.isAtHop ?? false;
+  }
+
+  /** The command failed for lack of space on the host. */
+  get isOutOfSpace(): boolean {
+    return /no space left on device|disk quota exceeded/i.test(this.stderr ?? '');
   }
 }
 

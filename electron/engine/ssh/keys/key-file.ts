@@ -16,7 +16,6 @@ const reasons: Readonly<Record<string, string>> = {
 };
 
 const PUBLIC_KEY = /^\s*((ssh|ecdsa|sk)-\S+ AAAA|-+ ?BEGIN [A-Z\d ]*PUBLIC KEY)/;
-const NOT_UNDERSTOOD = 'it is no private key that is understood';
 
 /** Checks the key file if it is the only way to log in. Throws SshError `keyFileUnreadable`. */
 export async function assertKeyFile(target: SshTarget): Promise<void> {
@@ -29,8 +28,9 @@ export async function assertKeyFile(target: SshTarget): Promise<void> {
   if (target.openSsh !== undefined) return;
   const opened = openKey(text);
   if (opened.kind !== 'unusable') return;
-  const why = PUBLIC_KEY.test(decodeText(text)) ? 'it is a public key' : NOT_UNDERSTOOD;
-  throw unreadable(target, only.path, { why, cause: opened.cause });
+  const { cause } = opened;
+  if (PUBLIC_KEY.test(decodeText(text))) throw unreadable(target, only.path, { why: 'it is a public key', cause });
+  throw unreadable(target, only.path, { why: 'it is no private key that is understood', cause, sshMayRead: true });
 }
 
 /** Advice for a key that ssh can read, but not Synod's own SSH. */
@@ -46,12 +46,12 @@ export function needsOpenSsh({ name: host }: SshTarget, feature: string): Advice
   return advice(`Reach the host with the system's ssh: only that can use ${feature}.`, { kind: 'useOpenSsh', host });
 }
 
-function unreadable(target: SshTarget, path: string, at: { why: string; cause: Error }): SshError {
+function unreadable(target: SshTarget, path: string, at: { why: string; cause: Error; sshMayRead?: true }): SshError {
   const otherFile = advice('Put a readable private key there and check the host again, or choose another key file.', {
     kind: 'changeKeyFile',
     host: target.name,
   });
-  const ways = at.why === NOT_UNDERSTOOD ? [otherFile, waysWithKey(target, path)] : [otherFile];
+  const ways = at.sshMayRead ? [otherFile, waysWithKey(target, path)] : [otherFile];
   return new SshError({
     kind: 'keyFileUnreadable',
     host: hostLabel(target),

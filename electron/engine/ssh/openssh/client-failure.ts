@@ -1,14 +1,10 @@
 /** Finds out from the stderr of OpenSSH's client why it failed. Pure. */
-import { SshError, type SshErrorKind } from '../basics/ssh-error.ts';
+import { SshError, type SshErrorDetails } from '../basics/ssh-error.ts';
 import { hostLabel, type SshTarget } from '../basics/target.ts';
 import { TURNED_AWAY, WRONG_PASSWORD } from '../ssh2/connect.ts';
 import { chainOf } from './client-config.ts';
 
-interface Reason {
-  kind: SshErrorKind;
-  problem: string;
-  nextStep: string;
-}
+type Reason = Pick<SshErrorDetails, 'kind' | 'problem' | 'nextStep' | 'isAtHop'>;
 
 const REACH = 'Check the address and that the host is up and on the network; then try again.';
 
@@ -61,6 +57,7 @@ const RULES: readonly [RegExp, (match: RegExpExecArray) => Reason][] = [
     ([line]) => ({
       kind: 'unreachable',
       problem: `the jump host cannot connect to it: ${line}`,
+      isAtHop: true,
       nextStep:
         'Check the address, and that the jump host may connect there (AllowTcpForwarding, PermitOpen in its sshd_config).',
     }),
@@ -118,10 +115,10 @@ export function clientFailure(target: SshTarget, stderr: string): SshError {
 
 function errorOf(target: SshTarget, reason: Reason, said: { line: string; stderr: string }): SshError {
   const hop = failedHop(target, said);
-  const problem = hop === null ? reason.problem : `jump host ${hostLabel(hop)}: ${reason.problem}`;
+  const atHop = hop && { problem: `jump host ${hostLabel(hop)}: ${reason.problem}`, isAtHop: true };
   const hadPassword = hop === null && reason.kind === 'authFailed' && target.openSsh?.auth.kind === 'password';
   const nextStep = hadPassword ? WRONG_PASSWORD : reason.nextStep;
-  return new SshError({ ...reason, problem, nextStep, host: hostLabel(target), cause: new Error(said.stderr.trim()) });
+  return new SshError({ ...reason, ...atHop, nextStep, host: hostLabel(target), cause: new Error(said.stderr.trim()) });
 }
 
 /**

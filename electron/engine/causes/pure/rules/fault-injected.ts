@@ -37,14 +37,12 @@ function ofThisConsole(facts: IndexedFacts): Found[] {
   });
 }
 
-const faultIdIn = (text: string) => /f-[a-z0-9]{8}/.exec(text)?.[0];
-
 function ofOtherConsoles(facts: IndexedFacts, node: NodeFacts): Found[] {
   return eventsOf(node, 'faultInjected')
-    .filter(({ text }) => !facts.faults.some(({ faultId }) => faultId === faultIdIn(text)))
-    .map(({ text, atUnixMs }) => {
+    .filter((event) => !facts.faults.some(({ faultId }) => faultId === event.faultId))
+    .map(({ faultId, text, atUnixMs }) => {
       const ends = [
-        ...eventsOf(node, 'faultEnded').filter((event) => faultIdIn(event.text) === faultIdIn(text)),
+        ...eventsOf(node, 'faultEnded').filter((event) => event.faultId === faultId),
         ...node.absences,
       ].filter(({ toUnixMs }) => toUnixMs >= atUnixMs);
       const period = {

@@ -1,0 +1,43 @@
+/** What can be wrong with a running node. Code decides by an alarm's kind; its text is only shown. */
+import * as z from 'zod';
+
+/** What a node stops doing while an alarm of each kind stands. */
+export const stoppedByAlarm = {
+  diskFull: 'votes',
+  /** The store is above its quota. */
+  memoryShort: 'puts',
+  /** A client has activated one of etcd's alarms. */
+  activated: 'puts',
+  logDamaged: null,
+  logUnreadable: null,
+  snapshotFailed: null,
+  /** The node is too far behind for the logs of its peers, and gets no snapshot. */
+  fetchFailed: null,
+  /** A member's state differs from the majority's. */
+  stateDiffers: null,
+  /** The members' states differ, and none has a majority. */
+  stateSplit: null,
+  /** A member came with another disk than before, or with an older copy of its log. */
+  peerDisk: null,
+  peerLog: null,
+  peerRelease: null,
+  /** A member sent what no working node sends. */
+  peerMessage: null,
+  /** An alarm of another release, of which only the text is known. */
+  unknown: null,
+} as const satisfies Record<string, 'votes' | 'puts' | null>;
+export type AlarmKind = keyof typeof stoppedByAlarm;
+export const alarmKindSchema = z.enum(Object.keys(stoppedByAlarm) as AlarmKind[]).catch('unknown');
+
+export const alarmSchema = z.object({
+  kind: alarmKindSchema,
+  /** The other member that it is about. */
+  memberSlot: z.number().int().optional(),
+  /** What is wrong and what to do. */
+  text: z.string(),
+});
+export type Alarm = z.infer<typeof alarmSchema>;
+
+export function stops(alarms: readonly Alarm[], what: 'votes' | 'puts'): boolean {
+  return alarms.some(({ kind }) => stoppedByAlarm[kind] === what);
+}
