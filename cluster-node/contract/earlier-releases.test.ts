@@ -123,5 +123,6 @@ it('finds the verb of a stored step, and the address in the audit', () => {
     'failover',
     undefined,
   ]);
+  expect(['Start', 'Restart node', 'Stop node'].map(verbIn)).toEqual(['start', 'start', undefined]);
   expect(addedAddressIn('ops@db1.example.org, port 22')).toBe('db1.example.org');
 });

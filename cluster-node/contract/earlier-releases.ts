@@ -40,8 +40,9 @@ export function changeRefusalIn(reason: string): ChangeRefusal {
   return /is not connected|has not caught up/.test(reason) ? 'learnerNotReady' : 'unknown';
 }
 
-/** For a step of a stored drill, such as "3. restart follower". */
+/** For a step of a stored operation. Those of a drill read "3. restart follower". */
 export function verbIn(step: string): string | undefined {
+  if (['Start', 'Restart', 'Start node', 'Restart node'].includes(step)) return 'start';
   return /^\d+\. (\w+)/.exec(step)?.[1];
 }
 

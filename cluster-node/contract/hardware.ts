@@ -79,6 +79,8 @@ export const driveSchema = z.object({
   attributes: z.array(driveAttributeSchema).max(64),
   /** Why nothing is known about the drive; null: something is known. */
   unknown: z.string().nullable(),
+  /** The drive is there, but could not be asked. */
+  obstacle: z.enum(['needsRoot', 'asleep']).optional().catch(undefined),
 });
 export type Drive = z.infer<typeof driveSchema>;
 

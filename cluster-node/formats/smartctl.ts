@@ -88,7 +88,7 @@ export function parseDrive(json: string, at: DriveAddress): Drive {
     isFlash: answer.rotation_rate === undefined ? null : answer.rotation_rate === 0,
     passed,
     attributes,
-    unknown: passed === null && attributes.length === 0 ? whyNot(answer) : null,
+    ...(passed === null && attributes.length === 0 ? whyNot(answer) : { unknown: null }),
   };
 }
 
@@ -105,11 +105,12 @@ export function unknownDrive({ device, type }: DriveAddress, why: string): Drive
   return { device, type, ...nothing, passed: null, attributes: [], unknown: why };
 }
 
-function whyNot({ smartctl }: Answer): string {
+function whyNot({ smartctl }: Answer): Pick<Drive, 'unknown' | 'obstacle'> {
   const said = smartctl.messages?.map((message) => message.string).join('; ') ?? '';
-  if (/permission denied|operation not permitted/i.test(said)) return 'its SMART data can be read by root only';
-  if (/STANDBY|SLEEP/.test(said)) return 'it sleeps, and is not woken for this';
-  return said === '' ? 'it gives no SMART data' : `smartctl says: ${said}`;
+  if (/permission denied|operation not permitted/i.test(said))
+    return { obstacle: 'needsRoot', unknown: 'its SMART data can be read by root only' };
+  if (/STANDBY|SLEEP/.test(said)) return { obstacle: 'asleep', unknown: 'it sleeps, and is not woken for this' };
+  return { unknown: said === '' ? 'it gives no SMART data' : `smartctl says: ${said}` };
 }
 
 function ofAta({ ata_smart_attributes }: Answer): Drive['attributes'] {

@@ -11,6 +11,8 @@ export const healthReasonSchema = z.object({
   level: z.enum(['warn', 'bad']),
   /** Such as "disk /srv/data", "memory" or "drive /dev/sda". */
   subject: z.string(),
+  /** The figure of the host's row that it is about. */
+  figure: z.literal('clockOffset').optional().catch(undefined),
   text: z.string(),
   nextStep: z.string(),
 });

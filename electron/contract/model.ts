@@ -280,7 +280,7 @@ export const operationStepSchema = z.object({
   hostId: hostIdSchema.nullable(),
   host: z.string().nullable(),
   step: z.string(),
-  /** For a step of a drill: what it is, such as "restart". */
+  /** What it does, such as "restart". Only steps of drills, and steps that start or stop a node, have it. */
   verb: z.string().optional(),
   state: stepStateSchema,
   detail: z.string().nullable(),

@@ -11,7 +11,6 @@ import { START_MS } from './held-faults.ts';
 import { checkHistory } from './history.ts';
 import { Player } from './player.ts';
 
-const NOT_SIMULATED = 'not simulated';
 const SETTLING_TIMEOUTS = 5;
 
 export function simulateDrill({ text, seed, model }: SimulatorRequest): Prediction {
@@ -20,6 +19,7 @@ export function simulateDrill({ text, seed, model }: SimulatorRequest): Predicti
   const player = new Player(cluster, drill);
   const { log } = player.writers;
   const steps: Prediction['steps'] = [];
+  const skipped: string[] = [];
   const measured = () => ({ ...log.figures(), leaderChanges: cluster.leaderChanges });
   const connectivity = () => ({
     steps,
@@ -28,10 +28,10 @@ export function simulateDrill({ text, seed, model }: SimulatorRequest): Predicti
       fromMs: fromMs - log.startedAtMs,
       toMs: toMs - log.startedAtMs,
     })),
-    limits: limitsOf(model, steps),
+    limits: limitsOf(model, skipped),
   });
   try {
-    const ended = playSteps(player, { drill, seed }, steps);
+    const ended = playSteps(player, { drill, seed }, { done: steps, skipped });
     const unhealed = player.recover(RECOVERY_MS) ? [] : ['The simulated cluster did not recover.'];
     checkHistory(cluster.world.history);
     // The world's log throws as soon as a chosen value is lost, and `checkHistory` unless the calls are linearizable.
@@ -64,11 +64,11 @@ function settledCluster(model: ClusterModel, seed: number): Cluster {
   return cluster;
 }
 
-/** Adds each step to `done`. Returns null if all were played. */
+/** Adds each step to `done`, and the names of those that cannot be simulated to `skipped`. Returns null if all were played. */
 function playSteps(
   player: Player,
   { drill, seed }: { drill: Drill; seed: number },
-  done: Prediction['steps'],
+  { done, skipped }: { done: Prediction['steps']; skipped: string[] },
 ): Ended | null {
   const { log } = player.writers;
   const moves = new Moves(drill.steps, seed);
@@ -79,22 +79,21 @@ function playSteps(
       player.waitUntil(() => typeof moves.of(step, player.drilled) !== 'string', STEP_PATIENCE_MS);
       const move = moves.of(step, player.drilled);
       if (typeof move === 'string') return new Ended('notInjected', `step ${done.length + 1}: ${move}`);
-      const outcome = player.make(move) ?? NOT_SIMULATED;
-      done.push({ step: step.name, startedAtMs, endedAtMs: log.elapsedMs, outcome });
+      const outcome = player.make(move);
+      if (outcome === null) skipped.push(step.name);
+      done.push({ step: step.name, startedAtMs, endedAtMs: log.elapsedMs, outcome: outcome ?? 'not simulated' });
     }
   } catch (error) {
     if (error instanceof Ended) return error;
     throw error;
   }
-  const isWhole = done.every(({ outcome }) => outcome !== NOT_SIMULATED);
-  return isWhole ? null : new Ended('unknown', 'the simulator cannot do all steps');
+  return skipped.length === 0 ? null : new Ended('unknown', 'the simulator cannot do all steps');
 }
 
-function limitsOf(model: ClusterModel, steps: Prediction['steps']): string[] {
+function limitsOf(model: ClusterModel, skipped: readonly string[]): string[] {
   const { voters, electionTimeoutMs, roundTripMs, syncMs, leftOut } = model;
-  const skipped = steps.filter(({ outcome }) => outcome === NOT_SIMULATED).map(({ step }) => `step "${step}"`);
   const lacking = [
-    ...skipped,
+    ...skipped.map((step) => `step "${step}"`),
     ...leftOut,
     'other clients',
     'busy hosts',

@@ -123,6 +123,7 @@ it('does not start a node again that calls its configuration bad', async () => {
   expect(refusal.message).toMatch(
     /exited with code 2 \(badConfig\), with which it says that starting it again cannot help/,
   );
+  expect(refusal.exitReason).toBe('badConfig');
   expect(refusal.message.match(/behaviour/g), 'its last words').toHaveLength(1);
   const lines = (await agent.call('logTail', { nodeId, lines: 50 })).lines;
   expect(lines.filter((line) => line.includes('"name":"stand-in"') && line.includes('behaviour'))).toHaveLength(1);

@@ -89,7 +89,7 @@ async function ask({ run }: SmartParts, address: DriveAddress): Promise<Drive> {
 async function askHidden(parts: SmartParts, disk: Disk, isOver: () => boolean): Promise<Drive[]> {
   const device = `/dev/${disk.name}`;
   const plain = await ask(parts, { device, type: 'auto' });
-  if (plain.unknown === null || /root only|sleeps/.test(plain.unknown)) return [plain];
+  if (plain.unknown === null || plain.obstacle !== undefined) return [plain];
   const behind = await askBehind(parts, { device, types: typesBehind(disk.vendor, disk.model) }, isOver);
   return behind.length > 0 ? behind : [plain];
 }

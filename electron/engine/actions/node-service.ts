@@ -65,7 +65,7 @@ export async function serve(
   at: { began: Began; step: string; call: ServiceCall; wanted: ServiceState['state'] },
 ): Promise<void> {
   const { began, call, wanted } = at;
-  await run.step(onHost(began, at.step), async () => {
+  await run.step({ ...onHost(began, at.step), verb: call }, async () => {
     const { clusterId, nodeId } = began;
     const request = { clusterId, nodeId, hostId: began.member.hostId, call, wanted };
     const found = await askService(port, request, run.signal);

@@ -46,9 +46,9 @@ function bounded(text: string): string {
     : `…${bytes.subarray(bytes.length - MAX_STDERR_BYTES + 3).toString('utf8')}`;
 }
 
-/** The failure of a check, for an operation that has changed something before: without "Nothing was changed". */
-export function afterChanges(facts: FailureFacts): FailureFacts {
-  return { ...facts, message: facts.message.replace(/(?:\. N|; n)othing was changed\.$/, '.') };
+/** A check cannot know whether the operation has changed anything yet. The caller that knows adds it. */
+export function beforeChanges(facts: FailureFacts): FailureFacts {
+  return { ...facts, message: `${facts.message} Nothing was changed.` };
 }
 
 /** Where the failure happened. Used for what the error itself does not contain. */

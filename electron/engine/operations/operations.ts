@@ -149,6 +149,7 @@ export class Operations {
   ): Promise<R> {
     const step = this.#stepOf(at.operation, at.name);
     if (!at.name.runsAfterStop) at.signal.throwIfAborted();
+    if (at.name.verb) step.verb = at.name.verb;
     Object.assign(step, { state: 'running', startedAtUnixMs: this.#clock(), endedAtUnixMs: null, failure: null });
     this.#changed(at.operation);
     try {
@@ -189,7 +190,6 @@ export class Operations {
       hostId: name.hostId,
       host: name.host,
       step: name.step,
-      ...(name.verb && { verb: name.verb }),
       state: 'pending',
       detail: null,
       progressRatio: null,

@@ -107,7 +107,7 @@ function Cells({ host, health, nodes }: Omit<HostFigures, 'told'>) {
         <Figure value={health?.hottestCelsius == null ? notTold : `${Math.round(health.hottestCelsius)} °C`} at={at} />
       </td>
       <td className="pr-3">
-        <ClockOffset offsetMs={host.clockOffsetMs} at={at} isOff={isAbout(health, 'clock')} />
+        <ClockOffset offsetMs={host.clockOffsetMs} at={at} isOff={isClockOff(health)} />
       </td>
     </>
   );
@@ -219,6 +219,6 @@ function ClockOffset({ offsetMs, at, isOff }: { offsetMs: number | null; at: num
   );
 }
 
-function isAbout(health: HostHealthSummary | null, subject: string): boolean {
-  return health?.reasons.some((reason) => reason.subject === subject) ?? false;
+function isClockOff(health: HostHealthSummary | null): boolean {
+  return health?.reasons.some(({ figure }) => figure === 'clockOffset') ?? false;
 }

@@ -31,8 +31,7 @@ export async function runDrill(
   closed: AbortSignal,
 ): Promise<DrillOutcome & Pick<DrillReport, 'healing'>> {
   const { drill, probe, watch } = running;
-  const own = drill.steps.map(({ name, verb }) => ({ ...whole(name), verb }));
-  run.announce([whole(BEGIN), ...own, whole(HEAL), whole(JUDGE)]);
+  run.announce([BEGIN, ...drill.steps.map(({ name }) => name), HEAL, JUDGE].map(whole));
   const always = <R extends StepResult>(name: string, limitMs: number, work: (signal: AbortSignal) => Promise<R>) => {
     const limit = new AbortController();
     // If the clients never reached the cluster, no step was done and waiting would not help.
@@ -94,8 +93,8 @@ async function runSteps(running: Running, run: OperationRun) {
     run.recommend(remedies);
     return new Ended('notInjected', `step ${steps.length}${host ? ` on ${host}` : ''}: ${message} ${nextStep}`);
   };
-  const record = (step: string, work: () => Promise<string>) =>
-    run.step(whole(step), async (report) => {
+  const record = (step: string, work: () => Promise<string>, verb?: string) =>
+    run.step({ ...whole(step), verb }, async (report) => {
       const startedAtMs = log.elapsedMs;
       const telling = setInterval(() => tell(running, report, steps.length), TELL_EVERY_MS);
       const result = await work().catch(endedBy);
@@ -114,7 +113,7 @@ async function runSteps(running: Running, run: OperationRun) {
     for (const step of drill.steps) {
       guard.check();
       signal.throwIfAborted();
-      await record(step.name, () => runStep(running, { step, moves }, signal));
+      await record(step.name, () => runStep(running, { step, moves }, signal), step.verb);
     }
     return { steps, ended: null };
   } catch (error) {

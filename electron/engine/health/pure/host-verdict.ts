@@ -192,6 +192,7 @@ function clockReasons({ clock }: HostFindings): HealthReason[] {
     {
       level: 'warn',
       subject: 'clock',
+      figure: 'clockOffset',
       text,
       nextStep: 'Set up time synchronisation (chrony or systemd-timesyncd) on the machine whose clock is wrong.',
     },

@@ -10,7 +10,7 @@ import type { Agents } from '../../agents/agents.ts';
 import { agentTarget } from '../../agents/agents.ts';
 import type { CommandLog } from '../../audit/command-log.ts';
 import { consoleIdOf } from '../../audit/this-console.ts';
-import { afterChanges, FailureError, type FailureFacts } from '../../failures/failure.ts';
+import { beforeChanges, FailureError, type FailureFacts } from '../../failures/failure.ts';
 import type { OperationRun, StepName, StepReport, StepResult } from '../../operations/operations.ts';
 import { transferReport } from '../../operations/transfer.ts';
 import { asNextStep, seeLog } from '../../status/advice.ts';
@@ -118,7 +118,8 @@ export class HostApply {
     this.#looked = await lookAtHost(this.#parts, this.#wish, { gathered, signal: this.#run.signal });
     const { obstacle } = this.#looked;
     if (obstacle === null) return this.#looked;
-    throw new FailureError(this.#at.isMidway || this.#changed > 0 ? afterChanges(obstacle) : obstacle);
+    const isMidway = this.#at.isMidway || this.#before !== null || this.#changed > 0;
+    throw new FailureError(isMidway ? obstacle : beforeChanges(obstacle));
   }
 
   /** Plans again with keys that were created meanwhile. */
@@ -230,38 +231,27 @@ export class HostApply {
     if (!(error instanceof SshError) || error.kind !== 'commandFailed') return error;
     const { exitCode, stderr } = error;
     const facts = { host: this.#wish.host.name, exitCode, stderr, command: 'sh -s (steps of the plan)' };
+    const failed = (own: FailureFacts) => new FailureError({ ...facts, ...own }, { cause: error });
     const what = steps.map(targetOfStep).slice(0, 5).join(', ');
     const said = (stderr ?? '').trim().split('\n').at(-1) ?? '';
     if (error.isOutOfSpace)
-      return new FailureError(
-        {
-          ...facts,
-          kind: 'diskFull',
-          message: `There was no space left on the disk for ${what}. No partial file was installed.`,
-          nextStep:
-            'Free some space on that file system (`df -h` shows it), then run this again. It continues where it stopped.',
-        },
-        { cause: error },
-      );
+      return failed({
+        kind: 'diskFull',
+        message: `There was no space left on the disk for ${what}. No partial file was installed.`,
+        nextStep:
+          'Free some space on that file system (`df -h` shows it), then run this again. It continues where it stopped.',
+      });
     if (exitCode === LOCK_LOST)
-      return new FailureError(
-        {
-          ...facts,
-          kind: 'lockLost',
-          message: `The operation lock on ${this.#wish.host.name} is not this operation's any more: it was not renewed in time (this computer slept, or was cut off), and another one took it. That step changed nothing.`,
-          nextStep: 'See what the other console does, and run this again after it.',
-        },
-        { cause: error },
-      );
-    return new FailureError(
-      {
-        ...facts,
-        kind: exitCode === NOT_OURS ? 'foreignFiles' : 'stepFailed',
-        message: exitCode === NOT_OURS ? `${said}. Nothing was overwritten.` : `A step failed (${what}): ${said}.`,
-        nextStep: 'Fix the problem that the host reports, then run this again. It continues where it stopped.',
-      },
-      { cause: error },
-    );
+      return failed({
+        kind: 'lockLost',
+        message: `The operation lock on ${this.#wish.host.name} is not this operation's any more: it was not renewed in time (this computer slept, or was cut off), and another one took it. That step changed nothing.`,
+        nextStep: 'See what the other console does, and run this again after it.',
+      });
+    return failed({
+      kind: exitCode === NOT_OURS ? 'foreignFiles' : 'stepFailed',
+      message: exitCode === NOT_OURS ? `${said}. Nothing was overwritten.` : `A step failed (${what}): ${said}.`,
+      nextStep: 'Fix the problem that the host reports, then run this again. It continues where it stopped.',
+    });
   }
 
   async #ship({ resource }: HostStep, report: StepReport): Promise<void> {
@@ -287,7 +277,7 @@ export class HostApply {
 
   /** Starts or restarts the node as planned. Call `put` before. Throws FailureError. */
   async start(): Promise<void> {
-    await this.#step('Start node', async () => {
+    await this.#startingStep('Start node', async () => {
       const { cluster, member, host, staysStopped } = this.#wish;
       if (staysStopped) return { state: 'skipped', detail: `${member.name} was stopped, and stays so` };
       const step = this.looked.steps.find((one) => one.resource.kind === 'service');
@@ -333,7 +323,7 @@ export class HostApply {
 
   /** Restarts the node even if its files have not changed. Throws FailureError. */
   async restart(): Promise<void> {
-    await this.#step('Restart node', async () => {
+    await this.#startingStep('Restart node', async () => {
       const { cluster, member, host } = this.#wish;
       this.#parts.agents.attach(agentTarget(host, cluster));
       await agentReady(this.#parts.agents, host, this.#run.signal);
@@ -387,6 +377,10 @@ export class HostApply {
 
   #step(step: string, action: (report: StepReport) => Promise<StepResult>): Promise<StepResult> {
     return this.#run.step(stepName(this.#wish.host, step), action);
+  }
+
+  #startingStep(step: string, action: () => Promise<StepResult>): Promise<StepResult> {
+    return this.#run.step({ ...stepName(this.#wish.host, step), verb: 'start' }, action);
   }
 
   #failure(facts: FailureFacts): FailureError {

@@ -33,7 +33,7 @@ export class Runtimes {
       throw new FailureError({
         kind: 'wrongArchitecture',
         host,
-        message: `${host} is ${machine}, and there is a runtime for ${known.join(' and ')} only. Nothing was changed.`,
+        message: `${host} is ${machine}, and there is a runtime for ${known.join(' and ')} only.`,
         nextStep: 'Use a host of another architecture.',
       });
     const atHand = runtimes[architecture] ?? null;
@@ -97,7 +97,7 @@ export class Runtimes {
         kind: 'noRuntime',
         host: at.host,
         command: `npm pack ${name}@${version}`,
-        message: `${at.host} is ${at.machine}, and the Node runtime for it is not available: ${why}. Nothing was changed.`,
+        message: `${at.host} is ${at.machine}, and the Node runtime for it is not available: ${why}.`,
         nextStep: `Run \`npm pack ${name}@${version}\` on a computer with network access, put the file into ${this.#resources.runtimeCacheDir}, then run this again.`,
       },
       { cause: at.cause },

@@ -1,6 +1,6 @@
 /** Checks whether a new node can run in place of an old one, while the old one is still there. */
 import { dataDirOn } from '../../../../cluster-node/contract/host-layout.ts';
-import { FailureError } from '../../failures/failure.ts';
+import { beforeChanges, FailureError } from '../../failures/failure.ts';
 import { scriptFromStdin } from '../../ssh/basics/shell-command.ts';
 import { portsOf, type StoredMember } from '../../store/records.ts';
 import { executorOn, lookAtHost, placeOf } from '../apply/look.ts';
@@ -38,7 +38,7 @@ export async function checkInPlace(work: MembersWork, leaving: StoredMember, com
     });
   const ports = mayListen(work, leaving) ? portsOf(leaving, cluster) : [];
   const { obstacle } = await lookAtHost(parts, { ...wish, freed: { ports, bytes: freedBytes } }, { gathered, signal });
-  if (obstacle) throw new FailureError(obstacle);
+  if (obstacle) throw new FailureError(beforeChanges(obstacle));
   if (!isNewWritable)
     throw new FailureError({
       kind: 'noRights',

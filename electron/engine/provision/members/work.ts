@@ -1,7 +1,7 @@
 /** Shared by all changes of members: their parts, and two kinds of failures. */
 import { follow } from '../../actions/follow.ts';
 import type { CommandLog } from '../../audit/command-log.ts';
-import { afterChanges, FailureError, failureOf, isAbort } from '../../failures/failure.ts';
+import { FailureError, failureOf, isAbort } from '../../failures/failure.ts';
 import { type Advice, asNextStep, joined, nextStepOf, remediesOf, textOf } from '../../status/advice.ts';
 import type { ClusterStatus } from '../../status/cluster-status.ts';
 import { asSentence, counted } from '../../status/wording.ts';
@@ -78,7 +78,7 @@ export function stopped(error: unknown, at: { done: string; goOn: Advice }): unk
   return new FailureError(
     {
       ...failure,
-      message: `${asSentence(afterChanges(failure).message)} ${at.done}`,
+      message: `${asSentence(failure.message)} ${at.done}`,
       ...asNextStep(joined([nextStepOf(failure), at.goOn])),
     },
     { cause: error },

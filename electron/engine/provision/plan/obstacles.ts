@@ -89,7 +89,7 @@ function dataObstacle(input: ObstacleInput): Obstacle | null {
   const owner = found === null ? 'an unknown cluster' : `the cluster ${found.clusterId}`;
   return {
     kind: 'foreignData',
-    message: `${where} holds data of ${owner}, not of ${clusterId}; nothing was changed.`,
+    message: `${where} holds data of ${owner}, not of ${clusterId}.`,
     nextStep: `Check the contents of ${where}. Move them away if they are not needed there, then run this again.`,
   };
 }
@@ -114,7 +114,7 @@ function userObstacle({ desired, observed }: ObstacleInput): Obstacle | null {
   if (!user || /\/(nologin|false)$/.test(user.shell)) return null;
   return {
     kind: 'foreignUser',
-    message: `A user ${wanted.name} already exists and can log in (shell ${user.shell}), so Synod did not create it. Nothing was changed.`,
+    message: `A user ${wanted.name} already exists and can log in (shell ${user.shell}), so Synod did not create it.`,
     nextStep: `See what it is for (\`getent passwd ${wanted.name}\`). Remove or rename it, or use the home place.`,
   };
 }
@@ -122,7 +122,7 @@ function userObstacle({ desired, observed }: ObstacleInput): Obstacle | null {
 function foreign(paths: readonly string[]): Obstacle {
   return {
     kind: 'foreignFiles',
-    message: `Files that Synod did not create are in the way: ${paths.join(', ')}. Nothing was changed.`,
+    message: `Files that Synod did not create are in the way: ${paths.join(', ')}.`,
     nextStep: 'Move or remove them if they are not needed there, then run this again.',
   };
 }

@@ -1,4 +1,5 @@
 /** Helps to change a cluster if some hosts do not answer or some nodes were stopped on purpose. */
+import { verbIn } from '../../../../cluster-node/contract/earlier-releases.ts';
 import type { Operation } from '../../../contract/model.ts';
 import { follow } from '../../actions/follow.ts';
 import type { NodePort } from '../../actions/node-port.ts';
@@ -8,8 +9,6 @@ import type { FleetStore } from '../../store/store.ts';
 
 const SERVES_WITHIN_MS = 10_000;
 const OPERATIONS_SEARCHED = 1000;
-/** Steps that start a node: of single nodes (actions/node-service.ts), and of whole clusters (host-apply.ts). */
-const startingSteps: ReadonlySet<string> = new Set(['Start', 'Restart', 'Start node', 'Restart node']);
 const serviceActions: ReadonlySet<string> = new Set(['nodeStart', 'nodeStop', 'nodeRestart', 'nodeKill']);
 
 export function isMajority(some: number, all: number): boolean {
@@ -38,7 +37,9 @@ export function stoppedOnPurpose(store: FleetStore, clusterId: string): Readonly
 function concerns({ kind, nodeId, steps }: Operation, member: StoredMember): boolean {
   if (nodeId !== null) return nodeId === member.nodeId && serviceActions.has(kind);
   return steps.some(
-    ({ hostId, step, state }) =>
-      hostId === member.hostId && startingSteps.has(step) && (state === 'succeeded' || state === 'unchanged'),
+    ({ hostId, step, verb = verbIn(step), state }) =>
+      hostId === member.hostId &&
+      (verb === 'start' || verb === 'restart') &&
+      (state === 'succeeded' || state === 'unchanged'),
   );
 }
