@@ -19,11 +19,12 @@ for (const name of ['stdout', 'stderr'] as const) {
 
 async function call(words: readonly string[]): Promise<Output> {
   process.argv = [node, script, ...words];
-  process.exitCode = undefined;
   written.stdout = written.stderr = '';
   // Under a new address the entry point is evaluated again, but not the chunks that it imports.
   await import(`${pathToFileURL(script).href}?${randomUUID()}`);
-  return { exitCode: Number(process.exitCode ?? 0), ...written };
+  const exitCode = Number(process.exitCode ?? 0);
+  process.exitCode = 0;
+  return { exitCode, ...written };
 }
 
 process.on('message', (words: string[]) => void call(words).then((output) => process.send?.(output)));
