@@ -42,7 +42,7 @@ function isFixed(path: string, call: Call): boolean {
   if (path === 'ok') return !call.marks.includes('judges');
   // In `demo`, it is the state folder. The state of a step depends on timing.
   if (path === 'state' || path.endsWith('steps[].state')) return false;
-  return CLOSED.test(path) && !(measures(call) && path.includes('[]'));
+  return CLOSED.test(path) && !(measures(call) && /\[\]|verdict$/.test(path));
 }
 
 function flattened(path: string, value: unknown): [string, unknown][] {
