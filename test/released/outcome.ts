@@ -4,6 +4,8 @@ import type { Played } from './play.ts';
 
 /** Fields whose values come from a closed set. */
 const CLOSED = /(^|\.)(adopted|kind|state|result|verdict|standing|lifecycle|place|transport|origin|change|source)$/;
+/** Those of them that depend on what happened to the cluster meanwhile, in a call that is marked as measured. */
+const MEASURED = /\[\]|(verdict|judgement\.state|(link|incident|value)\.kind)$/;
 /** Objects whose keys are data, such as ids. */
 const MAPS = /(^|\.)(series|dataFolders)$/;
 
@@ -42,7 +44,7 @@ function isFixed(path: string, call: Call): boolean {
   if (path === 'ok') return !call.marks.includes('judges');
   // In `demo`, it is the state folder. The state of a step depends on timing.
   if (path === 'state' || path.endsWith('steps[].state')) return false;
-  return CLOSED.test(path) && !(measures(call) && /\[\]|verdict$/.test(path));
+  return CLOSED.test(path) && !(measures(call) && MEASURED.test(path));
 }
 
 function flattened(path: string, value: unknown): [string, unknown][] {
