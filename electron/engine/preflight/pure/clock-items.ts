@@ -3,7 +3,7 @@
 import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
 import type { CheckItem } from '../../../contract/model.ts';
 import type { HostProbe } from '../probes/probe.ts';
-import { fail, pass, unknown, warn } from './check-item.ts';
+import { fail, pass, unknown, warn } from '../../provision/plan/check-item.ts';
 import { startClockService } from './fixes.ts';
 
 /** Certificates, leases and timelines work with offsets up to this. */

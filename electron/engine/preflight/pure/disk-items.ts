@@ -6,7 +6,7 @@ import { judgeDrive } from '../../health/pure/drive-verdict.ts';
 import { NEEDED_FREE_BYTES } from '../../provision/plan/cluster-plan.ts';
 import type { DiskSync } from '../probes/disk-sync.ts';
 import type { HostProbe } from '../probes/probe.ts';
-import { fail, pass, unknown, warn } from './check-item.ts';
+import { fail, pass, unknown, warn } from '../../provision/plan/check-item.ts';
 
 const GIB = 2 ** 30;
 /** With less free space, log and snapshots may fill the disk within days. */

@@ -5,7 +5,7 @@ import { remediesOf } from '../../status/advice.ts';
 import { isSamePlace, overlaps, type PlannedHost } from '../../provision/plan/cluster-plan.ts';
 import type { DiskSync } from '../probes/disk-sync.ts';
 import type { HostProbe } from '../probes/probe.ts';
-import { fail, pass, unknown, warn } from './check-item.ts';
+import { fail, pass, unknown, warn } from '../../provision/plan/check-item.ts';
 import { type ClockReading, clockItems } from './clock-items.ts';
 import { type DiskLimits, diskItems } from './disk-items.ts';
 import { newMachineId } from './fixes.ts';

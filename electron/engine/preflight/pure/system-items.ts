@@ -2,7 +2,7 @@
 import type { CheckItem, HostFacts } from '../../../contract/model.ts';
 import { OLDEST_GLIBC, runsRuntime, runtimeArchitectures } from '../../provision/plan/platform.ts';
 import type { HostProbe } from '../probes/probe.ts';
-import { fail, pass, unknown, warn } from './check-item.ts';
+import { fail, pass, unknown, warn } from '../../provision/plan/check-item.ts';
 import { hugePagesOnRequest, lowerSwappiness, openPorts } from './fixes.ts';
 
 const MIB = 2 ** 20;
