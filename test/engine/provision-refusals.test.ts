@@ -145,7 +145,7 @@ describe.skipIf(process.platform !== 'linux')('bad input', { timeout: 180_000 },
     await once(server, 'listening');
     const hostIds = [0, 1, 2].map((at) => hostOf(at).hostId);
     const failure = await failureOf(under.client.clusters.create({ name: 'orders', hostIds, ...ports }));
-    expect(failure?.message).toMatch(/op-2: something listens on port 17380/);
+    expect(failure?.message).toMatch(/op-2: Something else listens on port 17380/);
     server.close();
     await once(server, 'close');
     const plan = await under.client.clusters.plan({ name: 'orders', hostIds, ...ports });
@@ -218,11 +218,24 @@ describe.skipIf(process.platform !== 'linux')('bad input', { timeout: 180_000 },
       const refusal = async () => (await under.client.clusters.plan({ name: 'full', hostIds, ...ports })).refusals;
       execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=64m', 'tmpfs', home]);
       try {
-        expect(await refusal()).toEqual([expect.stringMatching(/op-2 has 6\d MiB free/)]);
+        expect(await refusal()).toEqual([expect.stringMatching(/op-2: \S+ has 6\d MiB free/)]);
         execFileSync('mount', ['-o', 'remount,ro,size=2g', home]);
-        expect(await refusal()).toEqual([expect.stringMatching(/op-2: \w+ cannot write to/)]);
+        expect(await refusal()).toEqual([
+          expect.stringMatching(/op-2: \w+ cannot write to/),
+          expect.stringMatching(/op-2: .* mounted read-only/),
+        ]);
         execFileSync('mount', ['-o', 'remount,rw,noexec,size=2g', home]);
-        expect(await refusal()).toEqual([expect.stringMatching(/op-2: programs may not be run/)]);
+        expect(await refusal()).toEqual([expect.stringMatching(/op-2: Programs may not be run/)]);
+        // A check of the host says the same, and a plan warns of what only the check fails.
+        const { items } = await under.client.hosts.check({ hostId: hostOf(1).hostId });
+        const said = (check: string) => {
+          const item = items.find((one) => one.check === check && one.verdict === 'fail');
+          return `op-2: ${item?.found}. ${item?.nextStep}`;
+        };
+        expect(await refusal()).toEqual([said('home folder')]);
+        execFileSync('mount', ['-o', 'remount,exec', home]);
+        const { warnings } = await under.client.clusters.plan({ name: 'full', hostIds, ...ports });
+        expect(warnings).toContain(said('file system'));
       } finally {
         execFileSync('umount', [home]);
       }

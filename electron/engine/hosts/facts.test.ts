@@ -25,7 +25,7 @@ describe('facts of a host', () => {
     expect(gathered.facts.cpuCount).toBe(cpus().length);
     expect(gathered.facts.memoryBytes).toBe(totalmem());
     expect(gathered.homeWritable).toBe(true);
-    expect(gathered.homeNoexec).toBe(false);
+    expect(gathered.homeDisk?.options).toContain('rw');
     expect(gathered.listeners).toContainEqual({ address: '127.0.0.21', port });
     expect(Math.abs((gathered.hostUnixMs ?? 0) - Date.now())).toBeLessThan(10_000);
   });
@@ -39,12 +39,21 @@ describe('facts of a host', () => {
   it.skipIf(process.getuid?.() !== 0)(
     'know a home that is mounted noexec, also with a blank in its name (needs root: mount)',
     () => {
-      const home = mkdtempSync(join(tmpdir(), 'synod home '));
-      execFileSync('mount', ['-t', 'tmpfs', '-o', 'noexec,size=1m', 'synod test', home]);
+      const home = mkdtempSync(join(tmpdir(), 'synod 5% home '));
+      execFileSync('mount', ['-t', 'tmpfs', '-o', 'noexec,size=1m,nr_inodes=64', 'synod 1 test', home]);
       try {
         const env = { ...process.env, HOME: home };
         const stdout = execFileSync('sh', ['-s'], { input: factsScript(), encoding: 'utf8', env });
-        expect(parseFacts(stdout, at)).toMatchObject({ homeNoexec: true, facts: { homeFreeBytes: 2 ** 20 } });
+        expect(parseFacts(stdout, at)).toMatchObject({
+          homeDisk: {
+            type: 'tmpfs',
+            mountPoint: home,
+            totalBytes: 2 ** 20,
+            freeInodes: 63,
+            options: expect.arrayContaining(['noexec']),
+          },
+          facts: { homeFreeBytes: 2 ** 20 },
+        });
       } finally {
         execFileSync('umount', [home]);
         rmdirSync(home);

@@ -7,6 +7,7 @@ import { type HostFacts, hostFactsSchema } from '../../contract/model.ts';
 import { FailureError } from '../failures/failure.ts';
 import { shellQuote } from '../ssh/basics/shell-command.ts';
 import type { StoredHost } from '../store/records.ts';
+import { type Disk, diskFunction, parseDisk } from './disk.ts';
 
 /** An address and port that a program listens on. `0.0.0.0` and `::` are all addresses. */
 export interface Listener {
@@ -18,8 +19,8 @@ export interface GatheredFacts {
   readonly facts: HostFacts;
   readonly place: NonNullable<StoredHost['place']>;
   readonly homeWritable: boolean;
-  /** The home's file system does not allow running programs. */
-  readonly homeNoexec: boolean;
+  /** null: unknown. */
+  readonly homeDisk: Disk | null;
   /**
    * The login has its own systemd, which starts services with the host and keeps them running when nobody is logged
    * in.
@@ -29,20 +30,6 @@ export interface GatheredFacts {
   /** null: the host's `date` does not support milliseconds. */
   readonly hostUnixMs: number | null;
 }
-
-/**
- * awk program that prints `free` (KiB) and `options` of the file system in the output of `df -Pk`. Names of devices
- * and mount points may contain spaces, so columns are counted from the one with the percent sign. The variable `of`
- * says what the input is: df, mounts.
- */
-export const awkMountOfDf = String.raw`
-  of == "df" && FNR == 2 {
-    for (at = 2; at < NF && $at !~ /%$/; at++);
-    free = $(at - 1); mount = $(at + 1)
-    for (at += 2; at <= NF; at++) mount = mount " " $at
-  }
-  of == "mounts" {gsub(/\\040/, " ", $2)}
-  of == "mounts" && $2 == mount {options = $4}`;
 
 /** Facts about a login that do not change within minutes. */
 type KnownFacts = Pick<HostFacts, 'user' | 'privilege' | 'libc'>;
@@ -77,14 +64,15 @@ say userServices $services
 [ -d /run/systemd/system ] && say serviceManager systemd || say serviceManager none
 set -- # Some awks end at a file that is not there.
 for file in /proc/net/tcp /proc/net/tcp6 /etc/os-release; do [ ! -f "$file" ] || [ ! -r "$file" ] || set -- "$@" "of=\${file##*/}" "$file"; done
-[ ! -r /proc/mounts ] || df -Pk "$HOME" 2>/dev/null | awk '
-${awkMountOfDf}
+${diskFunction}
+disk home "$HOME"
+[ ! -r /proc/meminfo ] || awk '
   of == "memory" && $1 == "MemTotal:" {print "memoryKib=" $2}
   of == "cpus" && /^cpu[0-9]/ {cpus++}
   of ~ /^tcp/ && $4 == "0A" {print "listener=" $2}
   of == "os-release" && sub(/^PRETTY_NAME=/, "") {print "os=" $0}
-  END {print "homeFreeKib=" free; print "homeMount=" options; print "cpuCount=" cpus}
-' of=df - of=mounts /proc/mounts of=memory /proc/meminfo of=cpus /proc/stat "$@"
+  END {print "cpuCount=" cpus}
+' of=memory /proc/meminfo of=cpus /proc/stat "$@"
 date +clock=%s%3N
 `;
 }
@@ -109,8 +97,6 @@ const rawSchema = z.object({
   homeStat: z.string().regex(/^\d+ \d+$/),
   cpuCount: z.string().default(''),
   memoryKib: z.string().default(''),
-  homeFreeKib: z.string().default(''),
-  homeMount: z.string().default(''),
   homeWritable: z.enum(['yes', 'no']),
   userServices: z.enum(['yes', 'no']),
   serviceManager: z.enum(['systemd', 'none']),
@@ -136,6 +122,7 @@ export function parseFacts(stdout: string, at: { host: string; nowUnixMs: number
   const raw = parsed.data;
   const [kernelName = '', hostname, kernel, architecture] = raw.uname.split(' ');
   const [homeDevice = '', homeInode = ''] = raw.homeStat.split(' ');
+  const homeDisk = parseDisk(stdout, 'home');
   return {
     facts: hostFactsSchema.parse({
       os: shellWord(raw.os) || kernelName,
@@ -148,14 +135,14 @@ export function parseFacts(stdout: string, at: { host: string; nowUnixMs: number
       machineId: raw.machineId || null,
       cpuCount: count(raw.cpuCount),
       memoryBytes: kibibytes(raw.memoryKib),
-      homeFreeBytes: kibibytes(raw.homeFreeKib),
+      homeFreeBytes: homeDisk?.freeBytes ?? null,
       serviceManager: raw.serviceManager,
       privilege: raw.privilege,
       gatheredAtUnixMs: at.nowUnixMs,
     }),
     place: { machineId: raw.machineId || null, bootId: raw.bootId || null, homeDevice, homeInode },
     homeWritable: raw.homeWritable === 'yes',
-    homeNoexec: raw.homeMount.split(',').includes('noexec'),
+    homeDisk,
     userServices: raw.userServices === 'yes',
     listeners,
     hostUnixMs: /^\d{13}$/.test(raw.clock) ? Number(raw.clock) : null,

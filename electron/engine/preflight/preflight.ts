@@ -161,6 +161,7 @@ async function itemsOf(
   return checkItems({
     host: of.planned,
     gathered: of.gathered,
+    dataDir: request.dataDir,
     probe: of.probe,
     sync: of.sync,
     clock: of.clock,

@@ -12,9 +12,9 @@ const shell = (script: string, env: NodeJS.ProcessEnv = process.env) =>
 describe.skipIf(process.platform !== 'linux')('the probe', () => {
   it('reads this machine', () => {
     const probe = parseProbe(shell(probeScript('/var/lib/not/there/yet')), 'alpha');
-    expect(probe.data).toMatchObject({ at: '/var/lib', mount: expect.stringMatching(/^\//) });
-    expect(probe.data.freeBytes).toBeGreaterThan(0);
-    expect(probe.data.freeBytes).toBeLessThanOrEqual(probe.data.totalBytes ?? 0);
+    expect(probe.data).toMatchObject({ at: '/var/lib', fileSystem: { mountPoint: expect.stringMatching(/^\//) } });
+    expect(probe.data.fileSystem?.freeBytes).toBeGreaterThan(0);
+    expect(probe.data.fileSystem?.freeBytes).toBeLessThanOrEqual(probe.data.fileSystem?.totalBytes ?? 0);
     expect(probe.memoryAvailableBytes).toBeGreaterThan(0);
     expect(probe.rights).toBe(process.getuid?.() === 0 ? 'root' : probe.rights);
   });

@@ -7,6 +7,7 @@ import { z } from 'zod';
 import type { Drive } from '../../../../cluster-node/contract/hardware.ts';
 import { parseDrive, smartctlQuestion } from '../../../../cluster-node/formats/smartctl.ts';
 import { FailureError } from '../../failures/failure.ts';
+import { type Disk, diskFunction, parseDisk } from '../../hosts/disk.ts';
 import { shellQuote } from '../../ssh/basics/shell-command.ts';
 import { type InputRules, judgeInput } from './input-rules.ts';
 
@@ -36,11 +37,8 @@ say load1 "$(cut -d' ' -f1 /proc/loadavg 2>/dev/null)"
 
 while [ ! -d "$data" ] && [ "$data" != / ]; do data=$(dirname "$data"); done
 say dataAt "$data"
-set -- $(df -Pk "$data" 2>/dev/null | awk 'NR == 2 {print $2, $4, $6}')
-say dataTotalKib "\${1-}"; say dataFreeKib "\${2-}"; say dataMount "\${3-}"
-say dataFreeInodes "$(df -Pi "$data" 2>/dev/null | awk 'NR == 2 {print $4}')"
-say dataFileSystem "$(awk -v at="\${3-}" '$2 == at {type = $3} END {print type}' /proc/mounts 2>/dev/null)"
-say dataOptions "$(awk -v at="\${3-}" '$2 == at {options = $4} END {print options}' /proc/mounts 2>/dev/null)"
+${diskFunction}
+disk data "$data"
 number=$(stat -L -c %d "$data" 2>/dev/null || echo 0)
 device=$(readlink -f "/sys/dev/block/$((number >> 8 & 4095)):$((number & 255 | number >> 12 & 1048320))" 2>/dev/null)
 [ -d "$device" ] || device=
@@ -98,12 +96,6 @@ const rawSchema = z.object({
   openFiles: text,
   load1: text,
   dataAt: z.string().startsWith('/'),
-  dataTotalKib: text,
-  dataFreeKib: text,
-  dataMount: text,
-  dataFreeInodes: text,
-  dataFileSystem: text,
-  dataOptions: text,
   disk: text,
   rotational: text,
   model: text,
@@ -133,12 +125,7 @@ export interface HostProbe {
   readonly data: {
     /** The folder, or its nearest existing parent. */
     readonly at: string;
-    readonly totalBytes: number | null;
-    readonly freeBytes: number | null;
-    readonly freeInodes: number | null;
-    readonly mount: string | null;
-    readonly fileSystem: string | null;
-    readonly options: readonly string[];
+    readonly fileSystem: Disk | null;
     /** Kernel's name of the disk, such as `sda`. */
     readonly disk: string | null;
     readonly model: string | null;
@@ -189,12 +176,7 @@ export function parseProbe(stdout: string, host: string): HostProbe {
     load1: number(raw.load1),
     data: {
       at: raw.dataAt,
-      totalBytes: kibibytes(raw.dataTotalKib),
-      freeBytes: kibibytes(raw.dataFreeKib),
-      freeInodes: number(raw.dataFreeInodes),
-      mount: raw.dataMount || null,
-      fileSystem: raw.dataFileSystem || null,
-      options: words(raw.dataOptions, ','),
+      fileSystem: parseDisk(stdout, 'data'),
       disk: raw.disk || null,
       model: raw.model || null,
       isRotational: raw.rotational === '' ? null : raw.rotational === '1',
@@ -206,7 +188,7 @@ export function parseProbe(stdout: string, host: string): HostProbe {
     },
     firewall: {
       service: z.enum(['firewalld', 'ufw']).nullable().catch(null).parse(raw.firewall),
-      ports: raw.firewallPorts === '' ? null : words(raw.firewallPorts.replace(/^any of:/, ''), ' '),
+      ports: raw.firewallPorts === '' ? null : (raw.firewallPorts.replace(/^any of:/, '').match(/\S+/g) ?? []),
       input: judgeInput(rulesOf(stdout)),
     },
     virtual: ['', 'none'].includes(raw.virtual) ? null : raw.virtual,
@@ -242,10 +224,6 @@ function drivesIn(answers: string): Drive[] {
 
 function deviceIn(json: string): string {
   return /"name":"(\/dev\/[^"]+)"/.exec(json)?.[1] ?? 'disk';
-}
-
-function words(line: string, separator: string): string[] {
-  return line.split(separator).filter((word) => word !== '');
 }
 
 function number(found: string): number | null {

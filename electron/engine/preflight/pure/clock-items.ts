@@ -2,14 +2,13 @@
 
 import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
 import type { CheckItem } from '../../../contract/model.ts';
+import { WRONG_OFFSET_MS } from '../../provision/plan/fitness.ts';
 import type { HostProbe } from '../probes/probe.ts';
 import { fail, pass, unknown, warn } from '../../provision/plan/check-item.ts';
 import { startClockService } from './fixes.ts';
 
 /** Certificates, leases and timelines work with offsets up to this. */
 const SMALL_OFFSET_MS = 250;
-/** From this offset on, timelines are wrong, and new certificates are not valid yet. */
-const WRONG_OFFSET_MS = 10_000;
 
 export interface ClockReading {
   /** Host clock minus this computer's clock, in milliseconds. null: unknown. */

@@ -1,45 +1,13 @@
-/** Checks the disk for a node's data. */
-
-import { formatBytes, formatDuration } from '../../../../cluster-node/contract/wording.ts';
+/** Checks the device that holds a node's data: its kind, speed and health. */
+import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
 import type { CheckItem } from '../../../contract/model.ts';
 import { judgeDrive } from '../../health/pure/drive-verdict.ts';
-import { NEEDED_FREE_BYTES } from '../../provision/plan/cluster-plan.ts';
 import type { DiskSync } from '../probes/disk-sync.ts';
 import type { HostProbe } from '../probes/probe.ts';
 import { fail, pass, unknown, warn } from '../../provision/plan/check-item.ts';
 
-const GIB = 2 ** 30;
-/** With less free space, log and snapshots may fill the disk within days. */
-const COMFORTABLE_FREE_BYTES = 8 * GIB;
-const FEW_INODES = 10_000;
-
 /** Recognises virtual disks by their name (virtio, Xen) or model. */
 const VIRTUAL_DISK = /^(vd|xvd)|qemu|vbox|virtual disk/i;
-
-/** Whether a file system syncs writes reliably, as the log needs it. */
-const fileSystems: Readonly<Record<string, 'good' | { verdict: 'warn' | 'fail'; why: string; nextStep: string }>> = {
-  ext4: 'good',
-  xfs: 'good',
-  ext3: { verdict: 'warn', why: 'syncs flush the whole journal', nextStep: 'Prefer ext4 or xfs.' },
-  btrfs: { verdict: 'warn', why: 'copy-on-write', nextStep: 'Prefer ext4 or xfs for the log.' },
-  zfs: { verdict: 'warn', why: 'syncs go through its intent log', nextStep: 'Prefer ext4 or xfs for the log.' },
-  overlay: {
-    verdict: 'warn',
-    why: 'a container layer, deleted with the container',
-    nextStep: 'Choose a folder on a separate disk.',
-  },
-};
-const inMemory = {
-  verdict: 'fail',
-  why: 'in memory, lost at a reboot',
-  nextStep: 'Choose a folder on a disk.',
-} as const;
-const remote = {
-  verdict: 'fail',
-  why: 'on the network: a sync may not be durable, and a network outage blocks the log',
-  nextStep: 'Choose a folder on a local disk.',
-} as const;
-const unsuited = { verdict: 'warn', why: 'not known to Synod', nextStep: 'Prefer ext4 or xfs.' } as const;
 
 export interface DiskLimits {
   /** The cluster's heartbeat interval and election timeout, in milliseconds. */
@@ -48,66 +16,7 @@ export interface DiskLimits {
 }
 
 export function diskItems(probe: HostProbe, sync: DiskSync | null, limits: DiskLimits): CheckItem[] {
-  return [
-    fileSystemItem(probe),
-    freeItem(probe),
-    inodesItem(probe),
-    kindItem(probe),
-    syncItem(sync, limits),
-    smartItem(probe),
-  ];
-}
-
-function fileSystemItem({ data }: HostProbe): CheckItem {
-  const check = 'file system';
-  if (data.fileSystem === null) return unknown(check, 'not reported', `See \`df -T ${data.at}\` on the host.`);
-  const found = `${data.fileSystem} at ${data.mount ?? data.at}`;
-  // Newer kernels show an ext4 file system that stopped after an error as emergency_ro or shutdown.
-  const stopped = data.options.find((option) => ['ro', 'emergency_ro', 'shutdown'].includes(option));
-  if (stopped !== undefined)
-    return fail(
-      check,
-      `${found}, ${stopped}`,
-      'It is read-only: see the kernel log (`dmesg`), repair it and mount it again.',
-    );
-  const judged = judge(data.fileSystem);
-  if (judged === 'good') return pass(check, found);
-  const say = judged.verdict === 'fail' ? fail : warn;
-  return say(check, `${found}: ${judged.why}`, judged.nextStep);
-}
-
-function judge(type: string) {
-  if (type === 'tmpfs' || type === 'ramfs') return inMemory;
-  if (/^(nfs|cifs|smb|9p|ceph|afs|gluster|fuse\.(sshfs|glusterfs|ceph))/.test(type)) return remote;
-  return fileSystems[type] ?? unsuited;
-}
-
-function freeItem({ data }: HostProbe): CheckItem {
-  const check = 'free space';
-  const needed = `${Math.round(NEEDED_FREE_BYTES / 2 ** 20)} MiB`;
-  if (data.freeBytes === null) return unknown(check, 'not reported', `Make sure ${needed} are free.`);
-  const share = data.totalBytes ? ` (${Math.round((100 * data.freeBytes) / data.totalBytes)} %)` : '';
-  const found = `${formatBytes(data.freeBytes)}${share} in ${data.at}`;
-  if (data.freeBytes < NEEDED_FREE_BYTES) return fail(check, found, `Free at least ${needed}.`);
-  if (data.freeBytes < COMFORTABLE_FREE_BYTES)
-    return warn(
-      check,
-      found,
-      `Enough to start with; ${formatBytes(COMFORTABLE_FREE_BYTES)} would leave room for the log and snapshots.`,
-    );
-  return pass(check, found);
-}
-
-function inodesItem({ data }: HostProbe): CheckItem {
-  const check = 'inodes';
-  // btrfs and others do not report inodes.
-  if (data.freeInodes === null || data.freeInodes === 0) {
-    if (data.freeInodes === 0 && ['ext4', 'ext3', 'xfs'].includes(data.fileSystem ?? ''))
-      return fail(check, 'none free', 'Remove unneeded files: no new file can be created.');
-    return pass(check, 'not counted by this file system');
-  }
-  const found = `${data.freeInodes} free`;
-  return data.freeInodes < FEW_INODES ? warn(check, found, 'Remove files that nobody needs.') : pass(check, found);
+  return [kindItem(probe), syncItem(sync, limits), smartItem(probe)];
 }
 
 function kindItem({ data }: HostProbe): CheckItem {

@@ -2,18 +2,21 @@
 import type { CheckItem, HostView } from '../../../contract/model.ts';
 import type { GatheredFacts } from '../../hosts/facts.ts';
 import { remediesOf } from '../../status/advice.ts';
-import { isSamePlace, overlaps, type PlannedHost } from '../../provision/plan/cluster-plan.ts';
+import { forNewNode, isSamePlace, type PlannedHost } from '../../provision/plan/cluster-plan.ts';
+import { judgeFitness, NEEDED_FOR_DATA_BYTES } from '../../provision/plan/fitness.ts';
 import type { DiskSync } from '../probes/disk-sync.ts';
 import type { HostProbe } from '../probes/probe.ts';
 import { fail, pass, unknown, warn } from '../../provision/plan/check-item.ts';
 import { type ClockReading, clockItems } from './clock-items.ts';
 import { type DiskLimits, diskItems } from './disk-items.ts';
 import { newMachineId } from './fixes.ts';
-import { platformItems, systemItems } from './system-items.ts';
+import { systemItems } from './system-items.ts';
 
 export interface CheckInput {
   readonly host: PlannedHost;
   readonly gathered: GatheredFacts;
+  /** Planned data folder. null: below the login's home. */
+  readonly dataDir: string | null;
   readonly probe: HostProbe;
   readonly sync: DiskSync | null;
   readonly clock: ClockReading;
@@ -43,28 +46,19 @@ export function silentItems({ address, port }: HostView, why: { message: string;
 }
 
 export function checkItems(input: CheckInput): CheckItem[] {
-  const { host, gathered, probe } = input;
-  const ports = [host.peerPort, host.clientPort];
+  const { host, gathered, dataDir, probe } = input;
+  const { at, fileSystem: disk } = probe.data;
+  const data =
+    dataDir === null ? null : { path: dataDir, exists: at === dataDir, disk, neededBytes: NEEDED_FOR_DATA_BYTES };
   return [
     pass('reachable', `${host.view.address} port ${host.view.port} answers`),
     pass('login', `as ${gathered.facts.user}`),
-    ...platformItems(gathered.facts),
-    homeItem(input),
+    ...judgeFitness({ ...forNewNode(host, gathered, 'home'), data }),
     ...diskItems(probe, input.sync, input.limits),
     identityItem(input),
-    ...ports.map((port) => portItem(input, port)),
-    ...systemItems(gathered.facts, probe, ports),
+    ...systemItems(gathered.facts, probe, [host.peerPort, host.clientPort]),
     ...clockItems(input.clock, probe),
   ];
-}
-
-function homeItem({ gathered }: CheckInput): CheckItem {
-  const { home, user } = gathered.facts;
-  const isUsable = gathered.homeWritable && !gathered.homeNoexec;
-  const problem = gathered.homeWritable ? 'is mounted noexec' : `cannot be written to by ${user}`;
-  return isUsable
-    ? pass('home folder', `${home} is writable`)
-    : fail('home folder', `${home} ${problem}`, 'Give the login a home where it may write and run programs.');
 }
 
 function identityItem({ host, others }: CheckInput): CheckItem {
@@ -94,13 +88,4 @@ function identityItem({ host, others }: CheckInput): CheckItem {
         );
   }
   return pass('machine identity', machineId ?? 'no machine id; told apart by host name and home');
-}
-
-function portItem({ host, gathered }: CheckInput, port: number): CheckItem {
-  const member = host.memberPorts.find((one) => one.port === port);
-  if (member) return pass(`port ${port}`, `in use by the cluster ${member.cluster}`);
-  const isTaken = gathered.listeners.some((one) => one.port === port && overlaps(one.address, host.view.address));
-  return isTaken
-    ? warn(`port ${port}`, 'something listens there', 'Give other ports when you create a cluster.')
-    : pass(`port ${port}`, 'free');
 }

@@ -5,7 +5,7 @@ import type { HostProbe } from '../probes/probe.ts';
 import { clockItems, medianOffset } from './clock-items.ts';
 import { diskItems, syncLimitsMs } from './disk-items.ts';
 import { linkItem } from './link-items.ts';
-import { platformItems, systemItems } from './system-items.ts';
+import { systemItems } from './system-items.ts';
 
 const GIB = 2 ** 30;
 const limits = { heartbeatMs: 50, electionTimeoutMs: 300 };
@@ -23,12 +23,7 @@ const good: HostProbe = {
   load1: 0.2,
   data: {
     at: '/var/lib',
-    totalBytes: 100 * GIB,
-    freeBytes: 60 * GIB,
-    freeInodes: 6_000_000,
-    mount: '/',
-    fileSystem: 'ext4',
-    options: ['rw', 'relatime'],
+    fileSystem: null,
     disk: 'nvme0n1',
     model: 'Example 1TB',
     isRotational: false,
@@ -66,24 +61,7 @@ const verdictsOf = (items: readonly { check: string; verdict: string }[]) =>
 describe('judging a disk', () => {
   it('passes a good one', () => expect(verdictsOf(disk({}))).toEqual({}));
 
-  it.each([
-    ['tmpfs', 'fail'],
-    ['nfs4', 'fail'],
-    ['fuse.sshfs', 'fail'],
-    ['overlay', 'warn'],
-    ['btrfs', 'warn'],
-    ['reiserfs', 'warn'],
-  ])('%s: %s', (fileSystem, verdict) => expect(verdictsOf(disk({ fileSystem }))).toEqual({ 'file system': verdict }));
-
-  it.each(['ro', 'emergency_ro', 'shutdown'])('a file system that takes no writes (%s) fails', (option) =>
-    expect(verdictsOf(disk({ options: ['relatime', option] }))).toEqual({ 'file system': 'fail' }),
-  );
-
-  it('measures space, inodes and platters', () => {
-    expect(verdictsOf(disk({ freeBytes: 100 * 2 ** 20 }))).toEqual({ 'free space': 'fail' });
-    expect(verdictsOf(disk({ freeBytes: 2 * GIB }))).toEqual({ 'free space': 'warn' });
-    expect(verdictsOf(disk({ freeInodes: 0 }))).toEqual({ inodes: 'fail' });
-    expect(verdictsOf(disk({ freeInodes: 0, fileSystem: 'btrfs' }))).toEqual({ 'file system': 'warn' });
+  it('warns of platters', () => {
     expect(verdictsOf(disk({ isRotational: true }))).toEqual({ disk: 'warn' });
     // Virtual disks report that they rotate, whatever they are.
     expect(verdictsOf(disk({ isRotational: true, disk: 'vda', model: null }))).toEqual({});
@@ -130,15 +108,6 @@ describe('judging a system', () => {
     ]);
     const fixes = items.flatMap((item) => item.fix ?? []);
     expect(fixes.map((fix) => fix.undo.length)).toEqual([2, 2, 1]);
-  });
-
-  it('takes hosts of both architectures, whatever the console runs on, and none with an older C library', () => {
-    const platform = (changed: Partial<HostFacts>) => verdictsOf(platformItems({ ...facts, ...changed }));
-    for (const architecture of ['x86_64', 'aarch64']) expect(platform({ architecture })).toEqual({});
-    expect(platform({ architecture: 'riscv64' })).toEqual({ architecture: 'fail' });
-    expect(platform({ libc: 'glibc 2.28' })).toEqual({});
-    expect(platform({ libc: 'glibc 2.17' })).toEqual({ 'C library': 'fail' });
-    expect(platform({ libc: null })).toEqual({ 'C library': 'unknown' });
   });
 
   it('fails on memory that is short or lies', () => {

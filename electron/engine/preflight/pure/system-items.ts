@@ -1,6 +1,5 @@
 /** Checks the system: processor, memory, rights, service manager and firewall. */
 import type { CheckItem, HostFacts } from '../../../contract/model.ts';
-import { OLDEST_GLIBC, runsRuntime, runtimeArchitectures } from '../../provision/plan/platform.ts';
 import type { HostProbe } from '../probes/probe.ts';
 import { fail, pass, unknown, warn } from '../../provision/plan/check-item.ts';
 import { hugePagesOnRequest, lowerSwappiness, openPorts } from './fixes.ts';
@@ -12,25 +11,6 @@ const COMFORTABLE_MEMORY_BYTES = 1024 * MIB;
 const NEEDED_OPEN_FILES = 4096;
 /** Highest recommended value. The kernel's default is 60. */
 const LOW_SWAPPINESS = 10;
-
-/** Checks whether the runtime that Synod installs can run there. */
-export function platformItems({ architecture, kernel, libc }: HostFacts): CheckItem[] {
-  const isKnown = kernel.startsWith('Linux') && architecture in runtimeArchitectures;
-  return [
-    isKnown
-      ? pass('architecture', `${kernel}, ${architecture}`)
-      : fail(
-          'architecture',
-          `${kernel}, ${architecture}`,
-          `Use a Linux host with ${[...new Set(Object.values(runtimeArchitectures))].join(' or ')}.`,
-        ),
-    libc === null
-      ? unknown('C library', 'not reported', `Make sure it has glibc ${OLDEST_GLIBC} or later.`)
-      : runsRuntime(libc)
-        ? pass('C library', libc)
-        : fail('C library', libc, `Use a host with glibc ${OLDEST_GLIBC} or later.`),
-  ];
-}
 
 export function systemItems(facts: HostFacts, probe: HostProbe, ports: readonly number[]): CheckItem[] {
   return [

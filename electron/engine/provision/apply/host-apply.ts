@@ -24,7 +24,8 @@ import { shownPath } from '../plan/obstacles.ts';
 import { absentPhases, type Phase, presentPhases } from '../plan/resources.ts';
 import { undoOf } from '../plan/undo.ts';
 import { agentReady } from './agent-ready.ts';
-import { executorOn, type HostWish, type LookedHost, type LookParts, lookAtHost, planAgain } from './look.ts';
+import type { HostWish } from './host-wish.ts';
+import { executorOn, type LookedHost, type LookParts, lookAtHost, planAgain } from './look.ts';
 import type { Seeds } from './seeds.ts';
 import { isScripted, LOCK_LOST, NOT_OURS, stepScript, stepsDone } from './step-script.ts';
 

@@ -51,8 +51,8 @@ describe.skipIf(process.platform !== 'linux')('scripts on a host', () => {
   const wanted = () => desiredOfHost(desiredInput(place, { digest: sha256 }));
   const { dataDir } = hostPlace('home', '').node(nodeId);
   const observe = (resources: readonly Resource[]) => {
-    const request = { place, nodeId, resources, dataDir: home + dataDir, known: [], disks: [home], checked: [home] };
-    return parseObserved(run(observeScript(request)).stdout, { login: userInfo().username, disks: new Map() });
+    const request = { place, nodeId, resources, dataDir: home + dataDir, known: [], checked: [home] };
+    return parseObserved(run(observeScript(request)).stdout, userInfo().username);
   };
   const goneInput = (): GoneInput => ({
     place,
@@ -296,10 +296,9 @@ esac`;
         resources: [resource],
         dataDir: join(home, 'none'),
         known: [],
-        disks: [home],
       };
       const { stdout } = withSystemd(observeScript(request));
-      return planHost([resource], parseObserved(stdout, { login: userInfo().username, disks: new Map() }));
+      return planHost([resource], parseObserved(stdout, userInfo().username));
     };
     expect(plan()).toMatchObject([{ change: 'stop', why: expect.stringContaining('failed') }]);
     expect(withSystemd(stepScript(plan(), { place: name, runDir }))).toMatchObject({ status: 0 });

@@ -5,8 +5,8 @@
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
 import { type HostPlace, hostPlace } from '../../../../cluster-node/contract/host-layout.ts';
-import type { MemberAddress } from '../../../../cluster-node/contract/node-config.ts';
 import { FailureError, type FailureFacts } from '../../failures/failure.ts';
+import { parseDisk } from '../../hosts/disk.ts';
 import type { GatheredFacts } from '../../hosts/facts.ts';
 import type { Hosts } from '../../hosts/hosts.ts';
 import type { Privileges } from '../../hosts/privileges.ts';
@@ -20,17 +20,17 @@ import {
   type StoredMember,
 } from '../../store/records.ts';
 import type { FleetStore } from '../../store/store.ts';
-import { type DesiredInput, dataDirOf, desiredOfHost, type NodeKeyFiles, type SeedFile } from '../plan/desired.ts';
-import { unfitness } from '../plan/fitness.ts';
+import type { Finding } from '../plan/check-item.ts';
+import { type DesiredInput, dataDirOf, desiredOfHost } from '../plan/desired.ts';
 import { type GoneInput, goneFromHost } from '../plan/gone.ts';
 import { type HostStep, planHost } from '../plan/host-plan.ts';
-import { metricsPortProblem } from '../plan/metrics-port.ts';
-import { type KnownOfHost, type ObservedHost, parseObserved } from '../plan/observed-host.ts';
+import { type ObservedHost, parseObserved } from '../plan/observed-host.ts';
 import { obstacleIn } from '../plan/obstacles.ts';
 import type { Resource } from '../plan/resources.ts';
 import { keptFolders } from './capture.ts';
+import type { HostWish } from './host-wish.ts';
+import { findingsFor, SYSTEM_PROGRAMS } from './node-fitness.ts';
 import { type KnownDigest, observeScript } from './observe-script.ts';
-import { memberPortsAt } from './planned-host.ts';
 import type { Shipping } from './shipped-files.ts';
 
 export interface LookParts {
@@ -40,33 +40,13 @@ export interface LookParts {
   readonly shipping: Shipping;
 }
 
-/** The wanted state of a host for one node. */
-export interface HostWish {
-  readonly intent: 'present' | 'gone';
-  readonly host: StoredHost;
-  readonly cluster: StoredCluster;
-  readonly member: StoredMember;
-  readonly members: readonly StoredMember[];
-  /** Members whose address differs from the one in the cluster's log, with their present address. */
-  readonly moved: readonly MemberAddress[];
-  /** null: created when the plan is applied. */
-  readonly keys: NodeKeyFiles | null;
-  /** null: the node starts without data. */
-  readonly seed: SeedFile | null;
-  /** The node was stopped on purpose. Its files are updated, but it is not started. */
-  readonly staysStopped?: boolean;
-  /** The node is being added to a running cluster. */
-  readonly isNewcomer?: boolean;
-  /** What another node, which is removed first, still takes up: its ports, and space on the disk for the data. */
-  readonly freed?: { readonly ports: readonly number[]; readonly bytes: number };
-}
-
 export interface LookedHost {
   readonly place: HostPlace;
   readonly gathered: GatheredFacts;
   readonly observed: ObservedHost;
   readonly desired: readonly Resource[];
   readonly steps: readonly HostStep[];
+  readonly findings: readonly Finding[];
   readonly obstacle: (FailureFacts & { host: string }) | null;
   readonly gone: GoneInput;
 }
@@ -99,8 +79,6 @@ export async function lookAtHost(
   const isGone = wish.intent === 'gone';
   const asked = isGone ? goneFromHost(gone) : desiredOfHost(input);
   const known = parts.store.getDocument(DIGESTS, hostId, digestsSchema) ?? [];
-  const disk = place.name === 'home' ? gathered.facts.home : '/opt';
-  const seen = knownFrom(gathered);
   const script = observeScript({
     place,
     nodeId: wish.member.nodeId,
@@ -108,7 +86,7 @@ export async function lookAtHost(
     dataDir: dataDirOf(input),
     checked: [gathered.facts.home, ...dataFoldersOf(wish.member)],
     known,
-    disks: [disk, wish.member.dataFolder].flatMap((path) => (path === null || seen.disks.has(path) ? [] : [path])),
+    disks: { system: place.name === 'system' ? SYSTEM_PROGRAMS : null, data: wish.member.dataFolder },
   });
   const executor = await executorOn(parts, wish, options.signal);
   const { stdout } = await executor.exec(scriptFromStdin, {
@@ -116,48 +94,38 @@ export async function lookAtHost(
     timeoutMs: LOOK_TIMEOUT_MS,
     signal: options.signal,
   });
-  const observed = parse(stdout, { host: wish.host.name, known: seen });
+  const observed = parse(stdout, { host: wish.host.name, login: gathered.facts.user });
   // When a node is removed, no digests are read, so the known ones must be kept.
   if (!isGone) rememberDigests(parts.store, hostId, { observed, known });
   const desired = isGone ? goneFromHost({ ...gone, observed }) : desiredGiven(parts.store, input, observed);
   const steps = planHost(desired, observed);
   const at = { place, home: gathered.facts.home, clusterId: wish.cluster.clusterId, nodeId: wish.member.nodeId };
-  const isRunning = observed.services.get(wish.member.nodeId)?.hasProcess === true;
-  const listeners = gathered.listeners.filter(({ port }) => !wish.freed?.ports.includes(port));
-  const problem =
-    obstacleIn({ ...at, dataDir: dataDirOf(input), desired, observed }) ??
-    (isGone
-      ? null
-      : (unfitness({
-          place: place.name,
-          gathered: { ...gathered, listeners },
-          observed,
-          steps,
-          disk,
-          dataFolder: wish.member.dataFolder,
-          member: wish.member,
-          isRunning,
-          hasData: observed.filled.has(dataDirOf(input)),
-          isNewcomer: wish.isNewcomer ?? false,
-          freedBytes: wish.freed?.bytes ?? 0,
-          names: { cluster: wish.cluster.name, node: wish.member.name, host: wish.host.name },
-        }) ??
-        metricsPortProblem({
-          ...wish,
-          listeners,
-          memberPorts: memberPortsAt(parts.store, wish.member.address),
-          sharesNetwork: wish.cluster.origin === 'lab' && wish.members.length > 1,
-          runningConfig: isRunning ? (observed.contents.get(place.node(wish.member.nodeId).config) ?? '') : null,
-        })));
+  const disks = { system: parseDisk(stdout, 'system'), data: parseDisk(stdout, 'data') };
+  const seen = { place, gathered, observed, steps, disks, dataDir: dataDirOf(input) };
+  const findings = isGone ? [] : findingsFor(parts.store, wish, seen);
+  const problem = obstacleIn({ ...at, dataDir: seen.dataDir, desired, observed }) ?? firstRefusal(findings);
   return {
     place,
     gathered,
     observed,
     desired,
     steps,
+    findings,
     obstacle: problem && { ...problem, host: wish.host.name },
     gone: { ...gone, observed },
   };
+}
+
+function firstRefusal(findings: readonly Finding[]): FailureFacts | null {
+  for (const { refusal, found, nextStep, remedies } of findings)
+    if (refusal !== undefined)
+      return {
+        kind: refusal,
+        message: `${found}. Nothing was changed.`,
+        nextStep: `${nextStep} Then run this again.`,
+        remedies,
+      };
+  return null;
 }
 
 function othersOnHost(store: FleetStore, member: StoredMember): StoredMember[] {
@@ -219,15 +187,9 @@ export function sha256(text: string): string {
   return createHash('sha256').update(text).digest('hex');
 }
 
-function knownFrom({ facts, homeNoexec, homeWritable }: GatheredFacts): KnownOfHost {
-  const { user, home, homeFreeBytes } = facts;
-  const disk = { freeBytes: homeFreeBytes ?? 0, isNoexec: homeNoexec, isReadOnly: !homeWritable };
-  return { login: user, disks: new Map(homeFreeBytes === null ? [] : [[home, disk]]) };
-}
-
-function parse(stdout: string, { host, known }: { host: string; known: KnownOfHost }): ObservedHost {
+function parse(stdout: string, { host, login }: { host: string; login: string }): ObservedHost {
   try {
-    return parseObserved(stdout, known);
+    return parseObserved(stdout, login);
   } catch (cause) {
     throw new FailureError(
       {

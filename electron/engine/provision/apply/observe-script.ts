@@ -4,7 +4,7 @@
  * the last line. So it does nothing if it arrives incomplete.
  */
 import type { HostPlace } from '../../../../cluster-node/contract/host-layout.ts';
-import { awkMountOfDf } from '../../hosts/facts.ts';
+import { diskFunction } from '../../hosts/disk.ts';
 import { shellQuote } from '../../ssh/basics/shell-command.ts';
 import { recordedProcessFunctions } from '../plan/recorded-process.ts';
 import type { Resource } from '../plan/resources.ts';
@@ -23,8 +23,8 @@ export interface ObserveRequest {
   /** Folder in which to look for data. */
   readonly dataDir: string;
   readonly known: readonly KnownDigest[];
-  /** Folders whose file systems are checked for free space. */
-  readonly disks: readonly string[];
+  /** Folders whose file systems are read, by their name for `parseDisk`. null: skipped. */
+  readonly disks?: Readonly<Record<string, string | null>>;
   /** Folders in which preflight checks have written files. Only used when a node is removed. */
   readonly checked?: readonly string[];
 }
@@ -38,7 +38,7 @@ const ODD_ENTRY = 'e\t%h/?\t0\t%u\t%g\t%s\t0\n';
 
 /** Returns a script for `sh -s`. */
 export function observeScript(request: ObserveRequest): string {
-  const { place, nodeId, resources, dataDir, known, disks, checked = [] } = request;
+  const { place, nodeId, resources, dataDir, known, disks = {}, checked = [] } = request;
   const { unit, configDir } = place.node(nodeId);
   const paths = [...new Set([dataDir, ...resources.flatMap((one) => ('path' in one ? [one.path] : []))])];
   const files = resources.flatMap((one) => (one.kind === 'file' ? [one.path] : []));
@@ -83,12 +83,10 @@ elif [ -r /etc/ufw/ufw.conf ] && grep -q '^ENABLED=yes' /etc/ufw/ufw.conf; then 
 elif [ -O / ] && { nft list ruleset; iptables-save; } 2>/dev/null | grep -Eq 'hook input.*policy drop|^:INPUT DROP|^-A INPUT -j (DROP|REJECT)'; then
   printf 'w\\tnft\\n'
 fi
-for folder in ${[...new Set(disks)].map(shellQuote).join(' ')}; do
-  set -- $(df -Pk "$folder" 2>/dev/null | awk '
-${awkMountOfDf}
-    END {print free, options}' of=df - of=mounts /proc/mounts)
-  [ -z "\${1-}" ] || printf 'f\\t%s\\t%s\\t%s\\n' "$folder" "$1" "$2"
-done
+${diskFunction}
+${Object.entries(disks)
+  .map(([name, folder]) => (folder === null ? '' : `disk ${name} ${shellQuote(folder)}`))
+  .join('\n')}
 printf 'end\\n'
 }
 synod_main

@@ -18,15 +18,12 @@ export async function plannedHost(
   ports: WantedPorts,
 ): Promise<PlannedHost> {
   const host = parts.hosts.get(hostId);
-  const gathered = parts.hosts.gathered(hostId);
   const memberPorts = memberPortsAt(parts.store, host.address);
   const free = await portsFor(host, new Set(memberPorts.map((one) => one.port)));
   return {
     view: parts.hosts.view(hostId),
     place: host.place,
-    homeWritable: gathered?.homeWritable ?? null,
-    homeNoexec: gathered?.homeNoexec ?? null,
-    listeners: gathered?.listeners ?? [],
+    gathered: parts.hosts.gathered(hostId),
     memberPorts,
     peerPort: ports.peerPort ?? free.peerPort,
     clientPort: ports.clientPort ?? free.clientPort,

@@ -8,7 +8,7 @@ import { FailureError } from '../../failures/failure.ts';
 import { advice, asNextStep, seeLog } from '../../status/advice.ts';
 import { loggedOf, type StoredMember } from '../../store/records.ts';
 import { HostApply, hostStepsOf, stepName } from '../apply/host-apply.ts';
-import type { HostWish } from '../apply/look.ts';
+import type { HostWish } from '../apply/host-wish.ts';
 import { capture, WHOLE } from '../rollout/provisioning.ts';
 import { enlist } from './enlist.ts';
 import { reconfigure } from './reconfigure.ts';

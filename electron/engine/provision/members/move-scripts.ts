@@ -6,6 +6,7 @@
  * started meanwhile, it finds no data and refuses to run. It only leaves a lock file in `OLD`.
  * So if `OLD` has a superblock, an `OLD.moved` next to it is left from an earlier move and lacks the latest votes.
  */
+import { diskFunction } from '../../hosts/disk.ts';
 import { shellQuote } from '../../ssh/basics/shell-command.ts';
 
 /** Additional exit codes of the scripts. */
@@ -43,7 +44,8 @@ fi
 over=$(dirname "$new")
 while [ ! -d "$over" ]; do over=$(dirname "$over"); done
 need=$(du -sk "$truth" | cut -f 1)
-free=$(df -Pk "$over" | awk 'NR == 2 { print $4 }')
+${diskFunction}
+free=$(disk new "$over" | cut -f 3)
 # Two segments more than now may be prepared while the log goes on.
 room=$((need + need / 10 + 32768))
 if [ "$free" -lt $room ]; then

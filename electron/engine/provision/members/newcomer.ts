@@ -142,9 +142,10 @@ async function hostFor(parts: ProvisioningParts, change: Coming): Promise<Planne
     clientPort: change.clientPort ?? common('clientPort'),
   });
   const isFreed = ({ port }: { port: number }) => here.some((one) => port === one.peerPort || port === one.clientPort);
+  const { gathered } = planned;
   return {
     ...planned,
-    listeners: planned.listeners.filter((one) => !isFreed(one)),
+    gathered: gathered && { ...gathered, listeners: gathered.listeners.filter((one) => !isFreed(one)) },
     memberPorts: planned.memberPorts.filter((one) => !isFreed(one)),
   };
 }

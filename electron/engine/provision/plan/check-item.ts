@@ -1,5 +1,14 @@
-/** Creates the results that a preflight lists. */
-import type { CheckFix, CheckItem } from '../../../contract/model.ts';
+/** Creates the results of checking a host. */
+import type { CheckFix, CheckItem, Failure } from '../../../contract/model.ts';
+
+export interface Finding extends CheckItem {
+  /** The node cannot be installed as requested. `found` says why. */
+  readonly refusal?: Failure['kind'];
+}
+
+export function refusing(refusal: Failure['kind'], item: CheckItem): Finding {
+  return { ...item, refusal };
+}
 
 export function pass(check: string, found: string): CheckItem {
   return { check, verdict: 'pass', found, nextStep: null, fix: null };

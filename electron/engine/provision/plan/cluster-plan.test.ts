@@ -1,6 +1,32 @@
 import { describe, expect, it } from 'vitest';
-import type { HostView } from '../../../contract/model.ts';
-import { type ClusterPlanInput, overlaps, type PlannedHost, planCluster } from './cluster-plan.ts';
+import type { HostFacts, HostView } from '../../../contract/model.ts';
+import { type ClusterPlanInput, type PlannedHost, planCluster } from './cluster-plan.ts';
+
+const facts: HostFacts = {
+  os: 'Debian GNU/Linux 12',
+  kernel: 'Linux 6.1.0',
+  architecture: 'x86_64',
+  libc: 'glibc 2.36',
+  hostname: 'alpha',
+  user: 'ops',
+  home: '/home/ops',
+  machineId: 'm',
+  cpuCount: 4,
+  memoryBytes: 2 ** 33,
+  homeFreeBytes: 2 ** 34,
+  serviceManager: 'systemd',
+  privilege: 'sudo',
+  gatheredAtUnixMs: 0,
+};
+const homeDisk = {
+  totalBytes: 2 ** 35,
+  freeBytes: 2 ** 34,
+  freeInodes: 1e6,
+  mountPoint: '/',
+  type: 'ext4',
+  options: ['rw'],
+};
+const gathered = { facts, homeWritable: true, homeDisk, listeners: [{ address: '127.0.0.1', port: 2380 }] };
 
 const view = (number: number): HostView => ({
   hostId: `h-0000000${number}`,
@@ -14,22 +40,7 @@ const view = (number: number): HostView => ({
   transport: 'builtin',
   origin: 'operator',
   reachability: { state: 'reachable', sinceUnixMs: 0, offeredKey: null, failure: null },
-  facts: {
-    os: 'Debian GNU/Linux 12',
-    kernel: 'Linux 6.1.0',
-    architecture: 'x86_64',
-    libc: 'glibc 2.36',
-    hostname: `alpha-${number}`,
-    user: 'ops',
-    home: '/home/ops',
-    machineId: `m${number}`,
-    cpuCount: 4,
-    memoryBytes: 2 ** 33,
-    homeFreeBytes: 2 ** 34,
-    serviceManager: 'systemd',
-    privilege: 'sudo',
-    gatheredAtUnixMs: 0,
-  },
+  facts: null,
   sample: null,
   sampledAtUnixMs: null,
   lastKnown: null,
@@ -40,11 +51,9 @@ const view = (number: number): HostView => ({
 const host = (number: number, changed: Partial<PlannedHost> = {}): PlannedHost => ({
   view: view(number),
   place: { machineId: `m${number}`, bootId: `b${number}`, homeDevice: '1', homeInode: '7' },
-  homeWritable: true,
-  homeNoexec: false,
+  gathered,
   peerPort: 2380,
   clientPort: 2379,
-  listeners: [{ address: '127.0.0.1', port: 2380 }],
   memberPorts: [],
   ...changed,
 });
@@ -60,10 +69,7 @@ const plan = (hosts: PlannedHost[], changed: Partial<ClusterPlanInput> = {}) =>
     ...changed,
   });
 
-const facts = (number: number, changed: Partial<NonNullable<HostView['facts']>>): Partial<PlannedHost> => {
-  const whole = view(number);
-  return { view: { ...whole, facts: whole.facts && { ...whole.facts, ...changed } } };
-};
+const having = (changed: Partial<typeof gathered>) => ({ gathered: { ...gathered, ...changed } });
 
 describe('the plan of a cluster', () => {
   it('names members, ports and everything that is put', () => {
@@ -74,21 +80,29 @@ describe('the plan of a cluster', () => {
   });
 
   it.each<[string, Partial<PlannedHost>, RegExp]>([
-    ['another kernel', facts(2, { kernel: 'FreeBSD 14' }), /nodes run on Linux only/],
-    ['musl', facts(2, { libc: 'musl' }), /needs glibc/],
-    ['the glibc of RHEL 7', facts(2, { libc: 'glibc 2.17' }), /has glibc 2.17 .* glibc 2.28 or later/],
-    ['a full disk', facts(2, { homeFreeBytes: 100 * 2 ** 20 }), /100 MiB free in \/home\/ops; at least 512/],
-    ['a home without rights', { homeWritable: false }, /ops cannot write to \/home\/ops/],
-    ['a noexec home', { homeNoexec: true }, /noexec/],
-    ['a listener', { listeners: [{ address: '0.0.0.0', port: 2379 }] }, /something listens on port 2379/],
+    [
+      'another kernel',
+      having({ facts: { ...facts, kernel: 'FreeBSD 14' } }),
+      /^alpha-2: FreeBSD 14.*Use a host with Linux/,
+    ],
+    ['musl', having({ facts: { ...facts, libc: 'musl' } }), /musl.* glibc 2.28 or later/],
+    ['the glibc of RHEL 7', having({ facts: { ...facts, libc: 'glibc 2.17' } }), /glibc 2.17.* glibc 2.28 or later/],
+    [
+      'a full disk',
+      having({ homeDisk: { ...homeDisk, freeBytes: 100 * 2 ** 20 } }),
+      /\/home\/ops has 100 MiB free; 512 MiB/,
+    ],
+    ['a home without rights', having({ homeWritable: false }), /ops cannot write to \/home\/ops/],
+    ['a noexec home', having({ homeDisk: { ...homeDisk, options: ['noexec'] } }), /noexec/],
+    ['a listener', having({ listeners: [{ address: '0.0.0.0', port: 2379 }] }), /Something else listens on port 2379/],
     [
       'a node of another cluster',
       { memberPorts: [{ port: 2380, cluster: 'old' }] },
-      /port 2380 belongs to the cluster old/,
+      /Port 2380 belongs to the cluster old/,
     ],
     ['one port for both', { clientPort: 2380 }, /cannot share port 2380/],
-    ['a privileged port', { peerPort: 80 }, /only root may listen on port 80/],
-    ['a host that was never checked', { view: { ...view(2), facts: null } }, /check it first/],
+    ['a privileged port', { peerPort: 80 }, /Only root may listen on port 80/],
+    ['a host that was never checked', { gathered: null }, /check it first/],
   ])('refuses %s with the reason', (_what, changed, reason) => {
     expect(plan([host(1), host(2, changed), host(3)]).refusals).toEqual([expect.stringMatching(reason)]);
   });
@@ -123,11 +137,5 @@ describe('the plan of a cluster', () => {
       expect.stringMatching(/4 nodes tolerate no more/),
       expect.stringMatching(/off by -120 s/),
     ]);
-  });
-
-  it('lets a listener at another address be', () => {
-    expect(overlaps('127.0.0.1', '192.0.2.1')).toBe(false);
-    expect(overlaps('::', '192.0.2.1')).toBe(true);
-    expect(overlaps('127.0.0.1', 'db1.example')).toBe(true);
   });
 });

@@ -7,18 +7,17 @@ import { hostPlace } from '../../../../cluster-node/contract/host-layout.ts';
 import { listed } from '../../../../cluster-node/contract/wording.ts';
 import type { ClusterPlan } from '../../../contract/clusters.ts';
 import type { HostView } from '../../../contract/model.ts';
+import type { GatheredFacts } from '../../hosts/facts.ts';
 import { type Advice, advice, joined, nextStepOf, objections } from '../../status/advice.ts';
-import { OLDEST_GLIBC, runsRuntime } from './platform.ts';
+import { type FitnessInput, judgeFitness, NEEDED_FREE_BYTES, objectionsTo, WRONG_OFFSET_MS } from './fitness.ts';
 
 /** The part of a plan that needs no look at the hosts' files. */
 export type JudgedPlan = Omit<ClusterPlan, 'hash' | 'hosts' | 'changes'>;
 
-/** Space for the runtime (about 120 MB), the release and the beginning of the log. */
-export const NEEDED_FREE_BYTES = 512 * 1024 * 1024;
 export const DEFAULT_PEER_PORT = 2380;
 export const DEFAULT_CLIENT_PORT = 2379;
 
-export interface PlannedHost {
+export interface PlannedHost extends Pick<FitnessInput, 'memberPorts'> {
   readonly view: HostView;
   /** null: unknown. */
   readonly place: {
@@ -27,14 +26,10 @@ export interface PlannedHost {
     readonly homeDevice: string;
     readonly homeInode: string;
   } | null;
-  readonly homeWritable: boolean | null;
-  readonly homeNoexec: boolean | null;
+  /** null: the host has not described itself since the engine started. */
+  readonly gathered: Pick<GatheredFacts, 'facts' | 'homeWritable' | 'homeDisk' | 'listeners'> | null;
   readonly peerPort: number;
   readonly clientPort: number;
-  /** Addresses and ports in use on the host. */
-  readonly listeners: readonly { readonly address: string; readonly port: number }[];
-  /** Ports of other clusters' members at the same address. */
-  readonly memberPorts: readonly { readonly port: number; readonly cluster: string }[];
 }
 
 export interface ClusterPlanInput {
@@ -105,76 +100,25 @@ function refusalsOfWhole(input: ClusterPlanInput): string[] {
 }
 
 function refusalsOfHost(host: PlannedHost, input: ClusterPlanInput): Advice[] {
-  const { name, reachability, facts } = host.view;
+  const { name, reachability } = host.view;
   if (reachability.state !== 'reachable') {
     const why = reachability.failure?.message ?? `it is ${reachability.state}`;
     const next = reachability.failure ? nextStepOf(reachability.failure) : 'Check the host, then try again.';
     return [joined([`${name} cannot be used now: ${why.replace(/\.$/, '')}.`, next])];
   }
-  if (facts === null) return [`${name} has not been checked yet; check it first.`];
-  return [
-    ...platformRefusals(host),
-    ...(input.place === 'home' ? homeRefusals(host) : systemRefusals(host)),
-    ...portRefusals(host, input.place),
-  ];
+  if (host.gathered === null) return [`${name} has not been checked yet; check it first.`];
+  return objectionsTo(name, judgeFitness(forNewNode(host, host.gathered, input.place))).refusals;
 }
 
-function platformRefusals(host: PlannedHost): string[] {
-  const { name, facts } = host.view;
-  const refusals: string[] = [];
-  if (!facts?.kernel.startsWith('Linux')) refusals.push(`${name} runs ${facts?.kernel}; nodes run on Linux only.`);
-  if (!runsRuntime(facts?.libc ?? null))
-    refusals.push(
-      `${name} has ${facts?.libc} as its C library; the runtime needs glibc. Use a host with glibc ${OLDEST_GLIBC} or later.`,
-    );
-  return refusals;
-}
-
-function systemRefusals({ view: { name, facts } }: PlannedHost): string[] {
-  if (facts?.serviceManager === 'systemd') return [];
-  return [`${name}: systemd does not run there, and the system place needs it. Use the home place.`];
-}
-
-function homeRefusals(host: PlannedHost): string[] {
-  const { name, facts } = host.view;
-  const refusals: string[] = [];
-  const home = facts?.home ?? 'the home folder';
-  if (host.homeWritable === false)
-    refusals.push(`${name}: ${facts?.user} cannot write to ${home}. Give it the right, or log in as another user.`);
-  if (host.homeNoexec === true)
-    refusals.push(`${name}: programs may not be run from ${home} (mounted noexec). Remount it with exec.`);
-  const free = facts?.homeFreeBytes ?? null;
-  if (free !== null && free < NEEDED_FREE_BYTES)
-    refusals.push(
-      `${name} has ${mebibytes(free)} MiB free in ${home}; at least ${mebibytes(NEEDED_FREE_BYTES)} are needed.`,
-    );
-  return refusals;
-}
-
-function portRefusals(host: PlannedHost, place: ClusterPlanInput['place']): string[] {
-  const { name, address, facts } = host.view;
-  const refusals: string[] = [];
-  if (host.peerPort === host.clientPort)
-    refusals.push(`${name}: peers and clients cannot share port ${host.peerPort}; give two different ports.`);
-  for (const port of new Set([host.peerPort, host.clientPort])) {
-    const member = host.memberPorts.find((one) => one.port === port);
-    if (member) refusals.push(`${name}: port ${port} belongs to the cluster ${member.cluster}; give other ports.`);
-    else if (host.listeners.some((one) => one.port === port && overlaps(one.address, address)))
-      refusals.push(
-        `${name}: something listens on port ${port} already (see \`ss -ltnp\` there); free it or give other ports.`,
-      );
-    // In the system place, the unit gives the node this right.
-    if (place === 'home' && port < 1024 && facts?.privilege !== 'root')
-      refusals.push(`${name}: only root may listen on port ${port}; give a port from 1024 up.`);
-  }
-  return refusals;
-}
-
-/** True if a listener at `listening` prevents a node from using `wanted`. Host names count as overlapping. */
-export function overlaps(listening: string, wanted: string): boolean {
-  const isWildcard = listening === '0.0.0.0' || listening === '::';
-  const isPlainAddress = /^[\d.]+$/.test(wanted);
-  return isWildcard || !isPlainAddress || listening === wanted;
+/** What a new node needs of the host, as far as its facts tell. */
+export function forNewNode(
+  { view, peerPort, clientPort, memberPorts }: PlannedHost,
+  gathered: NonNullable<PlannedHost['gathered']>,
+  place: FitnessInput['place'],
+): FitnessInput {
+  const home = { path: gathered.facts.home, disk: gathered.homeDisk, neededBytes: NEEDED_FREE_BYTES };
+  const programs = place === 'home' ? home : null;
+  return { place, gathered, programs, data: null, address: view.address, ports: [peerPort, clientPort], memberPorts };
 }
 
 function warningsOf(input: ClusterPlanInput): Advice[] {
@@ -192,7 +136,7 @@ function warningsOf(input: ClusterPlanInput): Advice[] {
       ),
     );
   for (const { view } of input.hosts)
-    if (view.clockOffsetMs !== null && Math.abs(view.clockOffsetMs) > 60_000)
+    if (view.clockOffsetMs !== null && Math.abs(view.clockOffsetMs) >= WRONG_OFFSET_MS)
       warnings.push(
         `The clock of ${view.name} is off by ${Math.round(view.clockOffsetMs / 1000)} s from this computer's: the times in its log are wrong. Nodes still work. Set the clock and turn on time synchronisation.`,
       );
@@ -226,8 +170,4 @@ export function isSamePlace(first: PlannedHost, second: PlannedHost): boolean {
 
 function* pairs<T>(items: readonly T[]): Generator<[T, T]> {
   for (const [at, first] of items.entries()) for (const second of items.slice(at + 1)) yield [first, second];
-}
-
-function mebibytes(bytes: number): number {
-  return Math.floor(bytes / (1024 * 1024));
 }

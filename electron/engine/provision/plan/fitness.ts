@@ -1,133 +1,125 @@
 /**
- * Checks whether a host can run the node: rights, disk space, ports and service manager. Messages contain the
- * figures, then what to do.
+ * Judges whether a host can run a node: platform, rights, disks and ports. A check of hosts lists all findings. A plan
+ * is refused by those with a `refusal`, and warns of the others that fail.
  */
-
-import { type Remedy } from '../../../contract/remedies.ts';
+import type { HostFacts } from '../../../contract/model.ts';
 import type { GatheredFacts } from '../../hosts/facts.ts';
-import { NEEDED_FREE_BYTES, overlaps } from './cluster-plan.ts';
-import type { HostStep } from './host-plan.ts';
-import type { ObservedHost } from './observed-host.ts';
-import type { Resource, ShippedResource } from './resources.ts';
+import { type Advice, advice, remediesOf, textOf } from '../../status/advice.ts';
+import { type Finding, fail, pass, refusing, unknown, warn } from './check-item.ts';
+import { diskFindings, type Folder } from './disk-fitness.ts';
+import { OLDEST_GLIBC, runsRuntime, runtimeArchitectures } from './platform.ts';
 
-/** Space for data in addition to the files: two log segments and a snapshot. */
-const NEEDED_FOR_DATA_BYTES = 48 * 1024 * 1024;
-/** If the data already exists, only small files are written. */
-const NEEDED_FOR_FILES_BYTES = 1024 * 1024;
-
-export interface Unfitness {
-  readonly kind: 'noRights' | 'noexec' | 'readOnly' | 'noSpace' | 'portInUse' | 'noServiceManager' | 'noFolder';
-  readonly message: string;
-  readonly nextStep: string;
-  readonly remedies?: readonly Remedy[];
-}
+/** Space for the runtime (about 120 MB), the release and the beginning of the log. */
+export const NEEDED_FREE_BYTES = 512 * 2 ** 20;
+/** Space for two log segments and a snapshot. */
+export const NEEDED_FOR_DATA_BYTES = 48 * 2 ** 20;
+/** From this offset of a host's clock on, timelines are wrong, and new certificates are not valid yet. */
+export const WRONG_OFFSET_MS = 10_000;
 
 export interface FitnessInput {
   readonly place: 'home' | 'system';
   readonly gathered: Pick<GatheredFacts, 'facts' | 'homeWritable' | 'listeners'>;
-  readonly observed: ObservedHost;
-  readonly steps: readonly HostStep[];
-  /** Disk for the programs, and also for the data unless `dataFolder` is set. */
-  readonly disk: string;
-  readonly dataFolder: string | null;
-  readonly member: { readonly address: string; readonly peerPort: number; readonly clientPort: number };
-  readonly isRunning: boolean;
-  /** It has run there before. */
-  readonly hasData: boolean;
-  /** It is being added to a running cluster. */
-  readonly isNewcomer: boolean;
-  /** Space that will be freed on the disk for the data before the node is installed. */
-  readonly freedBytes: number;
-  readonly names: { readonly cluster: string; readonly node: string; readonly host: string };
+  /** Holds the programs, and also the data if `data` is null. null: not examined yet. */
+  readonly programs: Folder | null;
+  /** The folder that was chosen for the data. */
+  readonly data: (Folder & { readonly exists: boolean }) | null;
+  readonly address: string;
+  /** For peers and for clients. Empty: the node listens on them already. */
+  readonly ports: readonly number[];
+  /** Ports of other clusters' members at the same address. */
+  readonly memberPorts: readonly { readonly port: number; readonly cluster: string }[];
+  /** How the node can get other ports, as the end of a sentence. */
+  readonly otherPorts?: Advice;
 }
 
-/** The first problem, or null. */
-export function unfitness(input: FitnessInput): Unfitness | null {
-  return rightsProblem(input) ?? diskProblem(input) ?? (input.isRunning ? null : portProblem(input));
-}
-
-function rightsProblem({ place, gathered }: FitnessInput): Unfitness | null {
-  const { home, user, serviceManager } = gathered.facts;
-  if (place === 'home' && !gathered.homeWritable)
-    return {
-      kind: 'noRights',
-      message: `${user} cannot write to ${home}. Nothing was changed.`,
-      nextStep: `Give ${user} the right to write there (see \`ls -ld ${home}\` and \`mount\`), or log in as another user.`,
-    };
-  if (place === 'system' && serviceManager !== 'systemd')
-    return {
-      kind: 'noServiceManager',
-      message: 'systemd does not run there, and the system place needs it. Nothing was changed.',
-      nextStep: 'Use the home place: its nodes are kept by a supervisor of their own.',
-    };
-  return null;
-}
-
-function diskProblem({ observed, steps, disk, dataFolder, freedBytes }: FitnessInput): Unfitness | null {
-  const main = observed.disks.get(disk);
-  const seedBytes = steps.reduce((sum, { resource: one }) => sum + (isSeed(one) ? one.bytes : 0), 0);
-  const hasUploads = steps.some((step) => step.resource.kind === 'shipped');
-  const forData = (observed.filled.size > 0 ? NEEDED_FOR_FILES_BYTES : NEEDED_FOR_DATA_BYTES) + seedBytes;
-  const wanted = [
-    { path: disk, found: main, needed: (hasUploads ? NEEDED_FREE_BYTES : forData) + 2 * seedBytes, isRunFrom: true },
-    ...(dataFolder === null
-      ? []
-      : [{ path: dataFolder, found: observed.disks.get(dataFolder), needed: forData, isRunFrom: false }]),
+export function judgeFitness(input: FitnessInput): Finding[] {
+  const { gathered, programs, data, ports } = input;
+  const withData = data ?? programs;
+  const missing = `There is no folder ${data?.path} for the data`;
+  const make = 'Correct the path, mount the disk there or make the folder.';
+  return [
+    ...platformFindings(gathered.facts),
+    placeFinding(input),
+    ...(data?.exists === false ? [refusing('noFolder', warn('data folder', missing, make))] : []),
+    ...(withData === null ? [] : diskFindings(withData)),
+    ...[...new Set(ports)].map((port) => portFinding(port, input)),
   ];
-  for (const { path, found, needed, isRunFrom } of wanted) {
-    if (!found && !isRunFrom)
-      return {
-        kind: 'noFolder',
-        message: `There is no folder ${path} for the data. Nothing was changed.`,
-        nextStep: 'Correct the path, mount the disk there or make the folder, then run this again.',
-      };
-    if (!found || steps.length === 0) continue;
-    if (found.isReadOnly)
-      return {
-        kind: 'readOnly',
-        message: `${path} is on a file system that is mounted read-only. Nothing was changed.`,
-        nextStep:
-          'See why (`dmesg`, `mount`): a disk with errors is remounted read-only. Fix that, then run this again.',
-      };
-    if (isRunFrom && found.isNoexec)
-      return {
-        kind: 'noexec',
-        message: `Programs may not be run from ${path}: its file system is mounted noexec. Nothing was changed.`,
-        nextStep: 'Remount it with exec, or use the other place.',
-      };
-    const freeBytes = found.freeBytes + (path === (dataFolder ?? disk) ? freedBytes : 0);
-    if (freeBytes < needed)
-      return {
-        kind: 'noSpace',
-        message: `${path} has ${mebibytes(freeBytes)} MiB free; ${mebibytes(needed)} are needed. Nothing was changed.`,
-        nextStep: 'Free space on that file system (`df -h` shows it), then run this again.',
-      };
+}
+
+/** For a plan: why the host is refused, and what a check of it would fail. */
+export function objectionsTo(host: string, findings: readonly Finding[]): Record<'refusals' | 'warnings', Advice[]> {
+  const say = ({ found, nextStep, remedies = [] }: Finding) => advice(`${host}: ${found}. ${nextStep}`, ...remedies);
+  return {
+    refusals: findings.filter(({ refusal }) => refusal !== undefined).map(say),
+    warnings: findings.filter(({ refusal, verdict }) => refusal === undefined && verdict === 'fail').map(say),
+  };
+}
+
+/** Whether the runtime that Synod installs can run there. */
+function platformFindings({ architecture, kernel, libc }: HostFacts): Finding[] {
+  const judged = (check: string, found: string, needed: string | null) =>
+    needed === null
+      ? pass(check, found)
+      : refusing('wrongArchitecture', fail(check, found, `Use a host with ${needed}.`));
+  const isKnown = kernel.startsWith('Linux') && architecture in runtimeArchitectures;
+  const linux = `Linux on ${[...new Set(Object.values(runtimeArchitectures))].join(' or ')}`;
+  const glibc = `glibc ${OLDEST_GLIBC} or later`;
+  return [
+    judged('architecture', `${kernel}, ${architecture}`, isKnown ? null : linux),
+    libc === null
+      ? unknown('C library', 'not reported', `Make sure it has ${glibc}.`)
+      : judged('C library', libc, runsRuntime(libc) ? null : glibc),
+  ];
+}
+
+/** Whether the programs can be installed and run in the place. */
+function placeFinding({ place, gathered, programs, data }: FitnessInput): Finding {
+  const { home, user, serviceManager } = gathered.facts;
+  const check = place === 'home' ? 'home folder' : 'system folders';
+  if (place === 'system' && serviceManager !== 'systemd') {
+    const found = 'systemd does not run there, and the system place needs it';
+    return refusing('noServiceManager', fail(check, found, 'Use the home place, which has a supervisor of its own.'));
   }
-  return null;
+  if (place === 'home' && !gathered.homeWritable) {
+    const nextStep = `Give ${user} the right to write there (see \`ls -ld ${home}\` and \`mount\`), or log in as another user.`;
+    return refusing('noRights', fail(check, `${user} cannot write to ${home}`, nextStep));
+  }
+  if (programs?.disk?.options.includes('noexec') && programs.neededBytes > 0) {
+    const found = `Programs may not be run from ${programs.path}: its file system is mounted noexec`;
+    return refusing('noexec', fail(check, found, 'Remount it with exec, or use the other place.'));
+  }
+  const refused = programs && data && diskFindings(programs).find(({ refusal }) => refusal !== undefined);
+  return refused ? { ...refused, check } : pass(check, `${programs?.path ?? 'it'} is writable`);
 }
 
-/** The node stores a copy of it as its first snapshot. */
-function isSeed(resource: Resource): resource is ShippedResource {
-  return resource.kind === 'shipped' && resource.source === 'seed';
-}
-
-function portProblem({ member, gathered, hasData, isNewcomer, names }: FitnessInput): Unfitness | null {
-  // Replacing the node keeps the cluster's data.
-  const replace = 'replace the node with one on other ports';
-  const recreate = hasData ? '' : '. A cluster that has never run can be created again with other ports';
-  const otherwise = isNewcomer && !hasData ? 'give the new node other ports' : `${replace}${recreate}`;
-  for (const port of [member.peerPort, member.clientPort]) {
-    if (!gathered.listeners.some((one) => one.port === port && overlaps(one.address, member.address))) continue;
+/** A port that cannot be used refuses the node, but does not make the host unfit: other ports may be given. */
+function portFinding(port: number, input: FitnessInput): Finding {
+  const { place, gathered, address, ports, memberPorts, otherPorts = 'give other ports' } = input;
+  const check = `port ${port}`;
+  const refused = (found: string, nextStep: string) => refusing('portInUse', warn(check, found, nextStep));
+  if (ports[0] === ports[1]) return refused(`Peers and clients cannot share port ${port}`, 'Give two different ports.');
+  const cluster = memberPorts.find((one) => one.port === port)?.cluster;
+  if (cluster !== undefined)
     return {
-      kind: 'portInUse',
-      message: `Something else listens on port ${port} of ${member.address}. Nothing was changed.`,
-      nextStep: `See what it is (\`ss -ltnp 'sport = :${port}'\` on the host) and stop it, or ${otherwise}.`,
-      ...(hasData && { remedies: [{ kind: 'replaceWithOtherPorts', ...names }] }),
+      ...refused(`Port ${port} belongs to the cluster ${cluster}`, 'Another node needs other ports.'),
+      verdict: 'pass',
+    };
+  if (gathered.listeners.some((one) => one.port === port && overlaps(one.address, address))) {
+    const nextStep = `See what it is (\`ss -ltnp 'sport = :${port}'\` on the host) and stop it, or ${textOf(otherPorts)}.`;
+    return {
+      ...refused(`Something else listens on port ${port} of ${address}`, nextStep),
+      ...remediesOf([otherPorts]),
     };
   }
-  return null;
+  // In the system place, the unit gives the node this right.
+  if (place === 'home' && port < 1024 && gathered.facts.privilege !== 'root')
+    return refused(`Only root may listen on port ${port}`, 'Give a port from 1024 up, or use the system place.');
+  return pass(check, 'free');
 }
 
-function mebibytes(bytes: number): number {
-  return Math.round(bytes / (1024 * 1024));
+/** True if a listener at `listening` prevents a node from using `wanted`. Host names count as overlapping. */
+export function overlaps(listening: string, wanted: string): boolean {
+  const isWildcard = listening === '0.0.0.0' || listening === '::';
+  const isPlainAddress = /^[\d.]+$/.test(wanted);
+  return isWildcard || !isPlainAddress || listening === wanted;
 }

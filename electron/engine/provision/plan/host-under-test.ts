@@ -56,7 +56,6 @@ export class HostUnderTest implements ObservedHost {
   readonly filled = new Set<string>();
   readonly users = new Map<string, { comment: string; shell: string }>();
   readonly services = new Map<string, ObservedService>();
-  readonly disks = new Map();
   readonly firewalls: string[] = [];
   /** Seconds since 1970. */
   now = 1000;

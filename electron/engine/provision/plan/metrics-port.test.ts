@@ -34,7 +34,7 @@ test.for<[string, Partial<MetricsPortInput>, string]>([
     runningConfig: null,
   };
   const problem = metricsPortProblem({ cluster: clusterWith({ port: 2381 }), member, ...host, ...given });
-  expect(problem?.message ?? 'accepted').toContain(expected);
+  expect(problem?.found ?? 'accepted').toContain(expected);
 });
 
 test.for(['firewalld', 'ufw', 'nftables'])('the advice for %s names the port, unless it is on loopback', (firewall) => {

@@ -4,28 +4,27 @@ import {
   clusterSettingsSchema,
   metricsListenerOf,
 } from '../../../../cluster-node/contract/cluster-settings.ts';
-import { overlaps, type PlannedHost } from './cluster-plan.ts';
-import type { FitnessInput, Unfitness } from './fitness.ts';
+import type { Listener } from '../../hosts/facts.ts';
+import { type Finding, fail, refusing } from './check-item.ts';
+import { type FitnessInput, overlaps } from './fitness.ts';
 
-export interface MetricsPortInput extends Pick<PlannedHost, 'listeners' | 'memberPorts'> {
+export interface MetricsPortInput extends Pick<FitnessInput, 'memberPorts'> {
+  readonly listeners: readonly Listener[];
   readonly cluster: { readonly name: string; readonly settings?: ClusterSettings | undefined };
-  readonly member: FitnessInput['member'];
+  readonly member: { readonly address: string; readonly peerPort: number; readonly clientPort: number };
   /** Other nodes of the cluster use the same network interfaces, as in a lab. */
   readonly sharesNetwork: boolean;
   /** Text of the configuration file on the host. null: the node does not run. */
   readonly runningConfig: string | null;
 }
 
-export function metricsPortProblem(input: MetricsPortInput): Unfitness | null {
+export function metricsPortProblem(input: MetricsPortInput): Finding | null {
   const { cluster, member, runningConfig } = input;
   const wanted = metricsListenerOf(cluster.settings, member.address);
   if (wanted === null) return null;
   const { address, port } = wanted;
-  const refusal = (why: string, nextStep = 'Choose another metrics port.'): Unfitness => ({
-    kind: 'portInUse',
-    message: `The metrics port ${port} of ${address} ${why}. Nothing was changed.`,
-    nextStep,
-  });
+  const refusal = (why: string, nextStep = 'Choose another metrics port.') =>
+    refusing('portInUse', fail(`port ${port}`, `The metrics port ${port} of ${address} ${why}`, nextStep));
   if (port === member.peerPort || port === member.clientPort) return refusal('is the port for peers or clients');
   if (input.sharesNetwork && address !== member.address)
     return refusal('would be shared by all nodes on this computer', 'Give the metrics port without an address.');

@@ -28,21 +28,9 @@ export interface ObservedService {
   readonly startedAtUnixSeconds: number | null;
 }
 
-export interface ObservedDisk {
-  readonly freeBytes: number;
-  /** The file system does not allow running programs. */
-  readonly isNoexec: boolean;
-  readonly isReadOnly: boolean;
-}
-
-/** Known from the host's facts, so the script does not read it again. */
-export interface KnownOfHost {
+export interface ObservedHost {
   /** User name of the login. */
   readonly login: string;
-  readonly disks: ReadonlyMap<string, ObservedDisk>;
-}
-
-export interface ObservedHost extends KnownOfHost {
   /** Keyed by absolute path. Missing paths do not exist. */
   readonly entries: ReadonlyMap<string, ObservedEntry>;
   /** SHA-256 of regular files. */
@@ -64,13 +52,13 @@ const hex = z.string().regex(/^[0-9a-f]{1,8}$/);
 const digestSchema = z.string().regex(/^[0-9a-f]{64}$/);
 
 /** Throws RangeError if this is not the complete output of `observeScript`. */
-export function parseObserved(stdout: string, known: KnownOfHost): ObservedHost {
+export function parseObserved(stdout: string, login: string): ObservedHost {
   const lines = stdout.split('\n').map((line) => line.split('\t'));
   if (!lines.some((fields) => fields[0] === 'end')) throw new RangeError('the host did not say everything');
   const of = (key: string) => lines.filter((fields) => fields[0] === key);
   const byPath = (key: string) => new Map(of(key).map(([, path = '', value = '']) => [path, value]));
   return {
-    login: known.login,
+    login,
     entries: new Map(of('e').map(([, path = '', ...fields]) => [path, entryOf(fields)])),
     digests: new Map([...byPath('d')].map(([path, digest]) => [path, digestSchema.parse(digest)])),
     identities: byPath('i'),
@@ -91,15 +79,8 @@ export function parseObserved(stdout: string, known: KnownOfHost): ObservedHost 
         },
       ]),
     ),
-    disks: new Map([...known.disks, ...of('f').map(diskOf)]),
     firewalls: of('w').map(([, name = '']) => name),
   };
-}
-
-function diskOf([, path = '', kibibytes = '', options = '']: string[]): [string, ObservedDisk] {
-  const flags = options.split(',');
-  const [isNoexec, isReadOnly] = [flags.includes('noexec'), flags.includes('ro')];
-  return [path, { freeBytes: Number(kibibytes) * 1024, isNoexec, isReadOnly }];
 }
 
 function entryOf([raw = '', owner = '', group = '', bytes = '', changedAtUnixSeconds = '']: string[]): ObservedEntry {

@@ -15,11 +15,13 @@ import { type Advice, failureAsAdvice, joined, objections, remediesOf, textOf } 
 import { isServing } from '../../status/cluster-status.ts';
 import { newId } from '../../store/ids.ts';
 import { addressOf, asFounder, type StoredCluster, type StoredMember } from '../../store/records.ts';
-import { type HostWish, type LookedHost, type LookParts, lookAtHost, sha256 } from '../apply/look.ts';
+import type { HostWish } from '../apply/host-wish.ts';
+import { type LookedHost, type LookParts, lookAtHost, sha256 } from '../apply/look.ts';
 import { plannedHost } from '../apply/planned-host.ts';
 import type { Seeds } from '../apply/seeds.ts';
 import { type JudgedPlan, planCluster } from '../plan/cluster-plan.ts';
 import { firewallHints } from '../plan/firewall.ts';
+import { objectionsTo } from '../plan/fitness.ts';
 import { targetOfStep } from '../plan/host-plan.ts';
 import {
   type ClusterDraft,
@@ -250,9 +252,14 @@ export class Planning {
     const record = this.record(judged.name, draft, planned);
     this.#options.store.putDocument(PLANS, record.hash, record);
     const later = refusalsOf(left);
+    const doubts = inOrder.flatMap(({ wish, found }) => objectionsTo(wish.host.name, found.findings).warnings);
     return {
       ...judged,
-      warnings: [...judged.warnings, ...later.map((why) => `Left for a later apply: ${textOf(why)}`)],
+      warnings: [
+        ...judged.warnings,
+        ...doubts.map(textOf),
+        ...later.map((why) => `Left for a later apply: ${textOf(why)}`),
+      ],
       ...remediesOf([judged, ...later]),
       puts:
         judged.puts.length > 0
