@@ -28,7 +28,8 @@ import { type ClusterChange, ClusterChanges } from './record/cluster-changes.ts'
 import { KnownRecords } from './record/known-records.ts';
 import { SharedRecord } from './record/shared-record.ts';
 import { type ClusterRequest, Planning, refusedBy, refusedPlan } from './rollout/planning.ts';
-import { type ProvisionRequest, provisionHosts, removeFromHosts, restartHosts } from './rollout/provisioning.ts';
+import { type ProvisionRequest, provisionHosts, restartHosts } from './rollout/provisioning.ts';
+import { removeFromHosts } from './rollout/removal.ts';
 import { rotateCertificates } from './rollout/rotation.ts';
 
 export interface ClustersOptions extends ApplyParts {

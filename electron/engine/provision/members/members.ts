@@ -13,7 +13,7 @@ import { wayOut } from '../../status/refused-data.ts';
 import type { StoredCluster, StoredMember } from '../../store/records.ts';
 import type { ClusterChanges } from '../record/cluster-changes.ts';
 import { refusedBy } from '../rollout/planning.ts';
-import { type ProvisioningParts, WHOLE } from '../rollout/provisioning.ts';
+import { type ProvisioningParts, WHOLE } from '../rollout/rollout.ts';
 import { join, PROMOTE, promote, stepsOfJoining } from './join.ts';
 import { clean, leave, REMOVE, stepsOfCleaning } from './leave.ts';
 import { moveData, stepsOfMoving } from './move.ts';

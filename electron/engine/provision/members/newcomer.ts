@@ -8,7 +8,7 @@ import type { StoredCluster, StoredMember } from '../../store/records.ts';
 import type { FleetStore } from '../../store/store.ts';
 import { plannedHost } from '../apply/planned-host.ts';
 import { isSamePlace, type PlannedHost, planCluster } from '../plan/cluster-plan.ts';
-import type { ProvisioningParts } from '../rollout/provisioning.ts';
+import type { ProvisioningParts } from '../rollout/rollout.ts';
 import { memberIn } from './join.ts';
 import { configurationNow } from './reconfigure.ts';
 import type { MembersWork } from './work.ts';

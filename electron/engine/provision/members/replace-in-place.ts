@@ -9,7 +9,7 @@ import { failureOf } from '../../failures/failure.ts';
 import { advice, failureAsAdvice, textOf } from '../../status/advice.ts';
 import type { StoredMember } from '../../store/records.ts';
 import { stepName } from '../apply/host-apply.ts';
-import { WHOLE } from '../rollout/provisioning.ts';
+import { WHOLE } from '../rollout/rollout.ts';
 import { CHECK_IN_PLACE, checkInPlace } from './check-in-place.ts';
 import { enlist } from './enlist.ts';
 import { bringIn, checked, PROMOTE, promote, stepsOfJoining } from './join.ts';

@@ -8,7 +8,7 @@ import { asSentence, counted } from '../../status/wording.ts';
 import { loggedOf, type StoredCluster, type StoredMember } from '../../store/records.ts';
 import { verifyServing, waitForQuorum } from '../apply/serving.ts';
 import type { Claim } from '../record/claim.ts';
-import { type ProvisioningParts, WHOLE } from '../rollout/provisioning.ts';
+import { type ProvisioningParts, WHOLE } from '../rollout/rollout.ts';
 
 /** How long to wait for the voters before reporting how many work. */
 const HEARD_WITHIN_MS = 5000;

@@ -287,7 +287,7 @@ export class Planning {
 
   /**
    * Hosts that do not answer, if the cluster has lost its quorum and the others can restore it. Same rule as in
-   * `provisionHosts`.
+   * `checkHosts`.
    */
   async #leftForLater(looked: readonly { wish: HostWish; found: LookedHost | null }[]): Promise<HostWish[]> {
     const { hosts, nodes } = this.#options;

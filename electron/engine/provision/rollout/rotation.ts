@@ -11,13 +11,22 @@ import { FailureError, failureOf } from '../../failures/failure.ts';
 import type { OperationRun, StepName } from '../../operations/operations.ts';
 import { advice, asNextStep, joined, nextStepOf } from '../../status/advice.ts';
 import type { StoredCluster } from '../../store/records.ts';
-import { HostApply, stepName } from '../apply/host-apply.ts';
-import { verifyServing, waitForQuorum } from '../apply/serving.ts';
+import { waitForQuorum } from '../apply/serving.ts';
+import type { HostStep } from '../plan/host-plan.ts';
 import type { Claim } from '../record/claim.ts';
 import { fingerprintOf } from '../record/cluster-record.ts';
 import { allHosts } from './all-hosts.ts';
-import { type ProvisioningParts, startAll, turnOf, WHOLE } from './provisioning.ts';
-import { restartInTurn } from './rolling.ts';
+import { checkHosts } from './hosts-away.ts';
+import {
+  awaitQuorum,
+  installFiles,
+  refusePending,
+  restartNodes,
+  startNodes,
+  testWrite,
+  verifyHosts,
+} from './phases.ts';
+import { announceOnHosts, newRollout, type ProvisioningParts, type RolloutPhase, runPhases } from './rollout.ts';
 
 export interface RotationRequest {
   readonly cluster: StoredCluster;
@@ -56,7 +65,7 @@ export async function rotateCertificates(
   const work = { parts, cluster, keys, run: claim.run, claim, log };
   await claim.look();
   const interrupted = await keys.rotation.current();
-  if (interrupted === null) await refuseChanges(work);
+  if (interrupted === null) await checkThen(work, [refusePending(pendingChanges)]);
   await claim.take();
   let rotation = interrupted ?? (await keys.rotation.begin({ authority }));
   for (let isFresh = interrupted === null; ; isFresh = true) {
@@ -73,35 +82,19 @@ export async function rotateCertificates(
   return sayDone(work, rotation);
 }
 
-/** Refuses if there are other pending changes, because a replacement must only change certificates. */
-async function refuseChanges(work: Work): Promise<void> {
-  const hosts = await lookAt(work, work.run);
-  const pending = hosts.filter((one) => one.looked.steps.length > 0).map((one) => one.wish.host.name);
-  if (pending.length > 0) throw pendingChanges(work.cluster, pending);
-}
-
 async function inPhase(work: Work, rotation: Rotation, { isFresh }: { isFresh: boolean }): Promise<void> {
   const { cluster, parts } = work;
   const name = phaseNames[rotation.phase];
-  const run = inNamesOf(work.run, name);
   try {
-    const { clusterId } = cluster;
-    const members = parts.store.listMembers(clusterId);
-    await Promise.all(members.map((member) => work.keys.ofNode(member)));
-    const hosts = await lookAt(work, run);
-    const others = hosts.filter(({ looked }) => looked.steps.some((step) => !isOfCertificates(step)));
-    if (others.length > 0)
-      throw pendingChanges(
-        cluster,
-        others.map((one) => one.wish.host.name),
-      );
-    await allHosts(hosts, (one) => one.put());
-    if (isFresh) await startAll(parts, { work: hosts, clusterId, run });
-    else await restartAll(work, hosts, run);
-    await allHosts(hosts, (one) => one.verify());
-    await run.step({ ...WHOLE, step: 'Quorum' }, () => waitForQuorum(parts.nodes, { clusterId }, run.signal));
-    const tls = await work.keys.consoleTls();
-    await run.step({ ...WHOLE, step: 'Write and read' }, () => verifyServing(members, tls, run.signal));
+    await Promise.all(parts.store.listMembers(cluster.clusterId).map((member) => work.keys.ofNode(member)));
+    await checkThen({ ...work, run: inNamesOf(work.run, name) }, [
+      refusePending(pendingChanges, isOfCertificates),
+      installFiles,
+      isFresh ? startNodes : restartAll,
+      verifyHosts,
+      awaitQuorum,
+      testWrite,
+    ]);
   } catch (error) {
     throw stopped(work, name, error);
   }
@@ -111,30 +104,25 @@ async function inPhase(work: Work, rotation: Rotation, { isFresh }: { isFresh: b
  * Restarts all nodes after an interruption, because it is unknown which ones were restarted after their files had
  * changed (file times are in seconds). A node with old files would be refused one phase later.
  */
-async function restartAll(work: Work, hosts: readonly HostApply[], run: OperationRun): Promise<void> {
-  const { nodes } = work.parts;
-  const { clusterId } = work.cluster;
-  const stands = hosts.filter((one) => serviceChange(one) === 'start');
-  await allHosts(stands, (one) => one.start());
-  await waitForQuorum(nodes, { clusterId }, run.signal).catch(() => undefined);
-  const turns = hosts.filter((one) => !stands.includes(one)).map((one) => turnOf(one, () => one.restart()));
-  await restartInTurn(nodes, { clusterId, turns }, run);
-}
+const restartAll: RolloutPhase = {
+  title: 'Start stopped nodes, and restart all others',
+  async run(rollout) {
+    const { parts, cluster, hosts, run } = rollout;
+    const stands = hosts.filter((one) => one.mustStart);
+    await allHosts(stands, (one) => one.start());
+    await waitForQuorum(parts.nodes, { clusterId: cluster.clusterId }, run.signal).catch(() => undefined);
+    await restartNodes.run({ ...rollout, hosts: hosts.filter((one) => !stands.includes(one)) });
+  },
+};
 
-function serviceChange(one: HostApply): string | null {
-  return one.looked.steps.find((step) => step.resource.kind === 'service')?.change ?? null;
-}
-
-function isOfCertificates({ resource }: HostApply['looked']['steps'][number]): boolean {
+function isOfCertificates({ resource }: HostStep): boolean {
   return resource.phase === 'Certificates' || resource.kind === 'service';
 }
 
-async function lookAt({ parts, cluster, claim, log }: Work, run: OperationRun): Promise<HostApply[]> {
-  const wishes = await parts.planning.wishes(cluster, parts.store.listMembers(cluster.clusterId));
-  run.announce(['Connect', 'Check host'].flatMap((step) => wishes.map(({ host }) => stepName(host, step))));
-  const hosts = wishes.map((wish) => new HostApply(parts, wish, { run, log, fence: claim.fence }));
-  await allHosts(hosts, (one) => one.check());
-  return hosts;
+async function checkThen(work: Work, phases: readonly RolloutPhase[]): Promise<void> {
+  const rollout = await newRollout(work.parts, work, work.log);
+  announceOnHosts(rollout, ['Connect', 'Check host']);
+  await runPhases(rollout, [checkHosts('all'), ...phases]);
 }
 
 /** Adds the phase to the names of the steps, because each phase has the same steps. */
@@ -147,13 +135,11 @@ function inNamesOf(run: OperationRun, phase: string): OperationRun {
   };
 }
 
-function pendingChanges({ name }: StoredCluster, hosts: readonly string[]): FailureError {
-  return new FailureError({
-    kind: 'pendingChanges',
-    message: `Other changes are pending on ${hosts.join(', ')}, and replacing certificates does not apply them. No certificate was changed.`,
+function pendingChanges(hosts: string): { message: string; nextStep: string } {
+  return {
+    message: `Other changes are pending on ${hosts}, and replacing certificates does not apply them. No certificate was changed.`,
     nextStep: 'Review the plan and apply it. Then run this again.',
-    remedies: [{ kind: 'showPlan', cluster: name }],
-  });
+  };
 }
 
 function stopped({ cluster, run }: Work, phase: string, cause: unknown): unknown {

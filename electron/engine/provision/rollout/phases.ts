@@ -1,0 +1,196 @@
+/** The phases that operations on a whole cluster are made of. See `provisioning.ts` for their order. */
+import { FailureError, failureOf } from '../../failures/failure.ts';
+import { isServing } from '../../status/cluster-status.ts';
+import { dataFoldersOf, type StoredMember } from '../../store/records.ts';
+import { takeCapture } from '../apply/capture.ts';
+import type { HostApply } from '../apply/host-apply.ts';
+import type { HostWish } from '../apply/host-wish.ts';
+import { executorOn } from '../apply/look.ts';
+import { verifyServing, waitForQuorum } from '../apply/serving.ts';
+import type { HostStep } from '../plan/host-plan.ts';
+import { type PlanRecord, plannedOnHost, whatChanged } from '../plan/plan-record.ts';
+import { allHosts } from './all-hosts.ts';
+import { hostsLeft } from './hosts-away.ts';
+import { restartInTurn, type Turn } from './rolling.ts';
+import { type ProvisioningParts, type Rollout, type RolloutPhase, WHOLE } from './rollout.ts';
+import { isMajority, stoppedOnPurpose } from './some-hosts.ts';
+import { recordUnmanaged } from './unmanaged-members.ts';
+
+/** Comes first, because changes by another console would look like pending changes. */
+export const readRecord: RolloutPhase = {
+  title: "Read the cluster's record",
+  run: async (rollout) => (rollout.isRecorded = await rollout.claim.look()),
+};
+
+/** `agreed`: null if any plan will do. */
+export const refuseStalePlan = (agreed: PlanRecord | null): RolloutPhase => ({
+  title: 'Compare with the agreed plan',
+  run({ hosts }) {
+    const now = hosts.map((one) => plannedOnHost(one.wish.host, one.looked));
+    if (agreed === null || JSON.stringify(now) === JSON.stringify(agreed.hosts)) return;
+    throw new FailureError({
+      kind: 'stalePlan',
+      message: `The plan ${agreed.hash} is no longer what would be done: ${whatChanged(agreed.hosts, now)}. Nothing was changed.`,
+      nextStep: 'Plan again, review the new plan, and apply it.',
+    });
+  },
+});
+
+/** For operations that must not apply a plan on the way. `say` gets the names of the hosts. `isOwn`: expected steps. */
+export const refusePending = (
+  say: (hosts: string) => { message: string; nextStep: string },
+  isOwn: (step: HostStep) => boolean = () => false,
+): RolloutPhase => ({
+  title: 'Refuse pending changes',
+  run({ cluster, hosts }) {
+    const pending = hosts.filter((one) => !one.looked.steps.every(isOwn)).map((one) => one.wish.host.name);
+    const remedies = [{ kind: 'showPlan', cluster: cluster.name } as const];
+    if (pending.length > 0) throw new FailureError({ kind: 'pendingChanges', ...say(pending.join(', ')), remedies });
+  },
+});
+
+export const leaveStopped: RolloutPhase = {
+  title: 'Leave nodes alone that were stopped on purpose',
+  async run(rollout) {
+    const purpose = stoppedOnPurpose(rollout.parts.store, rollout.cluster.clusterId);
+    rollout.stopped = rollout.hosts.filter((one) => one.mustStart && purpose.has(one.wish.member.nodeId));
+    await allHosts(rollout.stopped, (one) => one.leaveStopped());
+  },
+};
+
+export const countChanges: RolloutPhase = {
+  title: 'Count the changes',
+  run: (rollout) => (rollout.changes = rollout.hosts.reduce((sum, one) => sum + one.looked.steps.length, 0)),
+};
+
+/** Comes before the lock, which is the first file that Synod creates on a host. */
+export const captureHosts: RolloutPhase = {
+  title: 'Note the state of the hosts before the first change',
+  run: ({ parts, hosts }) => capture(parts, hosts),
+};
+
+export const ensureAuthority: RolloutPhase = {
+  title: 'Create the certificate authority if there is none',
+  run: ({ parts, cluster }) => parts.keysOf(cluster.clusterId).ensure(),
+};
+
+export const takeLock: RolloutPhase = { title: 'Take the lock', run: ({ claim }) => claim.take() };
+
+export const issueCertificates: RolloutPhase = {
+  title: "Issue the nodes' certificates",
+  run({ parts, cluster, hosts }) {
+    const keys = parts.keysOf(cluster.clusterId);
+    return allHosts(hosts, async (one) => one.useKeys(await keys.ofNode(one.wish.member)));
+  },
+};
+
+export const installFiles: RolloutPhase = {
+  title: 'Install the files',
+  run: ({ hosts }) => allHosts(hosts, (one) => one.put()),
+};
+
+export const startNodes: RolloutPhase = {
+  title: 'Start stopped nodes, and restart one by one those whose files have changed',
+  run: (rollout) =>
+    startAll(rollout).catch((error: unknown) => {
+      const { kind, message } = failureOf(error);
+      throw isPartial(rollout) && kind === 'wouldLoseQuorum' ? hostsLeft(rollout, message) : error;
+    }),
+};
+
+export const restartNodes: RolloutPhase = {
+  title: 'Restart the nodes one by one',
+  run({ parts, cluster: { clusterId }, hosts, run }) {
+    const turns = hosts.map((one) => turnOf(one, () => one.restart()));
+    return restartInTurn(parts.nodes, { clusterId, turns }, run);
+  },
+};
+
+export const verifyHosts: RolloutPhase = {
+  title: 'Check the hosts again',
+  run: ({ hosts }) => allHosts(hosts, (one) => one.verify()),
+};
+
+export const awaitQuorum: RolloutPhase = {
+  title: 'Wait for a quorum',
+  applies: shouldServe,
+  run: ({ parts, cluster: { clusterId }, run }) =>
+    run.step({ ...WHOLE, step: 'Quorum' }, () => waitForQuorum(parts.nodes, { clusterId }, run.signal)),
+};
+
+export const testWrite: RolloutPhase = {
+  title: 'Write a key and read it from every node',
+  applies: shouldServe,
+  run(rollout) {
+    const { parts, cluster, run } = rollout;
+    return run.step({ ...WHOLE, step: 'Write and read' }, async () =>
+      verifyServing(startedMembers(rollout), await parts.keysOf(cluster.clusterId).consoleTls(), run.signal),
+    );
+  },
+};
+
+export const recordOtherMembers: RolloutPhase = {
+  title: 'Record members that an etcd client has added',
+  applies: shouldServe,
+  async run(rollout) {
+    if (await recordUnmanaged(rollout.parts, rollout.cluster.clusterId, rollout.claim)) rollout.changes++;
+  },
+};
+
+export function startedMembers({ hosts, stopped }: Rollout): StoredMember[] {
+  return hosts.filter((one) => !stopped.includes(one)).map((one) => one.wish.member);
+}
+
+/** False if the nodes that were stopped on purpose leave no majority. Nodes on hosts that do not answer may still vote. */
+export function shouldServe(rollout: Rollout): boolean {
+  return rollout.away.length > 0 || isMajority(startedMembers(rollout).length, rollout.hosts.length);
+}
+
+function isPartial({ away, stopped }: Rollout): boolean {
+  return away.length + stopped.length > 0;
+}
+
+async function startAll(rollout: Rollout): Promise<void> {
+  const {
+    parts,
+    cluster: { clusterId },
+    hosts,
+    run,
+  } = rollout;
+  const running = hosts.filter((one) => one.mustRestart);
+  const isDown = !hosts.some((one) => one.mustStart) && isServing(parts.nodes.status(clusterId)) === false;
+  await allHosts(
+    hosts.filter((one) => !running.includes(one)),
+    (one) => one.start(),
+  );
+  if (running.length === 0) return;
+  // The leader's agent is needed for the hand-over before its turn comes. Failures appear there.
+  await Promise.allSettled(running.map((one) => one.wakeAgent()));
+  if (!isDown) await waitForQuorum(parts.nodes, { clusterId }, run.signal).catch(() => undefined);
+  const turns = running.map((one) => ({
+    ...turnOf(one, () => one.start()),
+    // Changes are not undone, because they may be needed to restore the rest of the cluster.
+    ...(isPartial(rollout) && { goBack: () => Promise.resolve(false) }),
+  }));
+  await restartInTurn(parts.nodes, { clusterId, turns }, run);
+}
+
+function turnOf(one: HostApply, restart: () => Promise<void>): Turn {
+  const { member, host } = one.wish;
+  return { member, host, restart, goBack: (wasRestarted) => one.goBack(wasRestarted) };
+}
+
+export async function capture(parts: ProvisioningParts, work: readonly HostApply[]): Promise<void> {
+  await allHosts(work, async ({ wish, looked }) => {
+    if (looked.steps.length === 0) return;
+    await takeCapture(parts.store, await executorOn(parts, wish), {
+      ...captureOf(wish, looked),
+      nowUnixMs: parts.clock(),
+      isUntouched: !looked.place.roots.some((root) => looked.observed.entries.has(root)),
+    });
+  });
+}
+
+export function captureOf({ host, member }: HostWish, { place, gathered }: HostApply['looked']) {
+  return { hostId: host.hostId, place, home: gathered.facts.home, dataFolders: dataFoldersOf(member) };
+}
