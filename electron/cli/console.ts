@@ -4,7 +4,7 @@ import type { Engine } from '../engine/engine.ts';
 import { addressOfRunning, openEngineSocket } from '../serve/engine-socket.ts';
 import { type ConsoleServer, serveConsole } from '../serve/serve.ts';
 import { commandLine } from './again.ts';
-import { type GlobalOptions, note, noteNewFolder, printResult } from './context.ts';
+import { type GlobalOptions, note, noteNewFolder, printResult, UsageError } from './context.ts';
 import { openElectronWindow } from './electron-window.ts';
 import { distDir, openEngine } from './engine.ts';
 import { linesOf } from './lines.ts';
@@ -44,6 +44,8 @@ interface ConsoleOptions extends GlobalOptions {
 export async function serveUntilInterrupted({ stateDir, ...options }: ConsoleOptions, port: number): Promise<void> {
   const running = await addressOfRunning(stateDir);
   if (running !== null) {
+    if (port !== 0 && new URL(running).port !== String(port))
+      throw new UsageError(`the console already runs on port ${new URL(running).port}. Stop it first, or omit --port`);
     printResult(options, { ok: true, url: running }, () => running);
     note('The console is already running. This address opens it again.');
     return;

@@ -31,6 +31,12 @@ export const planExitCodes = { nothingToDo: 0, pending: 2, refused: 3, wrongUse:
 /** Wrong use of a command: exit code 2. */
 export class UsageError extends Error {
   override readonly name = 'UsageError';
+  /** Further lines below the message. */
+  readonly details: readonly string[];
+  constructor(message: string, details: readonly string[] = []) {
+    super(message);
+    this.details = details;
+  }
 }
 
 /** The person answered no: exit code 2 for every command, because the change is still pending. */

@@ -10,7 +10,7 @@ export function parseName(text: string): string {
   return parsed.data;
 }
 
-export function findHost(fleet: FleetSnapshot, nameOrId: string): HostView {
+export function findHost(fleet: Pick<FleetSnapshot, 'hosts'>, nameOrId: string): HostView {
   const found = fleet.hosts.find((host) => host.hostId === nameOrId || host.name === nameOrId);
   if (found === undefined)
     throw new UsageError(

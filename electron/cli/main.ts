@@ -51,14 +51,15 @@ function isJson(): boolean {
 /** Returns the exit code. */
 function report(error: unknown): number {
   const wrongUse = isPlan ? planExitCodes.wrongUse : 2;
-  const refuse = (kind: string, text: string): void => {
+  const refuse = (kind: string, text: string, details: readonly string[] = []): void => {
     const message = asCalled(text);
     const nextStep = kind === 'usage' ? 'Correct the command, then run it again.' : 'Run the command again.';
     // Scripts read the same fields of every error.
     const nowhere = { host: null, step: null, command: null, exitCode: null, stderr: null };
-    if (isJson()) printJson({ ok: false, error: { kind, message, ...nowhere, nextStep } });
+    const whole = [message, ...details].join('\n');
+    if (isJson()) printJson({ ok: false, error: { kind, message: whole, ...nowhere, nextStep } });
     // Commander has already printed its errors.
-    if (!(error instanceof CommanderError)) note(`synod: ${message}`);
+    if (!(error instanceof CommanderError)) note(`synod: ${message}`, ...details.map((line) => `  ${line}`));
   };
   if (error instanceof CommanderError) {
     if (error.exitCode === 0) return 0;
@@ -70,7 +71,7 @@ function report(error: unknown): number {
     return 1;
   }
   if (error instanceof UsageError) {
-    refuse('usage', error.message);
+    refuse('usage', error.message, error.details);
     return error instanceof Declined ? 2 : wrongUse;
   }
   if (outputGone.aborted && error === outputGone.reason) return Number(process.exitCode ?? 0);

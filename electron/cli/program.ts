@@ -16,7 +16,7 @@ import { addNodeCommands } from './commands/node.ts';
 import { addServeCommands } from './commands/serve.ts';
 import { addSlotsCommand } from './commands/slots.ts';
 import { addStatusCommand } from './commands/status.ts';
-import { type GlobalOptions, note } from './context.ts';
+import { type GlobalOptions, note, UsageError } from './context.ts';
 import { checkOptionValues } from './options.ts';
 import { secretFromStdin } from './secret.ts';
 import { keepSudoPassword } from './sudo-password.ts';
@@ -36,8 +36,14 @@ export function createProgram(version: string, output: OutputConfiguration): Com
       subcommandTerm: (one) => new Help().subcommandTerm(one).replace(' [options]', ''),
     })
     .configureOutput(output);
-  program.hook('preAction', async () => {
-    if (!program.opts<GlobalOptions>().sudoPasswordStdin) return;
+  program.hook('preAction', async (_program, command) => {
+    const { state, sudoPasswordStdin } = program.opts<GlobalOptions>();
+    const word = command.parent === program ? command.name() : '';
+    if (word === 'demo' && state !== undefined)
+      throw new UsageError('the demo has a temporary state folder. For hosts in yours: synod lab up');
+    if (!sudoPasswordStdin) return;
+    if (['demo', 'serve', 'start'].includes(word))
+      throw new UsageError("the console asks for sudo's password when it needs it; omit --sudo-password-stdin");
     keepSudoPassword(await secretFromStdin('--sudo-password-stdin', "sudo's password: "));
   });
   addDemoCommand(program);

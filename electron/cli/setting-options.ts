@@ -1,7 +1,6 @@
 /** The options for a cluster's settings, which several commands share. */
 import { isDeepStrictEqual } from 'node:util';
 import { type Command, InvalidArgumentError } from 'commander';
-import type { ClusterView } from '../contract/model.ts';
 import {
   type ClusterSettings,
   changedSettings,
@@ -11,8 +10,6 @@ import {
   settingNames,
   settingTexts,
 } from '../contract/settings.ts';
-import { commandLine } from './again.ts';
-import { UsageError } from './context.ts';
 
 const options: Readonly<Record<SettingName, { readonly flag: string; readonly value: string }>> = {
   autoCompaction: { flag: '--auto-compaction', value: '<rule>' },
@@ -44,13 +41,14 @@ export function settingsChangeOf(given: SettingOptions): SettingsChange {
   return { ...given.autoCompaction, ...given.quota, ...given.watchProgress, ...given.listenMetrics };
 }
 
-/** For commands that use the options only for a new cluster. Throws UsageError rather than ignore them. */
-export function assertSameSettings({ name, settings = {} }: ClusterView, given: SettingOptions): void {
+/** The settings that the options would change, as options: with their present values, and with the given ones. */
+export function otherSettings(
+  settings: ClusterSettings = {},
+  given: SettingOptions,
+): Record<'now' | 'wanted', string[]> {
   const wanted = changedSettings(settings, settingsChangeOf(given));
-  const words = settingNames.flatMap((one) =>
-    isDeepStrictEqual(wanted[one], settings[one]) ? [] : [options[one].flag, settingTexts[one].show(wanted)],
-  );
-  if (words.length === 0) return;
-  const configure = commandLine(['cluster', 'configure', name, ...words]);
-  throw new UsageError(`the cluster "${name}" exists with other settings. Change them first: ${configure}`);
+  const names = settingNames.filter((one) => !isDeepStrictEqual(wanted[one], settings[one]));
+  const words = (values: ClusterSettings) =>
+    names.flatMap((one) => [options[one].flag, settingTexts[one].show(values)]);
+  return { now: words(settings), wanted: words(wanted) };
 }

@@ -4,6 +4,7 @@
  * spike of one second stays visible (a mean would hide slow syncs), and all series share one time axis. If a series
  * has no values in one half of an interval, that row stays unknown.
  */
+import { metricsOf, splitSeriesKey, subjectKinds } from './metrics.ts';
 import type { SeriesBatch } from './series.ts';
 
 type Columns = Pick<SeriesBatch, 'atUnixMs' | 'series'>;
@@ -14,8 +15,13 @@ export interface RawColumns {
   readonly series: ReadonlyMap<string, Float64Array>;
 }
 
-/** Returns at most `maxPoints` rows (at least 2). Shorter columns are returned unchanged. */
-export function downsample(columns: RawColumns, maxPoints: number): Columns {
+const ids = new Set(subjectKinds.flatMap(metricsOf).flatMap(([name, { names }]) => (names ? [name] : [])));
+
+/**
+ * Returns at most `maxPoints` rows (at least 2). Shorter columns are returned unchanged. `mean`: each row is the
+ * mean of its half of an interval instead, except for ids.
+ */
+export function downsample(columns: RawColumns, maxPoints: number, mean = false): Columns {
   const { atUnixMs, series } = columns;
   const length = atUnixMs.length;
   if (length <= maxPoints) return plain(columns);
@@ -28,7 +34,10 @@ export function downsample(columns: RawColumns, maxPoints: number): Columns {
   return {
     atUnixMs: spans.flatMap(({ start, middle }) => [atUnixMs[start] ?? 0, atUnixMs[middle] ?? 0]),
     series: Object.fromEntries(
-      [...series].map(([key, values]) => [key, spans.flatMap((span) => extremes(values, span).map(orNull))]),
+      [...series].map(([key, values]) => {
+        const merge = mean && !ids.has(splitSeriesKey(key).metric) ? means : extremes;
+        return [key, spans.flatMap((span) => merge(values, span).map(orNull))];
+      }),
     ),
   };
 }
@@ -43,6 +52,13 @@ export function plain({ atUnixMs, series }: RawColumns): Columns {
 
 function orNull(value: number): number | null {
   return Number.isNaN(value) ? null : value;
+}
+
+function means(values: Float64Array, { start, middle, end }: Parameters<typeof extremes>[1]): number[] {
+  return [values.subarray(start, middle), values.subarray(middle, end)].map((half) => {
+    const known = half.filter((value) => !Number.isNaN(value));
+    return known.reduce((sum, value) => sum + value, 0) / known.length;
+  });
 }
 
 function extremes(

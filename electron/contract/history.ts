@@ -14,9 +14,12 @@ export const historyQuestionSchema = z
     fromUnixMs: z.number().int().min(0),
     toUnixMs: z.number().int().min(0),
     maxPoints: z.number().int().min(2).max(600).default(600),
-    /** Where samples are stored per 10 s or per minute: return the mean instead of the minimum and maximum. */
+    /** Where samples are merged, return their mean instead of the minimum and maximum. Not for Prometheus. */
     mean: z.boolean().default(false),
     source: historySourceSchema.default('own'),
+  })
+  .refine(({ mean, source }) => !mean || source === 'own', {
+    message: "the mean is only available from Synod's own history",
   })
   .refine(({ fromUnixMs, toUnixMs }) => fromUnixMs <= toUnixMs, {
     message: 'the period must not end before it begins',

@@ -142,6 +142,8 @@ export const nodeViewSchema = z.object({
   address: z.string(),
   peerPort: z.number().int(),
   clientPort: z.number().int(),
+  /** Missing: the standard folder. */
+  dataFolder: z.string().optional(),
   /** State reported by the host's service manager. null: unknown. */
   service: serviceStateSchema.nullable(),
   /** The node's own report. null: it has not answered. */

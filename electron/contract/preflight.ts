@@ -30,8 +30,17 @@ export const preflightCalls = {
       links: z.array(checkLinkSchema),
     }),
   ),
-  /** Runs the fix of one item and checks again. `commands` must equal the ones that were shown. */
+  /** Runs the fix of one item and checks again. `commands` must equal the ones that were shown for these ports. */
   fix: call
-    .input(z.object({ hostId: hostIdSchema, check: z.string(), fixId: z.string(), commands: z.array(z.string()) }))
+    .input(
+      z.object({
+        hostId: hostIdSchema,
+        check: z.string(),
+        fixId: z.string(),
+        commands: z.array(z.string()),
+        peerPort: port.nullish(),
+        clientPort: port.nullish(),
+      }),
+    )
     .output(startedSchema),
 };

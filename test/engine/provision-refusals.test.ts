@@ -100,6 +100,31 @@ describe.skipIf(process.platform !== 'linux')('bad input', { timeout: 180_000 },
     expect(failure).toMatchObject({ kind: 'duplicateHost', message: expect.stringContaining('op-1') });
   });
 
+  it('a fingerprint is compared also with a key that is trusted already', async () => {
+    const { hostId } = hostOf(0);
+    const other = { hostId, fingerprint: labHost(1).hostKeyFingerprint };
+    for (const call of [under.client.hosts.trustKey, under.client.hosts.change])
+      expect(await failureOf(call({ ...other, name: 'renamed' }))).toMatchObject({
+        kind: expect.stringMatching(/hostKeyMismatch|refused/),
+        message: expect.stringContaining(
+          `by ${labHost(0).hostKeyFingerprint}, and not by the key ${other.fingerprint}`,
+        ),
+      });
+    const same = await under.client.hosts.trustKey({ hostId, fingerprint: labHost(0).hostKeyFingerprint });
+    expect(same).toMatchObject({ name: 'op-1', reachability: { state: 'reachable' } });
+  });
+
+  it('a data folder for a host that gets no node is refused', async () => {
+    const dataFolders = { [hostOf(1).hostId]: '/srv' };
+    const plan = await under.client.clusters.plan({
+      name: 'orders',
+      hostIds: [hostOf(0).hostId],
+      dataFolders,
+      ...ports,
+    });
+    expect(plan.refusals).toEqual([expect.stringMatching(/folder is given for op-2/)]);
+  });
+
   it('a host that does not answer is added, and refused in a cluster', async () => {
     const dead = await under.client.hosts.add({ ...addressOf(0), name: 'dead', address: '127.0.0.77', port: 9 });
     expect(dead.reachability.state).toBe('unreachable');

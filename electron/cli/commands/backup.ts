@@ -2,13 +2,13 @@
 import type { Command } from 'commander';
 import { type BackupContent, revisionBumpSchema, USUAL_REVISION_BUMP } from '../../contract/backup.ts';
 import { commandLine } from '../again.ts';
+import { addClusterOptions, type ClusterOptions, newCluster } from '../cluster-options.ts';
 import { type GlobalOptions, note, printResult, UsageError, withEngine } from '../context.ts';
 import { findCluster, findNode, parseName } from '../find.ts';
 import { follow, waitingFor } from '../follow.ts';
 import { localPath } from '../local-path.ts';
 import { joinByComma } from '../options.ts';
 import { resolveStateDir } from '../state-dir.ts';
-import { addPlaceOptions, newCluster, type PlaceOptions } from './plan.ts';
 
 const KEPT = `
 The file comes from \`synod cluster backup\` or from \`etcdctl snapshot save\`.
@@ -52,7 +52,7 @@ export function addBackupCommands(program: Command, cluster: Command): void {
       });
     });
 
-  addPlaceOptions(
+  addClusterOptions(
     cluster
       .command('restore')
       .argument('<file>')
@@ -62,11 +62,11 @@ export function addBackupCommands(program: Command, cluster: Command): void {
       .option('--bump-revision <number>', 'raise the revision by this amount', String(USUAL_REVISION_BUMP)),
   )
     .addHelpText('after', KEPT)
-    .action(async (file: string, given: PlaceOptions & { name: string; bumpRevision: string }) => {
+    .action(async (file: string, given: ClusterOptions & { name: string; bumpRevision: string }) => {
       const name = parseName(given.name);
       const revisionBump = parseBump(given.bumpRevision);
       await withEngine(stateDir(), async (client) => {
-        const request = await newCluster(client, name, given);
+        const request = newCluster(await client.fleet.get(), name, given);
         const started = await waitingFor(
           `reading ${file}`,
           client.backups.restore({ ...request, path: localPath(file), revisionBump }),

@@ -1,22 +1,22 @@
 import type { Command } from 'commander';
 import { etcdctlCall } from '../../contract/client-call.ts';
-import type { ClusterView } from '../../contract/model.ts';
+import type { ClusterRequest } from '../../contract/clusters.ts';
 import { act } from '../act.ts';
+import { addClusterOptions, type ClusterOptions, newCluster, refuseDifferences } from '../cluster-options.ts';
 import { addConsentOption, agree, agreeToPlan, type Consent } from '../consent.ts';
-import { CommandFailure, type GlobalOptions, note, printResult, UsageError, withEngine } from '../context.ts';
+import { type GlobalOptions, note, printResult, withEngine } from '../context.ts';
 import { findCluster, parseName } from '../find.ts';
 import { follow } from '../follow.ts';
 import { hintsFor } from '../hints.ts';
 import { observedCluster } from '../observed.ts';
 import { joinByComma } from '../options.ts';
-import { assertSameSettings } from '../setting-options.ts';
 import { resolveStateDir } from '../state-dir.ts';
 import { addAdoptCommands } from './adopt.ts';
 import { addBackupCommands } from './backup.ts';
 import { addClusterListCommand } from './cluster-list.ts';
 import { addConfigureCommand } from './configure.ts';
 import { addMemberCommands } from './members.ts';
-import { addPlaceOptions, addPlanCommands, type NewCluster, newCluster, type PlaceOptions } from './plan.ts';
+import { addPlanCommands, refused } from './plan.ts';
 import { addRollingCommands } from './rolling.ts';
 import { addRotateCommand } from './rotate.ts';
 import { addSharedCommand } from './shared.ts';
@@ -28,29 +28,27 @@ export function addClusterCommands(program: Command): void {
   const stateDir = () => resolveStateDir(program.opts<GlobalOptions>().state);
 
   addConsentOption(
-    addPlaceOptions(
+    addClusterOptions(
       cluster
         .command('create')
         .argument('<name>')
         .description('create a cluster with a node on each host; after a failure, run it again to continue')
         .requiredOption('--hosts <hosts>', 'host names, separated by commas', joinByComma),
     ),
-  ).action(async (text: string, given: PlaceOptions & Consent) => {
+  ).action(async (text: string, given: ClusterOptions & Consent) => {
     const name = parseName(text);
     const options = program.opts<GlobalOptions>();
     await withEngine(stateDir(), async (client) => {
-      const request = await newCluster(client, name, given);
       const fleet = await client.fleet.get();
       const existing = fleet.clusters.find((view) => view.name === name);
       if (existing !== undefined) {
-        assertSameHosts(existing, request.hostIds);
-        assertSameSettings(existing, given);
+        refuseDifferences(fleet, existing, given);
         note(`${name} exists. Continuing with the missing steps.`);
         await agreeToPlan(client, given, existing);
       }
       const started =
         existing === undefined
-          ? await create(client, request)
+          ? await create(client, newCluster(fleet, name, given))
           : { clusterId: existing.clusterId, ...(await client.clusters.resume({ clusterId: existing.clusterId })) };
       const operation = await follow(client, started.operationId);
       const access = await client.clusters.access({ clusterId: started.clusterId });
@@ -133,29 +131,10 @@ export function addClusterCommands(program: Command): void {
     });
 }
 
-async function create(client: Parameters<typeof follow>[0], request: NewCluster) {
+async function create(client: Parameters<typeof follow>[0], request: ClusterRequest) {
   const plan = await client.clusters.plan(request);
   for (const warning of plan.warnings) note(`  note: ${warning}`);
-  if (plan.refusals.length > 0)
-    throw new CommandFailure({
-      kind: 'planRefused',
-      message: plan.refusals.join(' '),
-      host: null,
-      step: 'plan',
-      command: null,
-      exitCode: null,
-      stderr: null,
-      nextStep: 'Nothing was changed. Fix the problem, then run the command again.',
-      remedies: plan.remedies,
-    });
+  if (plan.refusals.length > 0) throw refused(plan);
   for (const hint of hintsFor(plan)) note(`  ${hint}`);
   return client.clusters.create(request);
-}
-
-function assertSameHosts(cluster: ClusterView, hostIds: readonly string[]): void {
-  const present = cluster.nodes.map((node) => node.hostId).sort();
-  if (JSON.stringify(present) !== JSON.stringify([...hostIds].sort()))
-    throw new UsageError(
-      `the cluster "${cluster.name}" exists on other hosts. Use another name, or the same hosts to continue.`,
-    );
 }

@@ -194,8 +194,12 @@ async function simulate(client: EngineClient, given: string, options: Options): 
 }
 
 async function showReports(client: EngineClient, operationId: string | undefined, options: Options): Promise<void> {
-  if (operationId !== undefined)
-    return printReport(client, { ok: true, report: await client.drills.report({ operationId }) }, options);
+  if (operationId !== undefined) {
+    const report = await client.drills.report({ operationId });
+    if (![undefined, report.cluster, report.clusterId].includes(options.cluster))
+      throw new UsageError(`${operationId} ran on ${report.cluster}, not on ${options.cluster}`);
+    return printReport(client, { ok: true, report }, options);
+  }
   if (options.html !== undefined) throw new UsageError('--html needs the id of a run');
   const clusterId =
     options.cluster === undefined ? null : findCluster(await client.fleet.get(), options.cluster).clusterId;

@@ -72,11 +72,10 @@ export function addHostCheckCommand(host: Command, program: Command): void {
         };
         const look = () => waitingFor(`checking ${names.join(', ')}`, client.hosts.preflight(request));
         let report = await look();
-        if (given.fix !== undefined && (await putRight(client, report.hosts, given.fix, given.yes === true)))
-          report = await look();
+        if (given.fix !== undefined && (await putRight(client, report.hosts, given.fix, given))) report = await look();
         const verdicts = [...report.hosts.flatMap(({ items }) => items), ...report.links].map((one) => one.verdict);
         const ok = !verdicts.includes('fail');
-        printResult(options, { ok, ...report }, () => describe(report));
+        printResult(options, { ok, ...report }, () => describe(report, given));
         if (!ok) process.exitCode = 1;
       });
     });
@@ -87,7 +86,7 @@ async function putRight(
   client: EngineClient,
   hosts: readonly CheckedHost[],
   check: string,
-  isAgreed: boolean,
+  { yes, peerPort, clientPort }: CheckOptions,
 ): Promise<boolean> {
   const fixable = hosts.flatMap(({ host, items }) =>
     items.flatMap((item) => (item.check === check && item.fix !== null ? [{ host, fix: item.fix }] : [])),
@@ -105,29 +104,35 @@ async function putRight(
     note('To undo:');
     for (const command of fix.undo) note(...labelled('  ', command));
   }
-  if (!isAgreed && !(await confirm('Run these commands?')))
-    throw new UsageError('nothing was run. In a script, use --yes');
+  if (!yes && !(await confirm('Run these commands?'))) throw new UsageError('nothing was run. In a script, use --yes');
   for (const { host, fix } of fixable) {
     const { fixId, commands } = fix;
-    const started = await client.hosts.fix({ hostId: host.hostId, check, fixId, commands });
+    const started = await client.hosts.fix({ hostId: host.hostId, check, fixId, commands, peerPort, clientPort });
     await follow(client, started.operationId);
   }
   return true;
 }
 
-function describe(report: { hosts: readonly CheckedHost[]; links: readonly CheckLink[] }): Lines {
-  const parts = report.hosts.map((checked) => describeHost(checked, report.hosts.length > 1));
+function describe(
+  report: { hosts: readonly CheckedHost[]; links: readonly CheckLink[] },
+  { peerPort, clientPort }: CheckOptions,
+): Lines {
+  const ports = [
+    ...(peerPort ? ['--peer-port', `${peerPort}`] : []),
+    ...(clientPort ? ['--client-port', `${clientPort}`] : []),
+  ];
+  const parts = report.hosts.map((checked) => describeHost(checked, report.hosts.length > 1, ports));
   if (report.links.length > 0) parts.push(describeLinks(report));
   return paragraphs(parts);
 }
 
 /** `isBrief`: only counts the checks that passed. */
-function describeHost({ host, items }: CheckedHost, isBrief: boolean): Lines {
+function describeHost({ host, items }: CheckedHost, isBrief: boolean, ports: readonly string[]): Lines {
   const shown = isBrief ? items.filter((item) => item.verdict !== 'pass') : items;
   const rows = shown.map((item) => [item.check, item.verdict, item.found, item.nextStep ?? '']);
   const fixes = shown
     .filter(({ fix }) => fix !== null)
-    .map(({ check }) => `To fix it: ${commandLine(['host', 'check', host.name, '--fix', check])}`);
+    .map(({ check }) => `To fix it: ${commandLine(['host', 'check', host.name, ...ports, '--fix', check])}`);
   const passed = items.filter((item) => item.verdict === 'pass').length;
   const head = isBrief ? `${host.name}: ${passed} of ${items.length} checks passed` : [];
   const found = rows.length === 0 ? [] : [table(['check', 'verdict', 'found', 'next step'], rows)];

@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import type { Forecast, HostHealth, HostHealthSummary } from '../../contract/host-health.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { type GlobalOptions, printResult, withEngine } from '../context.ts';
+import { type GlobalOptions, printResult, UsageError, withEngine } from '../context.ts';
 import { findHost } from '../find.ts';
 import { type Lines, labelled, paragraphs } from '../lines.ts';
 import { observedFleet } from '../observed.ts';
@@ -18,6 +18,7 @@ export function addHostHealthCommand(host: Command, program: Command): void {
     .addHelpText('after', '\nExit codes: 0 no critical finding, 1 a critical finding, 2 wrong use.')
     .action(async (names: string[], given: { acceptDrives?: boolean }) => {
       const options = program.opts<GlobalOptions>();
+      if (given.acceptDrives && names.length === 0) throw new UsageError('--accept-drives needs the names of hosts');
       await withEngine(resolveStateDir(options.state), async (client) => {
         const fleet = await observedFleet(client);
         const hosts = new Map(fleet.hosts.map(({ hostId, name }) => [hostId, name]));

@@ -1,5 +1,5 @@
 /** The login options of `synod host add` and `synod host change`. */
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import type { HostAuth } from '../../contract/login.ts';
 import type { HostView } from '../../contract/model.ts';
 import { parseFingerprint } from '../fingerprint.ts';
@@ -25,7 +25,7 @@ export function addLoginOptions(command: Command, fingerprint: string): Command 
     .option('--port <port>', 'SSH port', wholeNumber(1, 65535))
     .option('--user <user>', 'login user')
     .option('--key <file>', 'private key for the login')
-    .option('--agent', 'use only the SSH agent')
+    .addOption(new Option('--agent', 'use only the SSH agent').conflicts(['key', 'passwordStdin']))
     .option('--password-stdin', "read the login's password, or the key's passphrase, from stdin")
     .option('--fingerprint <SHA256:…>', fingerprint, parseFingerprint);
 }

@@ -187,6 +187,7 @@ function addImportCommand(host: Command, program: Command): void {
     .description('add hosts from ~/.ssh/config')
     .action(async (aliases: string[], { all }: { all?: boolean }) => {
       const options = program.opts<GlobalOptions>();
+      if (all && aliases.length > 0) throw new UsageError('give either names or --all');
       await withEngineAnew(resolveStateDir(options.state), async (client) => {
         const configured = await client.hosts.listConfigured();
         if (aliases.length === 0 && !all) {
@@ -323,7 +324,8 @@ interface HostKeyChoice {
 async function settleHostKey(client: EngineClient, host: HostView, choice: HostKeyChoice): Promise<HostView> {
   const { expected, withKey } = choice;
   const { state, offeredKey, failure } = host.reachability;
-  if (state === 'reachable') return host;
+  if (state === 'reachable')
+    return expected === undefined ? host : client.hosts.trustKey({ hostId: host.hostId, fingerprint: expected });
   if (state !== 'hostKeyUnknown' || offeredKey === null) throw new CommandFailure(failure ?? notReached(host));
   const { fingerprint, keyType, jumpHost } = offeredKey;
   const whose = jumpHost === undefined ? host.name : `the jump host ${jumpHost}`;
@@ -343,7 +345,7 @@ async function settleHostKey(client: EngineClient, host: HostView, choice: HostK
     });
   const trusted = await client.hosts.trustKey({ hostId: host.hostId, fingerprint });
   // After the jump host's key, the key of the host itself must be settled.
-  return await settleHostKey(client, trusted, jumpHost === undefined ? choice : { withKey, expected: undefined });
+  return await settleHostKey(client, trusted, { withKey, expected: undefined });
 }
 
 function notReached(host: HostView) {

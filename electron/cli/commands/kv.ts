@@ -101,6 +101,8 @@ export function addKeyValueCommands(program: Command): void {
     .addHelpText('after', '\nThe key keeps its lease, if it has one. `kv get` shows it.')
     .action(async (key: string, value: string | undefined, given: ChangeOptions) => {
       const seenRevision = parseRevision(given.seen) ?? 0;
+      if (value === undefined && program.opts<GlobalOptions>().sudoPasswordStdin && !process.stdin.isTTY)
+        throw new UsageError('--sudo-password-stdin has read stdin; give the value as an argument');
       const bytes = value === undefined ? await valueFromStdin(parseKey(key)) : Buffer.from(value);
       await withEngine(stateDir(), async (client) => {
         const { clusterId } = findCluster(await client.fleet.get(), given.cluster);

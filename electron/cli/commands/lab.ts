@@ -1,7 +1,7 @@
 import { dirname } from 'node:path';
 import { type Command, InvalidArgumentError } from 'commander';
 import { addConsentOption, agree, type Consent, refuseOtherName } from '../consent.ts';
-import { type GlobalOptions, printResult, withEngineAnew } from '../context.ts';
+import { type GlobalOptions, printResult, UsageError, withEngineAnew } from '../context.ts';
 import { follow } from '../follow.ts';
 import type { Lines } from '../lines.ts';
 import { resolveStateDir } from '../state-dir.ts';
@@ -25,9 +25,12 @@ export function addLabCommands(program: Command): void {
     .command('up')
     .description('start the hosts and add them to the fleet')
     .option('--hosts <n>', 'number of hosts', wholeNumber(1, 9), 3)
-    .action(async (given: { hosts: number }) => {
+    .action(async (given: { hosts: number }, command: Command) => {
       const options = program.opts<GlobalOptions>();
       await withEngineAnew(resolveStateDir(options.state), async (client) => {
+        const { length } = (await client.lab.status()).hosts;
+        if (length > given.hosts && command.getOptionValueSource('hosts') === 'cli')
+          throw new UsageError(`the lab has ${length} hosts, and can only grow. To remove it first: synod lab down`);
         await follow(client, (await client.lab.up({ hosts: given.hosts })).operationId);
         const status = await client.lab.status();
         printResult(options, { ok: true, ...status }, () => describeLab(status));

@@ -1,9 +1,10 @@
 /** `synod cluster add-node|remove-node|replace-node|move-node`: changes the members of a cluster, after a preview. */
-import { type Command, InvalidArgumentError, Option } from 'commander';
+import { type Command, Option } from 'commander';
 import type { FleetSnapshot } from '../../contract/fleet.ts';
 import type { MembersChange, QuorumAt } from '../../contract/members.ts';
-import { type ClusterView, folderSchema } from '../../contract/model.ts';
+import type { ClusterView } from '../../contract/model.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
+import { parseFolder } from '../cluster-options.ts';
 import { refuseOtherName } from '../consent.ts';
 import { type GlobalOptions, printResult, UsageError, withEngine } from '../context.ts';
 import { findHost } from '../find.ts';
@@ -12,6 +13,7 @@ import { observedCluster } from '../observed.ts';
 import { resolveStateDir } from '../state-dir.ts';
 import { confirmName } from '../terminal.ts';
 import { tellFirst } from '../told-first.ts';
+import { wholeNumber } from './lab.ts';
 
 const HOW = `
 Shows the steps and the effect on the quorum, then asks. In a script, it changes
@@ -117,15 +119,8 @@ const USUAL_PORT =
 function newNodeOptions(command: Command): Command {
   return changeOptions(command)
     .option('--data-dir <folder>', 'folder for the data (default: the standard folder)')
-    .option('--peer-port <port>', USUAL_PORT, port)
-    .option('--client-port <port>', USUAL_PORT, port);
-}
-
-function port(text: string): number {
-  const number = Number(text);
-  if (!Number.isInteger(number) || number < 1 || number > 65_535)
-    throw new InvalidArgumentError('a port is a number from 1 to 65535.');
-  return number;
+    .option('--peer-port <port>', USUAL_PORT, wholeNumber(1, 65535))
+    .option('--client-port <port>', USUAL_PORT, wholeNumber(1, 65535));
 }
 
 function newNode(fleet: FleetSnapshot, host: string, given: NewNodeOptions) {
@@ -138,10 +133,7 @@ function newNode(fleet: FleetSnapshot, host: string, given: NewNodeOptions) {
 }
 
 function folderOf(text: string | undefined): string | null {
-  if (text === undefined) return null;
-  const parsed = folderSchema.safeParse(text);
-  if (!parsed.success) throw new UsageError(`--data-dir ${text}: ${parsed.error.issues[0]?.message}`);
-  return parsed.data;
+  return text === undefined ? null : parseFolder(text);
 }
 
 /** Also finds removed nodes whose files are still on their host. */
@@ -165,6 +157,8 @@ async function carryOut(
       ? undefined
       : [...cluster.nodes, ...cluster.leaving].find(({ nodeId }) => nodeId === change.nodeId);
   if (changed !== undefined) refuseOtherName(given, changed.name);
+  else if (given.confirm !== undefined)
+    throw new UsageError('--confirm names a node to delete, and add-node deletes none');
   const preview = await client.clusters.previewMembers(change);
   const deleted = change.kind === 'move' ? undefined : changed;
   const told = {

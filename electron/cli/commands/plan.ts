@@ -2,11 +2,11 @@
 import type { Command } from 'commander';
 import type { AuditEntry } from '../../contract/audit.ts';
 import type { ClusterPlan } from '../../contract/clusters.ts';
-import { type Failure, folderSchema } from '../../contract/model.ts';
+import type { Failure } from '../../contract/model.ts';
 import type { HostPlan } from '../../contract/plan.ts';
-import { newClusterSettings, type SettingsChange } from '../../contract/settings.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { commandLine } from '../again.ts';
+import { addClusterOptions, type ClusterOptions, newCluster, refuseDifferences } from '../cluster-options.ts';
 import { agreeToPlan } from '../consent.ts';
 import {
   CommandFailure,
@@ -17,13 +17,12 @@ import {
   UsageError,
   withEngine,
 } from '../context.ts';
-import { findHost, parseName } from '../find.ts';
+import { parseName } from '../find.ts';
 import { follow } from '../follow.ts';
 import { hintsFor } from '../hints.ts';
 import { type Lines, labelled } from '../lines.ts';
 import { observedCluster } from '../observed.ts';
-import { collect, joinByComma } from '../options.ts';
-import { addSettingOptions, assertSameSettings, type SettingOptions, settingsChangeOf } from '../setting-options.ts';
+import { joinByComma } from '../options.ts';
 import { resolveStateDir } from '../state-dir.ts';
 import { table } from '../table.ts';
 import { wholeNumber } from './lab.ts';
@@ -33,61 +32,11 @@ Exit codes: 0 nothing to do, or applied and verified; 1 failed; 2 changes are
 pending; 3 refused because of a problem on a host; 64 wrong use. A plan changes
 nothing.`;
 
-export interface PlaceOptions extends SettingOptions {
-  readonly hosts?: string;
-  readonly place: string;
-  readonly dataDir?: string[];
-  readonly peerPort?: number;
-  readonly clientPort?: number;
-}
-
-/** Adds the options for a new cluster, which several commands share. */
-export function addPlaceOptions(command: Command): Command {
-  command
-    .option('--place <home|system>', "install in the login's home, or in system folders, which needs root", 'home')
-    .option('--data-dir <[host=]folder>', 'folder for the data, for one host or for all; can be repeated', collect)
-    .option('--peer-port <port>', 'port between nodes', wholeNumber(1, 65535))
-    .option('--client-port <port>', 'port for clients', wholeNumber(1, 65535));
-  return addSettingOptions(command, newClusterSettings);
-}
-
-export interface NewCluster {
-  readonly name: string;
-  readonly hostIds: string[];
-  readonly peerPort: number | null;
-  readonly clientPort: number | null;
-  readonly place: 'home' | 'system';
-  readonly dataFolders: Record<string, string>;
-  readonly settings: SettingsChange;
-}
-
-/** The request for a new cluster. Throws UsageError. */
-export async function newCluster(client: EngineClient, name: string, given: PlaceOptions): Promise<NewCluster> {
-  if (given.hosts === undefined)
-    throw new UsageError(`there is no cluster ${name} yet. Select its hosts with --hosts a,b,c`);
-  const fleet = await client.fleet.get();
-  const hosts = given.hosts.split(',').map((host) => findHost(fleet, host.trim()));
-  const hostIds = hosts.map((host) => host.hostId);
-  if (new Set(hostIds).size < hostIds.length) throw new UsageError('--hosts contains a host twice');
-  const { place } = given;
-  if (place !== 'home' && place !== 'system') throw new UsageError(`--place must be home or system, not "${place}"`);
-  const dataFolders: Record<string, string> = {};
-  for (const text of given.dataDir ?? []) {
-    const [folder = '', host] = text.split('=').toReversed();
-    const parsed = folderSchema.safeParse(folder);
-    if (!parsed.success) throw new UsageError(`--data-dir ${text}: ${parsed.error.issues[0]?.message}`);
-    const chosen = host === undefined ? hosts : [findHost(fleet, host)];
-    for (const { hostId } of chosen) dataFolders[hostId] = parsed.data;
-  }
-  const ports = { peerPort: given.peerPort ?? null, clientPort: given.clientPort ?? null };
-  return { name, hostIds, ...ports, place, dataFolders, settings: settingsChangeOf(given) };
-}
-
 export function addPlanCommands(program: Command, cluster: Command): void {
   const inEngine = <T>(work: (client: EngineClient) => Promise<T>) =>
     withEngine(resolveStateDir(program.opts<GlobalOptions>().state), work);
 
-  addPlaceOptions(
+  addClusterOptions(
     cluster
       .command('plan')
       .argument('<cluster>')
@@ -95,7 +44,7 @@ export function addPlanCommands(program: Command, cluster: Command): void {
       .option('--hosts <hosts>', 'host names for a new cluster, separated by commas', joinByComma),
   )
     .addHelpText('after', EXIT_CODES)
-    .action(async (text: string, given: PlaceOptions) => {
+    .action(async (text: string, given: ClusterOptions) => {
       const name = parseName(text);
       await inEngine(async (client) => {
         const plan = await planOf(client, name, given);
@@ -179,16 +128,11 @@ async function apply(
   );
 }
 
-async function planOf(client: EngineClient, name: string, given: PlaceOptions): Promise<ClusterPlan> {
-  const existing = (await client.fleet.get()).clusters.find((one) => one.name === name);
-  if (existing === undefined) return client.clusters.plan(await newCluster(client, name, given));
-  if (given.hosts !== undefined) {
-    const { hostIds } = await newCluster(client, name, given);
-    const present = existing.nodes.map((node) => node.hostId);
-    if (JSON.stringify(hostIds.toSorted()) !== JSON.stringify(present.toSorted()))
-      throw new UsageError(`the cluster "${name}" exists on other hosts. Omit --hosts, or use another name.`);
-  }
-  assertSameSettings(existing, given);
+async function planOf(client: EngineClient, name: string, given: ClusterOptions): Promise<ClusterPlan> {
+  const fleet = await client.fleet.get();
+  const existing = fleet.clusters.find((one) => one.name === name);
+  if (existing === undefined) return client.clusters.plan(newCluster(fleet, name, given));
+  refuseDifferences(fleet, existing, given);
   return client.clusters.plan({ clusterId: existing.clusterId });
 }
 
@@ -197,7 +141,7 @@ function exitCodeOf(plan: ClusterPlan): number {
   return plan.changes === 0 ? planExitCodes.nothingToDo : planExitCodes.pending;
 }
 
-function refused(plan: ClusterPlan): CommandFailure {
+export function refused(plan: ClusterPlan): CommandFailure {
   const nowhere: Omit<Failure, 'kind' | 'message' | 'nextStep'> = {
     host: null,
     step: 'plan',

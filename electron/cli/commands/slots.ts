@@ -3,7 +3,7 @@ import { type Command, InvalidArgumentError } from 'commander';
 import { formatBallot } from '../../../cluster-node/contract/ballot.ts';
 import type { ShownOperation, ShownValue } from '../../../cluster-node/contract/held-slots.ts';
 import type { SlotCell, SlotDetail, SlotRows } from '../../contract/slots.ts';
-import { type GlobalOptions, printResult, withEngine } from '../context.ts';
+import { type GlobalOptions, printResult, UsageError, withEngine } from '../context.ts';
 import type { Lines } from '../lines.ts';
 import { observedCluster } from '../observed.ts';
 import { resolveStateDir } from '../state-dir.ts';
@@ -18,19 +18,23 @@ export function addSlotsCommand(program: Command): void {
     .option('--cluster <cluster>', 'the cluster, if there are several')
     .option('--from <slot>', 'first slot to show', slotNumber)
     .option('--count <n>', 'number of slots', wholeNumber(1, 512), 20)
-    .action(async (slot: number | undefined, given: { cluster?: string; from?: number; count: number }) => {
-      const options = program.opts<GlobalOptions>();
-      await withEngine(resolveStateDir(options.state), async (client) => {
-        // An engine that has just started must connect to the nodes first.
-        const { clusterId } = await observedCluster(client, given.cluster);
-        if (slot !== undefined) {
-          const detail = await client.slots.get({ clusterId, slot });
-          return printResult(options, { ok: true, ...detail }, () => describeSlot(detail));
-        }
-        const rows = await client.slots.window({ clusterId, fromSlot: given.from ?? null, count: given.count });
-        printResult(options, { ok: true, ...rows }, () => describeRows(rows));
-      });
-    });
+    .action(
+      async (slot: number | undefined, given: { cluster?: string; from?: number; count: number }, command: Command) => {
+        if (slot !== undefined && (given.from !== undefined || command.getOptionValueSource('count') === 'cli'))
+          throw new UsageError('give either one slot, or --from and --count');
+        const options = program.opts<GlobalOptions>();
+        await withEngine(resolveStateDir(options.state), async (client) => {
+          // An engine that has just started must connect to the nodes first.
+          const { clusterId } = await observedCluster(client, given.cluster);
+          if (slot !== undefined) {
+            const detail = await client.slots.get({ clusterId, slot });
+            return printResult(options, { ok: true, ...detail }, () => describeSlot(detail));
+          }
+          const rows = await client.slots.window({ clusterId, fromSlot: given.from ?? null, count: given.count });
+          printResult(options, { ok: true, ...rows }, () => describeRows(rows));
+        });
+      },
+    );
 }
 
 function slotNumber(text: string): number {

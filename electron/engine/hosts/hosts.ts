@@ -17,7 +17,7 @@ import type { FleetStore } from '../store/store.ts';
 import { duplicateHost, isAtOneAddress, twinsOf } from './duplicate-host.ts';
 import { factsScript, type GatheredFacts, parseFacts } from './facts.ts';
 import { hostInUse } from './host-in-use.ts';
-import { HostTargets } from './host-targets.ts';
+import { HostTargets, refuseOtherKey } from './host-targets.ts';
 import { type SecretSources, secretsOnTrial } from './login-secrets.ts';
 import { logInAnew, type NewLogin } from './new-login.ts';
 import type { Prompts } from './prompts.ts';
@@ -197,14 +197,22 @@ export class Hosts {
     }
   }
 
-  /** Trusts the last offered host key, if it has this fingerprint. Throws FailureError `noOfferedKey`, SshError. */
+  /**
+   * Trusts the last offered host key, if it has this fingerprint. A reachable host's key is only compared. Throws
+   * FailureError `noOfferedKey`, `hostKeyMismatch`, SshError.
+   */
   async trustKey(hostId: string, fingerprint: string): Promise<HostView> {
-    const state = this.#pool.known(this.targets.bare(this.get(hostId)), hostId).state;
+    const host = this.get(hostId);
+    if (this.isReachable(hostId)) {
+      refuseOtherKey(host.name, await this.targets.knownKeys(host), fingerprint);
+      return this.view(hostId);
+    }
+    const state = this.#pool.known(this.targets.bare(host), hostId).state;
     const offered = state.kind === 'lost' && state.error.kind === 'hostKeyUnknown' ? state.error.offeredKey : null;
     if (!offered)
       throw new FailureError({
         kind: 'noOfferedKey',
-        host: this.get(hostId).name,
+        host: host.name,
         message: 'The host is not waiting for its key to be trusted.',
         nextStep: 'Check the host; it shows its key if that is not known.',
       });

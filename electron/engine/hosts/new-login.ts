@@ -16,7 +16,7 @@ import type { HostConnection } from '../ssh/connection.ts';
 import { addKnownKeys, trustHostKey } from '../ssh/keys/host-keys.ts';
 import type { StoredHost } from '../store/records.ts';
 import { factsScript, type GatheredFacts, parseFacts } from './facts.ts';
-import type { HostTargets, KnownKeys } from './host-targets.ts';
+import { type HostTargets, type KnownKeys, refuseOtherKey } from './host-targets.ts';
 
 const FACTS_TIMEOUT_MS = 60_000;
 
@@ -40,6 +40,7 @@ export interface NewLoginParts {
 export async function logInAnew(login: NewLogin, parts: NewLoginParts): Promise<GatheredFacts> {
   const { before, wanted } = login;
   const known = await parts.targets.knownKeys(before);
+  if (login.fingerprint !== null && known.lines.length > 0) refuseOtherKey(before.name, known, login.fingerprint);
   const folder = await mkdtemp(join(tmpdir(), 'synod-'));
   try {
     const target = await targetFor(login, { ...parts, known, folder });

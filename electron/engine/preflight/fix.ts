@@ -15,6 +15,9 @@ export interface FixRequest {
   readonly check: string;
   readonly fixId: string;
   readonly commands: readonly string[];
+  /** Those of the check that has offered the fix. */
+  readonly peerPort?: number | null | undefined;
+  readonly clientPort?: number | null | undefined;
 }
 
 export interface FixParts extends PreflightParts {
@@ -31,12 +34,12 @@ interface FixDeeds {
 }
 
 export function beginFix(parts: FixParts, request: FixRequest): Operation {
-  const { hostId, check, commands } = request;
+  const { hostId, check, commands, peerPort = null, clientPort = null } = request;
   const { name: host } = parts.hosts.get(hostId);
   return parts.operations.begin({ kind: 'hostFix', title: `Fix on ${host}: ${check}` }, (run) => {
     const { signal } = run;
     const look = async () => {
-      const { hosts } = await preflight(parts, oneHost(hostId), signal);
+      const { hosts } = await preflight(parts, { ...oneHost(hostId), peerPort, clientPort }, signal);
       return hosts[0]?.items.find((item) => item.check === check);
     };
     const execute = async () => {

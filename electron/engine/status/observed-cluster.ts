@@ -20,7 +20,7 @@ export interface MemberDesired {
   readonly peerPort: number;
   readonly clientPort: number;
   /** null or missing: the place's own folder. */
-  readonly dataFolder?: string | null;
+  readonly dataFolder?: string | null | undefined;
   /** Its data is being moved to another folder. */
   readonly moving?: { readonly to: string | null } | null;
 }

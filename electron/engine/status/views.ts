@@ -135,6 +135,7 @@ function nodeView(member: MemberStatus, status: ClusterStatus): NodeView {
     address: member.address,
     peerPort: member.peerPort,
     clientPort: member.clientPort,
+    ...(member.dataFolder && { dataFolder: member.dataFolder }),
     service: member.service,
     sample: member.sample,
     observedAtUnixMs: member.observation?.observedAtUnixMs ?? null,

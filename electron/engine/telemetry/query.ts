@@ -55,7 +55,7 @@ interface Selection {
 /** Reads everything since the engine started from memory, and the time before that from the file. */
 async function ofSeconds(history: History, question: HistoryQuestion, selection: Selection): Promise<HistoryBatch> {
   const { columns, notice } = await everySecond(history, selection);
-  const points = downsample(columns, question.maxPoints);
+  const points = downsample(columns, question.maxPoints, question.mean);
   return { ...points, resolutionMs: SECONDS.stepSeconds * 1000, source: 'own', notice };
 }
 
@@ -82,7 +82,7 @@ function inMemory(
   selection: Selection & { readonly notice: string },
 ): HistoryBatch {
   const held = Math.max(selection.from, selection.to - history.rings.capacity + 1);
-  const points = downsample(ringColumns(history, { ...selection, from: held }), question.maxPoints);
+  const points = downsample(ringColumns(history, { ...selection, from: held }), question.maxPoints, question.mean);
   return { ...points, resolutionMs: 1000, source: 'own', notice: selection.notice };
 }
 

@@ -28,7 +28,7 @@ export function previewOf(input: PreviewInput): MembersPreview {
   const isMove = input.change.kind === 'move';
   return {
     title: titleOf(input),
-    ...objections([...input.unfit, ...refusalsOf(input, quorums)], warningsOf(input, quorums)),
+    ...objections([...input.unfit, ...lateOptions(input), ...refusalsOf(input, quorums)], warningsOf(input, quorums)),
     runs: runsOf(input),
     quorums,
     stopsWrites: isMove && worst < 0,
@@ -142,16 +142,27 @@ function warningsOf(input: PreviewInput, quorums: readonly QuorumAt[]): string[]
   return warnings;
 }
 
-/** Says so if the new node's folder or ports are not those that the operator may expect. */
-function optionsOf({ change, status, member, begun }: PreviewInput): string[] {
-  if (!('hostId' in change)) return [];
-  const hasJoined = status.members.some(({ nodeId, standing }) => nodeId === begun?.nodeId && standing !== 'outside');
-  if (begun !== null && hasJoined)
-    return begun.dataFolder === change.dataFolder && !hasOtherPorts(begun, change)
-      ? []
-      : [
-          `${begun.name} has joined already, so it keeps its ports ${begun.peerPort} and ${begun.clientPort}, and its data stay in ${sayFolder(begun.dataFolder)}.`,
-        ];
+/** The new node of an earlier attempt, if it is a member already. */
+function joinedNode({ status, begun }: PreviewInput): StoredMember | null {
+  return status.members.some(({ nodeId, standing }) => nodeId === begun?.nodeId && standing !== 'outside')
+    ? begun
+    : null;
+}
+
+function lateOptions(input: PreviewInput): string[] {
+  const { change } = input;
+  const node = joinedNode(input);
+  if (node === null || !('hostId' in change)) return [];
+  if ((change.dataFolder ?? node.dataFolder) === node.dataFolder && !hasOtherPorts(node, change)) return [];
+  return [
+    `${node.name} has joined already, with the ports ${node.peerPort} and ${node.clientPort} and its data in ${sayFolder(node.dataFolder)}. Continue with those. Afterwards, move the node for another folder, or replace it for other ports.`,
+  ];
+}
+
+/** Says so if the new node's folder is not the one that the operator may expect. */
+function optionsOf(input: PreviewInput): string[] {
+  const { change, member, begun } = input;
+  if (!('hostId' in change) || joinedNode(input) !== null) return [];
   const goTo = `The data of the new node go to ${sayFolder(change.dataFolder)}`;
   if (begun !== null && begun.dataFolder !== change.dataFolder)
     return [`${goTo}; the last attempt named ${sayFolder(begun.dataFolder)}.`];

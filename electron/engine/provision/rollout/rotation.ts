@@ -65,6 +65,7 @@ export async function rotateCertificates(
   const work = { parts, cluster, keys, run: claim.run, claim, log };
   await claim.look();
   const interrupted = await keys.rotation.current();
+  if (hold) refuseHold(authority, interrupted);
   if (interrupted === null) await checkThen(work, [refusePending(pendingChanges)]);
   await claim.take();
   let rotation = interrupted ?? (await keys.rotation.begin({ authority }));
@@ -80,6 +81,16 @@ export async function rotateCertificates(
   // The interrupted replacement did not include the authority, so another one is needed.
   if (authority && !rotation.authority) return rotateCertificates(parts, { cluster, authority, hold, claim }, log);
   return sayDone(work, rotation);
+}
+
+/** A replacement can only stop before the nodes have certificates of a new authority. */
+function refuseHold(authority: boolean, interrupted: Rotation | null): void {
+  if (interrupted?.authority ? ['trustBoth', 'handOut'].includes(interrupted.phase) : authority) return;
+  throw new FailureError({
+    kind: 'refused',
+    message: `There is no point to pause at: ${interrupted?.authority ? 'the interrupted replacement is past it' : 'the authority is not replaced'}. Nothing was changed.`,
+    nextStep: 'Replace the certificates without the pause.',
+  });
 }
 
 async function inPhase(work: Work, rotation: Rotation, { isFresh }: { isFresh: boolean }): Promise<void> {

@@ -77,7 +77,7 @@ function find(opened: HistoryFile, question: Question): unknown {
       const first = question.from - (question.from % tier.stepSeconds);
       const length = series.values().next().value?.length ?? 0;
       const atUnixMs = Float64Array.from({ length }, (_, at) => (first + (at * tier.stepSeconds) / 2) * 1000);
-      return downsample({ atUnixMs, series }, maxPoints);
+      return downsample({ atUnixMs, series }, maxPoints, question.mean);
     }
     case 'gaps':
       return opened.addPast(question);
