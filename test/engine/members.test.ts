@@ -120,6 +120,9 @@ describe.skipIf(process.platform !== 'linux')('the members of a cluster', { time
     const gapMs = await underLoad(async () => {
       const operation = await done(add(4));
       expect(operation.outcome).toMatch(/node-4 on d-4 votes\. orders has 4 voters, and 4 of them work/);
+      expect(await refusals(add(4))).toEqual([]);
+      const elsewhere = { kind: 'add', clusterId, hostId: hostId(4), ...anyPorts, dataFolder: '/srv' } as const;
+      expect(await refusals(elsewhere)).toEqual([expect.stringMatching(/^node-4 has joined already/)]);
       await done(add(5));
       expect(await standings()).toEqual({ hosts: ['d-1', 'd-2', 'd-3', 'd-4', 'd-5'], voters: 5 });
       await nothingToDo();

@@ -107,6 +107,8 @@ describe.skipIf(process.platform !== 'linux')('replacing certificates', { timeou
 
   it('replaces the authority in phases, holds until clients have their files, and refuses the old ones at the end', async () => {
     const old = await filesNow();
+    const { failure } = await ended(under.client, await rotate({ hold: true }));
+    expect(failure).toMatchObject({ kind: 'refused', message: expect.stringContaining('no point to pause at') });
     await underLoad(async () => {
       const held = await succeeded(under.client, await rotate({ authority: true, hold: true }));
       expect(held.outcome).toContain('Give clients their new files now');

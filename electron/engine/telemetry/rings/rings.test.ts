@@ -111,6 +111,19 @@ describe('downsampling', () => {
     expect(few.atUnixMs).toEqual(few.atUnixMs.toSorted((a, b) => a - b));
   });
 
+  it('averages the known values on request, but no ids', () => {
+    const values = Float64Array.of(1, 2, 6, Number.NaN, 4, 5);
+    const series = new Map([
+      ['n-00000001/fsyncP99Ms', values],
+      ['c-00000001/believedLeader', values],
+    ]);
+    const merged = downsample({ atUnixMs: values.map((_, at) => at), series }, 2, true);
+    expect(Object.values(merged.series)).toEqual([
+      [3, 4.5],
+      [1, 6],
+    ]);
+  });
+
   it('keeps a rising series rising', () => {
     const { series } = downsample(
       columns((at) => at),
