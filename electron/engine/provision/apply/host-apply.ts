@@ -6,8 +6,7 @@ import type { HostPlace } from '../../../../cluster-node/contract/host-layout.ts
 import type { ServiceState } from '../../../../cluster-node/contract/sample.ts';
 import type { NodePort } from '../../actions/node-port.ts';
 import { askService, sayService } from '../../actions/node-service.ts';
-import type { Agents } from '../../agents/agents.ts';
-import { agentTarget } from '../../agents/agents.ts';
+import { type Agents, agentTarget } from '../../agents/agents.ts';
 import type { CommandLog } from '../../audit/command-log.ts';
 import { consoleIdOf } from '../../audit/this-console.ts';
 import { beforeChanges, FailureError, type FailureFacts } from '../../failures/failure.ts';
