@@ -121,7 +121,7 @@ function firstRefusal(findings: readonly Finding[]): FailureFacts | null {
     if (refusal !== undefined)
       return {
         kind: refusal,
-        message: `${found}. Nothing was changed.`,
+        message: `${found}.`,
         nextStep: `${nextStep} Then run this again.`,
         remedies,
       };
