@@ -4,7 +4,7 @@ import type { RELEASES } from '../fixtures/released-bundle.ts';
 interface Deliberate {
   readonly against: readonly (typeof RELEASES)[number][];
   readonly why: string;
-  /** By call: all that differs. */
+  /** All that differs, for each call. */
   readonly calls: Readonly<Record<string, string>>;
 }
 

@@ -13,7 +13,7 @@ export interface Outcome {
   readonly call: string;
   readonly exitCode: number;
   readonly stdout: 'nothing' | 'text' | 'JSON';
-  /** By path, such as `hosts[].name`: the types that were seen there, or the closed values in single quotes. */
+  /** The types seen at each path, such as `hosts[].name`, or its closed values in single quotes. */
   readonly fields: Readonly<Record<string, readonly string[]>>;
 }
 

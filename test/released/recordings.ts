@@ -20,7 +20,7 @@ export function readRecording(release: string): Recording {
   };
 }
 
-/** By call: what differs from the release's recording. Calls that the release did not have are left out. */
+/** What differs from the release's recording, for each call. Calls that the release did not have are left out. */
 export function breaksSince(release: string, today: readonly Played[]): Record<string, string> {
   const { outcomes } = readRecording(release);
   const found = today.map((played) => {
