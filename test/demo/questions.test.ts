@@ -1,5 +1,5 @@
 /** Every question of the command line, at a real terminal: answered rightly, wrongly, with nothing, not at all, and by Ctrl-C. */
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
@@ -343,6 +343,17 @@ describe.runIf(noTerminals === '')('at a terminal', { timeout: 60_000 }, () => {
         await failing.answer('Passphrase: ', typed);
         await end(failing, code);
       }
+    });
+
+    it('opens keys that an earlier release sealed with the byte order mark of a passphrase file', async () => {
+      const file = join(place, 'marked.keys');
+      const sealing = exporting(file);
+      for (const question of ['Passphrase for the file: ', 'Repeat the passphrase: '])
+        await sealing.answer(question, `\ufeff${SECRET}\r`);
+      await end(sealing, 0);
+      const words = [join(root, 'dist/cli/synod.js'), ...state(), 'cluster', 'import-keys', file, '--passphrase-stdin'];
+      const exitCodeWith = (input: string) => spawnSync(process.execPath, words, { input }).status;
+      expect([exitCodeWith(`\ufeff${SECRET}\r\n`), exitCodeWith(`${SECRET}\n`)]).toEqual([0, 1]);
     });
 
     it.each([

@@ -7,6 +7,7 @@ import { decodeText } from '../../contract/text-file.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { again } from '../again.ts';
 import {
+  failureIn,
   type GlobalOptions,
   note,
   planExitCodes,
@@ -19,7 +20,7 @@ import { findCluster, findHost } from '../find.ts';
 import type { Lines } from '../lines.ts';
 import { localPath } from '../local-path.ts';
 import { collect } from '../options.ts';
-import { secretFromStdin } from '../secret.ts';
+import { readingsOfSecret, secretFromStdin } from '../secret.ts';
 import { resolveStateDir } from '../state-dir.ts';
 import { table } from '../table.ts';
 import { ask, inTurn, isAtTerminal } from '../terminal.ts';
@@ -85,8 +86,14 @@ export function addAdoptCommands(program: Command, cluster: Command): void {
         const sealed = await readFile(localPath(file)).then(decodeText, (error: unknown) => {
           throw new UsageError(`cannot read ${file}: ${(error as Error).message}`);
         });
-        const passphrase = await (given.passphraseStdin ? fromStdin('Passphrase: ') : asked('Passphrase: '));
-        const taken = await client.clusters.importKeys({ sealed, passphrase });
+        const { secret, undecoded } = given.passphraseStdin
+          ? await readingsOfSecret('--passphrase-stdin', 'Passphrase: ')
+          : { secret: await asked('Passphrase: ') };
+        const taken = await client.clusters.importKeys({ sealed, passphrase: secret }).catch((error: unknown) => {
+          // An earlier release may have sealed the file.
+          if (undecoded === undefined || failureIn(error).kind !== 'wrongPassphrase') throw error;
+          return client.clusters.importKeys({ sealed, passphrase: undecoded });
+        });
         printResult(
           program.opts(),
           { ok: true, ...taken },
@@ -151,11 +158,9 @@ function describe(found: Adoption): Lines {
   ];
 }
 
-const fromStdin = (question: string) => secretFromStdin('--passphrase-stdin', question);
-
 async function newPassphrase(isFromStdin: boolean): Promise<string> {
   const question = 'Passphrase for the file: ';
-  const passphrase = await (isFromStdin ? fromStdin(question) : asked(question));
+  const passphrase = await (isFromStdin ? secretFromStdin('--passphrase-stdin', question) : asked(question));
   const parsed = passphraseSchema.safeParse(passphrase);
   if (!parsed.success) throw new UsageError(parsed.error.issues[0]?.message ?? 'this passphrase is not valid');
   if (!isFromStdin && (await asked('Repeat the passphrase: ')) !== passphrase)
