@@ -81,7 +81,7 @@ function stateOf(of: Shown): UnitStatus['state'] {
 
 type Down = readonly [ExitReason, why: string];
 
-/** By the unit's `Result`, for ends without an exit code or signal of the node. */
+/** Keyed by the unit's `Result`, for ends without an exit code or signal of the node. */
 const byResult: Readonly<Record<string, Down>> = {
   watchdog: ['watchdog', 'the node gave no sign of life for too long and was ended by the watchdog'],
   'start-limit-hit': ['startLimit', 'it was started too often within a short time, and systemd has given up'],

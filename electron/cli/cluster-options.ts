@@ -51,7 +51,7 @@ export function newCluster(fleet: Fleet, name: string, given: ClusterOptions): C
   return { name, hostIds, peerPort, clientPort, place, dataFolders, settings: settingsChangeOf(given) };
 }
 
-/** By host id. A host's own folder counts before the one for all, whatever their order. */
+/** Keyed by host id. A host's own folder counts before the one for all, whatever their order. */
 function foldersOf(fleet: Fleet, hosts: readonly HostView[], texts: readonly string[]): Record<string, string> {
   const chosen = new Map<HostView | null, string>();
   for (const text of texts) {

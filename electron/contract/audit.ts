@@ -11,7 +11,7 @@ export const auditEntrySchema = z.object({
   /** Names at the time of the operation. null: none was involved. */
   cluster: z.string().nullable(),
   host: z.string().nullable().default(null),
-  /** Of a host that was added. */
+  /** The address of a host that was added. */
   address: z.string().optional(),
   /** Login and computer of the console. */
   who: z.string(),

@@ -1,7 +1,7 @@
 /** Every kind of failure. Code decides by the kind, and scripts read it in `--json`, so a released name stays. */
 import type { CallError } from '../../cluster-node/contract/admin.ts';
 
-/** By area. A new kind is added to the line of its area. */
+/** Grouped by area. A new kind is added to the line of its area. */
 interface KindsByArea {
   ssh: SshErrorKind;
   agent: AgentErrorKind;

@@ -5,7 +5,7 @@ import { splitTime, type WrittenTime } from './written-time.ts';
 const DAY_MS = 86_400_000;
 /** The longest wait for a 29 February. */
 const SEARCHED_DAYS = 8 * 366;
-/** By zone, because they are slow to make. */
+/** Keyed by zone, because they are slow to make. */
 const offsetFormats = new Map<string | undefined, Intl.DateTimeFormat>();
 
 export interface TimeContext {

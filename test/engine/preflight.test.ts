@@ -53,7 +53,7 @@ describe.skipIf(process.platform !== 'linux')('preflight', { timeout: 120_000 },
       const found = (check: string) => items.find((item) => item.check === check);
       expect(found('disk sync')?.found).toMatch(/^fdatasync p50 [\d.]+ ms, p99 [\d.]+ ms of \d+/);
       expect(found('clock')?.found).toMatch(/from the median of 3 hosts$/);
-      expect(found('memory')?.found).toMatch(/MiB of \d+ MiB available$/);
+      expect(found('memory')?.found).toMatch(/[MG]iB of [\d.]+ [MG]iB available$/);
     }
     for (const host of lab.hosts) expect(readdirSync(host.home)).toEqual([]);
   });

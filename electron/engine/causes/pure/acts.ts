@@ -8,7 +8,7 @@ import { endingAt, overlap } from './periods.ts';
 type Act = Facts['acts'][number];
 type Step = Pick<OperationStep, 'step' | 'verb' | 'startedAtUnixMs' | 'endedAtUnixMs'>;
 
-/** By the verb of a drill's step. */
+/** Keyed by the verb of a drill's step. */
 const KIND_OF_STEP: Readonly<Record<string, string>> = { failover: 'failover', restart: 'nodeRestart' };
 const KIND_OF_SIGNAL = { SIGTERM: 'nodeStop', SIGKILL: 'nodeKill' };
 

@@ -1,7 +1,8 @@
 /** Checks the system: processor, memory, rights, service manager and firewall. */
+import { formatBytes } from '../../../../cluster-node/contract/wording.ts';
 import type { CheckItem, HostFacts } from '../../../contract/model.ts';
-import type { HostProbe } from '../probes/probe.ts';
 import { fail, pass, unknown, warn } from '../../provision/plan/check-item.ts';
+import type { HostProbe } from '../probes/probe.ts';
 import { hugePagesOnRequest, lowerSwappiness, openPorts } from './fixes.ts';
 
 const MIB = 2 ** 20;
@@ -39,10 +40,10 @@ function processorItem({ cpuCount }: HostFacts, { load1, virtual }: HostProbe): 
 
 function memoryItem({ memoryBytes }: HostFacts, { memoryAvailableBytes }: HostProbe): CheckItem {
   if (memoryAvailableBytes === null) return unknown('memory', 'not reported', null);
-  const of = memoryBytes === null ? '' : ` of ${Math.round(memoryBytes / MIB)} MiB`;
-  const found = `${Math.round(memoryAvailableBytes / MIB)} MiB${of} available`;
+  const of = memoryBytes === null ? '' : ` of ${formatBytes(memoryBytes)}`;
+  const found = `${formatBytes(memoryAvailableBytes)}${of} available`;
   if (memoryAvailableBytes < NEEDED_MEMORY_BYTES)
-    return fail('memory', found, `A node needs ${NEEDED_MEMORY_BYTES / MIB} MiB: free some, or use another host.`);
+    return fail('memory', found, `A node needs ${formatBytes(NEEDED_MEMORY_BYTES)}: free some, or use another host.`);
   if (memoryAvailableBytes < COMFORTABLE_MEMORY_BYTES)
     return warn('memory', found, 'Enough only for a small data set: keys are kept in memory.');
   return pass('memory', found);
@@ -60,7 +61,7 @@ function memoryErrorsItem({ memoryErrors }: HostProbe): CheckItem {
 function swapItem({ swapBytes, swappiness }: HostProbe): CheckItem {
   if (swapBytes === null) return unknown('swap', 'not reported', null);
   if (swapBytes === 0) return pass('swap', 'none');
-  const found = `${Math.round(swapBytes / MIB)} MiB, swappiness ${swappiness ?? 'not reported'}`;
+  const found = `${formatBytes(swapBytes)}, swappiness ${swappiness ?? 'not reported'}`;
   if (swappiness !== null && swappiness <= LOW_SWAPPINESS) return pass('swap', found);
   const why = 'A node that is swapped out answers too late to lead.';
   return warn('swap', found, why, swappiness === null ? null : lowerSwappiness(swappiness));

@@ -2,8 +2,10 @@
  * Applies the plan for one node on one host: looks, plans, executes the steps phase by phase, and looks again. Used
  * both to install and to remove a node. If the connection breaks, reconnects and plans the remaining steps again.
  */
+
 import type { HostPlace } from '../../../../cluster-node/contract/host-layout.ts';
 import type { ServiceState } from '../../../../cluster-node/contract/sample.ts';
+import { formatBytes } from '../../../../cluster-node/contract/wording.ts';
 import type { NodePort } from '../../actions/node-port.ts';
 import { askService, sayService } from '../../actions/node-service.ts';
 import { type Agents, agentTarget } from '../../agents/agents.ts';
@@ -12,10 +14,10 @@ import { consoleIdOf } from '../../audit/this-console.ts';
 import { beforeChanges, FailureError, type FailureFacts } from '../../failures/failure.ts';
 import type { OperationRun, StepName, StepReport, StepResult } from '../../operations/operations.ts';
 import { transferReport } from '../../operations/transfer.ts';
-import { asNextStep, seeLog } from '../../status/advice.ts';
 import { scriptFromStdin } from '../../ssh/basics/shell-command.ts';
 import { SshError } from '../../ssh/basics/ssh-error.ts';
 import type { Executor } from '../../ssh/elevation.ts';
+import { asNextStep, seeLog } from '../../status/advice.ts';
 import type { NodeKeyFiles } from '../plan/desired.ts';
 import { isAlone, residueIn } from '../plan/gone.ts';
 import { type HostStep, targetOfStep } from '../plan/host-plan.ts';
@@ -172,7 +174,7 @@ export class HostApply {
     const { desired, gathered } = this.looked;
     const shipped = desired.find((resource) => resource.phase === phase && resource.kind === 'shipped');
     if (shipped?.kind === 'shipped')
-      return `${shownPath(shipped.path, gathered.facts.home)}, ${Math.round(shipped.bytes / 2 ** 20)} MiB`;
+      return `${shownPath(shipped.path, gathered.facts.home)}, ${formatBytes(shipped.bytes)}`;
     return changed === 0 ? 'nothing to do' : `${changed} changed, ${all} checked`;
   }
 

@@ -3,6 +3,7 @@
  * no steps if everything is as wanted. Steps never change foreign files. Those are obstacles (`obstacles.ts`), and a
  * plan with an obstacle is not applied.
  */
+import { formatBytes } from '../../../../cluster-node/contract/wording.ts';
 import { lineDiff } from './line-diff.ts';
 import type { ObservedEntry, ObservedHost, ObservedService } from './observed-host.ts';
 import { type Access, type FileResource, type Resource, type ServiceResource, targetOf } from './resources.ts';
@@ -118,7 +119,7 @@ function shippedStep(resource: Extract<Resource, { kind: 'shipped' }>, seen: Obs
   if (resource.until !== undefined && seen.entries.has(resource.until)) return null;
   const entry = seen.entries.get(resource.path);
   const is = seen.digests.get(resource.path) ?? null;
-  const size = `${Math.round(resource.bytes / 2 ** 20)} MiB`;
+  const size = formatBytes(resource.bytes);
   if (!entry) return { change: 'create', diff: `+ ${size}, ${sayDigest(resource.digest)}`, why: 'it is missing' };
   if (is === resource.digest) return accessStep(entry, resource.access, seen);
   return { change: 'update', diff: `- ${sayDigest(is)}\n+ ${sayDigest(resource.digest)}`, why: 'it is damaged' };
