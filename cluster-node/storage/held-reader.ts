@@ -6,7 +6,7 @@
 import type { Ballot, Slot } from '../contract/ballot.ts';
 import { type HeldSlot, kindOfValue } from '../contract/held-slots.ts';
 import type { Entry, FaultySlot } from '../contract/peer.ts';
-import type { EntryIndex, EntryPlace } from './log/entry-index.ts';
+import type { EntryIndex, EntryLocation } from './log/entry-index.ts';
 import { frameOf, isPayloadIntact, RECORD_HEADER_BYTES, recordBytes } from './log/record.ts';
 import { entryAt } from './log/scan.ts';
 import { SegmentReader } from './segment-reader.ts';
@@ -92,7 +92,7 @@ export class HeldReader {
     return result;
   }
 
-  #look(slot: Slot, place: EntryPlace): Promise<HeldSlot | null> {
+  #look(slot: Slot, place: EntryLocation): Promise<HeldSlot | null> {
     return this.#unlessTrimmed(slot, async () => {
       const header = await this.#segments.header(slot, place);
       if (header === null) return faulty(slot, null);

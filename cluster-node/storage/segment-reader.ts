@@ -3,10 +3,10 @@
  */
 import { type FileHandle, open } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { Slot } from '../contract/ballot.ts';
 import { readFully } from './files.ts';
 import { segmentFile } from './log/commands.ts';
-import type { Slot } from '../contract/ballot.ts';
-import type { EntryPlace } from './log/entry-index.ts';
+import type { EntryLocation } from './log/entry-index.ts';
 import { type Frame, frameOf, headerAt, RECORD_HEADER_BYTES, type RecordHeader } from './log/record.ts';
 
 /** The bytes of the last read, from offset `start` in the segment. */
@@ -38,7 +38,7 @@ export class SegmentReader {
    * null past the end of the file. The bytes may come from an earlier read, and so miss anything written since the last
    * `forget`.
    */
-  async bytes({ segment, offset }: EntryPlace, length: number): Promise<Uint8Array | null> {
+  async bytes({ segment, offset }: EntryLocation, length: number): Promise<Uint8Array | null> {
     const known = this.#window;
     if (
       known?.segment === segment &&
@@ -53,7 +53,7 @@ export class SegmentReader {
   }
 
   /** Header of the accepted record of this slot; null when it is missing or damaged. */
-  async header(slot: Slot, place: EntryPlace): Promise<RecordHeader | null> {
+  async header(slot: Slot, place: EntryLocation): Promise<RecordHeader | null> {
     const bytes = await this.bytes(place, RECORD_HEADER_BYTES);
     return bytes && acceptedAt(frameOf(bytes), 0, { slot, place, salt: this.#salt });
   }
@@ -86,7 +86,7 @@ export class SegmentReader {
 export function acceptedAt(
   frame: Frame,
   at: number,
-  { slot, place, salt }: { readonly slot: Slot; readonly place: EntryPlace; readonly salt: number },
+  { slot, place, salt }: { readonly slot: Slot; readonly place: EntryLocation; readonly salt: number },
 ): RecordHeader | null {
   const header = headerAt(frame, at, salt);
   if (header?.kind !== 'accepted' || header.slot !== slot) return null;

@@ -10,7 +10,7 @@ const rectangleSchema = z.object({
 });
 export type Rectangle = z.infer<typeof rectangleSchema>;
 const placeSchema = rectangleSchema.extend({ isMaximized: z.boolean() });
-export type WindowPlace = z.infer<typeof placeSchema>;
+export type WindowBounds = z.infer<typeof placeSchema>;
 
 /** At least this many pixels of the window must be on a display each way, so that the user can find and move it. */
 const IN_SIGHT = 100;
@@ -26,7 +26,7 @@ export function firstPlace(area: Rectangle): Rectangle & { readonly isMaximized?
 }
 
 /** Returns null when the file is missing or unreadable. */
-export function readPlace(path: string): WindowPlace | null {
+export function readPlace(path: string): WindowBounds | null {
   try {
     return placeSchema.parse(JSON.parse(readFileSync(path, 'utf8')));
   } catch {
@@ -34,7 +34,7 @@ export function readPlace(path: string): WindowPlace | null {
   }
 }
 
-export function writePlace(path: string, place: WindowPlace): void {
+export function writePlace(path: string, place: WindowBounds): void {
   try {
     writeFileSync(path, JSON.stringify(place), { mode: 0o600 });
   } catch {
@@ -43,7 +43,7 @@ export function writePlace(path: string, place: WindowPlace): void {
 }
 
 /** The saved place, shrunk to its display. null when its title bar is on no present display. */
-export function stillThere(place: WindowPlace | null, displays: readonly Rectangle[]): WindowPlace | null {
+export function stillThere(place: WindowBounds | null, displays: readonly Rectangle[]): WindowBounds | null {
   if (place === null) return null;
   const shows = displays.find(
     ({ x, y, width, height }) =>

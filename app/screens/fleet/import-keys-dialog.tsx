@@ -1,7 +1,6 @@
 import { useState } from 'react';
-import type { Failure } from '../../../electron/contract/model.ts';
 import { decodeText } from '../../../electron/contract/text-file.ts';
-import { failureOf } from '../../live/failure.ts';
+import { useAsking } from '../../live/use-asking.ts';
 import { engine } from '../../state/connection.ts';
 import { Button } from '../../ui/button.tsx';
 import { Dialog } from '../../ui/dialog.tsx';
@@ -16,7 +15,7 @@ export function ImportKeysDialog({ onClose }: { onClose: () => void }) {
   const [problem, setProblem] = useState<string | null>(null);
   const [passphrase, setPassphrase] = useState('');
   const [imported, setImported] = useState<{ name: string; authority: string } | null>(null);
-  const [failure, setFailure] = useState<Failure | null>(null);
+  const { failure, ask } = useAsking();
   const choose = async (file: File | undefined) => {
     setSealed(null);
     const isRight = file !== undefined && file.size > 0 && file.size <= MOST_BYTES;
@@ -26,12 +25,9 @@ export function ImportKeysDialog({ onClose }: { onClose: () => void }) {
   const open = async () => {
     const secret = passphrase;
     setPassphrase('');
-    setFailure(null);
-    try {
-      setImported(await engine().clusters.importKeys({ sealed: sealed ?? '', passphrase: secret }));
-    } catch (error) {
-      setFailure(failureOf(error));
-    }
+    await ask(async () =>
+      setImported(await engine().clusters.importKeys({ sealed: sealed ?? '', passphrase: secret })),
+    );
   };
   return (
     <Dialog

@@ -30,7 +30,7 @@ export type Alarm = z.infer<typeof alarmSchema>;
 
 /** The address of a member that is not running. */
 const placeSchema = memberAddressSchema.pick({ nodeId: true, address: true, peerPort: true });
-export type MemberPlace = z.infer<typeof placeSchema>;
+export type MemberEndpoint = z.infer<typeof placeSchema>;
 
 const authChangeSchema = z.discriminatedUnion('verb', [
   z.object({ verb: z.literal('auth enable') }),

@@ -8,7 +8,7 @@ import type { Operation } from '../command.ts';
 import { authErrors, type EtcdError, etcdErrors } from '../errors.ts';
 import type { Leases } from '../leases.ts';
 import { hasPut } from '../transaction.ts';
-import type { AdminChange, AdminContent, Alarm, MemberPlace } from './admin-change.ts';
+import type { AdminChange, AdminContent, Alarm, MemberEndpoint } from './admin-change.ts';
 import { AuthStore, type Outcome, ROOT } from './auth-store.ts';
 import { type Need, Rights } from './rights.ts';
 
@@ -20,7 +20,7 @@ export class AdminState {
   /** Computed when a user first needs them after a change. */
   readonly #rights = new Map<string, Rights>();
   #alarms: Alarm[] = [];
-  #places: MemberPlace[] = [];
+  #places: MemberEndpoint[] = [];
   #isUsed = false;
 
   constructor(leases: Pick<Leases, 'get'>) {
@@ -36,7 +36,7 @@ export class AdminState {
     return this.#alarms;
   }
   /** Addresses that clients have given to members. Each change makes a new list. */
-  get places(): readonly MemberPlace[] {
+  get places(): readonly MemberEndpoint[] {
     return this.#places;
   }
 

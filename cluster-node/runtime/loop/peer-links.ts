@@ -5,7 +5,7 @@ import type { Ballot, MemberSlot, Slot } from '../../contract/ballot.ts';
 import type { Configuration } from '../../contract/configuration.ts';
 import { type MemberCall, memberCallIn } from '../../contract/member-call.ts';
 import type { MemberAddress } from '../../contract/node-config.ts';
-import type { MemberPlace } from '../../machine/admin/admin-change.ts';
+import type { MemberEndpoint } from '../../machine/admin/admin-change.ts';
 import type { Input } from '../../paxos/interface.ts';
 import type { Hello } from '../../peer/codec.ts';
 import type { PeerTls } from '../../peer/identity.ts';
@@ -53,7 +53,7 @@ export class PeerLinks {
   readonly transport: Transport;
   readonly #parts: PeerLinksParts;
   readonly #releases = new Map<MemberSlot, PeerRelease>();
-  #places: readonly MemberPlace[] = [];
+  #places: readonly MemberEndpoint[] = [];
   #reachedAtMs = 0;
 
   constructor(parts: PeerLinksParts) {
@@ -102,7 +102,7 @@ export class PeerLinks {
    * Looks for absent members at the addresses that clients have given. An address that a running member reports itself
    * takes precedence.
    */
-  expectAt(places: readonly MemberPlace[]): void {
+  expectAt(places: readonly MemberEndpoint[]): void {
     if (places === this.#places) return;
     const { membership } = this.#parts;
     for (const place of places.filter((one) => !this.#places.includes(one))) {

@@ -1,6 +1,6 @@
 /** The records of one write: a head, then votes, then at most one decided record. Encoded as they come, into its own memory. */
 import type { Slot } from '../../contract/ballot.ts';
-import type { EntryPlace } from './entry-index.ts';
+import type { EntryLocation } from './entry-index.ts';
 import type { Vote } from './head.ts';
 import { type Frame, frameOf, putHeader, RECORD_HEADER_BYTES, type RecordKind, recordBytes } from './record.ts';
 
@@ -9,7 +9,7 @@ export const SEGMENT_MAGIC = Buffer.from('SYNODLG2');
 export const SEGMENT_START = SEGMENT_MAGIC.length;
 const DECIDED_BYTES = RECORD_HEADER_BYTES;
 
-export type PlacedVote = Vote & EntryPlace;
+export type PlacedVote = Vote & EntryLocation;
 
 interface BatchStart {
   readonly memory: Uint8Array;

@@ -3,12 +3,13 @@
  * trimmed, so that millions of slots cost megabytes. The ballots that decide which record counts are kept only for
  * slots that are not decided yet.
  */
-import type { Ballot, Slot } from '../../contract/ballot.ts';
+
 import { NumberMap } from '../../basics/number-map.ts';
+import type { Ballot, Slot } from '../../contract/ballot.ts';
 
 const CHUNK_SLOTS = 4096;
 
-export interface EntryPlace {
+export interface EntryLocation {
   /** From 1. */
   readonly segment: number;
   /** Byte offset of the record in the segment; never 0, which is the segment's header. */
@@ -36,7 +37,7 @@ export class EntryIndex {
    * Indexes an accepted record. Of two records for one slot the higher ballot wins, or the later one if the ballots are
    * equal.
    */
-  accepted(slot: Slot, ballot: Ballot, { segment, offset }: EntryPlace): void {
+  accepted(slot: Slot, ballot: Ballot, { segment, offset }: EntryLocation): void {
     if (slot <= this.#decidedUpTo) {
       if (this.find(slot) !== null) return;
     } else {
@@ -86,7 +87,7 @@ export class EntryIndex {
     for (const number of this.#chunks.keys()) if (number < firstChunk) this.#chunks.delete(number);
   }
 
-  find(slot: Slot): EntryPlace | null {
+  find(slot: Slot): EntryLocation | null {
     if (slot < this.#firstSlot) return null;
     const chunk = this.#chunks.get(Math.floor(slot / CHUNK_SLOTS));
     const at = (slot % CHUNK_SLOTS) * 2;

@@ -52,7 +52,7 @@ export function beforeChanges(facts: FailureFacts): FailureFacts {
 }
 
 /** Where the failure happened. Used for what the error itself does not contain. */
-export interface FailurePlace {
+export interface FailureContext {
   readonly host?: string | null;
   readonly step?: string | null;
 }
@@ -61,7 +61,7 @@ export interface FailurePlace {
  * Converts anything that was thrown. Recognises the typed errors of other folders (SSH, lab, etcd) by their fields, so
  * this file does not import them.
  */
-export function failureOf(error: unknown, place: FailurePlace = {}): Failure {
+export function failureOf(error: unknown, place: FailureContext = {}): Failure {
   if (error instanceof FailureError)
     return {
       ...error.failure,

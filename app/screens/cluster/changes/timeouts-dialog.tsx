@@ -1,7 +1,7 @@
 import { useState } from 'react';
-import type { ClusterView, Failure } from '../../../../electron/contract/model.ts';
+import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { readDuration } from '../../../../electron/contract/quantities.ts';
-import { failureOf } from '../../../live/failure.ts';
+import { useAsking } from '../../../live/use-asking.ts';
 import { engine } from '../../../state/connection.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Dialog } from '../../../ui/dialog.tsx';
@@ -12,20 +12,17 @@ import { TextField } from '../../../ui/field.tsx';
 export function TimeoutsDialog({ cluster, onClose }: { cluster: ClusterView; onClose: () => void }) {
   const [heartbeat, setHeartbeat] = useState(String(cluster.heartbeatMs));
   const [election, setElection] = useState(String(cluster.electionTimeoutMs));
-  const [failure, setFailure] = useState<Failure | null>(null);
+  const { failure, ask } = useAsking();
   const heartbeatMs = readDuration(heartbeat, { bare: 'ms', min: 5, max: 10_000, step: 1 });
   const leastMs = Math.max(20, typeof heartbeatMs === 'number' ? 3 * heartbeatMs : 0);
   const electionTimeoutMs = readDuration(election, { bare: 'ms', min: leastMs, max: 60_000, step: 1 });
   const isValid = typeof heartbeatMs === 'number' && typeof electionTimeoutMs === 'number';
   const choose = async () => {
     if (!isValid) return;
-    setFailure(null);
-    try {
+    await ask(async () => {
       await engine().clusters.configure({ clusterId: cluster.clusterId, heartbeatMs, electionTimeoutMs });
       onClose();
-    } catch (error) {
-      setFailure(failureOf(error));
-    }
+    });
   };
   return (
     <Dialog

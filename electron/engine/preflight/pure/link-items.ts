@@ -4,7 +4,7 @@ import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
 import type { CheckLink } from '../../../contract/model.ts';
 import type { Call, CallState } from '../probes/link-probe.ts';
 
-export interface LinkPlace {
+export interface LinkContext {
   readonly fromHostId: string;
   readonly toHostId: string;
   readonly port: number;
@@ -20,14 +20,14 @@ export interface LinkPlace {
 
 const SLOW_MS = 50;
 
-export function linkItem(place: LinkPlace): CheckLink {
+export function linkItem(place: LinkContext): CheckLink {
   const { fromHostId, toHostId, port } = place;
   return { fromHostId, toHostId, port, roundTripMs: median(place.call?.roundTripMs ?? []), ...judge(place) };
 }
 
 type Judgement = Pick<CheckLink, 'verdict' | 'found' | 'nextStep'>;
 
-function judge({ call, listener, port, why, heartbeatMs }: LinkPlace): Judgement {
+function judge({ call, listener, port, why, heartbeatMs }: LinkContext): Judgement {
   if (call === null) return { verdict: 'unknown', found: why ?? 'not tried', nextStep: null };
   const trip = median(call.roundTripMs);
   // Once a cluster runs, its nodes answer on the ports instead of the listener.

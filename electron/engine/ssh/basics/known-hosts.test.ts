@@ -1,7 +1,7 @@
 import { createHmac } from 'node:crypto';
 import ssh2 from 'ssh2';
 import { describe, expect, it } from 'vitest';
-import { type HostKeyPlace, judgeHostKey, knownKeyTypes, offeredHostKey, parseKnownHosts } from './known-hosts.ts';
+import { type HostKeyLocation, judgeHostKey, knownKeyTypes, offeredHostKey, parseKnownHosts } from './known-hosts.ts';
 
 function key(type: 'ed25519' | 'ecdsa'): { line: string; wire: Buffer } {
   const pair =
@@ -16,7 +16,7 @@ const ecdsa = key('ecdsa');
 function judge(
   file: string,
   shown: { wire: Buffer },
-  place: HostKeyPlace = { address: 'Db1.example', port: 22 },
+  place: HostKeyLocation = { address: 'Db1.example', port: 22 },
 ): string {
   return judgeHostKey(parseKnownHosts(file), offeredHostKey(shown.wire, place)).verdict;
 }

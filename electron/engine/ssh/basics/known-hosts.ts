@@ -15,7 +15,7 @@ export interface KnownHostLine {
 }
 
 /** Names under which a host's key is stored. */
-export interface HostKeyPlace {
+export interface HostKeyLocation {
   address: string;
   port: number;
   /** Used instead of address and port (HostKeyAlias). */
@@ -23,7 +23,7 @@ export interface HostKeyPlace {
 }
 
 /** A key that a host offered during the key exchange. */
-export interface OfferedHostKey extends HostKeyPlace {
+export interface OfferedHostKey extends HostKeyLocation {
   /** "ssh-ed25519", "ecdsa-sha2-nistp256", "ssh-rsa", … */
   keyType: string;
   /** "SHA256:" and unpadded base64, as ssh-keygen -l prints it. */
@@ -50,7 +50,7 @@ export function parseKnownHosts(text: string, path = ''): KnownHostLine[] {
 }
 
 /** Parses an offered key in wire format. */
-export function offeredHostKey(wireKey: Buffer, place: HostKeyPlace): OfferedHostKey {
+export function offeredHostKey(wireKey: Buffer, place: HostKeyLocation): OfferedHostKey {
   return {
     address: place.address,
     port: place.port,
@@ -67,7 +67,7 @@ export function fingerprintOf(wireKey: Buffer): string {
 }
 
 /** A host's name in known_hosts: its alias, the address alone for port 22, otherwise "[address]:port". */
-export function knownHostName(place: HostKeyPlace): string {
+export function knownHostName(place: HostKeyLocation): string {
   const address = place.address.toLowerCase();
   return place.hostKeyAlias ?? (place.port === 22 ? address : `[${address}]:${place.port}`);
 }
@@ -94,17 +94,17 @@ export function judgeHostKey(lines: readonly KnownHostLine[], offered: OfferedHo
 }
 
 /** Known keys of this host, in file order. */
-export function knownKeysOf(lines: readonly KnownHostLine[], place: HostKeyPlace): KnownHostLine[] {
+export function knownKeysOf(lines: readonly KnownHostLine[], place: HostKeyLocation): KnownHostLine[] {
   return linesOf(lines, place).filter((line) => line.marker === 'none');
 }
 
 /** Types of this host's known keys, in file order. */
-export function knownKeyTypes(lines: readonly KnownHostLine[], place: HostKeyPlace): string[] {
+export function knownKeyTypes(lines: readonly KnownHostLine[], place: HostKeyLocation): string[] {
   return [...new Set(knownKeysOf(lines, place).map((line) => line.keyType))];
 }
 
 /** Lines about this host, with any marker. */
-function linesOf(lines: readonly KnownHostLine[], place: HostKeyPlace): KnownHostLine[] {
+function linesOf(lines: readonly KnownHostLine[], place: HostKeyLocation): KnownHostLine[] {
   const name = knownHostName(place);
   return lines.filter(({ names }) =>
     names.startsWith('|') ? matchesHashed(names, name) : matchesPatternList(names.toLowerCase(), name.toLowerCase()),
