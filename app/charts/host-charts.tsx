@@ -1,13 +1,13 @@
 /** The charts of a host. The nodes' fsync latency is shown together with that of their disk. */
 import { memo, useMemo } from 'react';
-import { formatBytes } from '../../cluster-node/contract/wording.ts';
+import { formatBytes, formatPercent } from '../../cluster-node/contract/wording.ts';
 import { diskSubject } from '../../electron/contract/metrics.ts';
 import type { HostView } from '../../electron/contract/model.ts';
 import { fleet } from '../live/fleet.ts';
 import { knownOfHost } from '../live/last-known.ts';
 import { useStore } from '../state/store.ts';
 import { nodeColour } from '../ui/node-colour.ts';
-import { formatMs, formatPercent } from '../words/format.ts';
+import { formatMs } from '../words/format.ts';
 import { type ChartLine, seriesOf } from './chart-line.ts';
 import { ChartPanel } from './chart-panel.tsx';
 import { TimeChart } from './time-chart.tsx';

@@ -70,11 +70,6 @@ export function formatDay(unixMs: number): string {
   return `${Number(day)} ${months[Number(month) - 1]}`;
 }
 
-/** 0.61 → "61 %". */
-export function formatPercent(ratio: number): string {
-  return `${Math.round(ratio * 100)} %`;
-}
-
 /** A signed offset: "+1.2 ms", "−4 ms", "+3.1 s". */
 export function formatOffset(ms: number): string {
   return `${ms < 0 ? '−' : '+'}${formatDuration(Math.abs(ms))}`;

@@ -1,4 +1,5 @@
 /** Every call of contract/agent.ts and what it does on this host. */
+import { formatDuration } from '../contract/wording.ts';
 import type { z } from 'zod';
 import {
   type AgentCall,
@@ -142,6 +143,6 @@ async function onDisk<T>(work: Promise<T>, what: string): Promise<T> {
   const late = Symbol('late');
   const done = await within(work, DISK_TIMEOUT_MS, late);
   if (done === late)
-    throw failCall('timeout', `${what} took longer than ${DISK_TIMEOUT_MS / 1000} s: the disk may hang`);
+    throw failCall('timeout', `${what} took longer than ${formatDuration(DISK_TIMEOUT_MS)}: the disk may hang`);
   return done;
 }

@@ -1,4 +1,5 @@
 /** Pausing nodes. The pause is held by a process of its own (supervisor/pause-holder.ts), which outlives this agent. */
+import { formatDuration } from '../contract/wording.ts';
 import { spawn } from 'node:child_process';
 import { setTimeout as delay } from 'node:timers/promises';
 import { type ActiveFault, type FaultLease, LONGEST_PAUSE_MS } from '../contract/fault.ts';
@@ -64,7 +65,7 @@ async function holdIn(nodeId: string, node: ProcessIdentity, words: readonly str
     if (why === null && performance.now() > deadline) {
       // The holder first resumes the node if it has paused it meanwhile.
       holder.kill('SIGTERM');
-      why = `it does not stand still after ${BEGUN_WITHIN_MS / 1000} s`;
+      why = `it does not stand still after ${formatDuration(BEGUN_WITHIN_MS)}`;
     }
     if (why !== null) throw failCall('failed', `node ${nodeId} is not paused: ${why}`, WHAT_TO_CHECK);
     await delay(POLL_MS);

@@ -2,6 +2,7 @@
  * Starts, stops and queries nodes through their supervisors. A supervisor is started by the login's systemd or in a
  * session of its own, and does not end with this agent: the agent dies with its SSH session, nodes do not.
  */
+import { formatDuration } from '../contract/wording.ts';
 import { closeSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { CallError } from '../contract/admin.ts';
@@ -187,7 +188,7 @@ async function waitUntilAnswering(
       const pid = status?.state === 'running' ? status.node?.pid : undefined;
       if (status && pid !== undefined && pid === firstPid && (await isStillWorking(pid, WORKING_FOR_MS)))
         return { ...stateOfStatus(folder, status), reason: STILL_READING };
-      const waited = `it did not answer on ${folder.adminSocket} within ${START_TIMEOUT_MS / 1000} s`;
+      const waited = `it did not answer on ${folder.adminSocket} within ${formatDuration(START_TIMEOUT_MS)}`;
       throw await startFailure(folder, status?.reason ? `${waited}; ${status.reason}` : waited, { kind: 'timeout' });
     }
     await pause(POLL_MS);

@@ -1,4 +1,5 @@
 /** Runs the host's systemctl with a timeout: a hanging service manager costs one answer, never the whole agent. */
+import { formatDuration } from '../contract/wording.ts';
 import { execFile } from 'node:child_process';
 import { CallFailedError, failCall } from '../supervisor/socket-call.ts';
 
@@ -39,7 +40,7 @@ function runtimeDir(): string {
 }
 
 function tooLate(command: string, timeoutMs: number): CallFailedError {
-  const message = `'${command}' did not end within ${timeoutMs / 1000} s`;
+  const message = `'${command}' did not end within ${formatDuration(timeoutMs)}`;
   return failCall('timeout', message, 'look at the service manager of the host: systemctl status');
 }
 

@@ -2,6 +2,7 @@
  * Starts, stops and queries a node that the host's systemd runs, with the same calls as for a supervised node. systemd
  * finishes a request even if this agent dies.
  */
+import { formatDuration } from '../contract/wording.ts';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { CallError } from '../contract/admin.ts';
 import type { ServiceState } from '../contract/sample.ts';
@@ -149,7 +150,7 @@ async function waitUntilAnswering(folder: UnitFolder, before: Before): Promise<S
       // A long log takes time to read; the admin socket opens only afterwards.
       if (mainPid !== null && mainPid === firstPid && (await isStillWorking(mainPid, WORKING_FOR_MS)))
         return { ...running, reason: STILL_READING };
-      const waited = `it did not answer on ${folder.adminSocket} within ${START_TIMEOUT_MS / 1000} s`;
+      const waited = `it did not answer on ${folder.adminSocket} within ${formatDuration(START_TIMEOUT_MS)}`;
       throw await startFailure(folder, status.reason ? `${waited}; ${status.reason}` : waited, { kind: 'timeout' });
     }
     // The process that is stopping may still answer.

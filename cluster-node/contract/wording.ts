@@ -1,4 +1,4 @@
-/** How the node, the engine, the command line and the console write lists, sizes and durations. */
+/** How the node, the engine, the command line and the console write lists, sizes, percentages and durations. */
 
 /** "a", "a and b", "a, b and c". With `word` "or": "a, b or c". */
 export function listed(items: readonly (string | number)[], word: 'and' | 'or' = 'and'): string {
@@ -11,6 +11,10 @@ export function formatBytes(bytes: number): string {
   const power = units.findLastIndex((_, at) => at === 0 || bytes >= 1024 ** at);
   const count = bytes / 1024 ** power;
   return `${power === 0 || count >= 100 ? Math.floor(count) : Number(count.toFixed(1))} ${units[power]}`;
+}
+
+export function formatPercent(ratio: number): string {
+  return `${Math.round(ratio * 100)} %`;
 }
 
 /** "0.42 ms", "3.9 ms", "212 ms", "4.2 s", "90 s", "3 min 20 s", "2 h", "3 d 4 h". */

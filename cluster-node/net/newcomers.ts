@@ -4,6 +4,7 @@
  *
  * Raw connections are watched, not TLS sockets: node:tls reports a handshake that takes too long but leaves it open.
  */
+import { formatDuration } from '../contract/wording.ts';
 import type { Server, Socket } from 'node:net';
 
 /** Identifies a connection both before and after the TLS handshake. */
@@ -46,7 +47,7 @@ export class Newcomers {
     const { atMost, deadlineMs } = this.#options;
     const [oldest] = this.#waiting.keys();
     if (oldest !== undefined && this.#waiting.size >= atMost) this.#turnAway(oldest, `more than ${atMost} at once`);
-    const late = (): void => this.#turnAway(name, `it did not show who it is within ${deadlineMs / 1000} s`);
+    const late = (): void => this.#turnAway(name, `it did not show who it is within ${formatDuration(deadlineMs)}`);
     this.#waiting.set(name, { socket, deadline: setTimeout(late, deadlineMs).unref() });
     socket.on('close', () => {
       if (this.#waiting.get(name)?.socket === socket) this.#forget(name);

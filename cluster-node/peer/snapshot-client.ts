@@ -1,4 +1,5 @@
 /** Gets a snapshot file from a peer, over a connection of its own, resuming where an earlier attempt was cut off. */
+import { formatDuration } from '../contract/wording.ts';
 import tls from 'node:tls';
 import type { Slot } from '../contract/ballot.ts';
 import type { MemberAddress } from '../contract/node-config.ts';
@@ -52,7 +53,7 @@ export async function fetchSnapshot(options: {
   });
   const giveUp = () => socket.destroy(new Error('given up'));
   signal.addEventListener('abort', giveUp, { once: true });
-  socket.setTimeout(SILENCE_MS, () => socket.destroy(new Error(`silent for ${SILENCE_MS / 1000} s`)));
+  socket.setTimeout(SILENCE_MS, () => socket.destroy(new Error(`silent for ${formatDuration(SILENCE_MS)}`)));
   socket.once('secureConnect', () => socket.write(encodeFrame({ ...hello, purpose: 'snapshot' })));
   const bodies = frames(socket);
   try {

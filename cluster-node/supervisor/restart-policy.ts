@@ -4,6 +4,7 @@
  * disk space, a port in use) are temporary and a cluster must heal by itself. Only a node whose exit code says that a
  * restart cannot help is left down.
  */
+import { formatDuration } from '../contract/wording.ts';
 import { exitReasonOf, restartIsFutile } from '../contract/exit-codes.ts';
 
 export interface RestartPolicy {
@@ -59,8 +60,8 @@ export function decideRestart(policy: RestartPolicy, fastExits: number, exit: No
 export function restartAfterFastExit(policy: RestartPolicy, inARow: number, why: string): RestartDecision {
   const afterMs = inARow === 1 ? 0 : Math.min(policy.firstPauseMs * 2 ** (inARow - 2), policy.longestPauseMs);
   const isFailing = inARow >= policy.failingFrom;
-  const within = `within ${policy.fastExitMs / 1000} s of its start`;
-  const failing = `; it has failed ${within} ${inARow} times in a row and is started again in ${afterMs / 1000} s`;
+  const within = `within ${formatDuration(policy.fastExitMs)} of its start`;
+  const failing = `; it has failed ${within} ${inARow} times in a row and is started again in ${formatDuration(afterMs)}`;
   return { kind: 'restart', afterMs, fastExits: inARow, isFailing, why: isFailing ? why + failing : why };
 }
 

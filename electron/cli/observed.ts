@@ -1,4 +1,5 @@
 /** The fleet with current observations. An engine that has just started must first connect to the hosts. */
+import { formatDuration } from '../../cluster-node/contract/wording.ts';
 import { wholes } from '../contract/changes.ts';
 import type { FleetSnapshot } from '../contract/fleet.ts';
 import type { ClusterView, HostView } from '../contract/model.ts';
@@ -108,6 +109,6 @@ async function whenHeard(
   } finally {
     clearInterval(ticking);
   }
-  note(`${names()} did not answer within ${PATIENCE_MS / 1000} s. The state there is unknown.`);
+  note(`${names()} did not answer within ${formatDuration(PATIENCE_MS)}. The state there is unknown.`);
   return latest;
 }

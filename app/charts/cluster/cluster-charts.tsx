@@ -1,10 +1,11 @@
 /** The charts of a cluster, from writes and latency down to the disks of its hosts. */
+import { formatPercent } from '../../../cluster-node/contract/wording.ts';
 import { memo, useMemo } from 'react';
 import type { ClusterView } from '../../../electron/contract/model.ts';
 import { ChartPanel } from '../chart-panel.tsx';
 import { TimeChart } from '../time-chart.tsx';
 import { useHosts } from '../../live/fleet.ts';
-import { formatCompact, formatMs, formatPercent } from '../../words/format.ts';
+import { formatCompact, formatMs } from '../../words/format.ts';
 import { type ChartedMember, linesOf, recordedSeries, withLag } from './chart-lines.ts';
 import { LeaderLanes } from './leader-lanes.tsx';
 import { NodeHighlight } from './node-highlight.tsx';

@@ -7,7 +7,7 @@ import { AboutContext } from '../chart-context.ts';
 import { type ChartData, fileName } from './chart-data.ts';
 import { ChartTable } from './chart-table.tsx';
 import { csvOf } from './csv.ts';
-import { clusterStatusOf } from './picture.tsx';
+import { pictureOf } from './picture.tsx';
 
 interface ChartMenuProps {
   title: string;
@@ -22,7 +22,7 @@ export const ChartMenu = memo(function ChartMenu({ title, latest }: ChartMenuPro
   const [tabled, setTabled] = useState<ChartData | null>(null);
   const savePicture = async () => {
     const chart = latest.current;
-    saveFile(fileName(subject, chart, 'png'), await clusterStatusOf({ subject, chart, faults }), 'image/png');
+    saveFile(fileName(subject, chart, 'png'), await pictureOf({ subject, chart, faults }), 'image/png');
   };
   const saveFigures = () => {
     const chart = latest.current;

@@ -19,7 +19,7 @@ interface Pictured {
   readonly faults: readonly FaultPeriod[];
 }
 
-export async function clusterStatusOf(pictured: Pictured): Promise<Blob> {
+export async function pictureOf(pictured: Pictured): Promise<Blob> {
   const holder = document.createElement('div');
   const root = createRoot(holder);
   flushSync(() => root.render(<Picture {...pictured} />));

@@ -1,10 +1,10 @@
-import { formatBytes } from '../../../cluster-node/contract/wording.ts';
+import { formatBytes, formatPercent } from '../../../cluster-node/contract/wording.ts';
 import type { Outline } from '../../../electron/contract/incidents.ts';
 import { type Metric, metricsOf, splitSeriesKey, subjectKindOf } from '../../../electron/contract/metrics.ts';
 import type { ChartLine } from '../../charts/chart-line.ts';
 import { TimeChart } from '../../charts/time-chart.tsx';
 import { nodeColour } from '../../ui/node-colour.ts';
-import { formatCompact, formatMs, formatPercent } from '../../words/format.ts';
+import { formatCompact, formatMs } from '../../words/format.ts';
 
 const formats: Partial<Record<Metric['unit'], (value: number) => string>> = {
   ms: formatMs,

@@ -1,7 +1,7 @@
 import { Argument, type Command, Option } from 'commander';
 import { LONGEST_PAUSE_MS, USUAL_PAUSE_MS } from '../../../cluster-node/contract/fault.ts';
 import { describeFault, faultKinds, faultSettings, faultTtl } from '../../../cluster-node/contract/fault-kinds.ts';
-import { formatDuration } from '../../../cluster-node/contract/wording.ts';
+import { formatDuration, listed } from '../../../cluster-node/contract/wording.ts';
 import { bareNumber, bareRange, bareUnit, readSetting } from '../../contract/fault-forms.ts';
 import { partitionNames } from '../../contract/partitions.ts';
 import { targetRoles } from '../../contract/targets.ts';
@@ -110,7 +110,7 @@ function addSettings(command: Command): void {
     const values = `${bareRange(setting)} ${bareUnit(setting)} (default: ${bareNumber(setting, setting.usual)})`;
     command.option(
       `--${name} <${setting.unit === 'ms' ? 'duration' : 'percent'}>`,
-      `${what}, for ${kinds.map(wordOf).join(' and ')}: ${values}`,
+      `${what}, for ${listed(kinds.map(wordOf))}: ${values}`,
       (text) => accepted(readSetting(setting, text)),
     );
   }

@@ -1,3 +1,4 @@
+import { formatPercent } from '../../../cluster-node/contract/wording.ts';
 import type { Command } from 'commander';
 import type { ConfiguredHost } from '../../contract/login.ts';
 import type { Failure, HostView, NewHost } from '../../contract/model.ts';
@@ -377,7 +378,7 @@ function describeHosts(hosts: readonly HostView[]): Lines {
       `Hosts without nodes are not monitored. To check them: synod host check ${unasked.map(({ name }) => name).join(' ')}`,
     );
   const percent = (ratio: number | null | undefined) =>
-    ratio === null || ratio === undefined ? null : `${Math.round(ratio * 100)} %`;
+    ratio === null || ratio === undefined ? null : formatPercent(ratio);
   return table(
     ['host', 'address', 'user', 'transport', 'state', 'cpu', 'nodes'],
     hosts.map((host) => [

@@ -2,6 +2,7 @@
  * Asks all members of a cluster what their disks hold for some slots. They are asked in parallel, each with a timeout,
  * so one slow node does not delay the others. A member that does not answer is listed with the reason.
  */
+import { formatDuration } from '../../../cluster-node/contract/wording.ts';
 import type { AgentCall, AgentParams, AgentResult } from '../../../cluster-node/contract/agent.ts';
 import type { SlotWindow } from '../../../cluster-node/contract/held-slots.ts';
 import type { AcceptorView, SlotDetail, SlotQuestion, SlotRow, SlotRows } from '../../contract/slots.ts';
@@ -115,7 +116,7 @@ export class Acceptors {
     const late = Promise.withResolvers<never>();
     const isSilent = this.#parts.clock() - (this.#heardAtUnixMs(member.nodeId) ?? 0) > SILENT_AFTER_MS;
     const patienceMs = isSilent ? PATIENCE_WITH_SILENT_MS : PATIENCE_MS;
-    const timer = setTimeout(() => late.reject(new Error(`no answer within ${patienceMs / 1000} s`)), patienceMs);
+    const timer = setTimeout(() => late.reject(new Error(`no answer within ${formatDuration(patienceMs)}`)), patienceMs);
     try {
       return {
         answer: await Promise.race([this.#parts.agents.call(member.hostId, call, params), late.promise]),

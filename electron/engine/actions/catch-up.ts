@@ -1,5 +1,6 @@
 /** Waits for a started node to catch up with the others. */
 
+import { formatDuration } from '../../../cluster-node/contract/wording.ts';
 import type { OperationRun } from '../operations/operations.ts';
 import type { ClusterStatus, MemberStatus } from '../status/cluster-status.ts';
 import type { Outcome } from './action-kind.ts';
@@ -44,7 +45,7 @@ export async function catchUp(
     if (level === null) {
       const status = port.status(began.clusterId);
       const member = memberOf(status, began.nodeId);
-      const sentence = `${name} ${at.what}, but has not caught up after ${LEVEL_WITHIN_MS / 1000} s: ${sayDistance(member, head)}.`;
+      const sentence = `${name} ${at.what}, but has not caught up after ${formatDuration(LEVEL_WITHIN_MS)}: ${sayDistance(member, head)}.`;
       outcome = { state: 'unknown', outcome: sentence };
       return { state: 'unknown', detail: sentence };
     }

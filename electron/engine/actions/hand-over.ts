@@ -3,6 +3,7 @@
  * start a higher ballot. The operation succeeds when a majority follows the target. Otherwise it reports what happened
  * instead.
  */
+import { formatDuration } from '../../../cluster-node/contract/wording.ts';
 import { formatBallot } from '../../../cluster-node/contract/ballot.ts';
 import { isOutcomeUnknown } from '../agents/agent-error.ts';
 import { FailureError } from '../failures/failure.ts';
@@ -186,7 +187,7 @@ function elsewhere(status: ClusterStatus, wanted: string): FailureError {
     kind: 'transferFailed',
     message: leader
       ? `${leader.name} leads under ballot ${formatBallot(status.leader?.ballot ?? 0)}, not ${wanted}.`
-      : `There is still no leader ${BELIEVED_WITHIN_MS / 1000} s after the hand-over to ${wanted}.`,
+      : `There is still no leader ${formatDuration(BELIEVED_WITHIN_MS)} after the hand-over to ${wanted}.`,
     nextStep: leader ? 'Fail over again if you still want that node to lead.' : 'Check which nodes can reach a quorum.',
   });
 }

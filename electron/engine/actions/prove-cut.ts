@@ -1,6 +1,6 @@
 /** Verifies a partition: the nodes that apply it must drop messages. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { listed } from '../../../cluster-node/contract/wording.ts';
+import { listed, formatDuration } from '../../../cluster-node/contract/wording.ts';
 import { FailureError } from '../failures/failure.ts';
 import type { OperationRun, StepName } from '../operations/operations.ts';
 import type { MemberStatus } from '../status/cluster-status.ts';
@@ -53,7 +53,7 @@ async function droppedOn(port: FaultPort, at: { faultId: string; node: MemberSta
 function neverBit(silent: readonly string[]): FailureError {
   return new FailureError({
     kind: 'notInjected',
-    message: `${listed(silent)} accepted the fault but dropped no message within ${BITE_WITHIN_MS / 1000} s, so the fault was removed.`,
+    message: `${listed(silent)} accepted the fault but dropped no message within ${formatDuration(BITE_WITHIN_MS)}, so the fault was removed.`,
     nextStep: 'Check that these nodes are connected to their peers, then inject the fault again.',
   });
 }

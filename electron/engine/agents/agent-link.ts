@@ -2,6 +2,7 @@
  * One connection to an agent, from its first line to its end. Every received line is parsed here, once. An invalid
  * line ends the connection, because the lines after it cannot be trusted.
  */
+import { formatDuration } from '../../../cluster-node/contract/wording.ts';
 import type { Readable, Writable } from 'node:stream';
 import type { CallError } from '../../../cluster-node/contract/admin.ts';
 import {
@@ -129,7 +130,7 @@ export class AgentLink {
 
   #watch(): void {
     clearTimeout(this.#watchdog);
-    this.#watchdog = setTimeout(() => this.#end('silent', `nothing was heard for ${SILENCE_MS / 1000} s`), SILENCE_MS);
+    this.#watchdog = setTimeout(() => this.#end('silent', `nothing was heard for ${formatDuration(SILENCE_MS)}`), SILENCE_MS);
   }
 
   #dispatch(message: AgentMessage): void {
@@ -182,7 +183,7 @@ export class AgentLink {
     return new Promise((resolve, reject) => {
       const timer = setTimeout(() => {
         this.#pending.delete(id);
-        reject(request.fail('timeout', `no answer within ${request.timeoutMs / 1000} s`));
+        reject(request.fail('timeout', `no answer within ${formatDuration(request.timeoutMs)}`));
       }, request.timeoutMs);
       this.#pending.set(id, {
         fail: request.fail,

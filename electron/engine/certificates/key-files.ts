@@ -3,6 +3,7 @@
  * atomically, even if the power fails. The key is always written and moved before its certificate. So there is never
  * a certificate without its key.
  */
+import { listed } from '../../../cluster-node/contract/wording.ts';
 import { randomBytes } from 'node:crypto';
 import { mkdir, open, readdir, readFile, rename } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -14,7 +15,7 @@ export async function loadPair(folders: readonly string[], name: string): Promis
   const certificate = await readFirst(folders, `${name}.pem`);
   if (certificate === null) return null;
   const key = await readFirst(folders, `${name}.key`);
-  if (key === null) throw new Error(`${name}.key is missing next to ${name}.pem in ${folders.join(' and ')}`);
+  if (key === null) throw new Error(`${name}.key is missing next to ${name}.pem in ${listed(folders)}`);
   return { certificate, key };
 }
 

@@ -2,6 +2,7 @@
  * Runs a drill in the simulator. That is a program of its own, because it contains the node's protocol, which the engine
  * does not link. It reads a request from standard input and prints a prediction, both as JSON.
  */
+import { formatDuration } from '../../../cluster-node/contract/wording.ts';
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import * as z from 'zod';
@@ -92,7 +93,7 @@ export async function predict(
     if (isAbort(cause)) throw cause;
     const { killed, exitCode } = ran.child;
     const facts = killed
-      ? { message: `The simulator did not finish within ${TIMEOUT_MS / 60_000} min.`, nextStep: 'Shorten the drill.' }
+      ? { message: `The simulator did not finish within ${formatDuration(TIMEOUT_MS)}.`, nextStep: 'Shorten the drill.' }
       : { message: 'The simulator failed.', nextStep: 'Read its output. If a file is missing, install Synod again.' };
     const command = `${nodeExecutable} ${simulatorPath}`;
     throw new FailureError({ kind: 'notSimulated', ...facts, command, exitCode, stderr: String(cause) }, { cause });

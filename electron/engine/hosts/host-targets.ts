@@ -1,4 +1,5 @@
 /** Determines how to log in to each host, from its record and the SSH configuration. */
+import { listed } from '../../../cluster-node/contract/wording.ts';
 import { join } from 'node:path';
 import type { Logger } from 'pino';
 import type { ConfiguredHost } from '../../contract/login.ts';
@@ -22,7 +23,7 @@ export function refuseOtherKey(host: string, { lines }: KnownKeys, expected: str
   throw new FailureError({
     kind: 'hostKeyMismatch',
     host,
-    message: `${host} is trusted already, by ${known.join(' or ') || 'a certificate'}, and not by the key ${expected}.`,
+    message: `${host} is trusted already, by ${listed(known, 'or') || 'a certificate'}, and not by the key ${expected}.`,
     nextStep: `Compare the keys on the host (ssh-keygen -lf, for each /etc/ssh/ssh_host_*_key.pub). If the trusted one is right, give no fingerprint.${lines[0] ? ` Otherwise remove it from ${lines[0].path}.` : ''}`,
   });
 }

@@ -3,6 +3,7 @@
  * others. This happens in parallel, because each connection costs little. The listeners end with their channels, even
  * if the engine is killed. If there are several logins on one machine, one of them listens and connects for all.
  */
+import { formatDuration } from '../../../cluster-node/contract/wording.ts';
 import { randomBytes } from 'node:crypto';
 import { isIP } from 'node:net';
 import { createInterface } from 'node:readline';
@@ -109,7 +110,7 @@ async function listen(host: LinkHost, word: string, signal: AbortSignal): Promis
     clearTimeout(timeout);
   }
   const exit = await channel.exited;
-  const why = isLate ? `its listener was not ready within ${READY_WITHIN_MS / 1000} s` : whyEnded(exit);
+  const why = isLate ? `its listener was not ready within ${formatDuration(READY_WITHIN_MS)}` : whyEnded(exit);
   return { taken, why, end };
 }
 

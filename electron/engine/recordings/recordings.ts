@@ -1,4 +1,5 @@
 /** Reads the nodes' flight records through their hosts' agents, and puts them on the engine's clock. */
+import { formatDuration } from '../../../cluster-node/contract/wording.ts';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type RecordingPage, type RecordingRequest, unpack } from '../../../cluster-node/contract/recording.ts';
 import type { NodeRecording } from '../../contract/causes.ts';
@@ -89,7 +90,7 @@ export class Recordings {
 
 function inTime<T>(answer: Promise<T>, host: string): Promise<T> {
   const late = sleep(ANSWER_MS, null, { ref: false }).then(() => {
-    const message = `${host} did not answer within ${ANSWER_MS / 1000} s`;
+    const message = `${host} did not answer within ${formatDuration(ANSWER_MS)}`;
     throw new FailureError({ kind: 'timeout', message, nextStep: 'Ask again when the host and its disk answer.' });
   });
   return Promise.race([answer, late]);

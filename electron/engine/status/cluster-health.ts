@@ -5,7 +5,7 @@
  */
 import { stops } from '../../../cluster-node/contract/alarms.ts';
 import { faultName } from '../../../cluster-node/contract/fault.ts';
-import { listed } from '../../../cluster-node/contract/wording.ts';
+import { listed, formatDuration } from '../../../cluster-node/contract/wording.ts';
 import type { ClusterView, Failure } from '../../contract/model.ts';
 import {
   type ClusterStatus,
@@ -152,7 +152,7 @@ interface Reason {
 
 const be = (what: string): Reason => ({ one: `is ${what}`, many: `are ${what}` });
 
-const pending = `a write has been pending for more than ${DISK_HANGS_AFTER_MS / 1000} s`;
+const pending = `a write has been pending for more than ${formatDuration(DISK_HANGS_AFTER_MS)}`;
 const hangingDisk: Reason = {
   one: `is not voting, because its disk hangs: ${pending}`,
   many: `are not voting, because their disks hang: ${pending}`,

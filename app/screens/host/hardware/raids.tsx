@@ -1,6 +1,6 @@
+import { formatPercent } from '../../../../cluster-node/contract/wording.ts';
 import type { Hardware } from '../../../../cluster-node/contract/hardware.ts';
 import { FindingIcon } from '../../../ui/condition.tsx';
-import { formatPercent } from '../../../words/format.ts';
 import { SectionCard } from './section-card.tsx';
 
 type Raid = Hardware['raids']['found'][number];

@@ -1,13 +1,13 @@
 /** All disks with their space, forecast and latency. */
 
-import { formatBytes } from '../../../../cluster-node/contract/wording.ts';
+import { formatBytes, formatPercent } from '../../../../cluster-node/contract/wording.ts';
 import type { Forecast, HostHealth } from '../../../../electron/contract/host-health.ts';
 import type { HostView } from '../../../../electron/contract/model.ts';
 import { knownOfHost } from '../../../live/last-known.ts';
 import { useSecond } from '../../../state/clock.ts';
 import { Card } from '../../../ui/card.tsx';
 import { Age, Figure, Share } from '../../../ui/figures.tsx';
-import { formatMs, formatPercent } from '../../../words/format.ts';
+import { formatMs } from '../../../words/format.ts';
 import { forecastInWords } from './forecast.ts';
 
 type Disk = NonNullable<HostView['sample']>['disks'][number];

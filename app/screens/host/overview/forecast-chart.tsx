@@ -1,8 +1,9 @@
 /** A chart of how full a disk was and will be. A default export, because it is loaded lazily. */
+import { formatPercent } from '../../../../cluster-node/contract/wording.ts';
 import { Area, CartesianGrid, ComposedChart, Line, ReferenceLine, ResponsiveContainer, XAxis, YAxis } from 'recharts';
 import { diskSubject } from '../../../../electron/contract/metrics.ts';
 import { useRecording } from '../../../live/recording.ts';
-import { formatClock, formatDay, formatPercent } from '../../../words/format.ts';
+import { formatClock, formatDay } from '../../../words/format.ts';
 import { type Filling, forecastCurve } from './forecast-curve.ts';
 
 const DAY_MS = 86_400_000;

@@ -1,11 +1,11 @@
-import { formatBytes, formatDuration } from '../../../../cluster-node/contract/wording.ts';
+import { formatBytes, formatDuration, formatPercent } from '../../../../cluster-node/contract/wording.ts';
 import type { HostHealthSummary } from '../../../../electron/contract/host-health.ts';
 import type { HostView } from '../../../../electron/contract/model.ts';
 import { knownOfHost } from '../../../live/last-known.ts';
 import { useNow } from '../../../state/clock.ts';
 import { useEngineReached } from '../../../state/connection.ts';
 import { KeyFigure, KeyFigureRow } from '../../../ui/key-figure.tsx';
-import { formatOffset, formatPercent } from '../../../words/format.ts';
+import { formatOffset } from '../../../words/format.ts';
 import { freshnessOf } from '../../../words/freshness.ts';
 
 /** The host's most important figures, current or last known. */

@@ -1,6 +1,6 @@
 /** Formats numbers and times for sentences. */
 
-import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
+import { formatDuration, formatPercent } from '../../../../cluster-node/contract/wording.ts';
 import type { Period } from '../../../contract/period.ts';
 import { lengthOf } from './periods.ts';
 
@@ -8,7 +8,7 @@ const HALF_DAY_MS = 12 * 3_600_000;
 
 export const duration = (ms: number | null) => (ms === null ? 'an unknown time' : formatDuration(ms));
 
-export const percent = (ratio: number | null) => (ratio === null ? 'an unknown share' : `${Math.round(ratio * 100)} %`);
+export const percent = (ratio: number | null) => (ratio === null ? 'an unknown share' : formatPercent(ratio));
 
 /** Returns a function that says when something was. It gives dates where a time of day would be ambiguous. */
 export function timeTeller(whole: Period, timeZone: string | undefined): (period: Period) => string {

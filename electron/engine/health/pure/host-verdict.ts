@@ -3,7 +3,7 @@
  */
 import type { Drives, Hardware } from '../../../../cluster-node/contract/hardware.ts';
 import type { DiskSample, HostSample } from '../../../../cluster-node/contract/sample.ts';
-import { formatDuration, roughly } from '../../../../cluster-node/contract/wording.ts';
+import { formatDuration, roughly, formatPercent } from '../../../../cluster-node/contract/wording.ts';
 import type { Forecast, HealthReason, HostHealthSummary } from '../../../contract/host-health.ts';
 import type { DriveVerdict } from './drive-verdict.ts';
 import type { SyncVerdict } from './sync-verdict.ts';
@@ -64,11 +64,11 @@ function diskReasons(disk: DiskSample, { forecasts, nowUnixMs }: HostFindings): 
     say('bad', 'It is read-only.', 'See the kernel log (`dmesg`), repair the file system and mount it again.');
   const used = share(disk.totalBytes, disk.freeBytes);
   const free = 'Free some space, or move the data to another disk.';
-  if (used !== null && used >= 0.97) say('bad', `${percent(used)} of its space is used.`, free);
-  else if (used !== null && used >= 0.85) say('warn', `${percent(used)} of its space is used.`, free);
+  if (used !== null && used >= 0.97) say('bad', `${formatPercent(used)} of its space is used.`, free);
+  else if (used !== null && used >= 0.85) say('warn', `${formatPercent(used)} of its space is used.`, free);
   const inodes = share(disk.inodesTotal, disk.inodesFree);
   if (inodes !== null && inodes >= 0.9)
-    say(inodes >= 0.97 ? 'bad' : 'warn', `${percent(inodes)} of its inodes are used.`, 'Remove unneeded files.');
+    say(inodes >= 0.97 ? 'bad' : 'warn', `${formatPercent(inodes)} of its inodes are used.`, 'Remove unneeded files.');
   const forecast = forecasts.get(disk.mountPoint);
   if (forecast?.kind === 'fills') {
     const inMs = forecast.earliestUnixMs - nowUnixMs;
@@ -99,7 +99,7 @@ function raidReasons(hardware: Hardware | null): HealthReason[] {
         { level: 'bad', subject, text: 'It is not active.', nextStep: `See \`mdadm --detail /dev/${name}\`.` },
       ] as const;
     if (disks === null || working === null || working >= disks) return [];
-    const done = progressRatio === null ? '' : `, ${percent(progressRatio)} done`;
+    const done = progressRatio === null ? '' : `, ${formatPercent(progressRatio)} done`;
     const text = `${working} of ${disks} disks work${action === null ? '' : `; ${action}${done}`}.`;
     const nextStep =
       action === null
@@ -139,7 +139,7 @@ function memoryReasons(sample: HostSample, hardware: Hardware | null): HealthRea
     found.push({
       level: 'warn',
       subject: 'memory',
-      text: `${percent(1 - used)} of it is available.`,
+      text: `${formatPercent(1 - used)} of it is available.`,
       nextStep: 'See what uses it: `ps aux --sort=-rss`.',
     });
   return found;
@@ -230,10 +230,6 @@ function driveLevelOf(verdicts: readonly DriveVerdict[]): HostHealthSummary['dri
 
 function share(total: number | null, free: number | null): number | null {
   return total === null || free === null || total <= 0 ? null : Math.min(1, Math.max(0, 1 - free / total));
-}
-
-function percent(ratio: number): string {
-  return `${Math.round(100 * ratio)} %`;
 }
 
 function capital(text: string): string {

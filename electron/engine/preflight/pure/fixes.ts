@@ -2,6 +2,7 @@
  * Fixes that a preflight can offer. The operator sees the exact commands, which run as root under `sh -e`. Each fix
  * can be repeated, changes only its own file or one setting, and says how to undo it.
  */
+import { listed } from '../../../../cluster-node/contract/wording.ts';
 import type { CheckFix } from '../../../contract/model.ts';
 
 const SYSCTL_FILE = '/etc/sysctl.d/60-synod.conf';
@@ -43,7 +44,7 @@ export function openPorts(firewall: 'firewalld' | 'ufw', ports: readonly number[
   if (firewall === 'ufw')
     return {
       fixId: 'firewall',
-      title: `Let ${ports.join(' and ')} through the firewall (ufw)`,
+      title: `Let ${listed(ports)} through the firewall (ufw)`,
       commands: each((port) => `ufw allow ${port}/tcp comment synod`),
       undo: each((port) => `ufw delete allow ${port}/tcp`),
     };
@@ -51,7 +52,7 @@ export function openPorts(firewall: 'firewalld' | 'ufw', ports: readonly number[
     `firewall-cmd -q --permanent --${verb}-port=${port}/tcp; firewall-cmd -q --${verb}-port=${port}/tcp`;
   return {
     fixId: 'firewall',
-    title: `Let ${ports.join(' and ')} through the firewall (firewalld)`,
+    title: `Let ${listed(ports)} through the firewall (firewalld)`,
     commands: each(both('add')),
     undo: each(both('remove')),
   };

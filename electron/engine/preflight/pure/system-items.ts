@@ -1,5 +1,5 @@
 /** Checks the system: processor, memory, rights, service manager and firewall. */
-import { formatBytes } from '../../../../cluster-node/contract/wording.ts';
+import { formatBytes, listed } from '../../../../cluster-node/contract/wording.ts';
 import type { CheckItem, HostFacts } from '../../../contract/model.ts';
 import { fail, pass, unknown, warn } from '../../provision/plan/check-item.ts';
 import type { HostProbe } from '../probes/probe.ts';
@@ -123,9 +123,9 @@ function firewallItem({ firewall, rights }: HostProbe, ports: readonly number[])
       );
     const allowed = firewall.ports;
     const shut = ports.filter((port) => !allowed.some((one) => allows(one, port)));
-    if (shut.length === 0) return pass(check, `${firewall.service} lets ${ports.join(' and ')} through`);
+    if (shut.length === 0) return pass(check, `${firewall.service} lets ${listed(ports)} through`);
     const fix = openPorts(firewall.service, shut);
-    return warn(check, `${firewall.service} has no rule that allows ${shut.join(' and ')}`, `${fix.title}.`, fix);
+    return warn(check, `${firewall.service} has no rule that allows ${listed(shut)}`, `${fix.title}.`, fix);
   }
   const together = 'Checking several hosts together shows whether they reach each other.';
   switch (firewall.input) {
@@ -135,7 +135,7 @@ function firewallItem({ firewall, rights }: HostProbe, ports: readonly number[])
       return warn(
         check,
         'custom rules drop all traffic that they do not explicitly allow',
-        `Let the other hosts reach ${ports.join(' and ')}. ${together}`,
+        `Let the other hosts reach ${listed(ports)}. ${together}`,
       );
     case 'partly':
       return unknown(check, 'custom rules drop some incoming traffic', together);

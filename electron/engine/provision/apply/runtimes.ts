@@ -3,6 +3,7 @@
  * computer. The runtime is part of this installation, was downloaded before, or is downloaded now with npm. Version
  * and digest must be the ones of this build.
  */
+import { listed } from '../../../../cluster-node/contract/wording.ts';
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
@@ -33,7 +34,7 @@ export class Runtimes {
       throw new FailureError({
         kind: 'wrongArchitecture',
         host,
-        message: `${host} is ${machine}, and there is a runtime for ${known.join(' and ')} only.`,
+        message: `${host} is ${machine}, and there is a runtime for ${listed(known)} only.`,
         nextStep: 'Use a host of another architecture.',
       });
     const atHand = runtimes[architecture] ?? null;

@@ -2,6 +2,7 @@
  * Checks whether a cluster works: first, a majority must report the same leader. Then a write through one node must
  * be readable through all of them.
  */
+import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
 import { randomBytes } from 'node:crypto';
 import type { ServicePort } from '../../actions/node-port.ts';
 import type { ConsoleTls } from '../../certificates/cluster-keys.ts';
@@ -53,7 +54,7 @@ function noQuorum({ members, hosts, cluster }: ClusterStatus): FailureError {
   const names = members.map(({ hostId }) => hosts.get(hostId)?.name ?? hostId);
   return new FailureError({
     kind: 'noQuorum',
-    message: `The nodes did not agree on a leader within ${QUORUM_WITHIN_MS / 1000} s: ${words.join('; ')}.`,
+    message: `The nodes did not agree on a leader within ${formatDuration(QUORUM_WITHIN_MS)}: ${words.join('; ')}.`,
     nextStep:
       "Check that the hosts reach each other on the peer port, which a firewall may block, and read the nodes' logs. Then run this again.",
     remedies: [

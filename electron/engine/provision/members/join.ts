@@ -2,6 +2,7 @@
  * Adds a node to a running cluster: installs it, adds it as a learner, which does not vote, and makes it a voter when
  * it has caught up. A failure on the way does not affect the cluster.
  */
+import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
 import type { Configuration } from '../../../../cluster-node/contract/configuration.ts';
 import { follow, headNow, isLevel, memberOf } from '../../actions/follow.ts';
 import { FailureError } from '../../failures/failure.ts';
@@ -150,7 +151,7 @@ function standsStill(
   return new FailureError({
     kind: 'notLevel',
     host: at.host,
-    message: `${name} has decided ${Math.max(0, at.reached)} of ${at.head} slots and stood still for ${PROGRESS_WITHIN_MS / 1000} s: ${why}.`,
+    message: `${name} has decided ${Math.max(0, at.reached)} of ${at.head} slots and stood still for ${formatDuration(PROGRESS_WITHIN_MS)}: ${why}.`,
     ...asNextStep(seeLog({ cluster: at.cluster.name, node: name })),
   });
 }

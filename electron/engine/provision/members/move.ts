@@ -4,6 +4,7 @@
  * host could start the node with the old data, and it would forget its latest votes. The old folder is deleted when
  * the node has caught up.
  */
+import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
 import type { HostPlace } from '../../../../cluster-node/contract/host-layout.ts';
 import type { FailureKind } from '../../../contract/failure-kinds.ts';
 import { follow, headNow, isLevel, memberOf } from '../../actions/follow.ts';
@@ -158,7 +159,7 @@ async function startOn(work: MembersWork, member: StoredMember): Promise<void> {
     throw new FailureError({
       kind: 'notLevel',
       host: wish.host.name,
-      message: `${member.name} runs on the new folder and has not caught up with the others after ${LEVEL_WITHIN_MS / 1000} s.`,
+      message: `${member.name} runs on the new folder and has not caught up with the others after ${formatDuration(LEVEL_WITHIN_MS)}.`,
       ...asNextStep(seeLog({ cluster: cluster.name, node: member.name })),
     });
   });

@@ -2,6 +2,7 @@
  * Judges whether a host can run a node: platform, rights, disks and ports. A check of hosts lists all findings. A plan
  * is refused by those with a `refusal`, and warns of the others that fail.
  */
+import { listed } from '../../../../cluster-node/contract/wording.ts';
 import type { HostFacts } from '../../../contract/model.ts';
 import type { GatheredFacts } from '../../hosts/facts.ts';
 import { type Advice, advice, remediesOf, textOf } from '../../status/advice.ts';
@@ -62,7 +63,7 @@ function platformFindings({ architecture, kernel, libc }: HostFacts): Finding[] 
       ? pass(check, found)
       : refusing('wrongArchitecture', fail(check, found, `Use a host with ${needed}.`));
   const isKnown = kernel.startsWith('Linux') && architecture in runtimeArchitectures;
-  const linux = `Linux on ${[...new Set(Object.values(runtimeArchitectures))].join(' or ')}`;
+  const linux = `Linux on ${listed([...new Set(Object.values(runtimeArchitectures))], 'or')}`;
   const glibc = `glibc ${OLDEST_GLIBC} or later`;
   return [
     judged('architecture', `${kernel}, ${architecture}`, isKnown ? null : linux),

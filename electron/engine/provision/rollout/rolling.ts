@@ -3,6 +3,7 @@
  * it has handed over. The next node waits until the previous one has caught up. If a node does not recover, all
  * restarted nodes get their previous files back.
  */
+import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
 import { follow, headNow, isLevel, memberOf } from '../../actions/follow.ts';
 import { runFailover } from '../../actions/hand-over.ts';
 import type { NodePort } from '../../actions/node-port.ts';
@@ -188,7 +189,7 @@ async function restart(port: NodePort, at: { clusterId: string; turn: Turn }, ru
     throw new FailureError({
       kind: 'notLevel',
       host: turn.host.name,
-      message: `${turn.member.name} was restarted and has not caught up with the others after ${LEVEL_WITHIN_MS / 1000} s: ${state}.`,
+      message: `${turn.member.name} was restarted and has not caught up with the others after ${formatDuration(LEVEL_WITHIN_MS)}: ${state}.`,
       ...asNextStep(seeLog({ cluster: status.cluster.name, node: turn.member.name })),
     });
   });
