@@ -2,11 +2,12 @@
  * Starts, stops and queries nodes through their supervisors. A supervisor is started by the login's systemd or in a
  * session of its own, and does not end with this agent: the agent dies with its SSH session, nodes do not.
  */
-import { formatDuration } from '../contract/wording.ts';
+
 import { closeSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { CallError } from '../contract/admin.ts';
 import type { ServiceState } from '../contract/sample.ts';
+import { formatDuration } from '../contract/wording.ts';
 import { askSupervisor, type SupervisorCall, type SupervisorStatus } from '../supervisor/control.ts';
 import { launchRelease, readLaunch, supervisorArguments } from '../supervisor/launch.ts';
 import { appendSupervisorLine, lineInWords, openLog } from '../supervisor/node-log.ts';
@@ -189,7 +190,10 @@ async function waitUntilAnswering(
       if (status && pid !== undefined && pid === firstPid && (await isStillWorking(pid, WORKING_FOR_MS)))
         return { ...stateOfStatus(folder, status), reason: STILL_READING };
       const waited = `it did not answer on ${folder.adminSocket} within ${formatDuration(START_TIMEOUT_MS)}`;
-      throw await startFailure(folder, status?.reason ? `${waited}; ${status.reason}` : waited, { kind: 'timeout' });
+      throw await startFailure(folder, status?.reason ? `${waited}; ${status.reason}` : waited, {
+        kind: 'timeout',
+        exitReason: status?.exitReason,
+      });
     }
     await pause(POLL_MS);
   }

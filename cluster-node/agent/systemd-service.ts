@@ -2,10 +2,11 @@
  * Starts, stops and queries a node that the host's systemd runs, with the same calls as for a supervised node. systemd
  * finishes a request even if this agent dies.
  */
-import { formatDuration } from '../contract/wording.ts';
+
 import { setTimeout as pause } from 'node:timers/promises';
 import type { CallError } from '../contract/admin.ts';
 import type { ServiceState } from '../contract/sample.ts';
+import { formatDuration } from '../contract/wording.ts';
 import { lineInWords } from '../supervisor/node-log.ts';
 import { identify, isAlive, type ProcessIdentity, signalProcess } from '../supervisor/process-identity.ts';
 import { CallFailedError, failCall } from '../supervisor/socket-call.ts';
@@ -15,7 +16,7 @@ import type { UnitFolder } from './node-folders.ts';
 import type { NodeService } from './node-service.ts';
 import { isStillWorking } from './still-working.ts';
 import { runSystemctl } from './systemctl.ts';
-import { parseUnitStatus, serviceStateOf, SHOWN_PROPERTIES, type UnitStatus } from './unit-status.ts';
+import { parseUnitStatus, SHOWN_PROPERTIES, serviceStateOf, type UnitStatus } from './unit-status.ts';
 
 const SHOW_TIMEOUT_MS = 600;
 const ASK_TIMEOUT_MS = 5_000;
@@ -151,7 +152,10 @@ async function waitUntilAnswering(folder: UnitFolder, before: Before): Promise<S
       if (mainPid !== null && mainPid === firstPid && (await isStillWorking(mainPid, WORKING_FOR_MS)))
         return { ...running, reason: STILL_READING };
       const waited = `it did not answer on ${folder.adminSocket} within ${formatDuration(START_TIMEOUT_MS)}`;
-      throw await startFailure(folder, status.reason ? `${waited}; ${status.reason}` : waited, { kind: 'timeout' });
+      throw await startFailure(folder, status.reason ? `${waited}; ${status.reason}` : waited, {
+        kind: 'timeout',
+        exitReason: status.exitReason,
+      });
     }
     // The process that is stopping may still answer.
     await (isNewLife ? untilAnswering(folder) : pause(ASK_WHILE_ENDING_EVERY_MS));

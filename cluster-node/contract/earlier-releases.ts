@@ -1,6 +1,6 @@
 /**
- * The only file that reads Synod's own sentences. Earlier releases gave some facts in words alone. The schemas call
- * these functions where a typed field is missing: in what such nodes send, and in what such releases have stored.
+ * The only file that reads Synod's own sentences. Earlier releases gave some facts in words alone. These functions
+ * are called only where a typed field is missing: in what such nodes send, and in what such releases have stored.
  *
  * The patterns describe what was released, so they never change. Earlier consoles and nodes read today's sentences
  * with the same words, so a test keeps these words in them.

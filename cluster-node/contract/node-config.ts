@@ -5,6 +5,9 @@ import * as z from 'zod';
 import { clusterSettingsSchema } from './cluster-settings.ts';
 import { nodeLayout } from './host-layout.ts';
 
+export const timeoutBounds = { heartbeatMs: { min: 5, max: 10_000 }, electionTimeoutMs: { min: 20, max: 60_000 } };
+export const within = ({ min, max }: { min: number; max: number }) => z.number().int().min(min).max(max);
+
 const port = z.number().int().min(1).max(65535);
 /** A path to one of the node's files: absolute, or relative to the folder of the configuration file. */
 const filePath = z.string().min(1);
@@ -68,8 +71,8 @@ export const nodeConfigSchema = z
       /** null: clients speak plain HTTP/2. Otherwise clients must show a certificate of `ca`. */
       client: z.object({ ca: filePath, cert: filePath, key: filePath }).nullable(),
     }),
-    heartbeatMs: z.number().int().min(5).max(10_000),
-    electionTimeoutMs: z.number().int().min(20).max(60_000),
+    heartbeatMs: within(timeoutBounds.heartbeatMs),
+    electionTimeoutMs: within(timeoutBounds.electionTimeoutMs),
     /** When a snapshot is due, as machine/snapshot-schedule.ts counts it; null: by its defaults. The same on all members. */
     snapshotRule: z
       .object({

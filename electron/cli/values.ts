@@ -9,6 +9,6 @@ export function accepted(value: number | Unreadable): number {
 }
 
 /** A duration in whole milliseconds, which is also what a number without a unit means. */
-export function milliseconds(min: number, max: number): (text: string) => number {
+export function milliseconds({ min, max }: { min: number; max: number }): (text: string) => number {
   return (text) => accepted(readDuration(text, { bare: 'ms', min, max, step: 1 }));
 }

@@ -2,6 +2,7 @@
 import { eventIterator } from '@orpc/contract';
 import * as z from 'zod';
 import { clusterSettingsSchema } from '../../cluster-node/contract/cluster-settings.ts';
+import { timeoutBounds, within } from '../../cluster-node/contract/node-config.ts';
 import {
   adoptionRequestSchema,
   adoptionSchema,
@@ -63,8 +64,8 @@ export type ClusterRequest = z.input<typeof clusterRequestSchema>;
 const configureRequestSchema = z
   .object({
     clusterId: clusterIdSchema,
-    heartbeatMs: z.number().int().min(5).max(10_000),
-    electionTimeoutMs: z.number().int().min(20).max(60_000),
+    heartbeatMs: within(timeoutBounds.heartbeatMs),
+    electionTimeoutMs: within(timeoutBounds.electionTimeoutMs),
     settings: settingsChangeSchema.optional(),
   })
   .refine((wanted) => wanted.electionTimeoutMs >= 3 * wanted.heartbeatMs, {

@@ -144,3 +144,8 @@ it(`reads the same moment however it is spelt, by Synod or by others (seed ${see
   }
   expect(doubtful).toBeGreaterThan(5);
 });
+
+it.for(['now-1M', '-2M', '2 M ago', '09:00 -09:30', 'yesterday 09:00:00-10:00', 'Monday 22:00-10:00'])(
+  'refuses %s, which has two meanings',
+  (text) => expect(read(text)).toMatchObject({ kind: 'ambiguous' }),
+);

@@ -56,6 +56,8 @@ function parse(typed: string, { nowUnixMs }: TimeContext): number | WrittenTime 
 function ageIn(typed: string): number | Unreadable | null {
   const text = typed.trim().toLowerCase();
   if (text === 'now') return 0;
+  if (/^\D*[\d.]+\s*M(\s+ago)?$/.test(typed.trim()))
+    return { kind: 'ambiguous', message: 'M may mean months or minutes: write 60d or 2m' };
   const age = text.replace(/^(now\s*)?[-−]|\s*ago$/g, '');
   const ms = readDuration(age, { max: Number.POSITIVE_INFINITY });
   return typeof ms === 'number' || age !== text || /^[\d.]+\s*(mo|y)/.test(age) ? ms : null;

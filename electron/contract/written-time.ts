@@ -74,9 +74,10 @@ export function splitTime(typed: string): WrittenTime | Unreadable {
   return { ...date, weekday, daysAgo, sinceMidnightMs, aheadOfUtcMs };
 }
 
-/** "14:00-14:05" is a period. After a date, "04:00-05:00" is a zone only as programs write it: after T or seconds. */
+/** "14:00-14:05" is a period. "-05:00" is a zone only as programs write it: with a year, and after T or seconds. */
 function looksLikePeriod(text: string): boolean {
-  if (/\d:\d\d\s*(–|to|\.\.|- )\s*\d\d?:\d\d|^\d\d?:[\d:.]+-\d\d?:\d\d/.test(text)) return true;
+  if (/\d:\d\d\s*(–|to|\.\.|- )\s*\d\d?:\d\d/.test(text)) return true;
+  if (!/(?<![.,\d])\d{4}/.test(text)) return /\d:[\d:.,]+\s*-\d\d?:\d\d/.test(text);
   const [, from, to] = /\s(\d\d?):\d\d-(\d\d?):\d\d/.exec(text) ?? [];
   return (Number(to) - Number(from) + 24) % 24 < 12;
 }

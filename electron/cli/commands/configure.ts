@@ -1,5 +1,6 @@
 /** `synod cluster configure`. */
 import type { Command } from 'commander';
+import { timeoutBounds } from '../../../cluster-node/contract/node-config.ts';
 import { describeSettings } from '../../contract/settings.ts';
 import { type GlobalOptions, note, printResult, UsageError, withEngine } from '../context.ts';
 import { findCluster } from '../find.ts';
@@ -17,11 +18,15 @@ export function addConfigureCommand(program: Command, cluster: Command): void {
     .command('configure')
     .argument('<cluster>')
     .description('change timeouts and settings; `cluster plan` and `cluster apply` change the nodes')
-    .option('--heartbeat <ms>', 'how often the leader contacts the other nodes', milliseconds(5, 10_000))
+    .option(
+      '--heartbeat <ms>',
+      'how often the leader contacts the other nodes',
+      milliseconds(timeoutBounds.heartbeatMs),
+    )
     .option(
       '--election-timeout <ms>',
       'how long the leader may be silent before the others elect a new one',
-      milliseconds(20, 60_000),
+      milliseconds(timeoutBounds.electionTimeoutMs),
     );
   addSettingOptions(command).action(async (name: string, given: ConfigureOptions) => {
     await withEngine(resolveStateDir(program.opts<GlobalOptions>().state), async (client) => {

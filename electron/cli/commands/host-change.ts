@@ -28,7 +28,7 @@ nodes are not updated yet.`;
 
 export function addHostChangeCommand(host: Command, program: Command): void {
   const change = host.command('change').argument('<name>').option('--address <address>', 'host name or IP address');
-  addLoginOptions(change, 'expected host key fingerprint, if no key is known yet')
+  addLoginOptions(change, 'expected host key fingerprint')
     .option('--name <name>', 'new name')
     .option('--alias <name>', 'name in ~/.ssh/config')
     .addOption(transportOption())

@@ -45,12 +45,12 @@ export function addHostCheckCommand(host: Command, program: Command): void {
     .option(
       '--heartbeat <ms>',
       "the cluster's heartbeat, to judge round trips and the disk's latency (default: 50)",
-      milliseconds(1, 10_000),
+      milliseconds({ min: 1, max: 10_000 }),
     )
     .option(
       '--election-timeout <ms>',
       "the cluster's election timeout, to judge the disk's latency (default: 300)",
-      milliseconds(10, 60_000),
+      milliseconds({ min: 10, max: 60_000 }),
     )
     .option('--fix <check>', 'fix this problem: shows the commands that will run as root, and asks')
     .option('--yes', 'with --fix: do not ask')

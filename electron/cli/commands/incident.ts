@@ -77,7 +77,11 @@ export function addIncidentCommands(program: Command): void {
       'commits count as slow at this many times their usual 99th percentile',
       wholeNumber(2, 1000),
     )
-    .option('--slow-floor-ms <n>', 'commits faster than this never count as slow', milliseconds(1, 60_000))
+    .option(
+      '--slow-floor-ms <n>',
+      'commits faster than this never count as slow',
+      milliseconds({ min: 1, max: 60_000 }),
+    )
     .action((given: Partial<Thresholds>) => {
       const isChange = Object.keys(given).length > 0;
       return (isChange ? withEngineAnew : withEngine)(resolveStateDir(options().state), async (client) => {

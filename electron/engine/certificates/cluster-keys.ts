@@ -200,7 +200,7 @@ function standingIn(rotation: Rotation | null, { dir, next }: { dir: string; nex
 export function noAuthorityKey(cluster: string): FailureError {
   return new FailureError({
     kind: 'noAuthorityKey',
-    message: `This console took ${cluster} over without the key of its authority: it can watch it, restart and stop nodes, move leadership and take it down, but not change what its nodes run, add nodes or let clients in. Nothing was changed.`,
+    message: `This console took ${cluster} over without the key of its authority: it can watch it, restart and stop nodes, move leadership and take it down, but not change what its nodes run, add nodes or let clients in.`,
     nextStep: 'Export the keys on the console that has them. Then import that file here.',
     remedies: [{ kind: 'exportKeys', cluster }, { kind: 'importKeys' }],
   });

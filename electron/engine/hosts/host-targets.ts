@@ -1,10 +1,8 @@
 /** Determines how to log in to each host, from its record and the SSH configuration. */
-import { listed } from '../../../cluster-node/contract/wording.ts';
 import { join } from 'node:path';
 import type { Logger } from 'pino';
 import type { ConfiguredHost } from '../../contract/login.ts';
-import { FailureError } from '../failures/failure.ts';
-import { fingerprintOf, type KnownHostLine, knownHostName, knownKeysOf } from '../ssh/basics/known-hosts.ts';
+import { type KnownHostLine, knownHostName, knownKeysOf } from '../ssh/basics/known-hosts.ts';
 import { type SshTarget, targetKey, targetLabel } from '../ssh/basics/target.ts';
 import { snapshotOf } from '../ssh/config/config-files.ts';
 import { configuredTarget } from '../ssh/config/configured-target.ts';
@@ -15,18 +13,6 @@ import type { StoredHost } from '../store/records.ts';
 import type { FleetStore } from '../store/store.ts';
 import { allReadable, configuredHostOf } from './configured-hosts.ts';
 import { loginSecrets, type SecretSources } from './login-secrets.ts';
-
-/** For a host whose key is trusted already. Throws FailureError `hostKeyMismatch` if none of its keys is the expected one. */
-export function refuseOtherKey(host: string, { lines }: KnownKeys, expected: string): void {
-  const known = lines.map(({ publicKey }) => fingerprintOf(Buffer.from(publicKey, 'base64')));
-  if (known.includes(expected)) return;
-  throw new FailureError({
-    kind: 'hostKeyMismatch',
-    host,
-    message: `${host} is trusted already, by ${listed(known, 'or') || 'a certificate'}, and not by the key ${expected}.`,
-    nextStep: `Compare the keys on the host (ssh-keygen -lf, for each /etc/ssh/ssh_host_*_key.pub). If the trusted one is right, give no fingerprint.${lines[0] ? ` Otherwise remove it from ${lines[0].path}.` : ''}`,
-  });
-}
 
 export interface HostTargetsOptions {
   readonly store: FleetStore;

@@ -15,9 +15,10 @@ import { newId } from '../store/ids.ts';
 import type { StoredHost } from '../store/records.ts';
 import type { FleetStore } from '../store/store.ts';
 import { duplicateHost, isAtOneAddress, twinsOf } from './duplicate-host.ts';
+import { refuseOtherKey } from './expected-key.ts';
 import { factsScript, type GatheredFacts, parseFacts } from './facts.ts';
 import { hostInUse } from './host-in-use.ts';
-import { HostTargets, refuseOtherKey } from './host-targets.ts';
+import { HostTargets } from './host-targets.ts';
 import { type SecretSources, secretsOnTrial } from './login-secrets.ts';
 import { logInAnew, type NewLogin } from './new-login.ts';
 import type { Prompts } from './prompts.ts';
@@ -204,7 +205,8 @@ export class Hosts {
   async trustKey(hostId: string, fingerprint: string): Promise<HostView> {
     const host = this.get(hostId);
     if (this.isReachable(hostId)) {
-      refuseOtherKey(host.name, await this.targets.knownKeys(host), fingerprint);
+      const [known, connection] = await Promise.all([this.targets.knownKeys(host), this.connection(hostId)]);
+      await refuseOtherKey({ name: host.name, known, connection }, fingerprint);
       return this.view(hostId);
     }
     const state = this.#pool.known(this.targets.bare(host), hostId).state;

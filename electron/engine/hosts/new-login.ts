@@ -15,8 +15,9 @@ import type { SshTarget } from '../ssh/basics/target.ts';
 import type { HostConnection } from '../ssh/connection.ts';
 import { addKnownKeys, trustHostKey } from '../ssh/keys/host-keys.ts';
 import type { StoredHost } from '../store/records.ts';
+import { refuseOtherKey } from './expected-key.ts';
 import { factsScript, type GatheredFacts, parseFacts } from './facts.ts';
-import { type HostTargets, type KnownKeys, refuseOtherKey } from './host-targets.ts';
+import type { HostTargets, KnownKeys } from './host-targets.ts';
 
 const FACTS_TIMEOUT_MS = 60_000;
 
@@ -25,7 +26,7 @@ export interface NewLogin {
   readonly wanted: StoredHost;
   /** Password or passphrase. null: use the known one, or ask. */
   readonly secret: string | null;
-  /** Fingerprint of the expected host key, if none is known. null: refuse an unknown key. */
+  /** Fingerprint of the expected host key. null: refuse an unknown key. */
   readonly fingerprint: string | null;
 }
 
@@ -40,7 +41,6 @@ export interface NewLoginParts {
 export async function logInAnew(login: NewLogin, parts: NewLoginParts): Promise<GatheredFacts> {
   const { before, wanted } = login;
   const known = await parts.targets.knownKeys(before);
-  if (login.fingerprint !== null && known.lines.length > 0) refuseOtherKey(before.name, known, login.fingerprint);
   const folder = await mkdtemp(join(tmpdir(), 'synod-'));
   try {
     const target = await targetFor(login, { ...parts, known, folder });
@@ -54,6 +54,8 @@ export async function logInAnew(login: NewLogin, parts: NewLoginParts): Promise<
     const [was, is] = [before.facts?.machineId ?? null, gathered.facts.machineId];
     if (was !== null && is !== null && was !== is)
       throw otherMachine(login, `its machine id is ${is}, and that of ${before.name} is ${was}`);
+    if (login.fingerprint !== null && known.lines.length > 0)
+      await refuseOtherKey({ name: before.name, known, connection }, login.fingerprint);
     return gathered;
   } finally {
     await rm(folder, { recursive: true, force: true });

@@ -135,7 +135,10 @@ describe('the timeline', () => {
   });
 
   it('marks an alarm as bad, and its end as information', () => {
-    from(1, [event('alarm', { text: 'no space' }), event('alarm', { text: 'over: there is room' })]);
+    from(
+      1,
+      [false, true].map((isOver) => event('alarm', { alarm: { kind: 'logDamaged', isOver } })),
+    );
     const newestFirst = store.listEvents({ clusterId, beforeEventId: null, limit: 50 });
     expect(newestFirst.map(({ level }) => level)).toEqual(['info', 'bad']);
   });

@@ -1,4 +1,5 @@
 import { useState } from 'react';
+import { timeoutBounds } from '../../../../cluster-node/contract/node-config.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { readDuration } from '../../../../electron/contract/quantities.ts';
 import { useAsking } from '../../../live/use-asking.ts';
@@ -13,9 +14,10 @@ export function TimeoutsDialog({ cluster, onClose }: { cluster: ClusterView; onC
   const [heartbeat, setHeartbeat] = useState(String(cluster.heartbeatMs));
   const [election, setElection] = useState(String(cluster.electionTimeoutMs));
   const { failure, ask } = useAsking();
-  const heartbeatMs = readDuration(heartbeat, { bare: 'ms', min: 5, max: 10_000, step: 1 });
-  const leastMs = Math.max(20, typeof heartbeatMs === 'number' ? 3 * heartbeatMs : 0);
-  const electionTimeoutMs = readDuration(election, { bare: 'ms', min: leastMs, max: 60_000, step: 1 });
+  const heartbeatMs = readDuration(heartbeat, { bare: 'ms', ...timeoutBounds.heartbeatMs, step: 1 });
+  const { min, max } = timeoutBounds.electionTimeoutMs;
+  const leastMs = Math.max(min, typeof heartbeatMs === 'number' ? 3 * heartbeatMs : 0);
+  const electionTimeoutMs = readDuration(election, { bare: 'ms', min: leastMs, max, step: 1 });
   const isValid = typeof heartbeatMs === 'number' && typeof electionTimeoutMs === 'number';
   const choose = async () => {
     if (!isValid) return;

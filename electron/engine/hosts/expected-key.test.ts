@@ -1,0 +1,27 @@
+import { expect, it } from 'vitest';
+import { fingerprintOf, type KnownHostLine } from '../ssh/basics/known-hosts.ts';
+import type { HostConnection } from '../ssh/connection.ts';
+import { refuseOtherKey } from './expected-key.ts';
+
+const keyOf = (name: string) => Buffer.from(`\0\0\0${name}`);
+const expected = fingerprintOf(keyOf('ed25519'));
+
+function compare({ trusted, onHost }: { trusted: string[]; onHost: string[] }): Promise<void> {
+  const lines = trusted.map((name) => ({ publicKey: keyOf(name).toString('base64'), path: 'known' }) as KnownHostLine);
+  const stdout = onHost.map((name) => `ssh-${name} ${keyOf(name).toString('base64')} root@db1\n`).join('');
+  const connection = { exec: async () => ({ stdout }) } as unknown as HostConnection;
+  return refuseOtherKey({ name: 'db1', known: { name: 'db1', lines }, connection }, expected);
+}
+
+it.for([
+  ['by that key', { trusted: ['ed25519'], onHost: [] }],
+  ['by its key of another type', { trusted: ['ecdsa'], onHost: ['ecdsa', 'ed25519'] }],
+  ['by a certificate', { trusted: [], onHost: ['ed25519'] }],
+] satisfies [string, Parameters<typeof compare>[0]][])('takes the key of a host that is trusted %s', ([, keys]) =>
+  expect(compare(keys)).resolves.toBeUndefined(),
+);
+
+it('refuses a key that the host does not have', () =>
+  expect(compare({ trusted: ['ecdsa'], onHost: ['ecdsa', 'rsa'] })).rejects.toMatchObject({
+    failure: { kind: 'hostKeyMismatch' },
+  }));
