@@ -27,8 +27,8 @@ export default defineConfig({
           include: testFiles.processes ?? [],
           globalSetup: './test/build-once.ts',
           sequence: { groupOrder: 1 },
-          // These wait about half of their time.
-          maxWorkers: 2 * cores,
+          // A running cluster takes CPU time even while its test waits, so more of them than cores starve each other.
+          maxWorkers: cores,
           expect: { poll: { timeout: DEADLINE_MS } },
         },
       },
