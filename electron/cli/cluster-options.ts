@@ -72,7 +72,7 @@ function foldersOf(fleet: Fleet, hosts: readonly HostView[], texts: readonly str
 }
 
 export function parseFolder(text: string): string {
-  const parsed = folderSchema.safeParse(text);
+  const parsed = folderSchema.safeParse(text.replace(/\/+$/, ''));
   if (!parsed.success) throw new UsageError(`--data-dir ${text}: ${parsed.error.issues[0]?.message}`);
   return parsed.data;
 }

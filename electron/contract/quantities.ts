@@ -62,6 +62,8 @@ const percentage: Quantity = {
 export function readDuration(text: string, wanted: Bounds & { readonly bare?: 'ms' | 's' } = {}): number | Unreadable {
   if (/\d\s*(mo|months?|y|yrs?|years?)\b/i.test(text))
     return { kind: 'ambiguous', message: 'months and years differ in length: write days, such as 60d' };
+  if (/^[\d.]+\s*M$/.test(text.trim()))
+    return { kind: 'ambiguous', message: 'M may mean months or minutes: write 60d or 2m' };
   return within(sumOf(text, duration, wanted.bare), duration, wanted);
 }
 
@@ -83,7 +85,7 @@ function sumOf(typed: string, { name, examples, units }: Quantity, bare = ''): n
   if (/\d,\d/.test(text))
     return { kind: 'ambiguous', message: 'a comma may mark decimals or thousands: write 1.5 or 1500' };
   if (/^[-−]\s*\d/.test(text)) return refuse('outOfRange', `a ${name} cannot be negative`);
-  const isBare = Number.isFinite(Number(text));
+  const isBare = Number.isFinite(Number(text)) && !/^0[box]./.test(text);
   const parts = [...text.matchAll(/(\d+(?:\.\d+)?|\.\d+)\s*([\p{L}%]*)\s*/guy)];
   if (text === '') return refuse('malformed', 'nothing is given');
   if (!isBare && parts.map(([part]) => part).join('') !== text)

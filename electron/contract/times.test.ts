@@ -149,3 +149,10 @@ it.for(['now-1M', '-2M', '2 M ago', '09:00 -09:30', 'yesterday 09:00:00-10:00', 
   'refuses %s, which has two meanings',
   (text) => expect(read(text)).toMatchObject({ kind: 'ambiguous' }),
 );
+
+it('reads an end without a zone in the zone of the start', () => {
+  expect(readEnd('2026-06-09 14:00 UTC', '14:05', inBerlin(NOW))).toBe(Date.parse('2026-06-09T14:05Z'));
+  expect(readEnd('04:02 UTC', '04:10', inBerlin(NOW))).toBe(Date.parse('2026-06-20T04:10Z'));
+});
+
+it('reads an hour without minutes', () => expect(read('yesterday 2pm')).toBe(read('yesterday 14:00')));

@@ -26,9 +26,11 @@ export function readEnd(from: string, to: string, context: TimeContext): number 
   const [fromUnixMs, toUnixMs] = [readTime(from, context), readTime(to, context)];
   const [start, end] = [parse(from, context), parse(to, context)];
   if (typeof fromUnixMs !== 'number' || !isTimeOfDay(end)) return toUnixMs;
-  const next = locate(end, context, fromUnixMs);
-  // After a start with a date, "14:05" is the next time that the clock showed that, however long ago.
-  const isDated = ageIn(from) === null && !isTimeOfDay(start);
+  // An end without a zone is in the zone of the start.
+  const zoneOfStart = typeof start === 'number' || 'kind' in start ? null : start.aheadOfUtcMs;
+  const next = locate({ ...end, aheadOfUtcMs: end.aheadOfUtcMs ?? zoneOfStart }, context, fromUnixMs);
+  // After a start with a date or a zone, "14:05" is the next time that the clock showed that, however long ago.
+  const isDated = zoneOfStart !== null || (ageIn(from) === null && !isTimeOfDay(start));
   if (typeof next !== 'number') return isDated ? next : toUnixMs;
   // At 14:05, "from 14:00 to 14:30" ends now, not yesterday.
   const endsSoon = next > context.nowUnixMs && next - context.nowUnixMs < DAY_MS / 2;
@@ -54,13 +56,11 @@ function parse(typed: string, { nowUnixMs }: TimeContext): number | WrittenTime 
 
 /** "now", "15m", "-1h30m", "now-1h" or "2 h ago". null: the text is none of these. */
 function ageIn(typed: string): number | Unreadable | null {
-  const text = typed.trim().toLowerCase();
-  if (text === 'now') return 0;
-  if (/^\D*[\d.]+\s*M(\s+ago)?$/.test(typed.trim()))
-    return { kind: 'ambiguous', message: 'M may mean months or minutes: write 60d or 2m' };
-  const age = text.replace(/^(now\s*)?[-−]|\s*ago$/g, '');
+  const text = typed.trim();
+  if (text.toLowerCase() === 'now') return 0;
+  const age = text.replace(/^(now\s*)?[-−]|\s*ago$/gi, '');
   const ms = readDuration(age, { max: Number.POSITIVE_INFINITY });
-  return typeof ms === 'number' || age !== text || /^[\d.]+\s*(mo|y)/.test(age) ? ms : null;
+  return typeof ms === 'number' || age !== text || /^[\d.]+\s*(mo|y|m$)/i.test(age) ? ms : null;
 }
 
 function isTimeOfDay(time: number | WrittenTime | Unreadable): time is WrittenTime {

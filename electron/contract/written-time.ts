@@ -32,10 +32,14 @@ export function splitTime(typed: string): WrittenTime | Unreadable {
   const text = typed
     .toLowerCase()
     .replace(/^(\d{4})(\d\d)(\d\d)t(\d\d)(\d\d)(\d\d)/, '$1-$2-$3t$4:$5:$6')
+    .replace(/(?<![\d:.])(\d\d?)\s*([ap]m)\b/, '$1:00 $2')
     .replace(/(:\d\d) (\d{4}) ([+-]\d{4})$/, '$1 $3 $2')
     .replace(/\([^()]*\)$|\bat\b|(?<=\d)(st|nd|rd|th)\b/g, ' ');
   if (looksLikePeriod(text))
-    return { kind: 'ambiguous', message: 'this looks like a period: give one time, or write a zone as -0500' };
+    return {
+      kind: 'ambiguous',
+      message: 'this looks like a period: give its start and its end separately, or write a zone as -0500',
+    };
 
   const words = text.replace(/(?<=\d)t(?=\d)/, ' ').match(/[a-z]+/g) ?? [];
   /** Removes the first word that has a value. */
