@@ -93,7 +93,6 @@ describe.runIf(isBuilt)("the manual's commands", () => {
         expect(known?.[1] ?? [0], `${code}: ${said}`).toContain(code);
         planned = /--plan (\w+)/.exec(stdout)?.[1] ?? planned;
       }
-      if (command.startsWith('synod cluster status')) await succeeds('synod kv put config/limits 100');
       // Its ports are wanted again.
       if (command.startsWith('synod cluster restore')) await succeeds('synod cluster destroy orders2 --yes');
     }
