@@ -116,7 +116,10 @@ export class Acceptors {
     const late = Promise.withResolvers<never>();
     const isSilent = this.#parts.clock() - (this.#heardAtUnixMs(member.nodeId) ?? 0) > SILENT_AFTER_MS;
     const patienceMs = isSilent ? PATIENCE_WITH_SILENT_MS : PATIENCE_MS;
-    const timer = setTimeout(() => late.reject(new Error(`no answer within ${formatDuration(patienceMs)}`)), patienceMs);
+    const timer = setTimeout(
+      () => late.reject(new Error(`no answer within ${formatDuration(patienceMs)}`)),
+      patienceMs,
+    );
     try {
       return {
         answer: await Promise.race([this.#parts.agents.call(member.hostId, call, params), late.promise]),

@@ -130,7 +130,10 @@ export class AgentLink {
 
   #watch(): void {
     clearTimeout(this.#watchdog);
-    this.#watchdog = setTimeout(() => this.#end('silent', `nothing was heard for ${formatDuration(SILENCE_MS)}`), SILENCE_MS);
+    this.#watchdog = setTimeout(
+      () => this.#end('silent', `nothing was heard for ${formatDuration(SILENCE_MS)}`),
+      SILENCE_MS,
+    );
   }
 
   #dispatch(message: AgentMessage): void {

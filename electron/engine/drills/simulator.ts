@@ -93,7 +93,10 @@ export async function predict(
     if (isAbort(cause)) throw cause;
     const { killed, exitCode } = ran.child;
     const facts = killed
-      ? { message: `The simulator did not finish within ${formatDuration(TIMEOUT_MS)}.`, nextStep: 'Shorten the drill.' }
+      ? {
+          message: `The simulator did not finish within ${formatDuration(TIMEOUT_MS)}.`,
+          nextStep: 'Shorten the drill.',
+        }
       : { message: 'The simulator failed.', nextStep: 'Read its output. If a file is missing, install Synod again.' };
     const command = `${nodeExecutable} ${simulatorPath}`;
     throw new FailureError({ kind: 'notSimulated', ...facts, command, exitCode, stderr: String(cause) }, { cause });
