@@ -15,7 +15,7 @@ import { linesOf } from './lines.ts';
 import { outliveOutput, outputGone, print, printJson } from './output.ts';
 import { createProgram } from './program.ts';
 import { endAsInterrupted, wasInterrupted } from './terminal.ts';
-import { withWholeCommand } from './wrong-use.ts';
+import { parserError, withWholeCommand } from './wrong-use.ts';
 
 /** Set by the build from package.json. */
 declare const __SYNOD_VERSION__: string;
@@ -23,7 +23,7 @@ declare const __SYNOD_VERSION__: string;
 const program = createProgram(__SYNOD_VERSION__, {
   writeOut: (text) => (isJson() ? (helpText += text) : print(linesOf(text))),
   writeErr: (text) => print(linesOf(text), 'stderr'),
-  outputError: (text, write) => write(withWholeCommand(program, text.replace(/^error: /, 'synod: '))),
+  outputError: (text, write) => write(withWholeCommand(program, parserError(text))),
 });
 let helpText = '';
 /** `cluster plan` and `cluster apply` have their own exit codes. */
@@ -51,7 +51,7 @@ function isJson(): boolean {
 /** Returns the exit code. */
 function report(error: unknown): number {
   const wrongUse = isPlan ? planExitCodes.wrongUse : 2;
-  const refuse = (kind: string, text: string, details: readonly string[] = []): void => {
+  const refuse = (kind: 'usage' | 'interrupted', text: string, details: readonly string[] = []): void => {
     const message = asCalled(text);
     const nextStep = kind === 'usage' ? 'Correct the command, then run it again.' : 'Run the command again.';
     // Scripts read the same fields of every error.

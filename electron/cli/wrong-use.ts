@@ -1,5 +1,6 @@
 /** Adds help to errors of the command-line parser. */
 import type { Command } from 'commander';
+import { printable } from './lines.ts';
 
 /** Prints the usage below each error. */
 export function sayUsageAfterErrors(command: Command): void {
@@ -7,6 +8,12 @@ export function sayUsageAfterErrors(command: Command): void {
   const name = usage.replace(/ [[<].*/, '');
   command.showHelpAfterError(`  usage: ${usage}\n  more:  ${name} --help`);
   for (const one of command.commands) sayUsageAfterErrors(one);
+}
+
+/** The parser quotes what was typed. Only its suggestion is a line of its own. */
+export function parserError(text: string): string {
+  const lines = text.replace(/^error: |\n$/g, '').split(/\n(?=\(Did you mean [^\n]*$)/);
+  return `synod: ${lines.map(printable).join('\n')}\n`;
 }
 
 /** For an unknown command that exists in a group, such as `synod stop`, suggests the full command. */
