@@ -96,7 +96,7 @@ describe.skipIf(obstacle !== null)(`preflight of real hosts (skipped: ${obstacle
     });
     expect(found(items[2], 'clock')).toMatchObject({
       verdict: 'fail',
-      found: expect.stringMatching(/^\+(599|600|601) s/),
+      found: expect.stringMatching(/^\+(9 min 59 s|10 min|10 min 1 s) from/),
     });
     expect(found(items[1], 'machine identity')).toMatchObject({ verdict: 'warn', fix: { fixId: 'machineId' } });
   });

@@ -9,6 +9,8 @@ import type { KnownKeys } from './host-targets.ts';
 const PUBLIC_KEYS = 'cat /etc/ssh/ssh_host_*_key.pub 2>/dev/null || true';
 const READ_WITHIN_MS = 10_000;
 
+const fingerprintOfText = (key: string) => fingerprintOf(Buffer.from(key, 'base64'));
+
 /**
  * Throws FailureError `hostKeyMismatch` if none of the host's keys is the expected one. The host may be trusted by a key
  * of another type or by a certificate, so its own list of keys counts too.
@@ -19,13 +21,13 @@ export async function refuseOtherKey(
 ): Promise<void> {
   const { lines } = host.known;
   const { stdout } = await host.connection.exec(scriptFromStdin, { stdin: PUBLIC_KEYS, timeoutMs: READ_WITHIN_MS });
-  const keys = [...lines.map(({ publicKey }) => publicKey), ...(stdout.match(/(?<= )AAAA\S+/g) ?? [])];
-  const fingerprints = new Set(keys.map((key) => fingerprintOf(Buffer.from(key, 'base64'))));
-  if (fingerprints.size === 0 || fingerprints.has(expected)) return;
+  const trusted = lines.map(({ publicKey }) => fingerprintOfText(publicKey));
+  const all = [...trusted, ...(stdout.match(/(?<= )AAAA\S+/g) ?? []).map(fingerprintOfText)];
+  if (all.length === 0 || all.includes(expected)) return;
   throw new FailureError({
     kind: 'hostKeyMismatch',
     host: host.name,
-    message: `${host.name} is trusted already, and has no key ${expected}. It has ${listed([...fingerprints])}.`,
+    message: `${host.name} is trusted already, by ${listed(trusted, 'or') || 'a certificate'}, and not by the key ${expected}, which it does not have.`,
     nextStep: `If that is the right host, give no fingerprint.${lines[0] ? ` Otherwise remove its key from ${lines[0].path}.` : ''}`,
   });
 }
