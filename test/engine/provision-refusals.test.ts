@@ -114,7 +114,7 @@ describe.skipIf(process.platform !== 'linux')('bad input', { timeout: 180_000 },
     expect(same).toMatchObject({ name: 'op-1', reachability: { state: 'reachable' } });
   });
 
-  it('a data folder for a host that gets no node is refused', async () => {
+  it('a program may give data folders for more hosts than it uses, as with earlier releases', async () => {
     const dataFolders = { [hostOf(1).hostId]: '/srv' };
     const plan = await under.client.clusters.plan({
       name: 'orders',
@@ -122,7 +122,7 @@ describe.skipIf(process.platform !== 'linux')('bad input', { timeout: 180_000 },
       dataFolders,
       ...ports,
     });
-    expect(plan.refusals).toEqual([expect.stringMatching(/folder is given for op-2/)]);
+    expect(plan.refusals).toEqual([]);
   });
 
   it('a host that does not answer is added, and refused in a cluster', async () => {

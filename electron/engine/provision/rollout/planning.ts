@@ -162,12 +162,7 @@ export class Planning {
       runtimeVersion: resources.runtimeVersion,
       releaseVersion: resources.nodeBundleVersion,
     });
-    const strays = Object.keys(request.dataFolders)
-      .filter((hostId) => !request.hostIds.includes(hostId))
-      .map(
-        (hostId) => `A data folder is given for ${hosts.get(hostId).name}, which is not one of the cluster's hosts.`,
-      );
-    return { ...judged, refusals: [...judged.refusals, ...elsewhere, ...strays] };
+    return { ...judged, refusals: [...judged.refusals, ...elsewhere] };
   }
 
   /** A host has one agent, which only manages one place. */
