@@ -97,7 +97,8 @@ export const settingTexts: Readonly<Record<SettingName, SettingText>> = {
 /** The change that the text asks for, or what is wrong with the text. */
 export function readSetting(name: SettingName, text: string): SettingsChange | string {
   const { read, forms } = settingTexts[name];
-  const value = read(text.replace(/\s/g, '').toLowerCase());
+  // A final M keeps its case: in a duration it may mean months.
+  const value = read(text.replace(/\s/g, '').replace(/[^M]|M(?!$)/g, (letter) => letter.toLowerCase()));
   const cause =
     typeof value === 'object' && (value?.kind === 'ambiguous' || value?.kind === 'unknownUnit') && value.message;
   return (
