@@ -16,6 +16,11 @@ export const DEFAULT_CONNECTIONS = 2048;
 /** Addresses that every host has: loopback, and all interfaces. */
 export const listenAddresses = ['127.0.0.1', '::1', '0.0.0.0', '::'] as const;
 
+/** The value of a host's label, such as the name of its site. */
+export const labelValueSchema = z
+  .string()
+  .regex(/^[a-z0-9][a-z0-9._-]{0,31}$/, 'a value has 1 to 32 lower-case letters, digits, ".", "_" or "-"');
+
 const autoCompactionSchema = z.discriminatedUnion('mode', [
   z.object({
     mode: z.literal('periodic'),
@@ -59,6 +64,8 @@ export const clusterSettingsSchema = z.object({
   maxRequestBytes: z.number().int().min(65_536).max(MOST_REQUEST_BYTES).optional(),
   /** Connections of clients to one node. Absent: `DEFAULT_CONNECTIONS`. A node's unit allows 65,536 open files. */
   maxConnections: z.number().int().min(64).max(60_000).optional(),
+  /** The leader should be on a host whose label `site` has this value. Absent: anywhere. */
+  leaderSite: labelValueSchema.optional(),
 });
 export type ClusterSettings = z.infer<typeof clusterSettingsSchema>;
 

@@ -88,6 +88,8 @@ export const nodeConfigSchema = z
     /** Has no effect. Earlier releases wrote it, and a file without it would count as changed on every host. */
     leaseReads: z.null().default(null).catch(null),
     ...clusterSettingsSchema.shape,
+    /** This node's host is in `leaderSite`. The others learn that from this node, so their files do not depend on it. */
+    isInLeaderSite: z.boolean().optional(),
   })
   .refine((config) => [...config.members, config.joining].some((member) => member?.nodeId === config.nodeId), {
     message: 'nodeId is neither among the members nor joining',

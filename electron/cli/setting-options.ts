@@ -19,12 +19,20 @@ const options: Readonly<Record<SettingName, { readonly flag: string; readonly va
   maxTxnOps: { flag: '--max-txn-ops', value: '<number>' },
   maxRequestBytes: { flag: '--max-request-bytes', value: '<size>' },
   maxConnections: { flag: '--max-connections', value: '<number>' },
+  leaderSite: { flag: '--leader-site', value: '<site>' },
 };
 
 /** Each option holds the change that it asks for. */
 export type SettingOptions = Partial<
   Record<
-    'autoCompaction' | 'quota' | 'watchProgress' | 'listenMetrics' | 'maxTxnOps' | 'maxRequestBytes' | 'maxConnections',
+    | 'autoCompaction'
+    | 'quota'
+    | 'watchProgress'
+    | 'listenMetrics'
+    | 'maxTxnOps'
+    | 'maxRequestBytes'
+    | 'maxConnections'
+    | 'leaderSite',
     SettingsChange
   >
 >;
@@ -52,6 +60,7 @@ export function settingsChangeOf(given: SettingOptions): SettingsChange {
     ...given.maxTxnOps,
     ...given.maxRequestBytes,
     ...given.maxConnections,
+    ...given.leaderSite,
   };
 }
 

@@ -2,6 +2,7 @@
 import * as z from 'zod';
 import { call } from './call.ts';
 import { hostRemovalSchema } from './host-removal.ts';
+import { labelsChangeSchema } from './labels.ts';
 import { configuredHostSchema, givenJumpsSchema, transportSchema } from './login.ts';
 import { failureSchema, givenHostSchema, hostIdSchema, hostViewSchema } from './model.ts';
 
@@ -20,6 +21,8 @@ export const hostCalls = {
       }),
     )
     .output(hostViewSchema),
+  /** Contacts no host. A node whose site has changed learns of it with its cluster's next apply. */
+  label: call.input(z.object({ hostId: hostIdSchema, labels: labelsChangeSchema })).output(hostViewSchema),
   /** Password or passphrase. The engine keeps it in memory only. */
   provideSecret: call
     .input(

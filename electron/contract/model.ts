@@ -12,6 +12,7 @@ import { clusterKeysViewSchema } from './certificates.ts';
 import { clientsViewSchema } from './client-service.ts';
 import { cautionSchema, diagnosisSchema } from './diagnoses.ts';
 import type { FailureKind } from './failure-kinds.ts';
+import { labelsSchema } from './labels.ts';
 import { givenJumpsSchema, hostAuthSchema, jumpsSchema, transportSchema } from './login.ts';
 import { remediesSchema } from './remedies.ts';
 
@@ -69,6 +70,8 @@ export const hostAddressSchema = z.object({
    */
   via: jumpsSchema.nullable().default(null),
   transport: transportSchema.default('builtin'),
+  /** Such as its rack and site. Missing: none. */
+  labels: labelsSchema.optional(),
 });
 export const givenHostSchema = hostAddressSchema.extend({
   address: givenAddressSchema,
@@ -149,6 +152,8 @@ export const nodeViewSchema = z.object({
   clientPort: z.number().int(),
   /** Missing: the standard folder. */
   dataFolder: z.string().optional(),
+  /** Its host's. Missing: none. */
+  labels: labelsSchema.optional(),
   /** State reported by the host's service manager. null: unknown. */
   service: serviceStateSchema.nullable(),
   /** The node's own report. null: it has not answered. */

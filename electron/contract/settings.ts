@@ -24,6 +24,7 @@ export const settingsChangeSchema = z.strictObject({
   maxTxnOps: shape.maxTxnOps.nullish(),
   maxRequestBytes: shape.maxRequestBytes.nullish(),
   maxConnections: shape.maxConnections.nullish(),
+  leaderSite: shape.leaderSite.nullish(),
 });
 export type SettingsChange = z.infer<typeof settingsChangeSchema>;
 
@@ -44,7 +45,7 @@ interface SettingText {
   /** What may be typed. */
   readonly forms: string;
   /** Gets lower-case text without spaces. The schema checks the result. */
-  readonly read: (text: string) => Unreadable | number | Record<string, unknown> | null;
+  readonly read: (text: string) => Unreadable | number | string | Record<string, unknown> | null;
   readonly show: (settings: ClusterSettings) => string;
 }
 
@@ -119,6 +120,13 @@ export const settingTexts: Readonly<Record<SettingName, SettingText>> = {
     forms: 'a number from 64 to 60000',
     read: (text) => unlessDefault(readCount(text), DEFAULT_CONNECTIONS),
     show: ({ maxConnections = DEFAULT_CONNECTIONS }) => String(maxConnections),
+  },
+  leaderSite: {
+    label: 'Leader site',
+    meaning: 'where the leader should be, whenever that is safe',
+    forms: "the value of the hosts' label site, or off",
+    read: (text) => (text === 'off' ? null : text.toLowerCase().replace(/^site=/, '')),
+    show: ({ leaderSite = 'off' }) => leaderSite,
   },
 };
 

@@ -206,9 +206,9 @@ export class LiveFleet {
       members,
       hosts: new Map(
         [...members, ...leaving].map(({ hostId }) => {
-          const { name = hostId, facts = null } = store.getHost(hostId) ?? {};
+          const { name = hostId, facts = null, labels } = store.getHost(hostId) ?? {};
           const agentConnected = agents.stateOf(hostId)?.kind === 'ready';
-          return [hostId, { name, facts, agentConnected, failure: this.#failureOf(hostId) }];
+          return [hostId, { name, facts, labels, agentConnected, failure: this.#failureOf(hostId) }];
         }),
       ),
       observations: observations.nodes,

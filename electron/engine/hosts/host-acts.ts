@@ -1,4 +1,6 @@
 /** Changes that operators make to the list of hosts. Each one is recorded in the audit log with its result. */
+import { isDeepStrictEqual } from 'node:util';
+import { changedLabels, type LabelsChange, MOST_LABELS, showLabels } from '../../contract/labels.ts';
 import type { HostAddress, NewHost } from '../../contract/model.ts';
 import type { Audit } from '../audit/audit.ts';
 import { FailureError } from '../failures/failure.ts';
@@ -57,6 +59,27 @@ export class HostActs {
       await hosts.move(hostId, { ...host, transport, via });
     };
     await audit.act(act, work, () => `transport ${transport}, jump hosts ${via ?? 'as configured'}`);
+  }
+
+  /** Throws FailureError `refused` for too many labels. */
+  async label(hostId: string, change: LabelsChange): Promise<void> {
+    const { audit, hosts, store } = this.#parts;
+    const { name, labels: before } = hosts.get(hostId);
+    const labels = changedLabels(before, change);
+    if (isDeepStrictEqual(labels, before)) return;
+    const shown = showLabels({ labels });
+    if (shown.length > MOST_LABELS)
+      throw new FailureError({
+        kind: 'refused',
+        host: name,
+        message: `${name} would have ${shown.length} labels, and a host has at most ${MOST_LABELS}.`,
+        nextStep: 'Remove a label first.',
+      });
+    await audit.act(
+      { kind: 'hostLabel', title: `Change the labels of ${name}`, host: name },
+      async () => store.putHost({ ...hosts.get(hostId), labels }),
+      () => shown.join(' ') || 'none',
+    );
   }
 
   /** `isGone`: the host will never return, so its nodes are forgotten as well. */

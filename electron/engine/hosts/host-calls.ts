@@ -22,6 +22,10 @@ export function hostHandlers(parts: HostCallParts) {
       await acts.setWay(hostId, way);
       return hostView(hostId);
     }),
+    label: os.label.handler(async ({ input: { hostId, labels } }) => {
+      await acts.label(hostId, labels);
+      return hostView(hostId);
+    }),
     provideSecret: os.provideSecret.handler(async ({ input: { hostId, secret, purpose } }) => {
       if (purpose === 'login') await hosts.provideSecret(hostId, secret);
       else {

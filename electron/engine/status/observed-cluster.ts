@@ -9,6 +9,7 @@ import type { Generation } from '../../../cluster-node/contract/generation.ts';
 import type { MemberAddress } from '../../../cluster-node/contract/node-config.ts';
 import type { ProbedPath } from '../../../cluster-node/contract/probes.ts';
 import type { NodeSample, ServiceState } from '../../../cluster-node/contract/sample.ts';
+import type { Labelled } from '../../contract/labels.ts';
 import type { ClusterView, Failure, FaultView, HostFacts } from '../../contract/model.ts';
 import type { KeysState } from './keys-state.ts';
 
@@ -88,7 +89,7 @@ export interface NodeObservation {
   readonly slowSyncMs?: number;
 }
 
-export interface HostConnection {
+export interface HostConnection extends Labelled {
   readonly name: string;
   /** true: the agent on this host is connected. */
   readonly agentConnected: boolean;

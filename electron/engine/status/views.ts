@@ -65,6 +65,7 @@ export function hostView(input: HostInput): HostView {
     alias: host.alias,
     via: host.via,
     transport: host.transport,
+    ...(host.labels && { labels: host.labels }),
     origin: host.origin,
     facts: host.facts,
     reachability: reachabilityOf(input),
@@ -143,6 +144,7 @@ export function clusterView(observed: ObservedCluster): ClusterView {
 }
 
 function nodeView(member: MemberStatus, status: ClusterStatus): NodeView {
+  const labels = status.hosts.get(member.hostId)?.labels;
   return {
     nodeId: member.nodeId,
     memberSlot: member.memberSlot,
@@ -153,6 +155,7 @@ function nodeView(member: MemberStatus, status: ClusterStatus): NodeView {
     peerPort: member.peerPort,
     clientPort: member.clientPort,
     ...(member.dataFolder && { dataFolder: member.dataFolder }),
+    ...(labels && { labels }),
     service: member.service,
     sample: member.sample,
     observedAtUnixMs: member.observation?.observedAtUnixMs ?? null,

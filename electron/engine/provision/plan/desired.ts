@@ -16,6 +16,7 @@ import {
   type NodeConfig,
   nodeConfigSchema,
 } from '../../../../cluster-node/contract/node-config.ts';
+import { type Labelled, labelOf } from '../../../contract/labels.ts';
 import { equivalentContacts } from './former-contacts.ts';
 import type { Access, FileResource, Phase, Resource } from './resources.ts';
 import { unitOf } from './unit.ts';
@@ -32,6 +33,7 @@ export interface DesiredInput {
     readonly electionTimeoutMs: number;
     readonly settings?: ClusterSettings | undefined;
   };
+  readonly host?: Labelled;
   readonly member: MemberAddress;
   /** The cluster's first voters. */
   readonly members: readonly MemberAddress[];
@@ -259,6 +261,7 @@ function nodeConfigOf(input: DesiredInput): NodeConfig {
   const below = (path: string) =>
     path.startsWith(`${node.configDir}/`) ? path.slice(node.configDir.length + 1) : path;
   const tls = (name: string) => below(`${node.tlsDir}/${name}`);
+  const site = labelOf(input.host ?? {}, 'site');
   return nodeConfigSchema.parse({
     formatVersion: 1,
     clusterId: cluster.clusterId,
@@ -288,6 +291,7 @@ function nodeConfigOf(input: DesiredInput): NodeConfig {
     heartbeatMs: cluster.heartbeatMs,
     electionTimeoutMs: cluster.electionTimeoutMs,
     ...cluster.settings,
+    ...(site !== undefined && site === cluster.settings?.leaderSite && { isInLeaderSite: true }),
   });
 }
 

@@ -1,0 +1,67 @@
+/** Labels of hosts, such as `rack=r1`. Each names something that the hosts with it can lose together. */
+import * as z from 'zod';
+import { labelValueSchema } from '../../cluster-node/contract/cluster-settings.ts';
+
+export const MOST_LABELS = 8;
+
+export const labelKeySchema = z
+  .string()
+  .regex(/^[a-z][a-z0-9_-]{0,31}$/, 'a key is a lower-case letter and up to 31 more letters, digits, "_" or "-"');
+
+export const labelsSchema = z
+  .record(labelKeySchema, labelValueSchema)
+  .refine((labels) => Object.keys(labels).length <= MOST_LABELS, `a host has at most ${MOST_LABELS} labels`);
+export type Labels = z.infer<typeof labelsSchema>;
+
+/** An absent key stays as it is, and null removes it. */
+export const labelsChangeSchema = z.record(labelKeySchema, labelValueSchema.nullable());
+export type LabelsChange = z.infer<typeof labelsChangeSchema>;
+
+export interface Labelled {
+  readonly labels?: Labels | undefined;
+}
+
+/** undefined: it has no such label. */
+export function labelOf({ labels = {} }: Labelled, key: string): string | undefined {
+  return Object.hasOwn(labels, key) ? labels[key] : undefined;
+}
+
+/** The keys that any of them has: site, rack, and then the others by name. */
+export function labelKeysOf(all: readonly Labelled[]): string[] {
+  const keys = new Set(all.flatMap(({ labels = {} }) => Object.keys(labels)).sort());
+  return [...new Set([...['site', 'rack'].filter((key) => keys.has(key)), ...keys])];
+}
+
+/** Sorted by value. Those without the label are left out. */
+export function groupedBy<T extends Labelled>(all: readonly T[], key: string): { value: string; members: T[] }[] {
+  return [...Map.groupBy(all, (one) => labelOf(one, key))]
+    .flatMap(([value, members]) => (value === undefined ? [] : [{ value, members }]))
+    .sort((a, b) => a.value.localeCompare(b.value, 'en', { numeric: true }));
+}
+
+/** undefined: none is left. */
+export function changedLabels(before: Labels | undefined, change: LabelsChange): Labels | undefined {
+  const left = Object.entries({ ...before, ...change }).flatMap(([key, value]) =>
+    value === null ? [] : [[key, value] as const],
+  );
+  return left.length === 0 ? undefined : Object.fromEntries(left);
+}
+
+/** "site=a", "rack=r1". */
+export function showLabels(one: Labelled): string[] {
+  return labelKeysOf([one]).map((key) => `${key}=${labelOf(one, key)}`);
+}
+
+/** Reads `KEY=VALUE`s, separated by commas or spaces. Case does not matter. Returns a sentence if one is wrong. */
+export function readLabels(text: string): Labels | string {
+  const found = new Map<string, string>();
+  for (const word of text.toLowerCase().match(/[^\s,]+/g) ?? []) {
+    const [, key, value] = /^([^=]*)=(.*)$/.exec(word) ?? [];
+    if (key === undefined || value === undefined) return `write "${word}" as KEY=VALUE, such as rack=r1`;
+    const { error } = z.tuple([labelKeySchema, labelValueSchema]).safeParse([key, value]);
+    if (error) return `"${word}" is no label: ${error.issues[0]?.message}`;
+    if ((found.get(key) ?? value) !== value) return `${key} is given twice`;
+    found.set(key, value);
+  }
+  return found.size > MOST_LABELS ? `a host has at most ${MOST_LABELS} labels` : Object.fromEntries(found);
+}
