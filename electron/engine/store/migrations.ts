@@ -32,6 +32,8 @@ const steps: readonly string[] = [
    INSERT INTO hosts_3 SELECT host_id, name, doc FROM hosts ORDER BY rowid;
    DROP TABLE hosts;
    ALTER TABLE hosts_3 RENAME TO hosts;`,
+  // No table changes. Documents have new optional fields, such as labels, which earlier releases would drop when they write.
+  '',
 ];
 
 /** Limits the stored past. Runs whenever the store is opened. */

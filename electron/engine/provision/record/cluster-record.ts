@@ -38,7 +38,8 @@ export type RecordedOperation = z.infer<typeof recordedOperationSchema>;
 const recordedHostSchema = hostAddressSchema.omit({ auth: true });
 
 export const clusterRecordSchema = z.object({
-  formatVersion: z.literal(1),
+  /** 2: it has fields that earlier releases would drop when they write it again. They refuse it instead. */
+  formatVersion: z.literal([1, 2]),
   /** Increases with each write by any console. */
   sequence: z.number().int().min(1),
   cluster: storedClusterSchema.omit({ origin: true, lifecycle: true }),
@@ -68,12 +69,17 @@ export interface RecordParts {
 export function recordOf({ cluster, members, sequence, lastOperation }: RecordParts): ClusterRecord {
   // Removes fields that are not in the schema.
   return clusterRecordSchema.parse({
-    formatVersion: 1,
+    formatVersion: hasLaterFields({ cluster, members }) ? 2 : 1,
     sequence,
     cluster,
     members: members.map(({ member, host }) => ({ ...member, host })),
     lastOperation,
   });
+}
+
+function hasLaterFields({ cluster, members }: Pick<RecordParts, 'cluster' | 'members'>): boolean {
+  const later = [cluster.settings?.leaderSite, ...members.map(({ host }) => host.labels)];
+  return later.some((field) => field !== undefined);
 }
 
 /** Returns the text of the file. */
