@@ -4,6 +4,7 @@ import type { AdminServer } from './api/admin.ts';
 import type { Slot } from './contract/ballot.ts';
 import type { Hello } from './peer/codec.ts';
 import type { Recorder } from './recorder/recorder.ts';
+import type { DutiesWatch } from './runtime/birth/duties-watch.ts';
 import type { LoadedConfig } from './runtime/birth/load-config.ts';
 import type { RecoveredNode } from './runtime/birth/recover.ts';
 import type { Alarms } from './runtime/events/alarms.ts';
@@ -29,6 +30,7 @@ export interface NodeParts {
   readonly audit: StateAudit;
   readonly disks: KnownDisks;
   readonly largeWrites: LargeWrites;
+  readonly duties: DutiesWatch;
   readonly hello: Hello;
   readonly meters: NodeMeters;
   readonly eventLog: EventLog;

@@ -13,6 +13,7 @@ import { SynodNode } from './node.ts';
 import type { NodeParts } from './node-parts.ts';
 import { helloOf } from './peer/codec.ts';
 import { Recorder } from './recorder/recorder.ts';
+import { DutiesWatch } from './runtime/birth/duties-watch.ts';
 import { AddressWatch } from './runtime/events/address-watch.ts';
 import { Alarms } from './runtime/events/alarms.ts';
 import type { DiskEvents } from './runtime/events/disk-events.ts';
@@ -205,8 +206,10 @@ async function prepare(first: FirstParts, hooks: ProcessHooks, progress: (doing:
   };
   const largeWrites = new LargeWrites(dataDir, logger);
   largeWrites.look(recovered.machine);
+  const duties = new DutiesWatch(loaded.dutiesPath, logger);
+  void duties.start();
   const endings = { onStateDiverged, onSuperseded, onEntryDamaged };
-  return { ...first, ...endings, recovered, snapshots, audit, disks, largeWrites, hello, onTicked, downtime };
+  return { ...first, ...endings, recovered, snapshots, audit, disks, largeWrites, duties, hello, onTicked, downtime };
 }
 
 /** The log is useless without the state before it, so this asks the peers until one gives a snapshot. */

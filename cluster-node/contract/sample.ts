@@ -109,6 +109,8 @@ const nodeClaimsSchema = z.object({
   store: z.object({ bytes: z.number().min(0), quotaBytes: nullableCount }).optional(),
   /** Missing for nodes of earlier releases, which load certificates only when they start. */
   certificates: loadedCertificatesSchema.optional(),
+  /** Revision of the duties that it follows; 0: none. Missing for nodes of earlier releases, which have no duties. */
+  dutiesRevision: z.number().int().min(0).optional(),
   /** It knows of a write that earlier releases cannot read. Their nodes do not report this. */
   hasLargeWrites: z.boolean().optional(),
   peers: z.array(peerSampleSchema),

@@ -328,6 +328,7 @@ export const operationSchema = z.object({
     'clusterDestroy',
     'clusterRestart',
     'certificatesRotate',
+    'dutiesChange',
     'membersChange',
     'clusterBackup',
     'clusterRestore',

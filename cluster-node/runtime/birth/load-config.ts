@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import * as z from 'zod';
-import { API_SOCKET } from '../../contract/host-layout.ts';
+import { API_SOCKET, nodeLayout } from '../../contract/host-layout.ts';
 import { type MemberAddress, namedIn, type NodeConfig, nodeConfigSchema } from '../../contract/node-config.ts';
 import type { TlsTexts } from '../../net/current-tls.ts';
 import { CertificateError, NodeCertificates, type PemFile } from './node-certificates.ts';
@@ -31,6 +31,7 @@ export interface LoadedConfig {
   readonly dataDir: string;
   /** The note that this node has run before. It is outside the data folder. */
   readonly birthPath: string;
+  readonly dutiesPath: string;
   readonly adminSocket: string;
   readonly apiSocket: string;
   /** The snapshot that this node begins with; null: it begins empty, or joins others. */
@@ -60,6 +61,7 @@ export function loadConfig(path: string): LoadedConfig {
     contacts: named,
     dataDir: at(config.dataDir),
     birthPath: at(config.birthFile),
+    dutiesPath: at(nodeLayout.duties),
     adminSocket,
     apiSocket: resolve(dirname(adminSocket), API_SOCKET),
     seed: config.seed === undefined ? null : { ...config.seed, path: at(config.seed.file) },

@@ -78,6 +78,7 @@ export interface SampleSources {
   readonly storage: Storage;
   readonly meters: NodeMeters;
   readonly largeWrites: { readonly wereMade: boolean };
+  readonly duties: { readonly revision: number };
   readonly snapshotSlot: number;
   readonly alarms: readonly Alarm[];
   readonly pendingCalls: number;
@@ -134,6 +135,7 @@ export function nodeGlance(sources: SampleSources): NodeGlance {
     dataBytes: storage.dataBytes,
     residentBytes: process.memoryUsage.rss(),
     store: { bytes: machine.held.totalBytes, quotaBytes: sources.quotaBytes },
+    dutiesRevision: sources.duties.revision,
     hasLargeWrites: sources.largeWrites.wereMade,
     certificates: sources.loaded.certificates.loaded,
     peers: core.peers.map((peer) => ({

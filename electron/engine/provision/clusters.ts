@@ -33,6 +33,7 @@ import { SharedRecord } from './record/shared-record.ts';
 import { Restores } from './restoring/restores.ts';
 import { FormerWatch } from './recovery/former-watch.ts';
 import { Recoveries } from './recovery/recoveries.ts';
+import { ClusterDuties } from './rollout/duties.ts';
 import { type ClusterRequest, Planning, refusedBy, refusedPlan } from './rollout/planning.ts';
 import { type ProvisionRequest, provisionHosts, restartHosts } from './rollout/provisioning.ts';
 import { removeFromHosts } from './rollout/removal.ts';
@@ -73,6 +74,7 @@ export class Clusters {
   /** Passes clusters and keys to other consoles. */
   readonly sharing: Sharing;
   readonly members: Members;
+  readonly duties: ClusterDuties;
   readonly restores: Restores;
   readonly recoveries: Recoveries;
   readonly formerWatch: FormerWatch;
@@ -97,6 +99,7 @@ export class Clusters {
       refuseWithoutKey: (cluster: StoredCluster) => this.#refuseWithoutKey(cluster),
     };
     this.members = new Members(changing);
+    this.duties = new ClusterDuties(changing);
     this.restores = new Restores(changing);
     this.recoveries = new Recoveries(changing);
     this.formerWatch = new FormerWatch(this.#parts);

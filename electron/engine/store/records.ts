@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { clusterSettingsSchema } from '../../../cluster-node/contract/cluster-settings.ts';
+import { dutiesSchema } from '../../../cluster-node/contract/duties.ts';
 import { generationSchema } from '../../../cluster-node/contract/generation.ts';
 import { type MemberAddress, memberAddressSchema } from '../../../cluster-node/contract/node-config.ts';
 import {
@@ -74,6 +75,8 @@ export const storedClusterSchema = z.object({
   electionTimeoutMs: z.number().int(),
   /** Absent in clusters of older releases, which therefore keep their whole history. */
   settings: clusterSettingsSchema.optional(),
+  /** What its nodes do by themselves. Each host keeps a copy beside its node, so the record has none. */
+  duties: dutiesSchema.optional(),
   /** Timeouts and settings as they were before a change that no apply has finished yet. */
   lastApplied: z
     .object({ heartbeatMs: z.number().int(), electionTimeoutMs: z.number().int(), settings: clusterSettingsSchema })

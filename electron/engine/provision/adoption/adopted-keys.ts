@@ -1,6 +1,7 @@
 /** Stores the keys of an adopted cluster in this console's state folder. */
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { DutiesFile } from '../../../../cluster-node/contract/duties.ts';
 import type { ClusterKeys } from '../../certificates/cluster-keys.ts';
 import { writeDurably } from '../../certificates/key-files.ts';
 import type { FoundNode } from './found-on-host.ts';
@@ -29,4 +30,11 @@ export async function keepAuthorities(keys: ClusterKeys, trusted: readonly strin
   else for (const name of ['ca.key', 'operator.pem', 'operator.key']) await rm(join(keys.dir, name), { force: true });
   await writeDurably(join(keys.dir, 'ca.pem'), trusted.join(''));
   await keys.rotation.abandon();
+}
+
+/** The duties of the last change that reached any of these nodes. null: none has duties. */
+export function newestDuties(nodes: readonly FoundNode[]): DutiesFile | null {
+  return (
+    nodes.flatMap(({ duties }) => duties ?? []).toSorted((a, b) => b.duties.revision - a.duties.revision)[0] ?? null
+  );
 }

@@ -8,6 +8,7 @@ import type { Adoption, AdoptionRequest } from '../../../contract/adoption.ts';
 import type { Agents } from '../../agents/agents.ts';
 import { agentTarget } from '../../agents/agents.ts';
 import type { ClusterKeys } from '../../certificates/cluster-keys.ts';
+import { keepSecrets } from '../../certificates/duty-secrets.ts';
 import { FailureError, failureOf } from '../../failures/failure.ts';
 import type { StoredCluster, StoredHost, StoredMember } from '../../store/records.ts';
 import type { FleetStore } from '../../store/store.ts';
@@ -15,7 +16,7 @@ import type { HostParts } from '../record/ask-host.ts';
 import type { ClusterRecord } from '../record/cluster-record.ts';
 import { fingerprintOf } from '../record/cluster-record.ts';
 import type { KnownRecords } from '../record/known-records.ts';
-import { keepAuthorities, keepNodeKeys } from './adopted-keys.ts';
+import { keepAuthorities, keepNodeKeys, newestDuties } from './adopted-keys.ts';
 import { believedAuthorities, clusterIdIn, differencesIn, newestRecord, trustedAuthorities } from './found-cluster.ts';
 import { type FoundOnHost, findOnHost } from './found-on-host.ts';
 
@@ -68,7 +69,9 @@ export async function adopt(parts: AdoptionParts, request: AdoptionRequest & { d
   await keepNodeKeys(dir, nodes);
   if ((await keys.authorityHere()).pair !== null) await keys.ensure();
   const hostIds = await hostsFor(parts, record, found);
-  keep(parts.store, record, hostIds);
+  const duties = newestDuties(nodes);
+  if (duties !== null) await keepSecrets(dir, duties.secrets);
+  keep(parts.store, record, { hostIds, duties: duties?.duties });
   parts.known.put(clusterId, { sequence: view.sequence, digest: view.digest });
   const cluster = parts.store.getCluster(clusterId);
   for (const hostId of new Set(hostIds.values())) {
@@ -236,11 +239,16 @@ function freeName(store: FleetStore, wanted: string): string {
   return name;
 }
 
-function keep(store: FleetStore, record: ClusterRecord, hostIds: ReadonlyMap<string, string>): void {
+function keep(
+  store: FleetStore,
+  record: ClusterRecord,
+  { hostIds, duties }: { hostIds: ReadonlyMap<string, string>; duties: StoredCluster['duties'] },
+): void {
   const { clusterId } = record.cluster;
   const before = store.getCluster(clusterId);
   const cluster: StoredCluster = {
     ...record.cluster,
+    duties: duties ?? before?.duties,
     origin: before?.origin ?? 'operator',
     lifecycle: lifecycleAfter(record),
   };
@@ -258,6 +266,12 @@ function keep(store: FleetStore, record: ClusterRecord, hostIds: ReadonlyMap<str
 /** An interrupted or failed operation must be continued, here as well. */
 function lifecycleAfter({ lastOperation: { kind, result } }: ClusterRecord): StoredCluster['lifecycle'] {
   if (kind === 'clusterDestroy') return 'destroying';
-  const needsNoApply = ['clusterRestart', 'membersChange', 'setAsideDelete', 'certificatesRotate'].includes(kind);
+  const needsNoApply = [
+    'clusterRestart',
+    'membersChange',
+    'setAsideDelete',
+    'certificatesRotate',
+    'dutiesChange',
+  ].includes(kind);
   return result === 'succeeded' || needsNoApply ? 'provisioned' : 'incomplete';
 }

@@ -3,8 +3,9 @@
  * Changes nothing. Private keys are only read when a cluster is adopted. All data comes through standard output,
  * which is never logged.
  */
+import { type DutiesFile, dutiesIn } from '../../../../cluster-node/contract/duties.ts';
 import type { PlaceName } from '../../../../cluster-node/contract/host-layout.ts';
-import { type HostPlace, hostPlace } from '../../../../cluster-node/contract/host-layout.ts';
+import { type HostPlace, hostPlace, nodeLayout } from '../../../../cluster-node/contract/host-layout.ts';
 import { nodeConfigSchema } from '../../../../cluster-node/contract/node-config.ts';
 import { scriptFromStdin, sh, shellQuote } from '../../ssh/basics/shell-command.ts';
 import type { Executor } from '../../ssh/elevation.ts';
@@ -17,6 +18,8 @@ export interface FoundNode {
   readonly config: ReturnType<typeof nodeConfigSchema.parse> | null;
   /** Keyed by file name in its `tls` folder. */
   readonly tls: ReadonlyMap<string, string>;
+  /** Read only with the keys. */
+  readonly duties?: DutiesFile | null;
   /** Name of the version's folder. null: unknown. */
   readonly runtimeVersion: string | null;
   readonly releaseVersion: string | null;
@@ -76,6 +79,7 @@ for dir in ${shellQuote(place.nodesDir)}/n-????????; do
   printf 'node\\t%s\\n' "$node"
   text config "$node" "$dir/config.json"
   text launch "$node" "$dir/launch.json"
+  ${withKeys ? `text duties "$node" "$dir/${nodeLayout.duties}"` : ''}
   for link in runtime release; do
     [ ! -L ${shellQuote(links)}"$node/$link" ] || printf '%s\\t%s\\t%s\\n' "$link" "$node" "$(readlink ${shellQuote(links)}"$node/$link")"
   done
@@ -101,6 +105,7 @@ function parseFound(stdout: string): Pick<FoundOnHost, 'records' | 'nodes'> {
     return {
       nodeId,
       config: configOf(configs.get(nodeId)),
+      duties: dutiesIn(texts('duties').get(nodeId) ?? ''),
       tls: new Map(
         [...certificateFiles, ...keyFiles].flatMap((name) => {
           const text = texts(`tls/${name}`).get(nodeId);

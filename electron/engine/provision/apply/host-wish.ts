@@ -13,6 +13,8 @@ export interface HostWish {
   readonly moved: readonly MemberAddress[];
   /** null: created when the plan is applied. */
   readonly keys: NodeKeyFiles | null;
+  /** Text of the file of duties, with their secrets. Missing: the cluster has none. */
+  readonly duties?: string | undefined;
   /** null: the node starts without data. */
   readonly seed: SeedFile | null;
   /** The node was stopped on purpose. Its files are updated, but it is not started. */

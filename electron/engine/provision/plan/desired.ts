@@ -54,6 +54,8 @@ export interface DesiredInput {
   readonly seed: SeedFile | null;
   /** null: the keys are created when the plan is applied. */
   readonly keys: NodeKeyFiles | null;
+  /** Text of the file of duties. Missing: the cluster has none. */
+  readonly duties?: string | undefined;
   /** Do not start the node. */
   readonly staysStopped?: boolean;
   /** SHA-256 as lower-case hex. */
@@ -103,6 +105,7 @@ function homeResources(input: DesiredInput): Resource[] {
     folder('Certificates', place.nodesDir, login(0o700)),
     folder('Certificates', node.configDir, login(0o700)),
     ...certificateResources(input),
+    ...dutiesResources(input),
     ...dataFolders(input, login),
     configuration(`${node.configDir}/log`, login(0o700)),
     configuration(node.runDir, login(0o700)),
@@ -127,6 +130,7 @@ function systemResources(input: DesiredInput): Resource[] {
     folder('Certificates', place.nodesDir, root(0o755)),
     folder('Certificates', node.configDir, shared(0o750)),
     ...certificateResources(input),
+    ...dutiesResources(input),
     folder('Configuration', state, root(0o755)),
     folder('Configuration', node.stateDir, own(0o700)),
     ...dataFolders(input, own),
@@ -199,6 +203,7 @@ export function certificateResources(input: Pick<DesiredInput, 'place' | 'member
     ...file(input, { path: `${tlsDir}/${name}`, access, content }),
     phase: 'Certificates',
     secret: true,
+    isFollowed: true,
   });
   return [
     folder('Certificates', tlsDir, ofFolder),
@@ -208,6 +213,14 @@ export function certificateResources(input: Pick<DesiredInput, 'place' | 'member
     one('client.pem', keys?.client.certificate ?? null),
     one('client.key', keys?.client.key ?? null),
   ];
+}
+
+export function dutiesResources(input: Pick<DesiredInput, 'place' | 'member' | 'duties' | 'digest'>): Resource[] {
+  const { place, member, duties: content } = input;
+  if (content === undefined) return [];
+  const path = `${place.node(member.nodeId).configDir}/${nodeLayout.duties}`;
+  const access = place.name === 'home' ? login(0o600) : shared(0o640);
+  return [{ ...file(input, { path, access, content }), secret: true, isFollowed: true }];
 }
 
 /** Only needed until the node has run once. */

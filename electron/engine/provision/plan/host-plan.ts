@@ -143,9 +143,9 @@ function shippedStep(resource: Extract<Resource, { kind: 'shipped' }>, seen: Obs
   return { change: 'update', diff: `- ${sayDigest(is)}\n+ ${sayDigest(resource.digest)}`, why: 'it is damaged' };
 }
 
-/** True if a node must be restarted when the resource changes. It loads certificates while it runs. */
-function isReadAtStart({ kind, phase }: Resource): boolean {
-  return (kind === 'file' || kind === 'link' || kind === 'shipped') && phase !== 'Certificates';
+/** True if a node must be restarted when the resource changes. */
+function isReadAtStart(resource: Resource): boolean {
+  return resource.kind === 'file' ? !resource.isFollowed : resource.kind === 'link' || resource.kind === 'shipped';
 }
 
 /** Difference that is allowed between the host's clock and times of its file system, in seconds. */

@@ -37,6 +37,8 @@ export interface FileResource {
   readonly digest: string | null;
   /** The content is never shown. */
   readonly secret: boolean;
+  /** A running node loads it by itself. */
+  readonly isFollowed?: boolean;
 }
 
 export interface ShippedResource {

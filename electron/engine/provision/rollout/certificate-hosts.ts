@@ -2,6 +2,7 @@
  * Brings a cluster's hosts their certificates, whatever else is pending there. It writes only those files, and needs no
  * quorum. A host that fails is left out with its reason, and the others go on.
  */
+import type { HostPlace } from '../../../../cluster-node/contract/host-layout.ts';
 import { formatDuration, listed, roughly } from '../../../../cluster-node/contract/wording.ts';
 import { follow, memberOf } from '../../actions/follow.ts';
 import { askService, sayService } from '../../actions/node-service.ts';
@@ -21,6 +22,7 @@ import { executorOn, placeOf, sha256 } from '../apply/look.ts';
 import { scriptFailure } from '../apply/script-failure.ts';
 import { NOT_OURS, stepScript } from '../apply/step-script.ts';
 import { certificateResources } from '../plan/desired.ts';
+import { type Resource, targetOf } from '../plan/resources.ts';
 import type { Claim } from '../record/claim.ts';
 import { allHosts } from './all-hosts.ts';
 import { restartInTurn } from './rolling.ts';
@@ -54,6 +56,26 @@ export interface Stage {
   readonly keysOf: (member: StoredMember) => Promise<NodeKeys>;
   /** Clients cannot connect anyway, and a restarted node would find no peer that it can trust. */
   readonly isExpired: boolean;
+}
+
+/** Writes files that a node follows while it runs, if the node is installed. Throws SshError, FailureError. */
+export async function writeOnHost(
+  { parts, cluster, claim, log }: CertificateWork,
+  { member, host }: NodeOnHost,
+  resourcesIn: (place: HostPlace) => Resource[],
+): Promise<void> {
+  const { signal } = claim.run;
+  const place = placeOf(cluster, parts.hosts.get(host.hostId).facts?.home ?? '');
+  const { config, runDir } = place.node(member.nodeId);
+  const resources = resourcesIn(place);
+  const [what = ''] = resources.map(targetOf);
+  const steps = resources.map((resource) => ({ resource, change: 'update', diff: null, why: '' }) as const);
+  const isThere = `[ -f ${shellQuote(config)} ] || { echo ${shellQuote(`${config} is missing`)} >&2; exit ${NOT_OURS}; }`;
+  const stdin = stepScript(steps, { place: place.name, runDir, fence: `${claim.fence(place)}\n${isThere}` });
+  const executor = log.watch(await executorOn(parts, { cluster, host }, signal), host.name, `update ${what}`);
+  await executor.exec(scriptFromStdin, { stdin, timeoutMs: SCRIPT_TIMEOUT_MS, signal }).catch((error: unknown) => {
+    throw scriptFailure(error, { host: host.name, what });
+  });
 }
 
 export class CertificateHosts {
@@ -122,7 +144,9 @@ export class CertificateHosts {
     const digests = new Map<NodeOnHost, string>();
     await this.#onEach(`${name}: Certificates`, async (one) => {
       const keys = await keysOf(one.member);
-      await this.#write(one, keys);
+      await writeOnHost(this.#work, one, (place) =>
+        certificateResources({ place, member: one.member, keys, digest: sha256 }),
+      );
       digests.set(one, loadedDigestOf(keys));
       return { state: 'succeeded', detail: 'written' };
     });
@@ -155,21 +179,6 @@ export class CertificateHosts {
       await this.#run.step(stepName(one.host, step), () => orLeftOut(one));
     });
     if (this.reached.length === 0) throw [...this.left.values()][0];
-  }
-
-  async #write({ member, host }: NodeOnHost, keys: NodeKeys): Promise<void> {
-    const { parts, cluster, claim, log } = this.#work;
-    const { signal } = this.#run;
-    const place = placeOf(cluster, parts.hosts.get(host.hostId).facts?.home ?? '');
-    const { config, runDir, tlsDir } = place.node(member.nodeId);
-    const resources = certificateResources({ place, member, keys, digest: sha256 });
-    const steps = resources.map((resource) => ({ resource, change: 'update', diff: null, why: '' }) as const);
-    const isThere = `[ -f ${shellQuote(config)} ] || { echo ${shellQuote(`${config} is missing`)} >&2; exit ${NOT_OURS}; }`;
-    const stdin = stepScript(steps, { place: place.name, runDir, fence: `${claim.fence(place)}\n${isThere}` });
-    const executor = log.watch(await executorOn(parts, { cluster, host }, signal), host.name, `update ${tlsDir}`);
-    await executor.exec(scriptFromStdin, { stdin, timeoutMs: SCRIPT_TIMEOUT_MS, signal }).catch((error: unknown) => {
-      throw scriptFailure(error, { host: host.name, what: tlsDir });
-    });
   }
 
   /** Waits until the node uses these certificates, cannot say which it uses, or is down. */

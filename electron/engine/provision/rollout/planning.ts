@@ -2,12 +2,14 @@
  * Plans the changes on the hosts for a new or existing cluster. Examines the hosts in parallel and changes nothing.
  * Plans are stored by hash, so that an operator can approve exactly one, and later differences can be named.
  */
+import { dutiesText } from '../../../../cluster-node/contract/duties.ts';
 import { DEFAULT_ELECTION_TIMEOUT_MS, DEFAULT_HEARTBEAT_MS } from '../../../../cluster-node/contract/node-config.ts';
 import type { ClusterPlan } from '../../../contract/clusters.ts';
 import { changedSettings, newClusterSettings, type SettingsChange } from '../../../contract/settings.ts';
 import type { NodePort } from '../../actions/node-port.ts';
 import { type CertificateDates, certificateWarnings } from '../../certificates/certificate-dates.ts';
 import type { ClusterKeys } from '../../certificates/cluster-keys.ts';
+import { dutiesOf } from '../../certificates/duty-secrets.ts';
 import type { EngineResources } from '../../computer/resources.ts';
 import { FailureError, type FailureFacts, failureOf } from '../../failures/failure.ts';
 import { wayWithout } from '../../hosts/host-in-use.ts';
@@ -113,6 +115,7 @@ export class Planning {
   async wishes(cluster: StoredCluster, members: readonly StoredMember[]): Promise<HostWish[]> {
     const { hosts, store, keysOf, seeds } = this.#options;
     const keys = keysOf(cluster.clusterId);
+    const duties = await dutiesOf(keys.dir, cluster);
     const moved = store.listMembers(cluster.clusterId).filter(({ loggedAddress }) => loggedAddress !== null);
     return Promise.all(
       members.map(async (member) => ({
@@ -123,6 +126,7 @@ export class Planning {
         members,
         moved: moved.map(addressOf),
         keys: await keys.known(member),
+        duties: duties === null ? undefined : dutiesText(duties),
         // Nodes that were added later get the data from the others.
         seed: member.joined ? null : seeds.of(cluster),
       })),

@@ -1,0 +1,63 @@
+/** Where a cluster's nodes send alerts, and when they keep quiet. */
+import * as z from 'zod';
+import { hostAddressSchema } from './node-config.ts';
+
+export const MOST_RECEIVERS = 16;
+
+export const receiverNameSchema = z
+  .string()
+  .regex(/^[a-z0-9][a-z0-9-]{0,31}$/, 'a name has up to 32 lower-case letters, digits and hyphens');
+export const mailAddressSchema = z
+  .string()
+  .max(254)
+  .regex(/^[\w.!#$%&'*+/=?^`{|}~-]+@[A-Za-z0-9.-]+$/, 'a mail address looks like ops@example.org');
+
+const common = {
+  name: receiverNameSchema,
+  /** Authorities as PEM, trusted instead of the public ones. */
+  ca: z.string().max(65_536).optional(),
+};
+
+/** Its URL is a secret, because chat tools and heartbeat services put their token into it. */
+export const httpReceiverSchema = z.object({
+  ...common,
+  kind: z.enum(['alertmanager', 'webhook', 'heartbeat']),
+  /** Scheme, host and port of the URL. */
+  origin: z.string(),
+});
+
+/** Its secret is the password of `user`. */
+export const mailReceiverSchema = z.object({
+  ...common,
+  kind: z.literal('mail'),
+  to: z.array(mailAddressSchema).min(1).max(20),
+  from: mailAddressSchema,
+  host: hostAddressSchema,
+  port: z.number().int().min(1).max(65_535),
+  /** `starttls` refuses a server that does not offer it. `none` allows no login. */
+  tls: z.enum(['starttls', 'implicit', 'none']),
+  user: z.string().min(1).max(254).optional(),
+});
+export type MailReceiver = z.infer<typeof mailReceiverSchema>;
+
+export const receiverSchema = z.discriminatedUnion('kind', [httpReceiverSchema, mailReceiverSchema]);
+export type Receiver = z.infer<typeof receiverSchema>;
+
+export const silenceSchema = z.object({
+  untilUnixMs: z.number(),
+  /** Covers only the alerts about this node and its host. Absent: all of the cluster. */
+  nodeId: z.string().optional(),
+});
+export type Silence = z.infer<typeof silenceSchema>;
+
+export const alertSettingsSchema = z.object({
+  receivers: z.array(receiverSchema).max(MOST_RECEIVERS),
+  silences: z.array(silenceSchema),
+  /** Where a served console is reached. Absent: messages link to the desktop application. */
+  consoleUrl: z.string().optional(),
+});
+export type AlertSettings = z.infer<typeof alertSettingsSchema>;
+
+export function secretNameOf({ name }: Pick<Receiver, 'name'>): string {
+  return `alerts/${name}`;
+}
