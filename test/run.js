@@ -56,6 +56,7 @@ const clientPackages = {
   'python3-idna': '/usr/lib/python3/dist-packages/idna',
   'python3-psycopg2': '/usr/lib/python3/dist-packages/psycopg2',
   'python3-etcd3': '/usr/lib/python3/dist-packages/etcd3',
+  haproxy: '/usr/sbin/haproxy',
   'golang-go': '/usr/bin/go',
   'golang-etcd-server-dev': GO_CLIENT,
 };

@@ -97,6 +97,9 @@ export class Enclosure {
     await this.run(['ip', 'link', 'set', 'machine', 'master', 'front', 'up']);
     await run(['ip', 'address', 'add', `10.77.${subnet}.1/24`, 'dev', port]);
     await run(['ip', 'link', 'set', port, 'up']);
+    // Otherwise packets for the back and data segments would leave the machine. The routes go away with the cable.
+    for (const network of [`10.78.${subnet}.0/24`, `10.79.${subnet}.0/24`])
+      await run(['ip', 'route', 'replace', network, 'via', `10.77.${subnet}.2`]);
   }
 }
 

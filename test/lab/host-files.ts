@@ -26,13 +26,18 @@ export function addressesOf(subnet: number, number: number, options: HostOptions
   const segment = options.segment ?? 'front';
   const front = segment === 'back' ? null : `10.77.${subnet}.${10 + number}`;
   const back = segment === 'front' ? null : `10.78.${subnet}.${10 + number}`;
-  return { front, back, ssh: front ?? back ?? '' };
+  const data = options.hasDataCard === true ? `10.79.${subnet}.${10 + number}` : null;
+  return { front, back, data, ssh: front ?? back ?? '' };
 }
 
 /** The switch's ports that a host is plugged into. */
 export function portsOf(number: number, options: HostOptions): string[] {
   const segment = options.segment ?? 'front';
-  return [...(segment === 'back' ? [] : [`f${number}`]), ...(segment === 'front' ? [] : [`b${number}`])];
+  return [
+    ...(segment === 'back' ? [] : [`f${number}`]),
+    ...(segment === 'front' ? [] : [`b${number}`]),
+    ...(options.hasDataCard === true ? [`d${number}`] : []),
+  ];
 }
 
 /** Writes the files and makes the host keys; returns the fingerprints and the lines of known_hosts. */
@@ -66,13 +71,13 @@ function fingerprintOf({ publicKey }: HostKey): string {
 }
 
 /** Locally administered, the same at every boot, so that neighbours' ARP caches stay right. */
-function macOf(segment: 0 | 1, subnet: number, number: number): string {
+function macOf(segment: 0 | 1 | 2, subnet: number, number: number): string {
   const bytes = [segment, subnet, 0, number].map((byte) => byte.toString(16).padStart(2, '0'));
   return ['02', '53', ...bytes].join(':');
 }
 
 function environmentOf({ subnet, number, options, rootFileSystem, cgroups }: HostPlan): string {
-  const { front, back } = addressesOf(subnet, number, options);
+  const { front, back, data } = addressesOf(subnet, number, options);
   const values = {
     NAME: nameOf(number),
     KIND: options.kind ?? 'full',
@@ -89,6 +94,9 @@ function environmentOf({ subnet, number, options, rootFileSystem, cgroups }: Hos
     BACK_DEVICE: front === null ? 'eth0' : 'eth1',
     BACK_PORT: `b${number}`,
     BACK_MAC: macOf(1, subnet, number),
+    DATA_ADDRESS: data === null ? '' : `${data}/24`,
+    DATA_PORT: `d${number}`,
+    DATA_MAC: macOf(2, subnet, number),
     TMP_OPTIONS: options.noexecTmp === true ? 'nosuid,nodev,noexec' : 'nosuid,nodev',
   };
   return Object.entries(values)

@@ -4,6 +4,8 @@ export interface HostOptions {
   readonly kind?: 'full' | 'light';
   /** `back`: reachable only from hosts that are on both, such as a bastion. */
   readonly segment?: 'front' | 'back' | 'both';
+  /** A further card on the data segment, which only such hosts reach. */
+  readonly hasDataCard?: boolean;
   /** `slow`: a cable with delay, jitter and the like on demand (`link`), run by a process of this machine. */
   readonly cable?: 'plain' | 'slow';
   /** 64 without. */

@@ -73,6 +73,11 @@ export class LabHost {
     return await attempt(await this.#inside(shellCommand), options);
   }
 
+  /** The command as one that runs a program of this machine in the host's network. It ends with the lab. */
+  async inNetwork(command: Command): Promise<Command> {
+    return ['nsenter', '--target', String((await this.#findInit()).pid), '--net', '--pid', '--', ...command];
+  }
+
   /** OpenSSH's client with the host's key verified, over the bastion where the host is behind one. */
   async ssh(shellCommand: string, options: CommandOptions & { user?: string } = {}): Promise<CommandResult> {
     return await attempt(['ssh', ...this.sshArguments(options.user ?? 'ops'), shellCommand], options);

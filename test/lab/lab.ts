@@ -83,6 +83,8 @@ export async function takeDown(name: string): Promise<void> {
 export class Lab implements AsyncDisposable {
   readonly name: string;
   readonly hosts: readonly LabHost[];
+  /** The third number of its addresses: 10.77 is the front segment, 10.78 the back and 10.79 the data segment. */
+  readonly subnet: number;
   /** Lines for every host key, for OpenSSH and for us. */
   readonly knownHostsPath: string;
   /** OpenSSH's format, without passphrase; the public half is beside it. */
@@ -92,6 +94,7 @@ export class Lab implements AsyncDisposable {
   constructor(state: LabState) {
     const enclosure = new Enclosure(state.enclosure);
     this.name = state.name;
+    this.subnet = state.subnet;
     this.knownHostsPath = join(labFolder(state.name), 'known_hosts');
     this.keyPath = join(labFolder(state.name), 'key');
     this.#switch = new Switch(enclosure);

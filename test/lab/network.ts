@@ -1,4 +1,4 @@
-/** Faults of the switch between hosts. A port is `f3` or `b3`: host 3 on the front or the back segment. */
+/** Faults of the switch between hosts. A port is `f3`, `b3` or `d3`: host 3 on the front, back or data segment. */
 import type { Enclosure } from './enclosure.ts';
 
 const TABLE = 'bridge faults';

@@ -9,8 +9,10 @@ mount --make-rshared /
 mkdir -p /run/systemd
 mount -t tmpfs -o mode=755 lab-run /run/systemd
 sysctl --quiet --write --ignore net.bridge.bridge-nf-call-iptables=0 net.bridge.bridge-nf-call-ip6tables=0 net.bridge.bridge-nf-call-arptables=0
+# The machine sends its packets for the other segments here, where they end.
+sysctl --quiet --write net.ipv4.ip_forward=0
 ip link set lo up
-for segment in front back; do
+for segment in front back data; do
   ip link add "$segment" type bridge
   ip link set "$segment" up
 done

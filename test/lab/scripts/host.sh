@@ -64,6 +64,7 @@ link set lo up"
 inside() {
   [ -z "$FRONT_ADDRESS" ] || { plug eth0 "$FRONT_PORT" front "$FRONT_ADDRESS" "$FRONT_MAC"; ip route add default via "$GATEWAY"; }
   [ -z "$BACK_ADDRESS" ] || plug "$BACK_DEVICE" "$BACK_PORT" back "$BACK_ADDRESS" "$BACK_MAC"
+  [ -z "$DATA_ADDRESS" ] || plug data0 "$DATA_PORT" data "$DATA_ADDRESS" "$DATA_MAC"
   : >"$folder/booted"
   # Only now: cables are not slowed down by the host's limits nor frozen with it.
   for cgroup in $CGROUPS; do echo $$ >"$cgroup/cgroup.procs"; done
