@@ -22,6 +22,8 @@ export interface ProberParts {
   readonly watched: readonly string[];
   /** Names the paths that have worked. */
   readonly onWatched: (watched: readonly string[]) => void;
+  /** The least time between probes of a path that does not work. Default: 1.5 s. */
+  readonly retryMs?: number;
   readonly onChange?: (target: ProbeTarget, state: PathState, before: PathState) => void;
 }
 
@@ -92,7 +94,8 @@ export class Prober {
     if (state === 'ok' && failingSinceMs === null) return isItsTurn;
     // A port that opens a little late is watched soon. One that stays closed is rarely disturbed.
     const backOffMs = state === 'notWatched' ? startedAtMs - (failingSinceMs ?? startedAtMs) : 0;
-    return this.#parts.nowMs() - startedAtMs >= Math.min(NOT_WATCHED_RETRY_MS, Math.max(RETRY_MS, backOffMs));
+    const { nowMs, retryMs = RETRY_MS } = this.#parts;
+    return nowMs() - startedAtMs >= Math.min(NOT_WATCHED_RETRY_MS, Math.max(retryMs, backOffMs));
   }
 
   async #probe(path: Path): Promise<void> {

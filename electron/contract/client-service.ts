@@ -1,10 +1,12 @@
 /** Whether a cluster's clients are served, judged by the probes of its client ports and by the calls that nodes count. */
 import * as z from 'zod';
-import { pathStates, probeFailures } from '../../cluster-node/contract/probes.ts';
+import { type ProbedPath, pathStates, probeFailures } from '../../cluster-node/contract/probes.ts';
 import { refusalReasons } from '../../cluster-node/contract/serving.ts';
 
 /** Stands for the console where a member slot says who made a probe. */
 export const CONSOLE_SLOT = 0;
+
+export type ConsolePath = ProbedPath & { readonly isThroughSsh?: boolean };
 
 export const clientFindingSchema = z.object({
   /** How probes fail, why clients are refused, an alarm or the quota refuses puts, or the leader decides nothing. */
@@ -36,6 +38,14 @@ export const clientsViewSchema = clientServiceSchema.extend({
   /** One sentence for each finding. */
   reasons: z.array(z.string()),
   /** Every path to a client port, by member slots. */
-  paths: z.array(z.object({ from: z.number().int(), to: z.number().int(), state: z.enum(pathStates) })),
+  paths: z.array(
+    z.object({
+      from: z.number().int(),
+      to: z.number().int(),
+      state: z.enum(pathStates),
+      /** The console has no direct way, so its probe starts on the node's own host. */
+      isThroughSsh: z.boolean().optional(),
+    }),
+  ),
 });
 export type ClientsView = z.infer<typeof clientsViewSchema>;

@@ -189,6 +189,8 @@ export const drillReportSchema = drillRunSchema.extend({
   who: z.string(),
   why: z.string().nullable(),
   endedAtUnixMs: z.number(),
+  /** How the clients reached each node. Missing in reports of earlier releases. */
+  clientWays: z.array(z.object({ node: z.string(), way: z.enum(['direct', 'ssh']) })).optional(),
   /** What was checked after the last step. `holds` false: it was not seen. */
   healing: z.array(z.object({ text: z.string(), holds: z.boolean() })),
   /** A text says why there is none. */

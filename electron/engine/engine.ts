@@ -198,7 +198,8 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
   const lab = new LabFleet({ root: labRoot, resources, store, hosts, agents, clusters, operations });
   const acceptors = new Acceptors({ agents, store, observations, history: answers, clock });
   const health = new HostHealths({ store, agents, observations, history, clock });
-  const probes = new PortProbes({ store, observations, accessOf: (id) => clusters.keysOf(id).access(), log, clock });
+  const accessOf = (id: string) => clusters.keysOf(id).access();
+  const probes = new PortProbes({ store, observations, accessOf, ways: clusters.ways, log, clock });
   const engineVersion = resources.nodeBundleVersion;
   const fleet = new LiveFleet({
     store,

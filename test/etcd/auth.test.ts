@@ -51,7 +51,13 @@ test("the node's unix socket is for its owner alone, who needs no user", async (
   const local = new EtcdClient({
     endpoint,
     tls: null,
-    tunnel: { name: path, connectMs: 20_000, open: () => connect(path) },
+    tunnel: {
+      name: path,
+      afterMs: 0,
+      open: async () => ({ stream: connect(path), needsTls: false }),
+      onlyRoute: () => 'tunnel',
+      onRoute: () => undefined,
+    },
   });
   onTestFinished(() => {
     local.close();

@@ -2,7 +2,8 @@
 import { afterEach, expect, test } from 'vitest';
 import { createClientServer } from '../../cluster-node/api/client-server.ts';
 import { issue, operatorLeaf } from '../../electron/engine/certificates/certificates.ts';
-import { type EtcdEndpoint, GrpcChannel } from '../../electron/engine/etcd/grpc-channel.ts';
+import { GrpcChannel } from '../../electron/engine/etcd/grpc-channel.ts';
+import type { EtcdEndpoint } from '../../electron/engine/etcd/open-session.ts';
 import { createTestCluster } from '../fixtures/test-cluster.ts';
 import { AnyClient, type Json, type Way } from './any-call.ts';
 import { ask, print } from './ask.ts';

@@ -164,6 +164,7 @@ export class Drills {
       clusterId,
       who: loginHere(),
       why,
+      clientWays: running.probe.ways,
       startedAtUnixMs,
       endedAtUnixMs: this.#options.faults.clock(),
       prediction: await this.#predictAfterwards(run, { text, seed, model: modelOf(before) }),
@@ -194,10 +195,11 @@ export class Drills {
 
   async #probedNodes(clusterId: string): Promise<ProbedNode[]> {
     const { clusters, store } = this.#options;
-    const { endpoints } = await clusters.access(clusterId);
-    const members = store.listMembers(clusterId);
-    const tls = await clusters.keysOf(clusterId).consoleTls();
-    return endpoints.map((endpoint, at) => ({ name: members[at]?.name ?? endpoint, endpoint, tls }));
+    const cluster = clusters.get(clusterId);
+    // Refuses without the authority's key, with the steps that bring it here.
+    await clusters.access(clusterId);
+    const ways = await clusters.ways.toPorts(cluster, store.listMembers(clusterId));
+    return ways.map((way) => ({ ...way, name: way.member.name }));
   }
 }
 

@@ -12,7 +12,8 @@ import {
   inspections,
 } from '../../../cluster-node/contract/inspection.ts';
 import { KNOWN_SNAPSHOT } from '../../../cluster-node/contract/snapshot-preamble.ts';
-import { type EtcdEndpoint, type EtcdTimeouts, GrpcChannel } from './grpc-channel.ts';
+import { type EtcdTimeouts, GrpcChannel } from './grpc-channel.ts';
+import type { EtcdEndpoint } from './open-session.ts';
 
 const DEFAULT_TIMEOUTS: EtcdTimeouts = { callMs: 5000, connectMs: 2000 };
 

@@ -1,8 +1,10 @@
 import { once } from 'node:events';
-import { connect } from 'node:net';
+import { createServer } from 'node:http2';
+import { type AddressInfo, connect } from 'node:net';
 import { Worker } from 'node:worker_threads';
-import { expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { GrpcChannel } from './grpc-channel.ts';
+import { openSession, type Route } from './open-session.ts';
 
 const NEVER_ACCEPTS = `
   const server = require('node:net').createServer().listen({ host: '127.0.0.1', port: 0, backlog: 1 }, () => {
@@ -34,3 +36,65 @@ it.skipIf(process.platform !== 'linux').for(['http', 'https'])(
     });
   },
 );
+
+describe.skipIf(process.platform !== 'linux')('an endpoint with a tunnel', () => {
+  /** Longer than any test may take. */
+  const NEVER_MS = 3_600_000;
+
+  async function listening() {
+    const server = createServer().listen(0, '127.0.0.1');
+    await once(server, 'listening');
+    onTestFinished(() => void server.close());
+    return { server, port: (server.address() as AddressInfo).port };
+  }
+
+  async function closedPort(): Promise<number> {
+    const { server, port } = await listening();
+    await new Promise((resolve) => server.close(resolve));
+    return port;
+  }
+
+  /** `farPort`: where the tunnel ends. null: it cannot be opened. */
+  async function open(to: { port: number; farPort: number | null; afterMs: number; only?: Route }) {
+    const seen: string[] = [];
+    const tunnel = {
+      name: 'SSH to db1',
+      afterMs: to.afterMs,
+      open: async () => {
+        seen.push('opened');
+        if (to.farPort === null) throw new Error('the host is unreachable');
+        return { stream: connect(to.farPort, '127.0.0.1'), needsTls: false };
+      },
+      onlyRoute: () => to.only ?? null,
+      onRoute: (route: Route) => void seen.push(route),
+    };
+    const limits = { connectMs: NEVER_MS, signal: new AbortController().signal };
+    const { session } = await openSession({ endpoint: `http://127.0.0.1:${to.port}`, tls: null, tunnel }, limits);
+    session.destroy();
+    return seen;
+  }
+
+  it('does not open it while the port works', async () => {
+    const { port } = await listening();
+    expect(await open({ port, farPort: port, afterMs: NEVER_MS })).toEqual(['direct']);
+  });
+
+  it('takes it without waiting for the timeout of a port that drops packets', async () => {
+    const to = { port: await silentPort(), farPort: (await listening()).port };
+    expect(await open({ ...to, afterMs: 1 })).toEqual(['opened', 'tunnel']);
+  });
+
+  it('takes it at once if the port refuses, unless the route is fixed', async () => {
+    const to = { farPort: (await listening()).port, port: await closedPort(), afterMs: NEVER_MS };
+    expect(await open(to)).toEqual(['opened', 'tunnel']);
+    await expect(open({ ...to, only: 'direct' })).rejects.toThrow(/the connection was refused$/);
+  });
+
+  it('names both routes if neither gives a connection', async () => {
+    await expect(open({ port: await closedPort(), farPort: null, afterMs: NEVER_MS })).rejects.toMatchObject({
+      kind: 'notSent',
+      message: expect.stringMatching(/was refused; .* through SSH to db1: cannot connect: the host is unreachable$/),
+      cause: { code: 'ECONNREFUSED' },
+    });
+  });
+});

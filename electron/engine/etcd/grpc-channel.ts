@@ -1,33 +1,12 @@
 /**
  * gRPC calls to one endpoint, with one answer or a stream of them. Requests and answers are bytes. All calls share one
  * HTTP/2 session, which the first call opens, and the next call after it was lost.
- *
- * Requests are only sent after the server's SETTINGS frame. Only then has the server accepted the connection and the
- * client's certificate (with TLS 1.3, the handshake ends earlier for the client). So any failure before that is
- * `notSent`.
+ * Any failure before the session is open is `notSent`.
  */
 import http2 from 'node:http2';
-import type { Duplex } from 'node:stream';
-import { connect as connectTls } from 'node:tls';
-import { EtcdCallError, errorOfStatus } from './call-error.ts';
+import { type EtcdCallError, errorOfStatus } from './call-error.ts';
 import { messagesIn } from './message-splitter.ts';
-
-export interface EtcdEndpoint {
-  /** "http://host:port" or "https://host:port". */
-  readonly endpoint: string;
-  /** PEM texts; null for plain HTTP/2. */
-  readonly tls: { readonly ca: string; readonly cert: string; readonly key: string } | null;
-  /** Carries the connection in place of TCP. */
-  readonly tunnel?: Tunnel;
-}
-
-interface Tunnel {
-  /** For messages, after "through". */
-  readonly name: string;
-  /** Replaces the timeout for opening the connection. */
-  readonly connectMs: number;
-  readonly open: () => Duplex;
-}
+import { type EtcdEndpoint, errorOn, type Opened, openSession, type Route } from './open-session.ts';
 
 export interface EtcdTimeouts {
   /** Timeout from a request to its answer. */
@@ -37,19 +16,11 @@ export interface EtcdTimeouts {
 }
 
 const PREFIX_BYTES = 5;
-const MAX_SESSION_MEMORY_MB = 256;
 /** A stream fails after this long without data. */
 const STREAM_SILENCE_MS = 20_000;
-/** Size of the receive window. HTTP/2's default of 64 KiB is slow over long distances. */
-const WINDOW_BYTES = 1 << 20;
 
 /** A session, and when the server last answered. That distinguishes a slow server from a lost one. */
-interface Connection {
-  readonly session: http2.ClientHttp2Session;
-  /** Destroying a session waits for a socket that is still connecting, which the system ends only after minutes. */
-  readonly destroy: (error?: Error) => void;
-  /** Resolves when requests may be sent. Rejects with EtcdCallError if the connection fails. */
-  readonly ready: Promise<void>;
+interface Connection extends Opened {
   /** `performance.now()` of the last answer. */
   answeredAtMs: number;
 }
@@ -57,18 +28,21 @@ interface Connection {
 export class GrpcChannel {
   readonly #endpoint: EtcdEndpoint;
   readonly #timeouts: EtcdTimeouts;
+  readonly #closed = new AbortController();
   #connection: Connection | null = null;
-  #closed = false;
+  #opening: Promise<Connection> | null = null;
+  /** The route of the last session, for messages. */
+  #route: Route = 'direct';
 
   constructor(endpoint: EtcdEndpoint, timeouts: EtcdTimeouts) {
     this.#endpoint = endpoint;
-    this.#timeouts = { ...timeouts, connectMs: endpoint.tunnel?.connectMs ?? timeouts.connectMs };
+    this.#timeouts = timeouts;
   }
 
   /** Closes the session. Running calls reject. */
   close(): void {
-    this.#closed = true;
-    this.#connection?.destroy();
+    this.#closed.abort();
+    this.#connection?.session.destroy();
   }
 
   /** Returns the response message. Rejects with EtcdCallError. */
@@ -105,11 +79,12 @@ export class GrpcChannel {
   }
 
   async #usable(): Promise<Connection> {
-    if (this.#closed) throw this.#error('notSent', 'the client is closed');
-    const connection = this.#connect();
-    await connection.ready;
-    if (connection.session.closed || connection.session.destroyed)
-      throw this.#error('notSent', 'the connection was lost before the request');
+    if (this.#closed.signal.aborted) throw this.#error('notSent', 'the client is closed');
+    const current = this.#connection;
+    const connection = await (current !== null && isOpen(current)
+      ? current
+      : (this.#opening ??= this.#connect().finally(() => (this.#opening = null))));
+    if (!isOpen(connection)) throw this.#error('notSent', 'the connection was lost before the request');
     return connection;
   }
 
@@ -155,52 +130,15 @@ export class GrpcChannel {
     });
   }
 
-  #connect(): Connection {
-    const current = this.#connection;
-    if (current && !current.session.closed && !current.session.destroyed) return current;
-    const connecting = new AbortController();
-    const ofSocket = { signal: connecting.signal };
-    const session = http2.connect(this.#endpoint.endpoint, {
-      ...ofSocket,
-      ...this.#endpoint.tls,
-      ...throughTunnel(this.#endpoint),
-      maxSessionMemory: MAX_SESSION_MEMORY_MB,
-      settings: { initialWindowSize: WINDOW_BYTES },
-    });
-    session.once('connect', () => session.setLocalWindowSize(WINDOW_BYTES));
-    const destroy = (error?: Error) => {
-      const isConnecting = session.connecting;
-      session.destroy(error);
-      if (isConnecting) connecting.abort();
-    };
-    const ready = this.#ready({ session, destroy });
-    // If no call is waiting, a failure must not become an unhandled rejection.
-    ready.catch(() => {});
-    const connection: Connection = { session, destroy, ready, answeredAtMs: 0 };
-    session.on('goaway', () => this.#forget(connection));
-    session.on('close', () => this.#forget(connection));
+  async #connect(): Promise<Connection> {
+    const { signal } = this.#closed;
+    const opened = await openSession(this.#endpoint, { connectMs: this.#timeouts.connectMs, signal });
+    const connection = { ...opened, answeredAtMs: 0 };
+    if (signal.aborted) opened.session.destroy();
+    opened.session.on('goaway', () => this.#forget(connection));
+    this.#route = opened.route;
     this.#connection = connection;
     return connection;
-  }
-
-  #ready({ session, destroy }: Pick<Connection, 'session' | 'destroy'>): Promise<void> {
-    return new Promise((resolve, reject) => {
-      let failure: Error | undefined;
-      const timer = setTimeout(
-        () => destroy(new Error(`no connection within ${this.#timeouts.connectMs} ms`)),
-        this.#timeouts.connectMs,
-      );
-      session.once('remoteSettings', () => {
-        clearTimeout(timer);
-        resolve();
-      });
-      // Streams get the same error and reject their calls. Without a listener, it would end the process.
-      session.on('error', (error) => (failure = error));
-      session.once('close', () => {
-        clearTimeout(timer);
-        reject(this.#error('notSent', 'cannot connect', failure));
-      });
-    });
   }
 
   #forget(connection: Connection): void {
@@ -209,35 +147,16 @@ export class GrpcChannel {
 
   #abandon(connection: Connection): void {
     this.#forget(connection);
-    connection.destroy();
+    connection.session.destroy();
   }
 
   #error(kind: EtcdCallError['kind'], text: string, cause?: Error): EtcdCallError {
-    const reason = cause ? `${text}: ${inWords(cause)}` : text;
-    const { endpoint, tunnel } = this.#endpoint;
-    return new EtcdCallError(kind, `${endpoint}${tunnel ? ` through ${tunnel.name}` : ''}: ${reason}`, { cause });
+    return errorOn({ to: this.#endpoint, route: this.#route }, { kind, text, cause });
   }
 }
 
-function throughTunnel({ endpoint, tls, tunnel }: EtcdEndpoint): Pick<http2.ClientSessionOptions, 'createConnection'> {
-  if (tunnel === undefined) return {};
-  // The node's certificate is verified for this address.
-  const host = new URL(endpoint).hostname.replace(/^\[|\]$/g, '');
-  return {
-    createConnection: () =>
-      tls === null ? tunnel.open() : connectTls({ ...tls, host, socket: tunnel.open(), ALPNProtocols: ['h2'] }),
-  };
-}
-
-const NETWORK_ERRORS: Readonly<Record<string, string>> = {
-  ECONNREFUSED: 'the connection was refused',
-  ECONNRESET: 'the connection was reset',
-  EHOSTUNREACH: 'there is no route to the host',
-  ENETUNREACH: 'there is no route to its network',
-};
-
-function inWords({ code, message }: NodeJS.ErrnoException): string {
-  return NETWORK_ERRORS[code ?? ''] ?? message;
+function isOpen({ session }: Connection): boolean {
+  return !session.closed && !session.destroyed;
 }
 
 function framed(message: Uint8Array): Buffer {

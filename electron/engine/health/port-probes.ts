@@ -1,21 +1,25 @@
 /**
- * The console's own probes of the client ports. It calls with the certificate that it hands to clients, directly and
- * never through SSH. The paths that have worked are in the fleet file, so a later command knows them too.
+ * The console's own probes of the client ports. It calls with the certificate that it hands to clients. The direct
+ * paths that have worked are in the fleet file, so a later command knows them too. A port that is not watched directly
+ * is called through SSH, and rarely, since each such call starts a process on the host.
  */
 import { readFileSync } from 'node:fs';
+import type { Duplex } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import tls from 'node:tls';
 import type { Logger } from 'pino';
 import * as z from 'zod';
 import { Prober, type ProbeTarget } from '../../../cluster-node/contract/prober.ts';
 import {
+  isBroken,
   PROBE_INTERVAL_MS,
   PROBE_SERVER_NAME,
-  type ProbedPath,
   probeTimeoutMs,
 } from '../../../cluster-node/contract/probes.ts';
 import { PROBE_CURVE, probeOver } from '../../../cluster-node/formats/probe-call.ts';
+import type { ConsolePath } from '../../contract/client-service.ts';
 import type { AccessFiles } from '../certificates/cluster-keys.ts';
+import type { ClientWays } from '../hosts/client-ways.ts';
 import { FRESH_MS } from '../status/observed-cluster.ts';
 import type { StoredMember } from '../store/records.ts';
 import type { FleetStore } from '../store/store.ts';
@@ -28,11 +32,14 @@ const LOOK_MS = 500;
 const FIRST_PROBE_MS = 300;
 const SETTLE_MS = 8000;
 const SETTLE_STEP_MS = 10;
+const RELAYED_INTERVAL_MS = 60_000;
+const RELAYED_RETRY_MS = 10_000;
 
 export interface PortProbesParts {
   readonly store: FleetStore;
   readonly observations: Pick<Observations, 'node'>;
   readonly accessOf: (clusterId: string) => AccessFiles;
+  readonly ways: Pick<ClientWays, 'fromHost'>;
   readonly log: Logger;
   readonly clock: () => number;
 }
@@ -40,30 +47,35 @@ export interface PortProbesParts {
 export class PortProbes {
   readonly #parts: PortProbesParts;
   readonly #probers = new Map<string, Prober>();
+  readonly #relayed = new Map<string, Prober>();
   readonly #contexts = new Map<string, { readonly texts: string; readonly context: tls.SecureContext }>();
   readonly #sockets = new Set<tls.TLSSocket>();
   readonly #timer = setInterval(() => this.#look(), LOOK_MS).unref();
-  #turn = 0;
-  #isStopped = false;
+  readonly #stopped = new AbortController();
+  #lookedAtMs = 0;
 
   constructor(parts: PortProbesParts) {
     this.#parts = parts;
   }
 
   stop(): void {
-    this.#isStopped = true;
+    this.#stopped.abort();
     clearInterval(this.#timer);
     for (const socket of this.#sockets) socket.destroy();
   }
 
-  paths(clusterId: string): ProbedPath[] {
-    return this.#probers.get(clusterId)?.paths ?? [];
+  paths(clusterId: string): ConsolePath[] {
+    const relayed = this.#relayed.get(clusterId)?.paths.filter(({ state }) => state === 'ok' || isBroken(state)) ?? [];
+    return (this.#probers.get(clusterId)?.paths ?? []).map((path) => {
+      const other = path.state === 'notWatched' && relayed.find(({ memberSlot }) => memberSlot === path.memberSlot);
+      return other ? { ...other, isThroughSsh: true } : path;
+    });
   }
 
   /** Resolves when the paths to the nodes that have reported have a result. An engine that has just started has none. */
   async settle(): Promise<void> {
     const startedAtMs = performance.now();
-    while (!this.#isStopped) {
+    while (!this.#stopped.signal.aborted) {
       this.#look();
       const waitedMs = performance.now() - startedAtMs;
       const isOpen = ({ isInDoubt }: Prober) =>
@@ -75,22 +87,24 @@ export class PortProbes {
 
   /** Returns the member slots to which the paths led. */
   unwatchBroken(clusterId: string): number[] {
-    return this.#probers.get(clusterId)?.unwatchBroken() ?? [];
+    return [this.#probers, this.#relayed].flatMap((probers) => probers.get(clusterId)?.unwatchBroken() ?? []);
   }
 
   #look(): void {
     const { store, log } = this.#parts;
-    const turn = Math.floor(performance.now() / PROBE_INTERVAL_MS);
-    const isNewTurn = turn !== this.#turn;
-    this.#turn = turn;
+    const [beforeMs, nowMs] = [this.#lookedAtMs, performance.now()];
+    this.#lookedAtMs = nowMs;
+    const isNew = (intervalMs: number) => Math.floor(nowMs / intervalMs) !== Math.floor(beforeMs / intervalMs);
+    const isNewTurn = isNew(PROBE_INTERVAL_MS);
     try {
       const clusterIds = store.listClusters().map(({ clusterId }) => clusterId);
-      for (const kept of [this.#probers, this.#contexts])
+      for (const kept of [this.#probers, this.#relayed, this.#contexts])
         for (const known of kept.keys()) if (!clusterIds.includes(known)) kept.delete(known);
       for (const clusterId of clusterIds) {
         const prober = this.#proberOf(clusterId);
         const targets = store.listMembers(clusterId).map((member) => this.#targetOf(member, prober));
         prober.look(targets, () => isNewTurn);
+        this.#relayedProberOf(clusterId).look(this.#toRelay(clusterId, targets), () => isNew(RELAYED_INTERVAL_MS));
         if (isNewTurn) this.#noteBroken(clusterId);
       }
     } catch (error) {
@@ -105,6 +119,28 @@ export class PortProbes {
     if (isFresh && seen.sample !== null) return { ...member, counts: seen.sample.believedLeader ? 'always' : 'skip' };
     const mayRun = !isFresh || seen.service.state === 'running';
     return { ...member, counts: mayRun && prober.isWatched(member) ? 'ifOk' : 'skip' };
+  }
+
+  #toRelay(clusterId: string, targets: readonly ProbeTarget[]): ProbeTarget[] {
+    if (this.#parts.store.getCluster(clusterId)?.lifecycle !== 'provisioned') return [];
+    const closed = this.#proberOf(clusterId).paths.filter(({ state }) => state === 'notWatched');
+    return targets.filter(
+      ({ memberSlot, counts }) => counts === 'always' && closed.some((path) => path.memberSlot === memberSlot),
+    );
+  }
+
+  #relayedProberOf(clusterId: string): Prober {
+    const prober =
+      this.#relayed.get(clusterId) ??
+      new Prober({
+        call: (target) => this.#callThroughSsh(clusterId, target),
+        nowMs: () => performance.now(),
+        retryMs: RELAYED_RETRY_MS,
+        watched: [],
+        onWatched: () => undefined,
+      });
+    this.#relayed.set(clusterId, prober);
+    return prober;
   }
 
   #proberOf(clusterId: string): Prober {
@@ -131,20 +167,30 @@ export class PortProbes {
   #noteBroken(clusterId: string): void {
     const { store, clock, log } = this.#parts;
     try {
-      if (!this.#isStopped && store.getCluster(clusterId) !== null)
+      if (!this.#stopped.signal.aborted && store.getCluster(clusterId) !== null)
         noteBrokenPaths(store, { clusterId, paths: this.paths(clusterId), nowUnixMs: clock() });
     } catch (error) {
       log.warn({ err: error }, 'broken client ports not stored');
     }
   }
 
-  async #call(clusterId: string, { address, clientPort }: ProbeTarget): ReturnType<typeof probeOver> {
+  /** A relay that does not open may be SSH's fault, so it says nothing about the port. */
+  async #callThroughSsh(clusterId: string, target: ProbeTarget): ReturnType<typeof probeOver> {
+    const { store, ways } = this.#parts;
+    const cluster = store.getCluster(clusterId);
+    const member = store.listMembers(clusterId).find(({ nodeId }) => nodeId === target.nodeId);
+    if (cluster === null || member === undefined || this.#contextOf(clusterId) === null) return null;
+    const relay = await ways.fromHost(cluster, member, this.#stopped.signal).catch(() => null);
+    return relay && this.#call(clusterId, target, relay.stream).finally(() => relay.stream.destroy());
+  }
+
+  async #call(clusterId: string, { address, clientPort }: ProbeTarget, through?: Duplex): ReturnType<typeof probeOver> {
     const secureContext = this.#contextOf(clusterId);
     if (secureContext === null) return null;
     const timeoutMs = probeTimeoutMs(this.#parts.store.getCluster(clusterId)?.electionTimeoutMs ?? 0);
     const socket = tls.connect({
       host: address,
-      port: clientPort,
+      ...(through ? { socket: through } : { port: clientPort }),
       secureContext,
       ALPNProtocols: ['h2'],
       servername: PROBE_SERVER_NAME,
@@ -153,7 +199,7 @@ export class PortProbes {
     this.#sockets.add(socket);
     const result = await probeOver(socket, { isTls: true, timeoutMs });
     this.#sockets.delete(socket);
-    return this.#isStopped ? null : result;
+    return this.#stopped.signal.aborted ? null : result;
   }
 
   /** null: this console has no certificate for clients, or the files are being replaced. */

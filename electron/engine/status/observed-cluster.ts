@@ -7,9 +7,9 @@
 import type { ClusterSettings } from '../../../cluster-node/contract/cluster-settings.ts';
 import type { Generation } from '../../../cluster-node/contract/generation.ts';
 import type { MemberAddress } from '../../../cluster-node/contract/node-config.ts';
-import type { ProbedPath } from '../../../cluster-node/contract/probes.ts';
 import type { NodeSample, ServiceState } from '../../../cluster-node/contract/sample.ts';
 import type { Labelled } from '../../contract/labels.ts';
+import type { ConsolePath } from '../../contract/client-service.ts';
 import type { ClusterView, Failure, FaultView, HostFacts } from '../../contract/model.ts';
 import type { KeysState } from './keys-state.ts';
 
@@ -113,7 +113,7 @@ export interface ObservedCluster {
   /** Since when the leader has its current ballot, on the engine's clock. null: unknown. */
   readonly leaderSinceUnixMs: number | null;
   /** The paths from this console to the client ports. */
-  readonly consoleProbes?: readonly ProbedPath[];
+  readonly consoleProbes?: readonly ConsolePath[];
   /** This console is creating the cluster. */
   readonly isNew?: boolean;
   /** When the first certificate expires. null: unknown. */

@@ -30,8 +30,8 @@ export function ClientPorts({ cluster: { clusterId, nodes, clients, health } }: 
   if (clients === undefined) return null;
   const voters = nodes.filter(({ standing }) => standing === 'voter');
   const callers = [...voters, { memberSlot: CONSOLE_SLOT, name: 'this console' }];
-  const stateOf = (from: number, to: number) =>
-    (reached ? clients.paths : []).find((path) => path.from === from && path.to === to)?.state;
+  const pathOf = (from: number, to: number) =>
+    (reached ? clients.paths : []).find((path) => path.from === from && path.to === to);
   return (
     <Card title="Client ports" aside="a new connection and a read, every few seconds">
       <div className="overflow-x-auto">
@@ -50,7 +50,7 @@ export function ClientPorts({ cluster: { clusterId, nodes, clients, health } }: 
                   </span>
                 </th>
                 {voters.map(({ memberSlot: to }) => (
-                  <PathCell key={to} state={stateOf(from, to) ?? (from === to ? null : 'untried')} />
+                  <PathCell key={to} {...(pathOf(from, to) ?? { state: from === to ? null : 'untried' })} />
                 ))}
               </tr>
             ))}
@@ -71,7 +71,7 @@ export function ClientPorts({ cluster: { clusterId, nodes, clients, health } }: 
 }
 
 /** null: a node that has peers does not call itself. */
-function PathCell({ state }: { state: PathState | null }) {
+function PathCell({ state, isThroughSsh }: { state: PathState | null; isThroughSsh?: boolean | undefined }) {
   const shape = 'h-8 min-w-20 rounded-md border border-line px-2 text-center text-xs whitespace-nowrap';
   if (state === null) return <td className={cn(shape, 'border-transparent text-faint')}>–</td>;
   const look = cn(
@@ -79,5 +79,10 @@ function PathCell({ state }: { state: PathState | null }) {
     state === 'untried' && 'hatched text-unknown',
     state === 'notWatched' && 'border-dashed text-faint',
   );
-  return <td className={cn(shape, look)}>{words[state]}</td>;
+  return (
+    <td className={cn(shape, look)}>
+      {words[state]}
+      {isThroughSsh && ' through SSH'}
+    </td>
+  );
 }

@@ -6,11 +6,11 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { Random } from '../../../../cluster-node/basics/random.ts';
-import type { DrillFigures } from '../../../contract/drills.ts';
+import type { DrillFigures, DrillReport } from '../../../contract/drills.ts';
 import type { KeyState, KeyValueOutput } from '../../checker/key-value.ts';
 import { EtcdCallError } from '../../etcd/call-error.ts';
 import { EtcdClient, rangeOfPrefix } from '../../etcd/client.ts';
-import type { EtcdEndpoint } from '../../etcd/grpc-channel.ts';
+import type { EtcdEndpoint, Route } from '../../etcd/open-session.ts';
 import { askKey, callErrorOf, type ProbeInput, stateOf } from './ask-key.ts';
 import { CallHistory, type FinalRead, isWrite } from './call-history.ts';
 import { CALL_TIMEOUT_MS, thinkMs, WRITER_CALLS, WRITERS } from './load.ts';
@@ -23,6 +23,8 @@ const RETRY_MS = 100;
 
 export interface ProbedNode extends EtcdEndpoint {
   readonly name: string;
+  /** null: no client has connected to it. */
+  readonly routeTaken: () => Route | null;
 }
 
 interface ProbeOptions {
@@ -36,6 +38,7 @@ interface ProbeOptions {
 }
 
 interface Connections {
+  readonly node: ProbedNode;
   readonly writing: EtcdClient;
   readonly reading: EtcdClient;
   /** The number of this node's reader in the history. */
@@ -76,12 +79,21 @@ export class Probe {
   useNodes(nodes: readonly ProbedNode[]): void {
     this.#nodes = nodes.map((node) => {
       const connections = this.#opened.get(node.name) ?? {
+        node,
         writing: new EtcdClient(node, WRITER_TIMEOUTS),
         reading: new EtcdClient(node, READER_TIMEOUTS),
         reader: this.#history.addClient(`reader at ${node.name}`),
       };
       this.#opened.set(node.name, connections);
       return connections;
+    });
+  }
+
+  /** How the clients have reached each node. A node that they never reached is left out. */
+  get ways(): NonNullable<DrillReport['clientWays']> {
+    return [...this.#opened.values()].flatMap(({ node: { name, routeTaken } }) => {
+      const route = routeTaken();
+      return route === null ? [] : { node: name, way: route === 'tunnel' ? 'ssh' : 'direct' };
     });
   }
 

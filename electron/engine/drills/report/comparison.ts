@@ -1,6 +1,6 @@
 /** Compares a run's figures with the simulator's prediction and with the last run of the same drill. */
 
-import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
+import { formatDuration, listed } from '../../../../cluster-node/contract/wording.ts';
 import { type DrillPage, type DrillReport, verdictWords } from '../../../contract/drills.ts';
 
 type Compared = Pick<NonNullable<DrillReport['previous']>, 'verdict' | 'figures'>;
@@ -26,12 +26,23 @@ export function comparisonOf(report: DrillReport): DrillPage['comparison'] {
     head: ['figure', ...columns.keys()],
     rows: Object.entries(rows).map(([name, cellOf]) => [name].concat([...columns.values()].map(cellOf))),
     notes: [
+      ...sayWays(report),
       previous === null
         ? 'There is no earlier report of this drill on this cluster.'
         : `The last run was ${previous.operationId} at ${moment(previous.startedAtUnixMs)}, with seed ${previous.seed}${previous.isSameFile ? '' : ' and another version of the file'}.`,
       ...(typeof prediction === 'string' ? [`There is no prediction. ${prediction}`] : prediction.limits),
     ],
   };
+}
+
+function sayWays({ clientWays = [] }: DrillReport): string[] {
+  const by = (wanted: 'direct' | 'ssh') => clientWays.filter(({ way }) => way === wanted).map(({ node }) => node);
+  const [direct, relayed] = [by('direct'), by('ssh')];
+  if (relayed.length === 0) return direct.length === 0 ? [] : ['The clients connected directly to the client ports.'];
+  const others = direct.length === 0 ? '' : `, and directly to ${listed(direct)}`;
+  return [
+    `The clients went through SSH to ${listed(relayed)}${others}. Their times include SSH, and they did not pass the network that your own clients use.`,
+  ];
 }
 
 export function moment(unixMs: number): string {

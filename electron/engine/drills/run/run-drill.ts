@@ -86,7 +86,7 @@ async function runSteps(running: Running, run: OperationRun) {
     if (cause instanceof Ended && commonest)
       return new Ended(
         'aborted',
-        `${cause.message}. No step was done. Check that this computer reaches the nodes' client ports: ${commonest.text}`,
+        `${cause.message}. No step was done. Check that this computer reaches the nodes' client ports or their hosts: ${commonest.text}`,
       );
     if (cause instanceof Ended) return cause;
     const { host, message, nextStep, remedies } = failureOf(cause);

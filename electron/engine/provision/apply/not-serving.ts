@@ -59,7 +59,7 @@ function whenNotConnected({ cluster, node }: { cluster: string; node: string }, 
       renew,
     );
   return advice(
-    "Check that this computer reaches the client port, which a firewall may block, and read the node's log.",
+    "Check that the client port is open to this computer or to the node's own host, since a firewall may block it, and read the node's log.",
     { kind: 'showLog', cluster, node },
   );
 }

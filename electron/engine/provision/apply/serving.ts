@@ -2,15 +2,16 @@
  * Checks whether a cluster works: first, a majority must report the same leader. Then a write through one node must
  * be readable through all of them.
  */
-import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
+
 import { randomBytes } from 'node:crypto';
+import { formatDuration, listed } from '../../../../cluster-node/contract/wording.ts';
 import { wayToRenew } from '../../../contract/certificates.ts';
 import type { Remedy } from '../../../contract/remedies.ts';
 import type { ServicePort } from '../../actions/node-port.ts';
 import { EtcdCallError } from '../../etcd/call-error.ts';
 import { EtcdClient } from '../../etcd/client.ts';
 import { FailureError } from '../../failures/failure.ts';
-import type { ClientWay } from '../../hosts/client-ways.ts';
+import type { KeptWay } from '../../hosts/client-ways.ts';
 import type { StepResult } from '../../operations/operations.ts';
 import { advice, asNextStep, joined } from '../../status/advice.ts';
 import type { ClusterStatus, MemberStatus } from '../../status/cluster-status.ts';
@@ -80,7 +81,7 @@ function noQuorum(status: ClusterStatus): FailureError {
  * refused, the deletion shows that writes are decided.
  */
 export async function verifyServing(
-  ways: readonly ClientWay[],
+  ways: readonly KeptWay[],
   { cluster, keys }: ClusterStatus,
   signal: AbortSignal,
 ): Promise<StepResult> {
@@ -109,11 +110,17 @@ export async function verifyServing(
     await persist({ member: first.member, ...trying }, () => remove(first.client));
     isRemoved = true;
     const how = refusal === null ? 'written once' : 'the quota or an alarm refuses puts; deleted once';
-    return { state: 'succeeded', detail: `${how}, read on ${each}` };
+    return { state: 'succeeded', detail: `${how}, read on ${each}${sayRelayed(ways)}` };
   } finally {
     if (!isRemoved) await Promise.any(clients.map(({ client }) => remove(client))).catch(() => undefined);
     for (const { client } of clients) client.close();
   }
+}
+
+/** A firewall that keeps this computer out may keep the clients out too, so the operator is told. */
+function sayRelayed(ways: readonly KeptWay[]): string {
+  const names = ways.filter(({ routeTaken }) => routeTaken() === 'tunnel').map(({ member }) => member.name);
+  return names.length === 0 ? '' : `; through SSH to ${listed(names)}, since this computer has no direct way`;
 }
 
 /** null: it was written. */

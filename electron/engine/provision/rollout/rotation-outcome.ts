@@ -7,13 +7,12 @@ import type { KeysCondition } from '../../certificates/next-round.ts';
 import { endOf, isDue } from '../../certificates/validity.ts';
 import { EtcdCallError } from '../../etcd/call-error.ts';
 import { EtcdClient } from '../../etcd/client.ts';
-import type { EtcdEndpoint } from '../../etcd/grpc-channel.ts';
+import type { EtcdEndpoint } from '../../etcd/open-session.ts';
 import { FailureError, failureOf } from '../../failures/failure.ts';
 import type { StepResult } from '../../operations/operations.ts';
 import { type Advice, advice, asNextStep, joined, remediesOf, seeLog, textOf } from '../../status/advice.ts';
 import { type ClusterStatus, isServing } from '../../status/cluster-status.ts';
 import { asSentence } from '../../status/wording.ts';
-import { endpointOf } from '../../store/records.ts';
 import { stepName } from '../apply/host-apply.ts';
 import { fingerprintOf } from '../record/cluster-record.ts';
 import { allHosts } from './all-hosts.ts';
@@ -63,10 +62,10 @@ export async function reportRotation(done: Done): Promise<string> {
 
 /** Needs no quorum and no right to write: any answer shows that both sides accept each other's certificates. */
 async function connect({ parts, cluster }: Done, { member, host }: NodeOnHost, tls: ConsoleTls): Promise<StepResult> {
-  const endpoint = endpointOf(member);
-  if ((await whyNotConnected({ endpoint, tls })) === null) return { state: 'succeeded', detail: endpoint };
-  const reason = await whyNotConnected(parts.ways.fromHost(cluster, member, tls));
-  if (reason === null) return { state: 'succeeded', detail: `${endpoint}, from its host but not from this computer` };
+  const way = parts.ways.toPort(cluster, member, tls);
+  const reason = await whyNotConnected(way);
+  const where = way.routeTaken() === 'tunnel' ? ', from its host but not from this computer' : '';
+  if (reason === null) return { state: 'succeeded', detail: `${way.endpoint}${where}` };
   throw new FailureError({
     kind: 'notServing',
     host: host.name,
