@@ -194,9 +194,10 @@ export class SynodNode {
 
   async open(): Promise<void> {
     const { recovered, storage, snapshots, eventLog, admin, logger } = this.#parts;
-    const { address: host, clientPort, peerPort } = this.#self;
+    const { clientPort, peerPort } = this.#self;
+    const { peer, client: host } = this.#parts.loaded.listen;
     this.#links.expectAt(this.#state.machine.admin.places);
-    await explainListen({ purpose: 'peer', host, port: peerPort }, this.#links.transport.open());
+    await explainListen({ purpose: 'peer', host: peer, port: peerPort }, this.#links.transport.open(peer));
     await explainListen(
       { purpose: 'client', host, port: clientPort },
       this.#clients.listen({ host, port: clientPort }).then(() => undefined),

@@ -75,7 +75,7 @@ async function start(loaded: LoadedConfig, hooks: ProcessHooks): Promise<SynodNo
   const eventLog = new EventLog({ logger, meters, nameOf: (member) => membership.nameOf(member) });
   const alarms = new Alarms(eventLog);
   followCertificates(loaded, { alarms, logger });
-  void new AddressWatch(self.address, alarms).follow();
+  void new AddressWatch([self.address, loaded.listen.peer, loaded.listen.client], alarms).follow();
   const diskEvents: DiskEvents = new EventEmitter();
   const storage = await openStorage({
     dataDir,

@@ -1,6 +1,7 @@
 /** etcdserverpb.Cluster: lists and changes the members. A new member is always a learner, so adding one cannot cost the quorum. */
 import type { ConfigurationChange, Member } from '../contract/configuration.ts';
 import * as pb from '../contract/etcd/rpc.ts';
+import { clientEndpointOf, withPort } from '../contract/node-addresses.ts';
 import { memberAddressSchema } from '../contract/node-config.ts';
 import { rootOnly } from '../machine/admin/rights.ts';
 import { etcdErrors, grpcCode, memberErrors } from '../machine/errors.ts';
@@ -119,12 +120,11 @@ function isAt(member: Member, { address, peerPort }: Endpoint): boolean {
 }
 
 function etcdMember(member: Member, clientScheme: 'http' | 'https'): pb.Member {
-  const host = member.address.includes(':') ? `[${member.address}]` : member.address;
   return {
     ID: memberIdOf(member.nodeId),
     name: member.name,
-    peerURLs: [`https://${host}:${member.peerPort}`],
-    clientURLs: [`${clientScheme}://${host}:${member.clientPort}`],
+    peerURLs: [`https://${withPort(member.address, member.peerPort)}`],
+    clientURLs: [`${clientScheme}://${clientEndpointOf(member)}`],
     isLearner: member.role === 'learner',
   };
 }

@@ -21,6 +21,10 @@ export const labelValueSchema = z
   .string()
   .regex(/^[a-z0-9][a-z0-9._-]{0,31}$/, 'a value has 1 to 32 lower-case letters, digits, ".", "_" or "-"');
 
+export const MOST_TLS_SANS = 32;
+/** Lower case. A last label of digits alone is a mistyped IP address, and clients refuse a wildcard such as `*.com`. */
+const DNS_NAME = /^(\*\.(?=.*\.))?((?!-)[a-z0-9_-]{1,63}(?<!-)\.)*(?!\d+$|-)[a-z0-9-]{1,63}(?<!-)$/;
+
 const autoCompactionSchema = z.discriminatedUnion('mode', [
   z.object({
     mode: z.literal('periodic'),
@@ -53,7 +57,7 @@ export const clusterSettingsSchema = z.object({
   /** Serves health and metrics in plain HTTP, without client certificates. Absent: off. */
   listenMetrics: z
     .object({
-      /** Absent: the node's own address. */
+      /** Absent: where the node listens for clients. */
       address: z.enum(listenAddresses).optional(),
       port: z.number().int().min(1024).max(65535),
     })
@@ -66,6 +70,12 @@ export const clusterSettingsSchema = z.object({
   maxConnections: z.number().int().min(64).max(60_000).optional(),
   /** The leader should be on a host whose label `site` has this value. Absent: anywhere. */
   leaderSite: labelValueSchema.optional(),
+  /** Further names and IP addresses in the certificates that nodes show to clients, such as a load balancer's. */
+  tlsSans: z
+    .array(z.union([z.ipv4(), z.ipv6(), z.string().max(253).regex(DNS_NAME)]))
+    .min(1)
+    .max(MOST_TLS_SANS)
+    .optional(),
 });
 export type ClusterSettings = z.infer<typeof clusterSettingsSchema>;
 
@@ -75,7 +85,7 @@ export const DEFAULT_WATCH_PROGRESS_MS = 600_000;
 /** What a cluster is created with, unless the operator chooses otherwise. */
 export const newClusterSettings: ClusterSettings = { autoCompaction: { mode: 'periodic', retentionMs: HOUR_MS } };
 
-/** Where the node at `nodeAddress` serves health and metrics without certificates. null: nowhere. */
+/** Where the node that listens for clients at `nodeAddress` serves health and metrics without certificates. null: nowhere. */
 export function metricsListenerOf(
   settings: ClusterSettings | undefined,
   nodeAddress: string,

@@ -22,11 +22,20 @@ export const memberAddressSchema = z.object({
   nodeId: z.string().regex(/^n-[a-z0-9]{8}$/),
   /** For people, unique in the cluster: "node-1". */
   name: z.string().regex(/^[a-z0-9][a-z0-9-]{0,31}$/),
+  /** Where peers reach it. */
   address: hostAddressSchema,
   peerPort: port,
   clientPort: port,
+  /** Where clients reach it. Absent: at `address`. */
+  clientAddress: hostAddressSchema.optional(),
 });
 export type MemberAddress = z.infer<typeof memberAddressSchema>;
+
+/** What a node binds its ports to, if not to the addresses at which others reach it. See `listenAddressesOf`. */
+export const listeningSchema = z.object({
+  listenPeer: hostAddressSchema.optional(),
+  listenClient: hostAddressSchema.optional(),
+});
 
 export const nodeConfigSchema = z
   .object({
@@ -47,6 +56,7 @@ export const nodeConfigSchema = z
      * log.
      */
     contacts: z.array(memberAddressSchema).max(63).default([]),
+    ...listeningSchema.shape,
     /** The log and everything that must survive. */
     dataDir: filePath,
     /** Written by the node at its first start, outside of `dataDir`: an empty data folder is lost data from then on. */
@@ -87,7 +97,8 @@ export const nodeConfigSchema = z
       .default(null),
     /** Has no effect. Earlier releases wrote it, and a file without it would count as changed on every host. */
     leaseReads: z.null().default(null).catch(null),
-    ...clusterSettingsSchema.shape,
+    // Names are only in the certificates, so changing them restarts no node.
+    ...clusterSettingsSchema.omit({ tlsSans: true }).shape,
     /** This node's host is in `leaderSite`. The others learn that from this node, so their files do not depend on it. */
     isInLeaderSite: z.boolean().optional(),
   })

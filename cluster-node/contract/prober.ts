@@ -7,6 +7,7 @@ const NOT_WATCHED_RETRY_MS = 60_000;
 export interface ProbeTarget {
   readonly memberSlot: number;
   readonly nodeId: string;
+  /** Where clients reach the node. */
   readonly address: string;
   readonly clientPort: number;
   /** `skip`: the node is down or has no leader. `ifOk`: nothing is known of it, so only a success tells something. */

@@ -105,9 +105,8 @@ export class Transport {
   }
 
   /** Listens, then starts to connect. Rejects with the system's error if the port is unavailable. */
-  async open(): Promise<void> {
-    const { address, peerPort } = this.#options.self;
-    await this.#server.listen({ host: address, port: peerPort });
+  async open(host = this.#options.self.address): Promise<void> {
+    await this.#server.listen({ host, port: this.#options.self.peerPort });
     this.#isOpen = true;
     this.#connect();
   }

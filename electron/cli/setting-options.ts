@@ -20,6 +20,7 @@ const options: Readonly<Record<SettingName, { readonly flag: string; readonly va
   maxRequestBytes: { flag: '--max-request-bytes', value: '<size>' },
   maxConnections: { flag: '--max-connections', value: '<number>' },
   leaderSite: { flag: '--leader-site', value: '<site>' },
+  tlsSans: { flag: '--tls-san', value: '<names>' },
 };
 
 /** Each option holds the change that it asks for. */
@@ -32,7 +33,8 @@ export type SettingOptions = Partial<
     | 'maxTxnOps'
     | 'maxRequestBytes'
     | 'maxConnections'
-    | 'leaderSite',
+    | 'leaderSite'
+    | 'tlsSan',
     SettingsChange
   >
 >;
@@ -40,10 +42,11 @@ export type SettingOptions = Partial<
 /** `defaults` are only shown in the help. */
 export function addSettingOptions(command: Command, defaults?: ClusterSettings): Command {
   for (const name of settingNames) {
-    const { meaning, forms, show } = settingTexts[name];
+    const { meaning, forms, show, isList } = settingTexts[name];
     const help = `${meaning}: ${forms}${defaults ? ` (default: ${show(defaults)})` : ''}`;
-    command.option(`${options[name].flag} ${options[name].value}`, help, (text: string) => {
-      const change = readSetting(name, text);
+    command.option(`${options[name].flag} ${options[name].value}`, help, (text: string, before?: SettingsChange) => {
+      // A list grows with each use of its option.
+      const change = readSetting(name, isList && before ? `${show(changedSettings({}, before))},${text}` : text);
       if (typeof change === 'string') throw new InvalidArgumentError(`${change}.`);
       return change;
     });
@@ -61,6 +64,7 @@ export function settingsChangeOf(given: SettingOptions): SettingsChange {
     ...given.maxRequestBytes,
     ...given.maxConnections,
     ...given.leaderSite,
+    ...given.tlsSan,
   };
 }
 

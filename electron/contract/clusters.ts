@@ -12,6 +12,7 @@ import {
 } from './adoption.ts';
 import { call } from './call.ts';
 import { rotateOrderSchema } from './certificates.ts';
+import { hostNetworkSchema } from './host-network.ts';
 import { membersChangeSchema, membersPreviewSchema } from './members.ts';
 import { clusterIdSchema, folderSchema, hostIdSchema, nameSchema, placeSchema } from './model.ts';
 import { startedSchema } from './operations.ts';
@@ -28,6 +29,7 @@ export const clusterPlanSchema = z.object({
       host: z.string(),
       nodeName: z.string(),
       address: z.string(),
+      ...hostNetworkSchema.omit({ peerAddress: true }).shape,
       peerPort: z.number().int(),
       clientPort: z.number().int(),
     }),

@@ -2,6 +2,7 @@
 import * as z from 'zod';
 import { givenAddressSchema } from './address.ts';
 import { call } from './call.ts';
+import { networkChangeSchema } from './host-network.ts';
 import { givenJumpsSchema, hostAuthSchema, transportSchema } from './login.ts';
 import { hostAddressSchema, hostIdSchema, hostViewSchema, operationIdSchema } from './model.ts';
 import { remediesSchema } from './remedies.ts';
@@ -19,6 +20,7 @@ export const hostChangeSchema = z.object({
   alias: z.string().min(1).max(253).nullable().optional(),
   via: givenJumpsSchema.nullable().optional(),
   transport: transportSchema.optional(),
+  ...networkChangeSchema.shape,
   /** Password or passphrase for the new login. The engine keeps it in memory only. */
   secret: z.string().min(1).optional(),
   /** Expected host key, when none is known yet. A key that differs from a known one is refused anyway. */
@@ -38,6 +40,8 @@ export const hostChangePreviewSchema = z.object({
   remedies: remediesSchema,
   /** Writes stop while the change is made. */
   stopsWrites: z.boolean(),
+  /** Absent: the engine is of an earlier release. */
+  restartsNodes: z.boolean().optional(),
 });
 export type HostChangePreview = z.infer<typeof hostChangePreviewSchema>;
 

@@ -12,6 +12,7 @@ import { clusterKeysViewSchema } from './certificates.ts';
 import { clientsViewSchema } from './client-service.ts';
 import { cautionSchema, diagnosisSchema } from './diagnoses.ts';
 import type { FailureKind } from './failure-kinds.ts';
+import { givenNetworkSchema, hostNetworkSchema } from './host-network.ts';
 import { labelsSchema } from './labels.ts';
 import { givenJumpsSchema, hostAuthSchema, jumpsSchema, transportSchema } from './login.ts';
 import { remediesSchema } from './remedies.ts';
@@ -72,10 +73,12 @@ export const hostAddressSchema = z.object({
   transport: transportSchema.default('builtin'),
   /** Such as its rack and site. Missing: none. */
   labels: labelsSchema.optional(),
+  ...hostNetworkSchema.shape,
 });
 export const givenHostSchema = hostAddressSchema.extend({
   address: givenAddressSchema,
   via: givenJumpsSchema.nullable().default(null),
+  ...givenNetworkSchema.shape,
 });
 /** The input type: fields with a default are optional. */
 export type NewHost = z.input<typeof hostAddressSchema>;
@@ -147,7 +150,9 @@ export const nodeViewSchema = z.object({
   /** Its role in the newest configuration that any node reports. `outside`: not yet a member, or no longer. */
   standing: z.enum(['voter', 'learner', 'outside']),
   hostId: hostIdSchema,
+  /** Where peers reach it. The next three are as in `NodeAddresses`. */
   address: z.string(),
+  ...hostNetworkSchema.omit({ peerAddress: true }).shape,
   peerPort: z.number().int(),
   clientPort: z.number().int(),
   /** Missing: the standard folder. */

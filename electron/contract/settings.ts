@@ -8,6 +8,7 @@ import {
   DEFAULT_TXN_OPS,
   DEFAULT_WATCH_PROGRESS_MS,
   listenAddresses,
+  MOST_TLS_SANS,
 } from '../../cluster-node/contract/cluster-settings.ts';
 import { readDuration, readSize, type Unreadable } from './quantities.ts';
 
@@ -25,6 +26,7 @@ export const settingsChangeSchema = z.strictObject({
   maxRequestBytes: shape.maxRequestBytes.nullish(),
   maxConnections: shape.maxConnections.nullish(),
   leaderSite: shape.leaderSite.nullish(),
+  tlsSans: shape.tlsSans.nullish(),
 });
 export type SettingsChange = z.infer<typeof settingsChangeSchema>;
 
@@ -45,7 +47,9 @@ interface SettingText {
   /** What may be typed. */
   readonly forms: string;
   /** Gets lower-case text without spaces. The schema checks the result. */
-  readonly read: (text: string) => Unreadable | number | string | Record<string, unknown> | null;
+  readonly read: (text: string) => Unreadable | number | string | Record<string, unknown> | string[] | null;
+  /** Spaces separate its items, like commas. */
+  readonly isList?: true;
   readonly show: (settings: ClusterSettings) => string;
 }
 
@@ -128,15 +132,33 @@ export const settingTexts: Readonly<Record<SettingName, SettingText>> = {
     read: (text) => (text === 'off' ? null : text.toLowerCase().replace(/^site=/, '')),
     show: ({ leaderSite = 'off' }) => leaderSite,
   },
+  tlsSans: {
+    label: 'Further names',
+    meaning: "names under which clients also reach the nodes, such as a load balancer's",
+    forms: `up to ${MOST_TLS_SANS} host names or IP addresses without ports, separated by commas, or none`,
+    isList: true,
+    read: (text) => {
+      const names = text
+        .toLowerCase()
+        .split(',')
+        .filter((name) => name !== '');
+      if (names.includes('none')) return names.length === 1 ? null : [];
+      return [...new Set(names.map((name) => name.replace(/^\[(.*)\]$/, '$1').replace(/\.$/, '')))].toSorted();
+    },
+    show: ({ tlsSans = ['none'] }) => tlsSans.join(','),
+  },
 };
 
 /** The change that the text asks for, or what is wrong with the text. */
 export function readSetting(name: SettingName, text: string): SettingsChange | string {
-  const { read, forms } = settingTexts[name];
+  const { read, forms, isList } = settingTexts[name];
   // A final M keeps its case: in a duration it may mean months.
-  const value = read(text.replace(/\s/g, '').replace(/[^M]|M(?!$)/g, (letter) => letter.toLowerCase()));
+  const value = read(text.replace(/\s/g, isList ? ',' : '').replace(/[^M]|M(?!$)/g, (letter) => letter.toLowerCase()));
   const cause =
-    typeof value === 'object' && (value?.kind === 'ambiguous' || value?.kind === 'unknownUnit') && value.message;
+    typeof value === 'object' &&
+    !Array.isArray(value) &&
+    (value?.kind === 'ambiguous' || value?.kind === 'unknownUnit') &&
+    value.message;
   return (
     settingsChangeSchema.safeParse({ [name]: value }).data ?? (typeof cause === 'string' ? cause : `give ${forms}`)
   );

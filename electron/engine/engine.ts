@@ -52,6 +52,7 @@ import { labLayout } from './lab/lab-state.ts';
 import { LiveFleet } from './live-fleet.ts';
 import { operationHandlers } from './operations/operation-calls.ts';
 import { Operations } from './operations/operations.ts';
+import { closedPathsTo } from './preflight/new-address.ts';
 import { preflightHandlers } from './preflight/preflight-calls.ts';
 import { Runtimes } from './provision/apply/runtimes.ts';
 import { Seeds } from './provision/apply/seeds.ts';
@@ -247,7 +248,12 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
     fleet: fleetHandlers(fleet),
     hosts: {
       ...hostHandlers({ ...hostParts, forgetNodesOn: (...about) => clusters.forgetNodesOn(...about) }),
-      ...hostChangeHandlers({ ...hostParts, clusters, nodes }),
+      ...hostChangeHandlers({
+        ...hostParts,
+        clusters,
+        nodes,
+        closedPathsTo: (...to) => closedPathsTo(hostParts, ...to),
+      }),
       ...inventoryHandlers({ targets: hosts.targets, world }),
       ...preflightHandlers(hostParts),
     },

@@ -3,6 +3,7 @@ import { SelectField, TextField } from '../../ui/field.tsx';
 import { nameProblem } from '../field-problems.ts';
 import { PortField } from '../port-field.tsx';
 import { addressProblem, type LoginForm } from './login-form.ts';
+import { NetworkFields } from './network-fields.tsx';
 import { transports, ViaField } from './way-fields.tsx';
 
 export function LoginFields({
@@ -62,6 +63,9 @@ export function LoginFields({
       <SelectField className="col-span-6" label="SSH client" {...typed('transport')} options={transports} />
       <div className="col-span-6">
         <ViaField value={form.via} onChange={(via) => onChange({ via })} />
+      </div>
+      <div className="col-span-6">
+        <NetworkFields form={form} onChange={onChange} />
       </div>
     </div>
   );

@@ -4,6 +4,7 @@ import { useState } from 'react';
 import type { HostView, NewHost as Login } from '../../../electron/contract/model.ts';
 import { LoginFields } from '../../actions/hosts/login-fields.tsx';
 import { blankLogin, loginOf } from '../../actions/hosts/login-form.ts';
+import { blankNetwork } from '../../actions/hosts/network-fields.tsx';
 import { useHosts } from '../../live/fleet.ts';
 import { calls } from '../../state/calls.ts';
 import { Button } from '../../ui/button.tsx';
@@ -44,7 +45,7 @@ export function AddHostDialog(props: {
   const free = freeHostIds(hosts);
   const another = () => {
     setTried(null);
-    setForm({ ...form, name: '', address: '' });
+    setForm({ ...form, ...blankNetwork, name: '', address: '' });
     setEditing(true);
   };
   const frame = {

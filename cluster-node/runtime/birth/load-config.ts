@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import * as z from 'zod';
 import { API_SOCKET, nodeLayout } from '../../contract/host-layout.ts';
+import { listenAddressesOf } from '../../contract/node-addresses.ts';
 import { type MemberAddress, namedIn, type NodeConfig, nodeConfigSchema } from '../../contract/node-config.ts';
 import type { TlsTexts } from '../../net/current-tls.ts';
 import { CertificateError, NodeCertificates, type PemFile } from './node-certificates.ts';
@@ -25,6 +26,8 @@ export interface Seed {
 export interface LoadedConfig {
   readonly config: NodeConfig;
   readonly self: MemberAddress;
+  /** What the two ports are bound to. */
+  readonly listen: { readonly peer: string; readonly client: string };
   /** Members that the file names, this node among them if it does not join. */
   readonly contacts: readonly MemberAddress[];
   /** Absolute. */
@@ -58,6 +61,7 @@ export function loadConfig(path: string): LoadedConfig {
   return {
     config,
     self,
+    listen: listenAddressesOf({ ...config, ...self }),
     contacts: named,
     dataDir: at(config.dataDir),
     birthPath: at(config.birthFile),

@@ -1,6 +1,7 @@
 /** Probes the peers' client ports, and reports what this node knows about whether clients are served. */
 import type { Logger } from 'pino';
 import { stops } from '../../contract/alarms.ts';
+import { clientAddressOf } from '../../contract/node-addresses.ts';
 import type { Prober, ProbeTarget } from '../../contract/prober.ts';
 import { isBroken, type PathState, PROBE_INTERVAL_MS } from '../../contract/probes.ts';
 import type { ServingReport } from '../../contract/serving.ts';
@@ -91,6 +92,7 @@ export class ServingWatch {
     };
     return (others.length > 0 ? others : [self]).map((member) => ({
       ...member,
+      address: clientAddressOf(member),
       counts: believedLeader !== 0 && isUp(member.memberSlot) ? 'always' : 'skip',
     }));
   }

@@ -3,9 +3,11 @@ import { AddressWatch, hostHas } from './address-watch.ts';
 
 function alarmsAfter(looks: readonly (boolean | null)[]): boolean[] {
   let isRaised = false;
-  const watch = new AddressWatch('10.0.0.1', { raise: () => (isRaised = true), clear: () => (isRaised = false) });
+  const watch = new AddressWatch([], { raise: () => (isRaised = true), clear: () => (isRaised = false) });
   return looks.map((isOwn) => {
-    watch.take(isOwn);
+    watch.take('10.0.0.1', isOwn);
+    // The address on its other card stays.
+    watch.take('10.1.0.1', true);
     return isRaised;
   });
 }

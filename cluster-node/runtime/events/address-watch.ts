@@ -1,4 +1,4 @@
-/** Raises an alarm while the host lacks the node's address, as after a new DHCP lease. A pulled cable leaves the address. */
+/** Raises an alarm while the host lacks an address of the node, as after a new DHCP lease. A pulled cable leaves the address. */
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { isIP } from 'node:net';
@@ -22,26 +22,31 @@ export async function hostHas(address: string): Promise<boolean | null> {
 }
 
 export class AddressWatch {
-  readonly #address: string;
+  readonly #addresses: readonly string[];
   readonly #alarms: Pick<Alarms, 'raise' | 'clear'>;
   /** An address that is translated on the way was never the host's own. */
-  #wasOwn = false;
+  readonly #wereOwn = new Set<string>();
+  readonly #lost = new Set<string>();
 
-  constructor(address: string, alarms: Pick<Alarms, 'raise' | 'clear'>) {
-    this.#address = address;
+  constructor(addresses: readonly string[], alarms: Pick<Alarms, 'raise' | 'clear'>) {
+    this.#addresses = [...new Set(addresses)];
     this.#alarms = alarms;
   }
 
   /** Looks for as long as the process lives. */
   async follow(): Promise<void> {
-    this.take(await hostHas(this.#address));
+    for (const address of this.#addresses) this.take(address, await hostHas(address));
     setTimeout(() => void this.follow(), LOOK_EVERY_MS).unref();
   }
 
-  take(isOwn: boolean | null): void {
-    this.#wasOwn ||= isOwn === true;
-    if (isOwn === true) this.#alarms.clear({ kind, text: `its host has the address ${this.#address} again` });
-    else if (isOwn === false && this.#wasOwn)
-      this.#alarms.raise({ kind, text: `its host no longer has the address ${this.#address}` });
+  take(address: string, isOwn: boolean | null): void {
+    if (isOwn === true) {
+      this.#wereOwn.add(address);
+      if (this.#lost.delete(address) && this.#lost.size === 0)
+        this.#alarms.clear({ kind, text: `its host has the address ${address} again` });
+    } else if (isOwn === false && this.#wereOwn.has(address)) {
+      const lost = [...this.#lost.add(address)].join(' or ');
+      this.#alarms.raise({ kind, text: `its host no longer has the address ${lost}` });
+    }
   }
 }

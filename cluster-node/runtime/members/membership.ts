@@ -26,6 +26,8 @@ export class Membership {
   readonly #removedAtMs = new Map<MemberSlot, number>();
   /** Current addresses by node id. The log has the address with which a node joined. */
   readonly #places = new Map<string, Endpoint>();
+  /** Likewise for clients. Only the configuration file is newer than the log. */
+  readonly #forClients = new Map<string, Pick<MemberAddress, 'clientAddress'>>();
 
   /**
    * `named` are the addresses from the configuration file, for a node whose own knowledge of the cluster is old. `contacts` are those of them
@@ -37,7 +39,10 @@ export class Membership {
   ) {
     this.#configuration = configuration;
     for (const address of [...named, ...configuration.members]) this.#known.set(address.memberSlot, address);
-    for (const { nodeId, address, peerPort } of contacts) this.#places.set(nodeId, { address, peerPort });
+    for (const { nodeId, address, peerPort, clientAddress } of contacts) {
+      this.#places.set(nodeId, { address, peerPort });
+      this.#forClients.set(nodeId, { clientAddress });
+    }
   }
 
   get configuration(): Configuration {
@@ -54,7 +59,11 @@ export class Membership {
 
   /** Ordered by member slot, ascending, each with its current address. */
   get members(): readonly Member[] {
-    return this.#configuration.members.map((member) => ({ ...member, ...this.#places.get(member.nodeId) }));
+    return this.#configuration.members.map((member) => ({
+      ...member,
+      ...this.#places.get(member.nodeId),
+      ...this.#forClients.get(member.nodeId),
+    }));
   }
 
   get voters(): readonly MemberSlot[] {

@@ -1,4 +1,5 @@
 /** Adds one host, and settles its host key. */
+import { networkOf } from '../../contract/host-network.ts';
 import type { HostView, NewHost } from '../../contract/model.ts';
 import type { Remedy } from '../../contract/remedies.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
@@ -8,6 +9,7 @@ import { secretFromStdin } from '../secret.ts';
 import { confirm, endAsInterrupted, onFirstInterrupt } from '../terminal.ts';
 import { noteWarnings } from './host-configured.ts';
 import { authOf, type LoginOptions } from './host-login.ts';
+import { networkChangeOf } from './host-network.ts';
 
 /**
  * Adds a host and settles its key. If that fails, removes the host again, because an unreachable new host is usually a
@@ -94,6 +96,7 @@ async function newHost(client: EngineClient, name: string, given: LoginOptions):
     alias,
     via: given.via ?? null,
     transport: given.transport ?? 'builtin',
+    ...networkOf(networkChangeOf(given)),
   };
 }
 

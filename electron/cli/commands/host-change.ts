@@ -1,6 +1,7 @@
 /** `synod host change`: changes the name, address or login of a host. */
 import type { Command } from 'commander';
 import type { HostChange } from '../../contract/host-change.ts';
+import { hasOwnNetwork } from '../../contract/host-network.ts';
 import type { Operation } from '../../contract/model.ts';
 import { again, commandLine } from '../again.ts';
 import { type GlobalOptions, planExitCodes, printResult, UsageError, withEngine } from '../context.ts';
@@ -11,6 +12,7 @@ import { secretFromStdin } from '../secret.ts';
 import { resolveStateDir } from '../state-dir.ts';
 import { tellFirst } from '../told-first.ts';
 import { addLoginOptions, authOf, type LoginOptions } from './host-login.ts';
+import { addNetworkOptions, networkChangeOf } from './host-network.ts';
 import { transportOption, viaOption } from './host-way.ts';
 
 interface ChangeOptions extends LoginOptions {
@@ -20,8 +22,9 @@ interface ChangeOptions extends LoginOptions {
 
 const HOW = `
 The new login must lead to the same machine, which is checked by its host key. A new
-address restarts nodes, so the command first shows the effect on their clusters and
-asks. In a script, it then changes nothing without --yes.
+address of a node restarts nodes, so the command first shows the effect on their
+clusters and asks. In a script, it then changes nothing without --yes.
+The word "default" removes a peer, client or listen address.
 After an interruption, \`synod cluster apply CLUSTER\` completes the change.
 Exit codes: 0 done; 1 refused, failed or partly done; 2 nothing was changed, or some
 nodes are not updated yet.`;
@@ -32,7 +35,8 @@ export function addHostChangeCommand(host: Command, program: Command): void {
     .option('--name <name>', 'new name')
     .option('--alias <name>', 'name in ~/.ssh/config')
     .addOption(transportOption())
-    .addOption(viaOption())
+    .addOption(viaOption());
+  addNetworkOptions(change)
     .option('--yes', 'run without asking for confirmation')
     .description('change the name, address or login of a host; its clusters are updated')
     .addHelpText('after', HOW)
@@ -44,8 +48,12 @@ export function addHostChangeCommand(host: Command, program: Command): void {
         const found = findHost(await client.fleet.get(), name);
         const change = await changeOf(found.hostId, name, given);
         const preview = await client.hosts.previewChange(change);
-        // Only a new address restarts nodes. The first step is the login.
-        const restartsNodes = given.address !== undefined && preview.runs.length > 1;
+        // An engine of an earlier release would ignore the addresses of nodes. The first step is the login.
+        if (preview.restartsNodes === undefined && hasOwnNetwork(given))
+          throw new UsageError(
+            'the running console is of an earlier release, which lacks these options; close it first',
+          );
+        const { restartsNodes = given.address !== undefined && preview.runs.length > 1 } = preview;
         const isAgreed = given.yes === true || !restartsNodes;
         if (!(await tellFirst(preview, { options, isAgreed }))) return;
         const { host: view, operationIds, waiting, remedies } = await client.hosts.change(change);
@@ -77,6 +85,7 @@ async function changeOf(hostId: string, host: string, given: ChangeOptions): Pro
     ...(auth.kind !== 'default' && { auth }),
     ...(via !== undefined && { via: via === 'configured' ? null : via }),
     ...(given.passwordStdin && { secret: await secretFromStdin('--password-stdin', `Password for ${host}: `) }),
+    ...networkChangeOf(given),
     address,
     port,
     user,

@@ -1,12 +1,13 @@
 /** The login options of `synod host add` and `synod host change`. */
 import { type Command, Option } from 'commander';
+import type { HostNetwork } from '../../contract/host-network.ts';
 import type { HostAuth } from '../../contract/login.ts';
 import type { HostView } from '../../contract/model.ts';
 import { parseFingerprint } from '../fingerprint.ts';
 import { localPath } from '../local-path.ts';
 import { wholeNumber } from './lab.ts';
 
-export interface LoginOptions {
+export interface LoginOptions extends HostNetwork {
   readonly address?: string;
   readonly port?: number;
   readonly user?: string;

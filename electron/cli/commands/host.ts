@@ -1,5 +1,6 @@
 import { formatPercent } from '../../../cluster-node/contract/wording.ts';
 import type { Command } from 'commander';
+import { networkFields, networkTexts } from '../../contract/host-network.ts';
 import type { HostView } from '../../contract/model.ts';
 import { again } from '../again.ts';
 import { addConsentOption, agree, type Consent, refuseOtherName } from '../consent.ts';
@@ -16,6 +17,7 @@ import { addHostCheckCommand } from './host-check.ts';
 import { addHostHealthCommand } from './host-health.ts';
 import { addHostImportCommand } from './host-import.ts';
 import { addLoginOptions, type LoginOptions } from './host-login.ts';
+import { addNetworkOptions } from './host-network.ts';
 import { addHostWayCommand, transportOption } from './host-way.ts';
 
 /** `synod host add|import|list|trust|check|health|way|change|remove`. */
@@ -30,14 +32,14 @@ export function addHostCommands(program: Command): void {
   addLoginOptions(add, 'expected host key fingerprint; only this key is trusted')
     .option('--alias <name>', 'name in ~/.ssh/config (default: the name, without --address)')
     .option('--via <jumps>', 'jump hosts: [user@]host[:port],…; "none" connects directly')
-    .addOption(transportOption('builtin'))
-    .action(async (name: string, given: LoginOptions) => {
-      const options = program.opts<GlobalOptions>();
-      await withEngineAnew(resolveStateDir(options.state), async (client) => {
-        const trusted = await addAndTrust(client, { name: parseName(name), given });
-        printResult(options, { ok: true, host: trusted }, () => `${trusted.name}: ${describeReach(trusted)}`);
-      });
+    .addOption(transportOption('builtin'));
+  addNetworkOptions(add).action(async (name: string, given: LoginOptions) => {
+    const options = program.opts<GlobalOptions>();
+    await withEngineAnew(resolveStateDir(options.state), async (client) => {
+      const trusted = await addAndTrust(client, { name: parseName(name), given });
+      printResult(options, { ok: true, host: trusted }, () => `${trusted.name}: ${describeReach(trusted)}`);
     });
+  });
 
   addHostImportCommand(host, program);
 
@@ -119,8 +121,18 @@ function describeHosts(hosts: readonly HostView[]): Lines {
     );
   const percent = (ratio: number | null | undefined) =>
     ratio === null || ratio === undefined ? null : formatPercent(ratio);
+  const others = networkFields.filter((field) => hosts.some((host) => host[field] !== undefined));
   return table(
-    ['host', 'address', 'user', 'transport', 'state', 'cpu', 'nodes'],
+    [
+      'host',
+      'address',
+      'user',
+      'transport',
+      'state',
+      'cpu',
+      'nodes',
+      ...others.map((field) => networkTexts[field].label.toLowerCase()),
+    ],
     hosts.map((host) => [
       host.name,
       `${host.address}:${host.port}`,
@@ -129,6 +141,7 @@ function describeHosts(hosts: readonly HostView[]): Lines {
       host.reachability.state,
       percent(host.sample?.cpuRatio),
       host.nodeIds.length,
+      ...others.map((field) => host[field] ?? 'default'),
     ]),
   );
 }

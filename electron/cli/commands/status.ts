@@ -1,6 +1,7 @@
 /** `synod cluster status`: shows the state of clusters once or continuously, or returns it as exit code. */
 import { type Command, Option } from 'commander';
 import { formatBallot } from '../../../cluster-node/contract/ballot.ts';
+import { clientEndpointOf } from '../../../cluster-node/contract/node-addresses.ts';
 import { isBroken, type PathState } from '../../../cluster-node/contract/probes.ts';
 import { wholes } from '../../contract/changes.ts';
 import type { FleetSnapshot } from '../../contract/fleet.ts';
@@ -151,7 +152,7 @@ function describeCluster(cluster: ClusterView): Lines {
       : `believed leader: ${leads} under ballot ${formatBallot(leader.ballot)}, by ${leader.believedBy} of ${leader.asked}`;
   const rows = cluster.nodes.map((node) => [
     node.name,
-    `${node.address}:${node.clientPort}`,
+    clientEndpointOf(node),
     conditionOf(node),
     node.sample === null ? null : formatBallot(node.sample.promised),
     node.sample?.decidedUpTo ?? null,

@@ -1,5 +1,6 @@
 /** Access to the demo's cluster through its client API: one client per node, and what each node reports. */
 import { readFileSync } from 'node:fs';
+import { clientEndpointOf } from '../../../cluster-node/contract/node-addresses.ts';
 import { EtcdClient } from '../../engine/etcd/client.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { KEY_PREFIX, pause } from './writer.ts';
@@ -52,7 +53,7 @@ export class DemoCluster {
     const credentials = tls === null ? null : { ca: readPem(tls.ca), cert: readPem(tls.cert), key: readPem(tls.key) };
     const scheme = tls === null ? 'http' : 'https';
     const nodes = cluster.nodes.map((node) => {
-      const endpoint = `${node.address}:${node.clientPort}`;
+      const endpoint = clientEndpointOf(node);
       const connect = () => new EtcdClient({ endpoint: `${scheme}://${endpoint}`, tls: credentials }, TIMEOUTS);
       return {
         nodeId: node.nodeId,

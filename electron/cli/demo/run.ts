@@ -4,6 +4,7 @@
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { clientEndpointOf } from '../../../cluster-node/contract/node-addresses.ts';
 import { etcdctlCall } from '../../contract/client-call.ts';
 import { labDown } from '../../engine/lab/lab.ts';
 import { labRootFor } from '../../engine/lab/lab-place.ts';
@@ -100,7 +101,7 @@ async function describeFleet(client: EngineClient) {
         name: node.name,
         nodeId: node.nodeId,
         host: fleet.hosts.find((host) => host.hostId === node.hostId)?.name ?? node.hostId,
-        endpoint: `${node.address}:${node.clientPort}`,
+        endpoint: clientEndpointOf(node),
       })),
     ),
   };

@@ -1,7 +1,9 @@
 /** Collects the contents of a bundle. A part that is unavailable is listed in `missing`, and the rest is collected. */
 import { hostname } from 'node:os';
+import { isWildcard } from '../../../cluster-node/contract/node-addresses.ts';
 import { BUNDLE_FORMAT, type Bundle, type BundleRequest, MOST_EXPLANATIONS } from '../../contract/bundle.ts';
 import type { FleetSnapshot } from '../../contract/fleet.ts';
+import { networkOf } from '../../contract/host-network.ts';
 import { hasCause, periodAround } from '../../contract/incidents.ts';
 import type { Causes } from '../causes/causes.ts';
 import { explain } from '../causes/pure/explain.ts';
@@ -136,7 +138,11 @@ function machineNames({ store, audit }: BundleParts, { outline, notes }: Bundle)
     ...store
       .listHosts()
       .flatMap(({ name, address, alias, via, facts }) => [name, address, alias, facts?.hostname, ...jumpHosts(via)]),
-    ...store.listMembers(clusterId).flatMap(({ address, loggedAddress }) => [address, loggedAddress]),
-    ...store.cluster(clusterId).founders.map(({ address }) => address),
+    ...store.listHosts().flatMap((host) => Object.values(networkOf(host)).filter((one) => !isWildcard(one ?? ''))),
+    ...store
+      .listMembers(clusterId)
+      .flatMap((one) => [one.address, one.loggedAddress, one.loggedClientAddress, ...(one.formerAddresses ?? [])]),
+    ...store.cluster(clusterId).founders.flatMap(({ address, clientAddress }) => [address, clientAddress]),
+    ...(store.cluster(clusterId).settings?.tlsSans ?? []),
   ].flatMap((name) => name ?? []);
 }

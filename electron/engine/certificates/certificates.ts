@@ -64,8 +64,8 @@ export function peerLeaf(nodeId: string, address: string): LeafRequest {
 }
 
 /** For a node's client API. Also valid for clients, because some of etcd's tools use one certificate for both. */
-export function clientApiLeaf(nodeId: string, address: string): LeafRequest {
-  const hosts = [...new Set([address, 'localhost', '127.0.0.1', '::1'])];
+export function clientApiLeaf(nodeId: string, ...names: readonly string[]): LeafRequest {
+  const hosts = [...new Set([...names, 'localhost', '127.0.0.1', '::1'])];
   return { commonName: nodeId, hosts, uris: [], usages: ['server'] };
 }
 

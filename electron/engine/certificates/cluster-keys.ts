@@ -12,17 +12,7 @@ import { join } from 'node:path';
 import { CONSOLE_USER } from '../../../cluster-node/contract/console-user.ts';
 import { FailureError } from '../failures/failure.ts';
 import type { StoredMember } from '../store/records.ts';
-import {
-  clientApiLeaf,
-  createAuthority,
-  isIssuedFor,
-  issue,
-  type KeyPair,
-  type LeafRequest,
-  operatorLeaf,
-  peerLeaf,
-  userLeaf,
-} from './certificates.ts';
+import { createAuthority, issue, type KeyPair, type LeafRequest, operatorLeaf, userLeaf } from './certificates.ts';
 import { OPERATOR, renewClientFiles, USERS } from './client-files.ts';
 import {
   AUTHORITY,
@@ -36,6 +26,7 @@ import {
 } from './key-files.ts';
 import { changeNotes, readNotes } from './key-notes.ts';
 import { canGoBack, KeyRotation, type Rotation } from './key-rotation.ts';
+import { hasNamesOf, leavesOf } from './names.ts';
 import type { KeysCondition } from './next-round.ts';
 import { isDue, isPair, isSignedBy, isValidAt } from './validity.ts';
 
@@ -78,11 +69,18 @@ export class ClusterKeys {
   readonly rotation: KeyRotation;
   readonly #clusterId: string;
   readonly #clock: () => number;
+  readonly #tlsSans: () => readonly string[];
 
-  constructor(options: { clustersDir: string; clusterId: string; clock: () => number }) {
+  constructor(options: {
+    clustersDir: string;
+    clusterId: string;
+    clock: () => number;
+    tlsSans?: () => readonly string[];
+  }) {
     this.dir = join(options.clustersDir, options.clusterId);
     this.#clusterId = options.clusterId;
     this.#clock = options.clock;
+    this.#tlsSans = options.tlsSans ?? (() => []);
     this.rotation = new KeyRotation({ dir: this.dir, clock: options.clock });
   }
 
@@ -94,7 +92,7 @@ export class ClusterKeys {
   }
 
   /**
-   * The node's certificates. Created on first use, and again if they do not fit its address or the trusted authorities.
+   * The node's certificates. Created on first use, and again if they do not fit its names or the trusted authorities.
    * `renews` is only for callers that have checked this computer's clock.
    */
   async ofNode(member: StoredMember, renews: Renews = 'none'): Promise<NodeKeys> {
@@ -106,13 +104,14 @@ export class ClusterKeys {
         ? !isDue(certificate, this.#clock())
         : renews === 'none' || isValidAt(certificate, this.#clock());
     const leaf = async (name: string, request: LeafRequest) => {
-      const found = await fittingLeaf(standing.leaves, name, { member, trusted });
+      const found = await fittingLeaf(standing.leaves, name, { request, trusted });
       if (found !== null && stays(found)) return found;
       return savePair(standing.leaves[0] ?? this.dir, name, await issue(authority, request, this.#clock()));
     };
+    const wanted = leavesOf(member, this.#tlsSans());
     const [peer, client] = await Promise.all([
-      leaf(`${member.nodeId}-peer`, peerLeaf(member.nodeId, member.address)),
-      leaf(`${member.nodeId}-client`, clientApiLeaf(member.nodeId, member.address)),
+      leaf(`${member.nodeId}-peer`, wanted.peer),
+      leaf(`${member.nodeId}-client`, wanted.client),
     ]);
     return { authority: trusted.join(''), peer, client };
   }
@@ -121,7 +120,9 @@ export class ClusterKeys {
   async known(member: StoredMember): Promise<NodeKeys | null> {
     const standing = await this.#standing();
     const trusted = await loadAuthorities(standing.trusted);
-    const leaf = (name: string) => fittingLeaf(standing.leaves, `${member.nodeId}-${name}`, { member, trusted });
+    const wanted = leavesOf(member, this.#tlsSans());
+    const leaf = (name: keyof typeof wanted) =>
+      fittingLeaf(standing.leaves, `${member.nodeId}-${name}`, { request: wanted[name], trusted });
     const [peer, client] = await Promise.all([leaf('peer'), leaf('client')]);
     return peer && client && { authority: trusted.join(''), peer, client };
   }
@@ -296,14 +297,14 @@ function pairAmong(certificates: readonly string[], key: string | null): KeyPair
   return certificates.map((certificate) => ({ certificate, key: key ?? '' })).find(isPair) ?? null;
 }
 
-/** null: it is missing or damaged, for another address, or of an authority that is not trusted. */
+/** null: it is missing or damaged, for other names, or of an authority that is not trusted. */
 async function fittingLeaf(
   folders: readonly string[],
   name: string,
-  { member, trusted }: { member: StoredMember; trusted: readonly string[] },
+  { request, trusted }: { request: LeafRequest; trusted: readonly string[] },
 ): Promise<KeyPair | null> {
   const pair = pairAmong([(await loadCertificate(folders, name)) ?? ''], await loadKey(folders, name));
-  if (pair === null || !isIssuedFor(pair.certificate, member.address)) return null;
+  if (pair === null || !hasNamesOf(pair.certificate, request)) return null;
   return trusted.some((authority) => isSignedBy(pair.certificate, authority)) ? pair : null;
 }
 

@@ -9,6 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import tls from 'node:tls';
 import type { Logger } from 'pino';
 import * as z from 'zod';
+import { clientAddressOf } from '../../../cluster-node/contract/node-addresses.ts';
 import { Prober, type ProbeTarget } from '../../../cluster-node/contract/prober.ts';
 import {
   isBroken,
@@ -116,9 +117,10 @@ export class PortProbes {
   #targetOf(member: StoredMember, prober: Prober): ProbeTarget {
     const seen = this.#parts.observations.node(member.nodeId);
     const isFresh = seen !== null && this.#parts.clock() - seen.observedAtUnixMs <= FRESH_MS;
-    if (isFresh && seen.sample !== null) return { ...member, counts: seen.sample.believedLeader ? 'always' : 'skip' };
+    const target = { ...member, address: clientAddressOf(member) };
+    if (isFresh && seen.sample !== null) return { ...target, counts: seen.sample.believedLeader ? 'always' : 'skip' };
     const mayRun = !isFresh || seen.service.state === 'running';
-    return { ...member, counts: mayRun && prober.isWatched(member) ? 'ifOk' : 'skip' };
+    return { ...target, counts: mayRun && prober.isWatched(target) ? 'ifOk' : 'skip' };
   }
 
   #toRelay(clusterId: string, targets: readonly ProbeTarget[]): ProbeTarget[] {

@@ -4,6 +4,7 @@
  * and no valid certificate.
  */
 import { hostPlace } from '../../../cluster-node/contract/host-layout.ts';
+import { localClientAddressOf } from '../../../cluster-node/contract/node-addresses.ts';
 import type { ClusterKeys, ConsoleTls } from '../certificates/cluster-keys.ts';
 import type { Carrier, EtcdEndpoint, Route } from '../etcd/open-session.ts';
 import { endpointOf, type StoredCluster, type StoredMember } from '../store/records.ts';
@@ -122,6 +123,6 @@ function targetsOf({ place }: StoredCluster, member: StoredMember, { tls, end }:
 }
 
 /** The client port as the node's own host reaches it. */
-function portOf({ address, clientPort }: StoredMember): { host: string; port: number } {
-  return { host: address, port: clientPort };
+function portOf(member: StoredMember): { host: string; port: number } {
+  return { host: localClientAddressOf(member), port: member.clientPort };
 }

@@ -14,7 +14,7 @@ describe('facts of a host', () => {
     const server = createServer().listen(0, '127.0.0.21');
     await once(server, 'listening');
     const { port } = server.address() as AddressInfo;
-    const stdout = execFileSync('sh', ['-s'], { input: factsScript('127.0.0.21'), encoding: 'utf8' });
+    const stdout = execFileSync('sh', ['-s'], { input: factsScript({ address: '127.0.0.21' }), encoding: 'utf8' });
     const gathered = parseFacts(stdout, at);
     server.close();
     expect(gathered.facts).toMatchObject({ hostname: hostname(), gatheredAtUnixMs: 5 });
@@ -32,7 +32,10 @@ describe('facts of a host', () => {
 
   it.skipIf(process.platform !== 'linux')('believe what is known of the login, and do not ask it again', () => {
     const known = { user: 'o’brien the first', privilege: 'none', libc: 'glibc 2.31' } as const;
-    const stdout = execFileSync('sh', ['-s'], { input: factsScript('127.0.0.21', known), encoding: 'utf8' });
+    const stdout = execFileSync('sh', ['-s'], {
+      input: factsScript({ address: '127.0.0.21' }, known),
+      encoding: 'utf8',
+    });
     expect(parseFacts(stdout, at).facts).toMatchObject(known);
   });
 
@@ -43,7 +46,11 @@ describe('facts of a host', () => {
       execFileSync('mount', ['-t', 'tmpfs', '-o', 'noexec,size=1m,nr_inodes=64', 'synod 1 test', home]);
       try {
         const env = { ...process.env, HOME: home };
-        const stdout = execFileSync('sh', ['-s'], { input: factsScript('127.0.0.21'), encoding: 'utf8', env });
+        const stdout = execFileSync('sh', ['-s'], {
+          input: factsScript({ address: '127.0.0.21' }),
+          encoding: 'utf8',
+          env,
+        });
         expect(parseFacts(stdout, at)).toMatchObject({
           homeDisk: {
             type: 'tmpfs',
@@ -62,7 +69,7 @@ describe('facts of a host', () => {
   );
 
   it.skipIf(process.platform !== 'linux')('have the time of any date that tells nanoseconds', () => {
-    const stdout = execFileSync('sh', ['-s'], { input: factsScript('127.0.0.21'), encoding: 'utf8' });
+    const stdout = execFileSync('sh', ['-s'], { input: factsScript({ address: '127.0.0.21' }), encoding: 'utf8' });
     const read = (clock: string) => parseFacts(`${stdout}clock=${clock}\n`, at).hostUnixMs;
     expect(['1777165239.094933752', '1777165239.94933752', '1777165239.%N'].map(read)).toEqual([
       1_777_165_239_094,

@@ -3,6 +3,7 @@
  * output is parsed strictly: a missing or malformed fact is unknown or an error, never guessed.
  */
 import * as z from 'zod';
+import { listenAddressesOf, type NodeAddresses } from '../../../cluster-node/contract/node-addresses.ts';
 import { type HostFacts, hostFactsSchema } from '../../contract/model.ts';
 import { FailureError } from '../failures/failure.ts';
 import { shellQuote } from '../ssh/basics/shell-command.ts';
@@ -24,20 +25,31 @@ export interface GatheredFacts {
   /** null: unknown. */
   readonly homeDisk: Disk | null;
   readonly life: LoginLife;
+  /** Where a node would listen for peers. */
   readonly ownAddress: OwnAddress;
+  /** Where it would listen for clients, if that is elsewhere. */
+  readonly ownClientAddress?: OwnAddress;
   readonly listeners: readonly Listener[];
   /** null: the host's `date` tells no fractions of a second. */
   readonly hostUnixMs: number | null;
 }
 
+export function listeningIn(gathered: Pick<GatheredFacts, 'ownAddress' | 'ownClientAddress'>) {
+  return { peer: gathered.ownAddress, client: gathered.ownClientAddress ?? gathered.ownAddress };
+}
+
+/** Marks the lines about `ownClientAddress`. */
+const OF_CLIENTS = 'client.';
+
 /** Facts about a login that do not change within minutes. */
 type KnownFacts = Pick<HostFacts, 'user' | 'privilege' | 'libc'>;
 
 /**
- * `address`: where a node would listen. `known`: facts that are not asked for again. null: ask for all, which also tries sudo. The host logs it if that is
+ * `known`: facts that are not asked for again. null: ask for all, which also tries sudo. The host logs it if that is
  * refused.
  */
-export function factsScript(address: string, known: KnownFacts | null = null): string {
+export function factsScript(node: NodeAddresses, known: KnownFacts | null = null): string {
+  const { peer, client } = listenAddressesOf(node);
   const whoAndWhat =
     known === null
       ? askWhoAndWhat
@@ -58,7 +70,8 @@ first /etc/machine-id; say machineId "$line"
 first /proc/sys/kernel/random/boot_id; say bootId "$line"
 [ -w "$HOME" ] && say homeWritable yes || say homeWritable no
 ${lingeringLines}
-${ownAddressLines(address)}
+${ownAddressLines(peer)}
+${client === peer ? '' : `{\n${ownAddressLines(client)}\n} | sed 's/^/${OF_CLIENTS}/'`}
 [ -d /run/systemd/system ] && say serviceManager systemd || say serviceManager none
 set -- # Some awks end at a file that is not there.
 for file in /proc/net/tcp /proc/net/tcp6 /etc/os-release; do [ ! -f "$file" ] || [ ! -r "$file" ] || set -- "$@" "of=\${file##*/}" "$file"; done
@@ -121,6 +134,9 @@ export function parseFacts(stdout: string, at: { host: string; nowUnixMs: number
   const [kernelName = '', hostname, kernel, architecture] = raw.uname.split(' ');
   const [homeDevice = '', homeInode = ''] = raw.homeStat.split(' ');
   const homeDisk = parseDisk(stdout, 'home');
+  const ofClients = stdout
+    .split('\n')
+    .flatMap((line) => (line.startsWith(OF_CLIENTS) ? [line.slice(OF_CLIENTS.length)] : []));
   return {
     facts: hostFactsSchema.parse({
       os: shellWord(raw.os) || kernelName,
@@ -143,6 +159,7 @@ export function parseFacts(stdout: string, at: { host: string; nowUnixMs: number
     homeDisk,
     life: parseLoginLife(stdout, raw),
     ownAddress: parseOwnAddress(stdout),
+    ...(ofClients.length > 0 && { ownClientAddress: parseOwnAddress(ofClients.join('\n')) }),
     listeners,
     hostUnixMs: unixMsOf(raw.clock),
   };

@@ -3,6 +3,7 @@
  * state is shown as reachability. A host is only contacted when something needs it.
  */
 import type { Logger } from 'pino';
+import { nodeAddressesOf } from '../../contract/host-network.ts';
 import { type HostAddress, type HostView, hostAddressSchema, type NewHost } from '../../contract/model.ts';
 import { FailureError, failureOf } from '../failures/failure.ts';
 import { scriptFromStdin } from '../ssh/basics/shell-command.ts';
@@ -265,7 +266,7 @@ export class Hosts {
     const connection = await this.connection(hostId, signal);
     const askedAt = this.#options.clock();
     const { stdout } = await connection.exec(scriptFromStdin, {
-      stdin: factsScript(host.address, known),
+      stdin: factsScript(nodeAddressesOf(host), known),
       timeoutMs: FACTS_TIMEOUT_MS,
       signal,
     });

@@ -7,6 +7,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { nodeAddressesOf } from '../../contract/host-network.ts';
 import { FailureError } from '../failures/failure.ts';
 import { knownHostName, type OfferedHostKey } from '../ssh/basics/known-hosts.ts';
 import { scriptFromStdin } from '../ssh/basics/shell-command.ts';
@@ -48,7 +49,7 @@ export async function logInAnew(login: NewLogin, parts: NewLoginParts): Promise<
       await trustExpected(error, login, { known, target, own: parts.targets.ownKnownHosts(before) });
       return parts.connect(target);
     });
-    const options = { stdin: factsScript(wanted.address), timeoutMs: FACTS_TIMEOUT_MS };
+    const options = { stdin: factsScript(nodeAddressesOf(wanted)), timeoutMs: FACTS_TIMEOUT_MS };
     const { stdout } = await connection.exec(scriptFromStdin, options);
     const gathered = parseFacts(stdout, { host: wanted.name, nowUnixMs: parts.clock() });
     const [was, is] = [before.facts?.machineId ?? null, gathered.facts.machineId];

@@ -20,15 +20,20 @@ import { linkItem } from './pure/link-items.ts';
 const READY_WITHIN_MS = 10_000;
 const END_WITHIN_MS = 2_000;
 
-export interface LinkHost {
-  readonly hostId: string;
+interface LinkPort {
+  readonly port: number;
   /** Address at which the others would reach its node. */
   readonly address: string;
-  /** What the host itself makes of it. */
+  /** Where the node would listen. */
   readonly own: Pick<OwnAddress, 'state' | 'resolved'>;
-  readonly ports: readonly number[];
+  readonly isOnlyForClients?: boolean;
+}
+
+export interface LinkHost {
+  readonly hostId: string;
+  readonly ports: readonly LinkPort[];
   readonly connection: HostConnection;
-  /** Logins on the same machine have the same value. */
+  /** Logins on the same machine and address have the same value. */
   readonly machineId: string;
 }
 
@@ -53,16 +58,18 @@ export async function checkLinks(
 ): Promise<CheckLink[]> {
   if (hosts.length < 2) return [];
   const word = randomBytes(8).toString('hex');
-  const machines = [...Map.groupBy(hosts, ({ address, machineId }) => `${address} ${machineId}`).values()];
-  const listeners = new Map<string, Listening>();
+  const machines = [...Map.groupBy(hosts, ({ machineId }) => machineId).values()];
+  const listeners = new Map<LinkPort, Listening>();
   try {
     await Promise.all(
-      machines.map(async (logins) => {
-        const [first] = logins;
-        if (first === undefined) return;
-        const ports = [...new Set(logins.flatMap((login) => login.ports))];
-        const listening = await listen({ ...first, ports }, word, signal);
-        for (const { hostId } of logins) listeners.set(hostId, listening);
+      machines.flatMap((logins) => {
+        const all = logins.flatMap((login) => login.ports);
+        return [...Map.groupBy(all, ({ own }) => own.resolved).values()].map(async (ports) => {
+          const [[first], [{ address, own }]] = [logins as [LinkHost], ports as [LinkPort]];
+          const numbers = [...new Set(ports.map(({ port }) => port))];
+          const listening = await listen({ connection: first.connection, address, own, ports: numbers }, word, signal);
+          for (const port of ports) listeners.set(port, listening);
+        });
       }),
     );
     const called = await Promise.all(machines.map((logins) => callFrom({ logins, hosts, word, signal })));
@@ -74,7 +81,11 @@ export async function checkLinks(
   }
 }
 
-async function listen(host: LinkHost, word: string, signal: AbortSignal): Promise<Listening> {
+async function listen(
+  host: Pick<LinkPort, 'address' | 'own'> & { connection: HostConnection; ports: readonly number[] },
+  word: string,
+  signal: AbortSignal,
+): Promise<Listening> {
   const { state, resolved } = host.own;
   if (resolved === null || state === 'foreign')
     return { taken: new Map(), why: `it cannot listen on ${host.address}`, end: async () => {} };
@@ -138,9 +149,10 @@ async function callFrom(of: {
   const { logins, hosts, word, signal } = of;
   const [first] = logins;
   const others = hosts.filter((to) => logins.length > 1 || to !== first);
-  const all = others.flatMap(({ address, ports }) => ports.map((port) => ({ address, port })));
+  const all = others.flatMap(({ ports }) => ports);
   const targets = [...new Map(all.map((target) => [placeOf(target), target])).values()];
   if (first === undefined) throw new RangeError('a machine must have at least one login');
+  if (targets.length === 0) return { logins, calls: new Map(), why: null };
   try {
     const { stdout, exitCode } = await first.connection.exec(callCommand(word, targets), {
       expectedExitCodes: [0, NO_INTERPRETER],
@@ -159,7 +171,7 @@ async function callFrom(of: {
 function linksFrom(of: {
   from: LinkHost;
   hosts: readonly LinkHost[];
-  listeners: ReadonlyMap<string, Listening>;
+  listeners: ReadonlyMap<LinkPort, Listening>;
   calls: ReadonlyMap<string, Call>;
   why: string | null;
   heartbeatMs: number | null;
@@ -167,17 +179,18 @@ function linksFrom(of: {
   return of.hosts
     .filter((to) => to !== of.from)
     .flatMap((to) =>
-      to.ports.map((port) => {
-        const at = of.listeners.get(to.hostId);
+      to.ports.map((target) => {
+        const { port, address, own, isOnlyForClients = false } = target;
+        const at = of.listeners.get(target);
         const taken = at?.taken.get(port) ?? null;
         return linkItem({
           fromHostId: of.from.hostId,
           toHostId: to.hostId,
           port,
           listener: at?.why !== null ? 'none' : taken !== null ? 'taken' : 'listening',
-          call: of.calls.get(placeOf({ address: to.address, port })) ?? null,
-          ...(to.own.resolved !== null &&
-            to.own.resolved !== to.address && { named: { name: to.address, bound: to.own.resolved } }),
+          call: of.calls.get(placeOf(target)) ?? null,
+          ...(own.resolved !== null && own.resolved !== address && { named: { name: address, bound: own.resolved } }),
+          isOnlyForClients,
           why: of.why ?? at?.why ?? taken,
           heartbeatMs: of.heartbeatMs,
         });

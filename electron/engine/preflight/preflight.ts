@@ -3,10 +3,12 @@
  * leaves nothing behind. A script reads the system's state, `dd` measures the disk, and temporary listeners show
  * which hosts can reach each other.
  */
+import { clientAddressOf } from '../../../cluster-node/contract/node-addresses.ts';
 import { DEFAULT_ELECTION_TIMEOUT_MS, DEFAULT_HEARTBEAT_MS } from '../../../cluster-node/contract/node-config.ts';
 import type { CheckItem, CheckLink } from '../../contract/checks.ts';
+import { nodeAddressesOf } from '../../contract/host-network.ts';
 import type { PreflightRequest } from '../../contract/preflight.ts';
-import type { GatheredFacts } from '../hosts/facts.ts';
+import { type GatheredFacts, listeningIn } from '../hosts/facts.ts';
 import type { Hosts } from '../hosts/hosts.ts';
 import { plannedHost } from '../provision/apply/planned-host.ts';
 import type { PlannedHost } from '../provision/plan/cluster-plan.ts';
@@ -131,9 +133,14 @@ async function look(parts: PreflightParts, { hostId, request, signal, machines }
 }
 
 function asLinkHost({ hostId, planned, connection, gathered }: Seen): LinkHost {
-  const ports = [planned.peerPort, planned.clientPort];
-  const { address } = planned.view;
-  return { hostId, connection, address, own: gathered.ownAddress, ports, machineId: machineOf(gathered) };
+  const node = nodeAddressesOf(planned.view);
+  const { peer, client } = listeningIn(gathered);
+  const isOnlyForClients = clientAddressOf(node) !== node.address || node.listenClient !== undefined;
+  const ports = [
+    { port: planned.peerPort, address: node.address, own: peer },
+    { port: planned.clientPort, address: clientAddressOf(node), own: client, isOnlyForClients },
+  ];
+  return { hostId, connection, ports, machineId: `${node.address} ${machineOf(gathered)}` };
 }
 
 /** Copies of one image have the same machine id, but different boot ids. */

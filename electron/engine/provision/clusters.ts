@@ -117,7 +117,9 @@ export class Clusters {
   }
 
   keysOf(clusterId: string): ClusterKeys {
-    return new ClusterKeys({ clustersDir: this.#options.clustersDir, clusterId, clock: this.#options.clock });
+    const { clustersDir, clock, store } = this.#options;
+    const tlsSans = () => store.getCluster(clusterId)?.settings?.tlsSans ?? [];
+    return new ClusterKeys({ clustersDir, clusterId, clock, tlsSans });
   }
 
   /** Endpoints, and paths of the files that etcd clients need. Throws FailureError `notFound`, and those of `handOut`. */

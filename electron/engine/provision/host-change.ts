@@ -1,26 +1,30 @@
 /**
  * Changes the settings of a host. The new login is tried first and must reach the same machine. If the host has
- * nodes, their clusters follow, each in its own operation. A new address needs an apply, which replaces the node's
+ * nodes, their clusters follow, each in its own operation. A new address of a node needs an apply, which replaces the node's
  * certificates and tells the address to all nodes. Otherwise only the record on the hosts is updated.
  */
 
+import { clientAddressOf } from '../../../cluster-node/contract/node-addresses.ts';
 import { listed } from '../../../cluster-node/contract/wording.ts';
 import type { HostChange, HostChangePreview } from '../../contract/host-change.ts';
-import { hostAddressSchema, type Operation } from '../../contract/model.ts';
+import { hasOwnNetwork, nodeAddressesOf } from '../../contract/host-network.ts';
+import type { Operation } from '../../contract/model.ts';
 import type { NodePort } from '../actions/node-port.ts';
 import type { Audit } from '../audit/audit.ts';
 import { noAuthorityKey } from '../certificates/cluster-keys.ts';
 import { failureOf } from '../failures/failure.ts';
 import { twinsOf } from '../hosts/duplicate-host.ts';
+import type { GatheredFacts } from '../hosts/facts.ts';
 import type { Hosts } from '../hosts/hosts.ts';
 import type { Privileges } from '../hosts/privileges.ts';
 import type { Operations } from '../operations/operations.ts';
 import { ConcurrencyLimit } from '../ssh/basics/concurrency-limit.ts';
 import { type Advice, advice, failureAsAdvice, joined, objections, remediesOf, textOf } from '../status/advice.ts';
-import type { StoredCluster, StoredHost } from '../store/records.ts';
+import { movedTo, type StoredCluster, type StoredHost, type StoredMember } from '../store/records.ts';
 import type { FleetStore } from '../store/store.ts';
 import type { Clusters } from './clusters.ts';
-import { addressFinding } from './plan/address-fitness.ts';
+import { type Move, moveOf, portsInTheWay, runsOfMove, titleOf } from './host-move.ts';
+import { addressFindings } from './plan/address-fitness.ts';
 import { objectionsTo } from './plan/fitness.ts';
 import { allHosts } from './rollout/all-hosts.ts';
 import { refusedBy } from './rollout/planning.ts';
@@ -34,18 +38,15 @@ export interface HostChangeParts {
   readonly audit: Audit;
   readonly clusters: Pick<Clusters, 'follow' | 'keysOf'>;
   readonly nodes: Pick<NodePort, 'status'>;
+  /** Why the hosts of its peers would not reach its nodes at the wanted address. */
+  readonly closedPathsTo: (wanted: StoredHost, gathered: GatheredFacts) => Promise<string[]>;
 }
 
 /** A requested change, with the present state. */
-interface Wish {
-  readonly before: StoredHost;
-  readonly wanted: StoredHost;
+interface Wish extends Move {
+  readonly carried: readonly StoredMember[];
   /** Clusters that have nodes on this host. */
   readonly clusters: readonly StoredCluster[];
-  /**
-   * An address was given, so nodes are concerned. This may be the present address, to continue an interrupted change.
-   */
-  readonly moves: boolean;
   readonly title: string;
 }
 
@@ -84,8 +85,9 @@ export class HostChanges {
     });
     const others = this.#parts.store.listHosts().filter(({ hostId }) => hostId !== before.hostId);
     const waiting = new Set(behind.filter(({ waits }) => waits).map(({ cluster }) => cluster));
+    const [was, is] = [before, wanted].map((host) => clientAddressOf(nodeAddressesOf(host)));
     const clients = ({ name }: StoredCluster) =>
-      advice(`Clients of ${name} that use ${before.address} need the new address.`, {
+      advice(`Clients of ${name} that use ${was} need the new address.`, {
         kind: 'showAccess',
         cluster: name,
       });
@@ -96,7 +98,7 @@ export class HostChanges {
       ...stopping.map(
         ({ name }) => `Writes to ${name} stop while its nodes restart, because its quorum needs all of them.`,
       ),
-      ...(moves ? clusters.map(clients) : []),
+      ...(moves && was !== is ? clusters.map(clients) : []),
     ];
     return {
       title,
@@ -108,6 +110,7 @@ export class HostChanges {
       refusals: refusals.map(textOf),
       ...remediesOf(refusals.length > 0 ? refusals : warnings),
       stopsWrites: stopping.length > 0,
+      restartsNodes: moves && clusters.length > waiting.size,
     };
   }
 
@@ -130,9 +133,8 @@ export class HostChanges {
     const secret = change.secret ?? (isOtherLogin ? null : undefined);
     const also = () => {
       for (const member of moves ? store.listMembersOnHost(before.hostId) : []) {
-        const logged = member.loggedAddress ?? member.address;
-        const loggedAddress = logged === wanted.address ? null : logged;
-        store.putMember({ ...member, address: wanted.address, loggedAddress });
+        const isSettled = store.getCluster(member.clusterId)?.lifecycle === 'provisioned';
+        store.putMember(movedTo(member, nodeAddressesOf(wanted), isSettled));
       }
     };
     await audit.act({ kind: 'hostChange', title, host: wanted.name }, async () => {
@@ -151,23 +153,21 @@ export class HostChanges {
 
   #wishOf({ hostId, secret: _secret, fingerprint: _fingerprint, ...given }: HostChange): Wish {
     const { hosts, store } = this.#parts;
-    const before = hosts.get(hostId);
-    const said = Object.entries(given).filter(([, value]) => value !== undefined);
-    const wanted = { ...before, ...hostAddressSchema.parse({ ...before, ...Object.fromEntries(said) }) };
     const carried = store.listMembersOnHost(hostId).filter((member) => !member.isLeaving);
     const clusters = [...new Set(carried.map(({ clusterId }) => clusterId))].flatMap(
       (clusterId) => store.getCluster(clusterId) ?? [],
     );
+    const move = moveOf(hosts.get(hostId), given, carried);
     return {
-      before,
-      wanted,
+      ...move,
+      carried,
       clusters: clusters.filter(({ lifecycle }) => lifecycle !== 'destroying'),
-      moves: given.address !== undefined,
-      title: titleOf(before, wanted),
+      title: titleOf(move),
     };
   }
 
-  async #refusals({ before, wanted, clusters, moves }: Wish, change: HostChange): Promise<Advice[]> {
+  async #refusals(wish: Wish, change: HostChange): Promise<Advice[]> {
+    const { before, wanted, clusters, moves } = wish;
     const { hosts, operations, clusters: all } = this.#parts;
     const reasons: Advice[] = clusters.flatMap(({ clusterId }) => {
       const running = operations.runningOn(clusterId);
@@ -179,9 +179,9 @@ export class HostChanges {
     }
     try {
       const { secret = null, fingerprint = null } = change;
-      const { facts, ownAddress } = await hosts.tryOut({ wanted, secret, fingerprint });
-      if (moves && clusters.length > 0)
-        reasons.push(...objectionsTo(before.name, [addressFinding(wanted.address, ownAddress)]).refusals);
+      const gathered = await hosts.tryOut({ wanted, secret, fingerprint });
+      const { facts } = gathered;
+      if (moves && clusters.length > 0) reasons.push(...(await this.#unfitAddresses(wish, gathered)));
       const isAtHome = clusters.some(({ place }) => place === 'home');
       if (isAtHome && before.facts !== null && facts.home !== before.facts.home)
         reasons.push(
@@ -198,6 +198,19 @@ export class HostChanges {
       reasons.push(joined([...login, why, ...(failureOf(error).kind === 'hostKeyUnknown' ? [trust] : [])]));
     }
     return reasons;
+  }
+
+  async #unfitAddresses({ before, wanted, carried, clusters }: Wish, is: GatheredFacts): Promise<Advice[]> {
+    const { hosts, closedPathsTo } = this.#parts;
+    const [node, nodeBefore] = [nodeAddressesOf(wanted), nodeAddressesOf(before)];
+    // After an interruption, a node may listen at either address.
+    const was = clusters.every(({ lifecycle }) => lifecycle === 'provisioned') ? hosts.gathered(before.hostId) : null;
+    const ports = was === null ? [] : carried.flatMap((member) => portsInTheWay(member, { was, is }));
+    const { refusals } = objectionsTo(before.name, [...addressFindings(node, is), ...ports]);
+    // The login proves only its own address. With a new login, the present connection may be gone.
+    const isOtherPath = node.address !== nodeBefore.address || node.listenPeer !== nodeBefore.listenPeer;
+    const isTried = isOtherPath && hasOwnNetwork(wanted) && hosts.isReachable(before.hostId);
+    return refusals.length === 0 && isTried ? closedPathsTo(wanted, is) : refusals;
   }
 
   #behind(wish: Wish): Promise<Behind[]> {
@@ -257,22 +270,13 @@ export class HostChanges {
   }
 }
 
-function runsOf({ name }: StoredCluster, { before, wanted, moves }: Wish): string[] {
-  if (!moves) return [`${name}: write it into the record that its hosts keep`];
-  return [
-    `${name}: put certificates for ${wanted.address} on ${wanted.name}, and tell all nodes that its node ${wanted.address === before.address ? 'is there' : `has moved there from ${before.address}`}`,
-    `${name}: restart its nodes one after the other, the leader last, and none without which writes would stop; other pending changes are applied with it`,
-    `${name}: check that a leader has a quorum, and that every node reads a test write`,
-  ];
+function runsOf({ clusterId, name }: StoredCluster, { wanted, moves, carried }: Wish): string[] {
+  const member = carried.find((one) => one.clusterId === clusterId);
+  return moves && member ? runsOfMove(name, member, wanted) : [`${name}: write it into the record that its hosts keep`];
 }
 
 function sayStale(other: StoredHost, { name, address }: StoredHost): string {
   return `${other.name} is on record at ${address}, too, where ${name} answers: change its address next.`;
-}
-
-function titleOf(before: StoredHost, wanted: StoredHost): string {
-  if (wanted.address !== before.address) return `Move ${before.name} from ${before.address} to ${wanted.address}`;
-  return wanted.name === before.name ? `Reach ${before.name} another way` : `Rename ${before.name} to ${wanted.name}`;
 }
 
 function sayLogin({ user, address, port }: StoredHost): string {

@@ -6,6 +6,7 @@
 
 import type { ClusterSettings } from '../../../cluster-node/contract/cluster-settings.ts';
 import type { Generation } from '../../../cluster-node/contract/generation.ts';
+import type { NodeAddresses } from '../../../cluster-node/contract/node-addresses.ts';
 import type { MemberAddress } from '../../../cluster-node/contract/node-config.ts';
 import type { NodeSample, ServiceState } from '../../../cluster-node/contract/sample.ts';
 import type { Labelled } from '../../contract/labels.ts';
@@ -17,12 +18,11 @@ import type { KeysState } from './keys-state.ts';
 export const FRESH_MS = 3000;
 
 /** The wanted state of a member. A `StoredMember` fits. */
-export interface MemberDesired {
+export interface MemberDesired extends NodeAddresses {
   readonly nodeId: string;
   readonly memberSlot: number;
   readonly name: string;
   readonly hostId: string;
-  readonly address: string;
   readonly peerPort: number;
   readonly clientPort: number;
   /** null or missing: the place's own folder. */

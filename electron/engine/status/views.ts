@@ -3,6 +3,7 @@
  * separately as last known values.
  */
 import type { HostSample } from '../../../cluster-node/contract/sample.ts';
+import { networkOf, nodeAddressesOf } from '../../contract/host-network.ts';
 import type { ClusterView, Failure, HostAddress, HostFacts, HostView, NodeView } from '../../contract/model.ts';
 import { remediesOf, textOf } from './advice.ts';
 import { cautionsOf } from './cautions.ts';
@@ -66,6 +67,7 @@ export function hostView(input: HostInput): HostView {
     via: host.via,
     transport: host.transport,
     ...(host.labels && { labels: host.labels }),
+    ...networkOf(host),
     origin: host.origin,
     facts: host.facts,
     reachability: reachabilityOf(input),
@@ -151,7 +153,7 @@ function nodeView(member: MemberStatus, status: ClusterStatus): NodeView {
     name: member.name,
     standing: member.standing,
     hostId: member.hostId,
-    address: member.address,
+    ...nodeAddressesOf(member),
     peerPort: member.peerPort,
     clientPort: member.clientPort,
     ...(member.dataFolder && { dataFolder: member.dataFolder }),

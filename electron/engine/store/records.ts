@@ -4,7 +4,16 @@ import * as z from 'zod';
 import { clusterSettingsSchema } from '../../../cluster-node/contract/cluster-settings.ts';
 import { dutiesSchema } from '../../../cluster-node/contract/duties.ts';
 import { generationSchema } from '../../../cluster-node/contract/generation.ts';
-import { type MemberAddress, memberAddressSchema } from '../../../cluster-node/contract/node-config.ts';
+import {
+  clientAddressOf,
+  clientEndpointOf,
+  type NodeAddresses,
+} from '../../../cluster-node/contract/node-addresses.ts';
+import {
+  listeningSchema,
+  type MemberAddress,
+  memberAddressSchema,
+} from '../../../cluster-node/contract/node-config.ts';
 import {
   clusterIdSchema,
   folderSchema,
@@ -113,6 +122,7 @@ export function generationOf({ generation }: Pick<StoredCluster, 'generation'>):
 }
 
 export const storedMemberSchema = memberAddressSchema.extend({
+  ...listeningSchema.shape,
   clusterId: clusterIdSchema,
   hostId: hostIdSchema,
   /** Absolute path of the folder that was chosen for its data. null: the default folder of the place. */
@@ -124,6 +134,13 @@ export const storedMemberSchema = memberAddressSchema.extend({
     .default(null),
   /** Its address in the cluster's log, if the host has a different address now. null: the same. */
   loggedAddress: memberAddressSchema.shape.address.nullable().default(null),
+  /** Its `clientAddress` in the log, if it has a different one now. null: the log has none. Absent: the same. */
+  loggedClientAddress: memberAddressSchema.shape.address.nullish(),
+  /**
+   * Where clients reached it before its last move. Its certificate still names these, because a node loads the new
+   * certificate before it moves.
+   */
+  formerAddresses: z.array(memberAddressSchema.shape.address).optional(),
   /** The cluster has removed it, but its files are still on the host. */
   isLeaving: z.boolean().default(false),
   /**
@@ -154,18 +171,45 @@ export function dataFoldersOf({ dataFolder, moving }: Pick<StoredMember, 'dataFo
 export const asFounder = {
   joined: null,
   loggedAddress: null,
+  loggedClientAddress: undefined,
   isLeaving: false,
-
   moving: null,
 } as const;
 
-export function addressOf({ memberSlot, nodeId, name, address, peerPort, clientPort }: MemberAddress): MemberAddress {
-  return { memberSlot, nodeId, name, address, peerPort, clientPort };
+export function addressOf(member: MemberAddress): MemberAddress {
+  const { memberSlot, nodeId, name, address, peerPort, clientPort, clientAddress } = member;
+  return { memberSlot, nodeId, name, address, peerPort, clientPort, ...(clientAddress && { clientAddress }) };
 }
 
 /** The member as it is in the cluster's log. */
 export function loggedOf(member: StoredMember): MemberAddress {
-  return { ...addressOf(member), address: member.loggedAddress ?? member.address };
+  const { loggedAddress, loggedClientAddress = member.clientAddress } = member;
+  const clientAddress = loggedClientAddress ?? undefined;
+  return addressOf({ ...member, address: loggedAddress ?? member.address, clientAddress });
+}
+
+/** True if the log has other addresses of it than its present ones. */
+export function hasMoved({ loggedAddress, loggedClientAddress }: StoredMember): boolean {
+  return loggedAddress !== null || loggedClientAddress !== undefined;
+}
+
+/** The member with other addresses. `isSettled`: its node is known to have the ones on record. */
+export function movedTo(member: StoredMember, wanted: NodeAddresses, isSettled: boolean): StoredMember {
+  const { address, clientAddress, listenPeer, listenClient } = wanted;
+  const logged = loggedOf(member);
+  const [was, is] = [clientAddressOf(member), clientAddressOf(wanted)];
+  const earlier = isSettled && was !== is ? [] : (member.formerAddresses ?? []);
+  const former = [...new Set([was, ...earlier])].filter((one) => one !== is);
+  return {
+    ...member,
+    address,
+    clientAddress,
+    listenPeer,
+    listenClient,
+    loggedAddress: logged.address === address ? null : logged.address,
+    loggedClientAddress: logged.clientAddress === clientAddress ? undefined : (logged.clientAddress ?? null),
+    formerAddresses: former.length === 0 ? undefined : former,
+  };
 }
 
 /** All ports on which the member's node listens. */
@@ -174,7 +218,6 @@ export function portsOf({ peerPort, clientPort }: MemberAddress, { settings }: S
 }
 
 /** Address for clients. */
-export function endpointOf(member: { address: string; clientPort: number }): string {
-  const address = member.address.includes(':') ? `[${member.address}]` : member.address;
-  return `https://${address}:${member.clientPort}`;
+export function endpointOf(member: NodeAddresses & { clientPort: number }): string {
+  return `https://${clientEndpointOf(member)}`;
 }

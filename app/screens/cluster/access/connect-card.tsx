@@ -1,6 +1,7 @@
 /** What a client needs to connect: endpoints, and the files of the common certificate or of a user's. */
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
+import { clientEndpointOf } from '../../../../cluster-node/contract/node-addresses.ts';
 import type { AccessState } from '../../../../electron/contract/access.ts';
 import { type Access, etcdctlCall } from '../../../../electron/contract/client-call.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
@@ -15,11 +16,9 @@ import { Sentences } from '../../../ui/sentences.tsx';
 
 export function ConnectCard({ cluster, onCertificate }: { cluster: ClusterView; onCertificate: () => void }) {
   const { clusterId, nodes, keys } = cluster;
-  const occasion = JSON.stringify([keys, nodes.map(({ address, clientPort }) => [address, clientPort])]);
+  const occasion = JSON.stringify([keys, nodes.map(clientEndpointOf)]);
   const { data, error } = useQuery(perOccasion(occasion, calls.clusters.access.queryOptions({ input: { clusterId } })));
-  const endpoints = nodes.map(
-    ({ address, clientPort }) => `https://${address.includes(':') ? `[${address}]` : address}:${clientPort}`,
-  );
+  const endpoints = nodes.map((node) => `https://${clientEndpointOf(node)}`);
   const issue = (
     <Button needsEngine size="sm" disabled={data === undefined} data-testid="user-certificate" onClick={onCertificate}>
       A user's certificate…

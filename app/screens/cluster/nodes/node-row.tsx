@@ -1,4 +1,5 @@
 import type { ReactNode } from 'react';
+import { clientEndpointOf } from '../../../../cluster-node/contract/node-addresses.ts';
 import { type ClusterView, formatBallot, type NodeSample, type NodeView } from '../../../../electron/contract/model.ts';
 import { knownOfNode } from '../../../live/last-known.ts';
 import { useNodeState, washOf } from '../../../live/node-state.ts';
@@ -53,9 +54,7 @@ export function NodeRow({ node, cluster }: { node: NodeView; cluster: ClusterVie
             at={at}
           />
           <Age at={at} />
-          <Note>
-            {node.address}:{node.clientPort}
-          </Note>
+          <Note>{clientEndpointOf(node)}</Note>
         </td>
         {say((said) => (
           <Leader said={said} cluster={cluster} isCompared={!isOld} />

@@ -21,7 +21,7 @@ export function SettingsDialog({ cluster, onClose }: { cluster: ClusterView; onC
       open
       onClose={onClose}
       title={`Settings of ${cluster.name}`}
-      description="This changes no host yet. The plan will show the changes; applying it restarts the nodes one by one."
+      description="This changes no host yet. The plan will show the changes; applying it restarts the nodes one by one, unless only names change."
       footer={
         <>
           <Button onClick={onClose}>Cancel</Button>

@@ -1,5 +1,6 @@
 /** A host's name, address and login, with a button to change them. */
 import { useState } from 'react';
+import { networkFields, networkTexts } from '../../../../electron/contract/host-network.ts';
 import type { HostView } from '../../../../electron/contract/model.ts';
 import { transports } from '../../../actions/hosts/way-fields.tsx';
 import { Button } from '../../../ui/button.tsx';
@@ -11,10 +12,10 @@ export function LoginCard({ host }: { host: HostView }) {
   return (
     <Card title="Connection" testId="host-way">
       <div className="grid gap-3">
-        <dl className="grid grid-cols-[100px_1fr] gap-y-1">
+        <dl className="grid grid-cols-[minmax(100px,auto)_1fr] gap-y-1">
           {linesOf(host).map(([term, value]) => (
             <div key={term} className="contents">
-              <dt className="text-faint">{term}</dt>
+              <dt className="pr-3 text-faint">{term}</dt>
               <dd className="[overflow-wrap:anywhere]">{value}</dd>
             </div>
           ))}
@@ -28,15 +29,8 @@ export function LoginCard({ host }: { host: HostView }) {
   );
 }
 
-function linesOf({
-  name,
-  address,
-  port,
-  user,
-  auth,
-  via,
-  transport,
-}: HostView): readonly (readonly [string, string])[] {
+function linesOf(host: HostView): readonly (readonly [string, string])[] {
+  const { name, address, port, user, auth, via, transport } = host;
   const logins = {
     default: "SSH agent, then the user's default keys",
     agent: 'SSH agent',
@@ -50,5 +44,8 @@ function linesOf({
     ['login with', auth.kind === 'key' ? auth.path : logins[auth.kind]],
     ['jump hosts', via === null ? 'from the SSH configuration' : via],
     ['SSH client', transports.find(({ value }) => value === transport)?.label ?? transport],
+    ...networkFields.flatMap((field) =>
+      host[field] ? [[networkTexts[field].label.toLowerCase(), host[field]] as const] : [],
+    ),
   ];
 }

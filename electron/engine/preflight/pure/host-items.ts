@@ -1,8 +1,11 @@
 /** The results of a preflight on one host, in the order in which an operator reads them. Pure. */
+import { clientAddressOf, isWildcard } from '../../../../cluster-node/contract/node-addresses.ts';
 import type { CheckItem } from '../../../contract/checks.ts';
+import { nodeAddressesOf } from '../../../contract/host-network.ts';
 import type { HostView } from '../../../contract/model.ts';
 import type { GatheredFacts } from '../../hosts/facts.ts';
-import { addressFinding } from '../../provision/plan/address-fitness.ts';
+import type { OwnAddress } from '../../hosts/own-address.ts';
+import { addressFindings } from '../../provision/plan/address-fitness.ts';
 import { fail, pass, unknown, warn } from '../../provision/plan/check-item.ts';
 import { forNewNode, isSamePlace, type PlannedHost } from '../../provision/plan/cluster-plan.ts';
 import { judgeFitness, NEEDED_FOR_DATA_BYTES } from '../../provision/plan/fitness.ts';
@@ -51,17 +54,22 @@ export function silentItems({ address, port }: HostView, why: { message: string;
 export function checkItems(input: CheckInput): CheckItem[] {
   const { host, gathered, dataDir, probe } = input;
   const { at, fileSystem: disk } = probe.data;
-  const address = gathered.ownAddress.resolved ?? host.view.address;
+  const node = nodeAddressesOf(host.view);
+  // A node that listens everywhere is reached through the interface with the address that it tells.
+  const arrival = ({ resolved }: OwnAddress, told: string) =>
+    resolved === null || isWildcard(resolved) ? told : resolved;
+  const address = arrival(gathered.ownAddress, node.address);
+  const clientAddress = arrival(gathered.ownClientAddress ?? gathered.ownAddress, clientAddressOf(node));
   const data =
     dataDir === null ? null : { path: dataDir, exists: at === dataDir, disk, neededBytes: NEEDED_FOR_DATA_BYTES };
   return [
     pass('reachable', `${host.view.address} port ${host.view.port} answers`),
     pass('login', `as ${gathered.facts.user}`),
     ...judgeFitness({ ...forNewNode(host, gathered, 'home'), data }),
-    addressFinding(host.view.address, gathered.ownAddress),
+    ...addressFindings(node, gathered),
     ...diskItems(probe, input.sync, input.limits),
     identityItem(input),
-    ...systemItems(gathered.facts, probe, { address, ports: [host.peerPort, host.clientPort] }),
+    ...systemItems(gathered.facts, probe, { address, clientAddress, ports: [host.peerPort, host.clientPort] }),
     lifetimeItem(input),
     ...clockItems(input.clock, probe),
   ];

@@ -1,5 +1,6 @@
 /** Judges connections from one host to another. */
 
+import { isWildcard } from '../../../../cluster-node/contract/node-addresses.ts';
 import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
 import type { CheckLink } from '../../../contract/checks.ts';
 import type { Call, CallState } from '../probes/link-probe.ts';
@@ -12,8 +13,10 @@ export interface LinkContext {
   readonly listener: 'listening' | 'taken' | 'none';
   /** null: there is no result for this target. */
   readonly call: Call | null;
-  /** If the other host is known by a name: the address that it takes for it. */
+  /** If the other host listens on another address than the one that was called, or that was a name. */
   readonly named?: { readonly name: string; readonly bound: string };
+  /** The address is one for clients, which the hosts need not reach. */
+  readonly isOnlyForClients?: boolean;
   /** Why there is no result or no listener. */
   readonly why: string | null;
   /** The cluster's heartbeat, if it is known. Round trips up to it are not slow. */
@@ -24,7 +27,13 @@ const SLOW_MS = 50;
 
 export function linkItem(place: LinkContext): CheckLink {
   const { fromHostId, toHostId, port } = place;
-  return { fromHostId, toHostId, port, roundTripMs: median(place.call?.roundTripMs ?? []), ...judge(place) };
+  const judged = judge(place);
+  const excused = place.isOnlyForClients === true &&
+    judged.verdict === 'fail' && {
+      verdict: 'warn' as const,
+      nextStep: `Nodes work without this path, but cannot watch each other's client port. If clients cannot connect either: ${judged.nextStep}`,
+    };
+  return { fromHostId, toHostId, port, roundTripMs: median(place.call?.roundTripMs ?? []), ...judged, ...excused };
 }
 
 type Judgement = Pick<CheckLink, 'verdict' | 'found' | 'nextStep'>;
@@ -45,6 +54,12 @@ function judge({ call, listener, port, why, heartbeatMs, named }: LinkContext): 
   if (listener !== 'listening') return withoutListener(call.state, why);
   const { found, nextStep } = blocked(call.state, port);
   if (named === undefined || call.state === 'unresolved') return { verdict: 'fail', found, nextStep };
+  if (isWildcard(named.bound) || /^[\d.]+$|:/.test(named.name))
+    return {
+      verdict: 'fail',
+      found: `${call.state === 'refused' ? 'refused' : found}; a node would listen on ${named.bound}`,
+      nextStep: `Check that connections to ${named.name} port ${port} arrive there, at the same port. If they do: ${nextStep}`,
+    };
   return {
     verdict: 'fail',
     found: `${call.state === 'refused' ? 'refused' : found}; a node would listen on ${named.bound}, which ${named.name} means on its own host`,
@@ -84,7 +99,7 @@ function blocked(state: CallState, port: number): Pick<CheckLink, 'found' | 'nex
     case 'other':
       return {
         found: 'a different program answers',
-        nextStep: 'Check whether the address is translated or proxied; nodes must reach each other directly.',
+        nextStep: 'Check that the address leads to that host, and to the same port there.',
       };
     default:
       return {

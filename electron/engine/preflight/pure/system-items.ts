@@ -20,6 +20,8 @@ const TOGETHER = 'Checking several hosts together shows whether they reach each 
 /** Where a node would listen. */
 export interface NodePorts {
   readonly address: string;
+  /** For the second port. Absent: `address`. */
+  readonly clientAddress?: string;
   readonly ports: readonly number[];
 }
 
@@ -148,9 +150,12 @@ export function firewallItem({ firewall, rights }: HostProbe, node: NodePorts): 
   }
 }
 
-function firewalldItem(firewalld: Firewalld, { address, ports }: NodePorts): CheckItem {
+function firewalldItem(firewalld: Firewalld, { address, clientAddress = address, ports }: NodePorts): CheckItem {
   const check = 'firewall';
-  const passages = ports.map((port) => ({ port, ...passageOf(firewalld, { address, port }) }));
+  const passages = ports.map((port, at) => ({
+    port,
+    ...passageOf(firewalld, { address: at === 0 ? address : clientAddress, port }),
+  }));
   const zone = zoneFor(firewalld, address);
   const shut = passages.filter(({ forOthers, only }) => forOthers === 'shut' && only.length === 0);
   const denied = shut.find(({ deniedBy }) => deniedBy !== null);

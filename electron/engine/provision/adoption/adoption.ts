@@ -5,6 +5,7 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Adoption, AdoptionRequest } from '../../../contract/adoption.ts';
+import { hasOwnNetwork, networkFields } from '../../../contract/host-network.ts';
 import type { Agents } from '../../agents/agents.ts';
 import { agentTarget } from '../../agents/agents.ts';
 import type { ClusterKeys } from '../../certificates/cluster-keys.ts';
@@ -170,8 +171,10 @@ function hostOf(store: FleetStore, found: readonly FoundOnHost[], member: Record
 /** The node's previous host, if another console has changed its address and the known one does not have the node. */
 function movedHost(store: FleetStore, found: readonly FoundOnHost[], member: RecordedMember): StoredHost | null {
   const before = store.getMember(member.nodeId);
-  if (before === null || before.address === member.address || hostOfNode(found, member.nodeId)) return null;
-  return store.getHost(before.hostId);
+  if (before === null || hostOfNode(found, member.nodeId)) return null;
+  const host = store.getHost(before.hostId);
+  const isWithNode = member.host.peerAddress === undefined;
+  return (isWithNode ? before.address === member.address : host?.address === member.host.address) ? null : host;
 }
 
 function memberView(
@@ -228,8 +231,19 @@ async function hostsFor(
     const { hostId } =
       hostOf(store, found, member) ?? (await hosts.add({ ...host, auth, name: freeName(store, host.name) }));
     hostIds.set(nodeId, hostId);
+    await takeNetwork(hosts, hostId, member);
   }
   return hostIds;
+}
+
+/** The host gets the addresses of its node. This console may log in at another address than the one on record. */
+async function takeNetwork(hosts: AdoptionParts['hosts'], hostId: string, member: RecordedMember): Promise<void> {
+  const host = hosts.get(hostId);
+  if (!hasOwnNetwork(host) && !hasOwnNetwork(member.host)) return;
+  const { address, clientAddress, listenPeer, listenClient } = member;
+  const peerAddress = address === host.address ? member.host.peerAddress : address;
+  const wanted = { ...host, peerAddress, clientAddress, listenPeer, listenClient };
+  if (networkFields.some((field) => wanted[field] !== host[field])) await hosts.move(hostId, wanted);
 }
 
 function freeName(store: FleetStore, wanted: string): string {

@@ -198,6 +198,13 @@ function differencesOf(
   type Shown = string | number | null | undefined;
   const pairs: [string, Shown, Shown][] = [
     ['its address', member.address, own?.address],
+    ['its client address', member.clientAddress ?? 'the same', own && (own.clientAddress ?? 'the same')],
+    ['where it listens for peers', member.listenPeer ?? 'the default', config && (config.listenPeer ?? 'the default')],
+    [
+      'where it listens for clients',
+      member.listenClient ?? 'the default',
+      config && (config.listenClient ?? 'the default'),
+    ],
     ['its port for peers', member.peerPort, own?.peerPort],
     ['its port for clients', member.clientPort, own?.clientPort],
     ['its heartbeat', cluster.heartbeatMs, config?.heartbeatMs],
@@ -205,7 +212,8 @@ function differencesOf(
     ...Object.values(settingTexts).map(({ label, show }): [string, Shown, Shown] => [
       `its ${label.toLowerCase()}`,
       show(cluster.settings ?? {}),
-      config && show(config),
+      // The configuration does not have the names in the certificates.
+      config && show({ ...config, tlsSans: cluster.settings?.tlsSans }),
     ]),
     ['its release', cluster.releaseVersion, node.releaseVersion],
     ['its runtime', cluster.runtimeVersion, node.runtimeVersion],

@@ -1,11 +1,14 @@
 /** Works out what a node still needs of its host after a look at it, and has that judged. */
+import { isDeepStrictEqual } from 'node:util';
 import type { HostPlace } from '../../../../cluster-node/contract/host-layout.ts';
+import { listenAddressesOf } from '../../../../cluster-node/contract/node-addresses.ts';
+import { nodeAddressesOf } from '../../../contract/host-network.ts';
 import { type Disk, parseDisk } from '../../hosts/disk.ts';
 import type { GatheredFacts } from '../../hosts/facts.ts';
 import { isLocalOnly, parseBadNames, peerNamesLines } from '../../hosts/own-address.ts';
 import { type Advice, advice } from '../../status/advice.ts';
 import type { FleetStore } from '../../store/store.ts';
-import { addressFinding, peerNameFinding } from '../plan/address-fitness.ts';
+import { addressFindings, peerNameFinding } from '../plan/address-fitness.ts';
 import type { Finding } from '../plan/check-item.ts';
 import { diskFindings, type Folder } from '../plan/disk-fitness.ts';
 import { judgeFitness, NEEDED_FOR_DATA_BYTES, NEEDED_FREE_BYTES } from '../plan/fitness.ts';
@@ -59,7 +62,7 @@ export function findingsFor(store: FleetStore, wish: HostWish, seen: Seen): Find
     place: place.name,
     gathered: { ...gathered, listeners },
     ...folders,
-    address: member.address,
+    listen: listenAddressesOf(member),
     ports: isRunning ? [] : [member.peerPort, member.clientPort],
     memberPorts: [],
     otherPorts: otherPorts(wish, observed.filled.has(seen.dataDir)),
@@ -83,12 +86,13 @@ export function findingsFor(store: FleetStore, wish: HostWish, seen: Seen): Find
 
 /** Only a new cluster is refused for these. One that exists must remain repairable, so its plan only warns. */
 function surroundings({ host, member }: HostWish, { place, gathered, stdout }: Seen, isNew: boolean): Finding[] {
-  const own = addressFinding(host.address, gathered.ownAddress);
+  // The facts are about the host's addresses.
+  const isAsked = isDeepStrictEqual(nodeAddressesOf(host), nodeAddressesOf(member));
   // Where the node's own name means loopback on purpose, all hosts are one machine.
   const isOneMachine = gathered.ownAddress.state === 'usable' && isLocalOnly(gathered.ownAddress.resolved ?? '');
   const badNames = parseBadNames(stdout).filter(({ resolved }) => resolved === null || !isOneMachine);
   const findings = [
-    ...(host.address === member.address ? [own] : []),
+    ...(isAsked ? addressFindings(member, gathered) : []),
     ...badNames.map(peerNameFinding),
     ...(place.name === 'home' ? [lifetimeFinding(gathered, host.origin)] : []),
   ];

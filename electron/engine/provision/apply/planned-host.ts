@@ -1,4 +1,5 @@
 /** A host with its last facts, and the ports that a node would get there. */
+import { nodeAddressesOf } from '../../../contract/host-network.ts';
 import type { Hosts } from '../../hosts/hosts.ts';
 import { portsOf, type StoredHost } from '../../store/records.ts';
 import type { FleetStore } from '../../store/store.ts';
@@ -18,7 +19,7 @@ export async function plannedHost(
   ports: WantedPorts,
 ): Promise<PlannedHost> {
   const host = parts.hosts.get(hostId);
-  const memberPorts = memberPortsAt(parts.store, host.address);
+  const memberPorts = memberPortsAt(parts.store, nodeAddressesOf(host).address);
   const free = await portsFor(host, new Set(memberPorts.map((one) => one.port)));
   return {
     view: parts.hosts.view(hostId),

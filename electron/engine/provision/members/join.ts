@@ -94,13 +94,14 @@ async function takeIn(work: MembersWork, member: StoredMember): Promise<void> {
   const { claim, parts, cluster } = work;
   const { run } = claim;
   await run.step({ ...WHOLE, step: TAKE_IN }, async () => {
-    const { nodeId, name, address, peerPort, clientPort } = member;
+    const { nodeId, name } = member;
+    const { memberSlot: _, ...joining } = loggedOf(member);
     const now = await reconfigure(
       parts.nodes,
       { clusterId: cluster.clusterId, signal: run.signal },
       {
         isDone: (configuration) => memberIn(configuration, nodeId) !== undefined,
-        change: { kind: 'addLearner', member: { nodeId, name, address, peerPort, clientPort } },
+        change: { kind: 'addLearner', member: joining },
         failed: `${name} could not be taken in`,
       },
     );

@@ -1,5 +1,6 @@
 /** Determines a new node of a cluster, and what prevents it from running on its host. */
 import { memberAddressSchema } from '../../../../cluster-node/contract/node-config.ts';
+import { nodeAddressesOf } from '../../../contract/host-network.ts';
 import type { MembersChange } from '../../../contract/members.ts';
 import { FailureError } from '../../failures/failure.ts';
 import { type Advice, advice } from '../../status/advice.ts';
@@ -30,11 +31,12 @@ export async function newcomerOf({ parts, cluster, claim }: MembersWork, change:
     return { ...present, ...portsFor(present, change), dataFolder: change.dataFolder };
   }
   const planned = await hostFor(parts, change);
+  const addresses = nodeAddressesOf(planned.view);
   const registered = configuration.members.find(
     ({ nodeId, role, address, peerPort, clientPort }) =>
       role === 'learner' &&
       parts.store.getMember(nodeId) === null &&
-      address === planned.view.address &&
+      address === addresses.address &&
       peerPort === planned.peerPort &&
       clientPort === planned.clientPort,
   );
@@ -48,12 +50,13 @@ export async function newcomerOf({ parts, cluster, claim }: MembersWork, change:
     nodeId: registered?.nodeId ?? newId('n'),
     memberSlot,
     name: `node-${memberSlot}`,
-    address: planned.view.address,
+    ...addresses,
     peerPort: planned.peerPort,
     clientPort: planned.clientPort,
     dataFolder: change.dataFolder,
     joined: { contacts: contacts.filter(({ nodeId }) => nodeId !== replacedOn(parts.store, change)?.nodeId) },
     loggedAddress: null,
+    ...(registered && addresses.clientAddress !== undefined && { loggedClientAddress: null }),
     isLeaving: false,
     moving: null,
   };
@@ -85,6 +88,14 @@ export async function unfitFor(parts: ProvisioningParts, cluster: StoredCluster,
     return [`${host.name} carries ${present.name} already: one failure would take both nodes. Name another host.`];
   // This continues an interrupted change.
   if (present !== null && !hasOtherPorts(present, change)) return [];
+  const isPlain = Object.keys(nodeAddressesOf(host)).length === 1;
+  if (!isPlain && cluster.releaseVersion !== resources.nodeBundleVersion)
+    return [
+      advice(
+        `${host.name} has its own addresses for clients or for listening, which the release of ${cluster.name} may not know. Apply its plan first, which upgrades the nodes.`,
+        { kind: 'applyPlan', cluster: cluster.name },
+      ),
+    ];
   // A failure appears in the host's reachability, which is then the reason for the refusal.
   await Promise.allSettled([hosts.gather(change.hostId, undefined, { again: true })]);
   const planned = await hostFor(parts, change);

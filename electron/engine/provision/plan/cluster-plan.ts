@@ -4,12 +4,14 @@
  */
 import { type ClusterSettings, metricsListenerOf } from '../../../../cluster-node/contract/cluster-settings.ts';
 import { hostPlace } from '../../../../cluster-node/contract/host-layout.ts';
+import { clientAddressOf, listenAddressesOf } from '../../../../cluster-node/contract/node-addresses.ts';
 import { listed } from '../../../../cluster-node/contract/wording.ts';
 import type { ClusterPlan } from '../../../contract/clusters.ts';
+import { nodeAddressesOf } from '../../../contract/host-network.ts';
 import type { HostView } from '../../../contract/model.ts';
 import type { GatheredFacts } from '../../hosts/facts.ts';
 import { type Advice, advice, joined, nextStepOf, objections } from '../../status/advice.ts';
-import { addressFinding } from './address-fitness.ts';
+import { addressFindings } from './address-fitness.ts';
 import { type FitnessInput, judgeFitness, NEEDED_FREE_BYTES, objectionsTo, WRONG_OFFSET_MS } from './fitness.ts';
 import { lifetimeFinding, rebootWarnings } from './lifetime-fitness.ts';
 
@@ -31,7 +33,7 @@ export interface PlannedHost extends Pick<FitnessInput, 'memberPorts'> {
   /** null: the host has not described itself since the engine started. */
   readonly gathered: Pick<
     GatheredFacts,
-    'facts' | 'homeWritable' | 'homeDisk' | 'listeners' | 'life' | 'ownAddress'
+    'facts' | 'homeWritable' | 'homeDisk' | 'listeners' | 'life' | 'ownAddress' | 'ownClientAddress'
   > | null;
   readonly peerPort: number;
   readonly clientPort: number;
@@ -53,7 +55,7 @@ export function planCluster(input: ClusterPlanInput): JudgedPlan {
     hostId: host.view.hostId,
     host: host.view.name,
     nodeName: `node-${at + 1}`,
-    address: host.view.address,
+    ...nodeAddressesOf(host.view),
     peerPort: host.peerPort,
     clientPort: host.clientPort,
   }));
@@ -82,9 +84,18 @@ function putsOf(input: ClusterPlanInput): string[] {
     `${host.view.name}: the Node ${input.runtimeVersion} runtime in ${place.runtime(input.runtimeVersion)}`,
     `${host.view.name}: the node program ${input.releaseVersion} in ${place.release(input.releaseVersion)}`,
     `${host.view.name}: node-${at + 1} with its configuration, certificates${isHome ? ', log and data' : ''} in ${place.nodesDir}/`,
-    `${host.view.name}: ${isHome ? 'one supervisor and one node process' : 'one systemd unit'}, listening on ${host.view.address} ports ${host.peerPort} (peers) and ${host.clientPort} (clients)${alsoListening(input, host)}`,
+    `${host.view.name}: ${isHome ? 'one supervisor and one node process' : 'one systemd unit'}, listening on ${sayPorts(host)}${alsoListening(input, host)}`,
     ...(isHome ? alsoLingering(host) : []),
   ]);
+}
+
+function sayPorts({ view, peerPort, clientPort }: PlannedHost): string {
+  const node = nodeAddressesOf(view);
+  const { peer, client } = listenAddressesOf(node);
+  if (new Set([peer, client, node.address, clientAddressOf(node)]).size === 1)
+    return `${peer} ports ${peerPort} (peers) and ${clientPort} (clients)`;
+  const as = (told: string, listen: string) => (told === listen ? '' : `, who connect to ${told}`);
+  return `${peer} port ${peerPort} (peers${as(node.address, peer)}) and ${client} port ${clientPort} (clients${as(clientAddressOf(node), client)})`;
 }
 
 function alsoLingering({ view, gathered }: PlannedHost): string[] {
@@ -93,7 +104,7 @@ function alsoLingering({ view, gathered }: PlannedHost): string[] {
 }
 
 function alsoListening({ settings }: ClusterPlanInput, { view }: PlannedHost): string {
-  const metrics = metricsListenerOf(settings, view.address);
+  const metrics = metricsListenerOf(settings, listenAddressesOf(nodeAddressesOf(view)).client);
   return metrics === null ? '' : `, and on ${metrics.address} port ${metrics.port} (metrics, without certificates)`;
 }
 
@@ -120,7 +131,7 @@ function refusalsOfHost(host: PlannedHost, input: ClusterPlanInput): Advice[] {
   if (host.gathered === null) return [`${name} has not been checked yet; check it first.`];
   return objectionsTo(name, [
     ...judgeFitness(forNewNode(host, host.gathered, input.place)),
-    addressFinding(host.view.address, host.gathered.ownAddress),
+    ...addressFindings(nodeAddressesOf(host.view), host.gathered),
     ...(input.place === 'home' ? [lifetimeFinding(host.gathered, host.view.origin)] : []),
   ]).refusals;
 }
@@ -133,7 +144,8 @@ export function forNewNode(
 ): FitnessInput {
   const home = { path: gathered.facts.home, disk: gathered.homeDisk, neededBytes: NEEDED_FREE_BYTES };
   const programs = place === 'home' ? home : null;
-  return { place, gathered, programs, data: null, address: view.address, ports: [peerPort, clientPort], memberPorts };
+  const listen = listenAddressesOf(nodeAddressesOf(view));
+  return { place, gathered, programs, data: null, listen, ports: [peerPort, clientPort], memberPorts };
 }
 
 function warningsOf(input: ClusterPlanInput): Advice[] {

@@ -11,6 +11,7 @@ import {
   SYSTEM_USER,
   wantsOf,
 } from '../../../../cluster-node/contract/host-layout.ts';
+import type { NodeAddresses } from '../../../../cluster-node/contract/node-addresses.ts';
 import {
   type MemberAddress,
   type NodeConfig,
@@ -34,7 +35,7 @@ export interface DesiredInput {
     readonly settings?: ClusterSettings | undefined;
   };
   readonly host?: Labelled;
-  readonly member: MemberAddress;
+  readonly member: MemberAddress & NodeAddresses;
   /** The cluster's first voters. */
   readonly members: readonly MemberAddress[];
   /** For a node that was added later. null: a first member. */
@@ -284,6 +285,8 @@ function nodeConfigOf(input: DesiredInput): NodeConfig {
     members,
     ...(joined && { joining: member }),
     contacts,
+    listenPeer: member.listenPeer,
+    listenClient: member.listenClient,
     dataDir: below(dataDirOf(input)),
     birthFile: below(birthOf(node, cluster.generation?.number ?? 1)),
     adminSocket: below(node.adminSocket),

@@ -2,6 +2,7 @@
  * Judges whether a host can run a node: platform, rights, disks and ports. A check of hosts lists all findings. A plan
  * is refused by those with a `refusal`, and warns of the others that fail.
  */
+import { isWildcard } from '../../../../cluster-node/contract/node-addresses.ts';
 import { listed } from '../../../../cluster-node/contract/wording.ts';
 import type { HostFacts } from '../../../contract/model.ts';
 import type { GatheredFacts } from '../../hosts/facts.ts';
@@ -24,7 +25,8 @@ export interface FitnessInput {
   readonly programs: Folder | null;
   /** The folder that was chosen for the data. */
   readonly data: (Folder & { readonly exists: boolean }) | null;
-  readonly address: string;
+  /** Where the node listens. */
+  readonly listen: { readonly peer: string; readonly client: string };
   /** For peers and for clients. Empty: the node listens on them already. */
   readonly ports: readonly number[];
   /** Ports of other clusters' members at the same address. */
@@ -95,7 +97,8 @@ function placeFinding({ place, gathered, programs, data }: FitnessInput): Findin
 
 /** A port that cannot be used refuses the node, but does not make the host unfit: other ports may be given. */
 function portFinding(port: number, input: FitnessInput): Finding {
-  const { place, gathered, address, ports, memberPorts, otherPorts = 'give other ports' } = input;
+  const { place, gathered, listen, ports, memberPorts, otherPorts = 'give other ports' } = input;
+  const address = port === ports[0] ? listen.peer : listen.client;
   const check = `port ${port}`;
   const refused = (found: string, nextStep: string) => refusing('portInUse', warn(check, found, nextStep));
   if (ports[0] === ports[1]) return refused(`Peers and clients cannot share port ${port}`, 'Give two different ports.');
@@ -120,7 +123,6 @@ function portFinding(port: number, input: FitnessInput): Finding {
 
 /** True if a listener at `listening` prevents a node from using `wanted`. Host names count as overlapping. */
 export function overlaps(listening: string, wanted: string): boolean {
-  const isWildcard = listening === '0.0.0.0' || listening === '::';
   const isPlainAddress = /^[\d.]+$/.test(wanted);
-  return isWildcard || !isPlainAddress || listening === wanted;
+  return isWildcard(listening) || isWildcard(wanted) || !isPlainAddress || listening === wanted;
 }

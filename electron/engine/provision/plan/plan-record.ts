@@ -4,6 +4,7 @@
  */
 import * as z from 'zod';
 import { clusterSettingsSchema } from '../../../../cluster-node/contract/cluster-settings.ts';
+import { hostNetworkSchema } from '../../../contract/host-network.ts';
 import {
   clusterIdSchema,
   folderSchema,
@@ -39,6 +40,7 @@ export const clusterDraftSchema = z.object({
       nodeId: nodeIdSchema,
       name: nameSchema,
       address: z.string(),
+      ...hostNetworkSchema.omit({ peerAddress: true }).shape,
       peerPort: z.number().int(),
       clientPort: z.number().int(),
       dataFolder: folderSchema.nullable(),

@@ -7,6 +7,7 @@
  */
 import { createHash, createPrivateKey, sign, verify, X509Certificate } from 'node:crypto';
 import * as z from 'zod';
+import { hasOwnNetwork } from '../../../contract/host-network.ts';
 import { hostAddressSchema } from '../../../contract/model.ts';
 import type { KeyPair } from '../../certificates/certificates.ts';
 import {
@@ -78,8 +79,13 @@ export function recordOf({ cluster, members, sequence, lastOperation }: RecordPa
 }
 
 function hasLaterFields({ cluster, members }: Pick<RecordParts, 'cluster' | 'members'>): boolean {
-  const later = [cluster.settings?.leaderSite, ...members.map(({ host }) => host.labels)];
-  return later.some((field) => field !== undefined);
+  const later = [
+    cluster.settings?.leaderSite,
+    cluster.settings?.tlsSans,
+    ...members.flatMap(({ host, member }) => [host.labels, member.loggedClientAddress]),
+  ];
+  const addressed = [...cluster.founders, ...members.flatMap(({ host, member }) => [host, member])];
+  return later.some((field) => field !== undefined) || addressed.some(hasOwnNetwork);
 }
 
 /** Returns the text of the file. */

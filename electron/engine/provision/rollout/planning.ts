@@ -5,6 +5,7 @@
 import { dutiesText } from '../../../../cluster-node/contract/duties.ts';
 import { DEFAULT_ELECTION_TIMEOUT_MS, DEFAULT_HEARTBEAT_MS } from '../../../../cluster-node/contract/node-config.ts';
 import type { ClusterPlan } from '../../../contract/clusters.ts';
+import { nodeAddressesOf } from '../../../contract/host-network.ts';
 import { changedSettings, newClusterSettings, type SettingsChange } from '../../../contract/settings.ts';
 import type { NodePort } from '../../actions/node-port.ts';
 import { type CertificateDates, certificateWarnings } from '../../certificates/certificate-dates.ts';
@@ -17,7 +18,7 @@ import { type Advice, failureAsAdvice, joined, objections, remediesOf, textOf } 
 import { isServing } from '../../status/cluster-status.ts';
 import { unfinishedGeneration } from '../../status/generations.ts';
 import { newId } from '../../store/ids.ts';
-import { addressOf, asFounder, type StoredCluster, type StoredMember } from '../../store/records.ts';
+import { addressOf, asFounder, hasMoved, type StoredCluster, type StoredMember } from '../../store/records.ts';
 import type { HostWish } from '../apply/host-wish.ts';
 import { type LookedHost, type LookParts, lookAtHost, sha256 } from '../apply/look.ts';
 import { plannedHost } from '../apply/planned-host.ts';
@@ -92,14 +93,18 @@ export class Planning {
         hostId: member.hostId,
         host: hosts.get(member.hostId).name,
         nodeName: member.name,
-        address: member.address,
+        ...nodeAddressesOf(member),
         peerPort: member.peerPort,
         clientPort: member.clientPort,
       })),
       puts: [],
       ...objections(
         [],
-        [unfinishedGeneration(cluster) ?? [], certificateWarnings(cluster, { dates, nowUnixMs: clock() })].flat(),
+        [
+          unfinishedGeneration(cluster) ?? [],
+          certificateWarnings(cluster, { dates, nowUnixMs: clock() }),
+          droppedNames(cluster),
+        ].flat(),
       ),
     };
     return this.#planned(judged, { draft: null, wishes: await this.wishes(this.withVersions(cluster), members) });
@@ -116,7 +121,7 @@ export class Planning {
     const { hosts, store, keysOf, seeds } = this.#options;
     const keys = keysOf(cluster.clusterId);
     const duties = await dutiesOf(keys.dir, cluster);
-    const moved = store.listMembers(cluster.clusterId).filter(({ loggedAddress }) => loggedAddress !== null);
+    const moved = store.listMembers(cluster.clusterId).filter(hasMoved);
     return Promise.all(
       members.map(async (member) => ({
         intent: 'present' as const,
@@ -197,11 +202,11 @@ export class Planning {
       clusterId: isFree ? before.clusterId : newId('c'),
       place: request.place,
       settings: changedSettings(newClusterSettings, request.settings),
-      members: judged.members.map(({ hostId, nodeName, address, peerPort, clientPort }) => ({
+      members: judged.members.map(({ hostId, nodeName, peerPort, clientPort, ...member }) => ({
         hostId,
         nodeId: nodeIdOf(hostId),
         name: nodeName,
-        address,
+        ...nodeAddressesOf(member),
         peerPort,
         clientPort,
         dataFolder: request.dataFolders[hostId] ?? null,
@@ -325,6 +330,11 @@ export class Planning {
     const plan = { name, draft, hosts: [...hosts] };
     return { ...plan, hash: sha256(canonicalPlan(plan)).slice(0, 16) };
   }
+}
+
+function droppedNames({ settings, lastApplied }: StoredCluster): string[] {
+  const dropped = (lastApplied?.settings.tlsSans ?? []).filter((name) => !settings?.tlsSans?.includes(name));
+  return dropped.map((name) => `The certificates lose the name ${name}: clients that use it can no longer connect.`);
 }
 
 function sayRefusal(host: string, failure: FailureFacts): Advice {

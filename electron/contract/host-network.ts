@@ -1,0 +1,75 @@
+/** The addresses of a host's nodes, where they differ from its address for SSH. A plain host has none of them. */
+import * as z from 'zod';
+import { isWildcard, type NodeAddresses } from '../../cluster-node/contract/node-addresses.ts';
+import { hostAddressSchema as nodeAddressSchema } from '../../cluster-node/contract/node-config.ts';
+import { addressSchema, givenAddressSchema } from './address.ts';
+
+export const hostNetworkSchema = z.object({
+  peerAddress: addressSchema.optional(),
+  clientAddress: addressSchema.optional(),
+  listenPeer: addressSchema.optional(),
+  listenClient: addressSchema.optional(),
+});
+export type HostNetwork = z.infer<typeof hostNetworkSchema>;
+export type NetworkField = keyof HostNetwork;
+export const networkFields = hostNetworkSchema.keyof().options;
+
+const listenSchema = givenAddressSchema
+  .refine((text) => nodeAddressSchema.safeParse(text).success, 'give one host name or IP address')
+  .refine(
+    (text) => !text.includes(':') || URL.canParse(`http://[${text}]`),
+    'give a valid IPv6 address without a zone',
+  );
+const toldSchema = listenSchema.refine(
+  (text) => !isWildcard(text),
+  'nobody can connect to that address; a node can only listen on it',
+);
+
+/** For typed input. */
+export const givenNetworkSchema = z.object({
+  peerAddress: toldSchema.optional(),
+  clientAddress: toldSchema.optional(),
+  listenPeer: listenSchema.optional(),
+  listenClient: listenSchema.optional(),
+});
+
+const { shape } = givenNetworkSchema;
+/** An absent field stays as it is, and null removes it. */
+export const networkChangeSchema = z.object({
+  peerAddress: shape.peerAddress.nullish(),
+  clientAddress: shape.clientAddress.nullish(),
+  listenPeer: shape.listenPeer.nullish(),
+  listenClient: shape.listenClient.nullish(),
+});
+export type NetworkChange = z.infer<typeof networkChangeSchema>;
+
+/** `standard`: what counts while the field is absent. */
+export const networkTexts: Readonly<Record<NetworkField, Record<'label' | 'meaning' | 'standard', string>>> = {
+  peerAddress: { label: 'Peer address', meaning: 'where peers reach the node', standard: 'the address for SSH' },
+  clientAddress: { label: 'Client address', meaning: 'where clients reach the node', standard: 'the peer address' },
+  listenPeer: {
+    label: 'Listen for peers',
+    meaning: 'where the node listens for peers, or 0.0.0.0 or :: for everywhere',
+    standard: 'the peer address',
+  },
+  listenClient: {
+    label: 'Listen for clients',
+    meaning: 'where the node listens for clients, or 0.0.0.0 or :: for everywhere',
+    standard: 'the client address if one is set, else as for peers',
+  },
+};
+
+/** Only the fields that are set. */
+export function networkOf(from: NetworkChange): HostNetwork {
+  return Object.fromEntries(networkFields.flatMap((field) => (from[field] == null ? [] : [[field, from[field]]])));
+}
+
+export function hasOwnNetwork(host: HostNetwork): boolean {
+  return networkFields.some((field) => host[field] !== undefined);
+}
+
+/** The addresses that a node gets on this host. */
+export function nodeAddressesOf(host: HostNetwork & { readonly address: string }): NodeAddresses {
+  const { peerAddress = host.address, ...others } = networkOf(host);
+  return { address: peerAddress, ...others };
+}

@@ -1,0 +1,27 @@
+/** Which names the certificates of a node carry. */
+import { X509Certificate } from 'node:crypto';
+import { clientAddressOf } from '../../../cluster-node/contract/node-addresses.ts';
+import type { StoredMember } from '../store/records.ts';
+import { clientApiLeaf, isIssuedFor, type LeafRequest, peerLeaf } from './certificates.ts';
+
+/** `tlsSans`: the cluster's further names. */
+export function leavesOf(member: StoredMember, tlsSans: readonly string[]): Record<'peer' | 'client', LeafRequest> {
+  const { nodeId, address, formerAddresses = [] } = member;
+  return {
+    peer: peerLeaf(nodeId, address),
+    client: clientApiLeaf(nodeId, clientAddressOf(member), ...formerAddresses, ...tlsSans),
+  };
+}
+
+/** Names of the node's own host. A certificate fits with and without them. */
+const LOCAL = /^(DNS:|IP Address:)?(localhost|127\.0\.0\.1|::1|0:0:0:0:0:0:0:1)$/;
+
+/** True if the certificate has the requested host names and addresses, and no others. */
+export function hasNamesOf(certificate: string, { hosts }: LeafRequest): boolean {
+  const names = new X509Certificate(certificate).subjectAltName?.split(', ') ?? [];
+  const found = names.filter((name) => /^(DNS|IP Address):/.test(name) && !LOCAL.test(name));
+  // The first one is the node's address, even if it is local.
+  const has = (host: string, at: number) =>
+    (at > 0 && LOCAL.test(host)) || names.includes(`DNS:${host}`) || isIssuedFor(certificate, host);
+  return hosts.every(has) && found.length <= hosts.filter((host) => !LOCAL.test(host)).length;
+}
