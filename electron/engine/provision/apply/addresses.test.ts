@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { addressFinding } from '../plan/address-fitness.ts';
+import { addressFindings } from '../plan/address-fitness.ts';
 import { ownAddressLines, parseBadNames, parseOwnAddress, peerNamesLines } from '../../hosts/own-address.ts';
 
 /** Runs shell lines with only these programs. */
@@ -50,7 +50,7 @@ describe.skipIf(process.platform !== 'linux')("a host's own address", () => {
     const own = parseOwnAddress(
       'reachedAt=192.0.2.11\nbind=bound 127.0.1.1\nhostsLine=2 127.0.1.1\nhostsLine=5 192.0.2.11\n',
     );
-    expect(addressFinding('db1', own)).toMatchObject({
+    expect(addressFindings({ address: 'db1' }, { ownAddress: own })[0]).toMatchObject({
       refusal: 'wrongAddress',
       found: expect.stringContaining('db1 is 127.0.1.1 (line 2 of /etc/hosts)'),
       nextStep: expect.stringContaining('Make db1 mean 192.0.2.11'),

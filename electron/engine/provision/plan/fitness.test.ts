@@ -42,7 +42,7 @@ const judged = (changed: Partial<FitnessInput>) =>
     gathered,
     ...home({}),
     data: null,
-    address: '192.0.2.1',
+    listen: { peer: '192.0.2.1', client: '192.0.2.1' },
     ports: [2380, 2379],
     memberPorts: [],
     ...changed,
