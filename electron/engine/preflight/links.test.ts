@@ -24,11 +24,12 @@ function silentHost(at: number, exit: ChannelExit): { host: LinkHost; end: () =>
     channel: async () => channel,
     exec: async () => ({ exitCode: 0, stdout: '', stderr: '' }),
   };
-  const place = { hostId: `h-0000000${at}`, address: `10.0.0.${at}`, ports: [2380], machineId: `m${at}` };
-  return {
-    host: { ...place, own: { state: 'usable', resolved: place.address }, connection: connection as HostConnection },
-    end,
-  };
+  const place = { hostId: `h-0000000${at}`, ports: [portAt(`10.0.0.${at}`)], machineId: `m${at}` };
+  return { host: { ...place, connection: connection as HostConnection }, end };
+}
+
+function portAt(address: string): LinkHost['ports'][number] {
+  return { port: 2380, address, own: { state: 'usable', resolved: address } };
 }
 
 it('says why nothing listened: the time was up, the connection was lost, or the listener ended', async () => {
@@ -65,8 +66,8 @@ it('listens and calls once for all logins on one machine', async () => {
         return { exitCode: 0, stdout, stderr: '' };
       },
     };
-    const place = { hostId: name, address: `10.0.0.${machine}`, ports: [2380], machineId: `m${machine}` };
-    return { ...place, own: { state: 'usable', resolved: place.address }, connection: connection as HostConnection };
+    const place = { hostId: name, ports: [portAt(`10.0.0.${machine}`)], machineId: `m${machine}` };
+    return { ...place, connection: connection as HostConnection };
   };
   const hosts = [login('a', 1), login('b', 1), login('c', 2)];
   const links = await checkLinks(hosts, new AbortController().signal);
