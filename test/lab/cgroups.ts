@@ -51,6 +51,12 @@ export class HostCgroup {
     return [...new Set([this.#at.unified, ...this.#at.byController.values()])].map((path) => join(path, this.#name));
   }
 
+  /** CPU time of all its processes so far. */
+  get cpuSeconds(): number {
+    const figures = readFileSync(join(this.#at.unified, this.#name, 'cpu.stat'), 'utf8');
+    return Number(/^usage_usec (\d+)/m.exec(figures)?.[1]) / 1e6;
+  }
+
   async make(): Promise<void> {
     await Promise.all(this.folders.map(async (folder) => await mkdir(folder, { recursive: true })));
     if (this.#at.byController.has('memory')) return;

@@ -127,6 +127,8 @@ describe.each(servers.filter(({ here }) => here))('over $name', ({ start }) => {
       expect(readFileSync(path).equals(content)).toBe(true);
       expect(statSync(path).mode & 0o777).toBe(0o750);
       expect(existsSync(`${path}.part`)).toBe(false);
+      const { dev, ino, size } = statSync(path);
+      expect(first.identity).toMatch(new RegExp(`^${dev}:${ino}:${size}:.* \\+0000$`));
       expect(await upload(connection, request('plain'))).toMatchObject({ outcome: 'unchanged' });
     });
 

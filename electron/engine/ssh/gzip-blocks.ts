@@ -3,7 +3,6 @@
  * member of its own, and `gzip -d` joins them. So an upload can also continue in the middle of the file.
  */
 import type { Readable } from 'node:stream';
-import { buffer } from 'node:stream/consumers';
 import { promisify } from 'node:util';
 import { constants, gzip } from 'node:zlib';
 
@@ -39,8 +38,11 @@ function blockOf(source: BlockSource, fromByte: number, endByte: number): Promis
   const key = `${source.sha256} ${fromByte}`;
   const known = blocks.get(key);
   if (known !== undefined) return known;
-  const options = { level: constants.Z_BEST_SPEED, chunkSize: BLOCK_BYTES / 4 };
-  const block = buffer(source.read(fromByte, endByte)).then((bytes) => promisify(gzip)(bytes, options));
+  const options = { level: constants.Z_BEST_SPEED, chunkSize: BLOCK_BYTES / 2 };
+  const block = source
+    .read(fromByte, endByte)
+    .toArray()
+    .then((chunks: Uint8Array[]) => promisify(gzip)(Buffer.concat(chunks), options));
   blocks.set(key, block);
   const forget = () => void blocks.delete(key);
   block.then(() => setTimeout(forget, KEPT_MS).unref(), forget);

@@ -50,11 +50,16 @@ export interface UploadResult {
   totalBytes: number;
   /** Bytes that were used from an interrupted upload. */
   resumedFromBytes: number;
+  /** The file on the host just after its digest was verified, in `IDENTITY_FORMAT`. null: nothing was sent. */
+  identity: string | null;
 }
 
 /** Defines a shell function. openssl uses the processor's SHA instructions, and many builds of sha256sum do not. */
 export const DIGEST_OF_FUNCTION = sh`digest_of() { { openssl dgst -sha256 -r < "$1" 2>/dev/null || sha256sum < "$1"; } | cut -d ' ' -f 1; }`;
 const DIGEST_OF = new ShellFragment(DIGEST_OF_FUNCTION);
+
+/** For `stat -c`. While this stays the same, so does the file's content. */
+export const IDENTITY_FORMAT = '%d:%i:%s:%z:%y';
 
 const READ_CHUNK_BYTES = 256 << 10;
 /** Exit codes of the script on the host. */
@@ -70,22 +75,18 @@ const CUT_OFF = 8;
 export async function upload(connection: Executor, request: UploadRequest): Promise<UploadResult> {
   const file = await describeSource(connection, request);
   const found = await probe(connection, file, request);
-  if (found.placed)
-    return { outcome: 'unchanged', sha256: file.sha256, totalBytes: file.totalBytes, resumedFromBytes: 0 };
-  const resumed = found.partBytes;
-  const { hasGzip } = found;
-  if (await send(connection, { file, request, hasGzip, fromByte: resumed })) return result(file, resumed);
-  if (await send(connection, { file, request, hasGzip, fromByte: 0 })) return result(file, 0);
+  const { sha256, totalBytes } = file;
+  if (found.placed) return { outcome: 'unchanged', sha256, totalBytes, resumedFromBytes: 0, identity: null };
+  for (const fromByte of [found.partBytes, 0]) {
+    const identity = await send(connection, { file, request, hasGzip: found.hasGzip, fromByte });
+    if (identity !== null) return { outcome: 'uploaded', sha256, totalBytes, resumedFromBytes: fromByte, identity };
+  }
   throw new SshError({
     kind: 'uploadCorrupted',
     host: connection.label,
     problem: `the file uploaded to ${request.remotePath} did not match the digest ${file.sha256}, twice in a row`,
     nextStep: 'Nothing was installed. Check the local file (is it being rebuilt?) and the memory and disk of the host.',
   });
-}
-
-function result(file: BlockSource, resumedFromBytes: number): UploadResult {
-  return { outcome: 'uploaded', sha256: file.sha256, totalBytes: file.totalBytes, resumedFromBytes };
 }
 
 async function describeSource(connection: Executor, request: UploadRequest): Promise<BlockSource> {
@@ -157,18 +158,18 @@ else echo 0; fi
   return { placed: false, partBytes: partBytes <= file.totalBytes ? partBytes : 0, hasGzip };
 }
 
-/** Returns false if the digest was wrong. The temporary file is deleted then. */
+/** Returns the file's identity. null: the digest was wrong, and the temporary file is deleted. */
 async function send(
   connection: Executor,
   parts: { file: BlockSource; request: UploadRequest; hasGzip: boolean; fromByte: number },
-): Promise<boolean> {
+): Promise<string | null> {
   const { file, request, fromByte } = parts;
   const { totalBytes } = file;
   const onSent = (sentBytes: number) => request.onProgress?.({ sentBytes, totalBytes });
   onSent(fromByte);
   const isCompressed = parts.hasGzip && request.compress === true;
   const stdin = Readable.from((isCompressed ? gzipBlocks : plainChunks)(file, fromByte, onSent), { objectMode: false });
-  const { exitCode } = await withDiskFull(connection, request, () =>
+  const { exitCode, stdout } = await withDiskFull(connection, request, () =>
     connection.exec(receiveCommand(request, { file, isCompressed, restart: fromByte === 0 }), {
       stdin,
       expectedExitCodes: [PLACED, WRONG_DIGEST],
@@ -177,7 +178,7 @@ async function send(
     }),
   );
   if (exitCode !== PLACED) forgetBlocks(file.sha256);
-  return exitCode === PLACED;
+  return exitCode === PLACED ? stdout.trim() : null;
 }
 
 async function* plainChunks(
@@ -207,7 +208,8 @@ function receiveCommand(
   return sh`${DIGEST_OF}; umask 077; ${new ShellFragment(start)}; ${new ShellFragment(receive)} >> ${part} || exit 1
 [ "$(wc -c < ${part})" -ge ${totalBytes} ] || { echo 'the upload was cut off' >&2; exit ${CUT_OFF}; }
 [ "$(digest_of ${part})" = ${sha256} ] || { rm -f -- ${part}; exit ${WRONG_DIGEST}; }
-chmod ${octal(request.mode)} ${part} && sync ${part} && mv -f -- ${part} ${path} && sync ${folderOf(path)}`;
+chmod ${octal(request.mode)} ${part} && sync ${part} && mv -f -- ${part} ${path} && sync ${folderOf(path)} || exit 1
+LC_ALL=C TZ=UTC stat -c ${IDENTITY_FORMAT} ${path} 2>/dev/null || true`;
 }
 
 /** If the disk is full, deletes the temporary file and throws `diskFull`. */

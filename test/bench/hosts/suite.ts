@@ -78,9 +78,11 @@ function parse(args: readonly string[]): { options: Options; json: boolean } {
 async function measure(bench: { lab: Lab; client: Client; options: Options }): Promise<Figure[]> {
   const { lab, client, options } = bench;
   const figures: Figure[] = [];
+  const hostsCpuSeconds = () => lab.hosts.reduce((sum, { limits }) => sum + limits.cpuSeconds, 0);
   const timed = async <T>(about: { name: string; wanted?: number }, work: () => Promise<T>): Promise<T> => {
     const began = performance.now();
     const cpu = process.cpuUsage();
+    const hostsBefore = hostsCpuSeconds();
     const result = await work();
     const took = (performance.now() - began) / 1000;
     const { user, system } = process.cpuUsage(cpu);
@@ -89,7 +91,8 @@ async function measure(bench: { lab: Lab; client: Client; options: Options }): P
       figures.push((figure = { name: about.name, seconds: [], engineCpuSeconds: [], wanted: about.wanted ?? null }));
     figure.seconds.push(took);
     figure.engineCpuSeconds.push((user + system) / 1e6);
-    process.stderr.write(`${about.name}: ${took.toFixed(2)} s\n`);
+    const cpuSeconds = `engine ${((user + system) / 1e6).toFixed(1)}, hosts ${(hostsCpuSeconds() - hostsBefore).toFixed(1)}`;
+    process.stderr.write(`${about.name}: ${took.toFixed(2)} s; CPU seconds: ${cpuSeconds}\n`);
     return result;
   };
 
@@ -105,7 +108,7 @@ async function measure(bench: { lab: Lab; client: Client; options: Options }): P
       showSteps((await succeeded(client, operationId)).steps);
       return clusterId;
     };
-    const cold = await timed({ name: 'from nothing to a verified cluster', wanted: 30 }, () => create('cold', 2379));
+    const cold = await timed({ name: 'from nothing to a verified cluster', wanted: 10 }, () => create('cold', 2379));
     await timed({ name: 'a second apply that changes nothing', wanted: 3 }, async () => {
       const { operationId } = await client.clusters.apply({ name: 'cold', plan: null, why: null });
       const { outcome } = await succeeded(client, operationId);

@@ -1,7 +1,7 @@
 /**
  * Records the state of a host before the first change by Synod, and compares it after the last node was removed. It
  * contains everything that Synod and its tools write to: names, owners and modes in /opt, /etc and the state folders,
- * users, groups, units and firewall rules. For nodes in the home folder: that folder and its systemd settings. Log
+ * users, groups, Synod's units and firewall rules. For nodes in the home folder: that folder and its systemd settings. Log
  * files, caches and changes by others are not included.
  */
 import * as z from 'zod';
@@ -34,7 +34,7 @@ find /opt -xdev -maxdepth 3 ${stat} 2>/dev/null
 find /var/lib /run /srv /usr/local -xdev -maxdepth 1 ${stat} 2>/dev/null
 sed 's/^/user /' /etc/passwd
 sed 's/^/group /' /etc/group
-systemctl list-unit-files --no-legend --no-pager --plain 2>/dev/null | grep -Ev ' (transient|generated|runtime)( |$)' | sed 's/  */ /g; s/ *$//; s/^/unit /'
+systemctl list-unit-files --no-legend --no-pager --plain 'synod*' 2>/dev/null | grep -Ev ' (transient|generated|runtime)( |$)' | sed 's/  */ /g; s/ *$//; s/^/unit /'
 nft -s list ruleset 2>/dev/null | sed 's/^/nft /'
 iptables-save 2>/dev/null | sed '/^#/d; s/\\[[0-9:]*\\]//; s/^/iptables /'`;
 }
@@ -126,13 +126,15 @@ export async function compareWithCapture(
   // Captures of earlier releases say nothing of lingering.
   const isLinger = (line: string) => line.startsWith('linger ');
   const now = before.lines.some(isLinger) ? found : found.filter((line) => !isLinger(line));
-  const [was, is] = [new Set(before.lines), new Set(now)];
+  // They also list all units, which takes systemd half a second. Whether a unit is enabled shows in /etc anyway.
+  const then = before.lines.filter((line) => !/^unit (?!synod)/.test(line));
+  const [was, is] = [new Set(then), new Set(now)];
   return {
     takenAtUnixMs: before.takenAtUnixMs,
-    compared: before.lines.length,
+    compared: then.length,
     differences: [
       ...now.filter((line) => !was.has(line)).map((line) => `+ ${line}`),
-      ...before.lines.filter((line) => !is.has(line)).map((line) => `- ${line}`),
+      ...then.filter((line) => !is.has(line)).map((line) => `- ${line}`),
     ],
   };
 }

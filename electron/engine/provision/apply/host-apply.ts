@@ -26,7 +26,7 @@ import { absentPhases, type Phase, presentPhases } from '../plan/resources.ts';
 import { undoOf } from '../plan/undo.ts';
 import { agentReady } from './agent-ready.ts';
 import type { HostWish } from './host-wish.ts';
-import { executorOn, type LookedHost, type LookParts, lookAtHost, planAgain } from './look.ts';
+import { executorOn, type LookedHost, type LookParts, lookAtHost, planAgain, rememberDigest } from './look.ts';
 import { notAsWanted } from './not-as-wanted.ts';
 import { scriptFailure } from './script-failure.ts';
 import type { Seeds } from './seeds.ts';
@@ -275,13 +275,14 @@ export class HostApply {
   async #ship({ resource }: HostStep, report: StepReport): Promise<void> {
     if (resource.kind !== 'shipped') return;
     const executor = await this.#executor(`upload ${resource.source} to ${resource.path}`);
-    await this.#parts.shipping.ship(executor, resource, {
+    const { identity, sha256: digest } = await this.#parts.shipping.ship(executor, resource, {
       architecture: this.looked.gathered.facts.architecture,
       seedPath: resource.source === 'seed' ? this.#parts.seeds.fileFor(this.#wish) : null,
       consoleId: consoleIdOf(this.#parts.store),
       signal: this.#run.signal,
       onProgress: transferReport(report),
     });
+    if (identity) rememberDigest(this.#parts.store, this.#wish.host.hostId, { path: resource.path, identity, digest });
     this.#changed++;
   }
 

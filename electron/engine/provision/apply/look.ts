@@ -218,3 +218,9 @@ function rememberDigests(
   });
   if (JSON.stringify(seen) !== JSON.stringify(known)) store.putDocument(DIGESTS, hostId, seen);
 }
+
+/** For a file whose digest the host has just computed, so that the next look does not read it again. */
+export function rememberDigest(store: FleetStore, hostId: string, file: KnownDigest): void {
+  const others = (store.getDocument(DIGESTS, hostId, digestsSchema) ?? []).filter(({ path }) => path !== file.path);
+  store.putDocument(DIGESTS, hostId, [...others, file]);
+}

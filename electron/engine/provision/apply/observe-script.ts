@@ -3,7 +3,7 @@
  * running, because commands continue after a broken connection. The whole script is one function that is called in
  * the last line. So it does nothing if it arrives incomplete.
  */
-import { DIGEST_OF_FUNCTION } from '../../ssh/upload.ts';
+import { DIGEST_OF_FUNCTION, IDENTITY_FORMAT } from '../../ssh/upload.ts';
 import type { HostPlace } from '../../../../cluster-node/contract/host-layout.ts';
 import { diskFunction } from '../../hosts/disk.ts';
 import { shellQuote } from '../../ssh/basics/shell-command.ts';
@@ -58,7 +58,7 @@ text() { [ ! -f "$1" ] || [ -L "$1" ] || { printf 'c\\t%s\\t' "$1"; base64 -w 0 
 ${DIGEST_OF_FUNCTION}
 shipped() { # path, known identity, known digest
   [ -f "$1" ] && [ ! -L "$1" ] || return 0
-  identity=$(stat -c '%d:%i:%s:%z:%y' "$1")
+  identity=$(stat -c '${IDENTITY_FORMAT}' "$1")
   if [ "$identity" = "$2" ]; then digest=$3; else digest=$(digest_of "$1"); fi
   printf 'd\\t%s\\t%s\\ni\\t%s\\t%s\\n' "$1" "$digest" "$1" "$identity"
 }

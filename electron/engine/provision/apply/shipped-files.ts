@@ -7,7 +7,7 @@ import { deflateSync } from 'node:zlib';
 import type { EngineResources } from '../../computer/resources.ts';
 import { ConcurrencyLimit } from '../../ssh/basics/concurrency-limit.ts';
 import type { Executor } from '../../ssh/elevation.ts';
-import { sha256OfFile, upload } from '../../ssh/upload.ts';
+import { sha256OfFile, type UploadResult, upload } from '../../ssh/upload.ts';
 import type { ShippedResource } from '../plan/resources.ts';
 import type { Runtimes } from './runtimes.ts';
 
@@ -49,14 +49,14 @@ export class Shipping {
    * Uploads a file. Does nothing if the host has it already. If several clusters are created on a host at the same
    * time, the second one waits and then finds the files. Throws SshError.
    */
-  async ship(executor: Executor, file: ShippedResource, options: ShipOptions): Promise<void> {
+  async ship(executor: Executor, file: ShippedResource, options: ShipOptions): Promise<UploadResult> {
     const place = `${executor.label} ${file.path}`;
     const turn = this.#turns.get(place) ?? new ConcurrencyLimit(1);
     this.#turns.set(place, turn);
     const release = await turn.enter(options.signal);
     try {
       const localPath = await this.#pathOf(file.source, executor.label, options);
-      await upload(executor, {
+      return await upload(executor, {
         source: { localPath },
         remotePath: file.path,
         partPath: `${file.path}.part-${options.consoleId}`,
