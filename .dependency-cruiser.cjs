@@ -74,6 +74,7 @@ const ordersWithin = {
 
 const nodeOrder = [
   'simulator',
+  'alerts',
   'agent',
   'supervisor',
   'inspect',
@@ -96,6 +97,7 @@ const nodeOrder = [
   'machine',
   'storage',
   'paxos',
+  'judgement',
   'formats',
   'contract',
   'basics',
@@ -132,7 +134,7 @@ module.exports = {
     ),
     forbid(
       'contract-imports-schemas-only',
-      { path: '^(electron/contract|cluster-node/(formats|contract|basics))/', pathNot: tests },
+      { path: '^(electron/contract|cluster-node/(judgement|formats|contract|basics))/', pathNot: tests },
       { dependencyTypes: ['npm', 'core'], pathNot: 'node_modules/(zod|@orpc/contract|@bufbuild/protobuf)/' },
       'A schema library and nothing else.',
     ),
@@ -151,8 +153,8 @@ module.exports = {
     forbid(
       'engine-sees-node-contract-only',
       { path: '^electron/', pathNot: [tests, '^electron/simulator/'] },
-      { path: '^cluster-node/(?!(formats|contract|basics)/)' },
-      'The node is shipped, not linked: the engine shares only its three lowest folders, which do no input or output.',
+      { path: '^cluster-node/(?!(judgement|formats|contract|basics)/)' },
+      'The node is shipped, not linked: the engine shares only its four lowest folders, which do no input or output.',
     ),
     forbid(
       'simulator-sees-simulated-nodes-only',

@@ -2,7 +2,7 @@
  * Which clusters accept no writes, or may accept none, and since when. An interruption that an election ends within
  * `LASTS_MS` is no outage.
  */
-import { CONSOLE_SLOT } from '../../electron/contract/client-service.ts';
+import { CONSOLE_SLOT } from '../../cluster-node/contract/client-service.ts';
 import type { FleetSnapshot } from '../../electron/contract/fleet.ts';
 import type { ClusterView } from '../../electron/contract/model.ts';
 import { useAtNow } from '../state/clock.ts';

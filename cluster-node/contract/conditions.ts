@@ -12,7 +12,7 @@ export const incidentKinds = [
   'certificates',
   'host',
 ] as const;
-type IncidentKind = (typeof incidentKinds)[number];
+export type IncidentKind = (typeof incidentKinds)[number];
 
 interface Condition {
   /** A subject has at most one condition of a kind at a time. */
@@ -85,3 +85,9 @@ export const conditionNames = Object.keys(table) as ConditionName[];
 export function isOutage({ kind }: { readonly kind: IncidentKind }): boolean {
   return kind === 'writesStopped' || kind === 'clientsNotServed';
 }
+
+/** A disk hangs if a write has been pending for this long. A slow or busy disk takes far less. */
+export const DISK_HANGS_AFTER_MS = 5000;
+
+/** Certificates that expire sooner than this should be replaced. */
+export const RENEW_CERTIFICATES_BEFORE_MS = 30 * 86_400_000;

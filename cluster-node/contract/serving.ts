@@ -1,6 +1,6 @@
 /**
  * What a node knows about whether clients are served. The same report is in its samples and in its flight record, so
- * one judgement (electron/engine/status/client-service.ts) serves for both.
+ * one judgement (judgement/client-service.ts) serves for both.
  */
 import * as z from 'zod';
 import { type PathState, pathStates, probedPathSchema } from './probes.ts';

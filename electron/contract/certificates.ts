@@ -2,8 +2,7 @@
 import * as z from 'zod';
 import type { Remedy } from './remedies.ts';
 
-/** Certificates that expire sooner than this should be replaced. */
-export const RENEW_CERTIFICATES_BEFORE_MS = 30 * 86_400_000;
+export { RENEW_CERTIFICATES_BEFORE_MS } from '../../cluster-node/contract/conditions.ts';
 
 export const clusterKeysViewSchema = z.object({
   /** `onlyHere`: it was never exported or imported. `missing`: the newest authority's key is not here. */

@@ -9,7 +9,7 @@ import { faultKindSchema, linkSchema } from '../../cluster-node/contract/fault.t
 import { hostSampleSchema, nodeSampleSchema, serviceStateSchema } from '../../cluster-node/contract/sample.ts';
 import { addressSchema, givenAddressSchema } from './address.ts';
 import { clusterKeysViewSchema } from './certificates.ts';
-import { clientsViewSchema } from './client-service.ts';
+import { clientsViewSchema } from '../../cluster-node/contract/client-service.ts';
 import { cautionSchema, diagnosisSchema } from './diagnoses.ts';
 import type { FailureKind } from './failure-kinds.ts';
 import { givenNetworkSchema, hostNetworkSchema } from './host-network.ts';

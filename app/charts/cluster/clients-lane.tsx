@@ -1,6 +1,6 @@
 /** Whether clients were served over time. Hatched: unknown. */
 import { memo } from 'react';
-import { clientStates } from '../../../electron/contract/client-service.ts';
+import { clientStates } from '../../../cluster-node/contract/client-service.ts';
 import { seriesKey } from '../../../electron/contract/series.ts';
 import { figureAt, heldValues, type Row, rowAt } from '../../live/rows.ts';
 import { useStore } from '../../state/store.ts';

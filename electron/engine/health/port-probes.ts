@@ -18,7 +18,7 @@ import {
   probeTimeoutMs,
 } from '../../../cluster-node/contract/probes.ts';
 import { PROBE_CURVE, probeOver } from '../../../cluster-node/formats/probe-call.ts';
-import type { ConsolePath } from '../../contract/client-service.ts';
+import type { ConsolePath } from '../../../cluster-node/contract/client-service.ts';
 import type { AccessFiles } from '../certificates/cluster-keys.ts';
 import type { ClientWays } from '../hosts/client-ways.ts';
 import { FRESH_MS } from '../status/observed-cluster.ts';

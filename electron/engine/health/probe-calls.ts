@@ -1,11 +1,11 @@
 import { implement } from '@orpc/server';
 import { isBroken } from '../../../cluster-node/contract/probes.ts';
 import { listed } from '../../../cluster-node/contract/wording.ts';
-import { CONSOLE_SLOT } from '../../contract/client-service.ts';
+import { CONSOLE_SLOT } from '../../../cluster-node/contract/client-service.ts';
 import { probeCalls } from '../../contract/probes.ts';
 import type { Agents } from '../agents/agents.ts';
 import type { Audit } from '../audit/audit.ts';
-import { proberName } from '../status/client-words.ts';
+import { proberName } from '../../../cluster-node/judgement/client-words.ts';
 import { type ClusterStatus, namesIn } from '../status/cluster-status.ts';
 import type { PortProbes } from './port-probes.ts';
 

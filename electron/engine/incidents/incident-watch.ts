@@ -10,7 +10,7 @@ import type { Causes } from '../causes/causes.ts';
 import type { HostHealths } from '../health/host-health.ts';
 import type { FleetStore } from '../store/store.ts';
 import type { KeptIncidents } from './kept-incidents.ts';
-import { ClusterJudge } from './pure/cluster-judge.ts';
+import { ClusterJudge } from '../../../cluster-node/judgement/cluster-judge.ts';
 import { replay } from './pure/replay.ts';
 import { judgedClusters, lookAt } from './pure/troubles.ts';
 

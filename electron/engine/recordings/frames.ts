@@ -2,8 +2,8 @@
 import { callsIn, handshakesIn, type RecordedSample } from '../../../cluster-node/contract/recording.ts';
 import type { NodeRecording } from '../../contract/causes.ts';
 import { clientRatesOf, clusterRatesOf } from '../telemetry/client-rates.ts';
-import { clientStates } from '../../contract/client-service.ts';
-import { recordedClientService } from '../status/client-service.ts';
+import { clientStates } from '../../../cluster-node/contract/client-service.ts';
+import { recordedClientService } from '../../../cluster-node/judgement/client-service.ts';
 import { Frame } from '../telemetry/rings/frame.ts';
 
 interface Seen {

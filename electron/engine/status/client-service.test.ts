@@ -7,7 +7,7 @@ import {
   type ServingReport,
   servingFigures,
 } from '../../../cluster-node/contract/serving.ts';
-import { clientServiceOf, recordedClientService } from './client-service.ts';
+import { clientServiceOf, recordedClientService } from '../../../cluster-node/judgement/client-service.ts';
 import { NOW, observedExample } from './observed-example.ts';
 import { clusterView } from './views.ts';
 

@@ -1,9 +1,14 @@
 /** The judgement of client-service.ts for a cluster's status, with words and remedies. */
 import { stops } from '../../../cluster-node/contract/alarms.ts';
-import { type ClientsView, clientStates } from '../../contract/client-service.ts';
+import { type ClientsView, clientStates } from '../../../cluster-node/contract/client-service.ts';
 import type { Remedy } from '../../contract/remedies.ts';
-import { clientServiceOf, earlierReport, pathsOf, type ServingNode } from './client-service.ts';
-import { clientHeadline, clientReason, runbookFor } from './client-words.ts';
+import {
+  clientServiceOf,
+  earlierReport,
+  pathsOf,
+  type ServingNode,
+} from '../../../cluster-node/judgement/client-service.ts';
+import { clientHeadline, clientReason, runbookFor } from '../../../cluster-node/judgement/client-words.ts';
 import { type ClusterStatus, hasQuorum, type MemberStatus, namesIn } from './cluster-status.ts';
 
 export function clientsOf(status: ClusterStatus): ClientsView {

@@ -3,6 +3,7 @@
  * which are missing and why. Contains no figures that change every second, such as ages. The view has those
  * separately.
  */
+import { DISK_HANGS_AFTER_MS } from '../../../cluster-node/contract/conditions.ts';
 import { faultName } from '../../../cluster-node/contract/fault.ts';
 import { formatDuration, listed } from '../../../cluster-node/contract/wording.ts';
 import { RENEW_CERTIFICATES_BEFORE_MS, wayToRenew } from '../../contract/certificates.ts';
@@ -21,7 +22,7 @@ import {
   writesPerSecondOf,
 } from './cluster-status.ts';
 import { quorumConnected } from './links.ts';
-import { DISK_HANGS_AFTER_MS, holdingFaults, isObstacle } from './observed-cluster.ts';
+import { holdingFaults, isObstacle } from './observed-cluster.ts';
 
 type Health = ClusterView['health'];
 

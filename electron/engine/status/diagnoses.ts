@@ -5,7 +5,7 @@ import { type Diagnosis, diagnosisKinds } from '../../contract/diagnoses.ts';
 import type { Remedy } from '../../contract/remedies.ts';
 import type { Runbook } from '../../contract/runbooks.ts';
 import { type Advice, advice, joined, remediesOf, textOf } from './advice.ts';
-import { runbookFor } from './client-words.ts';
+import { runbookFor } from '../../../cluster-node/judgement/client-words.ts';
 import { clientsOf } from './clients-view.ts';
 import { certificatesOf, sentenceOf } from './cluster-health.ts';
 import type { ClusterStatus, MemberStatus } from './cluster-status.ts';

@@ -10,7 +10,7 @@ import type { NodeAddresses } from '../../../cluster-node/contract/node-addresse
 import type { MemberAddress } from '../../../cluster-node/contract/node-config.ts';
 import type { NodeSample, ServiceState } from '../../../cluster-node/contract/sample.ts';
 import type { Labelled } from '../../contract/labels.ts';
-import type { ConsolePath } from '../../contract/client-service.ts';
+import type { ConsolePath } from '../../../cluster-node/contract/client-service.ts';
 import type { ClusterView, Failure, FaultView, HostFacts } from '../../contract/model.ts';
 import type { KeysState } from './keys-state.ts';
 
@@ -61,9 +61,6 @@ export interface ClusterDesired {
     | undefined;
   readonly unmanaged?: MemberAddress[] | undefined;
 }
-
-/** A disk hangs if a write has been pending for this long. A slow or busy disk takes far less. */
-export const DISK_HANGS_AFTER_MS = 5000;
 
 /** Named as in the history. */
 export type ClientRates = Readonly<

@@ -1,6 +1,6 @@
 /** Tells from a node's successive samples whether its disk hangs. Pure. */
+import { DISK_HANGS_AFTER_MS } from '../../../cluster-node/contract/conditions.ts';
 import type { NodeSample } from '../../../cluster-node/contract/sample.ts';
-import { DISK_HANGS_AFTER_MS } from '../status/observed-cluster.ts';
 
 export interface DiskWait {
   readonly sample: NodeSample;

@@ -6,7 +6,7 @@ import { type Facts, nodeRecordingSchema } from '../../../electron/contract/caus
 import { thresholdsSchema } from '../../../electron/contract/incidents.ts';
 import type { ClusterView } from '../../../electron/contract/model.ts';
 import { explain } from '../../../electron/engine/causes/pure/explain.ts';
-import { ClusterJudge } from '../../../electron/engine/incidents/pure/cluster-judge.ts';
+import { ClusterJudge } from '../../../cluster-node/judgement/cluster-judge.ts';
 import { IncidentLog } from '../../../electron/engine/incidents/pure/incident-log.ts';
 import { replay } from '../../../electron/engine/incidents/pure/replay.ts';
 import type { Testbed } from './testbed.ts';

@@ -1,10 +1,10 @@
 /** The facts, indexed for the rules. */
+import { DISK_HANGS_AFTER_MS } from '../../../../cluster-node/contract/conditions.ts';
 import type { RecordedSample } from '../../../../cluster-node/contract/recording.ts';
 import type { Traffic } from '../../../../cluster-node/contract/traffic.ts';
 import type { Facts, NodeRecording } from '../../../contract/causes.ts';
 import { MARGIN_MS } from '../../../contract/incidents.ts';
 import type { Period } from '../../../contract/period.ts';
-import { DISK_HANGS_AFTER_MS } from '../../status/observed-cluster.ts';
 import { type Absence, absencesOf, standstillOf } from './absences.ts';
 import { type AlarmSpan, alarmsOf } from './alarms.ts';
 import { contains, during, endingAt, episodesOf, overlap, widened } from './periods.ts';

@@ -4,6 +4,14 @@
 import type { Drives, Hardware } from '../../../../cluster-node/contract/hardware.ts';
 import type { DiskSample, HostSample } from '../../../../cluster-node/contract/sample.ts';
 import { formatDuration, roughly, formatPercent } from '../../../../cluster-node/contract/wording.ts';
+import {
+  FREE_SPACE,
+  heatReasons,
+  memoryErrorReasons,
+  raidReasons,
+  share,
+  spaceReasons,
+} from '../../../../cluster-node/judgement/host-troubles.ts';
 import type { Forecast, HealthReason, HostHealthSummary } from '../../../contract/host-health.ts';
 import type { DriveVerdict } from './drive-verdict.ts';
 import type { SyncVerdict } from './sync-verdict.ts';
@@ -62,17 +70,11 @@ function diskReasons(disk: DiskSample, { forecasts, nowUnixMs }: HostFindings): 
   const say = (level: 'warn' | 'bad', text: string, nextStep: string) => found.push({ level, subject, text, nextStep });
   if (disk.readOnly === true && disk.holdsData)
     say('bad', 'It is read-only.', 'See the kernel log (`dmesg`), repair the file system and mount it again.');
-  const used = share(disk.totalBytes, disk.freeBytes);
-  const free = 'Free some space, or move the data to another disk.';
-  if (used !== null && used >= 0.97) say('bad', `${formatPercent(used)} of its space is used.`, free);
-  else if (used !== null && used >= 0.85) say('warn', `${formatPercent(used)} of its space is used.`, free);
-  const inodes = share(disk.inodesTotal, disk.inodesFree);
-  if (inodes !== null && inodes >= 0.9)
-    say(inodes >= 0.97 ? 'bad' : 'warn', `${formatPercent(inodes)} of its inodes are used.`, 'Remove unneeded files.');
+  found.push(...spaceReasons(disk));
   const forecast = forecasts.get(disk.mountPoint);
   if (forecast?.kind === 'fills') {
     const inMs = forecast.earliestUnixMs - nowUnixMs;
-    if (inMs < 7 * DAY_MS) say(inMs < DAY_MS ? 'bad' : 'warn', `${sayForecast(forecast, nowUnixMs)}.`, free);
+    if (inMs < 7 * DAY_MS) say(inMs < DAY_MS ? 'bad' : 'warn', `${sayForecast(forecast, nowUnixMs)}.`, FREE_SPACE);
   }
   const waits = Math.max(disk.flushLatencyMs ?? 0, disk.writeLatencyMs ?? 0);
   if (waits >= 100)
@@ -91,49 +93,8 @@ export function sayForecast(forecast: Extract<Forecast, { kind: 'fills' }>, nowU
   return `At the current rate it will be full in about ${period(fullAtUnixMs)} (between ${period(earliestUnixMs)} and ${period(latestUnixMs)})`;
 }
 
-function raidReasons(hardware: Hardware | null): HealthReason[] {
-  return (hardware?.raids.found ?? []).flatMap(({ name, isActive, disks, working, action, progressRatio }) => {
-    const subject = `array ${name}`;
-    if (!isActive)
-      return [
-        { level: 'bad', subject, text: 'It is not active.', nextStep: `See \`mdadm --detail /dev/${name}\`.` },
-      ] as const;
-    if (disks === null || working === null || working >= disks) return [];
-    const done = progressRatio === null ? '' : `, ${formatPercent(progressRatio)} done`;
-    const text = `${working} of ${disks} disks work${action === null ? '' : `; ${action}${done}`}.`;
-    const nextStep =
-      action === null
-        ? `Replace the missing disk: \`mdadm --detail /dev/${name}\`.`
-        : 'Wait until it has finished, and avoid heavy load on the array until then.';
-    return [{ level: action === null ? 'bad' : 'warn', subject, text, nextStep }] as const;
-  });
-}
-
 function memoryReasons(sample: HostSample, hardware: Hardware | null): HealthReason[] {
-  const found = (hardware?.memory.found ?? []).flatMap((controller): HealthReason[] => {
-    const { name, corrected, uncorrected, modules } = controller;
-    const where = modules.length === 0 ? name : modules.map(({ label }) => label).join(', ');
-    const nextStep = `Replace the memory module (${where}).`;
-    if (uncorrected > 0)
-      return [
-        {
-          level: 'bad',
-          subject: 'memory',
-          text: `${uncorrected} errors could not be corrected (${where}): data may be corrupted.`,
-          nextStep,
-        },
-      ];
-    return corrected > 0
-      ? [
-          {
-            level: 'warn',
-            subject: 'memory',
-            text: `${corrected} errors were corrected since boot (${where}).`,
-            nextStep,
-          },
-        ]
-      : [];
-  });
+  const found: HealthReason[] = memoryErrorReasons(hardware);
   const used = share(sample.memoryTotalBytes, sample.memoryAvailableBytes);
   if (used !== null && 1 - used < FEW_MEMORY)
     found.push({
@@ -143,17 +104,6 @@ function memoryReasons(sample: HostSample, hardware: Hardware | null): HealthRea
       nextStep: 'See what uses it: `ps aux --sort=-rss`.',
     });
   return found;
-}
-
-function heatReasons(hardware: Hardware | null): HealthReason[] {
-  return (hardware?.temperatures.found ?? []).flatMap(({ sensor, celsius, criticalCelsius }) => {
-    if (criticalCelsius === null || celsius < criticalCelsius - 10) return [];
-    const level = celsius >= criticalCelsius ? 'bad' : 'warn';
-    const text = `${sensor} is at ${celsius} °C, critical is ${criticalCelsius} °C.`;
-    return [
-      { level, subject: 'temperature', text, nextStep: 'Check the fans and the airflow around the host.' },
-    ] as const;
-  });
 }
 
 /** Judges the share of the last ten seconds in which some or all processes waited. */
@@ -226,10 +176,6 @@ function hottest(hardware: Hardware | null): number | null {
 function driveLevelOf(verdicts: readonly DriveVerdict[]): HostHealthSummary['driveLevel'] {
   const levels = new Set(verdicts.map(({ drive }) => drive.level));
   return (['bad', 'warn', 'ok'] as const).find((level) => levels.has(level)) ?? null;
-}
-
-function share(total: number | null, free: number | null): number | null {
-  return total === null || free === null || total <= 0 ? null : Math.min(1, Math.max(0, 1 - free / total));
 }
 
 function capital(text: string): string {

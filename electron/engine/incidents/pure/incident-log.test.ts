@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { ConditionName } from '../../../../cluster-node/contract/conditions.ts';
 import { IncidentLog } from './incident-log.ts';
 import { keptSymptomSchema } from './kept-symptom.ts';
-import { clusterSubject, nodeSubject, type Subject, troubleOf } from './trouble.ts';
+import { clusterSubject, nodeSubject, type Subject, troubleOf } from '../../../../cluster-node/judgement/trouble.ts';
 
 const cluster = { clusterId: 'c-aaaaaaaa', name: 'orders' };
 const orders = clusterSubject(cluster);

@@ -5,10 +5,10 @@ import type { Facts, NodeRecording } from '../../../contract/causes.ts';
 import type { HostHealthSummary } from '../../../contract/host-health.ts';
 import { thresholdsSchema } from '../../../contract/incidents.ts';
 import type { ClusterView, HostView, NodeView, Operation } from '../../../contract/model.ts';
-import { ClusterJudge, type Vitals } from './cluster-judge.ts';
+import { ClusterJudge, type Vitals } from '../../../../cluster-node/judgement/cluster-judge.ts';
 import { replay } from './replay.ts';
 import { SymptomLog } from './symptom-log.ts';
-import { clusterSubject, troubleOf } from './trouble.ts';
+import { clusterSubject, troubleOf } from '../../../../cluster-node/judgement/trouble.ts';
 import { lookAt } from './troubles.ts';
 
 const thresholds = thresholdsSchema.parse({});

@@ -2,7 +2,7 @@
 import { conditions } from '../../../../cluster-node/contract/conditions.ts';
 import type { Operation } from '../../../contract/model.ts';
 import type { Period } from '../../../contract/period.ts';
-import type { Trouble } from './trouble.ts';
+import type { Trouble } from '../../../../cluster-node/judgement/trouble.ts';
 
 /** Faults, drills and kills are meant to look like the real thing, so they are not among these. */
 const plannedKinds: ReadonlySet<string> = new Set<Operation['kind']>([

@@ -1,20 +1,20 @@
 /** Finds symptoms in the nodes' recordings, by judging each recorded second as the engine judges a live one. */
 import { stops } from '../../../../cluster-node/contract/alarms.ts';
+import { DISK_HANGS_AFTER_MS } from '../../../../cluster-node/contract/conditions.ts';
 import type { RecordedSample } from '../../../../cluster-node/contract/recording.ts';
 import type { Facts } from '../../../contract/causes.ts';
 import type { Thresholds } from '../../../contract/incidents.ts';
 import type { ClusterView } from '../../../contract/model.ts';
-import { recordedClientService } from '../../status/client-service.ts';
-import { clientReason } from '../../status/client-words.ts';
+import { recordedClientService } from '../../../../cluster-node/judgement/client-service.ts';
+import { clientReason } from '../../../../cluster-node/judgement/client-words.ts';
 import { quorumSize } from '../../status/links.ts';
-import { DISK_HANGS_AFTER_MS } from '../../status/observed-cluster.ts';
-import type { ClusterJudge, Vitals } from './cluster-judge.ts';
+import type { ClusterJudge, Vitals } from '../../../../cluster-node/judgement/cluster-judge.ts';
 import type { KeptSymptom } from './kept-symptom.ts';
 import { type NodeMoment, playerOf, STEP_MS } from './node-player.ts';
-import { type NodeVitals, nodeTroubles } from './node-troubles.ts';
+import { type NodeVitals, nodeTroubles } from '../../../../cluster-node/judgement/node-troubles.ts';
 import { isPlanned } from './planned.ts';
 import { SymptomLog } from './symptom-log.ts';
-import { nodeSubject, type Trouble } from './trouble.ts';
+import { nodeSubject, type Trouble } from '../../../../cluster-node/judgement/trouble.ts';
 
 export interface Replay {
   readonly facts: Pick<Facts, 'nodes' | 'acts' | 'fromUnixMs' | 'toUnixMs' | 'electionTimeoutMs'>;

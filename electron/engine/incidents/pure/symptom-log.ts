@@ -2,7 +2,7 @@
 import { conditionNames } from '../../../../cluster-node/contract/conditions.ts';
 import type { Symptom } from '../../../contract/incidents.ts';
 import { type KeptSymptom, numberOf } from './kept-symptom.ts';
-import type { Trouble } from './trouble.ts';
+import type { Trouble } from '../../../../cluster-node/judgement/trouble.ts';
 
 /** What is wrong at one moment. */
 export interface Look {

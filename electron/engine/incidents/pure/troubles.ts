@@ -1,6 +1,8 @@
 /** Finds what is wrong with the fleet now. */
 
 import { listed } from '../../../../cluster-node/contract/wording.ts';
+import { certificateTroubles } from '../../../../cluster-node/judgement/certificate-troubles.ts';
+import { hostTroubles } from '../../../../cluster-node/judgement/host-troubles.ts';
 import { RENEW_CERTIFICATES_BEFORE_MS } from '../../../contract/certificates.ts';
 import type { FleetSnapshot } from '../../../contract/fleet.ts';
 import type { HostHealthSummary } from '../../../contract/host-health.ts';
@@ -8,11 +10,11 @@ import type { Thresholds } from '../../../contract/incidents.ts';
 import type { ClusterView, HostView, NodeView } from '../../../contract/model.ts';
 import { type ToldReasons, tellOnce } from '../../../contract/one-computer.ts';
 import { isSilentPeer } from '../../status/cluster-status.ts';
-import type { ClusterJudge, Vitals } from './cluster-judge.ts';
-import { type NodeVitals, nodeTroubles } from './node-troubles.ts';
+import type { ClusterJudge, Vitals } from '../../../../cluster-node/judgement/cluster-judge.ts';
+import { type NodeVitals, nodeTroubles } from '../../../../cluster-node/judgement/node-troubles.ts';
 import { type Circumstances, isPlanned } from './planned.ts';
 import type { Look } from './symptom-log.ts';
-import { clusterSubject, nodeSubject, quoted, type Trouble, troubleOf } from './trouble.ts';
+import { clusterSubject, nodeSubject, quoted, type Trouble } from '../../../../cluster-node/judgement/trouble.ts';
 
 type Fleet = Pick<FleetSnapshot, 'clusters' | 'hosts' | 'operations' | 'atUnixMs'>;
 
@@ -44,9 +46,9 @@ export function lookAt(fleet: Fleet, health: readonly HostHealthSummary[], { jud
     ...judged.flatMap((cluster) => [
       ...judgeOf(cluster).troubles(vitalsOf(cluster, atUnixMs), thresholds),
       ...cluster.nodes.flatMap((node) => nodeTroubles(nodeSubject(node, cluster), nodeVitalsOf(node, cluster, hosts))),
-      ...certificateTroubles(cluster, atUnixMs),
+      ...troublesOfCertificates(cluster, atUnixMs),
     ]),
-    ...hosts.flatMap((host) => hostTroubles(host, told.get(host.hostId))),
+    ...hosts.flatMap((host) => troublesOfHost(host, told.get(host.hostId))),
   ];
   const isAccountedFor = (trouble: Trouble) => {
     const cluster = judged.find(({ clusterId }) => clusterId === trouble.clusterId);
@@ -138,35 +140,14 @@ function absenceOf(node: NodeView, host: HostView | undefined): NodeVitals['abse
   return { condition: 'nodeSilent', text };
 }
 
-function certificateTroubles(cluster: ClusterView, atUnixMs: number): Trouble[] {
-  const endUnixMs = cluster.certificatesExpireAtUnixMs;
-  if (endUnixMs === null || endUnixMs - atUnixMs > RENEW_CERTIFICATES_BEFORE_MS) return [];
-  const end = `${new Date(endUnixMs).toISOString().slice(0, 16).replace('T', ' at ')} UTC`;
-  const subject = clusterSubject(cluster);
-  const trouble =
-    atUnixMs < endUnixMs
-      ? troubleOf('certificatesExpiring', subject, [
-          `The first expires on ${end}. Replace them before that, or clients will be refused.`,
-          `The first would have expired on ${end}.`,
-        ])
-      : troubleOf('certificatesExpired', subject, [
-          `The first expired on ${end}. Replace them.`,
-          `The first expired on ${end}.`,
-        ]);
-  const sinceUnixMs = Math.max(cluster.createdAtUnixMs, endUnixMs - RENEW_CERTIFICATES_BEFORE_MS);
-  return [{ ...trouble, hasLastedMs: Math.max(0, atUnixMs - sinceUnixMs) }];
+function troublesOfCertificates(cluster: ClusterView, atUnixMs: number): Trouble[] {
+  const { certificatesExpireAtUnixMs: endUnixMs, createdAtUnixMs } = cluster;
+  if (endUnixMs === null) return [];
+  const hasLastedMs = Math.max(0, atUnixMs - Math.max(createdAtUnixMs, endUnixMs - RENEW_CERTIFICATES_BEFORE_MS));
+  return certificateTroubles(clusterSubject(cluster), { endUnixMs, atUnixMs }).map((one) => ({ ...one, hasLastedMs }));
 }
 
-function hostTroubles({ hostId, name }: HostView, told: ToldReasons | undefined): Trouble[] {
+function troublesOfHost({ hostId, name }: HostView, told: ToldReasons | undefined): Trouble[] {
   const { reasons = [], alsoOf = [] } = told ?? {};
-  const bad = reasons.filter(({ level }) => level === 'bad');
-  return [...Map.groupBy(bad, ({ subject }) => subject)].map(([subject, all]) => {
-    const host = { id: `${hostId}/${subject}`, name: listed([name, ...alsoOf]), clusterId: null, hostId };
-    const [, found] = quoted(all.map(({ text }) => text).join(' '));
-    const { title, past, ...trouble } = troubleOf('hostBad', host, [
-      all.map(({ text, nextStep }) => `${text} ${nextStep}`).join(' '),
-      found,
-    ]);
-    return { ...trouble, title: `${title}: ${subject}`, past: { ...past, title: `${past.title}: ${subject}` } };
-  });
+  return hostTroubles({ id: hostId, name: listed([name, ...alsoOf]), clusterId: null, hostId }, reasons);
 }

@@ -1,7 +1,8 @@
 /** Says in words why clients are not served. */
-import { listed } from '../../../cluster-node/contract/wording.ts';
-import { type ClientFinding, type ClientService, CONSOLE_SLOT } from '../../contract/client-service.ts';
-import type { Runbook } from '../../contract/runbooks.ts';
+import { listed } from '../contract/wording.ts';
+import { type ClientFinding, type ClientService, CONSOLE_SLOT } from '../contract/client-service.ts';
+
+type Runbook = 'certificates-expired' | 'quota-reached' | 'clients-not-served';
 
 interface Words {
   /** Headlines for a cluster that has stopped, and for one that is impaired. */

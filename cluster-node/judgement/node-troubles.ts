@@ -1,7 +1,7 @@
 /** Finds the troubles of one node. It judges live samples and recorded ones by the same rules. */
-import { type Alarm, stops } from '../../../../cluster-node/contract/alarms.ts';
-import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
-import { DISK_HANGS_AFTER_MS } from '../../status/observed-cluster.ts';
+import { type Alarm, stops } from '../contract/alarms.ts';
+import { DISK_HANGS_AFTER_MS } from '../contract/conditions.ts';
+import { formatDuration } from '../contract/wording.ts';
 import { quoted, type Subject, type Tenses, type Trouble, troubleOf } from './trouble.ts';
 
 /** A node at one moment. */

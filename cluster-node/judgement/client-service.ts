@@ -2,15 +2,10 @@
  * Judges whether clients are served at one moment. It needs no history, because the nodes report what has lasted. So a
  * command that has just started, a running console and the replay of a flight record all come to the same result.
  */
-import { isBroken, type ProbedPath, type ProbeFailure } from '../../../cluster-node/contract/probes.ts';
-import type { RecordedSample } from '../../../cluster-node/contract/recording.ts';
-import { type Refusal, type ServingReport, servingIn } from '../../../cluster-node/contract/serving.ts';
-import {
-  type ClientFinding,
-  type ClientService,
-  type ClientsView,
-  CONSOLE_SLOT,
-} from '../../contract/client-service.ts';
+import { isBroken, type ProbedPath, type ProbeFailure } from '../contract/probes.ts';
+import type { RecordedSample } from '../contract/recording.ts';
+import { type Refusal, type ServingReport, servingIn } from '../contract/serving.ts';
+import { type ClientFinding, type ClientService, type ClientsView, CONSOLE_SLOT } from '../contract/client-service.ts';
 
 /** A node that runs and has a leader. What goes wrong at other nodes is a matter of the quorum. */
 export interface ServingNode {

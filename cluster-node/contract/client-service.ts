@@ -1,7 +1,7 @@
 /** Whether a cluster's clients are served, judged by the probes of its client ports and by the calls that nodes count. */
 import * as z from 'zod';
-import { type ProbedPath, pathStates, probeFailures } from '../../cluster-node/contract/probes.ts';
-import { refusalReasons } from '../../cluster-node/contract/serving.ts';
+import { type ProbedPath, pathStates, probeFailures } from './probes.ts';
+import { refusalReasons } from './serving.ts';
 
 /** Stands for the console where a member slot says who made a probe. */
 export const CONSOLE_SLOT = 0;

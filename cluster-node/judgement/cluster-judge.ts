@@ -1,13 +1,15 @@
 /** Finds the troubles of a cluster as a whole. It judges live samples and recorded ones by the same rules. */
-import type { ConditionName } from '../../../../cluster-node/contract/conditions.ts';
-import { BROKEN_AFTER_MS } from '../../../../cluster-node/contract/probes.ts';
-import type { ClientsView } from '../../../contract/client-service.ts';
-import type { Thresholds } from '../../../contract/incidents.ts';
-import type { ClusterView } from '../../../contract/model.ts';
+import type { ConditionName } from '../contract/conditions.ts';
+import { BROKEN_AFTER_MS } from '../contract/probes.ts';
+import type { ClientsView } from '../contract/client-service.ts';
 import { clusterSubject, quoted, type Subject, type Tenses, type Trouble, troubleOf } from './trouble.ts';
 
 /** A cluster at one moment. */
-export interface Vitals extends Pick<ClusterView, 'quorum' | 'commitP99Ms' | 'decidedUpTo'> {
+export interface Vitals {
+  /** `tolerates`: further failures that writes would survive. Negative without a quorum, null if unknown. */
+  readonly quorum: Readonly<{ voters: number; working: number; size: number; tolerates: number | null }>;
+  readonly commitP99Ms: number | null;
+  readonly decidedUpTo: number | null;
   readonly atUnixMs: number;
   readonly hasLeader: boolean;
   /** The leader has proposed slots that are not decided. */
@@ -15,6 +17,12 @@ export interface Vitals extends Pick<ClusterView, 'quorum' | 'commitP99Ms' | 'de
   readonly clients: Pick<ClientsView, 'state' | 'findings' | 'reasons'>;
   /** Time since any node last served a client. null: never, or unknown. */
   readonly servedMsAgo: number | null;
+}
+
+/** Commits are slow at this many times their usual latency, and no sooner than at the floor. */
+interface Thresholds {
+  readonly slowFactor: number;
+  readonly slowFloorMs: number;
 }
 
 /** The usual latency is the median of this many samples with writes. */
@@ -33,7 +41,7 @@ export class ClusterJudge {
   #clientAtUnixMs: number | null = null;
 
   /** `usualMs`: what an earlier judge has learned. */
-  constructor(cluster: Pick<ClusterView, 'clusterId' | 'name'>, usualMs: number | null) {
+  constructor(cluster: { readonly clusterId: string; readonly name: string }, usualMs: number | null) {
     this.#cluster = clusterSubject(cluster);
     this.#latencies = usualMs === null ? [] : Array.from({ length: FEWEST_SAMPLES }, () => usualMs);
   }

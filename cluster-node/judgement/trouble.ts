@@ -1,16 +1,30 @@
 /** A trouble is a condition that holds for a cluster, a node or a host at one moment. */
-import { type ConditionName, conditions } from '../../../../cluster-node/contract/conditions.ts';
-import type { Symptom } from '../../../contract/incidents.ts';
+import { type ConditionName, conditions, type IncidentKind } from '../contract/conditions.ts';
 
-export interface Trouble extends Pick<Symptom, 'key' | 'kind' | 'level' | 'clusterId' | 'hostId' | 'title' | 'text'> {
+interface Place {
+  /** null: it is about a host. */
+  readonly clusterId: string | null;
+  readonly hostId: string | null;
+}
+
+interface Words {
+  readonly title: string;
+  readonly text: string;
+}
+
+export interface Trouble extends Place, Words {
+  /** Names its kind and its subject. */
+  readonly key: string;
+  readonly kind: IncidentKind;
+  readonly level: 'warn' | 'bad';
   readonly condition: ConditionName;
   /** Its words once it is over. */
-  readonly past: Pick<Symptom, 'title' | 'text'>;
+  readonly past: Words;
   /** It has lasted at least this long when it is first seen. */
   readonly hasLastedMs?: number;
 }
 
-export interface Subject extends Pick<Symptom, 'clusterId' | 'hostId'> {
+export interface Subject extends Place {
   /** Tells it from the other subjects. */
   readonly id: string;
   readonly name: string;
@@ -42,7 +56,7 @@ export function clusterSubject({ clusterId, name }: Cluster): Subject {
   return { id: clusterId, name, clusterId, hostId: null };
 }
 
-export function nodeSubject(node: { nodeId: string; name: string; hostId: string }, cluster: Cluster): Subject {
+export function nodeSubject(node: { nodeId: string; name: string; hostId: string | null }, cluster: Cluster): Subject {
   return {
     id: node.nodeId,
     name: `${node.name} of ${cluster.name}`,
