@@ -28,6 +28,7 @@ function strictOrder(name, root, folders) {
 }
 
 const engineOrder = [
+  'cluster-file',
   'bundles',
   'incidents',
   'drills',

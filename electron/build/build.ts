@@ -2,7 +2,8 @@
  * Builds everything that is run or shipped into `dist/`:
  *
  *   node/synod-node.cjs     node, agent and supervisor in one file: what goes to the hosts
- *   cli/                    the command line with an engine of its own, the shells' completions, and the runbooks
+ *   cli/                    the command line with an engine of its own, the shells' completions, the runbooks, and the
+ *                           JSON schema of a cluster file
  *   lab/server.js           the SSH server of the hosts on this computer
  *   history/thread.js       the thread that keeps history on disk
  *   simulator/drill.js      the simulator, which predicts the result of a drill
@@ -16,6 +17,7 @@ import { copyFileSync, cpSync, readFileSync, renameSync, rmSync, writeFileSync }
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { type BuildOptions, build } from 'esbuild';
+import { clusterFileJsonSchema } from '../contract/cluster-file-format.ts';
 import { refuseTestCode } from './refuse-test-code.ts';
 import { freshnessFile, sourcesDigest } from './sources.js';
 
@@ -104,6 +106,7 @@ async function buildProcesses(): Promise<void> {
   ]);
   copyFileSync(join(root, 'electron/desktop/resources/icon.png'), join(dist, 'desktop/icon.png'));
   cpSync(join(root, 'docs/runbooks'), join(dist, 'cli/runbooks'), { recursive: true });
+  writeFileSync(join(dist, 'cli/cluster-file.schema.json'), `${JSON.stringify(clusterFileJsonSchema(), null, 2)}\n`);
 }
 
 /** Written at build time and printed by the launcher, because shells load the script each time they start. */

@@ -1,22 +1,9 @@
 import { InvalidArgumentError } from 'commander';
+import { readFingerprint } from '../contract/fingerprint.ts';
 
-/**
- * Parses the SHA-256 fingerprint of a host key in the formats of ssh-keygen, cloud consoles and others. Returns
- * ssh-keygen's format.
- */
+/** The parser of an option with a host key's fingerprint. */
 export function parseFingerprint(typed: string): string {
-  const text = typed.trim();
-  // Accepts a whole line of `ssh-keygen -l` too.
-  const written = /(?:^|\s)SHA-?256:(\S+)/i.exec(text)?.[1] ?? text;
-  const hex = written.replaceAll(':', '');
-  if (/^[\da-f]{64}$/i.test(hex)) return sha256(Buffer.from(hex, 'hex').toString('base64'));
-  if (/^[A-Za-z0-9+/]{43}=?$/.test(written)) return sha256(written);
-  const isMd5 = /^(MD5:)?([\da-f]{2}:){15}[\da-f]{2}$/i.test(text);
-  throw new InvalidArgumentError(
-    `${isMd5 ? 'This is an MD5 fingerprint. ' : ''}Give "SHA256:" and 43 characters, as printed on the host by "ssh-keygen -E sha256 -lf /etc/ssh/ssh_host_ed25519_key.pub".`,
-  );
-}
-
-function sha256(base64: string): string {
-  return `SHA256:${base64.replace(/=$/, '')}`;
+  const read = readFingerprint(typed);
+  if (typeof read === 'string') return read;
+  throw new InvalidArgumentError(`${read.message}.`);
 }

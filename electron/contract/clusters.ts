@@ -48,15 +48,29 @@ export const clusterPlanSchema = z.object({
 });
 export type ClusterPlan = z.infer<typeof clusterPlanSchema>;
 
+const portSchema = z.number().int().min(1).max(65535).nullable();
+
+export const timeoutsSchema = z
+  .object({
+    heartbeatMs: within(timeoutBounds.heartbeatMs),
+    electionTimeoutMs: within(timeoutBounds.electionTimeoutMs),
+  })
+  .refine((wanted) => wanted.electionTimeoutMs >= 3 * wanted.heartbeatMs, {
+    message: 'the election timeout must be at least three heartbeats',
+  });
+
 export const clusterRequestSchema = z.object({
   name: nameSchema,
   hostIds: z.array(hostIdSchema).min(1).max(31),
   /** null: 2380 and 2379, or free ports on lab hosts. */
-  peerPort: z.number().int().min(1).max(65535).nullable(),
-  clientPort: z.number().int().min(1).max(65535).nullable(),
+  peerPort: portSchema,
+  clientPort: portSchema,
   place: placeSchema.default('home'),
   /** Data folder for each host that should not use the default one. */
   dataFolders: z.record(hostIdSchema, folderSchema).default({}),
+  /** Ports for each host that should not use those above. */
+  ports: z.record(hostIdSchema, z.object({ peerPort: portSchema, clientPort: portSchema })).optional(),
+  timeouts: timeoutsSchema.optional(),
   /** Changes to `newClusterSettings`. */
   settings: settingsChangeSchema.optional(),
 });
@@ -64,16 +78,10 @@ export const clusterRequestSchema = z.object({
 /** The input type: fields with a default are optional. */
 export type ClusterRequest = z.input<typeof clusterRequestSchema>;
 
-const configureRequestSchema = z
-  .object({
-    clusterId: clusterIdSchema,
-    heartbeatMs: within(timeoutBounds.heartbeatMs),
-    electionTimeoutMs: within(timeoutBounds.electionTimeoutMs),
-    settings: settingsChangeSchema.optional(),
-  })
-  .refine((wanted) => wanted.electionTimeoutMs >= 3 * wanted.heartbeatMs, {
-    message: 'the election timeout must be at least three heartbeats',
-  });
+const configureRequestSchema = timeoutsSchema.extend({
+  clusterId: clusterIdSchema,
+  settings: settingsChangeSchema.optional(),
+});
 export type ConfigureRequest = z.infer<typeof configureRequestSchema>;
 
 /** It names files, too. It cannot be the console's name, which has a colon. */

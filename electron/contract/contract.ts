@@ -10,6 +10,7 @@ import { backupCalls } from './backup.ts';
 import { bundleCalls } from './bundle.ts';
 import { causeCalls } from './causes.ts';
 import { clientCalls } from './clients.ts';
+import { clusterFileCalls } from './cluster-files.ts';
 import { clusterCalls } from './clusters.ts';
 import { drillCalls } from './drills.ts';
 import { eventCalls } from './events.ts';
@@ -42,6 +43,7 @@ export const contract = {
   hosts: { ...hostCalls, ...hostChangeCalls, ...inventoryCalls, ...preflightCalls },
   prompts: promptCalls,
   clusters: clusterCalls,
+  clusterFiles: clusterFileCalls,
   backups: backupCalls,
   restores: restoreCalls,
   kv: { ...kvCalls, ...keySearchCalls, ...keyHistoryCalls, ...keyFileCalls },

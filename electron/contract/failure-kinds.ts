@@ -10,7 +10,7 @@ interface KindsByArea {
   shell: 'usage' | 'interrupted' | 'unknownOutcome' | 'consoleEnded' | 'engine' | 'engineSilent';
   engine: 'engineOfOtherVersion' | 'stateFolderInUse' | 'stateFolderUnusable';
   store: 'storeCorrupt' | 'storeTooNew' | 'noPrometheus' | 'prometheusFailed';
-  file: 'fileExists' | 'fileNotWritten' | 'cannotWrite' | 'folderNotRead';
+  file: 'fileExists' | 'fileNotWritten' | 'cannotWrite' | 'folderNotRead' | 'badClusterFile';
   backup: 'backupFailed' | 'badBackup' | 'noSeed' | 'nothingSetAside' | 'badBundle' | 'bundleNotSaved';
   recovery: 'notSalvaged' | 'lossNotAccepted';
   lab: 'noLab' | 'labCopied' | 'labUnreadable';

@@ -35,6 +35,11 @@ export function changedSettings(before: ClusterSettings = {}, change: SettingsCh
   return clusterSettingsSchema.parse(Object.fromEntries(entries.filter(([, value]) => value != null)));
 }
 
+/** The change that leads to these settings from any others. */
+export function settingsChangeTo(wanted: ClusterSettings = {}): SettingsChange {
+  return settingsChangeSchema.parse(Object.fromEntries(settingNames.map((name) => [name, wanted[name] ?? null])));
+}
+
 /** An amount is shown in the first unit that divides it. */
 type Units = Readonly<Record<string, number>>;
 const times: Units = { d: 86_400_000, h: 3_600_000, m: 60_000, s: 1000, ms: 1 };

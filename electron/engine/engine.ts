@@ -5,6 +5,7 @@
  *
  * This file only creates the parts and connects them.
  */
+import { createRouterClient } from '@orpc/server';
 import type { Logger } from 'pino';
 import { Acceptors } from './acceptors/acceptors.ts';
 import { slotHandlers } from './acceptors/slot-calls.ts';
@@ -23,6 +24,7 @@ import { Causes } from './causes/causes.ts';
 import { CertificateDates } from './certificates/certificate-dates.ts';
 import { clientHandlers } from './clients/client-calls.ts';
 import { ClientLists } from './clients/client-lists.ts';
+import { clusterFileHandlers } from './cluster-file/cluster-file-calls.ts';
 import type { EngineResources } from './computer/resources.ts';
 import { consoleHandlers } from './console-calls.ts';
 import { drillHandlers } from './drills/drill-calls.ts';
@@ -237,7 +239,7 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
   const incidentParts = { ...shared, incidents, watch, gaps, observations };
   const data = { nodesFor: nodesOfClusters({ store, clusters, nodes }), audit };
   const clients = new ClientLists({ store, agents, recordings, observations, clock });
-  const router = createRouter({
+  const handlers = {
     console: consoleHandlers({
       engineVersion,
       stateFolder: folder.path,
@@ -282,7 +284,9 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
     terminals: terminalHandlers(new Terminals({ hosts, audit })),
     nodes: nodeHandlers({ store, agents }),
     lab: labHandlers(lab),
-  });
+  };
+  const clusterFiles = clusterFileHandlers({ ...shared, clusters, nodes, world, calls: createRouterClient(handlers) });
+  const router = createRouter({ ...handlers, clusterFiles });
   fleet.start();
   return {
     router,

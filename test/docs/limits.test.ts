@@ -19,7 +19,7 @@ import { MAX_DRILL_CHARACTERS, MAX_SEED, MAX_SIMULATED_NODES } from '../../elect
 import { keySchema } from '../../electron/contract/kv.ts';
 import { folderSchema } from '../../electron/contract/model.ts';
 import { MAX_LEADER_CHANGES } from '../../electron/engine/drills/file/expectations.ts';
-import { MAX_VALUES } from '../../electron/engine/drills/file/drill-tree.ts';
+import { MAX_VALUES } from '../../electron/engine/yaml/written.ts';
 import { MAX_FILES, MAX_FOLDER_DEPTH, MAX_INVENTORY_BYTES } from '../../electron/engine/inventory/files.ts';
 import { MAX_ENTRIES, MAX_HOSTS } from '../../electron/engine/inventory/inventory.ts';
 import { MAX_VALUE_CHARACTERS } from '../../electron/engine/inventory/login.ts';

@@ -14,11 +14,13 @@ import { resolveStateDir } from '../state-dir.ts';
 import { addAbandonCommand } from './abandon.ts';
 import { addAdoptCommands } from './adopt.ts';
 import { addBackupCommands } from './backup.ts';
+import { addClusterFileCommand } from './cluster-file.ts';
 import { addClusterListCommand } from './cluster-list.ts';
 import { addConfigureCommand } from './configure.ts';
 import { addDisarmCommand } from './disarm.ts';
 import { addMemberCommands } from './members.ts';
-import { addPlanCommands, refused } from './plan.ts';
+import { addPlanCommands } from './plan.ts';
+import { refused } from './plan-text.ts';
 import { addRecoverCommand } from './recover.ts';
 import { addRollingCommands } from './rolling.ts';
 import { addRotateCommand } from './rotate.ts';
@@ -94,6 +96,7 @@ export function addClusterCommands(program: Command): void {
     });
 
   addPlanCommands(program, cluster);
+  addClusterFileCommand(program, cluster);
   addRollingCommands(program, cluster);
   addConfigureCommand(program, cluster);
   addRotateCommand(program, cluster);

@@ -1,7 +1,7 @@
 /** `synod cluster add-node|remove-node|replace-node|move-node`: changes the members of a cluster, after a preview. */
 import { type Command, Option } from 'commander';
 import type { FleetSnapshot } from '../../contract/fleet.ts';
-import type { MembersChange, QuorumAt } from '../../contract/members.ts';
+import type { MembersChange } from '../../contract/members.ts';
 import type { ClusterView } from '../../contract/model.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { parseFolder } from '../cluster-options.ts';
@@ -14,6 +14,7 @@ import { resolveStateDir } from '../state-dir.ts';
 import { confirmName } from '../terminal.ts';
 import { tellFirst } from '../told-first.ts';
 import { wholeNumber } from './lab.ts';
+import { describeQuorum } from './plan-text.ts';
 
 const HOW = `
 Shows the steps and the effect on the quorum, then asks. In a script, it changes
@@ -168,7 +169,7 @@ async function carryOut(
   const told = {
     options,
     isAgreed: given.yes === true,
-    more: preview.quorums.map((quorum) => `${quorum.when.padEnd(6)} ${describeQuorum(quorum)}`),
+    more: preview.quorums.map(describeQuorum),
     ...(deleted && { ask: () => confirmName(`This deletes ${deleted.name} and its data.`, deleted.name) }),
   };
   if (!(await tellFirst(preview, told))) return;
@@ -181,9 +182,4 @@ async function carryOut(
   });
   const operation = await follow(client, operationId);
   printResult(options, { ok: true, operation }, () => describeOutcome(operation));
-}
-
-function describeQuorum({ voters, size, working, tolerates }: QuorumAt): string {
-  const margin = tolerates < 0 ? 'writes stop' : `tolerates ${tolerates === 0 ? 'no failure' : `${tolerates} more`}`;
-  return `${working} of ${voters} voters work, writes need ${size}: ${margin}`;
 }

@@ -2,30 +2,21 @@
 import type { Command } from 'commander';
 import type { AuditEntry } from '../../contract/audit.ts';
 import type { ClusterPlan } from '../../contract/clusters.ts';
-import type { Failure } from '../../contract/model.ts';
-import type { HostPlan } from '../../contract/plan.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { commandLine } from '../again.ts';
 import { addClusterOptions, type ClusterOptions, newCluster, refuseDifferences } from '../cluster-options.ts';
 import { agreeToPlan } from '../consent.ts';
-import {
-  CommandFailure,
-  type GlobalOptions,
-  note,
-  planExitCodes,
-  printResult,
-  UsageError,
-  withEngine,
-} from '../context.ts';
+import { type GlobalOptions, note, planExitCodes, printResult, UsageError, withEngine } from '../context.ts';
 import { parseName } from '../find.ts';
 import { follow } from '../follow.ts';
-import { hintsFor } from '../hints.ts';
-import { type Lines, labelled } from '../lines.ts';
+import type { Lines } from '../lines.ts';
 import { observedCluster } from '../observed.ts';
 import { joinByComma } from '../options.ts';
 import { resolveStateDir } from '../state-dir.ts';
 import { table } from '../table.ts';
+import { applyFromFile, planFromFile } from './cluster-file.ts';
 import { wholeNumber } from './lab.ts';
+import { describePlan, refused } from './plan-text.ts';
 
 const EXIT_CODES = `
 Exit codes: 0 nothing to do, or applied and verified; 1 failed; 2 changes are
@@ -39,13 +30,17 @@ export function addPlanCommands(program: Command, cluster: Command): void {
   addClusterOptions(
     cluster
       .command('plan')
-      .argument('<cluster>')
+      .argument('[cluster]', 'may be left out with --file')
       .description('show the pending changes on each host, without changing anything')
+      .option('--file <file>', 'plan the way to what this cluster file says; "-" reads stdin')
       .option('--hosts <hosts>', 'host names for a new cluster, separated by commas', joinByComma),
   )
     .addHelpText('after', EXIT_CODES)
-    .action(async (text: string, given: ClusterOptions) => {
-      const name = parseName(text);
+    .action(async (text: string | undefined, { file, ...given }: ClusterOptions & { file?: string }) => {
+      if (file !== undefined && Object.keys(given).length > 0)
+        throw new UsageError('--file describes the whole cluster: give no other option with it');
+      if (file !== undefined) return await planFromFile({ ...program.opts(), file, name: text });
+      const name = namedCluster(text);
       await inEngine(async (client) => {
         const plan = await planOf(client, name, given);
         printResult(program.opts(), { ok: plan.refusals.length === 0, plan }, () => describePlan(plan));
@@ -55,14 +50,18 @@ export function addPlanCommands(program: Command, cluster: Command): void {
 
   cluster
     .command('apply')
-    .argument('<cluster>')
+    .argument('[cluster]', 'may be left out with --file')
     .description('apply the pending changes and verify them')
+    .option('--file <file>', 'bring the cluster to what this cluster file says; "-" reads stdin')
+    .option('--confirm <nodes>', 'with --file: the nodes that it deletes; --yes is not enough for that', joinByComma)
     .option('--plan <hash>', 'apply exactly this plan; refused if anything has changed since')
     .option('--why <text>', 'the reason, for the audit')
     .option('--yes', 'apply the current plan without asking')
     .addHelpText('after', EXIT_CODES)
-    .action(async (text: string, given: ApplyOptions) => {
-      const name = parseName(text);
+    .action(async (text: string | undefined, { file, ...given }: ApplyOptions & { file?: string }) => {
+      if (file !== undefined) return await applyFromFile({ ...program.opts(), ...given, file, name: text });
+      if (given.confirm !== undefined) throw new UsageError('--confirm needs --file');
+      const name = namedCluster(text);
       await inEngine(async (client) => {
         await apply(client, program.opts(), { name, ...given });
       });
@@ -85,6 +84,12 @@ interface ApplyOptions {
   readonly plan?: string;
   readonly why?: string;
   readonly yes?: boolean;
+  readonly confirm?: string;
+}
+
+function namedCluster(text: string | undefined): string {
+  if (text === undefined) throw new UsageError('give a cluster, or --file');
+  return parseName(text);
 }
 
 async function apply(
@@ -139,59 +144,6 @@ async function planOf(client: EngineClient, name: string, given: ClusterOptions)
 function exitCodeOf(plan: ClusterPlan): number {
   if (plan.refusals.length > 0) return planExitCodes.refused;
   return plan.changes === 0 ? planExitCodes.nothingToDo : planExitCodes.pending;
-}
-
-export function refused(plan: ClusterPlan): CommandFailure {
-  const nowhere: Omit<Failure, 'kind' | 'message' | 'nextStep'> = {
-    host: null,
-    step: 'plan',
-    command: null,
-    exitCode: null,
-    stderr: null,
-  };
-  const nextStep = 'Nothing was changed. Fix the problem, then run the command again.';
-  return new CommandFailure({
-    ...nowhere,
-    kind: 'planRefused',
-    message: plan.refusals.join(' '),
-    nextStep,
-    remedies: plan.remedies,
-  });
-}
-
-function describePlan(plan: ClusterPlan): Lines {
-  const notes = [
-    ...plan.warnings.map((warning) => `note: ${warning}`),
-    ...plan.refusals.map((refusal) => `refused: ${refusal}`),
-    ...hintsFor(plan),
-  ];
-  if (plan.refusals.length > 0) return notes;
-  if (plan.changes === 0) return [...notes, `Nothing to do: ${plan.name} needs no changes.`];
-  return [
-    ...notes,
-    ...plan.hosts.map(describeHost),
-    `${plan.changes} changes on ${plan.hosts.filter((host) => host.steps.length > 0).length} hosts, plan ${plan.hash}.`,
-    'Hosts are changed at the same time. Running nodes are restarted one by one, each after the previous one follows the leader.',
-    `To apply exactly this plan: ${commandLine(['cluster', 'apply', plan.name])} --plan ${plan.hash}`,
-  ];
-}
-
-const marks: Readonly<Record<string, string>> = {
-  create: '+',
-  remove: '-',
-  start: '>',
-  stop: '!',
-  restart: '>',
-  update: '~',
-};
-
-function describeHost({ host, steps, hints }: HostPlan): Lines {
-  if (steps.length === 0) return `${host}: nothing to do`;
-  const lines = steps.flatMap((step) => [
-    `  ${marks[step.change]} ${step.change} ${step.kind === 'shipped' ? 'file' : step.kind} ${step.target} (${step.why})`,
-    ...(step.diff === null ? [] : labelled('      ', step.diff)),
-  ]);
-  return [`${host}:`, ...lines, ...hints.map((hint) => `  firewall: ${hint}`)];
 }
 
 function describeAudit(entries: readonly AuditEntry[]): Lines {

@@ -3,7 +3,7 @@ import type { HostAddress } from '../../contract/model.ts';
 import { FailureError } from '../failures/failure.ts';
 import type { StoredHost } from '../store/records.ts';
 
-export function twinsOf(wanted: HostAddress, hosts: readonly StoredHost[]): StoredHost[] {
+export function twinsOf<H extends HostAddress>(wanted: HostAddress, hosts: readonly H[]): H[] {
   return hosts.filter((host) => host.name === wanted.name || isSamePlace(host, wanted));
 }
 
@@ -24,7 +24,7 @@ export function duplicateHost(wanted: HostAddress, host: StoredHost): FailureErr
 }
 
 /** The same address may be two hosts if the jump hosts or the aliases differ. */
-function isSamePlace(host: StoredHost, other: HostAddress): boolean {
+function isSamePlace(host: HostAddress, other: HostAddress): boolean {
   const isSameLogin = isAtOneAddress(host, other) && host.user === other.user;
   const isSameAlias = host.alias === other.alias || host.alias === null || other.alias === null;
   return isSameLogin && host.via === other.via && isSameAlias;

@@ -101,6 +101,14 @@ export class HostTargets {
     return { name: knownHostName(target), lines: [] };
   }
 
+  /** The known keys of each jump host on the way to this host. */
+  async knownJumpKeys(host: StoredHost): Promise<KnownHostLine[][]> {
+    const found: KnownHostLine[][] = [];
+    for (let { via } = await this.of(host); via?.kind === 'jump'; via = via.hop.via)
+      found.unshift(knownKeysOf(await readKnownHosts(knownHostsPathsOf(via.hop, this.knownHostsPaths)), via.hop));
+    return found;
+  }
+
   /** True if their known keys prove that they are two machines. */
   async areDifferent(one: StoredHost, other: StoredHost): Promise<boolean> {
     const [ones, others] = await Promise.all([this.knownKeys(one), this.knownKeys(other)]);

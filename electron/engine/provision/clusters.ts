@@ -140,12 +140,12 @@ export class Clusters {
 
   /** Plans the changes on the hosts. Changes nothing there. */
   async plan(request: ClusterRequest | { clusterId: string }): Promise<ClusterPlan> {
-    if ('clusterId' in request) return this.#planOf(this.get(request.clusterId));
+    if ('clusterId' in request) return this.planOf(this.get(request.clusterId));
     return this.#planning.ofRequest(request);
   }
 
   /** A console that is behind would plan to undo the changes of another one. */
-  async #planOf(cluster: StoredCluster): Promise<ClusterPlan> {
+  async planOf(cluster: StoredCluster): Promise<ClusterPlan> {
     const [plan, behind] = await Promise.all([this.#planning.ofCluster(cluster), this.#shared.whyBehind(cluster)]);
     return behind === null ? withLeftovers(plan, this.#parts, cluster) : refusedPlan(plan, [behind]);
   }

@@ -4,8 +4,8 @@ import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
 import { readPercent } from '../../../contract/quantities.ts';
 import { encodingProblem } from '../../../contract/text-file.ts';
 import { FailureError } from '../../failures/failure.ts';
+import { letters, notKnown, spelledAs, textIn, writtenTree } from '../../yaml/written.ts';
 import { type Duration, parseDuration } from './duration.ts';
-import { drillTree } from './drill-tree.ts';
 
 export const HOUR_MS = 3_600_000;
 
@@ -32,8 +32,7 @@ export class Entries {
         nextStep: 'Correct the file and check it again. Nothing was changed.',
       });
     };
-    // Text that was copied from a web page or a chat is indented with no-break spaces.
-    const contents = drillTree(text.replaceAll('\u00a0', ' '), refuseAt);
+    const contents = writtenTree(text, 'drill', refuseAt);
     const hint = 'a drill has the entries name and steps; this file has none.';
     return new Entries(contents, hint, {
       lineOf: (node) => lineAt(node?.range?.[0]),
@@ -129,22 +128,4 @@ export class Entries {
   #wrong(key: string, wanted: string): never {
     return this.refuse(key, this.has(key) ? `"${key}" is ${wanted}.` : `"${key}" is missing: ${wanted}.`);
   }
-}
-
-/** The known word that people mean, whatever their case and separators: "Slow_Links" is "slow links". */
-export function spelledAs<T extends string>(text: string, known: readonly T[]): T | undefined {
-  return known.find((one) => letters(one) === letters(text));
-}
-
-function letters(word: string): string {
-  return word.toLowerCase().replaceAll(/[\s_-]/g, '');
-}
-
-function notKnown(word: string, known: readonly string[]): string {
-  return `"${word}" is not known here. Known: ${known.join(', ')}.`;
-}
-
-/** The text as it was written, so that a host called 007 keeps its name. */
-function textIn(node: Node | null): string {
-  return isScalar(node) ? (node.source ?? '').trim() : '';
 }

@@ -16,7 +16,8 @@ import { bareNumber } from '../../../contract/fault-forms.ts';
 import { namedPartition, type PartitionName, partitionNames } from '../../../contract/partitions.ts';
 import { targetRoles } from '../../../contract/targets.ts';
 import { drawMs } from './duration.ts';
-import { type Entries, spelledAs } from './entries.ts';
+import { spelledAs } from '../../yaml/written.ts';
+import type { Entries } from './entries.ts';
 import { type DrilledNode, drillEvents, type Moment, type Move, type Plan } from './moves.ts';
 
 /** What may be written after a verb. */

@@ -9,6 +9,7 @@ import { follow, isHeardSince } from '../../actions/follow.ts';
 import { FailureError, failureOf } from '../../failures/failure.ts';
 import type { Operations } from '../../operations/operations.ts';
 import { type Advice, failureAsAdvice, joined, remediesOf, textOf } from '../../status/advice.ts';
+import type { ClusterStatus } from '../../status/cluster-status.ts';
 import { wayOut } from '../../status/refused-data.ts';
 import type { StoredCluster, StoredMember } from '../../store/records.ts';
 import { rebootWarnings } from '../plan/lifetime-fitness.ts';
@@ -42,6 +43,8 @@ export interface ChangeRequest {
   readonly why: string | null;
 }
 
+export type AssumedQuorum = Pick<ClusterStatus, 'voters' | 'working'>;
+
 /** How long to wait for nodes without any sample, for example right after the engine has started. */
 const HEARD_WITHIN_MS = 5000;
 
@@ -52,8 +55,11 @@ export class Members {
     this.#parts = parts;
   }
 
-  /** `askedBy`: the running operation, a drill, that asks for the change. Throws FailureError `notFound`. */
-  async preview(asked: MembersChange, askedBy?: string): Promise<MembersPreview> {
+  /**
+   * `askedBy`: the running operation, a drill, that asks for the change. `assumed`: the quorum that earlier changes will
+   * leave. Throws FailureError `notFound`.
+   */
+  async preview(asked: MembersChange, askedBy?: string, assumed?: AssumedQuorum): Promise<MembersPreview> {
     const { hosts, nodes, store } = this.#parts.provisioning;
     const change = withKeptDisk(store, asked);
     const cluster = store.cluster(change.clusterId);
@@ -67,7 +73,7 @@ export class Members {
       .find(({ clusterId, operationId }) => clusterId === cluster.clusterId && operationId !== askedBy);
     const preview = previewOf({
       change,
-      status: nodes.status(cluster.clusterId),
+      status: { ...nodes.status(cluster.clusterId), ...assumed },
       member,
       begun: 'hostId' in change ? carriedBeside(store, change) : null,
       hosts: {

@@ -4,6 +4,7 @@
  */
 import * as z from 'zod';
 import { clusterSettingsSchema } from '../../../../cluster-node/contract/cluster-settings.ts';
+import { timeoutsSchema } from '../../../contract/clusters.ts';
 import { hostNetworkSchema } from '../../../contract/host-network.ts';
 import {
   clusterIdSchema,
@@ -34,6 +35,7 @@ export const clusterDraftSchema = z.object({
   clusterId: clusterIdSchema,
   place: placeSchema,
   settings: clusterSettingsSchema.optional(),
+  timeouts: timeoutsSchema.optional(),
   members: z.array(
     z.object({
       hostId: hostIdSchema,

@@ -21,7 +21,7 @@ import { newId } from '../../store/ids.ts';
 import { addressOf, asFounder, hasMoved, type StoredCluster, type StoredMember } from '../../store/records.ts';
 import type { HostWish } from '../apply/host-wish.ts';
 import { type LookedHost, type LookParts, lookAtHost, sha256 } from '../apply/look.ts';
-import { plannedHost } from '../apply/planned-host.ts';
+import { plannedHost, type WantedPorts } from '../apply/planned-host.ts';
 import type { Seeds } from '../apply/seeds.ts';
 import { type JudgedPlan, planCluster } from '../plan/cluster-plan.ts';
 import { firewallHints } from '../plan/firewall.ts';
@@ -47,6 +47,8 @@ export interface ClusterRequest {
   readonly place: 'home' | 'system';
   /** Keyed by host id. */
   readonly dataFolders: Readonly<Record<string, string>>;
+  readonly ports?: Readonly<Record<string, WantedPorts>> | undefined;
+  readonly timeouts?: ClusterDraft['timeouts'];
   readonly settings?: SettingsChange | undefined;
 }
 
@@ -163,7 +165,8 @@ export class Planning {
       [...new Set(request.hostIds)].map((hostId) => hosts.gather(hostId, undefined, { again: true })),
     );
     const planned = [];
-    for (const hostId of request.hostIds) planned.push(await plannedHost(this.#options, hostId, request));
+    for (const hostId of request.hostIds)
+      planned.push(await plannedHost(this.#options, hostId, request.ports?.[hostId] ?? request));
     const elsewhere = request.hostIds.flatMap((hostId) => this.otherPlace(hostId, request.place));
     const judged = planCluster({
       name: request.name,
@@ -202,6 +205,7 @@ export class Planning {
       clusterId: isFree ? before.clusterId : newId('c'),
       place: request.place,
       settings: changedSettings(newClusterSettings, request.settings),
+      ...(request.timeouts && { timeouts: request.timeouts }),
       members: judged.members.map(({ hostId, nodeName, peerPort, clientPort, ...member }) => ({
         hostId,
         nodeId: nodeIdOf(hostId),
@@ -229,6 +233,7 @@ export class Planning {
       releaseVersion: '',
       heartbeatMs: DEFAULT_HEARTBEAT_MS,
       electionTimeoutMs: DEFAULT_ELECTION_TIMEOUT_MS,
+      ...draft.timeouts,
       settings: draft.settings ?? {},
       place,
       founders: [],

@@ -1,0 +1,97 @@
+/** Plans and previews as text. */
+import { listed } from '../../../cluster-node/contract/wording.ts';
+import { type FilePlan, hasNothingToDo } from '../../contract/cluster-files.ts';
+import type { ClusterPlan } from '../../contract/clusters.ts';
+import type { QuorumAt } from '../../contract/members.ts';
+import type { Failure } from '../../contract/model.ts';
+import type { HostPlan } from '../../contract/plan.ts';
+import { commandLine } from '../again.ts';
+import { CommandFailure } from '../context.ts';
+import { hintsFor } from '../hints.ts';
+import { type Lines, labelled } from '../lines.ts';
+
+export function refused(
+  plan: Pick<ClusterPlan, 'refusals' | 'remedies'>,
+  state = 'Nothing was changed.',
+): CommandFailure {
+  const nowhere: Omit<Failure, 'kind' | 'message' | 'nextStep'> = {
+    host: null,
+    step: 'plan',
+    command: null,
+    exitCode: null,
+    stderr: null,
+  };
+  const nextStep = `${state} Fix the problem, then run the command again.`;
+  return new CommandFailure({
+    ...nowhere,
+    kind: 'planRefused',
+    message: plan.refusals.join(' '),
+    nextStep,
+    remedies: plan.remedies,
+  });
+}
+
+export function describePlan(plan: ClusterPlan): Lines {
+  const notes = notesOf(plan);
+  if (plan.refusals.length > 0) return notes;
+  if (plan.changes === 0) return [...notes, `Nothing to do: ${plan.name} needs no changes.`];
+  return [
+    ...notes,
+    ...plan.hosts.map(describeHost),
+    `${plan.changes} changes on ${plan.hosts.filter((host) => host.steps.length > 0).length} hosts, plan ${plan.hash}.`,
+    'Hosts are changed at the same time. Running nodes are restarted one by one, each after the previous one follows the leader.',
+    `To apply exactly this plan: ${commandLine(['cluster', 'apply', plan.name])} --plan ${plan.hash}`,
+  ];
+}
+
+export function describeFilePlan(plan: FilePlan): Lines {
+  const { name, newHosts, steps, onHosts, deletes } = plan;
+  if (plan.refusals.length > 0) return notesOf(plan);
+  if (hasNothingToDo(plan)) return [...notesOf(plan), `Nothing to do: ${name} is as the file describes it.`];
+  return [
+    newHosts.map(
+      ({ name: host, login, fingerprint }) =>
+        `+ add ${host} to the fleet: ${login}${fingerprint === null ? '' : `, if its key is ${fingerprint}`}`,
+    ),
+    steps.map(({ title, runs, quorums }, at) => [
+      `${at + 1}. ${title}`,
+      runs.map((run) => `     ${run}`),
+      quorums.map((quorum) => `     ${describeQuorum(quorum)}`),
+    ]),
+    onHosts?.hosts.map(describeHost) ?? [],
+    notesOf(plan),
+    newHosts.length > 0 ? 'New hosts are checked once they are in the fleet, before any host is changed.' : [],
+    deletes.length > 0 ? `This deletes the data of ${listed(deletes)}.` : [],
+  ];
+}
+
+function notesOf(plan: Pick<ClusterPlan, 'warnings' | 'refusals' | 'remedies'>): string[] {
+  return [
+    ...plan.warnings.map((warning) => `note: ${warning}`),
+    ...plan.refusals.map((refusal) => `refused: ${refusal}`),
+    ...hintsFor(plan),
+  ];
+}
+
+const marks: Readonly<Record<string, string>> = {
+  create: '+',
+  remove: '-',
+  start: '>',
+  stop: '!',
+  restart: '>',
+  update: '~',
+};
+
+function describeHost({ host, steps, hints }: HostPlan): Lines {
+  if (steps.length === 0) return `${host}: nothing to do`;
+  const lines = steps.flatMap((step) => [
+    `  ${marks[step.change]} ${step.change} ${step.kind === 'shipped' ? 'file' : step.kind} ${step.target} (${step.why})`,
+    ...(step.diff === null ? [] : labelled('      ', step.diff)),
+  ]);
+  return [`${host}:`, ...lines, ...hints.map((hint) => `  firewall: ${hint}`)];
+}
+
+export function describeQuorum({ when, voters, size, working, tolerates }: QuorumAt): string {
+  const margin = tolerates < 0 ? 'writes stop' : `tolerates ${tolerates === 0 ? 'no failure' : `${tolerates} more`}`;
+  return `${when.padEnd(6)} ${working} of ${voters} voters work, writes need ${size}: ${margin}`;
+}

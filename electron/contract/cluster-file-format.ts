@@ -1,0 +1,162 @@
+/**
+ * The entries of a cluster file (docs/operating/cluster-file.md). They have the names of the command line's options.
+ * One schema checks the file, guides its reader, and gives the JSON schema for editors.
+ */
+import * as z from 'zod';
+import {
+  DEFAULT_ELECTION_TIMEOUT_MS,
+  DEFAULT_HEARTBEAT_MS,
+  timeoutBounds,
+} from '../../cluster-node/contract/node-config.ts';
+import { givenAddressSchema } from './address.ts';
+import { readFingerprint } from './fingerprint.ts';
+import { givenJumpsSchema, transportSchema } from './login.ts';
+import { folderSchema, hostAddressSchema, nameSchema, placeSchema } from './model.ts';
+import { readDuration, type Unreadable } from './quantities.ts';
+import {
+  type ClusterSettings,
+  changedSettings,
+  newClusterSettings,
+  readSetting,
+  type SettingName,
+  settingNames,
+  settingTexts,
+} from './settings.ts';
+
+export const MAX_CLUSTER_FILE_CHARACTERS = 200_000;
+const MAX_HOSTS = 31;
+
+/** Editors see a number where the reader sees its digits. */
+const word = z.union([z.string(), z.number()]).transform(String);
+
+function readBy<T>(read: (text: string) => T | Pick<Unreadable, 'message'>) {
+  const isProblem = (value: unknown): value is Pick<Unreadable, 'message'> =>
+    typeof value === 'object' && value !== null && 'message' in value;
+  return word.transform((text, context): T => {
+    const value = read(text);
+    if (!isProblem(value)) return value;
+    context.addIssue(value.message);
+    return z.NEVER;
+  });
+}
+
+const port = z.int('give a port from 1 to 65535').min(1).max(65535);
+const fingerprint = readBy<string>(readFingerprint);
+const folder = z
+  .string()
+  .overwrite((path) => path.replace(/(?<=.)\/+$/, ''))
+  .pipe(folderSchema);
+
+const nodeEntries = {
+  'peer-port': port.optional().describe('Port between nodes. Default: 2380, or the one that the node has.'),
+  'client-port': port.optional().describe('Port for clients. Default: 2379, or the one that the node has.'),
+  'data-dir': folder.optional().describe('Folder for the data. Default: the standard folder.'),
+};
+
+const hostEntry = z
+  .strictObject({
+    name: nameSchema.describe('Name in the fleet.'),
+    address: givenAddressSchema.optional().describe('Host name or IP address for SSH.'),
+    port: port.optional().describe('SSH port.'),
+    user: hostAddressSchema.shape.user.optional().describe('Login user.'),
+    key: z
+      .string()
+      .min(1)
+      .max(4096)
+      .optional()
+      .describe('Path of the private key; a relative one starts at this file.'),
+    login: z.enum(['default', 'agent', 'password']).optional().describe('How to log in without "key".'),
+    alias: z.string().min(1).max(253).optional().describe('Name in ~/.ssh/config.'),
+    via: givenJumpsSchema.optional().describe('Jump hosts: [user@]host[:port],… or none or configured.'),
+    transport: transportSchema.optional().describe("Synod's own SSH client, or the system's."),
+    fingerprint: fingerprint.optional().describe('The host key, as SHA256:… Only this key is trusted.'),
+    'via-fingerprints': z.array(fingerprint).max(20).optional().describe('The host keys of the jump hosts.'),
+    ...nodeEntries,
+  })
+  .refine(({ key, login }) => key === undefined || login === undefined, {
+    path: ['login'],
+    message: 'give either "key" or "login"',
+  });
+export type HostEntry = z.output<typeof hostEntry>;
+
+const shortNames: Partial<Record<SettingName, string>> = { quotaBytes: 'quota', watchProgressMs: 'watch-progress' };
+
+/** The name of a setting in the file. */
+export function entryOfSetting(name: SettingName): string {
+  return shortNames[name] ?? name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
+}
+
+function settingEntry(name: SettingName) {
+  const { meaning, forms, show } = settingTexts[name];
+  const read = (text: string) => {
+    const change = readSetting(name, text);
+    return typeof change === 'string' ? { message: change } : change;
+  };
+  return readBy(read)
+    .optional()
+    .describe(`${meaning}: ${forms}. Default: ${show(newClusterSettings)}.`);
+}
+
+function timeout(bounds: { min: number; max: number }, meaning: string) {
+  return readBy<number>((text) => readDuration(text, { ...bounds, bare: 'ms', step: 1 }))
+    .optional()
+    .describe(meaning);
+}
+
+/** What `configure` sets. */
+export interface Configured {
+  readonly heartbeatMs: number;
+  readonly electionTimeoutMs: number;
+  readonly settings?: ClusterSettings | undefined;
+}
+
+const settingEntries = z
+  .strictObject({
+    heartbeat: timeout(timeoutBounds.heartbeatMs, 'How often the leader contacts the other nodes.'),
+    'election-timeout': timeout(timeoutBounds.electionTimeoutMs, 'How long the leader may be silent.'),
+    ...Object.fromEntries(settingNames.map((name) => [entryOfSetting(name), settingEntry(name)])),
+  })
+  .transform((given, context): Configured => {
+    const { heartbeat = DEFAULT_HEARTBEAT_MS, 'election-timeout': election = DEFAULT_ELECTION_TIMEOUT_MS } = given;
+    const message = `the election timeout (${election} ms) must be at least three heartbeats (${heartbeat} ms each)`;
+    const path = [given['election-timeout'] === undefined ? 'heartbeat' : 'election-timeout'];
+    if (election < 3 * heartbeat) context.addIssue({ code: 'custom', path, message });
+    const changes = Object.values(given).filter((value) => typeof value === 'object');
+    const settings = changedSettings(newClusterSettings, Object.assign({}, ...changes));
+    return { heartbeatMs: heartbeat, electionTimeoutMs: election, settings };
+  });
+
+/** The entries of `settings` for these values. */
+export function settingEntriesOf({ heartbeatMs, electionTimeoutMs, settings = {} }: Configured): Map<string, string> {
+  return new Map([
+    ['heartbeat', `${heartbeatMs}ms`],
+    ['election-timeout', `${electionTimeoutMs}ms`],
+    ...settingNames.map((name) => [entryOfSetting(name), settingTexts[name].show(settings)] as const),
+  ]);
+}
+
+const hostEntries = z
+  .array(z.union([nameSchema.transform((name): HostEntry => ({ name })), hostEntry]))
+  .min(1, 'give at least one host')
+  .max(MAX_HOSTS, `a cluster has ${MAX_HOSTS} hosts at most`)
+  .superRefine((hosts, context) => {
+    for (const [at, { name }] of hosts.entries())
+      if (hosts.findIndex((other) => other.name === name) < at)
+        context.addIssue({ code: 'custom', path: [at], message: `${name} is listed twice; a host carries one node` });
+  });
+
+export const clusterFileSchema = z
+  .strictObject({
+    name: nameSchema.describe('Name of the cluster.'),
+    place: placeSchema.default('home').describe("Install in the login's home, or in system folders. Cannot change."),
+    ...nodeEntries,
+    hosts: hostEntries.describe('One node runs on each. A name alone stands for a host of the fleet or ~/.ssh/config.'),
+    settings: settingEntries.prefault({}).describe('A setting that is left out has its default.'),
+  })
+  .meta({ title: 'Synod cluster file' });
+export type ClusterFile = z.output<typeof clusterFileSchema>;
+
+/** Draft 7 is the one that all editors read. */
+export function clusterFileJsonSchema(): z.core.JSONSchema.JSONSchema {
+  return z.toJSONSchema(clusterFileSchema, { io: 'input', target: 'draft-7' });
+}

@@ -1,0 +1,73 @@
+/** Calls that write a cluster as a file, and bring a cluster to what a file says. */
+import * as z from 'zod';
+import { call } from './call.ts';
+import { MAX_CLUSTER_FILE_CHARACTERS } from './cluster-file-format.ts';
+import { clusterPlanSchema } from './clusters.ts';
+import { membersPreviewSchema } from './members.ts';
+import { clusterIdSchema, hostViewSchema, nameSchema } from './model.ts';
+import { startedSchema } from './operations.ts';
+import { remediesSchema } from './remedies.ts';
+
+const givenFileSchema = z.object({
+  text: z.string().max(MAX_CLUSTER_FILE_CHARACTERS),
+  /** Name of the file in messages. */
+  source: z.string().max(4096),
+  /** The folder on the engine's computer at which relative paths start. Missing: they are refused. */
+  folder: z.string().max(4096).optional(),
+});
+export type GivenFile = z.infer<typeof givenFileSchema>;
+
+/** One of the usual changes, with its preview. The quorums assume that the steps before it are done. */
+const fileStepSchema = membersPreviewSchema.pick({ title: true, runs: true, quorums: true, stopsWrites: true });
+export type FileStep = z.infer<typeof fileStepSchema>;
+
+const filePlanSchema = z.object({
+  name: nameSchema,
+  /** null: the cluster does not exist yet. */
+  clusterId: clusterIdSchema.nullable(),
+  /** Hosts that `addHosts` must bring into the fleet first. Only then can the steps on them be checked. */
+  newHosts: z.array(z.object({ name: nameSchema, login: z.string(), fingerprint: z.string().nullable() })),
+  /** In their order. Without steps and new hosts, there is nothing to do. */
+  steps: z.array(fileStepSchema),
+  /** The changes of files and processes, if the hosts were examined for a step. */
+  onHosts: clusterPlanSchema.nullable(),
+  /** Names of the nodes that are deleted with their data. */
+  deletes: z.array(z.string()),
+  stopsWrites: z.boolean(),
+  refusals: z.array(z.string()),
+  warnings: z.array(z.string()),
+  remedies: remediesSchema,
+  /** Identifies the plan. null when there are refusals. */
+  hash: z.string().nullable(),
+});
+export type FilePlan = z.infer<typeof filePlanSchema>;
+
+export const hasNothingToDo = ({ steps, newHosts }: FilePlan): boolean => steps.length + newHosts.length === 0;
+
+/** Those that read a file fail with `badClusterFile`. */
+export const clusterFileCalls = {
+  /** The wanted state as YAML, without secrets. Contacts no host. */
+  write: call.input(z.object({ clusterId: clusterIdSchema })).output(z.object({ text: z.string() })),
+  /** Changes nothing, neither on hosts nor in the fleet. */
+  plan: call.input(givenFileSchema).output(filePlanSchema),
+  /**
+   * Adds the file's hosts that the fleet lacks, and trusts the keys whose fingerprints the file gives. Returns those of
+   * them that wait for an answer about their key or login. A host that cannot be reached, or has another key, is not
+   * added, and the call fails.
+   */
+  addHosts: call.input(givenFileSchema).output(z.object({ waiting: z.array(hostViewSchema) })),
+  /** Runs the steps one after the other, each as an operation of its own. The same file again continues. */
+  apply: call
+    .input(
+      givenFileSchema.extend({
+        /** The hash of the plan that was shown. Refused if the plan is another one now. */
+        plan: z.string().max(64),
+        /** Must repeat each name in `deletes`. */
+        confirmNames: z.array(z.string().max(100)).max(100),
+        acceptOutage: z.boolean(),
+        why: z.string().max(500).nullable(),
+      }),
+    )
+    .output(startedSchema),
+};
+export type FileOrder = z.infer<NonNullable<(typeof clusterFileCalls.apply)['~orpc']['inputSchema']>>;

@@ -1,0 +1,44 @@
+/** The step that creates a file's cluster. */
+import { listed } from '../../../cluster-node/contract/wording.ts';
+import type { ClusterFile } from '../../contract/cluster-file-format.ts';
+import type { ClusterRequest } from '../../contract/clusters.ts';
+import { settingsChangeTo } from '../../contract/settings.ts';
+import type { FileHost } from './file-hosts.ts';
+import { wantedNode } from './member-steps.ts';
+import type { FileParts, Steps } from './parts.ts';
+
+/** `isKnown`: the fleet has all hosts as the file describes them, so they can be examined. */
+export async function creation(
+  { calls, store, audit }: FileParts,
+  { file, hosts, isKnown }: { file: ClusterFile; hosts: readonly FileHost[]; isKnown: boolean },
+): Promise<Steps> {
+  const request = (): ClusterRequest => {
+    const fleet = new Map(store.listHosts().map(({ name, hostId }) => [name, hostId]));
+    const nodes = hosts.map((host) => ({
+      hostId: host.stored?.hostId ?? fleet.get(host.entry.name) ?? '',
+      ...wantedNode(file, host),
+    }));
+    const { settings, ...timeouts } = file.settings;
+    return {
+      name: file.name,
+      place: file.place,
+      hostIds: nodes.map(({ hostId }) => hostId),
+      peerPort: null,
+      clientPort: null,
+      ports: Object.fromEntries(nodes.map(({ hostId, peerPort, clientPort }) => [hostId, { peerPort, clientPort }])),
+      dataFolders: Object.fromEntries(
+        nodes.flatMap(({ hostId, dataFolder }) => (dataFolder ? [[hostId, dataFolder]] : [])),
+      ),
+      timeouts,
+      settings: settingsChangeTo(settings),
+    };
+  };
+  const onHosts = isKnown ? await calls.clusters.plan(request()) : null;
+  const begin = async (why: string | null) => {
+    const { operationId } = await calls.clusters.create(request());
+    audit.explain(operationId, why);
+    return [operationId];
+  };
+  const title = `Create ${file.name} on ${listed(hosts.map(({ entry }) => entry.name))}`;
+  return { steps: [{ title, begin }], onHosts, objections: onHosts === null ? [] : [onHosts] };
+}

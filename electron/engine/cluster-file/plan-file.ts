@@ -1,0 +1,59 @@
+/** Plans the way from the present state, whichever it is, to what a file says. Changes nothing. */
+import { createHash } from 'node:crypto';
+import type { FilePlan, GivenFile } from '../../contract/cluster-files.ts';
+import { canonicalJson } from '../provision/plan/canonical-json.ts';
+import { remediesOf } from '../status/advice.ts';
+import { hasOtherLogin, hostsOf, isKeyUnknown } from './file-hosts.ts';
+import { hostSteps, meetHosts } from './host-steps.ts';
+import { creation } from './new-cluster.ts';
+import type { FileParts, Objections, Step } from './parts.ts';
+import { changes } from './present-cluster.ts';
+import { readClusterFile } from './read-file.ts';
+
+/** Throws FailureError `badClusterFile`. */
+export async function planFile(parts: FileParts, given: GivenFile): Promise<{ plan: FilePlan; steps: Step[] }> {
+  const read = readClusterFile(given.text, given.source);
+  const { file } = read;
+  const hosts = await hostsOf(parts, read, given.folder);
+  const cluster = parts.store.listClusters().find(({ name }) => name === file.name) ?? null;
+  const [met, ofHosts] = await Promise.all([meetHosts(parts, hosts), hostSteps(parts, hosts)]);
+  const isMoved = hosts.some(({ stored, login }) => stored !== null && hasOtherLogin(stored, login));
+  const missing = hosts.filter(
+    ({ stored, login }) => stored === null || (isKeyUnknown(parts, stored) && !hasOtherLogin(stored, login)),
+  );
+  const ofCluster = await (cluster === null
+    ? creation(parts, { file, hosts, isKnown: missing.length === 0 && !isMoved })
+    : changes(parts, { file, hosts, cluster }));
+  const steps = [...ofHosts, ...ofCluster.steps];
+  const objections: Objections[] = [...met, ...steps, ...ofCluster.objections];
+  const refusals = [...new Set(objections.flatMap((one) => one.refusals ?? []))];
+  const { onHosts } = ofCluster;
+  const shown = {
+    name: file.name,
+    clusterId: cluster?.clusterId ?? null,
+    deletes: steps.flatMap(({ deletes }) => deletes ?? []),
+    stopsWrites: steps.some(({ stopsWrites }) => stopsWrites),
+  };
+  // The plan of a new cluster has ids and free ports that are drawn anew.
+  const agreed = { ...shown, file, titles: steps.map(({ title }) => title), onHosts: cluster && onHosts?.hash };
+  const plan = {
+    ...shown,
+    newHosts: missing.map(({ entry, login: { name, user, address, port, via } }) => ({
+      name,
+      login: `${user}@${address}, port ${port}${via === null ? '' : `, via ${via}`}`,
+      fingerprint: entry.fingerprint ?? null,
+    })),
+    steps: steps.map(({ title, runs = [], quorums = [], stopsWrites = false }) => ({
+      title,
+      runs,
+      quorums,
+      stopsWrites,
+    })),
+    onHosts,
+    refusals,
+    warnings: [...new Set(objections.flatMap((one) => one.warnings ?? []))],
+    ...remediesOf(objections),
+    hash: refusals.length > 0 ? null : createHash('sha256').update(canonicalJson(agreed)).digest('hex').slice(0, 16),
+  };
+  return { plan, steps };
+}

@@ -1,0 +1,53 @@
+/** What the readers of Synod's own YAML files share: they take words as people write them. */
+import { isScalar, type Node } from 'yaml';
+import { MAX_NESTING, type YamlProblem, yamlTree } from './yaml-tree.ts';
+
+/** With aliases written out. */
+export const MAX_VALUES = 100_000;
+
+/** null: there is no content. `what`: the thing that a file holds, such as "drill". `offset`: a position in the text. */
+export function writtenTree(
+  text: string,
+  what: string,
+  refuse: (offset: number, message: string) => never,
+): Node | null {
+  // Text that was copied from a web page or a chat is indented with no-break spaces.
+  return yamlTree(text.replaceAll('\u00a0', ' '), {
+    maxValues: MAX_VALUES,
+    uniqueKeys: true,
+    refuse: (offset, problem) => refuse(offset, described(problem, what)),
+  });
+}
+
+function described(problem: YamlProblem, what: string): string {
+  switch (problem.kind) {
+    case 'syntax':
+      return `${problem.message}.`;
+    case 'unknownAlias':
+      return `no "&${problem.name}" comes before "*${problem.name}".`;
+    case 'secondDocument':
+      return `a file holds one ${what}.`;
+    case 'tooDeep':
+      return `lists and maps are nested ${MAX_NESTING} deep at most.`;
+    case 'tooManyValues':
+      return `with its aliases written out, a ${what} has ${MAX_VALUES} values at most.`;
+  }
+}
+
+/** The known word that people mean, whatever their case and separators: "Slow_Links" is "slow links". */
+export function spelledAs<T extends string>(text: string, known: readonly T[]): T | undefined {
+  return known.find((one) => letters(one) === letters(text));
+}
+
+export function letters(word: string): string {
+  return word.toLowerCase().replaceAll(/[\s_-]/g, '');
+}
+
+export function notKnown(word: string, known: readonly string[]): string {
+  return `"${word}" is not known here. Known: ${known.join(', ')}.`;
+}
+
+/** The text as it was written, so that a host called 007 keeps its name. */
+export function textIn(node: Node | null): string {
+  return isScalar(node) ? (node.source ?? '').trim() : '';
+}
