@@ -2,10 +2,16 @@
  * Judges whether clients are served at one moment. It needs no history, because the nodes report what has lasted. So a
  * command that has just started, a running console and the replay of a flight record all come to the same result.
  */
-import { isBroken, type ProbedPath, type ProbeFailure } from '../contract/probes.ts';
+import { isBroken, type ProbeFailure } from '../contract/probes.ts';
 import type { RecordedSample } from '../contract/recording.ts';
 import { type Refusal, type ServingReport, servingIn } from '../contract/serving.ts';
-import { type ClientFinding, type ClientService, type ClientsView, CONSOLE_SLOT } from '../contract/client-service.ts';
+import {
+  type ClientFinding,
+  type ClientService,
+  type ClientsView,
+  CONSOLE_SLOT,
+  type ConsolePath,
+} from '../contract/client-service.ts';
 
 /** A node that runs and has a leader. What goes wrong at other nodes is a matter of the quorum. */
 export interface ServingNode {
@@ -33,7 +39,10 @@ interface Judged {
 }
 
 /** `fromConsole`: the paths of the console's own probes. A flight record has none. */
-export function clientServiceOf(nodes: readonly ServingNode[], fromConsole: readonly ProbedPath[] = []): ClientService {
+export function clientServiceOf(
+  nodes: readonly ServingNode[],
+  fromConsole: readonly ConsolePath[] = [],
+): ClientService {
   const servedMsAgo = Math.min(...nodes.map(({ report }) => report?.servedMsAgo ?? Number.POSITIVE_INFINITY));
   const all = [
     brokenPaths(nodes, pathsOf(nodes, fromConsole), servedMsAgo),
@@ -66,13 +75,13 @@ export function earlierReport(refusesPuts: boolean, writes: number | null): Serv
   return { probes: [], servedMsAgo: writes && !refusesPuts ? 0 : null, refusal: null, refusesPuts, stalledMs: 0 };
 }
 
-export function pathsOf(nodes: readonly ServingNode[], fromConsole: readonly ProbedPath[]): ClientsView['paths'] {
+export function pathsOf(nodes: readonly ServingNode[], fromConsole: readonly ConsolePath[]): ClientsView['paths'] {
   const probers = [
     ...nodes.map(({ memberSlot, report }) => ({ from: memberSlot, probes: report?.probes ?? [] })),
     { from: CONSOLE_SLOT, probes: fromConsole },
   ];
   return probers.flatMap(({ from, probes }) =>
-    probes.map(({ memberSlot, state }) => ({ from, to: memberSlot, state })),
+    probes.map(({ memberSlot, ...path }) => ({ from, to: memberSlot, ...path })),
   );
 }
 
@@ -81,8 +90,10 @@ function brokenPaths(nodes: readonly ServingNode[], paths: ClientsView['paths'],
   const ports = nodes.map(({ memberSlot }) => {
     const inward = paths.filter(({ to }) => to === memberSlot);
     const broken = inward.flatMap(({ from, state }) => (isBroken(state) ? { from, state } : []));
-    // A node's call to itself passes no firewall.
-    const isOpen = inward.some(({ from, state }) => state === 'ok' && from !== memberSlot);
+    // A call from the node's own host passes no firewall.
+    const isOpen = inward.some(
+      ({ from, state, isThroughSsh }) => state === 'ok' && from !== memberSlot && !isThroughSsh,
+    );
     return { memberSlot, broken, isShut: broken.length > 0 && !isOpen };
   });
   const each = ports.flatMap(({ memberSlot, broken }) => broken.map((path) => ({ ...path, to: memberSlot })));

@@ -38,6 +38,8 @@ interface Wish {
 
 /** The head start of a client port, unless SSH was needed last time. */
 const SSH_AFTER_MS = 250;
+/** A node that is down from the start makes every attempt fail, and each relay is a process on its host. */
+const RELAY_PAUSE_MS = 2000;
 
 export class ClientWays {
   readonly #parts: ClientWaysParts;
@@ -84,12 +86,19 @@ export class ClientWays {
     const { nodeId, hostId } = member;
     const isHostLost = () => wish.tls !== null && hosts.view(hostId).reachability.state === 'unreachable';
     let taken: Route | null = null;
+    let failed: { error: unknown; atMs: number } | null = null;
     const tunnel = {
       name: `SSH to ${hosts.get(hostId).name}`,
       afterMs: this.#lastRoutes.get(nodeId) === 'tunnel' ? 0 : SSH_AFTER_MS,
       open: async (signal: AbortSignal) => {
         if (isHostLost()) throw new Error('the host is unreachable');
-        return this.#relay({ cluster, member, targets: targetsOf(cluster, member, wish) }, signal);
+        if (taken === null && failed !== null && performance.now() - failed.atMs < RELAY_PAUSE_MS) throw failed.error;
+        return this.#relay({ cluster, member, targets: targetsOf(cluster, member, wish) }, signal).catch(
+          (error: unknown) => {
+            failed = { error, atMs: performance.now() };
+            throw error;
+          },
+        );
       },
       onlyRoute: () => wish.only ?? taken,
       onRoute: (route: Route) => {

@@ -103,6 +103,12 @@ describe('health', () => {
     expect(health.remedies?.map(({ kind }) => kind)).toEqual(['readRunbook', 'unwatchPorts']);
   });
 
+  test('does not take a probe through SSH for an open port', () => {
+    const stateWith = (isThroughSsh: boolean) =>
+      clientServiceOf(nodes(allDropped), [{ memberSlot: 1, state: 'ok', isThroughSsh }]).state;
+    expect([stateWith(false), stateWith(true)]).toEqual(['impaired', 'stopped']);
+  });
+
   test("follows the console's probes for nodes of earlier releases, whose writes show that clients are served", () => {
     const consoleProbes = [{ memberSlot: 1, state: 'dropped' as const }];
     const levelAt = (writesPerSecond: number) =>

@@ -56,3 +56,11 @@ it('sets the prediction and the last run beside the figures', () => {
   expect(html).toContain('<td>write gap<td>400 ms<td>350 ms<td>2 s');
   expect(html).toContain('another version of the file.<br>Not simulated: x.');
 });
+
+it('says which way the clients took, unless the report is of an earlier release', () => {
+  const pageOf = (...ways: ('direct' | 'ssh')[]) =>
+    reportPage({ ...report, clientWays: ways.map((way, at) => ({ node: `node-${at + 1}`, way })) }).html;
+  expect(pageOf('direct', 'direct')).toContain('The clients connected directly');
+  expect(pageOf('ssh', 'direct', 'ssh')).toContain('through SSH to node-1 and node-3, and directly to node-2.');
+  expect(reportPage(report).html).not.toMatch(/SSH|directly/);
+});
