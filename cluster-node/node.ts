@@ -32,6 +32,7 @@ import type { CoreLoop } from './runtime/loop/core-loop.ts';
 import { LogDisk } from './runtime/loop/log-disk.ts';
 import { PeerLinks } from './runtime/loop/peer-links.ts';
 import { bestSuccessor, Handover } from './runtime/members/handover.ts';
+import { LeaderPlacement } from './runtime/members/leader-placement.ts';
 import { MemberChanges } from './runtime/members/member-changes.ts';
 import { Reconfiguring } from './runtime/members/reconfiguring.ts';
 import { FileGuard } from './runtime/state/file-guard.ts';
@@ -69,6 +70,7 @@ export class SynodNode {
   readonly #descriptors: DescriptorWatch;
   readonly #health: HealthWatch;
   readonly #handover: Handover;
+  readonly #placement: LeaderPlacement;
   readonly #port: ClientPort;
   readonly #clients: ClientServer;
   readonly #reconfiguring: Reconfiguring;
@@ -111,7 +113,7 @@ export class SynodNode {
       submit,
       onDigest: (from, digest) => this.#state.onPeerDigest(from, digest),
       onSuperseded: (generationId) => this.#onSuperseded(generationId),
-      onMemberCall: (from, call) => memberChanges.onCall(from, call),
+      onMemberCall: (from, call) => ('id' in call ? memberChanges.onCall(from, call) : this.#placement.onCall(from, call)),
       needsCurrentRelease: () => this.#state.machine.admin.isUsed,
       serveSnapshot: (from, socket) => snapshots.serve(from, socket),
     });
@@ -148,7 +150,10 @@ export class SynodNode {
       acceptedAbove: (slot) => core.acceptedAbove(slot),
       onDurable: (upTo) => submit({ kind: 'durable', upTo }),
     });
-    this.#health = new HealthWatch(this.#tickMs, (health) => submit({ kind: 'health', health }));
+    this.#health = new HealthWatch(this.#tickMs, (health) => {
+      this.#placement.health = health;
+      submit({ kind: 'health', health });
+    });
     const following = {
       self: self.memberSlot,
       status: () => this.#loop.status(),
@@ -158,6 +163,15 @@ export class SynodNode {
       nameOf: (member: MemberSlot) => membership.nameOf(member),
     };
     this.#handover = new Handover(following);
+    this.#placement = new LeaderPlacement({
+      ...following,
+      config,
+      eventLog,
+      handover: this.#handover,
+      send: (to, call) => this.#links.sendCall(to, call),
+      hasFault: () => this.#faults.list().length > 0,
+      isStrained: () => this.#isStopping || this.#memory.isShort,
+    });
     this.#reconfiguring = new Reconfiguring(following);
     const memberChanges: MemberChanges = new MemberChanges({
       ...following,
@@ -178,6 +192,7 @@ export class SynodNode {
       links: this.#links,
       memberChanges,
       handover: this.#handover,
+      placement: this.#placement,
       probes: () => this.#serving.report().probes,
     });
     this.#clients = createClientServer(this.#port, loaded.clientTls, clientBoundsOf(config));
@@ -219,6 +234,7 @@ export class SynodNode {
         boot: this.#boot,
         faults: this.#faults,
         handover: this.#handover,
+        placement: this.#placement,
         reconfiguring: this.#reconfiguring,
         glance: () => this.#glance(),
         serving: this.#serving,
@@ -272,6 +288,7 @@ export class SynodNode {
     this.#port.tick(nowMs);
     this.#serving.tick(nowMs, this.#state.machine.revision);
     this.#links.tick(nowMs);
+    this.#placement.tick(nowMs);
     this.#state.machine.sweep(SWEPT_VERSIONS_PER_MS * this.#tickMs);
     this.#memory.look(this.#state.machine.held, nowMs);
     this.#parts.largeWrites.look(this.#state.machine);
@@ -349,6 +366,7 @@ export class SynodNode {
       faults: this.#faults.list(),
       quotaBytes: this.#memory.quotaBytes,
       serving: this.#serving.report(),
+      leaderSite: this.#placement.report(),
     });
   }
 
@@ -356,7 +374,7 @@ export class SynodNode {
   async #handOverToBest(timeoutMs: number): Promise<void> {
     if (this.#handover.underWay) await Promise.race([this.#handover.underWay, sleep(timeoutMs)]);
     const status = this.#loop.status();
-    const target = bestSuccessor(status, this.#parts.loaded.config.electionTimeoutMs);
+    const target = bestSuccessor(status, this.#parts.loaded.config.electionTimeoutMs, (member) => this.#placement.isInSite(member));
     if (status.role === 'leader' && target !== undefined) await this.#handover.to(target, timeoutMs);
   }
 }

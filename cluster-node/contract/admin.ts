@@ -68,13 +68,20 @@ export const adminCalls = {
   },
   /** Answers once another member leads or the attempt is over. */
   transferLeadership: {
-    params: z.object({ target: z.number().int().min(1), timeoutMs: z.number().int().min(50).max(60_000) }),
+    params: z.object({
+      target: z.number().int().min(1),
+      timeoutMs: z.number().int().min(50).max(60_000),
+      /** It is a step of something else, such as a restart. So leadership may return to the preferred site afterwards. */
+      isPassing: z.boolean().optional(),
+    }),
     result: z.object({
       outcome: z.enum(['transferred', 'notLeader', 'failed', 'unknown']),
       believedLeader: z.number().int(),
       reason: z.string(),
     }),
   },
+  /** For this long, leadership does not move to the preferred site. */
+  holdLeader: { params: z.object({ ms: z.number().int().min(0).max(60_000) }), result: nothing },
   /** The configuration in force at this node. */
   configuration: { params: nothing, result: z.object({ configuration: configurationSchema }) },
   /**

@@ -41,6 +41,7 @@ function passedOnAs<Field extends string, Params extends z.ZodType, Result>(
 export const nodeCalls = {
   glance: passedOn(adminCalls.glance),
   transferLeadership: passedOn(adminCalls.transferLeadership),
+  holdLeader: passedOn(adminCalls.holdLeader),
   configuration: passedOn(adminCalls.configuration),
   reconfigure: passedOn(adminCalls.reconfigure),
   unwatchPorts: passedOn(adminCalls.unwatchPorts),

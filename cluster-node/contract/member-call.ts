@@ -2,6 +2,7 @@
 import * as z from 'zod';
 import { changeRefusalSchema, configurationChangeSchema, memberSchema } from './configuration.ts';
 import { changeRefusalIn } from './earlier-releases.ts';
+import { siteCallSchema } from './leader-site.ts';
 
 const changeOutcomeSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('changed'), members: z.array(memberSchema) }),
@@ -14,10 +15,14 @@ const changeOutcomeSchema = z.discriminatedUnion('kind', [
 ]);
 export type ChangeOutcome = z.infer<typeof changeOutcomeSchema>;
 
-const memberCallSchema = z.union([
+const changeCallSchema = z.union([
   z.object({ id: z.number(), change: configurationChangeSchema }),
   z.object({ id: z.number(), outcome: changeOutcomeSchema }),
 ]);
+export type ChangeCall = z.infer<typeof changeCallSchema>;
+
+/** A node ignores calls that it does not know. */
+const memberCallSchema = z.union([changeCallSchema, siteCallSchema]);
 export type MemberCall = z.infer<typeof memberCallSchema>;
 
 /** A `MemberCall` on a connection between nodes. Only for peers of the current release (peer/release.ts). */

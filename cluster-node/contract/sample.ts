@@ -7,6 +7,7 @@ import { clientsSampleSchema } from './client-calls.ts';
 import { alarmKindIn, withExitReason } from './earlier-releases.ts';
 import { exitReasonSchema } from './exit-codes.ts';
 import { drivesSchema, hardwareSchema } from './hardware.ts';
+import { siteReportSchema } from './leader-site.ts';
 import { servingReportSchema } from './serving.ts';
 
 const ratio = z.number().min(0).max(1);
@@ -113,6 +114,8 @@ const nodeClaimsSchema = z.object({
   dutiesRevision: z.number().int().min(0).optional(),
   /** It knows of a write that earlier releases cannot read. Their nodes do not report this. */
   hasLargeWrites: z.boolean().optional(),
+  /** Missing: the node knows of no preferred site. */
+  leaderSite: siteReportSchema.optional(),
   peers: z.array(peerSampleSchema),
   faults: z.array(z.object({ faultId: z.string(), remainingMs: z.number().min(0) })),
 });

@@ -83,7 +83,8 @@ export class HealthComparison {
   }
 }
 
-function whyWorse(own: NodeHealth, other: NodeHealth): HandOver['reason'] | null {
+/** Why a leader with the health `own` would hand over to one with `other`. null: it would not. */
+export function whyWorse(own: NodeHealth, other: NodeHealth): HandOver['reason'] | null {
   if (own.isDiskFull) return 'diskFull';
   if (hasWorseDisk(own, other) && !hasWorseLoop(other, own)) return 'slowDisk';
   if (hasWorseLoop(own, other) && !hasWorseDisk(other, own)) return 'slowLoop';

@@ -20,6 +20,7 @@ import { hostPlanSchema } from './plan.ts';
 import { remediesSchema } from './remedies.ts';
 import { seriesBatchSchema } from './series.ts';
 import { settingsChangeSchema } from './settings.ts';
+import { survivalSchema } from './survival.ts';
 
 export const clusterPlanSchema = z.object({
   name: nameSchema,
@@ -38,6 +39,8 @@ export const clusterPlanSchema = z.object({
   puts: z.array(z.string()),
   refusals: z.array(z.string()),
   warnings: z.array(z.string()),
+  /** With all nodes working. Risks are among the warnings too. Missing: the hosts have no labels. */
+  survival: z.array(survivalSchema).optional(),
   remedies: remediesSchema,
   /** Identifies the plan: a hash of the hosts' observed and desired state. null when there are refusals. */
   hash: z.string().nullable(),

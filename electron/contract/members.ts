@@ -2,6 +2,7 @@
 import * as z from 'zod';
 import { clusterIdSchema, folderSchema, hostIdSchema, nodeIdSchema } from './model.ts';
 import { remediesSchema } from './remedies.ts';
+import { survivalSchema } from './survival.ts';
 
 const portSchema = z.number().int().min(1).max(65535).nullable();
 /** A new node. null: the engine chooses. */
@@ -51,6 +52,8 @@ export const membersPreviewSchema = z.object({
   /** Steps in their order. */
   runs: z.array(z.string()),
   quorums: z.array(quorumAtSchema),
+  /** After the change. Risks are among the warnings too. Missing: the hosts have no labels. */
+  survival: z.array(survivalSchema).optional(),
   /** Writes stop while the change is made, so it requires `acceptOutage`. */
   stopsWrites: z.boolean(),
 });

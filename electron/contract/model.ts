@@ -16,6 +16,7 @@ import { givenNetworkSchema, hostNetworkSchema } from './host-network.ts';
 import { labelsSchema } from './labels.ts';
 import { givenJumpsSchema, hostAuthSchema, jumpsSchema, transportSchema } from './login.ts';
 import { remediesSchema } from './remedies.ts';
+import { leaderSiteViewSchema, survivalSchema } from './survival.ts';
 
 export { formatBallot } from '../../cluster-node/contract/ballot.ts';
 export type { Link } from '../../cluster-node/contract/fault.ts';
@@ -292,6 +293,10 @@ export const clusterViewSchema = z.object({
   keys: clusterKeysViewSchema.optional(),
   /** Nodes that a logout or a reboot would leave down. Missing: none is known. */
   cautions: z.array(cautionSchema).optional(),
+  /** With the nodes that work now. The health's level does not count it. Missing: no labels, or no quorum. */
+  survival: z.array(survivalSchema).optional(),
+  /** Missing: no site is preferred. */
+  leaderSite: leaderSiteViewSchema.optional(),
   /** Unfinished changes, one sentence each. */
   unfinished: z.array(z.string()),
   /** For `unfinished`. */

@@ -12,6 +12,7 @@ import { slotHandlers } from './acceptors/slot-calls.ts';
 import { accessHandlers } from './access/access-calls.ts';
 import { actionHandlers } from './actions/action-calls.ts';
 import { Actions } from './actions/actions.ts';
+import { holdLeaders } from './actions/leader-holds.ts';
 import { natureOf } from './actions/registry.ts';
 import { Agents } from './agents/agents.ts';
 import { Audit } from './audit/audit.ts';
@@ -288,12 +289,14 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
   const clusterFiles = clusterFileHandlers({ ...shared, clusters, nodes, world, calls: createRouterClient(handlers) });
   const router = createRouter({ ...handlers, clusterFiles });
   fleet.start();
+  const stopHolding = holdLeaders({ operations, nodes });
   return {
     router,
     close: async () => {
       // This aborts running operations. Some wait for calls on connections, which end when those are closed below.
       const ended = operations.close();
       fleet.stop();
+      stopHolding();
       probes.stop();
       gaps.stop();
       watch.stop();

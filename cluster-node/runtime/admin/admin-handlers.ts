@@ -8,6 +8,7 @@ import type { NodeGlance } from '../../contract/sample.ts';
 import { type AcceptorSources, frontiersOf, heldValueOf } from './acceptor-view.ts';
 import type { ServingWatch } from '../clients/serving-watch.ts';
 import type { Handover } from '../members/handover.ts';
+import type { LeaderPlacement } from '../members/leader-placement.ts';
 import type { EventLog } from '../events/event-log.ts';
 import type { LoadedConfig } from '../birth/load-config.ts';
 import type { Reconfiguring } from '../members/reconfiguring.ts';
@@ -19,6 +20,7 @@ export interface AdminParts extends AcceptorSources {
   readonly eventLog: EventLog;
   readonly faults: NodeFaults;
   readonly handover: Handover;
+  readonly placement: Pick<LeaderPlacement, 'choose' | 'hold'>;
   readonly reconfiguring: Reconfiguring;
   readonly meters: NodeMeters;
   readonly glance: () => NodeGlance;
@@ -34,13 +36,18 @@ export function adminHandlers(parts: AdminParts): AdminHandlers {
     traffic: () => parts.port.meter.traffic(Date.now()),
     prefixSizes: () => prefixSizes(parts.port.machine),
     events: (asked) => ({ boot, events: eventLog.after(asked.boot === boot ? asked.afterSequence : 0) }),
-    transferLeadership: ({ target, timeoutMs }) => {
+    transferLeadership: ({ target, timeoutMs, isPassing }) => {
       const member = membership.members.find(({ memberSlot }) => memberSlot === target);
       if (member === undefined) {
         const message = `there is no member ${target} in ${parts.loaded.config.clusterName}`;
         throw new AdminCallError({ kind: 'notFound', message });
       }
+      if (!isPassing) parts.placement.choose(target);
       return handover.to(target, timeoutMs);
+    },
+    holdLeader: ({ ms }) => {
+      parts.placement.hold(ms);
+      return {};
     },
     configuration: () => ({ configuration: membership.configuration }),
     reconfigure: ({ change, timeoutMs }) => reconfiguring.change(change, timeoutMs),

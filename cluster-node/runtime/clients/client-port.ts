@@ -17,6 +17,7 @@ import type { CoreLoop } from '../loop/core-loop.ts';
 import type { LogDisk } from '../loop/log-disk.ts';
 import type { PeerLinks } from '../loop/peer-links.ts';
 import type { Handover } from '../members/handover.ts';
+import type { LeaderPlacement } from '../members/leader-placement.ts';
 import type { MemberChanges } from '../members/member-changes.ts';
 import type { Membership } from '../members/membership.ts';
 import { AutoCompactor } from './auto-compactor.ts';
@@ -55,6 +56,7 @@ export interface ClientPortParts {
   readonly logDisk: LogDisk;
   readonly memory: Pick<MemoryWatch, 'isShort' | 'quotaBytes'>;
   readonly handover: Handover;
+  readonly placement: Pick<LeaderPlacement, 'choose'>;
   readonly links: Pick<PeerLinks, 'releaseOf' | 'isConnected' | 'expectAt'>;
   readonly largeWrites: Pick<LargeWrites, 'wereMade'>;
   readonly alarms: Alarms;
@@ -181,6 +183,7 @@ export class ClientPort implements NodePort {
   }
 
   async handOver(to: MemberSlot, timeoutMs: number) {
+    this.#parts.placement.choose(to);
     return (await this.#parts.handover.to(to, timeoutMs)).outcome;
   }
 

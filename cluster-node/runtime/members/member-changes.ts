@@ -6,7 +6,7 @@ import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { MemberSlot } from '../../contract/ballot.ts';
 import type { ConfigurationChange } from '../../contract/configuration.ts';
-import type { ChangeOutcome, MemberCall } from '../../contract/member-call.ts';
+import type { ChangeCall, ChangeOutcome } from '../../contract/member-call.ts';
 import type { CoreStatus } from '../../paxos/interface.ts';
 import type { PeerRelease } from '../../contract/peer-release.ts';
 import type { Reconfiguring } from './reconfiguring.ts';
@@ -22,7 +22,7 @@ export interface MemberChangesParts {
   readonly stepDown: () => Promise<void>;
   readonly links: {
     releaseOf(member: MemberSlot): PeerRelease | null;
-    sendCall(to: MemberSlot, call: MemberCall): void;
+    sendCall(to: MemberSlot, call: ChangeCall): void;
   };
 }
 
@@ -45,7 +45,7 @@ export class MemberChanges {
     return { kind: 'notLeader' };
   }
 
-  onCall(from: MemberSlot, call: MemberCall): void {
+  onCall(from: MemberSlot, call: ChangeCall): void {
     const { id } = call;
     if ('outcome' in call) this.#waiting.get(id)?.(call.outcome);
     else void this.#lead(call.change).then((outcome) => this.#parts.links.sendCall(from, { id, outcome }));

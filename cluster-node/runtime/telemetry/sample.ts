@@ -2,6 +2,7 @@
 import { type Alarm, stops } from '../../contract/alarms.ts';
 import type { MemberRole } from '../../contract/configuration.ts';
 import type { ActiveNodeFault } from '../../contract/fault.ts';
+import type { SiteReport } from '../../contract/leader-site.ts';
 import type { MemberAddress, NodeConfig } from '../../contract/node-config.ts';
 import type { LoadedCertificates, NodeGlance, Percentiles } from '../../contract/sample.ts';
 import type { ServingReport } from '../../contract/serving.ts';
@@ -86,6 +87,7 @@ export interface SampleSources {
   readonly isConnected: (member: number) => boolean;
   readonly faults: readonly ActiveNodeFault[];
   readonly serving: ServingReport;
+  readonly leaderSite?: SiteReport | undefined;
   readonly quotaBytes: number | null;
 }
 
@@ -127,6 +129,7 @@ export function nodeGlance(sources: SampleSources): NodeGlance {
     readsTotal: meters.readsTotal,
     clients: meters.tally.clients.sample(sources.watchers),
     serving: sources.serving,
+    leaderSite: sources.leaderSite,
     queues: {
       undecidedSlots: core.undecidedSlots,
       pendingRequests: Math.max(core.pendingRequests, sources.pendingCalls),

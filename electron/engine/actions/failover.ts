@@ -5,6 +5,7 @@ import { type Advice, advice } from '../status/advice.ts';
 import { healthOf, isCutByFault } from '../status/cluster-health.ts';
 import { type ClusterStatus, type MemberStatus, votes } from '../status/cluster-status.ts';
 import { availabilityAt, connectivityNow } from '../status/connectivity.ts';
+import { isInLeaderSite } from '../status/leader-site.ts';
 import { waysBack } from '../status/ways-back.ts';
 import type { ActionKind, ActionOf } from './action-kind.ts';
 import { nobodyLeads, runFailover } from './hand-over.ts';
@@ -34,7 +35,7 @@ export const failover: ActionKind<ActionOf<'failover'>> = {
       const leader = status.members.find((member) => member.memberSlot === status.leader?.memberSlot);
       return {
         refusals: refusals(status, target, leader),
-        warnings: farBehind(status, target, leader),
+        warnings: [...farBehind(status, target, leader), ...outsideSite(status, target)],
         runs: leader ? [runsOn(status, leader, `${leader.name} hands leadership to ${target.name}`)] : [],
         after: { ...connectivityNow(status), leader: target.memberSlot },
         interruptionMs: transferMs(leader, target),
@@ -43,7 +44,7 @@ export const failover: ActionKind<ActionOf<'failover'>> = {
       };
     }),
   clashesWith: (_, running) => running.kind === 'failover',
-  run: ({ nodes }, run, action) => runFailover(nodes, run, action),
+  run: ({ nodes }, run, action) => runFailover(nodes, run, { ...action, isChosen: true }),
 };
 
 function refusals(status: ClusterStatus, target: MemberStatus, leader: MemberStatus | undefined): Advice[] {
@@ -68,6 +69,12 @@ function whyUnfit(status: ClusterStatus, target: MemberStatus): Advice {
   if (status.working.length < status.quorumSize)
     return advice(`${name} cannot take over without a quorum. ${healthOf(status).detail}`, ...waysBack(status));
   return advice(`${name} does not reach a quorum: it is cut off.`, ...(isCutByFault(target, status) ? [heal] : []));
+}
+
+function outsideSite(status: ClusterStatus, target: MemberStatus): string[] {
+  const site = status.cluster.settings?.leaderSite;
+  if (site === undefined || isInLeaderSite(status, target)) return [];
+  return [`${target.name} is outside the preferred site ${site}. It leads until it fails, restarts, or leadership is moved again.`];
 }
 
 const FAR_BEHIND_SLOTS = 10_000;

@@ -11,6 +11,7 @@ import type { OperationBody, OperationRun } from '../operations/operations.ts';
 import { type Advice, advice, remediesOf, textOf } from '../status/advice.ts';
 import { healthOf } from '../status/cluster-health.ts';
 import { type ClusterStatus, isServing, type MemberStatus } from '../status/cluster-status.ts';
+import { isInLeaderSite } from '../status/leader-site.ts';
 import { waysBack } from '../status/ways-back.ts';
 import { follow, leaderChangeAfter, memberOf } from './follow.ts';
 import type { NodePort } from './node-port.ts';
@@ -23,10 +24,11 @@ const NEXT_WITHIN_MS = 2000;
 const HAND_OVER = 'Hand over';
 const CONFIRM = { hostId: null, host: null, step: 'Confirm the new leader' };
 
+/** `isChosen`: the operator wants this leader. Otherwise leadership may return to a preferred site afterwards. */
 export async function runFailover(
   port: NodePort,
   run: OperationRun,
-  at: { clusterId: string; target: string },
+  at: { clusterId: string; target: string; isChosen?: boolean },
 ): Promise<Awaited<ReturnType<OperationBody>>> {
   const before = port.status(at.clusterId);
   const target = memberOf(before, at.target);
@@ -53,6 +55,14 @@ export async function runFailover(
   const measured =
     gapMs !== null ? `; there was no leader for ${gapMs} ms` : tookMs !== null ? ` within ${Math.ceil(tookMs)} ms` : '';
   return `${leader.name} handed leadership to ${target.name}, ballot ${formatBallot(ballot)}${measured}.`;
+}
+
+/** The working node that should lead instead of this one: the most advanced of the preferred site, or else of all. */
+export function heirOf(status: ClusterStatus, memberSlot: number): MemberStatus | undefined {
+  const others = status.members.filter((one) => one.memberSlot !== memberSlot && status.working.includes(one.memberSlot));
+  const ranked = others.toSorted((a, b) => (b.sample?.decidedUpTo ?? 0) - (a.sample?.decidedUpTo ?? 0));
+  const isPreferred = (one: MemberStatus) => isInLeaderSite(status, one) && one.sample?.behind === null;
+  return ranked.find(isPreferred) ?? ranked[0];
 }
 
 /** The refusal for a cluster without a leader. It names the missing nodes. */
@@ -83,6 +93,7 @@ interface Transfer {
   readonly clusterId: string;
   readonly leader: MemberStatus;
   readonly target: MemberStatus;
+  readonly isChosen?: boolean;
   /** Called when another node has become leader in the meantime. That node is asked next. */
   readonly onMoved: (led: Led) => void;
 }
@@ -96,7 +107,7 @@ async function transfer(port: NodePort, run: OperationRun, at: Transfer): Promis
   let from = leader;
   for (let attempt = 1; ; attempt += 1) {
     const host = hostNameOf(port.status(clusterId), from.hostId);
-    const outcome = await askToHandOver(port, { ...from, host }, target.memberSlot);
+    const outcome = await askToHandOver(port, { ...from, host }, { target: target.memberSlot, isPassing: !at.isChosen });
     if (outcome !== 'notLeader') return outcome === 'transferred';
     const { memberSlot } = from;
     const wait = { clusterId, timeoutMs: NEXT_WITHIN_MS, signal: run.signal };
@@ -124,9 +135,9 @@ function moved(port: NodePort, clusterId: string, { nodeId, name, hostId }: Memb
 async function askToHandOver(
   port: NodePort,
   { nodeId, hostId, name, host }: MemberStatus & { host: string },
-  target: number,
+  wish: { target: number; isPassing: boolean },
 ): Promise<'transferred' | 'unknown' | 'notLeader'> {
-  const ask = () => port.agents.call(hostId, 'transferLeadership', { nodeId, target, timeoutMs: TRANSFER_TIMEOUT_MS });
+  const ask = () => port.agents.call(hostId, 'transferLeadership', { nodeId, ...wish, timeoutMs: TRANSFER_TIMEOUT_MS });
   try {
     let answer = await ask();
     // If the target was too busy to take over, the old leader still leads. Try again: the target may be ready now.

@@ -20,10 +20,12 @@ import {
   writesPerSecondOf,
 } from './cluster-status.ts';
 import { diagnosesOf } from './diagnoses.ts';
+import { leaderSiteOf } from './leader-site.ts';
 import { hasLostMajority } from './lost-quorum.ts';
 import { nextStepsOf } from './next-steps.ts';
 import { FRESH_MS, isObstacle, type ObservedCluster } from './observed-cluster.ts';
 import { sayDamagedKeys, underLaterAuthority } from './keys-state.ts';
+import { survivalNow } from './survival.ts';
 import { unfinishedOf } from './unfinished.ts';
 import { hasUnrecordedMembers, sayUnmanaged } from './unmanaged.ts';
 
@@ -106,6 +108,8 @@ export function clusterView(observed: ObservedCluster): ClusterView {
   const busiest = samples.toSorted((a, b) => b.commitLatency.count - a.commitLatency.count)[0];
   const health = healthOf(status);
   const cautions = cautionsOf(status);
+  const survival = survivalNow(status);
+  const leaderSite = leaderSiteOf(status);
   const unfinished = [...unfinishedOf(status), ...sayUnmanaged(status), ...sayDamagedKeys(status)];
   return {
     clusterId: cluster.clusterId,
@@ -137,6 +141,8 @@ export function clusterView(observed: ObservedCluster): ClusterView {
         : { authorityKey: observed.keys.authorityKey, replacement: observed.keys.replacement },
     }),
     ...(cautions.length > 0 && { cautions }),
+    ...(survival.length > 0 && { survival }),
+    ...(leaderSite && { leaderSite }),
     unfinished: unfinished.map(textOf),
     ...remediesOf(unfinished),
     ...(hasUnrecordedMembers(status) && { hasUnrecordedMembers: true }),

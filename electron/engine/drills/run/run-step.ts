@@ -5,6 +5,7 @@ import type { Action } from '../../../contract/actions.ts';
 import type { FailureKind } from '../../../contract/failure-kinds.ts';
 import { type Remedy } from '../../../contract/remedies.ts';
 import { alreadyThere, consequenceOf } from '../../actions/consequence.ts';
+import { runFailover } from '../../actions/hand-over.ts';
 import { PROVE } from '../../actions/prove-cut.ts';
 import { kindOf } from '../../actions/registry.ts';
 import { FailureError, failureOf } from '../../failures/failure.ts';
@@ -97,7 +98,8 @@ async function act(running: Running, action: Action, signal: AbortSignal): Promi
   if (typeof run !== 'function') throw new Error(`${action.kind} is no step of a drill`);
   watch.noteLeader();
   const inner = innerRun(running, signal);
-  const outcome = await run(port, inner, action);
+  // A drill's failover is no lasting choice of a leader.
+  const outcome = await (action.kind === 'failover' ? runFailover(port.nodes, inner, action) : run(port, inner, action));
   if (typeof outcome !== 'string') throw new Ended('unknown', outcome.outcome);
   if (inner.unknown.includes(PROVE)) doubts.addLastFault(status);
   return outcome;

@@ -230,6 +230,9 @@ async function hostsFor(
     if (moved) await hosts.move(moved.hostId, { ...moved, address: host.address, port: host.port });
     const { hostId } =
       hostOf(store, found, member) ?? (await hosts.add({ ...host, auth, name: freeName(store, host.name) }));
+    // The labels decide which nodes are in the leader's site, so all consoles must plan with the same.
+    const known = hosts.get(hostId);
+    if (host.labels) store.putHost({ ...known, labels: host.labels });
     hostIds.set(nodeId, hostId);
     await takeNetwork(hosts, hostId, member);
   }

@@ -1,6 +1,6 @@
 /** Removes a node: first from the configuration, so that the cluster no longer needs it, then from its host. */
 import { follow } from '../../actions/follow.ts';
-import { runFailover } from '../../actions/hand-over.ts';
+import { heirOf, runFailover } from '../../actions/hand-over.ts';
 import { FailureError, failureOf } from '../../failures/failure.ts';
 import { wayToForget } from '../../hosts/host-in-use.ts';
 import { advice, asNextStep, joined, nextStepOf } from '../../status/advice.ts';
@@ -52,7 +52,7 @@ export async function handOver({ parts, claim: { run }, cluster }: MembersWork, 
   for (let tries = 1; leads(parts.nodes.status(clusterId), member); tries++) {
     const before = parts.nodes.status(clusterId);
     // A node that has just become a voter may not have reported that yet.
-    const heir = await follow(parts.nodes, wait, (now) => heirIn(now, member));
+    const heir = await follow(parts.nodes, wait, (now) => heirOf(now, member.memberSlot)?.nodeId ?? null);
     if (heir === null) throw noHeir(member);
     try {
       await runFailover(parts.nodes, run, { clusterId, target: heir });
@@ -65,14 +65,6 @@ export async function handOver({ parts, claim: { run }, cluster }: MembersWork, 
       );
     }
   }
-}
-
-function heirIn(status: ClusterStatus, member: StoredMember): string | null {
-  const others = status.members.filter(
-    ({ memberSlot }) => memberSlot !== member.memberSlot && status.working.includes(memberSlot),
-  );
-  const [heir] = others.toSorted((a, b) => (b.sample?.decidedUpTo ?? 0) - (a.sample?.decidedUpTo ?? 0));
-  return heir?.nodeId ?? null;
 }
 
 function noHeir({ name }: StoredMember): FailureError {

@@ -80,6 +80,7 @@ export class Members {
         coming: 'hostId' in change ? hosts.get(change.hostId).name : null,
         present: member && hosts.get(member.hostId).name,
       },
+      comingLabels: 'hostId' in change ? hosts.get(change.hostId).labels : undefined,
       unfit: [
         ...(busy ? [`"${busy.title}" is still running; wait for its end.`] : []),
         ...unfit,

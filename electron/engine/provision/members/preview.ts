@@ -1,12 +1,15 @@
 /** Computes from current observations how a change of members affects the quorum, and what prevents it. Pure. */
 import { majorityOf } from '../../../../cluster-node/contract/configuration.ts';
 import { listed } from '../../../../cluster-node/contract/wording.ts';
+import type { Labels } from '../../../contract/labels.ts';
 import type { MembersChange, MembersPreview, QuorumAt } from '../../../contract/members.ts';
 import { type Advice, objections, remediesOf } from '../../status/advice.ts';
 import { hangingDisks } from '../../status/cluster-health.ts';
 import type { ClusterStatus } from '../../status/cluster-status.ts';
+import { emptySite } from '../../status/leader-site.ts';
 import { wayWithoutQuorum } from '../../status/lost-quorum.ts';
 import { nextStepsOf } from '../../status/next-steps.ts';
+import { type PlacedVoter, placedVoters, risksIn, survivalOf } from '../../status/survival.ts';
 import type { StoredMember } from '../../store/records.ts';
 import { hasOtherPorts } from './newcomer.ts';
 
@@ -19,6 +22,8 @@ export interface PreviewInput {
   readonly begun: StoredMember | null;
   /** Names of the host that gets a node, and of the host on which a node leaves or moves. null: there is none. */
   readonly hosts: { readonly coming: string | null; readonly present: string | null };
+  /** The labels of the host that gets a node. */
+  readonly comingLabels?: Labels | undefined;
   /** Reasons against the new node's host. */
   readonly unfit: readonly Advice[];
   /** Warnings about that host. */
@@ -29,13 +34,23 @@ export function previewOf(input: PreviewInput): MembersPreview {
   const quorums = quorumsOf(input);
   const worst = Math.min(...quorums.map(({ tolerates }) => tolerates));
   const isMove = input.change.kind === 'move';
+  const voters = votersAfter(input);
+  const survival = isMove ? [] : survivalOf(voters);
+  const placing = [...risksIn(survival, 'Afterwards'), ...emptySite(input.status.cluster.settings?.leaderSite, voters)];
   return {
     title: titleOf(input),
-    ...objections([...input.unfit, ...lateOptions(input), ...refusalsOf(input, quorums)], warningsOf(input, quorums)),
+    ...objections([...input.unfit, ...lateOptions(input), ...refusalsOf(input, quorums)], [...warningsOf(input, quorums), ...placing]),
+    ...(survival.length > 0 && { survival }),
     runs: runsOf(input),
     quorums,
     stopsWrites: isMove && worst < 0,
   };
+}
+
+function votersAfter({ change, status, member, begun, hosts, comingLabels }: PreviewInput): PlacedVoter[] {
+  const others = [change.kind === 'move' ? null : member, begun].map((one) => one?.memberSlot);
+  const staying = placedVoters(status).filter(({ memberSlot }) => !others.includes(memberSlot));
+  return hosts.coming === null ? staying : [...staying, { name: hosts.coming, labels: comingLabels, works: true }];
 }
 
 export function titleOf({

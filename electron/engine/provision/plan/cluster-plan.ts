@@ -11,6 +11,8 @@ import { nodeAddressesOf } from '../../../contract/host-network.ts';
 import type { HostView } from '../../../contract/model.ts';
 import type { GatheredFacts } from '../../hosts/facts.ts';
 import { type Advice, advice, joined, nextStepOf, objections } from '../../status/advice.ts';
+import { emptySite } from '../../status/leader-site.ts';
+import { plannedSurvival, risksIn } from '../../status/survival.ts';
 import { addressFindings } from './address-fitness.ts';
 import { type FitnessInput, judgeFitness, NEEDED_FREE_BYTES, objectionsTo, WRONG_OFFSET_MS } from './fitness.ts';
 import { lifetimeFinding, rebootWarnings } from './lifetime-fitness.ts';
@@ -63,11 +65,13 @@ export function planCluster(input: ClusterPlanInput): JudgedPlan {
   const twice = namedTwice(input);
   if (twice.length > 0) return { name: input.name, members, puts: [], refusals: twice, warnings: [] };
   const refusals = [...refusalsOfWhole(input), ...input.hosts.flatMap((host) => refusalsOfHost(host, input))];
+  const survival = plannedSurvival(input.hosts.map(({ view }) => view));
   return {
     name: input.name,
     members,
     puts: putsOf(input),
-    ...objections(refusals, warningsOf(input)),
+    ...objections(refusals, [...warningsOf(input), ...risksIn(survival)]),
+    ...(survival.length > 0 && { survival }),
   };
 }
 
@@ -109,7 +113,7 @@ function alsoListening({ settings }: ClusterPlanInput, { view }: PlannedHost): s
 }
 
 function refusalsOfWhole(input: ClusterPlanInput): string[] {
-  const refusals: string[] = [];
+  const refusals = emptySite(input.settings?.leaderSite, input.hosts.map(({ view }) => view));
   if (input.takenNames.includes(input.name))
     refusals.push(`A cluster named ${input.name} exists already; choose another name.`);
   for (const [first, second] of pairs(input.hosts)) {

@@ -17,6 +17,8 @@ import { wayWithout } from '../../hosts/host-in-use.ts';
 import { type Advice, failureAsAdvice, joined, objections, remediesOf, textOf } from '../../status/advice.ts';
 import { isServing } from '../../status/cluster-status.ts';
 import { unfinishedGeneration } from '../../status/generations.ts';
+import { emptySite } from '../../status/leader-site.ts';
+import { plannedSurvival, risksIn } from '../../status/survival.ts';
 import { newId } from '../../store/ids.ts';
 import { addressOf, asFounder, hasMoved, type StoredCluster, type StoredMember } from '../../store/records.ts';
 import type { HostWish } from '../apply/host-wish.ts';
@@ -89,7 +91,10 @@ export class Planning {
   async ofCluster(cluster: StoredCluster): Promise<ClusterPlan> {
     const { hosts, store, dates, clock } = this.#options;
     const members = store.listMembers(cluster.clusterId);
+    const placed = members.map(({ hostId }) => hosts.get(hostId));
+    const survival = plannedSurvival(placed);
     const judged = {
+      ...(survival.length > 0 && { survival }),
       name: cluster.name,
       members: members.map((member) => ({
         hostId: member.hostId,
@@ -106,6 +111,8 @@ export class Planning {
           unfinishedGeneration(cluster) ?? [],
           certificateWarnings(cluster, { dates, nowUnixMs: clock() }),
           droppedNames(cluster),
+          risksIn(survival),
+          emptySite(cluster.settings?.leaderSite, placed),
         ].flat(),
       ),
     };

@@ -5,7 +5,7 @@
  */
 import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
 import { follow, headNow, isLevel, memberOf } from '../../actions/follow.ts';
-import { runFailover } from '../../actions/hand-over.ts';
+import { heirOf, runFailover } from '../../actions/hand-over.ts';
 import type { NodePort } from '../../actions/node-port.ts';
 import { FailureError, failureOf } from '../../failures/failure.ts';
 import { wayWithout } from '../../hosts/host-in-use.ts';
@@ -110,8 +110,7 @@ async function makeWay(
   if (!ready && !at.isRepair && !isUnavoidable(status)) throw wouldLoseQuorum(status, turn);
   if (isKeptOut(status, turn)) throw cutByFault(status, turn);
   if (status.leader?.memberSlot !== memberSlot) return true;
-  const heirs = status.members.filter((member) => others(status).includes(member.memberSlot));
-  const heir = heirs.toSorted((a, b) => (b.sample?.decidedUpTo ?? 0) - (a.sample?.decidedUpTo ?? 0))[0];
+  const heir = heirOf(status, memberSlot);
   if (!heir || !ready) return true;
   try {
     await runFailover(port, run, { clusterId, target: heir.nodeId });

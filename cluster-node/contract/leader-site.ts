@@ -1,0 +1,42 @@
+/** What the nodes of a cluster with a `leaderSite` tell each other and the console. These are not Paxos messages. */
+import * as z from 'zod';
+
+/** Sent to all members once in each election timeout. */
+export const siteNoteSchema = z.object({
+  site: z.string(),
+  isInSite: z.boolean(),
+  /** It could lead: it keeps up, has memory to spare and is not stopping. */
+  isFit: z.boolean(),
+  /** An operator has moved leadership to the node that it follows. */
+  isLeaderChosen: z.boolean(),
+  /** A console's operation or an injected fault is under way. */
+  isHeld: z.boolean(),
+  /** How long its links and its leader must stay as they are. 0: they have. */
+  needsCalmMs: z.number().min(0),
+  /** The voters that it hears, and itself. */
+  hears: z.array(z.number().int()),
+  health: z.object({ syncMs: z.number(), loopLagMs: z.number(), isDiskFull: z.boolean() }),
+});
+export type SiteNote = z.infer<typeof siteNoteSchema>;
+
+export const siteCallSchema = z.union([
+  z.object({ siteNote: siteNoteSchema }),
+  /** An operator has asked the sender to hand over to this member. */
+  z.object({ chosenLeader: z.number().int() }),
+]);
+export type SiteCall = z.infer<typeof siteCallSchema>;
+
+/** Why a leader outside the site does not hand over now. */
+const siteObstacleSchema = z.discriminatedUnion('kind', [
+  z.object({ kind: z.enum(['chosen', 'held', 'noCandidate']) }),
+  z.object({ kind: z.literal('unsteady'), needsCalmMs: z.number() }),
+]);
+export type SiteObstacle = z.infer<typeof siteObstacleSchema>;
+
+export const siteReportSchema = z.object({
+  site: z.string(),
+  isInSite: z.boolean(),
+  /** Only a leader outside the site has this. */
+  obstacle: siteObstacleSchema.optional().catch(undefined),
+});
+export type SiteReport = z.infer<typeof siteReportSchema>;

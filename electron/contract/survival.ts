@@ -1,0 +1,30 @@
+/** What a cluster survives in terms of its hosts' labels, and where its leader is. */
+import * as z from 'zod';
+import { remediesSchema } from './remedies.ts';
+
+/** For one key of labels, such as `rack`. */
+export const survivalSchema = z.object({
+  key: z.string(),
+  /** The values whose loss stops writes. */
+  stopsWrites: z.array(z.string()),
+  /** The values for which that is unknown, because labels or reports are missing. */
+  unknown: z.array(z.string()),
+  /** Such as "The loss of rack r1 stops writes." */
+  text: z.string(),
+});
+export type Survival = z.infer<typeof survivalSchema>;
+
+/** Writes go on whichever one is lost. */
+export function survivesAny({ stopsWrites, unknown }: Survival): boolean {
+  return stopsWrites.length + unknown.length === 0;
+}
+
+export const leaderSiteViewSchema = z.object({
+  site: z.string(),
+  /** null: no leader is known. */
+  isThere: z.boolean().nullable(),
+  /** Where the leader is, and why it stays there. */
+  text: z.string(),
+  remedies: remediesSchema,
+});
+export type LeaderSiteView = z.infer<typeof leaderSiteViewSchema>;
