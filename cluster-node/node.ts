@@ -113,7 +113,8 @@ export class SynodNode {
       submit,
       onDigest: (from, digest) => this.#state.onPeerDigest(from, digest),
       onSuperseded: (generationId) => this.#onSuperseded(generationId),
-      onMemberCall: (from, call) => ('id' in call ? memberChanges.onCall(from, call) : this.#placement.onCall(from, call)),
+      onMemberCall: (from, call) =>
+        'id' in call ? memberChanges.onCall(from, call) : this.#placement.onCall(from, call),
       needsCurrentRelease: () => this.#state.machine.admin.isUsed,
       serveSnapshot: (from, socket) => snapshots.serve(from, socket),
     });
@@ -374,7 +375,9 @@ export class SynodNode {
   async #handOverToBest(timeoutMs: number): Promise<void> {
     if (this.#handover.underWay) await Promise.race([this.#handover.underWay, sleep(timeoutMs)]);
     const status = this.#loop.status();
-    const target = bestSuccessor(status, this.#parts.loaded.config.electionTimeoutMs, (member) => this.#placement.isInSite(member));
+    const target = bestSuccessor(status, this.#parts.loaded.config.electionTimeoutMs, (member) =>
+      this.#placement.isInSite(member),
+    );
     if (status.role === 'leader' && target !== undefined) await this.#handover.to(target, timeoutMs);
   }
 }

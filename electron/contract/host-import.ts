@@ -1,6 +1,7 @@
 /** What the console and the command line share when they import hosts, from the SSH configuration or an inventory. */
 import { listed } from '../../cluster-node/contract/wording.ts';
 import type { InventoryHost } from './inventory.ts';
+import { labelOf } from './labels.ts';
 import { type ConfiguredHost, hostNameFrom } from './login.ts';
 import type { Failure, HostAddress } from './model.ts';
 
@@ -22,6 +23,11 @@ export function loginOf(host: OfferedHost): HostAddress {
 /** The same for two entries that reach the same login in the same way. */
 export function loginKey({ address, port, user, alias, via }: HostAddress): string {
   return JSON.stringify([address, port, user, alias, via]);
+}
+
+/** The inventory has a label for it that the host in the fleet lacks. */
+export function hasNewLabels(offered: OfferedHost, known: HostAddress): boolean {
+  return Object.entries(loginOf(offered).labels ?? {}).some(([key, value]) => labelOf(known, key) !== value);
 }
 
 export function isInGroup({ groups }: { readonly groups: readonly string[] }, group: string): boolean {

@@ -1,6 +1,7 @@
-/** Hosts in an Ansible inventory. Of its variables, only those of the SSH login leave the engine, and no password. */
+/** Hosts in an Ansible inventory. Of its variables, only labels and those of the SSH login leave the engine, and no password. */
 import * as z from 'zod';
 import { call } from './call.ts';
+import { labelKeySchema, MOST_LABELS } from './labels.ts';
 import { configuredHostSchema, givenJumpsSchema } from './login.ts';
 import { failureSchema, hostAddressSchema } from './model.ts';
 
@@ -9,6 +10,25 @@ const pathSchema = z
   .string()
   .max(4096)
   .regex(/^([/~\\]|[a-z]:)/i, 'give a path that begins with / or ~');
+
+const VARIABLE = /^[A-Za-z_]\w{0,99}$/;
+
+/** The variable for each label, from `LABEL=VARIABLE`s or `VARIABLE`s that commas separate. Returns a sentence if one is wrong. */
+export function readLabelSources(text: string): Map<string, string> | string {
+  const sources = new Map([
+    ['site', 'site'],
+    ['rack', 'rack'],
+  ]);
+  for (const word of text.match(/[^\s,]+/g) ?? []) {
+    const [label = '', variable = label, ...more] = word.split('=');
+    const key = label.toLowerCase();
+    if (more.length > 0 || !labelKeySchema.safeParse(key).success || !VARIABLE.test(variable))
+      return `write "${word}" as LABEL=VARIABLE, such as site=datacenter`;
+    if (variable.startsWith('ansible_')) return `${variable} is a variable of Ansible itself, and may be a secret`;
+    sources.set(key, variable);
+  }
+  return sources.size > MOST_LABELS ? `a host has at most ${MOST_LABELS} labels` : sources;
+}
 
 export const inventoryRequestSchema = z.object({
   /** A file, or a folder of them. */
@@ -22,6 +42,15 @@ export const inventoryRequestSchema = z.object({
   user: hostAddressSchema.shape.user.optional(),
   keyFile: pathSchema.optional(),
   via: givenJumpsSchema.optional(),
+  /** Variables that become labels, such as "site=datacenter,room". Those named `site` and `rack` do by default. */
+  labelFrom: z
+    .string()
+    .max(2000)
+    .superRefine((text, context) => {
+      const sources = readLabelSources(text);
+      if (typeof sources === 'string') context.addIssue(sources);
+    })
+    .optional(),
 });
 export type InventoryRequest = z.infer<typeof inventoryRequestSchema>;
 

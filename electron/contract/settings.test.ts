@@ -22,6 +22,8 @@ test.for([
   ['maxRequestBytes', '10485760', 10 * 2 ** 20, '10MiB'],
   ['maxRequestBytes', '1.5 MiB', null, '1536KiB'],
   ['maxConnections', '10000', 10_000, '10000'],
+  ['leaderSite', 'Site=AM', 'am', 'am'],
+  ['leaderSite', 'off', null, 'off'],
 ] as const)('%s: reads %j, and reads what it shows', ([name, text, value, shown]) => {
   const change = readSetting(name, text);
   expect(change).toStrictEqual({ [name]: value });
@@ -37,6 +39,7 @@ test.for([
   ['maxTxnOps', ['', '127', '65537', '1e3', '0x100']],
   ['maxRequestBytes', ['1500', '11MiB', 'off']],
   ['maxConnections', ['0', '60001', '100.5']],
+  ['leaderSite', ['', 'a,b', 'rack=r1']],
 ] as const)('%s: refuses what is unclear or out of range', ([name, texts]) => {
   expect(texts.filter((text) => typeof readSetting(name, text) !== 'string')).toEqual([]);
 });

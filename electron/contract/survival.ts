@@ -19,6 +19,11 @@ export function survivesAny({ stopsWrites, unknown }: Survival): boolean {
   return stopsWrites.length + unknown.length === 0;
 }
 
+/** The good news of a plan or preview. Its warnings have the rest. */
+export function survived({ survival = [] }: { readonly survival?: readonly Survival[] | undefined }): string[] {
+  return survival.filter(survivesAny).map(({ text }) => text);
+}
+
 export const leaderSiteViewSchema = z.object({
   site: z.string(),
   /** null: no leader is known. */

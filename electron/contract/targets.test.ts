@@ -6,6 +6,7 @@ const nodes = [1, 2, 3, 4, 5].map((slot) => ({
   name: `node-${slot}`,
   memberSlot: slot,
   standing: 'voter' as const,
+  labels: slot < 5 ? { rack: `r${Math.ceil(slot / 2)}` } : undefined,
 }));
 
 function find(text: string, down: readonly number[]) {
@@ -27,6 +28,8 @@ it.each<[string, number[], unknown]>([
   ['all', [4], [1, 2, 3, 5]],
   ['leader', [2], 'no leader is known'],
   ['majority', [1, 3, 4], 'too few nodes are running for a majority of 3'],
+  ['Rack=R2, leader', [4], [3, 4, 2]],
+  ['rack=r9', [], 'no node has the label "rack=r9"; labels are rack=r1, rack=r2'],
   ['lader', [], expect.stringContaining('there is no node "lader"')],
 ])('finds "%s" with %j down', (text, down, expected) => {
   expect(find(text, down)).toEqual(expected);

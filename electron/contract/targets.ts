@@ -1,7 +1,8 @@
-/** Finds the nodes that a fault is aimed at, by role or by name, for the console, the command line and drills. */
+/** Finds the nodes that a fault is aimed at, by role, label or name, for the console, the command line and drills. */
+import { groupedBy, labelKeysOf, labelOf } from './labels.ts';
 import type { ClusterView, NodeView } from './model.ts';
 
-type Target = Pick<NodeView, 'nodeId' | 'name' | 'memberSlot' | 'standing'>;
+type Target = Pick<NodeView, 'nodeId' | 'name' | 'memberSlot' | 'standing' | 'labels'>;
 
 interface Candidates<N extends Target> {
   readonly nodes: readonly N[];
@@ -16,14 +17,14 @@ interface Candidates<N extends Target> {
 export const targetRoles = ['leader', 'follower', 'any', 'minority', 'majority', 'all'] as const;
 
 /**
- * `text` lists roles, names or ids, separated by commas. Case does not matter. A name wins over a role, and
+ * `text` lists roles, labels such as rack=r1, names or ids, separated by commas. Case does not matter. A name wins over a role, and
  * "follower,follower" selects two nodes. Returns a sentence if there are no such nodes.
  */
 export function findTargets<N extends Target>(text: string, among: Candidates<N>): N[] | string {
   const found = new Set<N>();
   for (const word of text.split(',').map((part) => part.trim().toLowerCase())) {
     const named = among.nodes.find(({ name, nodeId }) => word === name || word === nodeId);
-    const nodes = named ? [named] : withRole(word, among, found);
+    const nodes = named ? [named] : word.includes('=') ? withLabel(word, among.nodes) : withRole(word, among, found);
     if (typeof nodes === 'string') return nodes;
     for (const node of nodes) found.add(node);
   }
@@ -38,6 +39,20 @@ export function findTargetsIn({ nodes, leader }: ClusterView, text: string): Nod
     runs: ({ condition }) => ['leader', 'follower', 'candidate', 'minority'].includes(condition),
     pick: ([first]) => first as NodeView,
   });
+}
+
+/** The labels of the nodes as targets, such as "rack=r1". */
+export function labelTargets(nodes: readonly Target[]): string[] {
+  return labelKeysOf(nodes).flatMap((key) => groupedBy(nodes, key).map(({ value }) => `${key}=${value}`));
+}
+
+/** Like names, a label also selects nodes that do not run. */
+function withLabel<N extends Target>(word: string, nodes: readonly N[]): N[] | string {
+  const [key = '', ...value] = word.split('=').map((part) => part.trim());
+  const found = nodes.filter((node) => labelOf(node, key) === value.join('='));
+  if (found.length > 0) return found;
+  const known = labelTargets(nodes);
+  return `no node has the label "${word}"; ${known.length === 0 ? 'their hosts have no labels' : `labels are ${known.join(', ')}`}`;
 }
 
 function withRole<N extends Target>(role: string, among: Candidates<N>, taken: ReadonlySet<N>): N[] | string {

@@ -1,8 +1,10 @@
 /** A simulated cluster with the size, timeouts and speed of a real one. */
 import { ballotMemberSlot } from '../../cluster-node/contract/ballot.ts';
 import type { Configuration } from '../../cluster-node/contract/configuration.ts';
+import { exampleMember } from '../../cluster-node/simulator/example-member.ts';
 import { SimulatedNode } from '../../cluster-node/simulator/node.ts';
 import { World } from '../../cluster-node/simulator/world.ts';
+import type { Labels } from '../contract/labels.ts';
 import type { DrilledCluster } from '../engine/drills/file/moves.ts';
 import type { ClusterModel } from '../engine/drills/simulator.ts';
 
@@ -16,9 +18,11 @@ export class Cluster {
   ballot = 0;
   leaderChanges = 0;
   readonly #model: ClusterModel;
+  readonly #labels: Map<number, Labels | undefined>;
 
   constructor(model: ClusterModel, seed: number) {
     this.#model = model;
+    this.#labels = new Map(model.voters.map(({ labels }, at) => [at + 1, labels]));
     this.world = new World(seed, { ...model, memberCount: model.voters.length });
     for (const [at, { isDown }] of model.voters.entries()) if (!isDown) this.add(at + 1);
   }
@@ -43,6 +47,13 @@ export class Cluster {
     node.start();
   }
 
+  /** Gives a new member its host's labels. Here the host of a node has that node's id. */
+  place(member: number, host: string): void {
+    const known = this.#model.hosts?.find(({ hostId, name }) => host === hostId || host === name);
+    const before = [...this.#labels].find(([slot]) => exampleMember(slot).nodeId === host);
+    this.#labels.set(member, known?.labels ?? before?.[1]);
+  }
+
   nameOf(member: number): string {
     const { voters } = this.#model;
     // A real cluster never uses a number twice, so new names continue after the highest.
@@ -61,6 +72,7 @@ export class Cluster {
       name: this.nameOf(memberSlot),
       standing: role,
       hostId: nodeId,
+      labels: this.#labels.get(memberSlot),
       alive: this.nodes.get(memberSlot)?.isUp === true && !isPaused(memberSlot),
     }));
     return { clusterId: 'c-00000000', nodes, leader: this.leader?.member ?? null };

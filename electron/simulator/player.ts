@@ -158,6 +158,7 @@ export class Player {
     }
     if (comesOn !== null) {
       this.#reconfigure({ kind: 'addLearner', member });
+      cluster.place(memberSlot, comesOn);
       cluster.add(memberSlot);
       const isLevel = this.#watchCatchUp();
       this.waitUntil(() => isLevel(memberSlot));

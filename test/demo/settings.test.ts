@@ -41,7 +41,9 @@ test('settings are created, checked, changed and removed', { timeout: 240_000 },
   const onHost = (pattern: string) => JSON.parse(readFileSync(globSync(join(home, '.synod', pattern))[0]!, 'utf8'));
   const metrics = async () => (await fetch(`http://${address}:${port}/metrics`)).text();
 
-  const limits = '--max-txn-ops 500 --max-request-bytes 4MiB --max-connections 5000';
+  expect(await run('cluster plan orders --hosts host-1 --leader-site a', 3)).toContain('has the label site=a');
+  await run('host label host-1 site=a');
+  const limits = '--max-txn-ops 500 --max-request-bytes 4MiB --max-connections 5000 --leader-site a';
   await run(
     `cluster create orders --hosts host-1 --quota 16MiB --watch-progress 5s --listen-metrics ${port} ${limits}`,
   );
@@ -53,8 +55,10 @@ test('settings are created, checked, changed and removed', { timeout: 240_000 },
     maxTxnOps: 500,
     maxRequestBytes: 4 << 20,
     maxConnections: 5000,
+    leaderSite: 'a',
   };
-  expect(onHost('nodes/*/config.json')).toMatchObject(settings);
+  expect(onHost('nodes/*/config.json')).toMatchObject({ ...settings, isInLeaderSite: true });
+  expect(onHost('clusters/*.json')).toMatchObject({ formatVersion: 2, members: [{ host: { labels: { site: 'a' } } }] });
   expect(onHost('clusters/*.json').cluster.settings).toEqual(settings);
   await until('the quota', async () => (await metrics()).includes('etcd_server_quota_backend_bytes 16777216'));
   await run('cluster plan orders --quota 16MiB');
@@ -64,7 +68,7 @@ test('settings are created, checked, changed and removed', { timeout: 240_000 },
   expect(await run('cluster plan orders', 3)).toContain(`port ${taken} of ${address} is in use`);
 
   await run('cluster configure orders --max-txn-ops 128 --max-request-bytes 1.5MiB --max-connections 2048');
-  await run('cluster configure orders --listen-metrics off --auto-compaction off --quota auto');
+  await run('cluster configure orders --listen-metrics off --auto-compaction off --quota auto --leader-site off');
   await run('cluster apply orders --yes');
   expect(onHost('clusters/*.json').cluster.settings).toEqual({ watchProgressMs: 5000 });
   expect(Object.keys(onHost('nodes/*/config.json')).filter((name) => name in settings)).toEqual(['watchProgressMs']);

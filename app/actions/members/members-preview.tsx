@@ -1,5 +1,6 @@
 /** The preview of a change of members: refusals, warnings, the quorum at each stage, and the steps. */
 import type { MembersPreview, QuorumAt } from '../../../electron/contract/members.ts';
+import { survived } from '../../../electron/contract/survival.ts';
 import { cn } from '../../ui/class-names.ts';
 import { Objections } from '../../ui/objections.tsx';
 import { TableHead } from '../../ui/table-head.tsx';
@@ -17,6 +18,11 @@ export function MembersPreviewView({ preview }: { preview: MembersPreview }) {
           ))}
         </tbody>
       </table>
+      {survived(preview).map((text) => (
+        <p key={text} className="text-dim">
+          {text}
+        </p>
+      ))}
       <InOrder runs={preview.runs} />
     </div>
   );

@@ -1,6 +1,7 @@
 /** A plan: refusals, warnings, and the steps on each host with their diffs. */
 import { useState } from 'react';
 import type { ClusterPlan } from '../../../electron/contract/clusters.ts';
+import { survived } from '../../../electron/contract/survival.ts';
 import { cn } from '../../ui/class-names.ts';
 import { Objections } from '../../ui/objections.tsx';
 import { Swatch } from '../../ui/swatch.tsx';
@@ -20,6 +21,11 @@ export function PlanView({ plan }: { plan: ClusterPlan }) {
   return (
     <div className="grid gap-3" data-testid="plan">
       <Objections refusals={plan.refusals} warnings={plan.warnings} remedies={elsewhere} />
+      {survived(plan).map((text) => (
+        <p key={text} className="text-dim">
+          {text}
+        </p>
+      ))}
       {plan.hash !== null && (
         <p>
           <b className="font-semibold" data-testid="plan-summary">

@@ -1,7 +1,9 @@
 /** Adds hosts one after the other: the login, then the host key. A mistake is corrected in the form where it was typed. */
 import { useMutation } from '@tanstack/react-query';
 import { useState } from 'react';
+import { changedLabels, readLabels } from '../../../electron/contract/labels.ts';
 import type { HostView, NewHost as Login } from '../../../electron/contract/model.ts';
+import { LabelsField } from '../../actions/hosts/labels-field.tsx';
 import { LoginFields } from '../../actions/hosts/login-fields.tsx';
 import { blankLogin, loginOf } from '../../actions/hosts/login-form.ts';
 import { blankNetwork } from '../../actions/hosts/network-fields.tsx';
@@ -22,6 +24,7 @@ export function AddHostDialog(props: {
 }) {
   const hosts = useHosts();
   const [form, setForm] = useState(blankLogin);
+  const [labelsText, setLabelsText] = useState('');
   const [isEditing, setEditing] = useState(true);
   /** The last attempt. It is in the fleet, whether it worked or not. */
   const [tried, setTried] = useState<HostView | null>(null);
@@ -38,7 +41,9 @@ export function AddHostDialog(props: {
     },
   });
   const cancel = useMutation({ mutationFn: takeBack, onSettled: props.onClose });
-  const login = loginOf(form);
+  const [typed, labels] = [loginOf(form), readLabels(labelsText)];
+  const login =
+    typed === null || typeof labels === 'string' ? null : { ...typed, labels: changedLabels(undefined, labels) };
   const host = hosts.find(({ hostId }) => hostId === tried?.hostId) ?? tried;
   const failure = tried !== null && needsCorrection(tried) ? tried.reachability.failure : null;
   const isKeyWrong = failure?.kind === 'keyFileUnreadable' && form.auth === 'key';
@@ -46,6 +51,8 @@ export function AddHostDialog(props: {
   const another = () => {
     setTried(null);
     setForm({ ...form, ...blankNetwork, name: '', address: '' });
+    // The next host may be in another rack, and a wrong label is worse than none.
+    setLabelsText('');
     setEditing(true);
   };
   const frame = {
@@ -118,6 +125,7 @@ export function AddHostDialog(props: {
           keyProblem={isKeyWrong ? failure.message : undefined}
           onChange={(part) => setForm({ ...form, ...part })}
         />
+        <LabelsField text={labelsText} onChange={setLabelsText} />
       </form>
     </Dialog>
   );

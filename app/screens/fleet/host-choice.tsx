@@ -1,4 +1,5 @@
 import { formatBytes } from '../../../cluster-node/contract/wording.ts';
+import { showLabels } from '../../../electron/contract/labels.ts';
 import type { HostView } from '../../../electron/contract/model.ts';
 import { HostReachability } from '../../ui/condition.tsx';
 import { plural } from '../../words/format.ts';
@@ -57,7 +58,7 @@ export function HostChoice(props: {
               />
               <span className="font-medium">{host.name}</span>
               <span className="truncate font-mono text-xs text-dim">
-                {host.address}
+                {[...showLabels(host), host.address].join(' ')}
                 {host.nodeIds.length > 0 && ` · ${plural(host.nodeIds.length, 'node')} already`}
               </span>
               <span className="text-xs text-faint">

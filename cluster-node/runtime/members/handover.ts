@@ -82,12 +82,19 @@ export class Handover {
  * The voter that could take over fastest: recently heard from, with free disk space, and with the most decided slots. Among
  * equals, a preferred one. undefined: there is none.
  */
-export function bestSuccessor({ peers, configuration }: CoreStatus, heardWithinMs: number, isPreferred: (member: MemberSlot) => boolean = () => false): MemberSlot | undefined {
+export function bestSuccessor(
+  { peers, configuration }: CoreStatus,
+  heardWithinMs: number,
+  isPreferred: (member: MemberSlot) => boolean = () => false,
+): MemberSlot | undefined {
   const voters = votersOf(configuration);
   const candidates = peers.filter(
     ({ member, heardMsAgo, isDiskFull }) =>
       voters.includes(member) && !isDiskFull && heardMsAgo !== null && heardMsAgo <= heardWithinMs,
   );
-  candidates.sort((left, right) => right.decidedUpTo - left.decidedUpTo || Number(isPreferred(right.member)) - Number(isPreferred(left.member)));
+  candidates.sort(
+    (left, right) =>
+      right.decidedUpTo - left.decidedUpTo || Number(isPreferred(right.member)) - Number(isPreferred(left.member)),
+  );
   return candidates[0]?.member;
 }

@@ -113,7 +113,9 @@ export class LeaderSite {
   #heardIn({ peers, configuration }: CoreStatus): MemberSlot[] {
     const { self, electionTimeoutMs } = this.#parts;
     const isHeard = (voter: MemberSlot) =>
-      peers.some(({ member, heardMsAgo }) => member === voter && heardMsAgo !== null && heardMsAgo <= electionTimeoutMs);
+      peers.some(
+        ({ member, heardMsAgo }) => member === voter && heardMsAgo !== null && heardMsAgo <= electionTimeoutMs,
+      );
     return votersOf(configuration).filter((voter) => voter === self || isHeard(voter));
   }
 

@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
 import { etcdctlCall } from '../../contract/client-call.ts';
 import type { ClusterRequest } from '../../contract/clusters.ts';
+import { survived } from '../../contract/survival.ts';
 import { act } from '../act.ts';
 import { addClusterOptions, type ClusterOptions, newCluster, refuseDifferences } from '../cluster-options.ts';
 import { addConsentOption, agree, agreeToPlan, type Consent } from '../consent.ts';
@@ -147,7 +148,7 @@ export function addClusterCommands(program: Command): void {
 
 async function create(client: Parameters<typeof follow>[0], request: ClusterRequest) {
   const plan = await client.clusters.plan(request);
-  for (const warning of plan.warnings) note(`  note: ${warning}`);
+  for (const warning of [...survived(plan), ...plan.warnings]) note(`  note: ${warning}`);
   if (plan.refusals.length > 0) throw refused(plan);
   for (const hint of hintsFor(plan)) note(`  ${hint}`);
   return client.clusters.create(request);

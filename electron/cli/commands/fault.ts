@@ -17,7 +17,7 @@ import { accepted } from '../values.ts';
 
 type InjectOptions = Consent & Omit<FaultOrder, 'kind' | 'targets'> & { readonly cluster?: string };
 
-const TARGETS = `names, ids or roles, separated by commas; roles: ${targetRoles.join(', ')}`;
+const TARGETS = `names, ids, roles or labels such as rack=r1, separated by commas; roles: ${targetRoles.join(', ')}`;
 
 /** `synod fault inject|pause|heal|list`. */
 export function addFaultCommands(program: Command): void {

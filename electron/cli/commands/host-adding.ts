@@ -1,5 +1,6 @@
 /** Adds one host, and settles its host key. */
 import { networkOf } from '../../contract/host-network.ts';
+import { changedLabels } from '../../contract/labels.ts';
 import type { HostView, NewHost } from '../../contract/model.ts';
 import type { Remedy } from '../../contract/remedies.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
@@ -8,6 +9,7 @@ import { CommandFailure, failureIn, UsageError } from '../context.ts';
 import { secretFromStdin } from '../secret.ts';
 import { confirm, endAsInterrupted, onFirstInterrupt } from '../terminal.ts';
 import { noteWarnings } from './host-configured.ts';
+import { parseLabels } from './host-label.ts';
 import { authOf, type LoginOptions } from './host-login.ts';
 import { networkChangeOf } from './host-network.ts';
 
@@ -97,6 +99,7 @@ async function newHost(client: EngineClient, name: string, given: LoginOptions):
     via: given.via ?? null,
     transport: given.transport ?? 'builtin',
     ...networkOf(networkChangeOf(given)),
+    labels: changedLabels(undefined, parseLabels(given.label ?? '')),
   };
 }
 

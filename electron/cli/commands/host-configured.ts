@@ -1,5 +1,6 @@
 /** The hosts of the SSH configuration or of an inventory as text. */
 import type { InventoryHost } from '../../contract/inventory.ts';
+import { showLabels } from '../../contract/labels.ts';
 import type { ConfiguredHost } from '../../contract/login.ts';
 import { note } from '../context.ts';
 import type { Lines } from '../lines.ts';
@@ -15,15 +16,17 @@ export function describeConfigured(hosts: readonly ConfiguredHost[]): Lines {
 
 export function describeInventory(hosts: readonly InventoryHost[]): Lines {
   if (hosts.length === 0) return 'The inventory has no hosts to add.';
+  const hasLabels = hosts.some(({ login }) => login.labels !== undefined);
   return table(
-    ['host', 'address', 'user', 'key', 'via', 'groups', 'in the fleet as'],
-    hosts.map(({ login: { auth }, ...one }) => [
+    ['host', 'address', 'user', 'key', 'via', 'groups', ...(hasLabels ? ['labels'] : []), 'in the fleet as'],
+    hosts.map(({ login: { auth, labels }, ...one }) => [
       one.alias,
       `${one.address}:${one.port}`,
       one.user,
       auth.kind === 'key' ? auth.path : 'default',
       one.via ?? 'directly',
       one.groups.join(', '),
+      ...(hasLabels ? [showLabels({ labels }).join(' ')] : []),
       one.inFleetAs ?? '',
     ]),
   );

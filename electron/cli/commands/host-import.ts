@@ -2,6 +2,7 @@
 import type { Command } from 'commander';
 import { listed } from '../../../cluster-node/contract/wording.ts';
 import {
+  hasNewLabels,
   isInGroup,
   leftOut,
   loginKey,
@@ -9,6 +10,8 @@ import {
   type OfferedHost,
   type SkippedHost,
 } from '../../contract/host-import.ts';
+import { readLabelSources } from '../../contract/inventory.ts';
+import { showLabels } from '../../contract/labels.ts';
 import type { Failure, HostView } from '../../contract/model.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { again, commandLine, type OtherOptions } from '../again.ts';
@@ -16,7 +19,7 @@ import { failureIn, type GlobalOptions, note, printResult, UsageError, withEngin
 import { parseName } from '../find.ts';
 import { type Lines, labelled } from '../lines.ts';
 import { localPath } from '../local-path.ts';
-import { collect } from '../options.ts';
+import { collect, joinByComma } from '../options.ts';
 import { resolveStateDir } from '../state-dir.ts';
 import { table } from '../table.ts';
 import { wasInterrupted } from '../terminal.ts';
@@ -28,6 +31,7 @@ interface ImportOptions extends Pick<LoginOptions, 'user' | 'key' | 'via'> {
   readonly all?: boolean;
   readonly inventory?: string;
   readonly group?: string[];
+  readonly labelFrom?: string;
 }
 
 /** `names`: the hosts to add. Without names, groups and `all`, the command only lists hosts. */
@@ -38,6 +42,8 @@ interface Imported {
   readonly host: HostView | null;
   readonly failure: Failure | null;
   readonly isNew: boolean;
+  /** It was in the fleet, and got labels of the inventory. */
+  readonly isRelabelled?: boolean;
 }
 
 export function addHostImportCommand(host: Command, program: Command): void {
@@ -50,6 +56,11 @@ export function addHostImportCommand(host: Command, program: Command): void {
     .option('--user <user>', "login user, instead of the inventory's")
     .option('--key <file>', "private key for the login, instead of the inventory's")
     .option('--via <jumps>', 'jump hosts, instead of the inventory\'s; "none" connects directly')
+    .option(
+      '--label-from <label=variable>',
+      'take a label from this variable; can be repeated (default: site=site, rack=rack)',
+      joinByComma,
+    )
     .description('add hosts from ~/.ssh/config or an Ansible inventory')
     .action(async (names: string[], given: ImportOptions) => {
       const request = { ...program.opts<GlobalOptions>(), ...given, names };
@@ -74,6 +85,10 @@ function refuseMixed(request: Request): void {
   if (inventory === '') throw new UsageError('--inventory is empty');
   const other = (['group', 'user', 'key', 'via'] as const).find((option) => request[option] !== undefined);
   if (inventory === undefined && other !== undefined) throw new UsageError(`--${other} needs --inventory`);
+  if (inventory === undefined && request.labelFrom !== undefined)
+    throw new UsageError('--label-from needs --inventory');
+  const sources = readLabelSources(request.labelFrom ?? '');
+  if (typeof sources === 'string') throw new UsageError(`--label-from: ${sources}`);
 }
 
 /** null: the hosts were only listed. */
@@ -106,6 +121,7 @@ async function fromInventory(client: EngineClient, path: string, request: Reques
     user,
     keyFile,
     via,
+    labelFrom: request.labelFrom,
   });
   const { hosts, skipped, groups, warnings } = inventory;
   for (const warning of warnings) note(`warning: ${warning}`);
@@ -146,8 +162,11 @@ function noteSkipped(skipped: readonly SkippedHost[]): void {
 
 function describeImport(results: readonly Imported[]): Lines {
   if (results.length === 0) return 'Nothing to add. All hosts are in the fleet already.';
-  const said = ({ failure, isNew, host }: Imported) =>
-    failure?.message ?? (isNew ? 'added' : `already in the fleet as ${host?.name}`);
+  const said = ({ failure, isNew, host, isRelabelled }: Imported) =>
+    failure?.message ??
+    (isNew
+      ? 'added'
+      : `already in the fleet as ${host?.name}${isRelabelled && host ? `, now with ${showLabels(host).join(' ')}` : ''}`);
   const next = results.flatMap(({ alias, failure }) =>
     failure === null ? [] : labelled(`${alias}: `, failure.nextStep),
   );
@@ -175,6 +194,11 @@ async function importHosts(
     try {
       const { inFleetAs } = 'login' in offered ? offered : await client.hosts.resolve({ alias });
       const known = byName.get(inFleetAs ?? '') ?? byLogin.get(loginKey(login));
+      if (known !== undefined && inFleetAs !== null && !mayRepeat && hasNewLabels(offered, known)) {
+        const host = await client.hosts.label({ hostId: known.hostId, labels: login.labels ?? {} });
+        results.push({ alias, host, failure: null, isNew: false, isRelabelled: true });
+        continue;
+      }
       if (known !== undefined && !mayRepeat) {
         results.push({ alias, host: known, failure: null, isNew: false });
         continue;
@@ -220,6 +244,7 @@ function optionsFor(offered: OfferedHost): LoginOptions {
     user,
     ...(auth.kind === 'key' && { key: auth.path }),
     ...(via !== null && { via }),
+    ...(offered.login.labels && { label: showLabels(offered.login).join(',') }),
   };
 }
 

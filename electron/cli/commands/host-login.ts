@@ -18,6 +18,8 @@ export interface LoginOptions extends HostNetwork {
   readonly agent?: boolean;
   readonly passwordStdin?: boolean;
   readonly fingerprint?: string;
+  /** Only `host add` has it. Several are separated by commas. */
+  readonly label?: string;
 }
 
 /** Adds the options with the same meaning in both commands. */

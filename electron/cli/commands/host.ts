@@ -1,6 +1,7 @@
 import { formatPercent } from '../../../cluster-node/contract/wording.ts';
 import type { Command } from 'commander';
 import { networkFields, networkTexts } from '../../contract/host-network.ts';
+import { showLabels } from '../../contract/labels.ts';
 import type { HostView } from '../../contract/model.ts';
 import { again } from '../again.ts';
 import { addConsentOption, agree, type Consent, refuseOtherName } from '../consent.ts';
@@ -9,6 +10,7 @@ import { findHost, parseName } from '../find.ts';
 import { parseFingerprint } from '../fingerprint.ts';
 import type { Lines } from '../lines.ts';
 import { observedFleet } from '../observed.ts';
+import { joinByComma } from '../options.ts';
 import { resolveStateDir } from '../state-dir.ts';
 import { table } from '../table.ts';
 import { addAndTrust, settleHostKey } from './host-adding.ts';
@@ -16,11 +18,12 @@ import { addHostChangeCommand } from './host-change.ts';
 import { addHostCheckCommand } from './host-check.ts';
 import { addHostHealthCommand } from './host-health.ts';
 import { addHostImportCommand } from './host-import.ts';
+import { addHostLabelCommand } from './host-label.ts';
 import { addLoginOptions, type LoginOptions } from './host-login.ts';
 import { addNetworkOptions } from './host-network.ts';
 import { addHostWayCommand, transportOption } from './host-way.ts';
 
-/** `synod host add|import|list|trust|check|health|way|change|remove`. */
+/** `synod host add|import|list|trust|check|health|label|way|change|remove`. */
 export function addHostCommands(program: Command): void {
   const host = program.command('host').description('manage the hosts of the fleet');
 
@@ -32,7 +35,8 @@ export function addHostCommands(program: Command): void {
   addLoginOptions(add, 'expected host key fingerprint; only this key is trusted')
     .option('--alias <name>', 'name in ~/.ssh/config (default: the name, without --address)')
     .option('--via <jumps>', 'jump hosts: [user@]host[:port],…; "none" connects directly')
-    .addOption(transportOption('builtin'));
+    .addOption(transportOption('builtin'))
+    .option('--label <key=value>', 'where the host is, such as rack=r1 or site=a; can be repeated', joinByComma);
   addNetworkOptions(add).action(async (name: string, given: LoginOptions) => {
     const options = program.opts<GlobalOptions>();
     await withEngineAnew(resolveStateDir(options.state), async (client) => {
@@ -100,6 +104,7 @@ export function addHostCommands(program: Command): void {
 
   addHostCheckCommand(host, program);
   addHostHealthCommand(host, program);
+  addHostLabelCommand(host, program);
   addHostWayCommand(host, program);
   addHostChangeCommand(host, program);
 }
@@ -121,6 +126,7 @@ function describeHosts(hosts: readonly HostView[]): Lines {
     );
   const percent = (ratio: number | null | undefined) =>
     ratio === null || ratio === undefined ? null : formatPercent(ratio);
+  const hasLabels = hosts.some(({ labels }) => labels !== undefined);
   const others = networkFields.filter((field) => hosts.some((host) => host[field] !== undefined));
   return table(
     [
@@ -132,6 +138,7 @@ function describeHosts(hosts: readonly HostView[]): Lines {
       'cpu',
       'nodes',
       ...others.map((field) => networkTexts[field].label.toLowerCase()),
+      ...(hasLabels ? ['labels'] : []),
     ],
     hosts.map((host) => [
       host.name,
@@ -142,6 +149,7 @@ function describeHosts(hosts: readonly HostView[]): Lines {
       percent(host.sample?.cpuRatio),
       host.nodeIds.length,
       ...others.map((field) => host[field] ?? 'default'),
+      ...(hasLabels ? [showLabels(host).join(' ')] : []),
     ]),
   );
 }

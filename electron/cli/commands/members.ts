@@ -3,6 +3,7 @@ import { type Command, Option } from 'commander';
 import type { FleetSnapshot } from '../../contract/fleet.ts';
 import type { MembersChange } from '../../contract/members.ts';
 import type { ClusterView } from '../../contract/model.ts';
+import { survived } from '../../contract/survival.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { parseFolder } from '../cluster-options.ts';
 import { refuseOtherName } from '../consent.ts';
@@ -169,7 +170,7 @@ async function carryOut(
   const told = {
     options,
     isAgreed: given.yes === true,
-    more: preview.quorums.map(describeQuorum),
+    more: [...preview.quorums.map(describeQuorum), ...survived(preview).map((text) => `after  ${text}`)],
     ...(deleted && { ask: () => confirmName(`This deletes ${deleted.name} and its data.`, deleted.name) }),
   };
   if (!(await tellFirst(preview, told))) return;

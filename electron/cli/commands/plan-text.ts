@@ -5,6 +5,7 @@ import type { ClusterPlan } from '../../contract/clusters.ts';
 import type { QuorumAt } from '../../contract/members.ts';
 import type { Failure } from '../../contract/model.ts';
 import type { HostPlan } from '../../contract/plan.ts';
+import { survived } from '../../contract/survival.ts';
 import { commandLine } from '../again.ts';
 import { CommandFailure } from '../context.ts';
 import { hintsFor } from '../hints.ts';
@@ -67,7 +68,7 @@ export function describeFilePlan(plan: FilePlan): Lines {
 
 function notesOf(plan: Pick<ClusterPlan, 'warnings' | 'refusals' | 'remedies'>): string[] {
   return [
-    ...plan.warnings.map((warning) => `note: ${warning}`),
+    ...[...survived(plan), ...plan.warnings].map((warning) => `note: ${warning}`),
     ...plan.refusals.map((refusal) => `refused: ${refusal}`),
     ...hintsFor(plan),
   ];

@@ -5,6 +5,7 @@ import { clientEndpointOf } from '../../../cluster-node/contract/node-addresses.
 import { isBroken, type PathState } from '../../../cluster-node/contract/probes.ts';
 import { wholes } from '../../contract/changes.ts';
 import type { FleetSnapshot } from '../../contract/fleet.ts';
+import { labelKeysOf, labelOf } from '../../contract/labels.ts';
 import type { ClusterView, NodeView } from '../../contract/model.ts';
 import { besideUndoing } from '../../contract/remedies.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
@@ -110,6 +111,13 @@ function describeClusters(clusters: readonly ClusterView[]): Lines {
   return clusters.length === 0 ? 'No clusters yet.' : paragraphs(clusters.map(describeCluster));
 }
 
+function placementLines({ survival = [], leaderSite }: ClusterView): string[] {
+  return [
+    ...(leaderSite ? [`leader site: ${leaderSite.text}`, ...hintsFor(leaderSite).map((hint) => `  ${hint}`)] : []),
+    ...survival.map(({ text }) => `survival: ${text}`),
+  ];
+}
+
 function certificatesLine({ certificatesExpireAtUnixMs: expireAt }: ClusterView): string[] {
   if (expireAt === null) return [];
   const date = new Date(expireAt).toISOString().slice(0, 10);
@@ -150,6 +158,7 @@ function describeCluster(cluster: ClusterView): Lines {
     leader === null
       ? `believed leader: ${cluster.quorum.tolerates === null ? 'unknown' : 'none'}`
       : `believed leader: ${leads} under ballot ${formatBallot(leader.ballot)}, by ${leader.believedBy} of ${leader.asked}`;
+  const keys = labelKeysOf(cluster.nodes);
   const rows = cluster.nodes.map((node) => [
     node.name,
     clientEndpointOf(node),
@@ -159,10 +168,12 @@ function describeCluster(cluster: ClusterView): Lines {
     node.sample?.appliedUpTo ?? null,
     node.behindSlots,
     reachedBy(cluster, node.memberSlot),
+    ...keys.map((key) => labelOf(node, key) ?? null),
   ]);
   return [
     head,
     second,
+    ...placementLines(cluster),
     ...certificatesLine(cluster),
     ...keysLine(cluster),
     ...largeWritesLine(cluster),
@@ -174,6 +185,6 @@ function describeCluster(cluster: ClusterView): Lines {
     ...hintsFor({ remedies: besideUndoing(cluster.health.remedies) }).map((hint) => `  ${hint}`),
     ...cluster.unfinished.map((sentence) => `unfinished: ${sentence}`),
     ...hintsFor(cluster).map((hint) => `  ${hint}`),
-    table(['node', 'clients', 'condition', 'promised', 'decided', 'applied', 'behind', 'probes'], rows),
+    table(['node', 'clients', 'condition', 'promised', 'decided', 'applied', 'behind', 'probes', ...keys], rows),
   ];
 }

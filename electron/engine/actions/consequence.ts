@@ -6,11 +6,14 @@
 
 import { listed } from '../../../cluster-node/contract/wording.ts';
 import type { Action, Consequence } from '../../contract/actions.ts';
+import type { Survival } from '../../contract/survival.ts';
 import { objections } from '../status/advice.ts';
 import { hangingDisks } from '../status/cluster-health.ts';
 import { type ClusterStatus, clusterStatusOf } from '../status/cluster-status.ts';
 import { availabilityAt, connectivityNow, quorumFigures } from '../status/connectivity.ts';
+import { CutLinks } from '../status/links.ts';
 import type { ObservedCluster } from '../status/observed-cluster.ts';
+import { risksIn, survivalNow } from '../status/survival.ts';
 import type { Draft } from './draft.ts';
 import { kindOf } from './registry.ts';
 
@@ -50,6 +53,7 @@ function completed(status: ClusterStatus, draft: Draft): Omit<Consequence, 'word
   if (before.writable !== false && after.writable !== true) warnings.unshift(quorumLoss(after));
   else if (after.writable && after.tolerates === 0 && before.tolerates > 0)
     warnings.push(`${draft.quorumBackMs === null ? 'Afterwards' : 'Until then'} no further failure is tolerated.`);
+  else if (after.writable && after.tolerates > 0) warnings.push(...newRisks(status, draft));
   warnings.push(...hangingDisks(status));
   if (unheard.length > 0)
     warnings.push(
@@ -66,6 +70,15 @@ function completed(status: ClusterStatus, draft: Draft): Omit<Consequence, 'word
     undo: draft.undo,
     cutLinks: draft.cutLinks ?? [],
   };
+}
+
+/** The racks and sites that the cluster can lose now, but not after the action. */
+function newRisks(status: ClusterStatus, { after, quorumBackMs }: Draft): string[] {
+  const before = survivalNow(status);
+  const isNew = ({ key, stopsWrites }: Survival) =>
+    stopsWrites.some((value) => before.some((one) => one.key === key && !one.stopsWrites.includes(value)));
+  const survival = survivalNow(status, { working: after.alive, cut: new CutLinks(after.cut) });
+  return risksIn(survival.filter(isNew), quorumBackMs === null ? 'Afterwards' : 'Until then');
 }
 
 function quorumLoss(after: Consequence['after']): string {

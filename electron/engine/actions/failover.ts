@@ -74,7 +74,9 @@ function whyUnfit(status: ClusterStatus, target: MemberStatus): Advice {
 function outsideSite(status: ClusterStatus, target: MemberStatus): string[] {
   const site = status.cluster.settings?.leaderSite;
   if (site === undefined || isInLeaderSite(status, target)) return [];
-  return [`${target.name} is outside the preferred site ${site}. It leads until it fails, restarts, or leadership is moved again.`];
+  return [
+    `${target.name} is outside the preferred site ${site}. It leads until it fails, restarts, or leadership is moved again.`,
+  ];
 }
 
 const FAR_BEHIND_SLOTS = 10_000;

@@ -59,7 +59,9 @@ export async function runFailover(
 
 /** The working node that should lead instead of this one: the most advanced of the preferred site, or else of all. */
 export function heirOf(status: ClusterStatus, memberSlot: number): MemberStatus | undefined {
-  const others = status.members.filter((one) => one.memberSlot !== memberSlot && status.working.includes(one.memberSlot));
+  const others = status.members.filter(
+    (one) => one.memberSlot !== memberSlot && status.working.includes(one.memberSlot),
+  );
   const ranked = others.toSorted((a, b) => (b.sample?.decidedUpTo ?? 0) - (a.sample?.decidedUpTo ?? 0));
   const isPreferred = (one: MemberStatus) => isInLeaderSite(status, one) && one.sample?.behind === null;
   return ranked.find(isPreferred) ?? ranked[0];
@@ -107,7 +109,11 @@ async function transfer(port: NodePort, run: OperationRun, at: Transfer): Promis
   let from = leader;
   for (let attempt = 1; ; attempt += 1) {
     const host = hostNameOf(port.status(clusterId), from.hostId);
-    const outcome = await askToHandOver(port, { ...from, host }, { target: target.memberSlot, isPassing: !at.isChosen });
+    const outcome = await askToHandOver(
+      port,
+      { ...from, host },
+      { target: target.memberSlot, isPassing: !at.isChosen },
+    );
     if (outcome !== 'notLeader') return outcome === 'transferred';
     const { memberSlot } = from;
     const wait = { clusterId, timeoutMs: NEXT_WITHIN_MS, signal: run.signal };

@@ -23,15 +23,17 @@ export function holdLeaders({ operations, nodes }: LeaderHoldsParts): () => void
     if (clusterId === null || UNHELD.has(kind) || held.has(clusterId)) return;
     held.add(clusterId);
     const asked = nodes.status(clusterId).members.filter(({ sample }) => sample?.leaderSite !== undefined);
-    await Promise.all(asked.map(({ hostId, nodeId }) => nodes.agents.call(hostId, 'holdLeader', { nodeId, ms: HOLD_MS })));
+    await Promise.all(
+      asked.map(({ hostId, nodeId }) => nodes.agents.call(hostId, 'holdLeader', { nodeId, ms: HOLD_MS })),
+    );
   };
   // The operation itself reports nodes that are away, and a cluster that is gone. One node's hold is enough.
-  const holdAll = () => void Promise.allSettled(operations.running().map(hold));
+  const holdFor = (running: readonly Operation[]) => void Promise.allSettled(running.map(hold));
   const renewal = setInterval(() => {
     held.clear();
-    holdAll();
+    holdFor(operations.running());
   }, RENEW_MS);
-  const unsubscribe = operations.onChange(holdAll);
+  const unsubscribe = operations.onChange((operation) => holdFor(operation.endedAtUnixMs === null ? [operation] : []));
   return () => {
     clearInterval(renewal);
     unsubscribe();

@@ -94,9 +94,9 @@ export class Drills {
 
   /** Also throws FailureError `notSimulated`. */
   simulate({ text, source, seed, on }: SimulationOrder, signal?: AbortSignal): Promise<Prediction> {
-    const { nodes, resources } = this.#options;
+    const { nodes, resources, store } = this.#options;
     parseDrill(text, source);
-    const model = 'nodes' in on ? defaultModel(on.nodes) : modelOf(nodes.status(on.clusterId));
+    const model = 'nodes' in on ? defaultModel(on.nodes) : modelOf(nodes.status(on.clusterId), store.listHosts());
     return predict(
       resources,
       { text, seed, model },
@@ -167,7 +167,11 @@ export class Drills {
       clientWays: running.probe.ways,
       startedAtUnixMs,
       endedAtUnixMs: this.#options.faults.clock(),
-      prediction: await this.#predictAfterwards(run, { text, seed, model: modelOf(before) }),
+      prediction: await this.#predictAfterwards(run, {
+        text,
+        seed,
+        model: modelOf(before, this.#options.store.listHosts()),
+      }),
     });
     const { verdict, summary } = outcome;
     if (verdict === 'pass') return summary;

@@ -116,8 +116,9 @@ function combined(sum: Connectivity, after: Connectivity, now: Connectivity): Co
 
 function drilledIn(status: ClusterStatus, connectivity: Connectivity): DrilledCluster {
   const { leader, candidates } = availabilityAt(connectivity, status.quorumSize);
-  const nodes = status.members.map((member) =>
+  const drilled = drilledOf(status);
+  const nodes = drilled.nodes.map((member) =>
     Object.assign({}, member, { alive: connectivity.alive.includes(member.memberSlot) }),
   );
-  return { ...drilledOf(status), nodes, leader: leader ?? candidates[0] ?? null };
+  return { ...drilled, nodes, leader: leader ?? candidates[0] ?? null };
 }

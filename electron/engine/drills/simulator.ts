@@ -8,6 +8,7 @@ import { promisify } from 'node:util';
 import * as z from 'zod';
 import { DEFAULT_ELECTION_TIMEOUT_MS, DEFAULT_HEARTBEAT_MS } from '../../../cluster-node/contract/node-config.ts';
 import { MAX_SIMULATED_NODES, type Prediction, predictionSchema } from '../../contract/drills.ts';
+import { type Labelled, labelsSchema } from '../../contract/labels.ts';
 import type { EngineResources } from '../computer/resources.ts';
 import { FailureError, isAbort } from '../failures/failure.ts';
 import type { ClusterStatus } from '../status/cluster-status.ts';
@@ -23,7 +24,11 @@ const DEFAULTS = {
 };
 
 const modelSchema = z.object({
-  voters: z.array(z.object({ name: z.string(), isDown: z.boolean(), leads: z.boolean() })).min(1),
+  voters: z
+    .array(z.object({ name: z.string(), isDown: z.boolean(), leads: z.boolean(), labels: labelsSchema.optional() }))
+    .min(1),
+  /** The labels that a new node gets, by the name and by the id of its host. */
+  hosts: z.array(z.object({ hostId: z.string(), name: z.string(), labels: labelsSchema.optional() })).optional(),
   heartbeatMs: z.number().positive(),
   electionTimeoutMs: z.number().positive(),
   syncMs: z.number().positive(),
@@ -41,17 +46,23 @@ export function defaultModel(nodes: number): ClusterModel {
   return { ...DEFAULTS, voters, leftOut: [] };
 }
 
-export function modelOf({ members, leader, cluster, faults }: ClusterStatus): ClusterModel {
+/** `fleet`: the hosts on which the drill may add nodes. */
+export function modelOf(
+  { members, leader, cluster, faults, hosts }: ClusterStatus,
+  fleet: readonly (Labelled & { hostId: string; name: string })[] = [],
+): ClusterModel {
   const samples = members.flatMap(({ sample }) => sample ?? []);
   const roundTrips = samples.flatMap(({ peers }) => peers.map(({ roundTripMs }) => roundTripMs));
   return {
     voters: members
       .filter(({ standing }) => standing === 'voter')
-      .map(({ name, alive, memberSlot }) => ({
+      .map(({ name, alive, memberSlot, hostId }) => ({
         name,
         isDown: alive === false,
         leads: memberSlot === leader?.memberSlot,
+        labels: hosts.get(hostId)?.labels,
       })),
+    hosts: fleet.flatMap(({ hostId, name, labels }) => (labels ? [{ hostId, name, labels }] : [])),
     heartbeatMs: cluster.heartbeatMs,
     electionTimeoutMs: cluster.electionTimeoutMs,
     syncMs: median(samples.map(({ fsyncLatency }) => fsyncLatency.p50Ms)) ?? DEFAULTS.syncMs,

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { writeFiles } from '../../../test/fixtures/inventories/recording.ts';
 import { leftOut } from '../../contract/host-import.ts';
-import { type InventoryRequest, inventoryViewSchema } from '../../contract/inventory.ts';
+import { type InventoryRequest, inventoryRequestSchema, inventoryViewSchema } from '../../contract/inventory.ts';
 import { HostTargets, type HostTargetsOptions } from '../hosts/host-targets.ts';
 import { realWorld } from '../ssh/config/world.ts';
 import { inventoryView } from './inventory-view.ts';
@@ -128,4 +128,19 @@ it('names passwords and options that it does not take, and returns no other vari
     expect.stringContaining('line 1: ansible_ssh_pass is not read'),
   ]);
   expect(JSON.stringify(seen)).not.toContain('hunter2');
+});
+
+it('takes labels from variables, and warns of those that it cannot read without showing them', async () => {
+  const text = 'a rack=R1\nb rack=7 dc=west\nc rack="{{ hidden }}"\nd rack="hidden row"\n[all:vars]\ndc=east\n';
+  const { hosts, warnings } = await view(text, { labelFrom: 'site=dc,room' });
+  expect(hosts.map(({ login }) => login.labels)).toEqual([
+    { site: 'east', rack: 'r1' },
+    { site: 'west', rack: '7' },
+    { site: 'east' },
+    { site: 'east' },
+  ]);
+  expect(hosts.map((host) => host.warnings?.length)).toEqual([0, 0, 1, 1]);
+  expect(JSON.stringify(hosts)).not.toContain('hidden');
+  expect(warnings).toEqual(['No host has the variable room, so none gets the label room.']);
+  expect(inventoryRequestSchema.safeParse({ path: '/a', labelFrom: 'x=ansible_password' }).success).toBe(false);
 });

@@ -8,6 +8,7 @@ import type { HostTargets } from '../hosts/host-targets.ts';
 import { expandTilde } from '../ssh/config/tokens.ts';
 import type { ConfigWorld } from '../ssh/config/world.ts';
 import type { ListedHost } from './inventory.ts';
+import { inventoryLabels, missingSources } from './labels.ts';
 import { inventoryLogin } from './login.ts';
 import { readInventory } from './read-inventory.ts';
 
@@ -26,6 +27,7 @@ export async function inventoryView(
   const describe = await targets.describer();
   const hostOf = async ({ host, name }: Named): Promise<InventoryHost> => {
     const { address: alias, port, user, keyFile, via, warnings } = inventoryLogin(host, request);
+    const { labels, warnings: ofLabels } = inventoryLabels(host, request.labelFrom);
     const auth: HostAuth =
       keyFile === undefined ? { kind: 'default' } : { kind: 'key', path: absolute(keyFile, read.workingFolder) };
     // Ansible calls ssh with this address, so it may be an alias of the SSH configuration.
@@ -40,8 +42,8 @@ export async function inventoryView(
       ...seen,
       alias: host.name,
       groups: host.groups,
-      warnings: [...warnings, ...(seen.warnings ?? [])],
-      login: { name, ...place, auth, via: via ?? null, transport: 'builtin' },
+      warnings: [...warnings, ...ofLabels, ...(seen.warnings ?? [])],
+      login: { name, ...place, auth, via: via ?? null, transport: 'builtin', ...(labels && { labels }) },
     };
   };
   const settled = await settleEach(named(read.hosts), hostOf);
@@ -52,7 +54,7 @@ export async function inventoryView(
       return one?.status === 'rejected' ? [{ alias: name, groups, failure: failureOf(one.reason) }] : [];
     }),
     groups: read.groups,
-    warnings: read.warnings,
+    warnings: [...read.warnings, ...missingSources(read.hosts, request.labelFrom)],
   };
 }
 

@@ -129,7 +129,7 @@ function first(host: ListedHost, names: readonly string[], nextStep: string): Fo
   return { text: textOf(variable), variable };
 }
 
-function whyUnread({ value }: Variable): string | null {
+export function whyUnread({ value }: Variable): string | null {
   if (typeof value === 'boolean') return 'is read as true or false, because it has no quotes';
   if (typeof value === 'object' && value?.unread === 'collection') return 'is a list or a map';
   if (typeof value === 'object') return 'is encrypted with Ansible Vault, which Synod does not open';
@@ -140,7 +140,7 @@ function whyUnread({ value }: Variable): string | null {
   return problem === null ? null : `cannot be read: ${problem}`;
 }
 
-function textOf({ value }: Variable): string {
+export function textOf({ value }: Variable): string {
   return typeof value === 'object' ? '' : String(value).trim();
 }
 

@@ -24,9 +24,14 @@ export function leaderSiteOf(status: ClusterStatus): LeaderSiteView | undefined 
   if (site === undefined) return undefined;
   const leader = members.find(({ memberSlot }) => memberSlot === status.leader?.memberSlot);
   const isThere = leader === undefined ? null : isInLeaderSite(status, leader);
-  const where = leader ? `${leader.name} leads ${isThere ? 'in' : 'outside'} the preferred site ${site}.` : `Site ${site} is preferred, and no leader is known.`;
+  const where = leader
+    ? `${leader.name} leads ${isThere ? 'in' : 'outside'} the preferred site ${site}.`
+    : `Site ${site} is preferred, and no leader is known.`;
   const [reason] = [
-    ...emptySite(site, members.map(({ hostId }) => hosts.get(hostId) ?? {})),
+    ...emptySite(
+      site,
+      members.map(({ hostId }) => hosts.get(hostId) ?? {}),
+    ),
     ...notApplied(status, site),
     ...(leader?.sample?.leaderSite?.obstacle ? [sayObstacle(leader.sample.leaderSite.obstacle)] : []),
   ];

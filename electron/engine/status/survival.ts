@@ -24,7 +24,8 @@ export function survivalOf<V extends PlacedVoter>(
     for (const { value, members } of groupedBy(voters, key)) {
       const mayBeLeft = voters.filter((voter) => !members.includes(voter) && voter.works !== false);
       if (!isQuorum(mayBeLeft)) stopsWrites.push(value);
-      else if (!isQuorum(mayBeLeft.filter((voter) => voter.works && labelOf(voter, key) !== undefined))) unknown.push(value);
+      else if (!isQuorum(mayBeLeft.filter((voter) => voter.works && labelOf(voter, key) !== undefined)))
+        unknown.push(value);
     }
     return { key, stopsWrites, unknown, text: say({ key, stopsWrites, unknown }, voters) };
   });
@@ -35,8 +36,16 @@ function say({ key, stopsWrites, unknown }: Omit<Survival, 'text'>, voters: read
   const who = (some: readonly PlacedVoter[], one: string, many: string) =>
     some.length === 0 ? [] : [`${listed(some.map(({ name }) => name))} ${some.length === 1 ? one : many}`];
   const doubts = [
-    ...who(voters.filter((voter) => labelOf(voter, key) === undefined), `has no label ${key}`, `have no label ${key}`),
-    ...who(voters.filter(({ works }) => works === null), 'is not reporting', 'are not reporting'),
+    ...who(
+      voters.filter((voter) => labelOf(voter, key) === undefined),
+      `has no label ${key}`,
+      `have no label ${key}`,
+    ),
+    ...who(
+      voters.filter(({ works }) => works === null),
+      'is not reporting',
+      'are not reporting',
+    ),
   ];
   const risks = [
     ...(stopsWrites.length > 0 ? [`The ${loss(stopsWrites)} stops writes.`] : []),
@@ -58,12 +67,19 @@ export function placedVoters({ members, hosts, working, vouchedFor }: ClusterSta
 }
 
 /** `change`: the voters that an action leaves working, and the links that it leaves. Empty without a quorum. */
-export function survivalNow(status: ClusterStatus, change?: { working: readonly number[]; cut: ClusterStatus['cut'] }): Survival[] {
+export function survivalNow(
+  status: ClusterStatus,
+  change?: { working: readonly number[]; cut: ClusterStatus['cut'] },
+): Survival[] {
   const voters = placedVoters(status);
   for (const voter of change ? voters : [])
     if (voter.works !== null) voter.works = change?.working.includes(voter.memberSlot) ?? false;
   const isQuorum = (left: readonly { memberSlot: number }[]) =>
-    quorumConnected(left.map(({ memberSlot }) => memberSlot), change?.cut ?? status.cut, status.quorumSize).length > 0;
+    quorumConnected(
+      left.map(({ memberSlot }) => memberSlot),
+      change?.cut ?? status.cut,
+      status.quorumSize,
+    ).length > 0;
   return isQuorum(voters.filter(({ works }) => works)) ? survivalOf(voters, isQuorum) : [];
 }
 

@@ -3,6 +3,7 @@ import { useMutation, useQuery } from '@tanstack/react-query';
 import { lazy, Suspense, useEffect, useEffectEvent, useRef, useState } from 'react';
 import type { LibraryDrill } from '../../../../electron/contract/drills.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
+import { labelTargets } from '../../../../electron/contract/targets.ts';
 import { useHosts } from '../../../live/fleet.ts';
 import { calls, queryClient } from '../../../state/calls.ts';
 import { failureOf } from '../../../state/failure.ts';
@@ -134,7 +135,15 @@ export function DrillDesk(props: {
                 <DrillEditor
                   key={replacements}
                   text={text}
-                  vocabulary={grammar ? { grammar, hosts, nodes: cluster.nodes.map((node) => node.name) } : null}
+                  vocabulary={
+                    grammar
+                      ? {
+                          grammar,
+                          hosts,
+                          nodes: [...cluster.nodes.map((node) => node.name), ...labelTargets(cluster.nodes)],
+                        }
+                      : null
+                  }
                   marks={check.marks}
                   onChange={edit}
                 />

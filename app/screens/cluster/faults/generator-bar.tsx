@@ -1,4 +1,5 @@
 import { ChevronDown } from 'lucide-react';
+import { groupedBy, labelKeysOf } from '../../../../electron/contract/labels.ts';
 import type { ClusterView, Link } from '../../../../electron/contract/model.ts';
 import { deafen, isolate, mute, namedPartition, type PartitionName } from '../../../../electron/contract/partitions.ts';
 import { Button } from '../../../ui/button.tsx';
@@ -23,6 +24,13 @@ export function GeneratorBar({ cluster, onDraw }: { cluster: ClusterView; onDraw
     const links = namedPartition(name, { members: slots, leader });
     return [label, typeof links === 'string' ? [] : links] as const;
   });
+  const places = labelKeysOf(cluster.nodes).flatMap((key) =>
+    groupedBy(cluster.nodes, key).flatMap(({ value, members }) => {
+      const targets = members.map(({ memberSlot }) => memberSlot);
+      const links = namedPartition('isolate', { members: slots, leader, targets });
+      return typeof links === 'string' ? [] : [{ name: `${key} ${value}`, links }];
+    }),
+  );
   return (
     <div className="flex flex-wrap gap-1.5">
       <Menu
@@ -36,6 +44,11 @@ export function GeneratorBar({ cluster, onDraw }: { cluster: ClusterView; onDraw
           <MenuItem key={node.nodeId} onClick={() => onDraw(isolate(node.memberSlot, slots))}>
             <Swatch memberSlot={node.memberSlot} />
             {node.name}
+          </MenuItem>
+        ))}
+        {places.map(({ name, links }) => (
+          <MenuItem key={name} onClick={() => onDraw(links)}>
+            {name}
           </MenuItem>
         ))}
       </Menu>

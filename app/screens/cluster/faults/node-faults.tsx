@@ -3,7 +3,7 @@ import { useState } from 'react';
 import { faultTitle, USUAL_PAUSE_MS } from '../../../../cluster-node/contract/fault.ts';
 import { describeFault, faultTtl } from '../../../../cluster-node/contract/fault-kinds.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { findTargetsIn } from '../../../../electron/contract/targets.ts';
+import { findTargetsIn, labelTargets } from '../../../../electron/contract/targets.ts';
 import { ask } from '../../../actions/requests.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
@@ -23,7 +23,12 @@ export function NodeFaults({ cluster }: { cluster: ClusterView }) {
   const [choice, setChoice] = useState<FaultChoice>({ kind: 'pause', texts: {} });
   const { on, about } = describeFault(choice.kind);
   const names = cluster.nodes.map(({ name }) => name);
-  const targets = on === 'cluster' ? ['all'] : on === 'node' ? names : [...names, 'minority', 'majority', 'all'];
+  const targets =
+    on === 'cluster'
+      ? ['all']
+      : on === 'node'
+        ? names
+        : [...names, ...labelTargets(cluster.nodes), 'minority', 'majority', 'all'];
   const actionOn = (target: string) => {
     const found = findTargetsIn(cluster, target);
     if (typeof found === 'string') return null;

@@ -13,6 +13,7 @@ import { Events } from './events.tsx';
 import { KeyFigures } from './key-figures.tsx';
 import { KeysNotice } from './keys-notice.tsx';
 import { NodeSummary } from './node-summary.tsx';
+import { Placement } from './placement.tsx';
 import { ServiceFigures } from './service-figures.tsx';
 import { TrialSteps } from './trial-steps.tsx';
 
@@ -55,6 +56,7 @@ function Topology({ cluster }: { cluster: ClusterView }) {
     <Card title="Topology" aside="round-trip, ms">
       <TopologyGraph cluster={cluster} links={links} nowUnixMs={second} />
       <LinkLegend links={links} cluster={cluster} nowUnixMs={second} />
+      <Placement cluster={cluster} />
     </Card>
   );
 }

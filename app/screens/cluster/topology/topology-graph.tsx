@@ -2,21 +2,20 @@
  * The nodes on a ring, and the links between them. If both directions have the same state, they are one line; otherwise
  * each has its own line with an arrow. Line patterns show the state, so colour is not needed.
  */
-import { memo } from 'react';
+import { memo, useState } from 'react';
 import { type ClusterView, formatBallot, type NodeView } from '../../../../electron/contract/model.ts';
 import { type NodeState, nodeStateOf } from '../../../live/node-state.ts';
 import { useEngineReached } from '../../../state/connection.ts';
 import { nodeColour } from '../../../ui/node-colour.ts';
+import { Segmented } from '../../../ui/segmented.tsx';
 import { formatMs } from '../../../words/format.ts';
+import { LabelBand } from './label-band.tsx';
 import { type LinkPair, type LinkView, pairsOf } from './links.ts';
+import { groupingKeys, type Point, placeOf, ringOf, sizeOf, WIDTH } from './ring.ts';
 import { strokes } from './strokes.ts';
 
-const WIDTH = 360;
-
-interface Point {
-  readonly x: number;
-  readonly y: number;
-}
+/** Room for the names of the groups. */
+const MARGIN = { x: 44, y: 24 };
 
 export const TopologyGraph = memo(function TopologyGraph(props: {
   cluster: ClusterView;
@@ -25,17 +24,40 @@ export const TopologyGraph = memo(function TopologyGraph(props: {
 }) {
   const { nodes } = props.cluster;
   const at = { nowUnixMs: props.nowUnixMs, isCurrent: useEngineReached() };
-  const places = new Map(nodes.map((node, index) => [node.memberSlot, placeOf(index, nodes.length)]));
+  const [chosenKey, setKey] = useState('');
+  const keys = groupingKeys(nodes);
+  const key = keys.includes(chosenKey) ? chosenKey : keys[0];
+  const { order, groups } = ringOf(nodes, key);
+  const critical = props.cluster.survival?.find((one) => one.key === key)?.stopsWrites ?? [];
+  const margin = key === undefined ? { x: 0, y: 0 } : MARGIN;
+  const places = new Map(order.map((node, index) => [node.memberSlot, placeOf(index, nodes.length)]));
   const radius = nodes.length > 9 ? 13 : 20;
   const pairs = pairsOf(props.links);
   const cut = props.links.filter((link) => link.state === 'cut').length;
   return (
     <figure aria-label={`${nodes.length} nodes, ${props.links.length} directed links, ${cut} of them cut`}>
+      {key !== undefined && (
+        <Segmented
+          label="Group by"
+          value={key}
+          onChange={setKey}
+          options={keys.map((one) => ({ value: one, label: one }))}
+        />
+      )}
       <svg
         aria-hidden
-        viewBox={`0 0 ${WIDTH} ${sizeOf(nodes.length).height}`}
+        viewBox={`${-margin.x} ${-margin.y} ${WIDTH + 2 * margin.x} ${sizeOf(nodes.length).height + 2 * margin.y}`}
         className="block h-auto max-h-[300px] w-full"
       >
+        {groups.map((group) => (
+          <LabelBand
+            key={group.value}
+            {...group}
+            count={nodes.length}
+            radius={radius}
+            isCritical={critical.includes(group.value)}
+          />
+        ))}
         {pairs.map((pair) => (
           <Pair
             key={`${pair.there.from}-${pair.there.to}`}
@@ -58,17 +80,6 @@ export const TopologyGraph = memo(function TopologyGraph(props: {
     </figure>
   );
 });
-
-/** Three nodes need less height, and a different centre. */
-function sizeOf(count: number): { height: number; middle: number; reach: number } {
-  return count <= 3 ? { height: 262, middle: 152, reach: 108 } : { height: 316, middle: 160, reach: 114 };
-}
-
-function placeOf(index: number, count: number): Point {
-  const angle = (index / count) * 2 * Math.PI - Math.PI / 2;
-  const { middle, reach } = sizeOf(count);
-  return { x: WIDTH / 2 + 124 * Math.cos(angle), y: middle + reach * Math.sin(angle) };
-}
 
 function Pair(props: { pair: LinkPair; places: ReadonlyMap<number, Point>; radius: number; few: boolean }) {
   const { there, back } = props.pair;

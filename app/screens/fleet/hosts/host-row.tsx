@@ -2,6 +2,7 @@ import { Equal } from 'lucide-react';
 import { memo, type ReactNode } from 'react';
 import { formatBytes, listed } from '../../../../cluster-node/contract/wording.ts';
 import type { HostHealthSummary } from '../../../../electron/contract/host-health.ts';
+import { showLabels } from '../../../../electron/contract/labels.ts';
 import type { HostView, NodeView } from '../../../../electron/contract/model.ts';
 import { isUnsampled, knownOfHost, knownOfNode } from '../../../live/last-known.ts';
 import { formatRoute } from '../../../route/route.ts';
@@ -53,6 +54,11 @@ export const HostRow = memo(
               {host.name}
             </a>
             {isHeard && isNear && <Age at={host.sampledAtUnixMs} />}
+            {host.labels && (
+              <span className="block max-w-48 truncate text-2xs font-normal text-faint">
+                {showLabels(host).join(' ')}
+              </span>
+            )}
           </th>
           {isNear && (
             <>

@@ -9,6 +9,7 @@ import { FailureNote } from '../../../ui/failure-note.tsx';
 import { TextField } from '../../../ui/field.tsx';
 import { Fold } from '../../../ui/fold.tsx';
 import { type Choosing, OfferedHosts } from './offered-hosts.tsx';
+import { Relabel } from './relabel.tsx';
 
 type Field = keyof InventoryRequest;
 
@@ -54,7 +55,9 @@ export function FromInventory(choosing: Choosing) {
             Read
           </Button>
         </div>
-        <Fold title={`User, key, jump hosts and working folder${others.length > 0 ? ' (to be corrected)' : ''}`}>
+        <Fold
+          title={`User, key, jump hosts, working folder and labels${others.length > 0 ? ' (to be corrected)' : ''}`}
+        >
           <div className="grid grid-cols-2 gap-3">
             <TextField label="User" placeholder="as in the inventory" {...field('user')} />
             <TextField label="Key file" placeholder="as in the inventory" {...field('keyFile')} />
@@ -70,6 +73,12 @@ export function FromInventory(choosing: Choosing) {
               hint="Where you run Ansible: for paths of keys, and more group_vars."
               {...field('workingFolder')}
             />
+            <TextField
+              label="Labels from variables"
+              placeholder="site=site, rack=rack"
+              hint="LABEL=VARIABLE,… such as site=datacenter"
+              {...field('labelFrom')}
+            />
           </div>
         </Fold>
       </form>
@@ -83,6 +92,7 @@ export function FromInventory(choosing: Choosing) {
           {...choosing}
         />
       )}
+      {reading.data && <Relabel offered={reading.data.hosts} />}
     </>
   );
 }

@@ -1,6 +1,13 @@
 /** The hosts that can be imported, to choose from, and what was not read. */
 import { useState } from 'react';
-import { isInGroup, leftOut, type OfferedHost, type SkippedHost } from '../../../../electron/contract/host-import.ts';
+import {
+  isInGroup,
+  leftOut,
+  loginOf,
+  type OfferedHost,
+  type SkippedHost,
+} from '../../../../electron/contract/host-import.ts';
+import { showLabels } from '../../../../electron/contract/labels.ts';
 import { Button } from '../../../ui/button.tsx';
 import { SelectField, TextField } from '../../../ui/field.tsx';
 import { Sentences } from '../../../ui/sentences.tsx';
@@ -114,6 +121,7 @@ function Row({
       <span className="font-medium">{host.alias}</span>
       <span className="font-mono text-xs text-dim">
         {host.user}@{host.address}:{host.port}
+        <span className="block text-faint">{showLabels(loginOf(host)).join(' ')}</span>
       </span>
       <span className="text-xs text-faint">
         {host.inFleetAs === null ? host.via && `via ${host.via}` : `in the fleet as ${host.inFleetAs}`}

@@ -1,7 +1,8 @@
-/** The setup of a host: check, system, connection, and removal from the fleet. */
+/** The setup of a host: check, system, connection, labels, and removal from the fleet. */
 import type { HostView } from '../../../../electron/contract/model.ts';
 import { CheckCard } from './check-card.tsx';
 import { Facts } from './facts.tsx';
+import { LabelsCard } from './labels-card.tsx';
 import { LoginCard } from './login-card.tsx';
 import { RemoveCard } from './remove-card.tsx';
 
@@ -14,6 +15,7 @@ export function SetupTab({ host }: { host: HostView }) {
       </div>
       <div className="grid gap-3.5">
         <LoginCard host={host} />
+        <LabelsCard key={host.hostId} host={host} />
         <RemoveCard host={host} />
       </div>
     </div>

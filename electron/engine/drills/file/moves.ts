@@ -26,7 +26,8 @@ export type Move =
   | { readonly kind: 'members'; readonly leaves: DrilledNode | null; readonly comesOn: string | null };
 export type MoveOf<K extends Move['kind']> = Extract<Move, { kind: K }>;
 
-export interface DrilledNode extends Pick<NodeView, 'nodeId' | 'name' | 'memberSlot' | 'standing' | 'hostId'> {
+export interface DrilledNode
+  extends Pick<NodeView, 'nodeId' | 'name' | 'memberSlot' | 'standing' | 'hostId' | 'labels'> {
   readonly alive: boolean | null;
 }
 

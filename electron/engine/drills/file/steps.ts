@@ -40,7 +40,9 @@ interface Aim<T> {
 const someNodes: Aim<DrilledNode[]> = {
   takes: { values: [...targetRoles, 'same'], names: 'nodes' },
   read: (given, verb) => {
-    const text = given.text(verb) || given.refuse(verb, `say which nodes: ${targetRoles.join(', ')}, same, or names.`);
+    const text =
+      given.text(verb) ||
+      given.refuse(verb, `say which nodes: ${targetRoles.join(', ')}, same, names, or a label such as rack=r1.`);
     return ({ find }) => find(text);
   },
 };
@@ -53,7 +55,7 @@ const nodeIds = refined(someNodes, (nodes) => ({ nodeIds: nodes.map((node) => no
 const nodeId = refined(oneNode, (node) => ({ nodeId: node.nodeId }));
 const around = (name: PartitionName) => refined(someNodes, (nodes, moment) => linksOf(name, moment, nodes));
 const theirLinks = refined(someNodes, (nodes, moment) =>
-  linksOf(nodes.length < moment.nodes.filter(({ alive }) => alive).length ? 'isolate' : 'all', moment, nodes),
+  linksOf(moment.nodes.some((node) => node.alive && !nodes.includes(node)) ? 'isolate' : 'all', moment, nodes),
 );
 const shape = refined(word(['halves', 'leader-in-minority', 'ring', 'all']), ({ is }, moment) => linksOf(is, moment));
 const shapeOrNodes: Aim<{ links: Link[] }> = {

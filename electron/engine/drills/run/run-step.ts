@@ -99,7 +99,9 @@ async function act(running: Running, action: Action, signal: AbortSignal): Promi
   watch.noteLeader();
   const inner = innerRun(running, signal);
   // A drill's failover is no lasting choice of a leader.
-  const outcome = await (action.kind === 'failover' ? runFailover(port.nodes, inner, action) : run(port, inner, action));
+  const outcome = await (action.kind === 'failover'
+    ? runFailover(port.nodes, inner, action)
+    : run(port, inner, action));
   if (typeof outcome !== 'string') throw new Ended('unknown', outcome.outcome);
   if (inner.unknown.includes(PROVE)) doubts.addLastFault(status);
   return outcome;

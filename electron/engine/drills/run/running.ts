@@ -32,8 +32,9 @@ export interface Running {
   readonly doubts: Doubts;
 }
 
-export function drilledOf({ members, leader, cluster }: ClusterStatus): DrilledCluster {
-  return { clusterId: cluster.clusterId, nodes: members, leader: leader?.memberSlot ?? null };
+export function drilledOf({ members, leader, cluster, hosts }: ClusterStatus): DrilledCluster {
+  const nodes = members.map((member) => Object.assign({ labels: hosts.get(member.hostId)?.labels }, member));
+  return { clusterId: cluster.clusterId, nodes, leader: leader?.memberSlot ?? null };
 }
 
 /** Rejects when the signal aborts. */

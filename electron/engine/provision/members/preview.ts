@@ -39,7 +39,10 @@ export function previewOf(input: PreviewInput): MembersPreview {
   const placing = [...risksIn(survival, 'Afterwards'), ...emptySite(input.status.cluster.settings?.leaderSite, voters)];
   return {
     title: titleOf(input),
-    ...objections([...input.unfit, ...lateOptions(input), ...refusalsOf(input, quorums)], [...warningsOf(input, quorums), ...placing]),
+    ...objections(
+      [...input.unfit, ...lateOptions(input), ...refusalsOf(input, quorums)],
+      [...warningsOf(input, quorums), ...placing],
+    ),
     ...(survival.length > 0 && { survival }),
     runs: runsOf(input),
     quorums,

@@ -113,7 +113,10 @@ function alsoListening({ settings }: ClusterPlanInput, { view }: PlannedHost): s
 }
 
 function refusalsOfWhole(input: ClusterPlanInput): string[] {
-  const refusals = emptySite(input.settings?.leaderSite, input.hosts.map(({ view }) => view));
+  const refusals = emptySite(
+    input.settings?.leaderSite,
+    input.hosts.map(({ view }) => view),
+  );
   if (input.takenNames.includes(input.name))
     refusals.push(`A cluster named ${input.name} exists already; choose another name.`);
   for (const [first, second] of pairs(input.hosts)) {

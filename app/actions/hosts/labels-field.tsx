@@ -1,0 +1,16 @@
+import { readLabels } from '../../../electron/contract/labels.ts';
+import { TextField } from '../../ui/field.tsx';
+
+export function LabelsField({ text, onChange }: { text: string; onChange: (text: string) => void }) {
+  const labels = readLabels(text);
+  return (
+    <TextField
+      label="Labels"
+      placeholder="site=a rack=r1"
+      hint="Optional. Hosts with the same label can fail together."
+      problem={typeof labels === 'string' ? labels : null}
+      value={text}
+      onChange={(event) => onChange(event.target.value)}
+    />
+  );
+}

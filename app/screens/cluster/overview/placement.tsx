@@ -1,0 +1,31 @@
+import type { ClusterView } from '../../../../electron/contract/model.ts';
+import { waysOf } from '../../../actions/remedy-ways.ts';
+import { Button } from '../../../ui/button.tsx';
+import { FindingIcon } from '../../../ui/condition.tsx';
+
+/** Which racks and sites the cluster can lose, and whether its leader is in the preferred site. */
+export function Placement({ cluster }: { cluster: ClusterView }) {
+  const { survival = [], leaderSite } = cluster;
+  if (survival.length === 0 && leaderSite === undefined) return null;
+  return (
+    <ul data-testid="placement" className="name mt-2.5 grid gap-1.5 border-t border-line pt-2.5">
+      {survival.map(({ key, text, stopsWrites, unknown }) => (
+        <li key={key} className="grid grid-cols-[auto_1fr] items-start gap-2">
+          <FindingIcon level={stopsWrites.length > 0 ? 'warn' : unknown.length > 0 ? 'unknown' : 'ok'} />
+          {text}
+        </li>
+      ))}
+      {leaderSite && (
+        <li className="grid grid-cols-[auto_1fr] items-start gap-2">
+          <FindingIcon level={leaderSite.isThere === null ? 'unknown' : leaderSite.isThere ? 'ok' : 'warn'} />
+          {leaderSite.text}
+          {waysOf(leaderSite.remedies, cluster).map(({ label, run }) => (
+            <Button key={label} needsEngine size="sm" className="col-start-2 justify-self-start" onClick={run}>
+              {label}
+            </Button>
+          ))}
+        </li>
+      )}
+    </ul>
+  );
+}

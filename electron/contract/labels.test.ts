@@ -1,0 +1,26 @@
+import { expect, it } from 'vitest';
+import { changedLabels, labelOf, readLabels, showLabels } from './labels.ts';
+
+it('reads labels in any case, and shows the site first', () => {
+  const labels = readLabels(' Feed=A,rack=R1  site=dc-1.east ');
+  expect(typeof labels === 'string' ? labels : showLabels({ labels })).toEqual(['site=dc-1.east', 'rack=r1', 'feed=a']);
+});
+
+const nine = Array.from({ length: 9 }, (_, at) => `k${at}=v`).join();
+it.for([
+  'rack',
+  'rack=',
+  '=r1',
+  'rack=a=b',
+  'rack=r 1',
+  '__proto__=x',
+  'rack=a rack=b',
+  `rack=${'x'.repeat(33)}`,
+  nine,
+])('refuses %s', (text) => expect(readLabels(text)).toBeTypeOf('string'));
+
+it('changes only the labels that are named', () => {
+  expect(changedLabels({ rack: 'r1', site: 'a' }, { rack: null, feed: 'b' })).toEqual({ site: 'a', feed: 'b' });
+  expect(changedLabels({ rack: 'r1' }, { rack: null })).toBeUndefined();
+  expect(labelOf({ labels: {} }, 'constructor')).toBeUndefined();
+});
