@@ -17,6 +17,7 @@ import {
 } from '../../electron/contract/bundle.ts';
 import { MAX_DRILL_CHARACTERS, MAX_SEED, MAX_SIMULATED_NODES } from '../../electron/contract/drills.ts';
 import { keySchema } from '../../electron/contract/kv.ts';
+import { MOST_LABELS } from '../../electron/contract/labels.ts';
 import { folderSchema } from '../../electron/contract/model.ts';
 import { MAX_LEADER_CHANGES } from '../../electron/engine/drills/file/expectations.ts';
 import { MAX_VALUES } from '../../electron/engine/yaml/written.ts';
@@ -51,6 +52,7 @@ function rangeOf(setting: 'maxTxnOps' | 'maxRequestBytes' | 'maxConnections'): (
 
 it.for([
   ['names', 'a data folder', folderSchema.maxLength],
+  ['hosts', 'labels', MOST_LABELS],
   ['hosts', '`Include`', MAX_INCLUDE_DEPTH],
   ['inventories', 'hosts', MAX_HOSTS],
   ['inventories', 'all files', MAX_INVENTORY_BYTES],

@@ -66,7 +66,7 @@ export function describeFilePlan(plan: FilePlan): Lines {
   ];
 }
 
-function notesOf(plan: Pick<ClusterPlan, 'warnings' | 'refusals' | 'remedies'>): string[] {
+function notesOf(plan: Pick<ClusterPlan, 'warnings' | 'refusals' | 'remedies' | 'survival'>): string[] {
   return [
     ...[...survived(plan), ...plan.warnings].map((warning) => `note: ${warning}`),
     ...plan.refusals.map((refusal) => `refused: ${refusal}`),
