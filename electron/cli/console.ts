@@ -2,21 +2,25 @@
 import { join } from 'node:path';
 import { setFlagsFromString } from 'node:v8';
 import type { Engine } from '../engine/engine.ts';
-import { addressOfRunning, openEngineSocket } from '../serve/engine-socket.ts';
-import { type ConsoleServer, serveConsole } from '../serve/serve.ts';
+import { addressOfRunning, holdEngine } from '../serve/engine-socket.ts';
+import { joinOrOpen } from '../serve/join-or-open.ts';
+import { relayToEngine } from '../serve/relay.ts';
+import { type Admit, admitTo, type ConsoleServer, serveConsole } from '../serve/serve.ts';
+import { openEngineSocket } from '../serve/socket-server.ts';
 import { commandLine } from './again.ts';
 import { type GlobalOptions, note, noteNewFolder, printResult, UsageError } from './context.ts';
 import { openElectronWindow } from './electron-window.ts';
-import { distDir, openEngine } from './engine.ts';
+import { distDir, openEngine, shareUntilClosed } from './engine.ts';
 import { linesOf } from './lines.ts';
 import { openAppWindow } from './open-window.ts';
-import { interrupted } from './terminal.ts';
+import { loadResources } from './resources.ts';
+import { interrupted } from './signals.ts';
 
-/** An engine with the console's web server and the socket for the command line. */
-export interface RunningConsole {
-  readonly engine: Engine;
+interface RunningConsole {
   readonly server: ConsoleServer;
-  close(): Promise<void>;
+  /** Rejects if another program's engine has ended, and none can take its place. */
+  readonly failed: Promise<never>;
+  readonly close: () => Promise<void>;
 }
 
 /**
@@ -25,21 +29,77 @@ export interface RunningConsole {
  */
 const LITTLE_MEMORY = ['--min-semi-space-size=1', '--max-semi-space-size=1', '--heap-growing-percent=40'];
 
-export async function runConsole(stateDir: string, port: number, { isDemo = false } = {}): Promise<RunningConsole> {
-  for (const option of LITTLE_MEMORY) setFlagsFromString(option);
-  const engine = await openEngine(stateDir, { isDemo });
+function serveOn(port: number, stateDir: string, engine: Engine | Admit): Promise<ConsoleServer> {
   const command = commandLine(['serve', '--state', stateDir], []);
-  const server = await serveConsole({ engine, appDir: join(distDir, 'app'), port, command });
-  const socket = await openEngineSocket(engine, stateDir, server.newUrl);
-  return {
-    engine,
-    server,
-    close: async () => {
-      await server.close();
-      await socket.close();
-      await engine.close();
-    },
+  return serveConsole({ engine, appDir: join(distDir, 'app'), port, command });
+}
+
+function openLastingEngine(stateDir: string, { isDemo = false } = {}): Promise<Engine> {
+  for (const option of LITTLE_MEMORY) setFlagsFromString(option);
+  return openEngine(stateDir, { isDemo });
+}
+
+/** Its state folder is deleted at its end, so its engine stays for nobody. */
+export async function runDemoConsole(stateDir: string): Promise<Omit<RunningConsole, 'failed'> & { engine: Engine }> {
+  const engine = await openLastingEngine(stateDir, { isDemo: true });
+  const server = await serveOn(0, stateDir, engine);
+  const socket = await openEngineSocket(engine, stateDir, { newUrl: server.newUrl });
+  const close = async (): Promise<void> => {
+    await server.close();
+    await socket.close();
+    await engine.close();
   };
+  return { engine, server, close };
+}
+
+/** The engine behind a console: its own or another program's. */
+interface Backing {
+  readonly admit: Admit;
+  readonly close: () => void | Promise<void>;
+}
+
+/** `onEnd`: another program's engine has ended. */
+function backingOf(stateDir: string, newUrl: () => string | null, onEnd: () => void): Promise<Backing> {
+  return joinOrOpen<Backing>(
+    async () => {
+      const life = await holdEngine(stateDir, loadResources(distDir).nodeBundleVersion);
+      life?.on('close', onEnd);
+      return life && { admit: (browser) => relayToEngine(browser, stateDir), close: () => life.terminate() };
+    },
+    async () => {
+      const engine = await openLastingEngine(stateDir);
+      const socket = await openEngineSocket(engine, stateDir, { newUrl }).catch(async (error: unknown) => {
+        await engine.close();
+        throw error;
+      });
+      return { admit: admitTo(engine), close: shareUntilClosed(engine, socket, null) };
+    },
+  );
+}
+
+/** The web server keeps its address when it changes from another program's engine to its own. */
+async function runConsole(stateDir: string, port: number): Promise<RunningConsole> {
+  const { promise: failed, reject } = Promise.withResolvers<never>();
+  let backing: Backing | null = null;
+  let isClosed = false;
+  const server = await serveOn(port, stateDir, (browser) => (backing ? backing.admit(browser) : browser.terminate()));
+  const back = async (): Promise<void> => {
+    backing = null;
+    const onEnd = () => void (isClosed || (backed = back().catch(reject)));
+    backing = await backingOf(stateDir, () => (isClosed ? null : server.newUrl()), onEnd);
+  };
+  const close = async (): Promise<void> => {
+    isClosed = true;
+    await server.close();
+    await backed.catch(() => {});
+    await backing?.close();
+  };
+  let backed = back();
+  await backed.catch(async (error: unknown) => {
+    await close();
+    throw error;
+  });
+  return { server, failed, close };
 }
 
 const HOW_TO_OPEN = 'Open this address in a browser. It works only once. Ctrl-C stops the console, not the clusters.';
@@ -60,8 +120,7 @@ export async function serveUntilInterrupted({ stateDir, ...options }: ConsoleOpt
   }
   noteNewFolder(stateDir);
   const console = await runConsole(stateDir, port);
-  await showAddress(console.server, options);
-  await console.close();
+  await Promise.race([showAddress(console.server, options), console.failed]).finally(console.close);
 }
 
 /** Opens the console in Electron, else in a browser window, else prints its address. */
@@ -79,13 +138,12 @@ export async function openConsole({ stateDir, ...options }: ConsoleOptions): Pro
   const window = await openAppWindow(console.server.newUrl());
   if (window.opened) {
     note('The console is open. To stop it, close its window or press Ctrl-C. The clusters keep running.');
-    await Promise.race([window.closed, interrupted()]);
-    window.close();
-  } else {
-    note(window.reason);
-    await showAddress(console.server, options);
-  }
-  await console.close();
+  } else note(window.reason);
+  const ends = window.opened ? [window.closed, interrupted()] : [showAddress(console.server, options)];
+  await Promise.race([...ends, console.failed]).finally(async () => {
+    if (window.opened) window.close();
+    await console.close();
+  });
 }
 
 /** Shows a bundle until its window is closed or Ctrl-C is pressed. No engine runs, so no host can be reached. */

@@ -11,10 +11,12 @@ import { remedySchema } from '../contract/remedies.ts';
 import { failureOf } from '../engine/failures/failure.ts';
 import type { EngineClient } from '../serve/engine-socket.ts';
 import { again, asCalled, type OtherOptions } from './again.ts';
+import type { AnyEngine } from './engine.ts';
 import { withHints } from './hints.ts';
 import { type Lines, labelled } from './lines.ts';
 import { print, printJson } from './output.ts';
 import { answerPrompts } from './prompts.ts';
+import { wasInterrupted } from './signals.ts';
 import { isUnknownFolder } from './state-dir.ts';
 import { sudoPassword } from './sudo-password.ts';
 import { isAtTerminal } from './terminal.ts';
@@ -59,12 +61,9 @@ export class CommandFailure extends Error {
 /** Ctrl-C was pressed while an operation ran. The failure says in what state it is. */
 export class Interrupted extends CommandFailure {}
 
-/**
- * How Ctrl-C stops an operation, by engine client. A command's own engine is closed, which stops operations at a point
- * from which they can continue. null: the engine belongs to another process, where operations continue.
- */
-const stopping = new WeakMap<EngineClient, (() => Promise<void>) | null>();
-export const stopOf = (client: EngineClient): (() => Promise<void>) | null | undefined => stopping.get(client);
+/** How Ctrl-C stops an operation, by engine client. */
+const stopping = new WeakMap<EngineClient, AnyEngine['stop']>();
+export const stopOf = (client: EngineClient): AnyEngine['stop'] | undefined => stopping.get(client);
 
 const repeating = new WeakMap<EngineClient, OtherOptions>();
 
@@ -87,19 +86,19 @@ async function answering<T>(client: EngineClient, work: (client: EngineClient) =
 }
 
 /**
- * Runs `work` with the running engine of the state folder, or starts one for this command. `isShared`: other commands
- * may use that engine meanwhile, because this command runs for long.
+ * Runs `work` with the running engine of the state folder, or starts one that other commands may join. `isRepeatable`:
+ * the work changes nothing, so it begins again if the engine ends under it.
  */
 export async function withEngine<T>(
   stateDir: string,
   work: (client: EngineClient) => Promise<T>,
-  { isShared = false } = {},
+  { isRepeatable = false } = {},
 ): Promise<T> {
-  if (!isUnknownFolder(stateDir)) return await withEngineOf(stateDir, work, isShared);
+  if (!isUnknownFolder(stateDir)) return await withEngineOf(stateDir, work, isRepeatable);
   note(`The state folder ${stateDir} does not exist, so there are no hosts or clusters. It was not created.`);
   const empty = mkdtempSync(join(tmpdir(), 'synod-'));
   try {
-    return await withEngineOf(empty, work, isShared);
+    return await withEngineOf(empty, work, isRepeatable);
   } finally {
     rmSync(empty, { recursive: true, force: true });
   }
@@ -115,24 +114,29 @@ export function noteNewFolder(stateDir: string): void {
   if (isUnknownFolder(stateDir)) note(`Creating the state folder ${stateDir}. It has no hosts yet.`);
 }
 
+const MOST_ATTEMPTS = 3;
+
 async function withEngineOf<T>(
   stateDir: string,
   work: (client: EngineClient) => Promise<T>,
-  isShared: boolean,
+  isRepeatable: boolean,
 ): Promise<T> {
   // Imported late, so that commands without an engine start fast.
   const { joinOrOpenEngine } = await import('./engine.ts');
-  const { client, close, isOver } = await joinOrOpenEngine(stateDir, isShared);
-  let closed: Promise<void> | null = null;
-  const closeOnce = (): Promise<void> => (closed ??= Promise.resolve(close()));
-  stopping.set(client, isOver === undefined ? closeOnce : null);
-  try {
-    await provideSudoPassword(client);
-    return await answering(client, work);
-  } catch (error) {
-    throw isOver?.() === true ? consoleEnded(repeating.get(client) ?? {}) : error;
-  } finally {
-    await closeOnce();
+  for (let attempt = 1; ; attempt++) {
+    const { client, close, stop, isOver, isOfCommand } = await joinOrOpenEngine(stateDir, isAtTerminal());
+    stopping.set(client, stop);
+    try {
+      await provideSudoPassword(client);
+      return await answering(client, work);
+    } catch (error) {
+      if (!isOver()) throw error;
+      if (!isRepeatable || attempt === MOST_ATTEMPTS || wasInterrupted())
+        throw engineEnded(isOfCommand, repeating.get(client) ?? {});
+      note('The engine that this command shared has ended. Beginning again.');
+    } finally {
+      await close();
+    }
   }
 }
 
@@ -145,16 +149,18 @@ async function provideSudoPassword(client: EngineClient): Promise<void> {
 }
 
 /** Replaces the transport's error message. */
-function consoleEnded(options: OtherOptions): CommandFailure {
+function engineEnded(isOfCommand: boolean, options: OtherOptions): CommandFailure {
   return new CommandFailure({
     kind: 'consoleEnded',
-    message: 'The console that this command was using has stopped.',
+    message: isOfCommand
+      ? 'This command shared the engine of another command, whose process has ended.'
+      : 'The console that this command was using has stopped.',
     host: null,
     step: null,
     command: null,
     exitCode: null,
     stderr: null,
-    nextStep: `Run the command again. It does not need the console: ${again(options)}`,
+    nextStep: `Run the command again. It does not need the ${isOfCommand ? 'other one' : 'console'}: ${again(options)}`,
   });
 }
 

@@ -1,47 +1,113 @@
-/** Starts or joins an engine. The engine is most of the program, so a command that joins one does not load it. */
+/**
+ * Joins the state folder's engine, or opens one in this process that others may join. A command loads only the code for
+ * the one that it does.
+ */
+import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { createRouterClient } from '@orpc/server';
+import { type Caller, onBehalfOf } from '../engine/computer/caller.ts';
 import type { Engine } from '../engine/engine.ts';
 import { keyringOrMemory } from '../engine/hosts/keyring.ts';
-import { connectToEngine, type EngineClient, openEngineSocket } from '../serve/engine-socket.ts';
+import type { EngineClient } from '../serve/engine-socket.ts';
 import { joinOrOpen } from '../serve/join-or-open.ts';
-import { engineLog } from './log.ts';
+import { type EngineSocket, engineSocketPath, openEngineSocket } from '../serve/socket-server.ts';
+import { hasLauncher, hostEngine, whenRunning } from './launcher.ts';
 import { loadResources } from './resources.ts';
+import { catchSignals, wasSignalled } from './signals.ts';
 
 /** The `dist` folder. This file is bundled into dist/cli/. */
 export const distDir = fileURLToPath(new URL('..', import.meta.url));
 
 /** Starts an engine for this state folder. */
 export async function openEngine(stateDir: string, { isDemo = false } = {}): Promise<Engine> {
-  const { createEngine } = await import('../engine/engine.ts');
+  const [{ createEngine }, { engineLog }] = await Promise.all([import('../engine/engine.ts'), import('./log.ts')]);
   const secrets = await keyringOrMemory();
   const startedAs = ['synod', ...process.argv.slice(2)].join(' ');
   return createEngine({ stateDir, resources: loadResources(distDir), log: engineLog(), secrets, startedAs, isDemo });
 }
 
-export function localClient(engine: Engine): EngineClient {
-  return createRouterClient(engine.router, { context: {} });
+/** Like a process that is stopped, a suspended command makes no call and sees no answer. */
+export function localClient(engine: Engine, caller?: Caller): EngineClient {
+  return createRouterClient(engine.router, {
+    context: {},
+    interceptors: [
+      async ({ next }) => {
+        await whenRunning();
+        return (caller ? onBehalfOf(caller, async () => next()) : Promise.resolve(next())).finally(whenRunning);
+      },
+    ],
+  });
 }
 
-interface AnyEngine {
+export interface AnyEngine {
   readonly client: EngineClient;
   readonly close: () => void | Promise<void>;
-  /** Whether the engine of another process has stopped. Absent: the engine is our own. */
-  readonly isOver?: () => boolean;
+  /** Stops an operation at a point from which it can continue. null: it continues in a console. */
+  readonly stop: ((operationId: string) => Promise<unknown>) | null;
+  /** Whether the engine of another process has stopped. */
+  readonly isOver: () => boolean;
+  readonly isOfCommand: boolean;
 }
 
-/** Joins the running engine of the state folder, or starts one. `isShared`: other commands may join it. */
-export function joinOrOpenEngine(stateDir: string, isShared: boolean): Promise<AnyEngine> {
-  return joinOrOpen<AnyEngine>(
-    () => connectToEngine(stateDir),
-    async () => {
-      const engine = await openEngine(stateDir);
-      const socket = isShared ? await openEngineSocket(engine, stateDir) : null;
-      const close = async (): Promise<void> => {
-        await socket?.close();
-        await engine.close();
-      };
-      return { client: localClient(engine), close };
-    },
+/** `canAnswer`: a person is at the command's terminal. */
+export function joinOrOpenEngine(stateDir: string, canAnswer: boolean): Promise<AnyEngine> {
+  const caller = { isConsole: false, canAnswer, environment: process.env };
+  return joinOrOpen(
+    () => join(stateDir, caller),
+    () => open(stateDir, caller),
   );
+}
+
+async function join(stateDir: string, caller: Caller): Promise<AnyEngine | null> {
+  if (!existsSync(engineSocketPath(stateDir))) return null;
+  const { connectToEngine } = await import('../serve/engine-socket.ts');
+  const joined = await connectToEngine(stateDir, caller);
+  if (joined === null) return null;
+  return {
+    ...joined,
+    stop: joined.isOfCommand ? (operationId) => joined.client.operations.stop({ operationId }) : null,
+  };
+}
+
+async function open(stateDir: string, caller: Caller): Promise<AnyEngine> {
+  const engine = await openEngine(stateDir);
+  engine.callers.admit(caller);
+  // A folder that cannot hold a socket still serves one command after the other.
+  const socket = await openEngineSocket(engine, stateDir, { isOfCommand: true }).catch(() => null);
+  const close = shareUntilClosed(engine, socket, caller);
+  // Closing the engine also ends steps that wait for a silent host.
+  return { client: localClient(engine, caller), close, stop: close, isOver: () => false, isOfCommand: true };
+}
+
+/**
+ * Returns the function that ends this command's use of its own engine. That stops the command's operations, and waits
+ * for no guest. `caller`: null for a console.
+ */
+export function shareUntilClosed(
+  engine: Engine,
+  socket: EngineSocket | null,
+  caller: Caller | null,
+): () => Promise<void> {
+  const { callers } = engine;
+  let stopped: Promise<unknown> | undefined;
+  let closed: Promise<void> | undefined;
+  const hasGuests = () => socket?.hasGuests() === true;
+  const stopOwn = () => {
+    if (caller !== null) callers.dismiss(caller);
+    return (stopped ??= callers.stopOperationsOf(caller));
+  };
+  const closeAfter = async (waits: boolean): Promise<void> => {
+    if (waits) await stopOwn();
+    await (waits ? socket?.closeAfterGuests() : socket?.close());
+    await engine.close();
+    if (caller !== null) callers.dismiss(caller);
+    stopHosting();
+  };
+  const stopHosting = hostEngine({ hasGuests, leave: () => (closed ??= closeAfter(true)) });
+  catchSignals();
+  return async () => {
+    // Without a launcher this process is the command, so it must end when it is told to.
+    closed ??= closeAfter(hasGuests() && (hasLauncher() || !wasSignalled()));
+    await (stopped ?? closed);
+  };
 }

@@ -4,7 +4,8 @@ import { again, commandLine } from './again.ts';
 import { CommandFailure, Interrupted, note, stopOf } from './context.ts';
 import { hintsFor } from './hints.ts';
 import { clearLive, isTerminal, showLive } from './output.ts';
-import { interrupt, isAsking, wasInterrupted, onFirstInterrupt } from './terminal.ts';
+import { interrupt, onFirstInterrupt, wasInterrupted } from './signals.ts';
+import { isAsking } from './terminal.ts';
 
 /** How often progress is redrawn at a terminal. */
 const REDRAWN_MS = 500;
@@ -34,7 +35,8 @@ export async function follow(
         .join(', ') ?? '';
     if (!stop) return left.abort();
     note('Stopping at a point from which it can continue. Press Ctrl-C again to exit immediately.');
-    void stop();
+    // If the engine has gone, following the operation fails too, and says so.
+    stop(operationId).catch(() => {});
   };
   // Long-running commands handle Ctrl-C themselves.
   const stopListening = stop === undefined ? null : onFirstInterrupt(onInterrupt);

@@ -7,13 +7,14 @@
 import { spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { constants } from 'node:os';
 import { dirname, join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { installedPackage } from '../build/installed.js';
 import { isFresh } from '../build/sources.js';
+import { LAUNCHER_VARIABLE, LINE_FD, TOLD } from './launcher-line.js';
 
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 const ENDING = ['SIGINT', 'SIGTERM', 'SIGHUP'];
@@ -156,18 +157,55 @@ async function prepare({ build: wantsBuild }) {
   });
 }
 
-/** @param {string[]} command a script with its arguments */
-function handOver(command) {
+/**
+ * @param {string[]} script with its arguments
+ * @param {import('node:child_process').SpawnOptions} options
+ */
+function handOver(script, options = {}, passCtrlC = (child) => child.kill('SIGINT')) {
   const node = runtime();
   // Keeps compiled code for the next start, which is then a third faster.
-  const env = { NODE_COMPILE_CACHE: join(root, 'node_modules/.cache/compiled'), ...process.env };
-  const child = spawn(node, ['--disable-warning=ExperimentalWarning', ...command], { stdio: 'inherit', env });
+  const env = { NODE_COMPILE_CACHE: join(root, 'node_modules/.cache/compiled'), ...process.env, ...options.env };
+  const child = spawn(node, ['--disable-warning=ExperimentalWarning', ...script], {
+    stdio: 'inherit',
+    ...options,
+    env,
+  });
+  for (const signal of ['SIGTERM', 'SIGHUP']) process.on(signal, () => child.kill(signal));
   // The terminal sends Ctrl-C to the child too, so it is not passed on. This process waits for the child.
-  for (const signal of ENDING) {
-    process.on(signal, () => (signal === 'SIGINT' && process.stdin.isTTY ? undefined : child.kill(signal)));
-  }
+  process.on('SIGINT', () => (process.stdin.isTTY && !options.detached ? undefined : passCtrlC(child)));
   child.on('exit', (code, signal) => process.exit(code ?? 128 + (constants.signals[signal] ?? 0)));
   child.on('error', (error) => fail(`cannot start ${node}: ${error.message}`));
+  return child;
+}
+
+/**
+ * The command's process may hold an engine that other commands use, so it can outlive this one: see launcher.ts. Without
+ * a terminal it gets its own process group, which a job runner's SIGKILL does not reach.
+ */
+function handOverCommand(words) {
+  const script = [...SEMI_SPACES, join(root, 'dist/cli/synod.js'), ...words];
+  if (process.platform === 'win32') return void handOver(script);
+  const detached = !hasTerminal();
+  const options = { stdio: [0, 1, 2, 'pipe'], detached, env: { [LAUNCHER_VARIABLE]: detached ? 'own' : 'shared' } };
+  const line = handOver(script, options, () => line.write(TOLD.interrupted)).stdio[LINE_FD];
+  line.on('error', () => {});
+  line.on('data', (exitCode) => process.exit(Number(exitCode)));
+  process.once('SIGTSTP', function suspend() {
+    line.write(TOLD.suspended);
+    // There is no listener now, so this returns when the shell continues the job.
+    process.kill(process.pid, 'SIGTSTP');
+    line.write(TOLD.continued);
+    process.once('SIGTSTP', suspend);
+  });
+}
+
+function hasTerminal() {
+  try {
+    closeSync(openSync('/dev/tty', 'r'));
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 // For npm scripts: `--prepare-only` installs and builds, `--run SCRIPT` installs and runs a script of this tree. Everything
@@ -188,5 +226,5 @@ async function start() {
   if (first === '--run') handOver(rest);
   else if (first === 'completion' && args.length === 2 && existsSync(completion))
     process.stdout.write(readFileSync(completion));
-  else if (first !== '--prepare-only') handOver([...SEMI_SPACES, join(root, 'dist/cli/synod.js'), ...args]);
+  else if (first !== '--prepare-only') handOverCommand(args);
 }

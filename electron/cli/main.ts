@@ -11,10 +11,11 @@ import {
   planExitCodes,
   UsageError,
 } from './context.ts';
+import { connectToLauncher, endForOthers, whenRunning } from './launcher.ts';
 import { linesOf } from './lines.ts';
-import { outliveOutput, outputGone, print, printJson } from './output.ts';
+import { flushOutput, outliveOutput, outputGone, print, printJson } from './output.ts';
 import { createProgram } from './program.ts';
-import { endAsInterrupted, wasInterrupted } from './terminal.ts';
+import { endAsInterrupted, launcherGotCtrlC, wasInterrupted } from './signals.ts';
 import { parserError, withWholeCommand } from './wrong-use.ts';
 
 /** Set by the build from package.json. */
@@ -34,6 +35,7 @@ for (const one of program.commands)
     isPlan = parent.name() === 'cluster' && ['plan', 'apply'].includes(word.name());
   });
 outliveOutput();
+connectToLauncher(launcherGotCtrlC);
 
 try {
   await program.parseAsync(process.argv);
@@ -41,7 +43,10 @@ try {
   process.exitCode = report(error);
 }
 if (helpText !== '') printJson({ ok: true, text: helpText.trimEnd() });
+await whenRunning();
+await flushOutput();
 if (wasInterrupted()) endAsInterrupted();
+else endForOthers(Number(process.exitCode ?? 0));
 
 /** If the command line cannot be parsed, no options are set, so the arguments are searched. */
 function isJson(): boolean {

@@ -3,6 +3,7 @@
  * passes through `lines.ts`.
  */
 import { once } from 'node:events';
+import { Socket } from 'node:net';
 import { type Lines, linesOf, printableJson, rendered } from './lines.ts';
 
 const HOME = '\x1b[H';
@@ -11,6 +12,9 @@ const CLEAR_BELOW = '\x1b[J';
 
 type Stream = 'stdout' | 'stderr';
 
+let isHeld = false;
+let isReleased = false;
+
 export const isTerminal = (stream: Stream): boolean => process[stream].isTTY;
 export const stdoutColumns = (): number => (process.stdout.isTTY ? process.stdout.columns : Number.POSITIVE_INFINITY);
 
@@ -18,7 +22,7 @@ const joined = (lines: readonly string[], end = '\n'): string => lines.map((line
 
 export function print(lines: Lines, stream: Stream = 'stdout'): void {
   clearLive();
-  process[stream].write(joined(rendered(lines)));
+  if (!isReleased) process[stream].write(joined(rendered(lines)));
 }
 
 export function printJson(value: unknown): void {
@@ -27,13 +31,14 @@ export function printJson(value: unknown): void {
 
 /** Data for a file or a program, which gets its exact bytes. A terminal gets it as text. */
 export async function printData(data: string | Buffer): Promise<void> {
+  if (isReleased) return;
   if (isTerminal('stdout')) print(linesOf(data.toString()));
   else if (!process.stdout.write(data)) await once(process.stdout, 'drain');
 }
 
 /** Replaces all that the terminal shows. */
 export function printScreen(lines: Lines): void {
-  process.stdout.write(HOME + joined(rendered(lines), `${CLEAR_LINE}\n`) + CLEAR_BELOW);
+  if (!isHeld) process.stdout.write(HOME + joined(rendered(lines), `${CLEAR_LINE}\n`) + CLEAR_BELOW);
 }
 
 /** Lines of progress at the bottom of the terminal. */
@@ -46,12 +51,37 @@ export function clearLive(): void {
 
 /** Replaces the lines of progress. Each one is cut to the width of the terminal, so that it never wraps. */
 export function showLive(lines: readonly string[]): void {
+  if (isHeld) return;
   // Some terminals report 0.
   const columns = process.stderr.columns || 80;
   const seen = rendered(lines.slice(0, (process.stderr.rows || 24) - 2));
   clearLive();
   process.stderr.write(joined(seen.map((line) => line.slice(0, columns - 1))));
   liveLines = seen.length;
+}
+
+/** While the command is suspended, the terminal is the shell's. Output waits, and progress is not drawn. */
+export function holdOutput(holds: boolean): void {
+  isHeld = holds;
+  liveLines = 0;
+  for (const stream of [process.stdout, process.stderr]) {
+    if (holds) stream.cork();
+    else stream.uncork();
+  }
+}
+
+/** Resolves when the readers of pipes have taken everything, or have gone. */
+export async function flushOutput(): Promise<void> {
+  const waiting = [process.stdout, process.stderr].filter(({ writableLength }) => writableLength > 0);
+  await Promise.all(waiting.map((stream) => new Promise((resolve) => stream.write('', resolve))));
+}
+
+/** Gives up the standard streams. Node has no public way to do that, and keeps copies of a terminal's descriptors. */
+export function releaseOutput(): void {
+  isReleased = true;
+  if (process.stdin instanceof Socket) process.stdin.destroy();
+  for (const stream of [process.stdout, process.stderr])
+    (Reflect.get(stream, '_handle') as { close(): void } | null | undefined)?.close();
 }
 
 const gone = new AbortController();

@@ -5,9 +5,12 @@
 import { openSync, readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { Writable } from 'node:stream';
+import { setTimeout as pause } from 'node:timers/promises';
 import { WriteStream } from 'node:tty';
+import { commandEnded, isHosting, whenRunning } from './launcher.ts';
 import { type Lines, rendered } from './lines.ts';
 import { clearLive } from './output.ts';
+import { endAsInterrupted, interrupt, onFirstInterrupt, wasInterrupted } from './signals.ts';
 
 export interface Question {
   /** The answer is typed after the last line. */
@@ -20,15 +23,16 @@ export interface Question {
 
 /** After Ctrl-C at a question, the command has this long to undo what it has started. */
 const UNWIND_MS = 3000;
+const FOREGROUND_POLL_MS = 100;
 
 /** Only one question is asked at a time. Others wait. */
 let lastTurn: Promise<unknown> = Promise.resolve();
-let isInterrupted = false;
 let asking = false;
 
 /** Whether a person can see and answer questions. */
 export function isAtTerminal(): boolean {
-  return process.stdin.isTTY && screen() !== null;
+  // Despite its type, `isTTY` is undefined for other streams.
+  return process.stdin.isTTY ? screen() !== null : false;
 }
 
 /** The stream for questions. null: there is no terminal. */
@@ -41,7 +45,9 @@ let terminal: WriteStream | null | undefined;
 
 function openTerminal(): WriteStream | null {
   try {
-    return new WriteStream(openSync('/dev/tty', 'w'));
+    const opened = new WriteStream(openSync('/dev/tty', 'w')).on('error', () => {});
+    commandEnded.addEventListener('abort', () => opened.destroy());
+    return opened;
   } catch {
     return null;
   }
@@ -53,11 +59,31 @@ function openTerminal(): WriteStream | null {
  * from the terminal.
  */
 function wasTyped(): boolean {
-  if (process.platform !== 'linux') return false;
+  const now = job();
+  if (now === null) return false;
+  const { parent, group, foreground } = now;
+  return group === foreground && (group === process.pid || group === parent);
+}
+
+/** null: this system does not tell. `foreground`: -1 without a terminal. */
+function job(): Record<'parent' | 'group' | 'foreground', number> | null {
+  if (process.platform !== 'linux') return null;
   // Fields after the name (proc_pid_stat(5)): state, parent, group, session, terminal, foreground group.
   const stat = readFileSync('/proc/self/stat', 'utf8');
   const [, parent, group, , , foreground] = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-  return group === foreground && (group === String(process.pid) || group === parent);
+  return { parent: Number(parent), group: Number(group), foreground: Number(foreground) };
+}
+
+/** The system stops a background job that asks. That would stop the engine too, so only the launcher is stopped. */
+async function inForeground(): Promise<void> {
+  await whenRunning();
+  while (isHosting()) {
+    const now = job();
+    if (now === null || now.group === now.foreground || now.foreground < 0) return;
+    process.kill(now.parent, 'SIGTSTP');
+    await pause(FOREGROUND_POLL_MS);
+    await whenRunning();
+  }
 }
 
 /** Prints lines that belong to a question. */
@@ -65,15 +91,6 @@ export function tell(lines: Lines): void {
   // Otherwise the question, which clears the progress lines above it, would erase these lines.
   clearLive();
   for (const line of rendered(lines)) screen()?.write(`${line}\n`);
-}
-
-/** Whether Ctrl-C was pressed at a question or during an operation. Then no more questions are asked. */
-export function wasInterrupted(): boolean {
-  return isInterrupted;
-}
-
-export function interrupt(): void {
-  isInterrupted = true;
 }
 
 /** Whether a question is open. */
@@ -91,24 +108,38 @@ export async function inTurn<T>(ask: () => Promise<T>): Promise<T> {
 /** null: no answer (Ctrl-D, Ctrl-C, no terminal, or `signal` aborted). Call it within `inTurn`. */
 export async function ask({ text, echo, signal }: Question): Promise<string | null> {
   const output = isAtTerminal() ? screen() : null;
-  if (output === null || isInterrupted || signal?.aborted === true) return null;
+  if (output !== null) await inForeground();
+  if (output === null || wasInterrupted() || signal?.aborted === true) return null;
   // readline echoes typed text to its output, so a secret gets an output that discards everything.
   const nowhere = new Writable({ write: (_chunk, _encoding, done) => done() });
   // Created before the question is shown, because it also turns off the terminal's own echo.
   const reader = createInterface({ input: process.stdin, output: echo ? output : nowhere, terminal: true });
-  const stop = (): void => reader.close();
+  let isOpen = true;
+  // Closing fails at a terminal that has gone, and that error comes back here.
+  const stop = (): void => {
+    if (!isOpen) return;
+    isOpen = false;
+    reader.close();
+  };
   const lines = rendered(text);
   const lastLine = lines.pop() ?? '';
   tell(lines);
   if (!echo) output.write(lastLine);
   asking = true;
+  const onInterrupt = (): void => {
+    interrupt();
+    setTimeout(endAsInterrupted, UNWIND_MS).unref();
+    stop();
+  };
+  // A signal must not leave the terminal without its echo.
+  const stopListening = onFirstInterrupt(onInterrupt);
+  commandEnded.addEventListener('abort', stop, { once: true });
+  // Reading from a terminal that was closed fails.
+  process.stdin.on('error', stop);
+  reader.on('error', stop);
   const answer = await new Promise<string | null>((resolve) => {
     reader.once('close', () => resolve(null));
-    reader.once('SIGINT', () => {
-      isInterrupted = true;
-      setTimeout(endAsInterrupted, UNWIND_MS).unref();
-      stop();
-    });
+    reader.once('SIGINT', onInterrupt);
     // Without a listener, Ctrl-Z would stop only this process, but not the launcher that the shell waits for.
     reader.on('SIGTSTP', () => {});
     signal?.addEventListener('abort', stop, { once: true });
@@ -116,7 +147,11 @@ export async function ask({ text, echo, signal }: Question): Promise<string | nu
   });
   asking = false;
   signal?.removeEventListener('abort', stop);
-  reader.close();
+  commandEnded.removeEventListener('abort', stop);
+  stopListening();
+  stop();
+  process.stdin.off('error', stop);
+  await whenRunning();
   if (!echo || answer === null) output.write('\n');
   return answer;
 }
@@ -138,33 +173,4 @@ export async function confirmName(what: string, name: string): Promise<boolean> 
   const typed = answer?.trim() ?? '';
   if (typed !== '' && typed !== name) tell(`That is not "${name}".`);
   return typed === name;
-}
-
-/** Ends this process by a signal, so that shells and scripts see that it was interrupted. */
-export function endAsInterrupted(): void {
-  process.kill(process.pid, 'SIGINT');
-}
-
-/** One key press can arrive twice: from the terminal, and passed on by the launcher or by npm. */
-const SAME_PRESS_MS = 300;
-
-/** Calls `handle` at the first Ctrl-C. A later one ends the process. Returns a function that stops listening. */
-export function onFirstInterrupt(handle: () => void): () => void {
-  let isPressed = false;
-  const stop = () => void process.off('SIGINT', listener);
-  const listener = () => {
-    if (isPressed) return;
-    isPressed = true;
-    setTimeout(stop, SAME_PRESS_MS).unref();
-    handle();
-  };
-  process.on('SIGINT', listener);
-  return stop;
-}
-
-/** Resolves with the first signal to stop (SIGINT, SIGTERM, SIGHUP). */
-export function interrupted(): Promise<NodeJS.Signals> {
-  return new Promise((resolve) => {
-    for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => resolve(signal));
-  });
 }

@@ -3,7 +3,7 @@ export const topics: Readonly<Record<string, string>> = {
   'exit-codes': `0   done
 1   failed, or a check failed
 2   wrong use; nothing was changed
-130 interrupted with Ctrl-C
+130 interrupted with Ctrl-C; 143 by SIGTERM, 129 by SIGHUP
 
 Some commands have more exit codes. Their --help lists all of them:
   cluster plan, cluster apply     2 changes are pending, 3 refused, 64 wrong use

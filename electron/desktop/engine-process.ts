@@ -1,6 +1,6 @@
 /**
  * The desktop application's engine, in Electron's utility process. It opens an engine for the state folder, or joins
- * the one that already uses it (`synod serve`, `synod demo`). Each page load gets a MessagePort to it.
+ * the one that already uses it (a command, `synod serve`). Each page load gets a MessagePort to it.
  */
 import type { MessagePortMain } from 'electron';
 import { loadResources } from '../cli/resources.ts';

@@ -1,13 +1,12 @@
 /** Connects windows to another program's engine over its unix socket, and relays messages without parsing them. */
 import type { MessagePortMain } from 'electron';
 import type { WebSocket } from 'ws';
-import { FailureError } from '../engine/failures/failure.ts';
-import { connectToEngine, dialEngine } from '../serve/engine-socket.ts';
+import { dialEngine, holdEngine } from '../serve/engine-socket.ts';
 import type { ServedEngine } from './served-engine.ts';
 
 interface Joining {
   readonly stateDir: string;
-  /** Version of this window. The engine must have the same, or its calls would not match. */
+  /** Version of this window. */
   readonly version: string;
   /** Called when the engine or a window's connection to it is lost. */
   readonly onEnd: () => void;
@@ -18,9 +17,7 @@ interface Joining {
  * another version.
  */
 export async function joinEngine({ stateDir, version, onEnd }: Joining): Promise<ServedEngine | null> {
-  if (!(await isThere(stateDir, version))) return null;
-  // This connection stays open to notice when the engine ends.
-  const life = await dialEngine(stateDir);
+  const life = await holdEngine(stateDir, version);
   if (life === null) return null;
   life.on('close', onEnd);
   return {
@@ -31,18 +28,6 @@ export async function joinEngine({ stateDir, version, onEnd }: Joining): Promise
       life.close();
     },
   };
-}
-
-async function isThere(stateDir: string, version: string): Promise<boolean> {
-  const engine = await connectToEngine(stateDir);
-  if (engine === null) return false;
-  const about = await engine.client.console.about().finally(engine.close);
-  if (about.engineVersion === version) return true;
-  throw new FailureError({
-    kind: 'engineOfOtherVersion',
-    message: `Another version of Synod uses ${stateDir}: ${about.engineVersion}, started as "${about.startedAs}".`,
-    nextStep: 'Stop that program and try again. The clusters keep running.',
-  });
 }
 
 async function connect(port: MessagePortMain, { stateDir, onEnd }: Pick<Joining, 'stateDir' | 'onEnd'>): Promise<void> {

@@ -3,7 +3,7 @@ import { RPCHandler } from '@orpc/server/message-port';
 import { engineLog } from '../cli/log.ts';
 import { createEngine, type EngineResources } from '../engine/engine.ts';
 import type { SecretStore } from '../engine/hosts/secrets.ts';
-import { openEngineSocket } from '../serve/engine-socket.ts';
+import { openEngineSocket } from '../serve/socket-server.ts';
 import type { ServedEngine } from './served-engine.ts';
 
 export async function openOwnEngine(options: {

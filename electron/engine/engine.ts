@@ -20,6 +20,7 @@ import { auditHandlers } from './audit/audit-calls.ts';
 import { backupHandlers } from './backup/backup-calls.ts';
 import { Backups } from './backup/backups.ts';
 import { bundleHandlers } from './bundles/bundle-calls.ts';
+import { Callers } from './callers.ts';
 import { causeHandlers } from './causes/cause-calls.ts';
 import { Causes } from './causes/causes.ts';
 import { CertificateDates } from './certificates/certificate-dates.ts';
@@ -111,6 +112,7 @@ export interface EngineOptions {
 export interface Engine {
   /** Implements the whole contract. Pass it to an oRPC handler. */
   readonly router: EngineRouter;
+  readonly callers: Callers;
   /** Stops running operations and closes all connections. Nodes keep running. */
   close(): Promise<void>;
 }
@@ -292,6 +294,7 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
   const stopHolding = holdLeaders({ operations, nodes });
   return {
     router,
+    callers: new Callers({ operations, prompts, fleet }),
     close: async () => {
       // This aborts running operations. Some wait for calls on connections, which end when those are closed below.
       const ended = operations.close();

@@ -116,6 +116,17 @@ export class LiveFleet {
     if (isReachable && agents.stateOf(hostId)?.kind === 'lost') this.#attach(hostId);
   }
 
+  /** Starts again on hosts that have refused the login or sudo, so that their state is unknown until they answer. */
+  logInAgain(): void {
+    const { store, hosts, agents } = this.#options;
+    for (const { hostId } of store.listHosts()) {
+      if (agents.stateOf(hostId)?.kind !== 'lost') continue;
+      if (!hosts.forgetRefusal(hostId) && this.#silenceOf(hostId)?.kind !== 'sudoPasswordNeeded') continue;
+      void agents.detach(hostId);
+      this.#attach(hostId);
+    }
+  }
+
   #attach(hostId: string): void {
     const { store, agents } = this.#options;
     const clusters = store.listMembersOnHost(hostId).flatMap((member) => store.getCluster(member.clusterId) ?? []);

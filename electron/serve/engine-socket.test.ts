@@ -3,7 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import type { Engine } from '../engine/engine.ts';
-import { dialEngine, openEngineSocket } from './engine-socket.ts';
+import { dialEngine } from './engine-socket.ts';
+import { openEngineSocket } from './socket-server.ts';
 
 it.each(['Application Support', `"it's"`, 'zoë', 'a:b', 'a#b?c'])(
   'reaches the engine of a state folder named %s',

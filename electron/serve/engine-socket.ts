@@ -1,10 +1,6 @@
-/**
- * The engine's unix socket, through which the command line uses a running engine. Only the owner of the state folder
- * (mode 0700) can open it.
- */
-
+/** Connects to the unix socket of a running engine. */
 import { once } from 'node:events';
-import { chmodSync, existsSync, unlinkSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
 import { connect } from 'node:net';
 import { join } from 'node:path';
@@ -12,76 +8,30 @@ import { text } from 'node:stream/consumers';
 import { createORPCClient } from '@orpc/client';
 import { RPCLink } from '@orpc/client/websocket';
 import type { ContractRouterClient } from '@orpc/contract';
-import { RPCHandler } from '@orpc/server/ws';
-import { WebSocket, WebSocketServer } from 'ws';
+import { WebSocket } from 'ws';
 import type { Contract } from '../contract/contract.ts';
-import type { Engine } from '../engine/engine.ts';
+import type { Caller } from '../engine/computer/caller.ts';
 import { FailureError } from '../engine/failures/failure.ts';
-import { admitClient, MAX_MESSAGE_BYTES } from './rpc-client.ts';
+import { ADDRESS_PATH, INTRODUCES, OPENED_BY } from './socket-protocol.ts';
+import { engineSocketPath } from './socket-server.ts';
 
 // An import of this module would also load Node's `fetch`, which takes a tenth of a command's start.
-const { createServer, get } = process.getBuiltinModule('node:http');
+const { get } = process.getBuiltinModule('node:http');
 
-const HANDSHAKE_TIMEOUT_MS = 5000;
+const CONSOLE_PATIENCE_MS = 5000;
+/** Many commands that start together keep the computer busy, and nobody may be there to try again. */
+const COMMAND_PATIENCE_MS = 30_000;
+/** A killed engine left the socket behind, or the engine is closing it. */
+const NOBODY_THERE: ReadonlySet<string | undefined> = new Set(['ECONNREFUSED', 'ENOENT', 'ECONNRESET', 'EPIPE']);
 
 export type EngineClient = ContractRouterClient<Contract>;
 
-export const engineSocketPath = (stateDir: string): string => join(stateDir, 'engine.sock');
-
-/** HTTP path on the socket that returns a new address of the console. */
-const ADDRESS_PATH = '/console-address';
-
-/**
- * The caller holds the state folder's lock, so an existing socket file is stale and is replaced. `newUrl` returns a new
- * address of the console for a browser. null: there is no such console.
- */
-export async function openEngineSocket(
-  engine: Engine,
-  stateDir: string,
-  newUrl: (() => string) | null = null,
-): Promise<{ close: () => Promise<void> }> {
-  const path = engineSocketPath(stateDir);
-  refuseLongPath(path);
-  if (existsSync(path)) unlinkSync(path);
-  const server = createServer((request, response) => {
-    if (newUrl !== null && request.url === ADDRESS_PATH) response.end(newUrl());
-    else response.writeHead(404).end();
-  });
-  const sockets = new WebSocketServer({ server, maxPayload: MAX_MESSAGE_BYTES });
-  const rpc = new RPCHandler(engine.router);
-  sockets.on('connection', (socket) => admitClient(socket, rpc));
-  server.on('upgrade', (_request, socket) => socket.on('error', () => socket.destroy()));
-  await new Promise<void>((resolve, reject) => {
-    server.once('error', reject);
-    server.listen(path, resolve);
-  });
-  chmodSync(path, 0o600);
-  return {
-    close: async () => {
-      for (const socket of sockets.clients) socket.terminate();
-      server.closeAllConnections();
-      await new Promise<void>((resolve) => server.close(() => resolve()));
-    },
-  };
-}
-
-/** Longest path of a socket in bytes (unix(7), without the final zero). */
-const LONGEST_SOCKET_PATH = process.platform === 'darwin' ? 103 : 107;
-
-function refuseLongPath(path: string): void {
-  const tooMany = Buffer.byteLength(path) - LONGEST_SOCKET_PATH;
-  if (tooMany <= 0 || process.platform === 'win32') return;
-  throw new FailureError({
-    kind: 'stateFolderUnusable',
-    message: `The state folder's path is too long for a socket in it: ${path}`,
-    nextStep: `Choose a state folder whose path is at least ${tooMany} bytes shorter.`,
-  });
-}
+const consoleCaller = (canAnswer: boolean): Caller => ({ isConsole: true, canAnswer, environment: process.env });
 
 /** Returns a new address of the console that uses this state folder, or null when there is none. */
 export async function addressOfRunning(stateDir: string): Promise<string | null> {
   const socketPath = engineSocketPath(stateDir);
-  const asked = get({ socketPath, path: ADDRESS_PATH, timeout: HANDSHAKE_TIMEOUT_MS, agent: false });
+  const asked = get({ socketPath, path: ADDRESS_PATH, timeout: CONSOLE_PATIENCE_MS, agent: false });
   asked.on('timeout', () => asked.destroy());
   try {
     const [answer] = (await once(asked, 'response')) as [IncomingMessage];
@@ -97,39 +47,74 @@ export interface JoinedEngine {
   readonly close: () => void;
   /** The connection is closed, so calls fail with errors of the transport. */
   readonly isOver: () => boolean;
+  /** A command has opened the engine, not a console. */
+  readonly isOfCommand: boolean;
 }
 
 /**
  * Connects to the engine that uses this state folder. Returns null when none runs. Throws FailureError when it does not
  * answer.
  */
-export async function connectToEngine(stateDir: string): Promise<JoinedEngine | null> {
-  const socket = await dialEngine(stateDir);
-  if (socket === null) return null;
+export async function connectToEngine(stateDir: string, caller = consoleCaller(false)): Promise<JoinedEngine | null> {
+  const dialed = await dial(stateDir, caller);
+  if (dialed === null) return null;
+  const { socket, isOfCommand } = dialed;
   const link = new RPCLink({ websocket: socket as unknown as globalThis.WebSocket });
   return {
     client: createORPCClient(link),
     close: () => socket.close(),
     isOver: () => socket.readyState !== socket.OPEN,
+    isOfCommand,
   };
 }
 
-/** Like `connectToEngine`, but returns the open WebSocket. */
+/** Like `connectToEngine`, but returns the open WebSocket, for a page of the console. */
 export async function dialEngine(stateDir: string): Promise<WebSocket | null> {
+  return (await dial(stateDir, consoleCaller(true)))?.socket ?? null;
+}
+
+/**
+ * A connection that stays open while a console uses another program's engine: it keeps the engine running, and tells
+ * when it ends. `version`: the engine must have the console's, or its calls would not match. Throws FailureError.
+ */
+export async function holdEngine(stateDir: string, version: string): Promise<WebSocket | null> {
+  const engine = await connectToEngine(stateDir);
+  if (engine === null) return null;
+  try {
+    const about = await engine.client.console.about();
+    if (about.engineVersion === version) return (await dial(stateDir, consoleCaller(false)))?.socket ?? null;
+    throw new FailureError({
+      kind: 'engineOfOtherVersion',
+      message: `Another version of Synod uses ${stateDir}: ${about.engineVersion}, started as "${about.startedAs}".`,
+      nextStep: 'Stop that program and try again. The clusters keep running.',
+    });
+  } finally {
+    engine.close();
+  }
+}
+
+async function dial(stateDir: string, caller: Caller): Promise<{ socket: WebSocket; isOfCommand: boolean } | null> {
   const path = engineSocketPath(stateDir);
   if (!existsSync(path)) return null;
+  const timeout = caller.isConsole ? CONSOLE_PATIENCE_MS : COMMAND_PATIENCE_MS;
   // The path is not put into the URL, which would change spaces and other characters in it.
   const socket = new WebSocket('ws://localhost/rpc', {
-    createConnection: () => connect({ path, timeout: HANDSHAKE_TIMEOUT_MS }),
-    handshakeTimeout: HANDSHAKE_TIMEOUT_MS,
+    createConnection: () => connect({ path, timeout }),
+    handshakeTimeout: timeout,
+    headers: { [INTRODUCES]: 'yes' },
   });
+  const upgraded = Promise.withResolvers<IncomingMessage>();
+  socket.once('upgrade', upgraded.resolve);
   const failed = await new Promise<NodeJS.ErrnoException | null>((resolve) => {
     socket.once('open', () => resolve(null));
-    socket.once('error', resolve);
+    socket.on('error', resolve);
   });
-  if (failed === null) return socket;
-  // Nobody listens: a killed engine left the socket behind.
-  if (failed.code === 'ECONNREFUSED' || failed.code === 'ENOENT') return null;
+  if (failed === null) {
+    const openedBy = (await upgraded.promise).headers[OPENED_BY];
+    if (openedBy !== undefined) socket.send(JSON.stringify(caller));
+    return { socket, isOfCommand: openedBy === 'command' };
+  }
+  if (NOBODY_THERE.has(failed.code)) return null;
   throw new FailureError(
     {
       kind: 'engineSilent',

@@ -6,8 +6,8 @@ const TURN_WITHIN_MS = 30_000;
 const TURN_POLL_MS = 100;
 
 /**
- * `join` returns null when there is no engine to join. The engine of a single command cannot be joined but ends soon,
- * so this waits for it.
+ * `join` returns null when there is no engine to join. This waits for one that holds the folder but cannot be joined: it
+ * is starting or closing, or belongs to a command of an earlier release.
  */
 export async function joinOrOpen<T>(join: () => Promise<T | null>, open: () => Promise<T>): Promise<T> {
   const untilMs = performance.now() + TURN_WITHIN_MS;

@@ -9,7 +9,7 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import { RPCHandler } from '@orpc/server/ws';
-import { WebSocketServer } from 'ws';
+import { type WebSocket, WebSocketServer } from 'ws';
 import { BUNDLE_PAGE, BUNDLE_PATH } from '../contract/bundle.ts';
 import { contentSecurityPolicy } from '../contract/content-policy.ts';
 import type { Engine } from '../engine/engine.ts';
@@ -24,9 +24,16 @@ export interface ConsoleServer {
   readonly close: () => Promise<void>;
 }
 
+export type Admit = (browser: WebSocket) => void;
+
+export function admitTo({ router }: Engine): Admit {
+  const rpc = new RPCHandler(router);
+  return (browser) => admitClient(browser, rpc);
+}
+
 export interface ConsoleOptions {
-  /** null: the server only shows `bundle`. */
-  readonly engine: Engine | null;
+  /** An engine, or a function that connects a browser to one. null: the server only shows `bundle`. */
+  readonly engine: Engine | Admit | null;
   readonly bundle?: Uint8Array;
   /** Folder of the built renderer. */
   readonly appDir: string;
@@ -52,16 +59,23 @@ export async function serveConsole(options: ConsoleOptions): Promise<ConsoleServ
   });
 
   const sockets = new WebSocketServer({ noServer: true, maxPayload: MAX_MESSAGE_BYTES });
-  const rpc = options.engine && new RPCHandler(options.engine.router);
+  const { engine } = options;
+  const admit = engine === null || typeof engine === 'function' ? engine : admitTo(engine);
   server.on('upgrade', (request, socket, head) => {
     // Node.js removes its own error listener before an upgrade. Without one a connection reset would end the process.
     socket.on('error', () => socket.destroy());
     const path = URL.parse(request.url ?? '/', origin)?.pathname;
-    if (!rpc || path !== '/rpc' || !isOurs(request) || request.headers.origin !== origin || !sessions.admits(request)) {
+    if (
+      !admit ||
+      path !== '/rpc' ||
+      !isOurs(request) ||
+      request.headers.origin !== origin ||
+      !sessions.admits(request)
+    ) {
       refuseUpgrade(socket as Socket);
       return;
     }
-    sockets.handleUpgrade(request, socket, head, (webSocket) => admitClient(webSocket, rpc));
+    sockets.handleUpgrade(request, socket, head, admit);
   });
 
   return {

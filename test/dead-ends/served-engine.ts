@@ -1,7 +1,7 @@
 /** An engine that commands join, and that is meant to be killed. Arguments: state folder, resources as JSON. */
 import { flushCompileCache } from 'node:module';
 import type { EngineResources } from '../../electron/engine/engine.ts';
-import { openEngineSocket } from '../../electron/serve/engine-socket.ts';
+import { openEngineSocket } from '../../electron/serve/socket-server.ts';
 import { startEngine } from '../engine/engine-under-test.ts';
 
 const [stateDir = '', resources = ''] = process.argv.slice(2);

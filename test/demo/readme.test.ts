@@ -18,6 +18,7 @@ const PARTS = [
   'electron/build/installed.js',
   'electron/build/sources.js',
   'electron/cli/launch.js',
+  'electron/cli/launcher-line.js',
   `node_modules/node-linux-${process.arch}`,
 ];
 /** Hosts that the pages name: db1 to db4. */

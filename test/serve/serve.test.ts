@@ -7,9 +7,10 @@ import { join } from 'node:path';
 import { os } from '@orpc/server';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
-import { addressOfRunning, openEngineSocket } from '../../electron/serve/engine-socket.ts';
+import { addressOfRunning } from '../../electron/serve/engine-socket.ts';
 import { MAX_MESSAGE_BYTES } from '../../electron/serve/rpc-client.ts';
 import { type ConsoleServer, serveConsole } from '../../electron/serve/serve.ts';
+import { openEngineSocket } from '../../electron/serve/socket-server.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'synod-serve-'));
 let server: ConsoleServer;
@@ -88,7 +89,7 @@ describe('pages', () => {
     const silent = await openEngineSocket(engine, folder);
     expect(await addressOfRunning(folder)).toBeNull();
     await silent.close();
-    const socket = await openEngineSocket(engine, folder, server.newUrl);
+    const socket = await openEngineSocket(engine, folder, { newUrl: server.newUrl });
     const url = new URL((await addressOfRunning(folder)) ?? '');
     expect((await get(url.pathname + url.search)).status).toBe(303);
     await socket.close();

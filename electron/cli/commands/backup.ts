@@ -7,6 +7,7 @@ import {
   revisionBumpSchema,
   USUAL_REVISION_BUMP,
 } from '../../contract/backup.ts';
+import type { EngineClient } from '../../serve/engine-socket.ts';
 import { commandLine } from '../again.ts';
 import { addClusterOptions, type ClusterOptions, newCluster } from '../cluster-options.ts';
 import { type GlobalOptions, note, printResult, UsageError, withEngine } from '../context.ts';
@@ -64,7 +65,7 @@ export function addBackupCommands(program: Command, cluster: Command): void {
     )
     .option('--why <text>', 'the reason, for the audit')
     .action(async (name: string, given: BackupOptions) => {
-      await withEngine(stateDir(), async (client) => {
+      const backUp = async (client: EngineClient): Promise<void> => {
         const cluster = findCluster(await client.fleet.get(), name);
         const { clusterId } = cluster;
         const asKnownBy = given.asKnownBy === undefined ? null : findNode(cluster, given.asKnownBy).nodeId;
@@ -72,7 +73,8 @@ export function addBackupCommands(program: Command, cluster: Command): void {
         const order = { clusterId, path, force: given.force ?? false, asKnownBy, why: given.why ?? null };
         const operation = await follow(client, (await client.backups.take(order)).operationId);
         printResult(program.opts(), { ok: true, path, operation }, () => operation.outcome ?? `Saved to ${path}.`);
-      });
+      };
+      await withEngine(stateDir(), backUp, { isRepeatable: true });
     });
 
   const restore = cluster

@@ -20,8 +20,8 @@ vi.mock('../engine.ts', () => ({
 }));
 vi.mock('../observed.ts', () => ({ observedCluster: () => fleet.clusters[0] }));
 vi.mock('../output.ts');
-vi.mock('../terminal.ts', () => ({
-  isAtTerminal: () => false,
+vi.mock('../terminal.ts', () => ({ isAtTerminal: () => false }));
+vi.mock('../signals.ts', () => ({
   onFirstInterrupt: (handle: () => void) => {
     joined.pressCtrlC = handle;
     return () => {};

@@ -29,9 +29,9 @@ import { hintsFor } from '../hints.ts';
 import { localPath } from '../local-path.ts';
 import { observedCluster } from '../observed.ts';
 import { printData, printJson } from '../output.ts';
+import { wasInterrupted } from '../signals.ts';
 import { resolveStateDir } from '../state-dir.ts';
 import { table } from '../table.ts';
-import { wasInterrupted } from '../terminal.ts';
 import { findDrill } from './drill-input.ts';
 import { describePrediction, describePreview, describeReport, describeRuns } from './drill-text.ts';
 import { wholeNumber } from './lab.ts';
@@ -56,9 +56,9 @@ export function addDrillCommands(program: Command): void {
   const drill = program.command('drill').description('inject faults while test clients work, and check the results');
   const stateDir = () => resolveStateDir(program.opts<GlobalOptions>().state);
   const doing =
-    <A>(work: (client: EngineClient, argument: A, options: Options) => Promise<void>, { isShared = false } = {}) =>
+    <A>(work: (client: EngineClient, argument: A, options: Options) => Promise<void>) =>
     (argument: A, options: Options) =>
-      withEngine(stateDir(), (client) => work(client, argument, { ...program.opts(), ...options }), { isShared });
+      withEngine(stateDir(), (client) => work(client, argument, { ...program.opts(), ...options }));
   const onCluster = (name: string, description: string) =>
     drill
       .command(name)
@@ -104,7 +104,7 @@ export function addDrillCommands(program: Command): void {
     .option('--confirm <cluster>', "like --yes, but only if this is the cluster's name")
     .option('--why <text>', 'reason, for the audit')
     .addHelpText('after', FORMAT)
-    .action(doing(run, { isShared: true }));
+    .action(doing(run));
   onCluster('simulate', 'run a drill in the simulator, on a model of the cluster')
     .addOption(repeat())
     .addOption(
@@ -201,7 +201,7 @@ interface Reported {
   readonly error?: Failure;
 }
 
-/** Ctrl-C stops the drill, which is then healed and judged as usual. */
+/** A signal stops the drill, which is then healed and judged as usual. */
 async function runOnce(client: EngineClient, order: DrillOrder): Promise<Reported> {
   const started = await client.drills.run(order);
   try {

@@ -20,7 +20,7 @@ import { again } from '../again.ts';
 import { type GlobalOptions, Interrupted, printResult, UsageError } from '../context.ts';
 import { localPath } from '../local-path.ts';
 import { clearLive, isTerminal, printData, showLive } from '../output.ts';
-import { onFirstInterrupt } from '../terminal.ts';
+import { onFirstInterrupt } from '../signals.ts';
 import { tellFirst } from '../told-first.ts';
 import { type PreviewedOptions, parseKey, previewed, type ReadOptions, reading, withData } from './data-options.ts';
 import { answered, read } from './kv-next.ts';

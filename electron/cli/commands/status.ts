@@ -15,10 +15,10 @@ import { hintsFor } from '../hints.ts';
 import { type Lines, paragraphs } from '../lines.ts';
 import { probedClusters } from '../observed.ts';
 import { isTerminal, outputGone, print, printJson, printScreen } from '../output.ts';
+import { interrupted } from '../signals.ts';
 import { resolveStateDir } from '../state-dir.ts';
 import { waysOut } from '../stopped.ts';
 import { table } from '../table.ts';
-import { interrupted } from '../terminal.ts';
 
 /** 1 and 2 are not used, because they mean that the command itself failed. */
 const exitCodes = { ok: 0, warn: 3, unknown: 5, bad: 4 } as const satisfies Record<
@@ -55,7 +55,7 @@ export function addStatusCommand(program: Command, cluster: Command): void {
         printResult(options, { ok: true, clusters }, () => describeClusters(clusters));
         if (given.exitCode) process.exitCode = exitCodeOf(clusters);
       };
-      await withEngine(resolveStateDir(options.state), show, { isShared: given.watch === true });
+      await withEngine(resolveStateDir(options.state), show, { isRepeatable: given.watch !== true });
     });
 }
 

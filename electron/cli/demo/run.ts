@@ -12,7 +12,7 @@ import { type ResidueScope, settledResidue } from '../../engine/lab/residue.ts';
 import { labScope } from '../../engine/provision/lab-scope.ts';
 import { FleetStore } from '../../engine/store/store.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { runConsole } from '../console.ts';
+import { runDemoConsole } from '../console.ts';
 import { failureIn, note, noteFailure, printResult } from '../context.ts';
 import { openElectronWindow } from '../electron-window.ts';
 import { distDir, localClient, openEngine } from '../engine.ts';
@@ -20,7 +20,7 @@ import { follow } from '../follow.ts';
 import { linesOf } from '../lines.ts';
 import { openAppWindow } from '../open-window.ts';
 import { print, printJson } from '../output.ts';
-import { interrupted } from '../terminal.ts';
+import { interrupted } from '../signals.ts';
 import { DemoCluster } from './endpoints.ts';
 import { exercise } from './exercise.ts';
 import { abandonedPlaces, type DemoPlace, makePlace, removePlace } from './place.ts';
@@ -118,7 +118,7 @@ async function runOnce(place: DemoPlace, options: DemoOptions, opened: Opened): 
 }
 
 async function runUntilInterrupted(place: DemoPlace, options: DemoOptions, opened: Opened): Promise<Outcome> {
-  const console = await runConsole(place.stateDir, 0, { isDemo: true });
+  const console = await runDemoConsole(place.stateDir);
   opened.hold(() => console.close());
   const client = localClient(console.engine);
   const provisionMs = await provision(client, options.nodes);

@@ -104,6 +104,15 @@ export class Hosts {
     return this.#live.get(hostId)?.reachability.state === 'reachable';
   }
 
+  /** Before another attempt to log in. Returns false unless the last one was refused. */
+  forgetRefusal(hostId: string): boolean {
+    const live = this.#live.get(hostId);
+    if (live?.reachability.state !== 'authFailed') return false;
+    if (this.#pool.known(this.targets.bare(this.get(hostId)), hostId).state.kind === 'connected') return false;
+    live.reachability = unknownReachability(this.#options.clock());
+    return true;
+  }
+
   /** Calls the listener when a host's reachability or facts change. Returns a function that unsubscribes. */
   onChange(listener: (hostId: string) => void): () => void {
     this.#listeners.add(listener);

@@ -11,6 +11,7 @@ import { agentTarget } from '../../agents/agents.ts';
 import type { ClusterKeys } from '../../certificates/cluster-keys.ts';
 import { keepSecrets } from '../../certificates/duty-secrets.ts';
 import { FailureError, failureOf } from '../../failures/failure.ts';
+import type { Operations } from '../../operations/operations.ts';
 import type { StoredCluster, StoredHost, StoredMember } from '../../store/records.ts';
 import type { FleetStore } from '../../store/store.ts';
 import type { HostParts } from '../record/ask-host.ts';
@@ -24,6 +25,7 @@ import { type FoundOnHost, findOnHost } from './found-on-host.ts';
 export interface AdoptionParts extends HostParts {
   readonly store: FleetStore;
   readonly agents: Agents;
+  readonly operations: Operations;
   /** `clusters/` in the state folder. */
   readonly clustersDir: string;
   readonly keysOf: (clusterId: string) => ClusterKeys;
@@ -50,11 +52,18 @@ export async function lookToAdopt(parts: AdoptionParts, request: AdoptionRequest
 
 /**
  * `digest`: digest of the approved record. Returns what was adopted. Throws the errors of `lookToAdopt`, and
- * FailureError `recordChanged`.
+ * FailureError `busy`, `recordChanged`.
  */
 export async function adopt(parts: AdoptionParts, request: AdoptionRequest & { digest: string }): Promise<Adoption> {
   const looked = await look(parts, request, { withKeys: true });
   const { view, record, found, trusted } = looked;
+  const running = parts.operations.runningOn(view.clusterId);
+  if (running)
+    throw new FailureError({
+      kind: 'busy',
+      message: `"${running.title}" is still running here.`,
+      nextStep: 'Wait until that has ended.',
+    });
   if (view.digest !== request.digest)
     throw new FailureError({
       kind: 'recordChanged',

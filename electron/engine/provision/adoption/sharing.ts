@@ -3,19 +3,14 @@ import { mkdir } from 'node:fs/promises';
 import type { Adoption, AdoptionRequest } from '../../../contract/adoption.ts';
 import { noAuthorityKey } from '../../certificates/cluster-keys.ts';
 import { FailureError } from '../../failures/failure.ts';
-import type { Operations } from '../../operations/operations.ts';
 import { fingerprintOf } from '../record/cluster-record.ts';
 import { type AdoptionParts, adopt, lookToAdopt } from './adoption.ts';
 import { openAuthority, sealAuthority } from './sealed-keys.ts';
 
-export interface SharingOptions extends AdoptionParts {
-  readonly operations: Operations;
-}
-
 export class Sharing {
-  readonly #options: SharingOptions;
+  readonly #options: AdoptionParts;
 
-  constructor(options: SharingOptions) {
+  constructor(options: AdoptionParts) {
     this.#options = options;
   }
 
@@ -24,14 +19,7 @@ export class Sharing {
   }
 
   /** Throws FailureError `busy` while an operation runs on the cluster, if this console already has it. */
-  async adopt(request: AdoptionRequest & { digest: string }): Promise<Adoption> {
-    const running = this.#options.operations.running().find(({ clusterId }) => clusterId !== null);
-    if (running)
-      throw new FailureError({
-        kind: 'busy',
-        message: `"${running.title}" is still running here.`,
-        nextStep: 'Wait until that has ended.',
-      });
+  adopt(request: AdoptionRequest & { digest: string }): Promise<Adoption> {
     return adopt(this.#options, request);
   }
 

@@ -7,6 +7,7 @@ import { lstat, readdir, readFile } from 'node:fs/promises';
 import { homedir, hostname, networkInterfaces } from 'node:os';
 import { isAbsolute, join } from 'node:path';
 import { decodeText } from '../../../contract/text-file.ts';
+import { callerEnvironment } from '../../computer/caller.ts';
 import { ownUser } from '../../computer/own-user.ts';
 
 export interface ConfigWorld {
@@ -47,7 +48,6 @@ export function realWorld(overrides: Partial<ConfigWorld> = {}): ConfigWorld {
     localUser: username,
     uid,
     localHostname: hostname(),
-    environment: process.env,
     read: readIfPresent,
     glob: expandGlob,
     succeeds,
@@ -59,6 +59,9 @@ export function realWorld(overrides: Partial<ConfigWorld> = {}): ConfigWorld {
         () => false,
       ),
     ...overrides,
+    get environment() {
+      return overrides.environment ?? callerEnvironment();
+    },
   };
 }
 
@@ -81,8 +84,9 @@ export async function readIfPresent(path: string): Promise<string | null> {
 }
 
 async function succeeds(command: string): Promise<boolean> {
-  const shell = process.env['SHELL'] ?? '/bin/sh';
-  const child = spawn(shell, ['-c', command], { stdio: 'ignore', timeout: 10_000 });
+  const env = callerEnvironment();
+  const shell = env['SHELL'] ?? '/bin/sh';
+  const child = spawn(shell, ['-c', command], { stdio: 'ignore', env, timeout: 10_000 });
   try {
     const [code] = (await once(child, 'exit')) as [number | null];
     return code === 0;

@@ -3,6 +3,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { rm } from 'node:fs/promises';
 import type { Writable } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
+import { callerEnvironment } from '../../computer/caller.ts';
 
 /**
  * Shell code that runs ssh. A background shell waits until the engine closes its end of fd 3. Then it ends the
@@ -35,7 +36,7 @@ export class ClientProcess {
     const child = spawn('/bin/sh', ['-c', LAUNCH, folder, program, ...args], {
       stdio: ['ignore', 'ignore', 'pipe', 'pipe'],
       detached: true,
-      env: { ...process.env, ...environment },
+      env: { ...callerEnvironment(), ...environment },
     });
     this.#child = child;
     this.#folder = folder;

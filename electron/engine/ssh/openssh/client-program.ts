@@ -2,10 +2,11 @@
 import { constants } from 'node:fs';
 import { access } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
+import { callerEnvironment } from '../../computer/caller.ts';
 import { SshError } from '../basics/ssh-error.ts';
 
 /** Finds its path in $PATH. Throws SshError `noSshClient`. */
-export async function sshClient(host: string, searchPath = process.env['PATH'] ?? ''): Promise<string> {
+export async function sshClient(host: string, searchPath = callerEnvironment()['PATH'] ?? ''): Promise<string> {
   if (process.platform === 'win32') {
     throw noClient(host, {
       problem: "the OpenSSH client of Windows cannot share a connection, which the transport 'openssh' needs",

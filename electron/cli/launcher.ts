@@ -1,0 +1,105 @@
+/**
+ * The command's side of launch.js. The shell waits for the launcher, not for this process. So a command whose engine
+ * serves other commands can end, or be suspended, while this process goes on for them.
+ */
+import { closeSync, openSync } from 'node:fs';
+import { Socket } from 'node:net';
+import { devNull } from 'node:os';
+import { LAUNCHER_VARIABLE, LINE_FD, TOLD } from './launcher-line.js';
+import { holdOutput, releaseOutput } from './output.ts';
+
+/** An engine in this process. */
+export interface HostedEngine {
+  readonly hasGuests: () => boolean;
+  /** Stops the command's operations. Resolves when the guests have left and the engine is closed. */
+  readonly leave: () => Promise<void>;
+}
+
+let line: Socket | null = null;
+let hosted: HostedEngine | null = null;
+/** Set while the command must do nothing: it is suspended, or has ended. */
+let held: PromiseWithResolvers<void> | null = null;
+const ended = new AbortController();
+
+/** Aborts when the command has ended and this process stays for others. */
+export const commandEnded: AbortSignal = ended.signal;
+
+export const hasLauncher = (): boolean => line !== null;
+
+/** Resolves at once, after Ctrl-Z when the command is continued, and never after its end. */
+export async function whenRunning(): Promise<void> {
+  await held?.promise;
+}
+
+/** `onCtrlC`: the launcher got SIGINT. */
+export function connectToLauncher(onCtrlC: () => void): void {
+  const group = process.env[LAUNCHER_VARIABLE];
+  if (group === undefined) return;
+  delete process.env[LAUNCHER_VARIABLE];
+  line = new Socket({ fd: LINE_FD }).setEncoding('utf8').unref();
+  line.on('data', (told: string) => {
+    if (commandEnded.aborted) return;
+    for (const one of told) {
+      if (one === TOLD.interrupted) onCtrlC();
+      else if (one === TOLD.suspended) hold();
+      else resume();
+    }
+  });
+  line.on('error', () => {});
+  // The launcher was killed. That is meant for the command.
+  line.on('close', () => endForOthers(1) || process.kill(group === 'own' ? -process.pid : process.pid, 'SIGKILL'));
+}
+
+function hold(): void {
+  if (held !== null) return;
+  held = Promise.withResolvers();
+  holdOutput(true);
+  line?.ref();
+}
+
+function resume(): void {
+  if (held === null || commandEnded.aborted) return;
+  held.resolve();
+  held = null;
+  holdOutput(false);
+  line?.unref();
+}
+
+const ignore = (): void => {};
+
+/** Until the returned function is called, Ctrl-Z suspends the command but not this process. */
+export function hostEngine(engine: HostedEngine): () => void {
+  if (line === null) return ignore;
+  hosted = engine;
+  process.on('SIGTSTP', ignore);
+  return () => {
+    hosted = null;
+    process.off('SIGTSTP', ignore);
+  };
+}
+
+export const isHosting = (): boolean => hosted !== null;
+
+/**
+ * If others use the engine, lets the launcher exit with this code and returns true. This process then has no terminal
+ * and no pipes, and exits after the last of them.
+ */
+export function endForOthers(exitCode: number): boolean {
+  if (commandEnded.aborted) return true;
+  if (hosted?.hasGuests() !== true) return false;
+  hold();
+  ended.abort();
+  // The process group may be a script's, and the login session may end together with its agent.
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT']) process.on(signal, ignore);
+  delete process.env['SSH_AUTH_SOCK'];
+  process.chdir('/');
+  releaseOutput();
+  // Each descriptor is opened again at once, so that no file gets its number.
+  for (const fd of [0, 1, 2]) {
+    closeSync(fd);
+    openSync(devNull, 'r+');
+  }
+  if (line?.writable) line.write(String(exitCode));
+  void hosted.leave().finally(() => process.exit());
+  return true;
+}

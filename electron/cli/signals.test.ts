@@ -1,0 +1,59 @@
+import { afterEach, expect, it, vi } from 'vitest';
+
+/** A process whose engine has guests, so that an end is recorded instead of carried out. */
+const endForOthers = vi.hoisted(() => vi.fn((_exitCode: number) => true));
+vi.mock('./launcher.ts', () => ({ endForOthers }));
+
+afterEach(() => void vi.useRealTimers().restoreAllMocks().resetAllMocks().resetModules());
+
+async function interruptible() {
+  vi.useFakeTimers();
+  const listeners = new Map<string | symbol, () => void>();
+  const { onFirstInterrupt, launcherGotCtrlC, endAsInterrupted } = await import('./signals.ts');
+  vi.spyOn(process, 'on').mockImplementation((signal, listener: () => void) => {
+    listeners.set(signal, listener);
+    return process;
+  });
+  const handle = vi.fn();
+  const stopListening = onFirstInterrupt(handle);
+  return {
+    send: (signal: string) => listeners.get(signal)?.(),
+    launcherGotCtrlC,
+    endAsInterrupted,
+    handle,
+    stopListening,
+  };
+}
+
+it('counts one Ctrl-C once, however late it is passed on, and ends at the second', async () => {
+  const { send, launcherGotCtrlC, handle, stopListening } = await interruptible();
+  send('SIGINT');
+  stopListening();
+  send('SIGINT');
+  vi.runAllTimers();
+  launcherGotCtrlC();
+  expect([handle.mock.calls, endForOthers.mock.calls]).toEqual([[['SIGINT']], []]);
+  send('SIGINT');
+  expect(endForOthers.mock.calls).toEqual([[130]]);
+});
+
+it.each([
+  ['SIGTERM', 143],
+  ['SIGHUP', 129],
+])('stops in order at %s, also if it is repeated, and then ends by it', async (signal, exitCode) => {
+  const { send, handle, endAsInterrupted } = await interruptible();
+  for (const one of [signal, 'SIGTERM', 'SIGHUP']) {
+    send(one);
+    vi.runAllTimers();
+  }
+  expect([handle.mock.calls, endForOthers.mock.calls]).toEqual([[[signal]], []]);
+  endAsInterrupted();
+  expect(endForOthers.mock.calls).toEqual([[exitCode]]);
+});
+
+it('ends at once if nothing has to be stopped', async () => {
+  const { send, stopListening } = await interruptible();
+  stopListening();
+  send('SIGTERM');
+  expect(endForOthers.mock.calls).toEqual([[143]]);
+});

@@ -1,0 +1,40 @@
+/**
+ * The program on whose behalf the engine works. Several commands and consoles share one engine, and each has its own
+ * environment and terminal. The caller follows the work across `await`, timers and sockets.
+ */
+import { AsyncLocalStorage } from 'node:async_hooks';
+import * as z from 'zod';
+
+export const callerSchema = z.object({
+  /** A console sees the questions of all callers, a command only its own. */
+  isConsole: z.boolean(),
+  /** A person is there to answer questions. */
+  canAnswer: z.boolean(),
+  environment: z.record(z.string(), z.string().optional()).readonly(),
+});
+export type Caller = z.infer<typeof callerSchema>;
+
+const current = new AsyncLocalStorage<Caller>();
+/** In the order of their arrival. */
+export const presentCallers = new Set<Caller>();
+
+export function onBehalfOf<T>(caller: Caller, work: () => T): T {
+  return current.run(caller, work);
+}
+
+/** null: the engine works for itself, or the caller has left. */
+export function currentCaller(): Caller | null {
+  const caller = current.getStore();
+  return caller !== undefined && presentCallers.has(caller) ? caller : null;
+}
+
+/**
+ * Use it instead of `process.env`. Work without a caller, such as connecting again, gets the first environment that has
+ * an SSH agent.
+ */
+export function callerEnvironment(): Caller['environment'] {
+  const caller = currentCaller();
+  if (caller !== null) return caller.environment;
+  const all = [process.env, ...[...presentCallers].map(({ environment }) => environment)];
+  return all.find((environment) => environment['SSH_AUTH_SOCK']) ?? process.env;
+}

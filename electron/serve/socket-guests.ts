@@ -1,0 +1,64 @@
+/** Serves the contract to the programs that connect to the engine's socket. */
+import { once } from 'node:events';
+import type { Socket } from 'node:net';
+import { RPCHandler } from '@orpc/server/ws';
+import { type WebSocket, WebSocketServer } from 'ws';
+import { type Caller, callerSchema } from '../engine/computer/caller.ts';
+import type { Engine } from '../engine/engine.ts';
+import { admitClient, MAX_MESSAGE_BYTES } from './rpc-client.ts';
+import { ADDRESS_PATH, INTRODUCES, OPENED_BY } from './socket-protocol.ts';
+
+// An import of this module would also load Node's `fetch`.
+const { createServer } = process.getBuiltinModule('node:http');
+
+export interface SocketOptions {
+  /** Returns a new address of the console for a browser. null: there is no such console. */
+  readonly newUrl?: () => string | null;
+  /** A command has opened the engine. Nobody would see an operation whose command has ended, so it is stopped. */
+  readonly isOfCommand?: boolean;
+}
+
+/** Resolves when the guest has left and its operations have ended. */
+export type Reception = (socket: Socket) => Promise<void>;
+
+export function receptionOf({ router, callers }: Engine, { newUrl, isOfCommand = false }: SocketOptions): Reception {
+  const server = createServer((request, response) => {
+    const url = request.url === ADDRESS_PATH ? (newUrl?.() ?? null) : null;
+    response.writeHead(url === null ? 404 : 200).end(url ?? '');
+  });
+  const rpc = new RPCHandler(router);
+  const admitted = new WeakMap<Socket, Caller>();
+  const sockets = new WebSocketServer({ server, maxPayload: MAX_MESSAGE_BYTES });
+  sockets.on('headers', (headers) => headers.push(`${OPENED_BY}: ${isOfCommand ? 'command' : 'console'}`));
+  sockets.on('connection', (webSocket, { headers, socket }) => {
+    const admit = (caller: Caller): void => {
+      admitted.set(socket, caller);
+      callers.admit(caller);
+      admitClient(webSocket, rpc, caller);
+    };
+    if (INTRODUCES in headers) onIntroduction(webSocket, admit);
+    else admit({ isConsole: true, canAnswer: false, environment: process.env });
+  });
+  return async (socket) => {
+    if (socket.destroyed) return;
+    server.emit('connection', socket);
+    socket.resume();
+    await once(socket, 'close').catch(() => {});
+    const caller = admitted.get(socket);
+    if (caller === undefined) return;
+    callers.dismiss(caller);
+    await (isOfCommand && !caller.isConsole ? callers.stopOperationsOf(caller) : callers.operationsEnded(caller));
+  };
+}
+
+/** `admit` is called before the next message is read. */
+function onIntroduction(socket: WebSocket, admit: (caller: Caller) => void): void {
+  socket.on('error', () => socket.terminate());
+  socket.once('message', (data: Buffer) => {
+    try {
+      admit(callerSchema.parse(JSON.parse(data.toString())));
+    } catch {
+      socket.terminate();
+    }
+  });
+}
