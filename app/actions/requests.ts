@@ -44,6 +44,7 @@ export const clusterDialogs = [
   'restart',
   'timeouts',
   'settings',
+  'file',
   'rotate',
   'exportKeys',
   'backup',

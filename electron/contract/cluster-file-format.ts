@@ -10,6 +10,8 @@ import {
 } from '../../cluster-node/contract/node-config.ts';
 import { givenAddressSchema } from './address.ts';
 import { readFingerprint } from './fingerprint.ts';
+import { givenNetworkSchema, type NetworkField, networkTexts } from './host-network.ts';
+import { readLabels } from './labels.ts';
 import { givenJumpsSchema, transportSchema } from './login.ts';
 import { folderSchema, hostAddressSchema, nameSchema, placeSchema } from './model.ts';
 import { readDuration, type Unreadable } from './quantities.ts';
@@ -29,10 +31,12 @@ const MAX_HOSTS = 31;
 /** Editors see a number where the reader sees its digits. */
 const word = z.union([z.string(), z.number()]).transform(String);
 
-function readBy<T>(read: (text: string) => T | Pick<Unreadable, 'message'>) {
+const words = z.union([z.string(), z.array(z.string())]).transform(String);
+
+function readBy<T>(read: (text: string) => T | Pick<Unreadable, 'message'>, form: z.ZodType<string> = word) {
   const isProblem = (value: unknown): value is Pick<Unreadable, 'message'> =>
     typeof value === 'object' && value !== null && 'message' in value;
-  return word.transform((text, context): T => {
+  return form.transform((text, context): T => {
     const value = read(text);
     if (!isProblem(value)) return value;
     context.addIssue(value.message);
@@ -53,6 +57,28 @@ const nodeEntries = {
   'data-dir': folder.optional().describe('Folder for the data. Default: the standard folder.'),
 };
 
+/** The entry for each of a host's further addresses. */
+export const networkEntries = {
+  peerAddress: 'peer-address',
+  clientAddress: 'client-address',
+  listenPeer: 'listen-peer',
+  listenClient: 'listen-client',
+} as const satisfies Record<NetworkField, string>;
+
+function networkEntry(field: NetworkField) {
+  const { meaning, standard } = networkTexts[field];
+  return givenNetworkSchema.shape[field].describe(`${meaning}. Default: ${standard}.`);
+}
+
+const labels = z.record(z.string(), word).transform((given, context) => {
+  const entries = Object.entries(given);
+  const spaced = entries.find((entry) => /[\s,]/.test(entry.join('')));
+  const read = spaced ? `${spaced[0]} has a space or a comma` : readLabels(entries.map((one) => one.join('=')).join());
+  if (typeof read !== 'string') return read;
+  context.addIssue(read);
+  return z.NEVER;
+});
+
 const hostEntry = z
   .strictObject({
     name: nameSchema.describe('Name in the fleet.'),
@@ -71,6 +97,11 @@ const hostEntry = z
     transport: transportSchema.optional().describe("Synod's own SSH client, or the system's."),
     fingerprint: fingerprint.optional().describe('The host key, as SHA256:… Only this key is trusted.'),
     'via-fingerprints': z.array(fingerprint).max(20).optional().describe('The host keys of the jump hosts.'),
+    'peer-address': networkEntry('peerAddress'),
+    'client-address': networkEntry('clientAddress'),
+    'listen-peer': networkEntry('listenPeer'),
+    'listen-client': networkEntry('listenClient'),
+    labels: labels.optional().describe('Such as rack and site.'),
     ...nodeEntries,
   })
   .refine(({ key, login }) => key === undefined || login === undefined, {
@@ -79,20 +110,20 @@ const hostEntry = z
   });
 export type HostEntry = z.output<typeof hostEntry>;
 
-const shortNames: Partial<Record<SettingName, string>> = { quotaBytes: 'quota', watchProgressMs: 'watch-progress' };
+const shortNames: Partial<Record<SettingName, string>> = { quotaBytes: 'quota', tlsSans: 'tls-san' };
 
 /** The name of a setting in the file. */
-export function entryOfSetting(name: SettingName): string {
-  return shortNames[name] ?? name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
+function entryOfSetting(name: SettingName): string {
+  return shortNames[name] ?? name.replace(/Ms$/, '').replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
 }
 
 function settingEntry(name: SettingName) {
-  const { meaning, forms, show } = settingTexts[name];
+  const { meaning, forms, show, isList } = settingTexts[name];
   const read = (text: string) => {
     const change = readSetting(name, text);
     return typeof change === 'string' ? { message: change } : change;
   };
-  return readBy(read)
+  return readBy(read, isList ? words : word)
     .optional()
     .describe(`${meaning}: ${forms}. Default: ${show(newClusterSettings)}.`);
 }
@@ -104,10 +135,10 @@ function timeout(bounds: { min: number; max: number }, meaning: string) {
 }
 
 /** What `configure` sets. */
-export interface Configured {
+interface Configured {
   readonly heartbeatMs: number;
   readonly electionTimeoutMs: number;
-  readonly settings?: ClusterSettings | undefined;
+  readonly settings: ClusterSettings;
 }
 
 const settingEntries = z
@@ -127,7 +158,10 @@ const settingEntries = z
   });
 
 /** The entries of `settings` for these values. */
-export function settingEntriesOf({ heartbeatMs, electionTimeoutMs, settings = {} }: Configured): Map<string, string> {
+export function settingEntriesOf(
+  of: Omit<Configured, 'settings'> & { readonly settings?: ClusterSettings | undefined },
+): Map<string, string> {
+  const { heartbeatMs, electionTimeoutMs, settings = {} } = of;
   return new Map([
     ['heartbeat', `${heartbeatMs}ms`],
     ['election-timeout', `${electionTimeoutMs}ms`],

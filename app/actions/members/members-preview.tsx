@@ -10,14 +10,7 @@ export function MembersPreviewView({ preview }: { preview: MembersPreview }) {
   return (
     <div className="grid gap-3" data-testid="members-preview">
       <Objections refusals={preview.refusals} warnings={preview.warnings} remedies={preview.remedies} />
-      <table className="w-full overflow-hidden rounded-lg border border-line bg-bg text-left">
-        <TableHead columns={['quorum', 'voters', 'needed', 'working', 'further failures']} className="pl-3" />
-        <tbody>
-          {preview.quorums.map((quorum) => (
-            <QuorumRow key={quorum.when} quorum={quorum} />
-          ))}
-        </tbody>
-      </table>
+      <QuorumTable quorums={preview.quorums} />
       {survived(preview).map((text) => (
         <p key={text} className="text-dim">
           {text}
@@ -25,6 +18,19 @@ export function MembersPreviewView({ preview }: { preview: MembersPreview }) {
       ))}
       <InOrder runs={preview.runs} />
     </div>
+  );
+}
+
+export function QuorumTable({ quorums }: { quorums: readonly QuorumAt[] }) {
+  return (
+    <table className="w-full overflow-hidden rounded-lg border border-line bg-bg text-left">
+      <TableHead columns={['quorum', 'voters', 'needed', 'working', 'further failures']} className="pl-3" />
+      <tbody>
+        {quorums.map((quorum) => (
+          <QuorumRow key={quorum.when} quorum={quorum} />
+        ))}
+      </tbody>
+    </table>
   );
 }
 

@@ -1,5 +1,6 @@
 /** The dialogs that change a cluster. They open over any of its tabs, so that a remedy need not leave the screen. */
 import type { ClusterView } from '../../../electron/contract/model.ts';
+import { ClusterFileDialog } from '../../actions/cluster-file/cluster-file-dialog.tsx';
 import { MembersDialog } from '../../actions/members/members-dialog.tsx';
 import { clusterDialogs, requestedMembers, useScreenDialog } from '../../actions/requests.ts';
 import { useStore } from '../../state/store.ts';
@@ -16,6 +17,7 @@ const dialogs = {
   restart: RestartDialog,
   timeouts: TimeoutsDialog,
   settings: SettingsDialog,
+  file: ClusterFileDialog,
   rotate: RotateDialog,
   exportKeys: ExportKeysDialog,
   backup: BackupDialog,

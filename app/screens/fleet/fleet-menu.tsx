@@ -2,7 +2,7 @@ import { EllipsisVertical } from 'lucide-react';
 import { Button } from '../../ui/button.tsx';
 import { Menu, MenuItem } from '../../ui/menu.tsx';
 
-type FleetMenuChoice = 'importHosts' | 'restore' | 'adopt' | 'importKeys' | 'stopLab';
+type FleetMenuChoice = 'importHosts' | 'applyFile' | 'restore' | 'adopt' | 'importKeys' | 'stopLab';
 
 /** Less frequent actions on the fleet. */
 export function FleetMenu(props: { hasHosts: boolean; hasLab: boolean; onChoose: (choice: FleetMenuChoice) => void }) {
@@ -21,6 +21,7 @@ export function FleetMenu(props: { hasHosts: boolean; hasLab: boolean; onChoose:
       }
     >
       <MenuItem {...item('importHosts')}>Import hosts from ~/.ssh/config or Ansible…</MenuItem>
+      <MenuItem {...item('applyFile')}>Open a cluster file…</MenuItem>
       <MenuItem {...item('restore', !props.hasHosts)}>Restore a backup into a new cluster…</MenuItem>
       <MenuItem {...item('adopt', !props.hasHosts)}>Take over a cluster from its hosts…</MenuItem>
       <MenuItem {...item('importKeys')}>Import keys from another console…</MenuItem>

@@ -2,6 +2,7 @@
 import { Plus } from 'lucide-react';
 import { useState } from 'react';
 import { AdoptDialog } from '../../actions/adopt/adopt-dialog.tsx';
+import { ClusterFileDialog } from '../../actions/cluster-file/cluster-file-dialog.tsx';
 import { OperationProgress } from '../../actions/operation-progress.tsx';
 import { useScreenDialog } from '../../actions/requests.ts';
 import { fleet } from '../../live/fleet.ts';
@@ -29,6 +30,7 @@ const dialogs = [
   'importHosts',
   'checkHosts',
   'createCluster',
+  'applyFile',
   'restore',
   'adopt',
   'importKeys',
@@ -111,6 +113,7 @@ export function FleetScreen() {
         <CheckHostsDialog hostIds={handed} onClose={onClose} onCreate={(hostIds) => open('createCluster', hostIds)} />
       )}
       {dialog === 'createCluster' && <CreateClusterDialog chosen={handed ?? []} onClose={onClose} />}
+      {dialog === 'applyFile' && <ClusterFileDialog cluster={null} onClose={onClose} />}
       {dialog === 'restore' && <RestoreDialog onClose={onClose} />}
       {dialog === 'adopt' && <AdoptDialog about={null} onClose={onClose} />}
       {dialog === 'importKeys' && <ImportKeysDialog onClose={onClose} />}

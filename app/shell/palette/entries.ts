@@ -49,6 +49,7 @@ export function entriesOf(
     ...(hasHosts ? [dialog({ name: 'createCluster' }, 'Create cluster', 'fleet', 'new provision deploy install')] : []),
     ...(hasHosts ? [dialog({ name: 'restore' }, 'Restore a backup into a new cluster', 'fleet')] : []),
     ...(hasHosts ? [dialog({ name: 'adopt' }, 'Take over a cluster found on hosts', 'fleet')] : []),
+    dialog({ name: 'applyFile' }, 'Open a cluster file', 'fleet', 'yaml'),
     dialog({ name: 'importKeys' }, 'Import keys from another console', 'fleet'),
     ...runbookSchema.options.map(runbook),
   ];
@@ -76,6 +77,7 @@ function ofCluster({ clusterId, name }: ClusterView, offers: readonly Offer[]): 
       'rotate keys',
       'tls renew expired',
     ),
+    dialog({ name: 'file', clusterId }, `Show the file of ${name}`, 'as YAML'),
     dialog({ name: 'timeouts', clusterId }, `Change the timeouts of ${name}`, 'heartbeat, election'),
     dialog({ name: 'settings', clusterId }, `Change the settings of ${name}`, 'compaction, quota, metrics port'),
     dialog(

@@ -1,6 +1,9 @@
 /** Finds a file's hosts in the fleet, and adds those that are missing. */
 import { isAbsolute, resolve } from 'node:path';
-import type { HostEntry } from '../../contract/cluster-file-format.ts';
+import { isDeepStrictEqual } from 'node:util';
+import { type HostEntry, networkEntries } from '../../contract/cluster-file-format.ts';
+import { networkFields, networkOf } from '../../contract/host-network.ts';
+import { changedLabels } from '../../contract/labels.ts';
 import type { HostAuth } from '../../contract/login.ts';
 import type { HostAddress, HostView } from '../../contract/model.ts';
 import { FailureError } from '../failures/failure.ts';
@@ -12,7 +15,10 @@ import type { ReadFile } from './read-file.ts';
 
 export interface FileHost {
   readonly entry: HostEntry;
-  /** What the entry leaves out is as in the fleet, or for a new host as in the SSH configuration. */
+  /**
+   * What the entry leaves out of the login is as in the fleet, or for a new host as in the SSH configuration. Labels and
+   * further addresses stay only if the entry has no address: otherwise it describes the host.
+   */
   readonly login: HostAddress;
   /** null: it is not in the fleet. */
   readonly stored: StoredHost | null;
@@ -21,7 +27,7 @@ export interface FileHost {
 /** `folder`: where relative paths start. Contacts no host. Throws FailureError `badClusterFile`, SshError. */
 export async function hostsOf(parts: FileParts, read: ReadFile, folder: string | undefined): Promise<FileHost[]> {
   const { file, refuse } = read;
-  const fleet = parts.store.listHosts();
+  const fleet = parts.store.listHosts().map((host) => withNodeAddress(parts, host));
   const unnamed = fleet.filter((host) => !file.hosts.some(({ name }) => name === host.name));
   const found: FileHost[] = [];
   for (const [at, entry] of file.hosts.entries()) {
@@ -38,6 +44,15 @@ export async function hostsOf(parts: FileParts, read: ReadFile, folder: string |
     found.push({ entry, login, stored });
   }
   return found;
+}
+
+/** A console that has adopted a cluster may log in at another address than the one that the host's nodes have. */
+export function withNodeAddress({ store }: FileParts, host: StoredHost): StoredHost {
+  const { peerAddress = host.address } = host;
+  const other = store
+    .listMembersOnHost(host.hostId)
+    .find(({ address, isLeaving }) => !isLeaving && address !== peerAddress);
+  return other === undefined ? host : { ...host, peerAddress: other.address };
 }
 
 /** null: it is relative, and the file's folder is not known. */
@@ -60,6 +75,8 @@ async function configuredLogin({ hosts }: FileParts, entry: HostEntry): Promise<
 function loginOf(entry: HostEntry, auth: HostAuth | undefined, before: HostAddress): HostAddress {
   const { name, address = before.address, port = before.port, user = before.user } = entry;
   const { alias = before.alias, via = before.via, transport = before.transport } = entry;
+  const kept = entry.address === undefined ? before : null;
+  const network = networkFields.map((field) => [field, entry[networkEntries[field]] ?? kept?.[field]]);
   return {
     name,
     address,
@@ -69,6 +86,8 @@ function loginOf(entry: HostEntry, auth: HostAuth | undefined, before: HostAddre
     alias,
     via: via === 'configured' ? null : via,
     transport,
+    labels: changedLabels(entry.labels ?? kept?.labels, {}),
+    ...networkOf(Object.fromEntries(network)),
   };
 }
 
@@ -100,13 +119,23 @@ export function isKeyUnknown({ hosts }: FileParts, { hostId }: StoredHost): bool
   return hosts.view(hostId).reachability.state === 'hostKeyUnknown';
 }
 
-export function hasOtherLogin(stored: HostAddress, login: HostAddress): boolean {
-  return loginDifferences(stored, login).some((field) => field !== 'name');
+const loginFields = ['address', 'port', 'user', 'auth', 'alias', 'via', 'transport'] as const;
+
+/** The fields that a change of the host has to set. */
+export function differences(stored: HostAddress, login: HostAddress) {
+  const fields = ['name', ...loginFields, ...networkFields] as const;
+  return fields.filter((field) => !isDeepStrictEqual(stored[field], login[field]));
 }
 
-export function loginDifferences(stored: HostAddress, login: HostAddress) {
-  const fields = ['name', 'address', 'port', 'user', 'auth', 'alias', 'via', 'transport'] as const;
-  return fields.filter((field) => JSON.stringify(stored[field]) !== JSON.stringify(login[field]));
+export function hasOtherLogin(stored: HostAddress, login: HostAddress): boolean {
+  return loginFields.some((field) => !isDeepStrictEqual(stored[field], login[field]));
+}
+
+/** It can be examined for a node now: the fleet has its login, its key and its addresses as the file says. */
+export function isSettled(parts: FileParts, { stored, login }: FileHost): boolean {
+  return (
+    stored !== null && !isKeyUnknown(parts, stored) && differences(stored, login).every((field) => field === 'name')
+  );
 }
 
 /** Trusts the keys of jump hosts and host as far as the entry gives them. Throws FailureError `hostKeyMismatch`. */

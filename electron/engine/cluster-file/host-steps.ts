@@ -1,9 +1,9 @@
 /** The steps that bring the fleet's records of hosts to what the file says. */
 import type { HostChange } from '../../contract/host-change.ts';
+import { showLabels } from '../../contract/labels.ts';
 import { failureOf } from '../failures/failure.ts';
 import { failureAsAdvice, objections } from '../status/advice.ts';
-import type { StoredHost } from '../store/records.ts';
-import { type FileHost, hasOtherLogin, loginDifferences } from './file-hosts.ts';
+import { differences, type FileHost, hasOtherLogin } from './file-hosts.ts';
 import type { FileParts, Objections, Step } from './parts.ts';
 
 /** Contacts the hosts whose login stays, so that their reachability is known. Refuses a key that is not the file's. */
@@ -23,17 +23,35 @@ export async function meetHosts({ hosts }: FileParts, wanted: readonly FileHost[
 }
 
 export async function hostSteps(parts: FileParts, wanted: readonly FileHost[]): Promise<Step[]> {
-  const steps = wanted.map(async (host) => (host.stored === null ? [] : loginStep(parts, host, host.stored)));
-  return (await Promise.all(steps)).flat();
+  const steps = wanted.flatMap((host) => labelSteps(parts, host));
+  // One by one, because the preview of a new address listens on the ports of the host's peers.
+  for (const host of wanted) steps.push(...(await changeSteps(parts, host)));
+  return steps;
 }
 
-async function loginStep({ calls }: FileParts, { entry, login }: FileHost, stored: StoredHost): Promise<Step[]> {
-  const fields = loginDifferences(stored, login);
-  if (fields.length === 0) return [];
+export function hasOtherLabels({ stored, login }: FileHost): boolean {
+  return stored !== null && showLabels(stored).join() !== showLabels(login).join();
+}
+
+function labelSteps({ calls }: FileParts, host: FileHost): Step[] {
+  const { stored, login } = host;
+  if (stored === null || !hasOtherLabels(host)) return [];
+  const [was, is] = [stored, login].map((one) => showLabels(one).join(' ') || 'none');
+  const dropped = Object.fromEntries(Object.keys(stored.labels ?? {}).map((key) => [key, null]));
+  const begin = async () => {
+    await calls.hosts.label({ hostId: stored.hostId, labels: { ...dropped, ...login.labels } });
+    return [];
+  };
+  return [{ title: `Change the labels of ${login.name} from ${was} to ${is}`, begin }];
+}
+
+async function changeSteps({ calls }: FileParts, { entry, login, stored }: FileHost): Promise<Step[]> {
+  const fields = stored === null ? [] : differences(stored, login);
+  if (stored === null || fields.length === 0) return [];
   const change: HostChange = {
     hostId: stored.hostId,
     fingerprint: entry.fingerprint,
-    ...Object.fromEntries(fields.map((field) => [field, login[field]])),
+    ...Object.fromEntries(fields.map((field) => [field, login[field] ?? null])),
   };
   const begin = async () => (await calls.hosts.change(change)).operationIds;
   return [{ ...(await calls.hosts.previewChange(change)), begin }];

@@ -4,7 +4,7 @@ import type { MembersChange } from '../../contract/members.ts';
 import type { AssumedQuorum } from '../provision/members/members.ts';
 import { advice, objections } from '../status/advice.ts';
 import type { ClusterStatus } from '../status/cluster-status.ts';
-import { type FileHost, hasOtherLogin, isKeyUnknown } from './file-hosts.ts';
+import { type FileHost, isSettled } from './file-hosts.ts';
 import { memberChanges, type NodeChange, type PresentNode, type WantedNode } from './member-changes.ts';
 import type { FileParts, Objections, Step } from './parts.ts';
 
@@ -36,7 +36,8 @@ export async function memberSteps(parts: FileParts, wish: MembersWish): Promise<
     quorum = after(quorum, change, -1 - at);
     // The preview knows the hosts only as they are now.
     const isTouched = (host: string) => changes.slice(0, at).some((earlier) => hostsIn(earlier).includes(host));
-    const isKnown = hostsIn(change).every((name) => !isTouched(name) && isSettled(parts, hosts, name));
+    const isOpen = (name: string) => hosts.some((host) => host.entry.name === name && !isSettled(parts, host));
+    const isKnown = !hostsIn(change).some((name) => isTouched(name) || isOpen(name));
     return stepOf(parts, { change, status, assumed, isKnown });
   });
   const stays = ({ name: node, host, standing }: PresentNode) =>
@@ -62,12 +63,6 @@ function presentNodes({ store, hosts }: FileParts, { hosts: wanted, status, quor
 
 function hostsIn(change: NodeChange): string[] {
   return [...('node' in change ? [change.node.host] : []), ...('coming' in change ? [change.coming.host] : [])];
-}
-
-function isSettled(parts: FileParts, hosts: readonly FileHost[], name: string): boolean {
-  const host = hosts.find(({ entry }) => entry.name === name);
-  if (host === undefined) return true;
-  return host.stored !== null && !hasOtherLogin(host.stored, host.login) && !isKeyUnknown(parts, host.stored);
 }
 
 /** `slot`: stands for a new node. */

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import type { FilePlan, GivenFile } from '../../contract/cluster-files.ts';
 import { canonicalJson } from '../provision/plan/canonical-json.ts';
 import { remediesOf } from '../status/advice.ts';
-import { hasOtherLogin, hostsOf, isKeyUnknown } from './file-hosts.ts';
+import { hasOtherLogin, hostsOf, isKeyUnknown, isSettled } from './file-hosts.ts';
 import { hostSteps, meetHosts } from './host-steps.ts';
 import { creation } from './new-cluster.ts';
 import type { FileParts, Objections, Step } from './parts.ts';
@@ -16,13 +16,13 @@ export async function planFile(parts: FileParts, given: GivenFile): Promise<{ pl
   const { file } = read;
   const hosts = await hostsOf(parts, read, given.folder);
   const cluster = parts.store.listClusters().find(({ name }) => name === file.name) ?? null;
-  const [met, ofHosts] = await Promise.all([meetHosts(parts, hosts), hostSteps(parts, hosts)]);
-  const isMoved = hosts.some(({ stored, login }) => stored !== null && hasOtherLogin(stored, login));
+  const met = await meetHosts(parts, hosts);
+  const ofHosts = await hostSteps(parts, hosts);
   const missing = hosts.filter(
     ({ stored, login }) => stored === null || (isKeyUnknown(parts, stored) && !hasOtherLogin(stored, login)),
   );
   const ofCluster = await (cluster === null
-    ? creation(parts, { file, hosts, isKnown: missing.length === 0 && !isMoved })
+    ? creation(parts, { file, hosts, isKnown: hosts.every((host) => isSettled(parts, host)) })
     : changes(parts, { file, hosts, cluster }));
   const steps = [...ofHosts, ...ofCluster.steps];
   const objections: Objections[] = [...met, ...steps, ...ofCluster.objections];

@@ -1,19 +1,23 @@
 /** The steps that bring an existing cluster to its file: changes of members, and an apply for everything else. */
-import { type ClusterFile, settingEntriesOf } from '../../contract/cluster-file-format.ts';
+import type { ClusterFile } from '../../contract/cluster-file-format.ts';
 import type { ClusterPlan } from '../../contract/clusters.ts';
-import { settingsChangeTo } from '../../contract/settings.ts';
+import { labelOf } from '../../contract/labels.ts';
 import { follow, isHeardSince } from '../actions/follow.ts';
 import { type Advice, advice, failureAsAdvice, objections } from '../status/advice.ts';
-import { type ClusterStatus, isServing } from '../status/cluster-status.ts';
+import { type ClusterStatus, isServing, type MemberStatus } from '../status/cluster-status.ts';
 import { unfinishedGeneration } from '../status/generations.ts';
 import { hasUnrecordedMembers, sayUnmanaged } from '../status/unmanaged.ts';
-import type { StoredCluster } from '../store/records.ts';
-import { type FileHost, hasOtherLogin, isKeyUnknown } from './file-hosts.ts';
-import { memberSteps } from './member-steps.ts';
-import type { FileParts, Objections, Step, Steps } from './parts.ts';
+import { reconfigured, type StoredCluster } from '../store/records.ts';
+import { applyStep, settingDifferences } from './apply-step.ts';
+import { type FileHost, isSettled } from './file-hosts.ts';
+import { hasOtherLabels } from './host-steps.ts';
+import { memberSteps, wantedNode } from './member-steps.ts';
+import type { FileParts, Objections, Steps } from './parts.ts';
 
 /** An engine that has just started needs this long for the first samples of a slow host. */
 const HEARD_WITHIN_MS = 15_000;
+/** Nodes that were never installed do not report. */
+const UNFINISHED_HEARD_WITHIN_MS = 5000;
 
 interface Wish {
   readonly file: ClusterFile;
@@ -21,52 +25,46 @@ interface Wish {
   readonly cluster: StoredCluster;
 }
 
+/** A member, and its host in the file. `answers`: now, or presumably once its host is changed. */
+type Placed = MemberStatus & { readonly host: FileHost | undefined; readonly answers: boolean };
+
 export async function changes(parts: FileParts, wish: Wish): Promise<Steps> {
   const { file, hosts, cluster } = wish;
   const refusals = unchangeable(parts, wish);
   if (refusals.length > 0) return { steps: [], onHosts: null, objections: [objections(refusals, [])] };
   const status = await heard(parts, cluster);
+  const placed = status.members.map((member): Placed => {
+    const host = hosts.find(({ stored }) => stored?.hostId === member.hostId);
+    const answers = parts.hosts.isReachable(member.hostId) || (host !== undefined && !isSettled(parts, host));
+    return { ...member, host, answers };
+  });
   // Only a quorum changes members. An apply starts the nodes, and finishes a creation or a restore.
   const needsStart = isServing(status) !== true || unfinishedGeneration(cluster) !== null;
-  const answers = ({ hostId }: { hostId: string }) =>
-    parts.hosts.isReachable(hostId) || hosts.some((host) => host.stored?.hostId === hostId && isChanged(parts, host));
-  const started = status.members.filter((member) => member.standing === 'voter' && answers(member));
+  const started = placed.filter(({ standing, answers }) => standing === 'voter' && answers);
   const working = needsStart ? started.map(({ memberSlot }) => memberSlot) : status.working;
   const members = await memberSteps(parts, { file, hosts, status, quorum: { voters: status.voters, working } });
-  const hasMemberSteps = members.steps.length > 0;
+  const looked = await lookAtHosts(parts, wish, { placed, needsStart });
 
-  const isChanging = hosts.some((host) => isCarrying(status, host) && isChanged(parts, host));
-  const isGoing = ({ hostId }: { hostId: string }) => !hosts.some(({ stored }) => stored?.hostId === hostId);
-  const isInTheWay = (member: ClusterStatus['members'][number]) =>
-    member.standing !== 'voter' || Boolean(member.moving) || (isGoing(member) && !answers(member));
-  // A plan of the hosts as they are now would object to what the earlier steps clear away.
-  const canLook = !isChanging && (needsStart || !status.members.some(isInTheWay));
-  const looked = canLook ? await parts.clusters.planOf({ ...cluster, ...file.settings }) : null;
   const differences = settingDifferences(cluster, file);
-  const isOwed =
-    differences.length > 0 ||
-    cluster.lifecycle !== 'provisioned' ||
-    cluster.lastApplied !== undefined ||
-    hasUnrecordedMembers(status);
-  // A host that is away does not hold up a change of members.
-  const isPassedOver = !isOwed && !needsStart && hasMemberSteps && (looked?.refusals.length ?? 0) > 0;
-  const away = status.members.filter((member) => !isGoing(member) && !answers(member));
-  const isNeeded = isOwed || (looked === null ? away.length === 0 : looked.changes > 0);
-
-  const apply = (title: string, voters: number) =>
-    applyStep(parts, wish, { title, voters, looked, isServed: !needsStart });
+  const isOwed = differences.length > 0 || isUnfinished(status);
+  const away = placed.filter(({ host, answers }) => host !== undefined && !answers);
+  const isRelabelled = placed.some(({ host }) => host !== undefined && hasOtherLabels(host));
+  const isNeeded = isOwed || (looked?.changes ?? 0) > 0 || ((looked === null || isRelabelled) && away.length === 0);
+  const restarts = looked === null || hasRestarts(looked) || placed.some(({ host }) => changesLeaderSite(file, host));
+  const apply = (title: string) =>
+    applyStep(parts, wish, { title, restarts, needsAll: !needsStart && hosts.length < 3 });
   const title = differences.length > 0 ? `Change ${differences.join(', ')}` : 'Apply the pending changes to the hosts';
   const steps =
-    needsStart && hasMemberSteps
-      ? [apply(title, status.voters.length), ...members.steps, apply('Apply what is left to the hosts', hosts.length)]
-      : [...members.steps, ...(isNeeded ? [apply(title, hosts.length)] : [])];
+    needsStart && members.steps.length > 0
+      ? [apply(title), ...members.steps, apply('Apply what is left to the hosts')]
+      : [...members.steps, ...(isNeeded ? [apply(title)] : [])];
+
+  // What stands in the way of an apply does not hold up the changes that need none.
+  const mayWait = !isNeeded && !needsStart && (members.steps.length > 0 || isRelabelled);
   const others: Objections[] = [
     members,
-    objections(
-      looked === null && isOwed ? away.flatMap(({ hostId }) => whyAway(parts, hostId)) : [],
-      sayUnmanaged(status),
-    ),
-    isPassedOver ? { warnings: looked?.refusals ?? [] } : (looked ?? {}),
+    objections(looked === null && isOwed ? away.flatMap((one) => whyAway(parts, one)) : [], sayUnmanaged(status)),
+    mayWait && looked?.refusals.length ? { warnings: looked.refusals, remedies: looked.remedies } : (looked ?? {}),
     looked?.refusals.length && needsStart && cluster.lifecycle === 'incomplete' ? startOver(cluster) : {},
   ];
   return { steps, onHosts: looked?.changes ? looked : null, objections: others };
@@ -78,43 +76,35 @@ function unchangeable({ operations, store }: FileParts, { file, hosts, cluster }
   if (running !== null) return [`"${running.title}" is still running; wait for its end.`];
   if (lifecycle === 'destroying')
     return [advice(`${name} is partly deleted. Destroy it again first.`, { kind: 'destroyCluster', cluster: name })];
-  const refusals: Advice[] = [];
-  if (file.place !== place)
-    refusals.push(
-      advice(
-        `"place" cannot change: ${name} has ${place}, and the file says ${file.place}. Restore a backup as a new cluster instead.`,
-        { kind: 'restoreBackup' },
-      ),
-    );
-  const [only, ...more] = store.listMembers(clusterId);
-  const entry =
-    hosts.length === 1 && more.length === 0 && hosts.find(({ stored }) => stored?.hostId === only?.hostId)?.entry;
-  for (const [key, port] of entry
-    ? ([
-        ['peer-port', only?.peerPort],
-        ['client-port', only?.clientPort],
-      ] as const)
-    : [])
-    if (entry && (entry[key] ?? file[key] ?? port) !== port)
-      refusals.push(
-        `"${key}" cannot change while ${only?.name} is the only node: it has ${port}. Add a second host first.`,
-      );
-  return refusals;
+  const otherPlace = `"place" cannot change: ${name} has ${place}, and the file says ${file.place}. Restore a backup as a new cluster instead.`;
+  const refusals = file.place === place ? [] : [advice(otherPlace, { kind: 'restoreBackup' })];
+  const [[node, second], [host, other]] = [store.listMembers(clusterId), hosts];
+  if (node === undefined || host?.stored?.hostId !== node.hostId || second || other) return refusals;
+  // Other ports need a new node, which would have nobody to get the data from.
+  const wanted = wantedNode(file, host);
+  const ports = [
+    ['peer-port', node.peerPort, wanted.peerPort],
+    ['client-port', node.clientPort, wanted.clientPort],
+  ] as const;
+  const differing = ports.filter(([, is, asked]) => (asked ?? is) !== is);
+  return [
+    ...refusals,
+    ...differing.map(
+      ([key, is]) =>
+        `"${key}" cannot change while ${node.name} is the only node: it has ${is}. Add a second host with it.`,
+    ),
+  ];
 }
 
 /** The status after the hosts that answer have reported their nodes. */
-async function heard(
-  { nodes, hosts, store }: FileParts,
-  { clusterId, lifecycle }: StoredCluster,
-): Promise<ClusterStatus> {
-  const all = [...store.listMembers(clusterId), ...store.listLeaving(clusterId)];
-  const unasked = all.filter(
+async function heard({ nodes, hosts, store }: FileParts, cluster: StoredCluster): Promise<ClusterStatus> {
+  const { clusterId, lifecycle } = cluster;
+  const unasked = [...store.listMembers(clusterId), ...store.listLeaving(clusterId)].filter(
     ({ hostId }) => hosts.view(hostId).reachability.failure === null && !hosts.isReachable(hostId),
   );
   await Promise.allSettled(unasked.map(({ hostId }) => hosts.gather(hostId, undefined, { again: true })));
   const { nowUnixMs } = nodes.status(clusterId);
-  // Nodes that were never installed do not report.
-  const timeoutMs = lifecycle === 'provisioned' ? HEARD_WITHIN_MS : HEARD_WITHIN_MS / 3;
+  const timeoutMs = lifecycle === 'provisioned' ? HEARD_WITHIN_MS : UNFINISHED_HEARD_WITHIN_MS;
   await follow(nodes, { clusterId, timeoutMs, signal: new AbortController().signal }, (now) => {
     const members = now.members.filter(({ hostId, standing }) => hosts.isReachable(hostId) && standing === 'voter');
     return isHeardSince({ ...now, members }, nowUnixMs) || null;
@@ -122,22 +112,49 @@ async function heard(
   return nodes.status(clusterId);
 }
 
-const isCarrying = ({ members }: ClusterStatus, { stored }: FileHost) =>
-  members.some(({ hostId }) => hostId === stored?.hostId);
-
-/** It can be examined only after its login has changed or its key is trusted. */
-function isChanged(parts: FileParts, { stored, login }: FileHost): boolean {
-  return stored !== null && (hasOtherLogin(stored, login) || isKeyUnknown(parts, stored));
+/** The plan of the hosts with the file's settings. null: it would object to what earlier steps clear away. */
+async function lookAtHosts(
+  parts: FileParts,
+  { file, cluster }: Wish,
+  { placed, needsStart }: { placed: readonly Placed[]; needsStart: boolean },
+): Promise<ClusterPlan | null> {
+  const isChanging = ({ host }: Placed) => host !== undefined && !isSettled(parts, host);
+  const isInTheWay = ({ standing, moving, host, answers }: Placed) =>
+    standing !== 'voter' || moving || !(host || answers);
+  if (placed.some(isChanging) || (!needsStart && placed.some(isInTheWay))) return null;
+  const plan = await parts.clusters.planOf(reconfigured(cluster, file.settings));
+  if (needsStart) return plan;
+  const staying = ({ hostId }: { hostId: string }) => placed.some((one) => one.hostId === hostId && one.host);
+  const hosts = plan.hosts.filter(staying);
+  const changes = hosts.flatMap(({ steps }) => steps).length;
+  // An abandoned node is no member, and only an apply takes it out while its host does not answer.
+  const abandoned = parts.store.listLeaving(cluster.clusterId).filter(({ isAbandoned }) => isAbandoned).length;
+  return {
+    ...plan,
+    hosts,
+    members: plan.members.filter(staying),
+    changes: plan.hash === null ? 0 : changes + abandoned,
+  };
 }
 
-function settingDifferences(cluster: StoredCluster, file: ClusterFile): string[] {
-  const now = settingEntriesOf(cluster);
-  return [...settingEntriesOf(file.settings)].flatMap(([name, value]) =>
-    now.get(name) === value ? [] : [`${name} from ${now.get(name)} to ${value}`],
+function isUnfinished(status: ClusterStatus): boolean {
+  const { lifecycle, lastApplied } = status.cluster;
+  return lifecycle !== 'provisioned' || lastApplied !== undefined || hasUnrecordedMembers(status);
+}
+
+function hasRestarts({ hosts }: ClusterPlan): boolean {
+  return hosts.some(({ steps }) => steps.some(({ change }) => change === 'restart'));
+}
+
+/** A node's configuration says whether it is in the leader's site. */
+function changesLeaderSite({ settings: { settings } }: ClusterFile, host: FileHost | undefined): boolean {
+  if (settings.leaderSite === undefined || !host?.stored) return false;
+  return (
+    (labelOf(host.stored, 'site') === settings.leaderSite) !== (labelOf(host.login, 'site') === settings.leaderSite)
   );
 }
 
-function whyAway({ hosts }: FileParts, hostId: string): Advice[] {
+function whyAway({ hosts }: FileParts, { hostId }: Placed): Advice[] {
   const { name, reachability } = hosts.view(hostId);
   const why = reachability.failure === null ? [] : [failureAsAdvice(reachability.failure)];
   return [
@@ -149,31 +166,4 @@ function whyAway({ hosts }: FileParts, hostId: string): Advice[] {
 function startOver({ name }: StoredCluster): Objections {
   const text = `If ${name} has never served, destroy it and apply the file again.`;
   return objections([advice(text, { kind: 'destroyCluster', cluster: name })], []);
-}
-
-function applyStep(
-  { calls, store }: FileParts,
-  { file, cluster: { clusterId, name } }: Wish,
-  { title, voters, looked, isServed }: { title: string; voters: number; looked: ClusterPlan | null; isServed: boolean },
-): Step {
-  const restarts = looked?.hosts.some(({ steps }) => steps.some(({ change }) => change === 'restart')) ?? true;
-  const stopsWrites = isServed && restarts && voters < 3;
-  return {
-    title,
-    runs: [
-      'bring the files on the hosts up to date, and start the nodes that do not run',
-      ...(restarts ? ['restart the nodes that need it one after the other, the leader last'] : []),
-    ],
-    stopsWrites,
-    warnings: stopsWrites ? [`Writes stop while nodes restart, because the quorum of ${name} needs all of them.`] : [],
-    begin: async (why) => {
-      if (settingDifferences(store.cluster(clusterId), file).length > 0)
-        await calls.clusters.configure({
-          clusterId,
-          ...file.settings,
-          settings: settingsChangeTo(file.settings.settings),
-        });
-      return [(await calls.clusters.apply({ name, plan: null, why })).operationId];
-    },
-  };
 }

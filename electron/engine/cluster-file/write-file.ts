@@ -1,9 +1,16 @@
 /** Writes a cluster's wanted state as a file, from which a console without its hosts can create it again. */
 import { Document } from 'yaml';
 import type * as z from 'zod';
-import { type clusterFileSchema, type HostEntry, settingEntriesOf } from '../../contract/cluster-file-format.ts';
+import {
+  type clusterFileSchema,
+  type HostEntry,
+  networkEntries,
+  settingEntriesOf,
+} from '../../contract/cluster-file-format.ts';
+import { networkFields } from '../../contract/host-network.ts';
 import { fingerprintOf, type KnownHostLine } from '../ssh/basics/known-hosts.ts';
 import type { StoredHost, StoredMember } from '../store/records.ts';
+import { withNodeAddress } from './file-hosts.ts';
 import type { FileParts } from './parts.ts';
 
 type NodeEntries = Pick<HostEntry, 'peer-port' | 'client-port' | 'data-dir'>;
@@ -19,7 +26,7 @@ export async function writeFile(parts: FileParts, clusterId: string): Promise<st
   const those = (node: NodeEntries, shared: boolean): NodeEntries =>
     Object.fromEntries(Object.entries(node).filter((entry) => isShared(entry) === shared));
   const hosts = members.map(async (member) => ({
-    ...(await hostEntry(parts, parts.hosts.get(member.hostId))),
+    ...(await hostEntry(parts, withNodeAddress(parts, parts.hosts.get(member.hostId)))),
     ...those(nodeEntries(member), false),
   }));
   const settings = [...settingEntriesOf(cluster)].map(([name, text]) => [
@@ -58,6 +65,10 @@ async function hostEntry({ hosts, world }: FileParts, host: StoredHost): Promise
     ...(transport !== 'builtin' && { transport }),
     ...(fingerprint !== undefined && { fingerprint }),
     ...(jumps.length > 0 && jumps.every((keys) => keys.length > 0) && { 'via-fingerprints': jumps.flat() }),
+    ...Object.fromEntries(
+      networkFields.flatMap((field) => (host[field] ? [[networkEntries[field], host[field]]] : [])),
+    ),
+    ...(host.labels && { labels: host.labels }),
   };
 }
 

@@ -57,6 +57,13 @@ export function Maintenance({ cluster }: { cluster: ClusterView }) {
           onClick={() => openClusterDialog('timeouts', clusterId)}
         />
         <WorkRow
+          title="The cluster as a file"
+          verb="Show"
+          said="Hosts, addresses, labels and settings as YAML. Save it, or apply a changed one."
+          testId="maintain-file"
+          onClick={() => openClusterDialog('file', clusterId)}
+        />
+        <WorkRow
           title="Restart nodes one by one"
           verb="Restart"
           said="Followers first. The leader hands over and restarts last."

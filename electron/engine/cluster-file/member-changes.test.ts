@@ -1,0 +1,76 @@
+import { expect, it } from 'vitest';
+import { memberChanges, type PresentNode, type WantedNode } from './member-changes.ts';
+
+type Node = string | (Partial<PresentNode> & { host: string });
+
+function plan(present: readonly Node[], wanted: readonly Node[]): string[] {
+  const given = (node: Node) => (typeof node === 'string' ? { host: node } : node);
+  const nodes = present.map(
+    (node, at): PresentNode => ({
+      ...{ nodeId: `n${at + 1}`, name: `n${at + 1}`, memberSlot: at + 1, peerPort: 2380, clientPort: 2379 },
+      ...{ dataFolder: null, standing: 'voter', works: true, isReachable: true, moving: null },
+      ...given(node),
+    }),
+  );
+  const any = { peerPort: null, clientPort: null, dataFolder: null };
+  const { changes, left } = memberChanges(
+    nodes,
+    wanted.map((node): WantedNode => ({ ...any, ...given(node) })),
+  );
+  const said = changes.map((change) => [
+    change.kind,
+    'node' in change && change.node.name,
+    'coming' in change && [change.coming.host, change.coming.dataFolder].filter(Boolean).join(':'),
+    change.kind === 'move' && (change.dataFolder ?? 'standard'),
+  ]);
+  return [...said.map((words) => words.filter(Boolean).join(' ')), ...left.map(({ name }) => `leave ${name}`)];
+}
+
+const dead = (host: string) => ({ host, works: false, isReachable: false });
+
+it('changes nothing for the same hosts in any order', () => {
+  expect(plan(['a', 'b', 'c'], ['c', { host: 'a', peerPort: 2380 }, 'b'])).toEqual([]);
+});
+
+it('pairs nodes that go with hosts that come, those that do not work first', () => {
+  expect(plan(['a', 'b', dead('c')], ['d', 'e', 'f', 'g'])).toEqual([
+    'replace n3 d',
+    'replace n1 e',
+    'replace n2 f',
+    'add g',
+  ]);
+  expect(plan(['a', 'b', 'c', dead('d'), dead('e')], ['a', 'b', 'f'])).toEqual([
+    'remove n5',
+    'replace n4 f',
+    'remove n3',
+  ]);
+});
+
+it('stops nodes for new ports and folders while the cluster is largest', () => {
+  const wanted = [
+    { host: 'a', clientPort: 1 },
+    { host: 'b', dataFolder: '/x' },
+  ];
+  expect(plan(['a', 'b', 'c'], wanted)).toEqual(['replace n1 a', 'move n2 /x', 'remove n3']);
+  expect(plan(['a'], wanted)).toEqual(['add b:/x', 'replace n1 a']);
+});
+
+it('continues what was interrupted, or takes it back', () => {
+  const learner = { host: 'd', standing: 'learner', dataFolder: '/x' } as const;
+  const wanted = ['a', 'b', 'e', { host: 'd', dataFolder: '/y' }];
+  expect(plan(['a', 'b', 'c', learner], wanted)).toEqual(['replace n3 d:/x', 'add e', 'move n4 /y']);
+  expect(plan(['a', 'b', 'c', { ...learner, standing: 'outside' }], wanted)).toEqual(['replace n3 d:/y', 'add e']);
+  expect(plan(['a', 'b', learner], ['a', 'b', 'c'])).toEqual(['remove n3', 'add c']);
+  expect(plan(['a', { host: 'b', standing: 'removed' }], ['a', 'b'])).toEqual(['replace n2 b']);
+  expect(plan(['a', 'd', learner], ['a', 'd'])).toEqual(['replace n2 d:/x', 'move n3 standard']);
+  expect(plan([{ host: 'a', moving: { to: '/x' } }], ['a'])).toEqual(['move n1 /x', 'move n1 standard']);
+});
+
+it('cleans hosts that answer, and never deletes a former member that is only left out', () => {
+  const gone = [
+    { host: 'b', standing: 'removed' },
+    { ...dead('c'), standing: 'removed' },
+    { host: 'd', standing: 'former' },
+  ] as const;
+  expect(plan(['a', ...gone], ['a'])).toEqual(['remove n2', 'leave n4', 'leave n3']);
+});

@@ -1,0 +1,81 @@
+/** A cluster comes from a file, on hosts that the fleet does not know, and follows the file's changes. */
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { parse } from 'yaml';
+import { hasNothingToDo } from '../../electron/contract/cluster-files.ts';
+import { freePorts } from '../fixtures/free-ports.ts';
+import { until } from '../fixtures/until.ts';
+import { buildResources, succeeded, withSmallRuntime } from './engine-under-test.ts';
+import { type Console, Consoles } from './two-consoles.ts';
+
+const consoles = new Consoles();
+let client: Console['client'];
+
+beforeAll(async () => {
+  const resources = withSmallRuntime(await buildResources(consoles.dist), consoles.dist);
+  await consoles.up(resources, 2);
+  ({ client } = await consoles.start(resources, []));
+}, 120_000);
+afterAll(() => consoles.down(), 60_000);
+
+const given = (file: object) => ({ text: JSON.stringify(file), source: 'orders.yaml' });
+const failure = (kind: string) => ({ data: { kind } });
+
+async function apply(file: object, { confirmNames = [] as string[], acceptOutage = true } = {}): Promise<string> {
+  const { hash, refusals } = await client.clusterFiles.plan(given(file));
+  expect(refusals).toEqual([]);
+  const order = { plan: hash ?? '', confirmNames, acceptOutage, why: null };
+  return (await client.clusterFiles.apply({ ...given(file), ...order })).operationId;
+}
+
+it('creates, writes, changes and continues', { timeout: 240_000 }, async () => {
+  const [peerPort, clientPort] = await freePorts(2);
+  const [db1, db2] = ['db1', 'db2'].map((name, at) => {
+    const { address, port, user } = consoles.addressOf(at, name);
+    return { name, address, port, user, key: consoles.lab.clientKeyPath, labels: { rack: `r${at + 1}` } };
+  });
+  const first = { name: 'orders', 'peer-port': peerPort, 'client-port': clientPort, settings: { heartbeat: 60 } };
+
+  const wrongKey = { ...first, hosts: [{ ...db1, fingerprint: `SHA256:${'A'.repeat(43)}` }] };
+  expect(await client.clusterFiles.plan(given(wrongKey))).toMatchObject({ newHosts: [{ name: 'db1' }] });
+  await expect(client.clusterFiles.addHosts(given(wrongKey))).rejects.toMatchObject(failure('hostKeyMismatch'));
+  expect((await client.fleet.get()).hosts).toEqual([]);
+  const { waiting } = await client.clusterFiles.addHosts(given({ ...first, hosts: [db1, db2] }));
+  const [one, two] = [db1, db2].map((host, at) => ({
+    ...host,
+    fingerprint: waiting[at]?.reachability.offeredKey?.fingerprint,
+  }));
+  await expect(apply({ ...first, hosts: [one] })).rejects.toMatchObject(failure('refused'));
+  expect(await client.clusterFiles.addHosts(given({ ...first, hosts: [one, two] }))).toEqual({ waiting: [] });
+  await succeeded(client, await apply({ ...first, hosts: [one] }));
+
+  const { clusterId = '' } = (await client.fleet.get()).clusters[0] ?? {};
+  const { text } = await client.clusterFiles.write({ clusterId });
+  expect(parse(text)).toMatchObject({ ...first, hosts: [one], settings: { heartbeat: '60ms' } });
+  expect(hasNothingToDo(await client.clusterFiles.plan({ text, source: 'written' }))).toBe(true);
+  const { refusals } = await client.clusterFiles.plan(given({ ...wrongKey, place: 'system', 'peer-port': 1234 }));
+  expect(refusals.join()).toMatch(/not by the key.*"place" cannot change.*"peer-port" cannot change/);
+
+  const second = { ...first, hosts: [{ name: 'db2', labels: { site: 'a' } }], settings: { quota: '64MiB' } };
+  await expect(apply(second)).rejects.toMatchObject(failure('notConfirmed'));
+  const confirmNames = ['node-1'];
+  await expect(apply(second, { confirmNames, acceptOutage: false })).rejects.toMatchObject(failure('notAgreed'));
+  const stale = { ...given(second), plan: 'abcd', confirmNames, acceptOutage: true, why: null };
+  await expect(client.clusterFiles.apply(stale)).rejects.toMatchObject(failure('stalePlan'));
+
+  // Wherever this stops it, the same file continues.
+  const operationId = await apply(second, { confirmNames });
+  await until('the new node', async () =>
+    (await client.fleet.get()).clusters[0]?.nodes.some(({ name }) => name === 'node-2'),
+  );
+  await client.operations.stop({ operationId });
+  await succeeded(client, await apply(second, { confirmNames }));
+
+  expect(hasNothingToDo(await client.clusterFiles.plan(given(second)))).toBe(true);
+  expect(parse((await client.clusterFiles.write({ clusterId })).text).hosts).toEqual([
+    { ...two, labels: { site: 'a' } },
+  ]);
+  const [left, [nodeId = ''] = []] = consoles.namesAt('nodes');
+  expect(left).toEqual([]);
+  const config = JSON.parse(consoles.filesAt('nodes', nodeId, 'config.json')[1] ?? '');
+  expect(config).toMatchObject({ quotaBytes: 64 << 20, heartbeatMs: 50 });
+});
