@@ -1,5 +1,5 @@
 /** A cluster's settings, and members that a client has added, go from the command line to the record on the hosts. */
-import { globSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -73,6 +73,17 @@ test('settings are created, checked, changed and removed', { timeout: 240_000 },
   expect(onHost('clusters/*.json').cluster.settings).toEqual({ watchProgressMs: 5000 });
   expect(Object.keys(onHost('nodes/*/config.json')).filter((name) => name in settings)).toEqual(['watchProgressMs']);
   await expect(metrics()).rejects.toThrow('fetch failed');
+});
+
+test('a changed cluster file needs consent, and names to delete nodes', { timeout: 120_000 }, async () => {
+  const { text } = JSON.parse(await run('cluster file orders'));
+  const file = join(place, 'orders.yaml');
+  writeFileSync(file, text.replace('quota: auto', 'quota: 1GiB'));
+  expect(await run(`cluster apply --file ${file}`, 2)).toContain('Change quota from auto to 1GiB');
+  writeFileSync(file, 'name: orders\nhosts: [{name: other, address: 127.0.0.1, port: 1}]');
+  expect(await run(`cluster apply --file ${file} --yes --confirm node-2`, 2)).toContain('"deletes":["node-1"]');
+  writeFileSync(file, text);
+  expect(await run(`cluster apply --file ${file} --yes`)).toContain('"changes":0');
 });
 
 test('apply records a member that an etcd client has added', { timeout: 120_000 }, async () => {

@@ -15,6 +15,7 @@ import {
   MAX_PACKED_BYTES,
   MAX_UNPACKED_BYTES,
 } from '../../electron/contract/bundle.ts';
+import { MAX_CLUSTER_FILE_CHARACTERS } from '../../electron/contract/cluster-file-format.ts';
 import { MAX_DRILL_CHARACTERS, MAX_SEED, MAX_SIMULATED_NODES } from '../../electron/contract/drills.ts';
 import { keySchema } from '../../electron/contract/kv.ts';
 import { MOST_LABELS } from '../../electron/contract/labels.ts';
@@ -74,6 +75,7 @@ it.for([
   ['requests', 'requests', MAX_OBJECTS],
   ['connections', 'clients', defaultClientBounds.connections],
   ['connections', 'streams', MAX_STREAMS],
+  ['cluster files', 'the file', MAX_CLUSTER_FILE_CHARACTERS],
   ['drills', 'the file', MAX_DRILL_CHARACTERS],
   ['drills', 'lists', MAX_NESTING],
   ['drills', 'values', MAX_VALUES],
