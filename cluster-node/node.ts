@@ -35,6 +35,7 @@ import { bestSuccessor, Handover } from './runtime/members/handover.ts';
 import { LeaderPlacement } from './runtime/members/leader-placement.ts';
 import { MemberChanges } from './runtime/members/member-changes.ts';
 import { Reconfiguring } from './runtime/members/reconfiguring.ts';
+import { Revocations } from './runtime/members/revocations.ts';
 import { FileGuard } from './runtime/state/file-guard.ts';
 import type { InstalledState } from './runtime/state/snapshots.ts';
 import { StateKeeper } from './runtime/state/state-keeper.ts';
@@ -106,6 +107,7 @@ export class SynodNode {
       ...parts,
       self,
       tls: loaded.peerTls,
+      revocations: new Revocations({ ...loaded, logger: parts.logger }),
       promised: recovered.core.promised,
       filter,
       logDisk: this.#logDisk,

@@ -54,6 +54,7 @@ function wayOf({ kind, node: name, host }: Remedy, { clusterId, nodes }: Cluster
     rotateCertificates: dialog('Replace the certificates…', 'rotate'),
     replaceAuthority: dialog('Replace the certificates…', 'rotate'),
     replaceLostAuthority: dialog('Replace the certificates…', 'rotate'),
+    useCa: dialog('Replace the certificates…', 'rotate'),
     finishAuthority: dialog('Finish the new authority…', 'rotate'),
     restoreInPlace: dialog('Restore a backup…', 'restoreInPlace'),
     showStatus: tab('Status of the cluster', 'overview'),

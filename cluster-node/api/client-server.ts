@@ -1,5 +1,5 @@
 /**
- * Serves etcd's v3 API on the client port. With TLS only clients with a certificate of the cluster's CA are admitted;
+ * Serves etcd's v3 API on the client port. With TLS only clients with a certificate of a trusted CA are admitted;
  * without TLS, the port speaks HTTP/2 in the clear (h2c). Services fill one table of methods; a new call is one entry.
  * Plain HTTP requests, including HTTP/1.1, go to plain/endpoint.ts.
  */
@@ -15,6 +15,7 @@ import { etcdErrors } from '../machine/errors.ts';
 import { addressOf } from '../net/address.ts';
 import { createTlsServer, type TlsTexts } from '../net/current-tls.ts';
 import { Newcomers } from '../net/newcomers.ts';
+import { admission } from './admission.ts';
 import { alarmMethods } from './alarm-service.ts';
 import { authMethods } from './auth-service.ts';
 import { ByteBudget } from './byte-budget.ts';
@@ -257,7 +258,9 @@ function createSocketServer(tlsTexts: ClientTls | null, { onHttp1, onHttp2, onRe
     minVersion: 'TLSv1.2',
     ALPNProtocols: ['h2', 'http/1.1'],
   } as const;
+  const admits = admission(tlsTexts, onRefused);
   return createTlsServer(tlsTexts, { ...options, ...socketOptions }, (socket) => {
+    if (!admits(socket)) return;
     // A client that negotiates no protocol speaks HTTP/1.1.
     onSocket(socket, socket.alpnProtocol === 'h2' ? 'h2' : 'http/1.1');
   });

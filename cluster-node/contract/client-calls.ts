@@ -37,6 +37,8 @@ export const handshakeRefusals = {
   /** Or it is not valid yet. */
   expired: { text: 'expired certificate' },
   untrusted: { text: 'certificate of another authority' },
+  /** Its open connections count too, when they are closed. */
+  revoked: { text: 'revoked certificate' },
   noCertificate: { text: 'no certificate' },
   /** The client broke off the handshake, as clients do that do not accept the node's certificate. */
   aborted: { text: 'broken off by the client' },

@@ -97,6 +97,7 @@ export const nodeFigures = {
   wasRefusedClientServed: 'last',
   refusesPuts: 'last',
   stalledMs: 'last',
+  revokedHandshakes: 'sum',
 } as const satisfies Record<string, Combination>;
 
 /** What a node measures of each other member. */

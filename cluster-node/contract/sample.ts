@@ -36,12 +36,14 @@ export const peerSampleSchema = z.object({
 
 /** The certificates that a node uses, which it loads from its files while it runs. */
 const loadedCertificatesSchema = z.object({
-  /** SHA-256 (hex) of three PEM texts in a row: the authorities, the peer certificate, that of the client API. */
+  /** SHA-256 (hex) of these texts in a row: the authorities, the peer certificate, that of the client API, `TRUST_FILE`. */
   digest: z.string(),
   /** When the first of them, or the authority that signed it, expires. */
   expireAtUnixMs: z.number(),
   /** When the oldest authority that it trusts became valid. Missing for earlier releases. */
   trustsSinceUnixMs: z.number().optional(),
+  /** How many revoked certificates it knows. Missing for earlier releases, which do not read `TRUST_FILE`. */
+  revoked: z.number().optional(),
 });
 export type LoadedCertificates = z.infer<typeof loadedCertificatesSchema>;
 

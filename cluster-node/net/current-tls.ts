@@ -1,6 +1,11 @@
 /** Certificates that may be replaced while the node runs, and TLS servers and connections that follow them. */
 import { X509Certificate } from 'node:crypto';
+import type { Socket } from 'node:net';
 import tls from 'node:tls';
+import type { NodeTrust } from '../contract/trust.ts';
+
+/** OpenSSL's addition to a certificate (X509_CERT_AUX) that says: trusted for clients, whoever has signed it. */
+const TRUSTED_FOR_CLIENTS = Buffer.from('300c300a06082b06010505070302', 'hex');
 
 /** PEM texts. Read them for each connection and keep no copy, because they change when the files do. */
 export interface TlsTexts {
@@ -8,6 +13,8 @@ export interface TlsTexts {
   readonly ca: string;
   readonly cert: string;
   readonly key: string;
+  /** Only for the client port. */
+  readonly trust?: NodeTrust | undefined;
   /** Returns a function that stops the calls. Missing: the texts never change. */
   onChange?(listener: () => void): () => void;
 }
@@ -17,12 +24,14 @@ export class CurrentTls implements TlsTexts {
   ca: string;
   cert: string;
   key: string;
+  trust: NodeTrust | undefined;
   readonly #listeners = new Set<() => void>();
 
-  constructor({ ca, cert, key }: TlsTexts) {
+  constructor({ ca, cert, key, trust }: TlsTexts) {
     this.ca = ca;
     this.cert = cert;
     this.key = key;
+    this.trust = trust;
   }
 
   onChange(listener: () => void): () => void {
@@ -30,8 +39,8 @@ export class CurrentTls implements TlsTexts {
     return () => void this.#listeners.delete(listener);
   }
 
-  replace({ ca, cert, key }: TlsTexts): void {
-    Object.assign(this, { ca, cert, key });
+  replace({ ca, cert, key, trust }: TlsTexts): void {
+    Object.assign(this, { ca, cert, key, trust });
     for (const listener of this.#listeners) listener();
   }
 }
@@ -46,11 +55,22 @@ export function createTlsServer(
   onSocket: (socket: tls.TLSSocket) => void,
 ): tls.Server {
   const sockets = new Set<tls.TLSSocket>();
-  const current = () => ({ ...options, ca: texts.ca, cert: texts.cert, key: texts.key });
-  let trusted = texts.ca;
-  let withdrawn: X509Certificate[] = [];
+  const clientCas = () => texts.trust?.clientCas ?? [];
+  const current = () => ({
+    ...options,
+    ca: [texts.ca, ...clientCas().map(asAnchor)],
+    cert: texts.cert,
+    key: texts.key,
+  });
+  const allTrusted = () => [texts.ca, ...clientCas()].join('');
+  let trusted = allTrusted();
+  /** The connections that began after an authority was last withdrawn. null: none was. */
+  let since: WeakSet<Socket> | null = null;
+  // A resumed session has no chain. So an older client that is below another intermediate has to connect again.
   const isWithdrawn = (socket: tls.TLSSocket) =>
-    withdrawn.length > 0 && isOfAny(socket.getPeerX509Certificate(), withdrawn);
+    since !== null &&
+    !since.has(Reflect.get(socket, '_parent')) &&
+    !isOfAny(socket.getPeerX509Certificate(), certificatesIn(trusted));
   const server = tls.createServer(current(), (socket) => {
     // A handshake that began before the change was judged by the authorities of then.
     if (isWithdrawn(socket)) return void socket.destroy();
@@ -58,11 +78,12 @@ export function createTlsServer(
     socket.on('close', () => sockets.delete(socket));
     onSocket(socket);
   });
+  server.on('connection', (raw: Socket) => since?.add(raw));
   texts.onChange?.(() => {
     // The new context has new ticket keys, so no session of before can be resumed.
     server.setSecureContext(current());
-    withdrawn = withdrawnOf(trusted, texts.ca);
-    trusted = texts.ca;
+    if (withdrawnOf(trusted, allTrusted()).length > 0) since = new WeakSet();
+    trusted = allTrusted();
     for (const socket of sockets) if (isWithdrawn(socket)) socket.destroy();
   });
   return server;
@@ -86,12 +107,20 @@ export function connectTls(texts: TlsTexts, options: tls.ConnectionOptions): tls
   return socket;
 }
 
+/** Lets a chain end at an intermediate, so that its root and its siblings stay untrusted. */
+function asAnchor(certificate: string): string {
+  const der = Buffer.concat([new X509Certificate(certificate).raw, TRUSTED_FOR_CLIENTS]);
+  const lines = der.toString('base64').replace(/.{1,64}/g, '$&\n');
+  return `-----BEGIN TRUSTED CERTIFICATE-----\n${lines}-----END TRUSTED CERTIFICATE-----\n`;
+}
+
 function withdrawnOf(before: string, now: string): X509Certificate[] {
   const kept = certificatesIn(now);
   return certificatesIn(before).filter((old) => !kept.some((one) => one.publicKey.equals(old.publicKey)));
 }
 
-function isOfAny(shown: X509Certificate | undefined, authorities: readonly X509Certificate[]): boolean {
+/** True if one of them has signed it directly. */
+export function isOfAny(shown: X509Certificate | undefined, authorities: readonly X509Certificate[]): boolean {
   return shown !== undefined && authorities.some(({ publicKey }) => shown.verify(publicKey));
 }
 

@@ -5,6 +5,8 @@ import * as z from 'zod';
 export const KNOWN_DISKS_FILE = 'peers.json';
 /** Names the client ports that this node has reached. */
 export const WATCHED_PORTS_FILE = 'watched.json';
+/** The revoked certificates, once a peer has told of one that the node's own files lacked. */
+export const REVOKED_FILE = 'revoked.json';
 /** Empty. It exists once the node has executed a large write. */
 export const LARGE_WRITES_FILE = 'large-writes';
 export const QUARANTINE_FILE = 'quarantine.json';

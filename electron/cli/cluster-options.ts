@@ -5,10 +5,13 @@ import type { ClusterRequest } from '../contract/clusters.ts';
 import type { FleetSnapshot } from '../contract/fleet.ts';
 import { type ClusterView, folderSchema, type HostView } from '../contract/model.ts';
 import { newClusterSettings } from '../contract/settings.ts';
+import { clientCasIn } from '../engine/certificates/client-trust.ts';
+import type { EngineClient } from '../serve/engine-socket.ts';
 import { commandLine } from './again.ts';
+import { readCertificateFile } from './certificate-file.ts';
 import { wholeNumber } from './commands/lab.ts';
 import { note, UsageError } from './context.ts';
-import { findHost } from './find.ts';
+import { findHost, parseName } from './find.ts';
 import { collect } from './options.ts';
 import { addSettingOptions, otherSettings, type SettingOptions, settingsChangeOf } from './setting-options.ts';
 
@@ -18,6 +21,8 @@ export interface ClusterOptions extends SettingOptions {
   readonly dataDir?: string[];
   readonly peerPort?: number;
   readonly clientPort?: number;
+  readonly ca?: string;
+  readonly clientCa?: string[];
 }
 
 type Fleet = Pick<FleetSnapshot, 'hosts'>;
@@ -34,7 +39,9 @@ export function addClusterOptions(command: Command): Command {
       collect,
     )
     .option('--peer-port <port>', 'port between nodes', wholeNumber(1, 65535))
-    .option('--client-port <port>', 'port for clients', wholeNumber(1, 65535));
+    .option('--client-port <port>', 'port for clients', wholeNumber(1, 65535))
+    .option('--ca <name>', 'the intermediate that signs the certificates that nodes show to clients; see "synod ca"')
+    .option('--client-ca <file>', 'also admit the clients of this authority; can be repeated', collect);
   return addSettingOptions(command, newClusterSettings);
 }
 
@@ -48,7 +55,11 @@ export function newCluster(fleet: Fleet, name: string, given: ClusterOptions): C
   if (place !== 'home' && place !== 'system') throw new UsageError(`--place must be home or system, not "${place}"`);
   const hostIds = hosts.map(({ hostId }) => hostId);
   const dataFolders = foldersOf(fleet, hosts, given.dataDir ?? []);
-  return { name, hostIds, peerPort, clientPort, place, dataFolders, settings: settingsChangeOf(given) };
+  const cas = {
+    ...(given.ca !== undefined && { ca: parseName(given.ca) }),
+    ...(given.clientCa && { clientCas: given.clientCa.map(readCertificateFile) }),
+  };
+  return { name, hostIds, peerPort, clientPort, place, dataFolders, settings: settingsChangeOf(given), ...cas };
 }
 
 /** Keyed by host id. A host's own folder counts before the one for all, whatever their order. */
@@ -126,3 +137,26 @@ export function refuseDifferences(fleet: Fleet, cluster: Existing, given: Cluste
 }
 
 const namesOf = (hosts: readonly HostView[]): string => listed(hosts.map(({ name }) => name));
+
+/** Like `refuseDifferences`, for the options that name authorities. */
+export async function refuseOtherCas(
+  client: EngineClient,
+  { name, clusterId }: Pick<ClusterView, 'name' | 'clusterId'>,
+  given: ClusterOptions,
+): Promise<void> {
+  if (given.ca === undefined && given.clientCa === undefined) return;
+  const { ca, clientCas } = await client.cas.ofCluster({ clusterId });
+  const differences: string[] = [];
+  if (given.ca !== undefined && given.ca !== ca?.name) {
+    const rotate = commandLine(['cluster', 'rotate-certificates', name, '--ca', given.ca]);
+    differences.push(`It is under ${ca?.subject ?? 'its own authority'}. To change that: ${rotate}`);
+  }
+  for (const file of given.clientCa ?? []) {
+    const wanted = await clientCasIn([readCertificateFile(file)], Date.now());
+    if (wanted.every((one) => clientCas.some(({ certificate }) => certificate === one))) continue;
+    const add = commandLine(['auth', 'client-ca', 'add', file, '--cluster', name]);
+    differences.push(`It does not trust the authority in ${file}. To change that: ${add}`);
+  }
+  if (differences.length > 0)
+    throw new UsageError(`the cluster "${name}" exists, and these options do not change it.`, differences);
+}

@@ -54,6 +54,16 @@ const byRemedy: Readonly<Record<Remedy['kind'], (names: Names) => Hint>> = {
     'Once all clients have their new files',
     ['cluster', 'rotate-certificates', cluster, '--finish'],
   ],
+  importCa: ({ ca = 'NAME' }) => ['To import an intermediate', ['ca', 'import', ca, 'FILES']],
+  useCa: ({ cluster, ca = 'NAME' }) => ['To put it in place', ['cluster', 'rotate-certificates', cluster, '--ca', ca]],
+  useOwnCa: ({ cluster }) => [
+    'To begin',
+    ['cluster', 'rotate-certificates', cluster, '--own-ca', '--authority', '--hold'],
+  ],
+  replaceRoot: ({ cluster, ca = 'NAME' }) => [
+    'To begin',
+    ['cluster', 'rotate-certificates', cluster, '--ca', ca, '--authority', '--hold'],
+  ],
   addNode: ({ cluster, host, folder }) => [
     'To add the node',
     ['cluster', 'add-node', cluster, host, ...option('--data-dir', folder)],

@@ -1,6 +1,7 @@
 /** All commands and options of `synod`. Each file in `commands/` adds some. */
 import { Command, Help, type OutputConfiguration } from 'commander';
 import { addAuthCommands } from './commands/auth.ts';
+import { addCaCommands } from './commands/ca.ts';
 import { addClientsCommand } from './commands/clients.ts';
 import { addClusterCommands } from './commands/cluster.ts';
 import { addCompletionCommand } from './commands/completion.ts';
@@ -68,6 +69,7 @@ export function createProgram(version: string, output: OutputConfiguration): Com
   addKeyValueCommands(program);
   addLeaseCommands(program);
   addAuthCommands(program);
+  addCaCommands(program);
   addRunbookCommand(program);
   addCompletionCommand(program);
   addHelpCommand(program);

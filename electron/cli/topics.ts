@@ -35,8 +35,8 @@ SSH_AUTH_SOCK    the SSH agent for logins`,
 
   files: `On this computer:
   ~/.local/state/synod    the state folder: hosts, clusters, trusted host keys,
-                          history, and each cluster's certificate authority.
-                          Back it up.
+                          history, each cluster's certificate authority, and
+                          the company's intermediates. Back it up.
   ~/.cache/synod          files that can be downloaded again
   ~/.ssh/config, ~/.ssh/known_hosts
                           read, never written

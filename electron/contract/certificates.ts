@@ -33,6 +33,8 @@ export const rotateOrderSchema = z.object({
   finish: z.boolean().optional(),
   /** Also replace the clients' certificates that are still good. */
   clients: z.boolean().optional(),
+  /** The name of the intermediate that signs for the nodes from now on. null: none does. Missing: as before. */
+  ca: z.string().max(100).nullable().optional(),
   /** Must repeat the cluster's name to replace an authority whose key is not on this console. */
   confirmName: z.string().optional(),
   why: z.string().max(500).nullable(),

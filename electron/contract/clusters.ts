@@ -11,6 +11,7 @@ import {
   sharedRecordSchema,
 } from './adoption.ts';
 import { call } from './call.ts';
+import { certificateFilesSchema } from './cas.ts';
 import { rotateOrderSchema } from './certificates.ts';
 import { hostNetworkSchema } from './host-network.ts';
 import { membersChangeSchema, membersPreviewSchema } from './members.ts';
@@ -76,6 +77,10 @@ export const clusterRequestSchema = z.object({
   timeouts: timeoutsSchema.optional(),
   /** Changes to `newClusterSettings`. */
   settings: settingsChangeSchema.optional(),
+  /** The name of an intermediate that this console keeps. It signs the certificates that nodes show to clients. */
+  ca: nameSchema.optional(),
+  /** Files with further authorities, whose clients are admitted. */
+  clientCas: certificateFilesSchema.optional(),
 });
 
 /** The input type: fields with a default are optional. */

@@ -8,6 +8,7 @@ import { actionCalls } from './actions.ts';
 import { auditCalls } from './audit.ts';
 import { backupCalls } from './backup.ts';
 import { bundleCalls } from './bundle.ts';
+import { caCalls } from './cas.ts';
 import { causeCalls } from './causes.ts';
 import { clientCalls } from './clients.ts';
 import { clusterFileCalls } from './cluster-files.ts';
@@ -49,6 +50,7 @@ export const contract = {
   kv: { ...kvCalls, ...keySearchCalls, ...keyHistoryCalls, ...keyFileCalls },
   leases: leaseCalls,
   access: accessCalls,
+  cas: caCalls,
   recoveries: recoveryCalls,
   drills: drillCalls,
   actions: actionCalls,

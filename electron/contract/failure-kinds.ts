@@ -29,7 +29,7 @@ interface KindsByArea {
   record: 'noRecord' | 'behind' | 'notRecorded' | 'recordChanged' | 'recordFailed' | 'recordNotOurs';
   adoption: 'whichCluster' | 'nameTaken' | 'rotationUnderWay' | 'badKeyFile' | 'wrongPassphrase';
   authority: 'noAuthority' | 'noAuthorityKey' | 'wrongAuthority' | 'otherAuthority' | 'authoritiesDiffer';
-  certificates: 'wrongClock';
+  certificates: 'wrongClock' | 'badCa' | 'caCannotSign';
   key: 'noAnswer' | 'changeUnknown' | 'changedSince' | 'noSuchRevision' | 'nodeTooOld' | 'badKeysFile';
   fault: 'notInjected' | 'stillHeld' | 'cutByFault';
   drill: 'drillInvalid' | 'drillExists' | 'drillEnded' | 'notSimulated' | 'membersNotChanged';

@@ -35,6 +35,10 @@ export const remedySchema = z.object({
     'replaceAuthority',
     'replaceLostAuthority',
     'finishAuthority',
+    'importCa',
+    'useCa',
+    'useOwnCa',
+    'replaceRoot',
     'addNode',
     'removeNode',
     'replaceNode',
@@ -59,6 +63,8 @@ export const remedySchema = z.object({
   hosts: z.array(z.string()).readonly().optional(),
   /** Fingerprint of a certificate authority. */
   authority: z.string().optional(),
+  /** The name of an intermediate. */
+  ca: z.string().optional(),
   /** A node's data folder. */
   folder: z.string().optional(),
   operationId: z.string().optional(),

@@ -10,6 +10,7 @@ import type { Logger } from 'pino';
 import { Acceptors } from './acceptors/acceptors.ts';
 import { slotHandlers } from './acceptors/slot-calls.ts';
 import { accessHandlers } from './access/access-calls.ts';
+import { caHandlers } from './access/ca-calls.ts';
 import { actionHandlers } from './actions/action-calls.ts';
 import { Actions } from './actions/actions.ts';
 import { holdLeaders } from './actions/leader-holds.ts';
@@ -24,6 +25,7 @@ import { Callers } from './callers.ts';
 import { causeHandlers } from './causes/cause-calls.ts';
 import { Causes } from './causes/causes.ts';
 import { CertificateDates } from './certificates/certificate-dates.ts';
+import { KeptCas } from './certificates/kept-cas.ts';
 import { clientHandlers } from './clients/client-calls.ts';
 import { ClientLists } from './clients/client-lists.ts';
 import { clusterFileHandlers } from './cluster-file/cluster-file-calls.ts';
@@ -199,7 +201,18 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
   const dates = new CertificateDates({ clustersDir });
   const seeds = new Seeds({ store, clustersDir });
   const shared = { store, operations, audit, hosts, agents, resources, log, clock };
-  const clusters = new Clusters({ ...shared, privileges, shipping, clustersDir, dates, seeds, nodes, lockSeconds });
+  const cas = new KeptCas({ dir: folder.file('cas'), clock });
+  const clusters = new Clusters({
+    ...shared,
+    cas,
+    privileges,
+    shipping,
+    clustersDir,
+    dates,
+    seeds,
+    nodes,
+    lockSeconds,
+  });
   const backups = new Backups({ store, operations, audit, ways: clusters.ways, nodes, clock });
   const lab = new LabFleet({ root: labRoot, resources, store, hosts, agents, clusters, operations });
   const acceptors = new Acceptors({ agents, store, observations, history: answers, clock });
@@ -269,6 +282,7 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
     kv: kvHandlers(data),
     leases: leaseHandlers(data),
     access: accessHandlers({ ...data, store, clusters, clients, observations, clock }),
+    cas: caHandlers({ cas, clusters, audit, clock }),
     recoveries: recoveryHandlers(clusters.recoveries),
     drills: drillHandlers(drills),
     actions: actionHandlers({ actions, audit }),

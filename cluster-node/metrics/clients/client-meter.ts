@@ -90,6 +90,8 @@ export class ClientMeter implements CallSink {
     const client = { address, certificate: null, user: null };
     const { refusedHandshakes, standing } = this.#window.client({ key: clientKey(client), client });
     for (const counts of [this.#refused, refusedHandshakes]) counts[reason] = (counts[reason] ?? 0) + 1;
+    // It is meant to be refused, so no client has failed.
+    if (reason === 'revoked') return;
     for (const one of [this.#standing, standing]) one.failed(this.nowMs());
     this.#series.failed(reason, this.nowMs(), false);
   }

@@ -1,10 +1,11 @@
 /** Reads the configuration and the files that it names; every failure says which file and which field. */
 import { readFileSync } from 'node:fs';
-import { dirname, resolve } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import * as z from 'zod';
 import { API_SOCKET, nodeLayout } from '../../contract/host-layout.ts';
 import { listenAddressesOf } from '../../contract/node-addresses.ts';
 import { type MemberAddress, namedIn, type NodeConfig, nodeConfigSchema } from '../../contract/node-config.ts';
+import { TRUST_FILE } from '../../contract/trust.ts';
 import type { TlsTexts } from '../../net/current-tls.ts';
 import { CertificateError, NodeCertificates, type PemFile } from './node-certificates.ts';
 
@@ -83,6 +84,7 @@ function loadCertificates(path: string, { ca, peerCert, peerKey, client }: NodeC
   try {
     return new NodeCertificates({
       peer: { ca: pem('ca', ca), cert: pem('peerCert', peerCert), key: pem('peerKey', peerKey) },
+      trust: client && pem('client.ca', join(dirname(client.ca), TRUST_FILE)),
       client: client && {
         ca: pem('client.ca', client.ca),
         cert: pem('client.cert', client.cert),

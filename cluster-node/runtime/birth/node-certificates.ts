@@ -7,6 +7,7 @@ import { readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { createSecureContext } from 'node:tls';
 import type { LoadedCertificates } from '../../contract/sample.ts';
+import { isRevoked, NO_TRUST, type NodeTrust, nodeTrustSchema, type Revoked } from '../../contract/trust.ts';
 import { certificatesIn, CurrentTls, type TlsTexts } from '../../net/current-tls.ts';
 
 const LOOK_EVERY_MS = 1000;
@@ -24,6 +25,13 @@ interface Both<T> {
   readonly peer: T;
   readonly client: T | null;
 }
+
+interface Files extends Both<TlsFiles> {
+  /** It need not exist. */
+  readonly trust?: PemFile | null;
+}
+
+type Found = ReadonlyMap<string, string>;
 
 /** The message says which file is wrong. */
 export class CertificateError extends Error {
@@ -44,23 +52,37 @@ export class NodeCertificates {
   readonly peer: CurrentTls;
   /** null: clients speak plain HTTP/2. */
   readonly client: CurrentTls | null;
-  readonly #files: Both<TlsFiles>;
+  readonly #files: Files;
   #loaded: LoadedCertificates;
-  #texts: ReadonlyMap<string, string>;
+  #texts: Found;
+  #revoked: readonly Revoked[];
   #failedLooks = 0;
 
   /** Throws CertificateError. */
-  constructor(files: Both<TlsFiles>) {
+  constructor(files: Files) {
     this.#files = files;
-    this.#texts = new Map(filesOf(files).map((file) => [file.path, readNow(file)]));
+    this.#texts = new Map(filesOf(files).map((file) => [file.path, readNow(file, files)]));
     const texts = checked(files, this.#texts);
     this.peer = new CurrentTls(texts.peer);
     this.client = texts.client && new CurrentTls(texts.client);
-    this.#loaded = describe(texts);
+    this.#loaded = describe(texts, trustTextIn(files, this.#texts));
+    this.#revoked = texts.client?.trust?.revoked ?? [];
   }
 
   get loaded(): LoadedCertificates {
-    return this.#loaded;
+    return { ...this.#loaded, revoked: this.#revoked.length };
+  }
+
+  /** From its file and from its peers. It never shrinks. */
+  get revoked(): readonly Revoked[] {
+    return this.#revoked;
+  }
+
+  /** Refuses these too from now on. True if one of them is new. */
+  revoke(more: readonly Revoked[]): boolean {
+    const isNew = this.#note(more);
+    if (isNew && this.client !== null) this.#useForClients(this.client);
+    return isNew;
   }
 
   /** Follows the files for as long as the process lives. */
@@ -72,7 +94,8 @@ export class NodeCertificates {
   async look({ onUsable, onUnusable }: CertificateListener): Promise<void> {
     try {
       const found = new Map<string, string>();
-      for (const file of filesOf(this.#files)) if (!found.has(file.path)) found.set(file.path, await readLater(file));
+      for (const file of filesOf(this.#files))
+        if (!found.has(file.path)) found.set(file.path, await readLater(file, this.#files));
       const isNew = [...found].some(([path, text]) => this.#texts.get(path) !== text);
       if (isNew) this.#use(found);
       this.#failedLooks = 0;
@@ -85,28 +108,59 @@ export class NodeCertificates {
     }
   }
 
-  #use(found: ReadonlyMap<string, string>): void {
+  #use(found: Found): void {
     const texts = checked(this.#files, found);
     const { ca, cert } = this.#files.peer;
     // The node would refuse its peers, or they would refuse it.
     if (!isSignedByOne(texts.peer)) throw new CertificateError(`no authority in ${ca.where} has signed ${cert.where}`);
     this.#texts = found;
-    this.#loaded = describe(texts);
+    this.#loaded = describe(texts, trustTextIn(this.#files, found));
     this.peer.replace(texts.peer);
-    if (texts.client !== null) this.client?.replace(texts.client);
+    this.#note(texts.client?.trust?.revoked ?? []);
+    if (texts.client !== null) this.#useForClients(texts.client);
+  }
+
+  #note(more: readonly Revoked[]): boolean {
+    const known = Map.groupBy(this.#revoked, ({ serial }) => serial);
+    const added = more.filter(
+      ({ serial, issuer }) => !isRevoked(known.get(serial) ?? [], { serialNumber: serial, issuer }),
+    );
+    this.#revoked = [...this.#revoked, ...added];
+    return added.length > 0;
+  }
+
+  #useForClients({ ca, cert, key, trust = NO_TRUST }: TlsTexts): void {
+    this.client?.replace({ ca, cert, key, trust: { ...trust, revoked: [...this.#revoked] } });
   }
 }
 
-function filesOf({ peer, client }: Both<TlsFiles>): PemFile[] {
-  return [...Object.values(peer), ...Object.values(client ?? {})];
+function filesOf({ peer, client, trust }: Files): PemFile[] {
+  return [...Object.values(peer), ...Object.values(client ?? {}), ...(trust ? [trust] : [])];
 }
 
-function checked({ peer, client }: Both<TlsFiles>, found: ReadonlyMap<string, string>): Both<TlsTexts> {
-  return { peer: tlsOf(peer, found), client: client && tlsOf(client, found) };
+function checked(files: Files, found: Found): Both<TlsTexts> {
+  const { peer, client } = files;
+  return { peer: tlsOf(peer, found), client: client && { ...tlsOf(client, found), trust: trustIn(files, found) } };
+}
+
+function trustTextIn({ trust }: Files, found: Found): string {
+  return (trust && found.get(trust.path)) ?? '';
+}
+
+function trustIn(files: Files, found: Found): NodeTrust {
+  const text = trustTextIn(files, found);
+  if (text === '') return NO_TRUST;
+  try {
+    const trust = nodeTrustSchema.parse(JSON.parse(text));
+    for (const one of [...trust.roots, ...trust.clientCas]) void new X509Certificate(one);
+    return trust;
+  } catch (cause) {
+    throw new CertificateError(`${files.trust?.where} is damaged: ${(cause as Error).message}`, { cause });
+  }
 }
 
 /** Returns the PEM texts after checking that TLS accepts them, because TLS itself would not say which file is wrong. */
-function tlsOf(files: TlsFiles, found: ReadonlyMap<string, string>): TlsTexts {
+function tlsOf(files: TlsFiles, found: Found): TlsTexts {
   const [ca = '', cert = '', key = ''] = [files.ca, files.cert, files.key].map(({ path }) => found.get(path));
   parse(files.ca, 'certificate', () => [new X509Certificate(ca), certificatesIn(ca)]);
   const certificate = parse(files.cert, 'certificate', () => new X509Certificate(cert));
@@ -117,8 +171,8 @@ function tlsOf(files: TlsFiles, found: ReadonlyMap<string, string>): TlsTexts {
   return { ca, cert, key };
 }
 
-function describe({ peer, client }: Both<TlsTexts>): LoadedCertificates {
-  const digest = createHash('sha256').update(`${peer.ca}${peer.cert}${client?.cert ?? ''}`);
+function describe({ peer, client }: Both<TlsTexts>, trustText: string): LoadedCertificates {
+  const digest = createHash('sha256').update(`${peer.ca}${peer.cert}${client?.cert ?? ''}${trustText}`);
   return {
     digest: digest.digest('hex'),
     expireAtUnixMs: Math.min(endOf(peer), endOf(client ?? peer)),
@@ -145,18 +199,19 @@ function parse<T>({ where }: PemFile, what: string, read: () => T): T {
   }
 }
 
-function readNow(file: PemFile): string {
+function readNow(file: PemFile, files: Files): string {
   try {
     return readFileSync(file.path, 'utf8');
   } catch (cause) {
-    return unreadable(file, cause);
+    return unreadable(file, files, cause);
   }
 }
 
-function readLater(file: PemFile): Promise<string> {
-  return readFile(file.path, 'utf8').catch((cause: unknown) => unreadable(file, cause));
+function readLater(file: PemFile, files: Files): Promise<string> {
+  return readFile(file.path, 'utf8').catch((cause: unknown) => unreadable(file, files, cause));
 }
 
-function unreadable({ where }: PemFile, cause: unknown): never {
-  throw new KeyUnreadableError(`${where} cannot be read: ${(cause as Error).message}`, { cause });
+function unreadable(file: PemFile, { trust }: Files, cause: unknown): string {
+  if (file === trust && (cause as NodeJS.ErrnoException).code === 'ENOENT') return '';
+  throw new KeyUnreadableError(`${file.where} cannot be read: ${(cause as Error).message}`, { cause });
 }

@@ -49,7 +49,7 @@ function connector({ peerTls, clientTls }: ProbingConfig): (target: ProbeTarget)
   for (const texts of [peerTls, clientTls]) texts.onChange?.(() => (secureContext = null));
   return ({ address, clientPort }) => {
     secureContext ??= tls.createSecureContext({
-      ca: clientTls.ca,
+      ca: [clientTls.ca, ...(clientTls.trust?.roots ?? [])],
       cert: peerTls.cert,
       key: peerTls.key,
       ecdhCurve: PROBE_CURVE,

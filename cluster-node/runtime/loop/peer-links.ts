@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 import type { Logger } from 'pino';
 import type { Ballot, MemberSlot, Slot } from '../../contract/ballot.ts';
 import type { Configuration } from '../../contract/configuration.ts';
-import { type MemberCall, memberCallIn } from '../../contract/member-call.ts';
+import { type MemberCall, type MemberCallFrame, memberCallIn } from '../../contract/member-call.ts';
 import type { MemberAddress } from '../../contract/node-config.ts';
 import type { MemberEndpoint } from '../../machine/admin/admin-change.ts';
 import type { Input } from '../../paxos/interface.ts';
@@ -19,6 +19,7 @@ import { diskChecks } from '../members/disk-checks.ts';
 import { Door } from '../members/door.ts';
 import type { KnownDisks } from '../members/known-disks.ts';
 import type { Membership } from '../members/membership.ts';
+import type { Revocations } from '../members/revocations.ts';
 import { digestFrame, type StateAudit, type StateDigest } from '../state/state-audit.ts';
 import type { NodeMeters } from '../telemetry/sample.ts';
 import type { LogDisk } from './log-disk.ts';
@@ -34,6 +35,7 @@ export interface PeerLinksParts {
   readonly promised: Ballot;
   readonly membership: Membership;
   readonly disks: KnownDisks;
+  readonly revocations: Revocations;
   readonly filter: LinkFilter;
   readonly audit: Pick<StateAudit, 'newest'>;
   readonly logDisk: LogDisk;
@@ -81,8 +83,10 @@ export class PeerLinks {
         if (membership.slots.includes(from)) parts.onDigest(from, { kind: of, slot, digest });
       },
       onMemberCall: (from, frame) => {
+        if (!membership.slots.includes(from)) return;
         const call = memberCallIn(frame);
-        if (call !== null && membership.slots.includes(from)) parts.onMemberCall(from, call);
+        if (call === null) void parts.revocations.hear(frame);
+        else parts.onMemberCall(from, call);
       },
       onSnapshotConnection: (from, socket) => parts.serveSnapshot(nameOf(from), socket),
       onPlace: (nodeId, place) => membership.isAt(nodeId, place) && this.#reach(performance.now()),
@@ -145,6 +149,12 @@ export class PeerLinks {
   /** Call this often; `nowMs` is monotonic. */
   tick(nowMs: number): void {
     if (nowMs - this.#reachedAtMs > REACH_AGAIN_MS) this.#reach(nowMs);
+    this.#tellRevoked(this.#parts.membership.slots, this.#parts.revocations.due(nowMs));
+  }
+
+  #tellRevoked(members: readonly MemberSlot[], frame: MemberCallFrame | null): void {
+    if (frame === null) return;
+    for (const to of members) if ((this.releaseOf(to) ?? 'first') !== 'first') this.transport.send(to, frame);
   }
 
   /** Notes the member's release. Returns why it must be refused, or null. */
@@ -168,6 +178,8 @@ export class PeerLinks {
     const { membership, eventLog, audit, submit } = this.#parts;
     const text = `${isUp ? 'connected to' : 'lost the connection to'} ${membership.nameOf(member)}`;
     eventLog.record({ kind: isUp ? 'peerUp' : 'peerDown', memberSlot: member, text });
+    // Before any message of the protocol, so that a node that was away knows them before it serves new data.
+    if (isUp) this.#tellRevoked([member], this.#parts.revocations.frame());
     submit({ kind: 'link', member, up: isUp });
     if (isUp) for (const digest of audit.newest()) this.transport.send(member, digestFrame(digest));
   }

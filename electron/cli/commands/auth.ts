@@ -36,6 +36,7 @@ import {
   withData,
 } from './data-options.ts';
 import { answered, read } from './kv-next.ts';
+import { addTrustCommands } from './trust.ts';
 
 type Given = PreviewedOptions & { readonly passwordStdin?: boolean; readonly refuseClients?: boolean };
 type ScopeOptions = Given & { readonly prefix?: boolean; readonly fromKey?: boolean };
@@ -63,6 +64,7 @@ export function addAuthCommands(program: Command): void {
   );
   addUserCommands(auth.command('user').description('add, change and delete users'), run);
   addRoleCommands(auth.command('role').description('add, change and delete roles'), run);
+  addTrustCommands(program, auth);
 
   ofCluster(
     auth.command('certificates').description("list the cluster's certificates on this computer, with their dates"),

@@ -3,7 +3,13 @@ import { etcdctlCall } from '../../contract/client-call.ts';
 import type { ClusterRequest } from '../../contract/clusters.ts';
 import { survived } from '../../contract/survival.ts';
 import { act } from '../act.ts';
-import { addClusterOptions, type ClusterOptions, newCluster, refuseDifferences } from '../cluster-options.ts';
+import {
+  addClusterOptions,
+  type ClusterOptions,
+  newCluster,
+  refuseDifferences,
+  refuseOtherCas,
+} from '../cluster-options.ts';
 import { addConsentOption, agree, agreeToPlan, type Consent } from '../consent.ts';
 import { type GlobalOptions, note, printResult, withEngine } from '../context.ts';
 import { findCluster, parseName } from '../find.ts';
@@ -50,6 +56,7 @@ export function addClusterCommands(program: Command): void {
       const existing = fleet.clusters.find((view) => view.name === name);
       if (existing !== undefined) {
         refuseDifferences(fleet, existing, given);
+        await refuseOtherCas(client, existing, given);
         note(`${name} exists. Continuing with the missing steps.`);
         await agreeToPlan(client, given, existing);
       }

@@ -4,7 +4,13 @@ import type { AuditEntry } from '../../contract/audit.ts';
 import type { ClusterPlan } from '../../contract/clusters.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { commandLine } from '../again.ts';
-import { addClusterOptions, type ClusterOptions, newCluster, refuseDifferences } from '../cluster-options.ts';
+import {
+  addClusterOptions,
+  type ClusterOptions,
+  newCluster,
+  refuseDifferences,
+  refuseOtherCas,
+} from '../cluster-options.ts';
 import { agreeToPlan } from '../consent.ts';
 import { type GlobalOptions, note, planExitCodes, printResult, UsageError, withEngine } from '../context.ts';
 import { parseName } from '../find.ts';
@@ -138,6 +144,7 @@ async function planOf(client: EngineClient, name: string, given: ClusterOptions)
   const existing = fleet.clusters.find((one) => one.name === name);
   if (existing === undefined) return client.clusters.plan(newCluster(fleet, name, given));
   refuseDifferences(fleet, existing, given);
+  await refuseOtherCas(client, existing, given);
   return client.clusters.plan({ clusterId: existing.clusterId });
 }
 

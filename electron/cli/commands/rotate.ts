@@ -17,13 +17,18 @@ within 30 days. An authority that has expired is replaced.
 
 A new authority comes in stages: nodes trust both, clients move, the old one is
 dropped. --hold stops after the first stage, and --finish does the rest. If the
-key of the old authority is lost, --authority always stops there.`;
+key of the old authority is lost, --authority always stops there.
+
+An intermediate under the same root needs only --ca. Another root, and --own-ca,
+need --authority too, because clients must move.`;
 
 interface RotateOptions extends Consent {
   readonly authority?: boolean;
   readonly hold?: boolean;
   readonly finish?: boolean;
   readonly clients?: boolean;
+  readonly ca?: string;
+  readonly ownCa?: boolean;
   readonly why?: string;
 }
 
@@ -35,6 +40,8 @@ export function addRotateCommand(program: Command, cluster: Command): void {
     .option('--authority', 'replace the certificate authority too; its old certificates are refused afterwards')
     .option('--hold', 'with --authority: stop while both authorities are trusted, so that clients can move')
     .addOption(new Option('--finish', 'stop trusting the old authority, after clients have moved').conflicts('hold'))
+    .option('--ca <name>', 'from now on, this intermediate signs the certificates that nodes show to clients')
+    .addOption(new Option('--own-ca', "from now on, the cluster's own authority signs them").conflicts('ca'))
     .option('--confirm <cluster>', "like --yes, but only if this is the cluster's name")
     .option('--why <text>', 'the reason, for the audit')
     .addHelpText('after', STAGES)
@@ -51,6 +58,7 @@ export function addRotateCommand(program: Command, cluster: Command): void {
           hold: given.hold ?? false,
           finish: given.finish ?? false,
           clients: given.clients ?? false,
+          ca: given.ownCa ? null : given.ca,
           ...(isLost && { confirmName: found.name }),
           why: given.why ?? null,
         });

@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import type { ListedCertificate } from '../../contract/access.ts';
 import { OPERATOR, USERS } from '../certificates/client-files.ts';
 import type { ClusterKeys } from '../certificates/cluster-keys.ts';
-import { loadCertificate, pairNamesIn } from '../certificates/key-files.ts';
-import { isDue, isSignedBy } from '../certificates/validity.ts';
-import { fingerprintOf } from '../provision/record/cluster-record.ts';
+import { hasChain } from '../certificates/issuer.ts';
+import { AUTHORITY, loadCertificate, pairNamesIn } from '../certificates/key-files.ts';
+import { fingerprintOf, isDue, isSignedBy } from '../certificates/validity.ts';
 import type { StoredMember } from '../store/records.ts';
 
 /** "SHA256:" and eight digits. */
@@ -33,7 +33,7 @@ export async function listCertificates(
     inFile({ kind: 'operator', name: OPERATOR }, keys.dir, OPERATOR),
     ...(await pairNamesIn(users)).sort().map((name) => inFile({ kind: 'user', name }, users, name)),
   ]);
-  const path = keys.access().ca;
+  const path = join(keys.dir, `${AUTHORITY}.pem`);
   return [
     ...authorities.map((pem) => ({
       kind: 'authority' as const,
@@ -54,7 +54,8 @@ function datesOf(
     const validity = { fromUnixMs: validFromDate.getTime(), untilUnixMs: validToDate.getTime() };
     if (validity.untilUnixMs <= nowUnixMs) return { validity, state: 'expired' };
     if (validity.fromUnixMs > nowUnixMs) return { validity, state: 'notYetValid' };
-    if (!authorities.some((authority) => isSignedBy(pem, authority))) return { validity, state: 'untrusted' };
+    if (!hasChain(pem) && !authorities.some((authority) => isSignedBy(pem, authority)))
+      return { validity, state: 'untrusted' };
     return { validity, state: isDue(pem, nowUnixMs) ? 'endsSoon' : 'valid' };
   } catch {
     return { validity: null, state: 'damaged' };

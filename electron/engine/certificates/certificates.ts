@@ -2,12 +2,19 @@
  * Creates the certificates of a cluster. Each cluster has its own certificate authority, whose key never leaves the
  * state folder. The authority signs a peer certificate and a client-API certificate for each node, and one
  * certificate for etcd clients. Nodes accept any peer whose certificate their authority has signed, so nodes of
- * different clusters never connect.
+ * different clusters never connect. A company's intermediate (`issuer.ts`) may sign the client-API certificates instead.
  *
  * The authority is valid for ten years, other certificates for five; `key-rotation.ts` replaces them. Certificates
  * are valid from one day before their creation, for hosts whose clocks are behind.
  */
-import { randomBytes, webcrypto, X509Certificate } from 'node:crypto';
+import {
+  createPrivateKey,
+  createPublicKey,
+  type KeyObject,
+  randomBytes,
+  webcrypto,
+  X509Certificate,
+} from 'node:crypto';
 import { isIP } from 'node:net';
 import type { JsonGeneralNames, X509Certificate as Issued } from '@peculiar/x509';
 
@@ -24,7 +31,7 @@ export interface KeyPair {
 }
 
 /** Loaded at the first use: it takes a tenth of a command's start, and few commands issue certificates. */
-async function loadX509() {
+export async function loadX509() {
   return (await import('./x509.ts')).x509;
 }
 
@@ -53,6 +60,8 @@ export interface LeafRequest {
   readonly hosts: readonly string[];
   readonly uris: readonly string[];
   readonly usages: readonly ('server' | 'client')[];
+  /** For an intermediate: the end of its chain. */
+  readonly untilUnixMs?: number;
 }
 
 /**
@@ -89,19 +98,25 @@ export async function issue(authority: KeyPair, leaf: LeafRequest, nowUnixMs: nu
     ...leaf.uris.map((value) => ({ type: 'url' as const, value })),
   ];
   const usages = leaf.usages.map((usage) => x509.ExtendedKeyUsage[usage === 'server' ? 'serverAuth' : 'clientAuth']);
+  const { algorithm, keys: signer } = await signingKeysOf(createPrivateKey(authority.key));
+  const { notBefore, notAfter } = leafValidity(nowUnixMs);
+  const keyId = issuer.getExtension(x509.SubjectKeyIdentifierExtension)?.keyId;
+  // Name constraints may demand the company's part of the subject.
+  const company = issuer.subjectName.toJSON().filter((part) => Object.keys(part).every(isOfCompany));
   const certificate = await x509.X509CertificateGenerator.create({
     serialNumber: serialNumber(),
-    subject: [{ CN: [leaf.commonName] }],
-    issuer: issuer.subject,
-    ...leafValidity(nowUnixMs),
-    signingAlgorithm: ALGORITHM,
+    subject: [...company, { CN: [leaf.commonName] }],
+    issuer: issuer.subjectName,
+    notBefore,
+    notAfter: new Date(Math.min(notAfter.getTime(), leaf.untilUnixMs ?? Infinity)),
+    signingAlgorithm: algorithm,
     publicKey: keys.publicKey,
-    signingKey: await importKey(authority.key),
+    signingKey: signer.privateKey,
     extensions: [
       new x509.BasicConstraintsExtension(false, undefined, true),
       new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
       new x509.ExtendedKeyUsageExtension(usages),
-      await x509.AuthorityKeyIdentifierExtension.create(issuer.publicKey),
+      ...(keyId === undefined ? [] : [new x509.AuthorityKeyIdentifierExtension(keyId)]),
       ...(names.length > 0 ? [new x509.SubjectAlternativeNameExtension(names)] : []),
     ],
   });
@@ -115,6 +130,10 @@ export function isIssuedFor(certificate: string, address: string): boolean {
     ? parsed.checkIP(address.replace(/%.*/, ''))
     : parsed.checkHost(address, { subject: 'never', wildcards: false });
   return found !== undefined;
+}
+
+function isOfCompany(field: string): boolean {
+  return ['C', 'ST', 'L', 'O', 'OU', 'DC'].includes(field);
 }
 
 function nameOf(host: string) {
@@ -152,8 +171,35 @@ async function exportKey(key: webcrypto.CryptoKey): Promise<string> {
   return `${PemConverter.encode(der, 'PRIVATE KEY').trim()}\n`;
 }
 
-async function importKey(text: string): Promise<webcrypto.CryptoKey> {
-  const [der] = (await loadX509()).PemConverter.decode(text);
-  if (!der) throw new Error('the authority has no key');
-  return webcrypto.subtle.importKey('pkcs8', der, ALGORITHM, false, ['sign']);
+const curves: Readonly<Record<string, { namedCurve: string; hash: string }>> = {
+  prime256v1: ALGORITHM,
+  secp384r1: { namedCurve: 'P-384', hash: 'SHA-384' },
+  secp521r1: { namedCurve: 'P-521', hash: 'SHA-512' },
+};
+
+/** null: clients may not know this kind of key. */
+export function signingAlgorithmOf({
+  asymmetricKeyType: type,
+  asymmetricKeyDetails,
+}: KeyObject): { name: string } | null {
+  const curve = curves[asymmetricKeyDetails?.namedCurve ?? ''];
+  const byType = { rsa: { name: 'RSASSA-PKCS1-v1_5', hash: 'SHA-256' }, ed25519: { name: 'Ed25519' } };
+  if (type === 'rsa' || type === 'ed25519') return byType[type];
+  return curve === undefined ? null : { name: 'ECDSA', ...curve };
+}
+
+/** The key in the form that the library signs with. */
+export async function signingKeysOf(key: KeyObject) {
+  const algorithm = signingAlgorithmOf(key);
+  if (algorithm === null) throw new RangeError(`cannot sign with a key of the type ${key.asymmetricKeyType}`);
+  const { subtle } = webcrypto;
+  const [secret, open] = [
+    key.export({ type: 'pkcs8', format: 'der' }),
+    createPublicKey(key).export({ type: 'spki', format: 'der' }),
+  ];
+  const privateKey = await subtle.importKey('pkcs8', secret, algorithm, false, ['sign']);
+  return {
+    algorithm,
+    keys: { privateKey, publicKey: await subtle.importKey('spki', open, algorithm, true, ['verify']) },
+  };
 }

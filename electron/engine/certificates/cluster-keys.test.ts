@@ -7,8 +7,9 @@ import { keepAuthorities } from '../provision/adoption/adopted-keys.ts';
 import { asFounder, type StoredMember } from '../store/records.ts';
 import { CertificateDates, certificateWarnings } from './certificate-dates.ts';
 import { createAuthority } from './certificates.ts';
-import { ClusterKeys, type NodeKeys } from './cluster-keys.ts';
+import { ClusterKeys } from './cluster-keys.ts';
 import { nextRound, type Wanted } from './next-round.ts';
+import type { NodeKeys } from './node-keys.ts';
 import { howHostSeesNew, isSignedBy } from './validity.ts';
 
 const clusterId = 'c-00000001';

@@ -11,31 +11,27 @@ import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { CONSOLE_USER } from '../../../cluster-node/contract/console-user.ts';
 import { FailureError } from '../failures/failure.ts';
-import type { StoredMember } from '../store/records.ts';
-import { createAuthority, issue, type KeyPair, type LeafRequest, operatorLeaf, userLeaf } from './certificates.ts';
-import { OPERATOR, renewClientFiles, USERS } from './client-files.ts';
-import {
-  AUTHORITY,
-  loadAuthorities,
-  loadCertificate,
-  loadKey,
-  loadPair,
-  pairNamesIn,
-  savePair,
-  writeDurably,
-} from './key-files.ts';
+import type { StoredCluster, StoredMember } from '../store/records.ts';
+import { createAuthority, issue, type KeyPair, operatorLeaf, userLeaf } from './certificates.ts';
+import { OPERATOR, renewClientFiles, replaceClientPair, USERS } from './client-files.ts';
+import { ClusterIssuers } from './cluster-issuers.ts';
+import type { Issuer } from './issuer.ts';
+import type { KeptCas } from './kept-cas.ts';
+import { AUTHORITY, loadAuthorities, loadKey, loadPair, pairNamesIn, savePair, writeDurably } from './key-files.ts';
 import { changeNotes, readNotes } from './key-notes.ts';
 import { canGoBack, KeyRotation, type Rotation } from './key-rotation.ts';
-import { hasNamesOf, leavesOf } from './names.ts';
 import type { KeysCondition } from './next-round.ts';
-import { isDue, isPair, isSignedBy, isValidAt } from './validity.ts';
-
-export interface NodeKeys {
-  /** Authorities that the node trusts: one certificate, or several while the authority is being replaced. */
-  readonly authority: string;
-  readonly peer: KeyPair;
-  readonly client: KeyPair;
-}
+import {
+  type NodeKeys,
+  type NodeKeysParts,
+  issuedKeys,
+  knownKeys,
+  type Renews,
+  type Standing,
+  standingIn,
+  tellingLeaf,
+} from './node-keys.ts';
+import { isPair, isSignedBy, isValidAt } from './validity.ts';
 
 /** The parts of a cluster's authority that this console has. */
 export interface AuthorityHere {
@@ -46,9 +42,6 @@ export interface AuthorityHere {
   /** Another console has brought in a newer authority. To a replacement of certificates, the key then counts as lost. */
   readonly isSuperseded: boolean;
 }
-
-/** Which of a node's certificates are issued again: those that are not valid now, or also those that end soon. */
-export type Renews = 'none' | 'invalid' | 'due';
 
 /** Paths of the files for etcd clients. */
 export interface AccessFiles {
@@ -64,24 +57,30 @@ export interface ConsoleTls {
   readonly key: string;
 }
 
+interface ClusterKeysOptions {
+  readonly clustersDir: string;
+  readonly clusterId: string;
+  readonly clock: () => number;
+  /** The cluster as it is wanted now. */
+  readonly stored?: () => Pick<StoredCluster, 'name' | 'settings' | 'trust'> | null;
+  readonly cas?: KeptCas;
+}
+
 export class ClusterKeys {
   readonly dir: string;
   readonly rotation: KeyRotation;
+  readonly issuers: ClusterIssuers;
   readonly #clusterId: string;
   readonly #clock: () => number;
-  readonly #tlsSans: () => readonly string[];
+  readonly #stored: NonNullable<ClusterKeysOptions['stored']>;
 
-  constructor(options: {
-    clustersDir: string;
-    clusterId: string;
-    clock: () => number;
-    tlsSans?: () => readonly string[];
-  }) {
+  constructor(options: ClusterKeysOptions) {
     this.dir = join(options.clustersDir, options.clusterId);
     this.#clusterId = options.clusterId;
     this.#clock = options.clock;
-    this.#tlsSans = options.tlsSans ?? (() => []);
+    this.#stored = options.stored ?? (() => null);
     this.rotation = new KeyRotation({ dir: this.dir, clock: options.clock });
+    this.issuers = new ClusterIssuers({ dir: this.dir, rotation: this.rotation, cas: options.cas });
   }
 
   /** Creates the authority and the operator's certificate if they are missing. */
@@ -89,42 +88,26 @@ export class ClusterKeys {
     const authority = await this.clientsAuthority();
     if ((await loadPair([this.dir], OPERATOR)) === null)
       await savePair(this.dir, OPERATOR, await issue(authority, operatorLeaf(), this.#clock()));
+    await this.issuers.share();
   }
 
   /**
    * The node's certificates. Created on first use, and again if they do not fit its names or the trusted authorities.
-   * `renews` is only for callers that have checked this computer's clock.
+   * `renews` is only for callers that have checked this computer's clock. Throws FailureError `caCannotSign`.
    */
   async ofNode(member: StoredMember, renews: Renews = 'none'): Promise<NodeKeys> {
     const authority = await this.#authority();
-    const standing = await this.#standing();
-    const trusted = await loadAuthorities(standing.trusted);
-    const stays = ({ certificate }: KeyPair) =>
-      renews === 'due'
-        ? !isDue(certificate, this.#clock())
-        : renews === 'none' || isValidAt(certificate, this.#clock());
-    const leaf = async (name: string, request: LeafRequest) => {
-      const found = await fittingLeaf(standing.leaves, name, { request, trusted });
-      if (found !== null && stays(found)) return found;
-      return savePair(standing.leaves[0] ?? this.dir, name, await issue(authority, request, this.#clock()));
-    };
-    const wanted = leavesOf(member, this.#tlsSans());
-    const [peer, client] = await Promise.all([
-      leaf(`${member.nodeId}-peer`, wanted.peer),
-      leaf(`${member.nodeId}-client`, wanted.client),
-    ]);
-    return { authority: trusted.join(''), peer, client };
+    return issuedKeys(await this.#nodeParts(), member, { authority, renews, nowUnixMs: this.#clock() });
   }
 
   /** The node's certificates, if all exist and fit. Otherwise null. Creates nothing. */
   async known(member: StoredMember): Promise<NodeKeys | null> {
-    const standing = await this.#standing();
-    const trusted = await loadAuthorities(standing.trusted);
-    const wanted = leavesOf(member, this.#tlsSans());
-    const leaf = (name: keyof typeof wanted) =>
-      fittingLeaf(standing.leaves, `${member.nodeId}-${name}`, { request: wanted[name], trusted });
-    const [peer, client] = await Promise.all([leaf('peer'), leaf('client')]);
-    return peer && client && { authority: trusted.join(''), peer, client };
+    return knownKeys(await this.#nodeParts(), member);
+  }
+
+  /** The intermediate that signs for the nodes in this phase. null: the authority itself does. */
+  async issuer(): Promise<Issuer | null> {
+    return this.issuers.of((await this.#standing()).authorities[0]);
   }
 
   /**
@@ -153,7 +136,7 @@ export class ClusterKeys {
     const trusted = await loadAuthorities([this.dir]);
     const rotation = await this.rotation.current();
     const former = rotation?.authority ? [] : trusted.filter((one) => one !== pair?.certificate);
-    const leaves = await Promise.all(members.map(({ nodeId }) => loadCertificate([this.dir], `${nodeId}-client`)));
+    const leaves = await Promise.all(members.map(({ nodeId }) => tellingLeaf(this.dir, nodeId, this.#clock())));
     const worksUnder = (authorities: readonly string[]) => (leaf: string | null) =>
       leaf !== null && isValid(leaf) && authorities.some((one) => isValid(one) && isSignedBy(leaf, one));
     const expired = leaves.filter((leaf) => leaf !== null && !worksUnder(trusted)(leaf));
@@ -169,9 +152,14 @@ export class ClusterKeys {
   }
 
   /** `authority`: the only one that is trusted afterwards, `new` or this console's `own`. null: no change of them. */
-  async beginRotation({ authority, hold }: { authority: 'new' | 'own' | null; hold: boolean }): Promise<Rotation> {
+  async beginRotation(order: {
+    authority: 'new' | 'own' | null;
+    hold: boolean;
+    issuer?: Issuer | null | undefined;
+  }): Promise<Rotation> {
+    const { authority } = order;
     const pair = authority === 'new' ? await createAuthority(this.#clusterId, this.#clock()) : await this.#authority();
-    return this.rotation.begin({ authority: authority === null ? null : pair, hold });
+    return this.rotation.begin({ ...order, authority: authority === null ? null : pair });
   }
 
   /**
@@ -191,11 +179,13 @@ export class ClusterKeys {
       const dropped = (await loadAuthorities([rotation.nextDir])).find((one) => one !== old?.certificate);
       const kept = (await loadAuthorities([this.dir])).filter((one) => one !== dropped);
       await writeDurably(this.#file('ca.pem'), kept.join(''));
-      return rotation.abandon();
+      await rotation.abandon();
+      return this.issuers.share();
     }
     await rotation.skipToEnd(begun);
     if (begun.authority) await this.renewClients({ all: false });
     await rotation.settle(nodeIds);
+    await this.issuers.share();
   }
 
   /** For a lost key: creates an authority that is trusted beside the present ones. */
@@ -209,6 +199,7 @@ export class ClusterKeys {
     const trusted = new Set([...(await loadAuthorities([this.dir])), certificate]);
     await writeDurably(this.#file('ca.key'), key);
     await writeDurably(this.#file('ca.pem'), [...trusted].join(''));
+    await this.issuers.share();
   }
 
   /** See `renewClientFiles`. */
@@ -236,13 +227,14 @@ export class ClusterKeys {
   }
 
   access(): AccessFiles {
-    return { ca: this.#file('ca.pem'), cert: this.#file('operator.pem'), key: this.#file('operator.key') };
+    return { ca: this.issuers.fileForClients, cert: this.#file('operator.pem'), key: this.#file('operator.key') };
   }
 
   /** The files for clients. Throws FailureError `noAuthorityKey`, `rotationUnderWay`. */
   async handOut(cluster: string): Promise<AccessFiles> {
     const { certificates, pair } = await this.authorityHere();
     if (pair === null && certificates.length > 0) throw noAuthorityKey(cluster);
+    await this.issuers.share();
     // After a lost key, the first ones are issued when the nodes trust the new authority.
     if (certificates.length < 2 || (await loadPair([this.dir], OPERATOR)) !== null) return this.access();
     throw new FailureError({
@@ -266,7 +258,8 @@ export class ClusterKeys {
   /** Issues a new certificate for a user, in place of the user's last one. Throws FailureError `noAuthorityKey`. */
   async issueFor(user: string): Promise<AccessFiles> {
     const folder = this.#file(USERS);
-    await savePair(folder, user, await issue(await this.clientsAuthority(), userLeaf(user), this.#clock()));
+    const pair = await issue(await this.clientsAuthority(), userLeaf(user), this.#clock());
+    await replaceClientPair(this.dir, { folder, name: user }, pair);
     return { ...this.access(), cert: join(folder, `${user}.pem`), key: join(folder, `${user}.key`) };
   }
 
@@ -285,6 +278,12 @@ export class ClusterKeys {
     return pair ?? savePair(this.dir, AUTHORITY, await createAuthority(this.#clusterId, this.#clock()));
   }
 
+  async #nodeParts(): Promise<NodeKeysParts> {
+    const { dir, issuers } = this;
+    const cluster = this.#stored();
+    return { dir, issuers, cluster, tlsSans: cluster?.settings?.tlsSans ?? [], standing: await this.#standing() };
+  }
+
   async #standing(): Promise<Standing> {
     const { dir, rotation } = this;
     const standing = standingIn(await rotation.current(), { dir, next: rotation.nextDir });
@@ -295,43 +294,6 @@ export class ClusterKeys {
 
 function pairAmong(certificates: readonly string[], key: string | null): KeyPair | null {
   return certificates.map((certificate) => ({ certificate, key: key ?? '' })).find(isPair) ?? null;
-}
-
-/** null: it is missing or damaged, for other names, or of an authority that is not trusted. */
-async function fittingLeaf(
-  folders: readonly string[],
-  name: string,
-  { request, trusted }: { request: LeafRequest; trusted: readonly string[] },
-): Promise<KeyPair | null> {
-  const pair = pairAmong([(await loadCertificate(folders, name)) ?? ''], await loadKey(folders, name));
-  if (pair === null || !hasNamesOf(pair.certificate, request)) return null;
-  return trusted.some((authority) => isSignedBy(pair.certificate, authority)) ? pair : null;
-}
-
-/** Which folders are used in the current phase. */
-interface Standing {
-  /** Searched for the nodes' certificates, in this order. New ones are written to the first. */
-  readonly leaves: readonly string[];
-  /** Searched for the key that signs. */
-  readonly authorities: readonly string[];
-  /** The nodes trust the authorities of all of them. */
-  readonly trusted: readonly string[];
-}
-
-function standingIn(rotation: Rotation | null, { dir, next }: { dir: string; next: string }): Standing {
-  const trusted = rotation?.authority ? [dir, next] : [dir];
-  switch (rotation?.phase) {
-    case undefined:
-    case 'trustBoth':
-    case 'handOut':
-      return { leaves: [dir], authorities: [dir], trusted };
-    case 'renew':
-      return { leaves: [next], authorities: rotation.authority ? [next] : [dir], trusted };
-    case 'forgetOld':
-      return { leaves: [next], authorities: [next], trusted: [next] };
-    case 'settle':
-      return { leaves: [next, dir], authorities: [next, dir], trusted: [next] };
-  }
 }
 
 /** The failure of everything that needs the authority's key if this console does not have it. */

@@ -12,10 +12,11 @@
  * A phase is saved before any file of a host or client is changed. The next one begins when the running nodes were seen
  * to use it.
  */
-import { rm } from 'node:fs/promises';
+import { rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
 import type { KeyPair } from './certificates.ts';
+import type { Issuer } from './issuer.ts';
 import {
   AUTHORITY,
   loadAuthorities,
@@ -42,6 +43,7 @@ export const rotationSchema = z.object({
 export type Rotation = z.infer<typeof rotationSchema>;
 
 export const ROTATION_FILE = 'rotation.json';
+export const ISSUER_FILE = 'issuer.json';
 const NODE_LEAF = /^(n-[a-z0-9]{8})-(peer|client)$/;
 
 /**
@@ -54,6 +56,14 @@ export function canGoBack(
 ): boolean {
   const isShown = phase === 'forgetOld' || phase === 'settle' || at.issued.some((name) => name.startsWith('n-'));
   return authority && at.isOldValid && !isShown;
+}
+
+interface Beginning {
+  /** The only one afterwards. null: it stays. */
+  readonly authority: KeyPair | null;
+  /** The intermediate that goes with that authority. null: none. Missing: the present one. */
+  readonly issuer?: Issuer | null | undefined;
+  readonly hold?: boolean;
 }
 
 export class KeyRotation {
@@ -80,10 +90,12 @@ export class KeyRotation {
     return text === null ? null : rotationSchema.parse(JSON.parse(text));
   }
 
-  /** Starts a replacement, in place of any that was begun. `authority`: the only one afterwards. null: it stays. */
-  async begin({ authority, hold = false }: { authority: KeyPair | null; hold?: boolean }): Promise<Rotation> {
+  /** Starts a replacement, in place of any that was begun. */
+  async begin({ authority, issuer, hold = false }: Beginning): Promise<Rotation> {
     await this.abandon();
     if (authority !== null) await savePair(this.nextDir, AUTHORITY, authority);
+    if (authority !== null && issuer !== undefined)
+      await writeDurably(join(this.nextDir, ISSUER_FILE), JSON.stringify(issuer));
     await syncFolder(this.#dir);
     const phase = authority === null ? 'renew' : 'trustBoth';
     return this.#enter({
@@ -127,6 +139,8 @@ export class KeyRotation {
 
   /** The end of the last phase: the new certificates replace the old ones. Those of other nodes than these are deleted. */
   async settle(nodeIds: readonly string[]): Promise<void> {
+    const issuer = join(this.nextDir, ISSUER_FILE);
+    if ((await readText(issuer)) !== null) await rename(issuer, join(this.#dir, ISSUER_FILE));
     await movePairs(this.nextDir, this.#dir);
     for (const name of await pairNamesIn(this.#dir)) {
       const nodeId = NODE_LEAF.exec(name)?.[1];

@@ -1,16 +1,24 @@
 /** Which names the certificates of a node carry. */
 import { X509Certificate } from 'node:crypto';
-import { clientAddressOf } from '../../../cluster-node/contract/node-addresses.ts';
+import { clientAddressOf, type NodeAddresses } from '../../../cluster-node/contract/node-addresses.ts';
 import type { StoredMember } from '../store/records.ts';
 import { clientApiLeaf, isIssuedFor, type LeafRequest, peerLeaf } from './certificates.ts';
 
 /** `tlsSans`: the cluster's further names. */
 export function leavesOf(member: StoredMember, tlsSans: readonly string[]): Record<'peer' | 'client', LeafRequest> {
-  const { nodeId, address, formerAddresses = [] } = member;
+  const { nodeId, address } = member;
   return {
     peer: peerLeaf(nodeId, address),
-    client: clientApiLeaf(nodeId, clientAddressOf(member), ...formerAddresses, ...tlsSans),
+    client: clientApiLeaf(nodeId, ...namesForClients(member, tlsSans)),
   };
+}
+
+/** All that an intermediate signs. A certificate for localhost would be trusted on every computer of the company. */
+export function namesForClients(
+  member: NodeAddresses & Pick<StoredMember, 'formerAddresses'>,
+  tlsSans: readonly string[],
+): string[] {
+  return [...new Set([clientAddressOf(member), ...(member.formerAddresses ?? []), ...tlsSans])];
 }
 
 /** Names of the node's own host. A certificate fits with and without them. */

@@ -46,3 +46,8 @@ export function howHostSeesNew({ hostUnixMs, nowUnixMs, authority }: Clocks): 'n
   if (authority === null || isValidAt(authority, hostUnixMs)) return null;
   return hostUnixMs < endOf(authority) ? 'notYetValid' : 'expired';
 }
+
+/** Fingerprint of a certificate: "SHA256:" and hex digits. */
+export function fingerprintOf(certificate: string): string {
+  return `SHA256:${new X509Certificate(certificate).fingerprint256.replaceAll(':', '').toLowerCase()}`;
+}

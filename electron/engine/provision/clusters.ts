@@ -13,6 +13,7 @@ import type { Audit } from '../audit/audit.ts';
 import { readBackup } from '../backup/backup-file.ts';
 import type { CertificateDates } from '../certificates/certificate-dates.ts';
 import { type AccessFiles, ClusterKeys, noAuthorityKey } from '../certificates/cluster-keys.ts';
+import type { KeptCas } from '../certificates/kept-cas.ts';
 import type { EngineResources } from '../computer/resources.ts';
 import { FailureError } from '../failures/failure.ts';
 import { ClientWays } from '../hosts/client-ways.ts';
@@ -38,6 +39,7 @@ import { type ClusterRequest, Planning, refusedBy, refusedPlan } from './rollout
 import { type ProvisionRequest, provisionHosts, restartHosts } from './rollout/provisioning.ts';
 import { removeFromHosts } from './rollout/removal.ts';
 import { rotationChange } from './rollout/rotation.ts';
+import { ClientTrust } from './rollout/trust-change.ts';
 
 export interface ClustersOptions extends ApplyParts {
   readonly operations: Operations;
@@ -45,6 +47,7 @@ export interface ClustersOptions extends ApplyParts {
   readonly resources: EngineResources;
   /** `clusters/` in the state folder. */
   readonly clustersDir: string;
+  readonly cas: KeptCas;
   readonly dates: CertificateDates;
   readonly seeds: Seeds;
   readonly clock: () => number;
@@ -75,6 +78,7 @@ export class Clusters {
   readonly sharing: Sharing;
   readonly members: Members;
   readonly duties: ClusterDuties;
+  readonly trust: ClientTrust;
   readonly restores: Restores;
   readonly recoveries: Recoveries;
   readonly formerWatch: FormerWatch;
@@ -100,6 +104,7 @@ export class Clusters {
     };
     this.members = new Members(changing);
     this.duties = new ClusterDuties(changing);
+    this.trust = new ClientTrust(changing);
     this.restores = new Restores(changing);
     this.recoveries = new Recoveries(changing);
     this.formerWatch = new FormerWatch(this.#parts);
@@ -117,9 +122,7 @@ export class Clusters {
   }
 
   keysOf(clusterId: string): ClusterKeys {
-    const { clustersDir, clock, store } = this.#options;
-    const tlsSans = () => store.getCluster(clusterId)?.settings?.tlsSans ?? [];
-    return new ClusterKeys({ clustersDir, clusterId, clock, tlsSans });
+    return new ClusterKeys({ ...this.#options, clusterId, stored: () => this.#options.store.getCluster(clusterId) });
   }
 
   /** Endpoints, and paths of the files that etcd clients need. Throws FailureError `notFound`, and those of `handOut`. */
@@ -186,6 +189,7 @@ export class Clusters {
     if (draft === null) throw new Error(`the plan of ${name} makes no cluster`);
     const { store } = this.#options;
     const { cluster, members } = this.#planning.clusterOf(draft);
+    this.keysOf(cluster.clusterId).issuers.begin(draft.ca === undefined ? null : this.#options.cas.get(draft.ca));
     store.transaction(() => {
       store.putCluster(cluster);
       for (const member of members) store.putMember(member);

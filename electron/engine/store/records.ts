@@ -14,6 +14,7 @@ import {
   type MemberAddress,
   memberAddressSchema,
 } from '../../../cluster-node/contract/node-config.ts';
+import { revocationSchema } from '../../contract/cas.ts';
 import {
   clusterIdSchema,
   folderSchema,
@@ -100,6 +101,8 @@ export const storedClusterSchema = z.object({
   generation: generationSchema.optional(),
   /** Members that an etcd client has added and that no console has installed. */
   unmanaged: z.array(memberAddressSchema).optional(),
+  /** Further authorities for clients, as PEM, and the revoked certificates. Absent: it never had any. */
+  trust: z.object({ clientCas: z.array(z.string()), revoked: z.array(revocationSchema) }).optional(),
   /** One for each generation after the first, in order. */
   beginnings: z.array(beginningSchema).optional(),
 });

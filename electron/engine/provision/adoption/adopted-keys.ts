@@ -19,9 +19,14 @@ export async function keepNodeKeys(dir: string, nodes: readonly FoundNode[]): Pr
 
 /**
  * Stores the authorities that the nodes trust. A key of any other one is deleted, with the operator's certificate. A
- * replacement that this console has begun stays if the hosts are still in it.
+ * replacement that this console has begun stays if the hosts are still in it. `issuer`: the chain of the cluster's
+ * intermediate.
  */
-export async function keepAuthorities(keys: ClusterKeys, trusted: readonly string[]): Promise<void> {
+export async function keepAuthorities(
+  keys: ClusterKeys,
+  trusted: readonly string[],
+  issuer?: readonly string[],
+): Promise<void> {
   const before = await keys.authorityHere();
   const isKnown = trusted.every((one) => before.certificates.includes(one));
   const isOwn = before.pair !== null && trusted.includes(before.pair.certificate);
@@ -29,7 +34,9 @@ export async function keepAuthorities(keys: ClusterKeys, trusted: readonly strin
   if (isOwn) await writeDurably(join(keys.dir, 'ca.key'), before.pair.key);
   else for (const name of ['ca.key', 'operator.pem', 'operator.key']) await rm(join(keys.dir, name), { force: true });
   await writeDurably(join(keys.dir, 'ca.pem'), trusted.join(''));
+  await keys.issuers.adopt(issuer);
   await keys.rotation.abandon();
+  await keys.issuers.share();
 }
 
 /** The duties of the last change that reached any of these nodes. null: none has duties. */

@@ -4,9 +4,10 @@ import { namedIn } from '../../../../cluster-node/contract/node-config.ts';
 import { nameSchema } from '../../../contract/model.ts';
 import { settingTexts } from '../../../contract/settings.ts';
 import { certificatesIn } from '../../certificates/certificates.ts';
+import { fingerprintOf } from '../../certificates/validity.ts';
 import { FailureError } from '../../failures/failure.ts';
 import { type Advice } from '../../status/advice.ts';
-import { type ClusterRecord, fingerprintOf, type SignedRecord, verifyRecord } from '../record/cluster-record.ts';
+import { type ClusterRecord, type SignedRecord, verifyRecord } from '../record/cluster-record.ts';
 import { orElse, wayToNewAuthority } from '../record/judge.ts';
 import type { FoundNode, FoundOnHost } from './found-on-host.ts';
 

@@ -7,7 +7,8 @@ import { createCipheriv, createDecipheriv, createPrivateKey, randomBytes, scrypt
 import { promisify } from 'node:util';
 import * as z from 'zod';
 import { clusterIdSchema, nameSchema } from '../../../contract/model.ts';
-import type { KeyPair } from '../../certificates/certificates.ts';
+import { certificatesIn, type KeyPair } from '../../certificates/certificates.ts';
+import type { Issuer } from '../../certificates/issuer.ts';
 import { FailureError } from '../../failures/failure.ts';
 import { canonicalJson } from '../plan/canonical-json.ts';
 
@@ -41,10 +42,14 @@ export interface PortableAuthority {
   readonly clusterId: string;
   readonly name: string;
   readonly pair: KeyPair;
+  /** The cluster's intermediate. Its key and chain follow the authority's key, where earlier releases ignore them. */
+  readonly issuer?: Issuer | null;
 }
 
 /** Returns the text of the file. */
-export async function sealAuthority({ clusterId, name, pair }: PortableAuthority, passphrase: string): Promise<string> {
+export async function sealAuthority(portable: PortableAuthority, passphrase: string): Promise<string> {
+  const { clusterId, name, pair, issuer } = portable;
+  const secret = [pair.key, ...(issuer?.key ? [issuer.key, ...issuer.chain] : [])].join('');
   const salt = randomBytes(16);
   const iv = randomBytes(12);
   const open: z.infer<typeof openPartSchema> = {
@@ -58,7 +63,7 @@ export async function sealAuthority({ clusterId, name, pair }: PortableAuthority
   };
   const cipher = createCipheriv('aes-256-gcm', await keyFrom(passphrase, salt), iv);
   cipher.setAAD(Buffer.from(canonicalJson(open)));
-  const sealedKey = Buffer.concat([cipher.update(pair.key, 'utf8'), cipher.final()]).toString('base64');
+  const sealedKey = Buffer.concat([cipher.update(secret, 'utf8'), cipher.final()]).toString('base64');
   return `${JSON.stringify({ ...open, tag: cipher.getAuthTag().toString('base64'), sealedKey }, null, 2)}\n`;
 }
 
@@ -66,10 +71,17 @@ export async function sealAuthority({ clusterId, name, pair }: PortableAuthority
 export async function openAuthority(text: string, passphrase: string): Promise<PortableAuthority> {
   const { tag, sealedKey, ...open } = parseSealed(text);
   const key = await keyFrom(passphrase, Buffer.from(open.kdf.salt, 'base64'));
-  const pair = { certificate: open.certificate, key: unseal({ tag, sealedKey, open }, key) };
+  const secret = unseal({ tag, sealedKey, open }, key);
+  const [own = secret, ofIssuer] = secret.match(/-----BEGIN PRIVATE KEY-----[^-]+-----END PRIVATE KEY-----\n/g) ?? [];
+  const pair = { certificate: open.certificate, key: own };
   if (!new X509Certificate(pair.certificate).checkPrivateKey(createPrivateKey(pair.key)))
     throw badFile('its key is not that of its certificate');
-  return { clusterId: open.clusterId, name: open.name, pair };
+  return {
+    clusterId: open.clusterId,
+    name: open.name,
+    pair,
+    ...(ofIssuer && { issuer: { chain: certificatesIn(secret), key: ofIssuer } }),
+  };
 }
 
 function parseSealed(text: string): z.infer<typeof sealedSchema> {

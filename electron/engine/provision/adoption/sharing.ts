@@ -2,8 +2,8 @@
 import { mkdir } from 'node:fs/promises';
 import type { Adoption, AdoptionRequest } from '../../../contract/adoption.ts';
 import { noAuthorityKey } from '../../certificates/cluster-keys.ts';
+import { fingerprintOf } from '../../certificates/validity.ts';
 import { FailureError } from '../../failures/failure.ts';
-import { fingerprintOf } from '../record/cluster-record.ts';
 import { type AdoptionParts, adopt, lookToAdopt } from './adoption.ts';
 import { openAuthority, sealAuthority } from './sealed-keys.ts';
 
@@ -29,7 +29,8 @@ export class Sharing {
     const cluster = store.cluster(clusterId);
     const { pair } = await keysOf(clusterId).authorityHere();
     if (pair === null) throw noAuthorityKey(cluster.name);
-    const sealed = await sealAuthority({ clusterId, name: cluster.name, pair }, passphrase);
+    const issuer = await keysOf(clusterId).issuer();
+    const sealed = await sealAuthority({ clusterId, name: cluster.name, pair, issuer }, passphrase);
     return { sealed, authority: fingerprintOf(pair.certificate) };
   }
 
@@ -43,7 +44,7 @@ export class Sharing {
   /** Throws FailureError `badKeyFile`, `wrongPassphrase`, `otherAuthority`. */
   async importKeys({ sealed, passphrase }: { sealed: string; passphrase: string }) {
     const { keysOf } = this.#options;
-    const { clusterId, name, pair } = await openAuthority(sealed, passphrase);
+    const { clusterId, name, pair, issuer } = await openAuthority(sealed, passphrase);
     const keys = keysOf(clusterId);
     const here = await keys.authorityHere();
     const authority = fingerprintOf(pair.certificate);
@@ -59,6 +60,7 @@ export class Sharing {
       });
     await mkdir(keys.dir, { recursive: true, mode: 0o700 });
     if (kept === null) await keys.keepKey(pair);
+    if (issuer) await keys.issuers.import(issuer, { isFirst: here.certificates.length === 0 });
     await keys.noteCopied(pair);
     await keys.ensure();
     return { clusterId, name, authority };

@@ -114,6 +114,7 @@ export async function unfitFor(parts: ProvisioningParts, cluster: StoredCluster,
   return [
     ...refusals.map((text) => ({ text, remedies })),
     ...elsewhere,
+    ...(await planning.unsignable(cluster, [nodeAddressesOf(host)])),
     ...same.map(
       ({ view }) =>
         `${host.name} and ${view.name} are the same machine and the same login: one failure would take both nodes.`,

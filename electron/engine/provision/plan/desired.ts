@@ -17,6 +17,7 @@ import {
   type NodeConfig,
   nodeConfigSchema,
 } from '../../../../cluster-node/contract/node-config.ts';
+import { TRUST_FILE } from '../../../../cluster-node/contract/trust.ts';
 import { type Labelled, labelOf } from '../../../contract/labels.ts';
 import { equivalentContacts } from './former-contacts.ts';
 import type { Access, FileResource, Phase, Resource } from './resources.ts';
@@ -78,6 +79,7 @@ export interface NodeKeyFiles {
   readonly authority: string;
   readonly peer: { readonly certificate: string; readonly key: string };
   readonly client: { readonly certificate: string; readonly key: string };
+  readonly trust?: string;
 }
 
 /** Folder of the node's data. */
@@ -208,6 +210,7 @@ export function certificateResources(input: Pick<DesiredInput, 'place' | 'member
   });
   return [
     folder('Certificates', tlsDir, ofFolder),
+    ...(keys?.trust === undefined ? [] : [one(TRUST_FILE, keys.trust)]),
     one('ca.pem', keys?.authority ?? null),
     one('peer.pem', keys?.peer.certificate ?? null),
     one('peer.key', keys?.peer.key ?? null),

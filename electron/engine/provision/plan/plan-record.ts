@@ -36,6 +36,10 @@ export const clusterDraftSchema = z.object({
   place: placeSchema,
   settings: clusterSettingsSchema.optional(),
   timeouts: timeoutsSchema.optional(),
+  /** The name of its intermediate. */
+  ca: nameSchema.optional(),
+  /** As PEM. */
+  clientCas: z.array(z.string()).optional(),
   members: z.array(
     z.object({
       hostId: hostIdSchema,

@@ -202,12 +202,13 @@ export class Claim {
     const { known, store, keysOf } = this.#parts;
     const { clusterId } = this.#request.cluster;
     const { pair } = await keysOf(clusterId).authorityHere();
+    const issuer = (await keysOf(clusterId).issuer())?.chain;
     const cluster = store.getCluster(clusterId);
     const members = this.#hosts();
     if (pair === null || cluster === null || members.length === 0) return 0;
     const first = (generationOf(cluster) - 1) * RECORDS_PER_GENERATION;
     const sequence = Math.max(known.get(clusterId)?.sequence ?? 0, first) + 1;
-    const record = recordOf({ cluster, members, sequence, lastOperation: this.#operation(result, outcome) });
+    const record = recordOf({ cluster, members, issuer, sequence, lastOperation: this.#operation(result, outcome) });
     const text = signRecord(record, pair);
     // Uses up the number even if writing fails, so that two records of a console never have the same one.
     known.put(clusterId, { sequence, digest: digestOf(text) });

@@ -10,6 +10,7 @@ import * as z from 'zod';
 import { hasOwnNetwork } from '../../../contract/host-network.ts';
 import { hostAddressSchema } from '../../../contract/model.ts';
 import type { KeyPair } from '../../certificates/certificates.ts';
+import { fingerprintOf } from '../../certificates/validity.ts';
 import {
   type StoredCluster,
   type StoredHost,
@@ -48,6 +49,8 @@ export const clusterRecordSchema = z.object({
   members: z
     .array(storedMemberSchema.omit({ clusterId: true, hostId: true }).extend({ host: recordedHostSchema }))
     .min(1),
+  /** The chain of the intermediate that signs for the nodes, as PEM. */
+  issuer: z.array(z.string()).optional(),
   lastOperation: recordedOperationSchema,
 });
 export type ClusterRecord = z.infer<typeof clusterRecordSchema>;
@@ -63,23 +66,26 @@ const signatureSchema = z.object({
 export interface RecordParts {
   readonly cluster: StoredCluster;
   readonly members: readonly { readonly member: StoredMember; readonly host: StoredHost }[];
+  readonly issuer?: readonly string[] | undefined;
   readonly sequence: number;
   readonly lastOperation: RecordedOperation;
 }
 
-export function recordOf({ cluster, members, sequence, lastOperation }: RecordParts): ClusterRecord {
+export function recordOf({ cluster, members, issuer, sequence, lastOperation }: RecordParts): ClusterRecord {
   // Removes fields that are not in the schema.
   return clusterRecordSchema.parse({
     formatVersion: hasLaterFields({ cluster, members }) ? 2 : 1,
     sequence,
     cluster,
     members: members.map(({ member, host }) => ({ ...member, host })),
+    ...(issuer && { issuer }),
     lastOperation,
   });
 }
 
 function hasLaterFields({ cluster, members }: Pick<RecordParts, 'cluster' | 'members'>): boolean {
   const later = [
+    cluster.trust,
     cluster.settings?.leaderSite,
     cluster.settings?.tlsSans,
     ...members.flatMap(({ host, member }) => [host.labels, member.loggedClientAddress]),
@@ -146,11 +152,6 @@ export function claimedAuthority(text: string): string | null {
 
 export function digestOf(text: string): string {
   return createHash('sha256').update(text).digest('hex');
-}
-
-/** Fingerprint of a certificate: "SHA256:" and hex digits. */
-export function fingerprintOf(certificate: string): string {
-  return `SHA256:${new X509Certificate(certificate).fingerprint256.replaceAll(':', '').toLowerCase()}`;
 }
 
 function parseObject(text: string): Record<string, unknown> {

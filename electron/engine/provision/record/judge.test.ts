@@ -1,15 +1,10 @@
 /** Tests with signed records which of them are valid, and which prevent a console from changing a cluster. */
 import { beforeAll, describe, expect, it } from 'vitest';
 import { createAuthority, type KeyPair } from '../../certificates/certificates.ts';
+import { fingerprintOf } from '../../certificates/validity.ts';
 import { FailureError } from '../../failures/failure.ts';
 import { asFounder } from '../../store/records.ts';
-import {
-  type ClusterRecord,
-  fingerprintOf,
-  type RecordedOperation,
-  signRecord,
-  verifyRecord,
-} from './cluster-record.ts';
+import { type ClusterRecord, type RecordedOperation, signRecord, verifyRecord } from './cluster-record.ts';
 import { isSettled, type Judging, lockedByOther, refuseOthersRecords, type SeenOn } from './judge.ts';
 
 const cluster = { name: 'orders', clusterId: 'c-0000test', place: 'home' } as const;

@@ -1,17 +1,11 @@
 /** Judges whether a console may change a cluster, from the records and locks on its hosts. */
 import { hostPlace } from '../../../../cluster-node/contract/host-layout.ts';
+import { fingerprintOf } from '../../certificates/validity.ts';
 import { FailureError } from '../../failures/failure.ts';
 import { type Advice, advice, asNextStep } from '../../status/advice.ts';
 import type { StoredCluster } from '../../store/records.ts';
 import type { LockAndRecord } from './ask-host.ts';
-import {
-  claimedAuthority,
-  claimedSequence,
-  digestOf,
-  fingerprintOf,
-  type SignedRecord,
-  verifyRecord,
-} from './cluster-record.ts';
+import { claimedAuthority, claimedSequence, digestOf, type SignedRecord, verifyRecord } from './cluster-record.ts';
 import type { KnownRecord } from './known-records.ts';
 
 export interface SeenOn {

@@ -8,7 +8,7 @@ import { follow, memberOf } from '../../actions/follow.ts';
 import { askService, sayService } from '../../actions/node-service.ts';
 import { agentTarget } from '../../agents/agents.ts';
 import type { CommandLog } from '../../audit/command-log.ts';
-import type { NodeKeys } from '../../certificates/cluster-keys.ts';
+import type { NodeKeys } from '../../certificates/node-keys.ts';
 import { howHostSeesNew } from '../../certificates/validity.ts';
 import { FailureError, failureOf } from '../../failures/failure.ts';
 import type { OperationRun, StepResult } from '../../operations/operations.ts';
@@ -34,8 +34,8 @@ const SCRIPT_TIMEOUT_MS = 120_000;
 export const LOADED_WITHIN_MS = 20_000;
 
 /** What a node reports once it uses these files. */
-export function loadedDigestOf({ authority, peer, client }: NodeKeys): string {
-  return sha256(`${authority}${peer.certificate}${client.certificate}`);
+export function loadedDigestOf({ authority, peer, client, trust = '' }: NodeKeys): string {
+  return sha256(`${authority}${peer.certificate}${client.certificate}${trust}`);
 }
 
 export interface NodeOnHost {

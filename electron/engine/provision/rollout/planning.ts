@@ -3,6 +3,7 @@
  * Plans are stored by hash, so that an operator can approve exactly one, and later differences can be named.
  */
 import { dutiesText } from '../../../../cluster-node/contract/duties.ts';
+import type { NodeAddresses } from '../../../../cluster-node/contract/node-addresses.ts';
 import { DEFAULT_ELECTION_TIMEOUT_MS, DEFAULT_HEARTBEAT_MS } from '../../../../cluster-node/contract/node-config.ts';
 import type { ClusterPlan } from '../../../contract/clusters.ts';
 import { nodeAddressesOf } from '../../../contract/host-network.ts';
@@ -11,6 +12,7 @@ import type { NodePort } from '../../actions/node-port.ts';
 import { type CertificateDates, certificateWarnings } from '../../certificates/certificate-dates.ts';
 import type { ClusterKeys } from '../../certificates/cluster-keys.ts';
 import { dutiesOf } from '../../certificates/duty-secrets.ts';
+import type { KeptCas } from '../../certificates/kept-cas.ts';
 import type { EngineResources } from '../../computer/resources.ts';
 import { FailureError, type FailureFacts, failureOf } from '../../failures/failure.ts';
 import { wayWithout } from '../../hosts/host-in-use.ts';
@@ -38,6 +40,7 @@ import {
   planRecordSchema,
 } from '../plan/plan-record.ts';
 import { allHosts } from './all-hosts.ts';
+import { plannedCas, unsignable } from './planned-cas.ts';
 import { hasStoppedWriting, isMajority } from './some-hosts.ts';
 
 export interface ClusterRequest {
@@ -52,12 +55,15 @@ export interface ClusterRequest {
   readonly ports?: Readonly<Record<string, WantedPorts>> | undefined;
   readonly timeouts?: ClusterDraft['timeouts'];
   readonly settings?: SettingsChange | undefined;
+  readonly ca?: string | undefined;
+  readonly clientCas?: readonly string[] | undefined;
 }
 
 export interface PlanningOptions extends LookParts {
   readonly resources: EngineResources;
   readonly clock: () => number;
   readonly keysOf: (clusterId: string) => ClusterKeys;
+  readonly cas: KeptCas;
   readonly dates: CertificateDates;
   readonly seeds: Seeds;
   readonly nodes: NodePort;
@@ -82,9 +88,14 @@ export class Planning {
   async ofRequest(request: ClusterRequest): Promise<ClusterPlan> {
     const judged = await this.#judge(request);
     if (judged.refusals.length > 0) return refusedPlan(judged, []);
-    const draft = this.#draftOf(request, judged);
+    const plain = this.#draftOf(request, judged);
+    const nodes = { members: plain.members, tlsSans: plain.settings?.tlsSans, nowUnixMs: this.#options.clock() };
+    const cas = await plannedCas(this.#options.cas, request, nodes);
+    if (cas.refusals.length > 0) return refusedPlan(judged, cas.refusals);
+    const draft = { ...plain, ...cas.draft };
     const { cluster, members } = this.clusterOf(draft);
-    return this.#planned(judged, { draft, wishes: await this.wishes(cluster, members) });
+    const warnings = [...judged.warnings, ...cas.warnings];
+    return this.#planned({ ...judged, warnings }, { draft, wishes: await this.wishes(cluster, members) });
   }
 
   /** Plans changes of an existing cluster. */
@@ -116,7 +127,19 @@ export class Planning {
         ].flat(),
       ),
     };
-    return this.#planned(judged, { draft: null, wishes: await this.wishes(this.withVersions(cluster), members) });
+    const wishes = await this.wishes(this.withVersions(cluster), members);
+    const refusals = await this.unsignable(
+      cluster,
+      wishes.flatMap(({ keys, member }) => (keys === null ? member : [])),
+    );
+    return refusals.length > 0 ? refusedPlan(judged, refusals) : this.#planned(judged, { draft: null, wishes });
+  }
+
+  /** Why the cluster's intermediate cannot sign for nodes with these addresses. */
+  async unsignable({ clusterId, name, settings }: StoredCluster, members: readonly NodeAddresses[]): Promise<Advice[]> {
+    const { keysOf, clock } = this.#options;
+    const nodes = { members, tlsSans: settings?.tlsSans, cluster: name, nowUnixMs: clock() };
+    return unsignable(await keysOf(clusterId).issuer(), nodes);
   }
 
   /** Uses the versions of this build. So a cluster that was started with an older build continues with this one. */
@@ -244,6 +267,7 @@ export class Planning {
       settings: draft.settings ?? {},
       place,
       founders: [],
+      ...((draft.ca ?? draft.clientCas) && { trust: { clientCas: draft.clientCas ?? [], revoked: [] } }),
     });
     return {
       cluster,

@@ -2,6 +2,7 @@
 import type { Logger } from 'pino';
 import type { CommandLog } from '../../audit/command-log.ts';
 import type { ClusterKeys } from '../../certificates/cluster-keys.ts';
+import type { KeptCas } from '../../certificates/kept-cas.ts';
 import type { ClientWays } from '../../hosts/client-ways.ts';
 import type { OperationRun } from '../../operations/operations.ts';
 import type { StoredCluster } from '../../store/records.ts';
@@ -14,6 +15,7 @@ export const WHOLE = { hostId: null, host: null };
 export interface ProvisioningParts extends ApplyParts {
   readonly planning: Planning;
   readonly ways: ClientWays;
+  readonly cas: KeptCas;
   readonly keysOf: (clusterId: string) => ClusterKeys;
   readonly clock: () => number;
   readonly log: Logger;

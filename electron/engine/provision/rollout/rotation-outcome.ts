@@ -1,10 +1,12 @@
 /** Ends a replacement of certificates: connects as a client, then says what was done and what is left to do. */
 import { readFile } from 'node:fs/promises';
 import { listed } from '../../../../cluster-node/contract/wording.ts';
+import { RENEW_CERTIFICATES_BEFORE_MS } from '../../../contract/certificates.ts';
 import { follow } from '../../actions/follow.ts';
 import type { ClusterKeys, ConsoleTls } from '../../certificates/cluster-keys.ts';
+import { endOfChain } from '../../certificates/issuer.ts';
 import type { KeysCondition } from '../../certificates/next-round.ts';
-import { endOf, isDue } from '../../certificates/validity.ts';
+import { endOf, fingerprintOf, isDue } from '../../certificates/validity.ts';
 import { EtcdCallError } from '../../etcd/call-error.ts';
 import { EtcdClient } from '../../etcd/client.ts';
 import type { EtcdEndpoint } from '../../etcd/open-session.ts';
@@ -14,9 +16,9 @@ import { type Advice, advice, asNextStep, joined, remediesOf, seeLog, textOf } f
 import { type ClusterStatus, isServing } from '../../status/cluster-status.ts';
 import { asSentence } from '../../status/wording.ts';
 import { stepName } from '../apply/host-apply.ts';
-import { fingerprintOf } from '../record/cluster-record.ts';
 import { allHosts } from './all-hosts.ts';
 import type { CertificateHosts, CertificateWork, NodeOnHost } from './certificate-hosts.ts';
+import { sayIssuer } from './planned-cas.ts';
 import { WHOLE } from './rollout.ts';
 import { isMajority } from './some-hosts.ts';
 
@@ -53,6 +55,7 @@ export async function reportRotation(done: Done): Promise<string> {
   });
   const said = joined([
     ...(await sayEnding(done, cert)),
+    ...(await sayIntermediate(done)),
     ...sayHosts(done),
     ...(state === 'succeeded' ? [] : [noQuorum]),
   ]);
@@ -141,6 +144,15 @@ async function sayEnding(done: Done, ofClients: string): Promise<Advice[]> {
       : `Clients with copies need these new certificates, each with the key beside it: ${[...renewed].join(', ')}.`,
     ...(isDue(authority, parts.clock()) ? [advice(ends, { kind: 'replaceAuthority', cluster })] : []),
   ];
+}
+
+async function sayIntermediate({ parts, keys, cluster }: Done): Promise<Advice[]> {
+  const issuer = await keys.issuers.last();
+  if (issuer === null) return [];
+  const kept = ' Its key is not on this console, so the nodes keep what it has signed.';
+  const text = `${sayIssuer(issuer, parts.clock())}${issuer.key === null ? kept : ''}`;
+  const isFine = issuer.key !== null && endOfChain(issuer) - parts.clock() >= RENEW_CERTIFICATES_BEFORE_MS;
+  return [isFine ? text : advice(text, { kind: 'importCa' }, { kind: 'useCa', cluster: cluster.name })];
 }
 
 function sayHosts({ cluster, hosts, ending }: Done): Advice[] {

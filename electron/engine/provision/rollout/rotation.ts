@@ -5,9 +5,11 @@
  */
 import { listed } from '../../../../cluster-node/contract/wording.ts';
 import type { RotateOrder } from '../../../contract/certificates.ts';
-import { type ClusterKeys, noAuthorityKey, type Renews } from '../../certificates/cluster-keys.ts';
+import { type ClusterKeys, noAuthorityKey } from '../../certificates/cluster-keys.ts';
+import type { Issuer } from '../../certificates/issuer.ts';
 import type { Rotation, RotationPhase } from '../../certificates/key-rotation.ts';
 import { type KeysCondition, nextRound, type Round } from '../../certificates/next-round.ts';
+import type { Renews } from '../../certificates/node-keys.ts';
 import { FailureError, failureOf } from '../../failures/failure.ts';
 import { wayWithout } from '../../hosts/host-in-use.ts';
 import { advice, asNextStep, joined, nextStepOf } from '../../status/advice.ts';
@@ -17,6 +19,7 @@ import { keepNodeKeys } from '../adoption/adopted-keys.ts';
 import { findOnHost } from '../adoption/found-on-host.ts';
 import type { ClusterChange } from '../record/cluster-changes.ts';
 import { CertificateHosts, type CertificateWork, type NodeOnHost } from './certificate-hosts.ts';
+import { bringIssuer, nextIssuer } from './next-issuer.ts';
 import type { ProvisioningParts } from './rollout.ts';
 import { type Ending, reportRotation } from './rotation-outcome.ts';
 import { isMajority } from './some-hosts.ts';
@@ -27,6 +30,8 @@ interface Work extends CertificateWork {
   readonly hosts: CertificateHosts;
   /** Paths of the clients' certificates that were replaced. */
   readonly renewed: Set<string>;
+  /** The intermediate that was asked for. null: none. Missing: it stays. */
+  issuer?: Issuer | null;
 }
 
 interface Manner {
@@ -63,7 +68,7 @@ export async function rotationChange(
 
 /**
  * Returns the outcome. Throws FailureError `noAuthorityKey`, `rotationUnderWay`, `notConfirmed`, `refused`,
- * `wrongClock`, `noMajority` before any change, and the errors of a stage.
+ * `caCannotSign`, `wrongClock`, `noMajority` before any change, and the errors of a stage.
  */
 async function rotateCertificates(given: CertificateWork, order: RotateOrder): Promise<string> {
   const keys = given.parts.keysOf(given.cluster.clusterId);
@@ -71,14 +76,16 @@ async function rotateCertificates(given: CertificateWork, order: RotateOrder): P
   await work.claim.look();
   const before = await conditionOf(work);
   await refuseOrder(work, before);
-  if (order.finish && before.former === 'none' && before.rotation === null)
+  if (order.finish && before.former === 'none' && before.rotation === null && order.ca === undefined)
     return `Nothing to finish: the nodes of ${work.cluster.name} trust one authority.`;
   const first = nextRound(before, wantedBy(order));
+  const issuer = await nextIssuer(work, { order, round: first, hasKey: before.hasKey });
   await work.hosts.check(first === 'renew' ? before.validAuthority : null);
   if (order.authority && before.validAuthority !== null && (first === 'newAuthority' || first === 'renew'))
     refuseMinority(work);
   await work.claim.take();
   if (!before.hasKey || before.former !== 'none') await fetchNodeKeys(work);
+  if (order.ca !== undefined) await bringIssuer(work, (work.issuer = issuer));
   if (!before.hasKey) {
     await keys.noteLeftOut(work.hosts.all.map(({ member }) => member.nodeId));
     await keys.addOwnAuthority();
@@ -167,11 +174,12 @@ async function runRound(work: Work, round: Round, condition: KeysCondition): Pro
   const canHold = condition.validAuthority !== null && !order.finish;
   const authority = round === 'dropFormer' ? 'own' : round === 'newAuthority' ? 'new' : null;
   const resumed = round === 'continue' ? condition.rotation : null;
-  const begun = resumed ?? (await keys.beginRotation({ authority, hold: order.hold }));
+  const begun = resumed ?? (await keys.beginRotation({ authority, hold: order.hold, issuer: work.issuer }));
   const hold = canHold && (order.hold || (begun.hold === true && begun.phase === 'trustBoth'));
   for (let rotation = begun; ; rotation = await keys.rotation.advance(rotation)) {
     const { phase } = rotation;
     await keys.rotation.share(rotation);
+    await keys.issuers.share();
     if (phase === 'settle') return settle(work, rotation);
     if (rotation.authority && (phase === 'renew' || phase === 'forgetOld')) {
       if (!isExpired) refuseToCutOff(work, stageNames[phase]);
@@ -206,6 +214,7 @@ async function settle(work: Work, rotation: Rotation): Promise<Ending> {
   for (const member of members) await work.keys.ofNode(member, 'invalid');
   if (rotation.authority) await work.claim.recordProgress();
   await work.keys.rotation.settle(members.map(({ nodeId }) => nodeId));
+  await work.keys.issuers.share();
   await renewClients(work);
   return rotation.authority ? 'replaced' : 'renewed';
 }

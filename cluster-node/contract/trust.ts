@@ -1,0 +1,45 @@
+/**
+ * What a node trusts at its client port besides its cluster's own authority, and what it no longer trusts. The engine
+ * writes it beside the clients' `ca.pem`, and the node reads it again while it runs. None of it counts at the peer port.
+ */
+import * as z from 'zod';
+
+export const TRUST_FILE = 'trust.json';
+/** The whole list travels in one frame, and is part of the cluster's record. */
+export const REVOKED_AT_MOST = 1000;
+
+/** A certificate is named by its number. Its fingerprint would not do: anybody can vary an ECDSA signature. */
+export const revokedSchema = z.object({
+  /** As `plainSerial` writes it. */
+  serial: z.string().regex(/^[0-9A-F]{1,64}$/),
+  /** Tells apart the short numbers of authorities that count from 1. null: of any authority. */
+  issuer: z.string().max(2000).nullable(),
+});
+export type Revoked = z.infer<typeof revokedSchema>;
+
+export const nodeTrustSchema = z.object({
+  /** Certificates as PEM, with which clients verify the nodes. The node's probes of its peers use them. */
+  roots: z.array(z.string()),
+  /** Further authorities as PEM, whose clients are admitted. They need not be roots. */
+  clientCas: z.array(z.string()),
+  revoked: z.array(revokedSchema),
+});
+export type NodeTrust = z.infer<typeof nodeTrustSchema>;
+
+export const NO_TRUST: NodeTrust = { roots: [], clientCas: [], revoked: [] };
+
+/** Upper-case hex digits, without separators and leading zeros. */
+export function plainSerial(serial: string): string {
+  return serial
+    .replace(/[\s:-]/g, '')
+    .toUpperCase()
+    .replace(/^(0X)?0*(?=.)/, '');
+}
+
+export function isRevoked(
+  revoked: readonly Revoked[],
+  shown: { serialNumber: string; issuer: string | null },
+): boolean {
+  const serial = plainSerial(shown.serialNumber);
+  return revoked.some((one) => one.serial === serial && (one.issuer === null || one.issuer === shown.issuer));
+}

@@ -1,0 +1,112 @@
+/**
+ * A company's certificate authorities. An intermediate that this console keeps, with its key, signs the certificates that
+ * nodes show to clients. A client CA is only trusted, and only for clients.
+ */
+import * as z from 'zod';
+import { revokedSchema } from '../../cluster-node/contract/trust.ts';
+import { call } from './call.ts';
+import { clusterIdSchema, nameSchema } from './model.ts';
+import { startedSchema } from './operations.ts';
+import { remediesSchema } from './remedies.ts';
+import { decodeText } from './text-file.ts';
+
+export const CERTIFICATE_FILE_BYTES = 200_000;
+export const CLIENT_CAS_AT_MOST = 20;
+
+/** The text of a file with certificates or a key, as `certificateFileText` gives it. */
+const fileSchema = z.string().max(2 * CERTIFICATE_FILE_BYTES);
+export const certificateFilesSchema = z.array(fileSchema).max(CLIENT_CAS_AT_MOST);
+
+/** A binary file becomes a PEM block, so that every file travels as text. */
+export function certificateFileText(bytes: Uint8Array): string {
+  const isDer = bytes[0] === 0x30 && (bytes[1] ?? 0) >= 0x80;
+  if (!isDer) return decodeText(bytes);
+  return `-----BEGIN DER-----\n${btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(''))}\n-----END DER-----\n`;
+}
+
+const authoritySchema = z.object({ subject: z.string(), fingerprint: z.string(), untilUnixMs: z.number() });
+
+/** `untilUnixMs`: the first end in its chain. `root`: the subject of the certificate that clients trust. */
+const intermediateSchema = authoritySchema.extend({ root: z.string() });
+export type IntermediateView = z.infer<typeof intermediateSchema>;
+
+/** `signed` null: its request is not answered yet. */
+const keptCaSchema = z.object({ name: nameSchema, signed: intermediateSchema.nullable() });
+export type KeptCa = z.infer<typeof keptCaSchema>;
+
+export const revocationSchema = revokedSchema.extend({
+  /** The common name. null: only the number was given. */
+  name: z.string().nullable(),
+  atUnixMs: z.number(),
+});
+export type Revocation = z.infer<typeof revocationSchema>;
+
+export const issuedSchema = z.object({ name: z.string(), serial: z.string(), untilUnixMs: z.number() });
+export type IssuedCertificate = z.infer<typeof issuedSchema>;
+
+const clusterTrustSchema = z.object({
+  /** null: the cluster's own authority signs for the nodes. `name` null: this console keeps no such intermediate. */
+  ca: intermediateSchema.extend({ name: nameSchema.nullable(), hasKey: z.boolean() }).nullable(),
+  clientCas: z.array(authoritySchema.extend({ certificate: z.string() })),
+  /** The client certificates that this console has issued and that nodes admit. `isLatest`: its files are here. */
+  issued: z.array(issuedSchema.extend({ isLatest: z.boolean() })),
+  revoked: z.array(revocationSchema),
+});
+export type ClusterTrust = z.infer<typeof clusterTrustSchema>;
+
+export const trustChangeSchema = z.discriminatedUnion('kind', [
+  /** Of a chain, only the lowest authority is trusted. */
+  z.object({ kind: z.literal('clientCaAdd'), files: certificateFilesSchema.min(1) }),
+  /** The fingerprint may be cut short. */
+  z.object({ kind: z.literal('clientCaRemove'), fingerprint: z.string().min(4).max(200) }),
+  z.object({ kind: z.literal('revokeFile'), file: fileSchema }),
+  z.object({ kind: z.literal('revokeSerial'), serial: z.string().min(1).max(200) }),
+]);
+export type TrustChange = z.infer<typeof trustChangeSchema>;
+
+const questionSchema = z.object({ clusterId: clusterIdSchema, change: trustChangeSchema });
+export type TrustQuestion = z.infer<typeof questionSchema>;
+
+const trustPreviewSchema = z.object({
+  title: z.string(),
+  runs: z.array(z.string()),
+  warnings: z.array(z.string()),
+  refusals: z.array(z.string()),
+  remedies: remediesSchema,
+});
+export type TrustPreview = z.infer<typeof trustPreviewSchema>;
+
+export const keyTypes = ['ec', 'rsa'] as const;
+const requestSchema = z.object({
+  name: nameSchema,
+  /** "O=Example, CN=Orders CA" or "/O=Example/CN=Orders CA". null: "CN=Synod NAME". */
+  subject: z.string().min(1).max(1000).nullable(),
+  keyType: z.enum(keyTypes),
+});
+export type CaRequest = z.infer<typeof requestSchema>;
+
+const importSchema = z.object({
+  name: nameSchema,
+  /** In any order: its certificate, those above it up to the root, and its key unless this console wrote the request. */
+  files: certificateFilesSchema.min(1),
+  passphrase: z.string().max(1000).nullable(),
+});
+export type CaImport = z.infer<typeof importSchema>;
+
+const clusterSchema = z.object({ clusterId: clusterIdSchema });
+
+export const caCalls = {
+  list: call.output(z.array(keptCaSchema)),
+  /** Makes a key that stays here, and returns a request (PKCS #10) for it. Asked again, it keeps the key. */
+  request: call.input(requestSchema).output(z.object({ request: z.string() })),
+  /** Keeps an intermediate, after a trial of what it signs. */
+  add: call.input(importSchema).output(keptCaSchema),
+  /** Deletes it with its key. Clusters that are under it have their own copy. */
+  remove: call.input(z.object({ name: nameSchema })).output(z.void()),
+  /** From this computer's files. It needs no node. */
+  ofCluster: call.input(clusterSchema).output(clusterTrustSchema),
+  /** Changes nothing. */
+  preview: call.input(questionSchema).output(trustPreviewSchema),
+  /** Brings the change to the running nodes. It needs no quorum, and leaves out hosts that do not answer. */
+  change: call.input(questionSchema.extend({ why: z.string().max(500).nullable() })).output(startedSchema),
+};

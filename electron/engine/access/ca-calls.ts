@@ -1,0 +1,61 @@
+import { implement } from '@orpc/server';
+import { type ClusterTrust, caCalls } from '../../contract/cas.ts';
+import type { Audit } from '../audit/audit.ts';
+import { subjectOf } from '../certificates/ca-files.ts';
+import { issuedClients } from '../certificates/client-files.ts';
+import { EMPTY_TRUST } from '../certificates/client-trust.ts';
+import { certificateOf, viewOf } from '../certificates/issuer.ts';
+import type { KeptCas } from '../certificates/kept-cas.ts';
+import { endOf, fingerprintOf } from '../certificates/validity.ts';
+import type { Clusters } from '../provision/clusters.ts';
+
+const os = implement(caCalls);
+
+interface CaCallParts {
+  readonly cas: KeptCas;
+  readonly clusters: Pick<Clusters, 'get' | 'keysOf' | 'trust'>;
+  readonly audit: Audit;
+  readonly clock: () => number;
+}
+
+export function caHandlers(parts: CaCallParts) {
+  const { cas, clusters, audit } = parts;
+  return os.router({
+    list: os.list.handler(() => cas.list()),
+    request: os.request.handler(async ({ input }) => {
+      const act = { kind: 'caRequest', title: `Write a request for the intermediate ${input.name}` };
+      return { request: await audit.act(act, () => cas.request(input)) };
+    }),
+    add: os.add.handler(({ input }) =>
+      audit.act(
+        { kind: 'caImport', title: `Import the intermediate ${input.name}` },
+        () => cas.add(input),
+        ({ signed }) => signed && `${signed.subject}, ${signed.fingerprint}`,
+      ),
+    ),
+    remove: os.remove.handler(({ input: { name } }) =>
+      audit.act({ kind: 'caRemove', title: `Remove the intermediate ${name}` }, () => cas.remove(name)),
+    ),
+    ofCluster: os.ofCluster.handler(({ input }) => trustOf(parts, input.clusterId)),
+    preview: os.preview.handler(({ input }) => clusters.trust.preview(input)),
+    change: os.change.handler(({ input }) => clusters.trust.change(input)),
+  });
+}
+
+async function trustOf({ cas, clusters, clock }: CaCallParts, clusterId: string): Promise<ClusterTrust> {
+  const { clientCas, revoked } = clusters.get(clusterId).trust ?? EMPTY_TRUST;
+  const keys = clusters.keysOf(clusterId);
+  const issuer = await keys.issuers.last();
+  const { certificates: authorities } = await keys.authorityHere();
+  return {
+    ca: issuer && { ...viewOf(issuer), name: cas.nameOf(certificateOf(issuer)), hasKey: issuer.key !== null },
+    clientCas: clientCas.map((certificate) => ({
+      subject: subjectOf(certificate),
+      fingerprint: fingerprintOf(certificate),
+      untilUnixMs: endOf(certificate),
+      certificate,
+    })),
+    issued: await issuedClients(keys.dir, { authorities, revoked, nowUnixMs: clock() }),
+    revoked,
+  };
+}

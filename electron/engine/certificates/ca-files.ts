@@ -1,0 +1,123 @@
+/**
+ * Reads certificates and keys as authorities hand them out: PEM or DER, single or as PKCS #7, in any order, and inside
+ * other text such as Vault's JSON.
+ */
+import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
+import { FailureError } from '../failures/failure.ts';
+import { loadX509 } from './certificates.ts';
+
+const BLOCK = /-----BEGIN ([A-Z0-9 #]+)-----([\s\S]*?)-----END \1-----/g;
+/** How a PKCS #12 file goes on after its length: version 3, then a sequence. */
+const PKCS12 = Buffer.from('02010330', 'hex');
+
+interface Block {
+  readonly label: string;
+  readonly text: string;
+  readonly der: Buffer;
+}
+
+export interface Handed {
+  /** As PEM, each once. */
+  readonly certificates: readonly string[];
+  readonly keys: readonly KeyObject[];
+}
+
+export function badCa(message: string, nextStep: string): FailureError {
+  return new FailureError({ kind: 'badCa', message: `${message} Nothing was changed.`, nextStep });
+}
+
+/** Keys are ignored. Throws FailureError `badCa`, also for a file without a certificate. */
+export async function readCertificates(files: readonly string[]): Promise<readonly string[]> {
+  return (await read(files, () => null)).certificates;
+}
+
+/** Throws FailureError `badCa`, `wrongPassphrase`. */
+export function readWithKeys(files: readonly string[], passphrase: string | null): Promise<Handed> {
+  return read(files, (block) => keyIn(block, passphrase));
+}
+
+async function read(files: readonly string[], keyOf: (block: Block) => KeyObject | null): Promise<Handed> {
+  const [certificates, keys] = [new Set<string>(), [] as KeyObject[]];
+  for (const [at, file] of files.entries()) {
+    const which = files.length === 1 ? 'The file' : `File ${at + 1} of ${files.length}`;
+    let isUsed = false;
+    for (const block of blocksIn(file)) {
+      if (block.label === 'DER' && block.der.subarray(2, 10).includes(PKCS12))
+        throw badCa(
+          `${which} is a PKCS #12 file.`,
+          'Convert it with `openssl pkcs12 -in FILE.pfx -out FILE.pem`, and give that file.',
+        );
+      const found = await certificatesOf(block);
+      if (found.length === 0 && block.label === 'CERTIFICATE')
+        throw badCa(`${which} has a damaged certificate.`, 'Copy it again from its source.');
+      const key = found.length === 0 ? keyOf(block) : null;
+      for (const one of found) certificates.add(one);
+      if (key !== null) keys.push(key);
+      isUsed ||= found.length > 0 || key !== null;
+    }
+    if (!isUsed)
+      throw badCa(`${which} has no certificate that can be read.`, 'Give files in PEM, DER or PKCS #7 form.');
+  }
+  return { certificates: [...certificates], keys };
+}
+
+function blocksIn(file: string): Block[] {
+  const text = file.replace(/(\\r)?\\n/g, '\n').replace(/^[ \t]+|\r/gm, '');
+  return [...text.matchAll(BLOCK)].map(([whole, label = '', body = '']) => ({
+    label,
+    text: `${whole}\n`,
+    der: Buffer.from(body, 'base64'),
+  }));
+}
+
+/** The label does not decide: Windows calls a PKCS #7 chain a certificate too. */
+async function certificatesOf({ label, der }: Block): Promise<string[]> {
+  if (label.endsWith('KEY')) return [];
+  const { X509Certificates } = await loadX509();
+  const pem = (raw: Uint8Array) => new X509Certificate(raw).toString();
+  const single = attempt(() => [pem(der)]);
+  const chain = () => Array.from(new X509Certificates(new Uint8Array(der)), ({ rawData }) => pem(Buffer.from(rawData)));
+  return single ?? attempt(chain) ?? [];
+}
+
+function keyIn({ label, text, der }: Block, passphrase: string | null): KeyObject | null {
+  const secret = { passphrase: passphrase ?? '' };
+  if (label === 'DER') {
+    const as = (type: 'pkcs8' | 'pkcs1' | 'sec1') =>
+      attempt(() => createPrivateKey({ key: der, format: 'der', type, ...secret }));
+    return as('pkcs8') ?? as('pkcs1') ?? as('sec1');
+  }
+  if (!label.endsWith('PRIVATE KEY')) return null;
+  const key = attempt(() => createPrivateKey({ key: text, ...secret }));
+  if (key !== null) return key;
+  if (!/^(-----BEGIN |Proc-Type: 4,)ENCRYPTED/m.test(text))
+    throw badCa('The key cannot be read.', 'Give it in PEM form, as `openssl pkey` writes it.');
+  throw new FailureError({
+    kind: 'wrongPassphrase',
+    message: passphrase === null ? 'The key is encrypted.' : 'The passphrase does not open the key.',
+    nextStep: "Try again with the key's passphrase.",
+  });
+}
+
+function attempt<T>(work: () => T): T | null {
+  try {
+    return work();
+  } catch {
+    return null;
+  }
+}
+
+/** "O=Example, CN=Issuing CA" */
+export function subjectOf(certificate: string): string {
+  return oneLine(new X509Certificate(certificate).subject);
+}
+
+/** Despite its type, an empty name is undefined. */
+export function oneLine(name: string | undefined): string {
+  return (name ?? '').replaceAll('\n', ', ');
+}
+
+export function isIssuedBy(certificate: string, authority: string): boolean {
+  const [lower, upper] = [new X509Certificate(certificate), new X509Certificate(authority)];
+  return lower.issuer === upper.subject && lower.verify(upper.publicKey);
+}

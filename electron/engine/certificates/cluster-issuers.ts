@@ -1,0 +1,104 @@
+/**
+ * The intermediate that a cluster is under: `issuer.json` in the folder of its keys, and in `next/` while a new authority
+ * brings another one or none. Clients then verify the nodes with `roots.crt` instead of `ca.pem`.
+ */
+import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { certificateOf, type Issuer, isSameRoot, rootOf } from './issuer.ts';
+import { type KeptCas, parseIssuer } from './kept-cas.ts';
+import { AUTHORITY, loadAuthorities, readText, writeDurably } from './key-files.ts';
+import { ISSUER_FILE, type KeyRotation } from './key-rotation.ts';
+import { isPair } from './validity.ts';
+
+const ROOTS_FILE = 'roots.crt';
+
+interface Parts {
+  readonly dir: string;
+  readonly rotation: KeyRotation;
+  /** Searched for a key that the cluster's folder lacks. */
+  readonly cas?: KeptCas | undefined;
+}
+
+export class ClusterIssuers {
+  readonly #parts: Parts;
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+  }
+
+  /** The one that goes with the authority in this folder. null: the authority itself signs. */
+  async of(folder = this.#parts.dir): Promise<Issuer | null> {
+    const { dir, cas } = this.#parts;
+    const path = join(folder, ISSUER_FILE);
+    const text = await readText(path);
+    if (text === null) return folder === dir ? null : this.of(dir);
+    const issuer = parseIssuer(path, text);
+    return issuer && { ...issuer, key: issuer.key ?? cas?.keyOf(certificateOf(issuer)) ?? null };
+  }
+
+  /** The one that signs once a replacement of the authority has ended. */
+  async last(): Promise<Issuer | null> {
+    return this.of((await this.#folders()).at(-1));
+  }
+
+  /** For a cluster that has no keys yet. */
+  begin(issuer: Issuer | null): void {
+    const { dir } = this.#parts;
+    if (issuer === null) return rmSync(join(dir, ISSUER_FILE), { force: true });
+    mkdirSync(dir, { recursive: true, mode: 0o700 });
+    writeFileSync(join(dir, ISSUER_FILE), JSON.stringify(issuer), { mode: 0o600, flush: true });
+  }
+
+  /** Puts it in place of those under the same root, and of those for which `isUseless` holds. */
+  async replace(issuer: Issuer | null, isUseless: (present: Issuer) => boolean): Promise<void> {
+    for (const folder of (await this.#folders()).toReversed()) {
+      const present = await this.of(folder);
+      if (present === null || !(isSameRoot(present, issuer) || isUseless(present))) continue;
+      await writeDurably(join(folder, ISSUER_FILE), JSON.stringify(issuer));
+    }
+  }
+
+  /** Takes the chain from the cluster's record. A key that is here stays if it fits. */
+  async adopt(chain: readonly string[] | undefined): Promise<void> {
+    const keys = [await this.of(), await this.last()].flatMap((one) => one?.key ?? []);
+    const issuer = chain && { chain, key: keys.find((key) => isPair({ certificate: chain[0] ?? '', key })) ?? null };
+    const path = join(this.#parts.dir, ISSUER_FILE);
+    if (issuer !== undefined || existsSync(path)) await writeDurably(path, JSON.stringify(issuer ?? null));
+  }
+
+  /** From another console's export. `isFirst`: the cluster is not adopted yet. Otherwise only a key that fits is taken. */
+  async import(issuer: Issuer, { isFirst }: { isFirst: boolean }): Promise<void> {
+    const { chain } = (await this.of()) ?? (isFirst ? issuer : { chain: [] });
+    if (!isPair({ certificate: certificateOf({ chain }), key: issuer.key ?? '' })) return;
+    await writeDurably(join(this.#parts.dir, ISSUER_FILE), JSON.stringify({ chain, key: issuer.key }));
+  }
+
+  /** The company's roots that go with these folders. `isOwnToo`: one of them has no intermediate. */
+  async rootsOf(folders: readonly string[]): Promise<{ roots: string[]; isOwnToo: boolean }> {
+    const issuers = await Promise.all(folders.map((folder) => this.of(folder)));
+    const roots = issuers.flatMap((issuer) => (issuer === null ? [] : rootOf(issuer)));
+    return { roots: [...new Set(roots)], isOwnToo: issuers.includes(null) };
+  }
+
+  /** The file with which clients verify the nodes. Once it was `roots.crt`, it stays that. */
+  get fileForClients(): string {
+    const roots = join(this.#parts.dir, ROOTS_FILE);
+    return existsSync(roots) ? roots : join(this.#parts.dir, `${AUTHORITY}.pem`);
+  }
+
+  /** Brings that file up to date. Can be repeated. */
+  async share(): Promise<void> {
+    const path = join(this.#parts.dir, ROOTS_FILE);
+    const folders = await this.#folders();
+    const { roots, isOwnToo } = await this.rootsOf(folders);
+    const before = await readText(path);
+    if (roots.length === 0 && before === null) return;
+    const text = [...(isOwnToo ? await loadAuthorities(folders) : []), ...roots].join('');
+    if (text !== before) await writeDurably(path, text);
+  }
+
+  async #folders(): Promise<string[]> {
+    const { dir, rotation } = this.#parts;
+    return (await rotation.current())?.authority ? [dir, rotation.nextDir] : [dir];
+  }
+}

@@ -1,0 +1,62 @@
+/** What a plan says about a company's authorities. */
+import type { NodeAddresses } from '../../../../cluster-node/contract/node-addresses.ts';
+import { RENEW_CERTIFICATES_BEFORE_MS } from '../../../contract/certificates.ts';
+import { clientCasIn, sayClientCas } from '../../certificates/client-trust.ts';
+import { dayOf, type Issuer, viewOf, whyCannotSign } from '../../certificates/issuer.ts';
+import type { KeptCas } from '../../certificates/kept-cas.ts';
+import { namesForClients } from '../../certificates/names.ts';
+import { failureOf } from '../../failures/failure.ts';
+import { type Advice, failureAsAdvice } from '../../status/advice.ts';
+import type { ClusterDraft } from '../plan/plan-record.ts';
+
+interface Nodes {
+  /** Those that need a new certificate. */
+  readonly members: readonly NodeAddresses[];
+  readonly tlsSans: readonly string[] | undefined;
+  /** Missing: it does not exist yet. */
+  readonly cluster?: string;
+  readonly nowUnixMs: number;
+}
+
+/** Why the intermediate cannot sign for these nodes. */
+export async function unsignable(issuer: Issuer | null, { members, tlsSans = [], ...at }: Nodes): Promise<Advice[]> {
+  if (issuer === null || members.length === 0) return [];
+  const hosts = [...new Set(members.flatMap((member) => namesForClients(member, tlsSans)))];
+  const failure = await whyCannotSign(issuer, { ...at, hosts });
+  return failure === null ? [] : [failureAsAdvice(failureOf(failure))];
+}
+
+interface PlannedCas {
+  readonly refusals: readonly Advice[];
+  readonly warnings: readonly string[];
+  readonly draft: Pick<ClusterDraft, 'ca' | 'clientCas'>;
+}
+
+/** For a new cluster. */
+export async function plannedCas(
+  cas: KeptCas,
+  { ca, clientCas: files = [] }: { ca?: string | undefined; clientCas?: readonly string[] | undefined },
+  nodes: Nodes,
+): Promise<PlannedCas> {
+  try {
+    const issuer = ca === undefined ? null : cas.get(ca);
+    const clientCas = await clientCasIn(files, nodes.nowUnixMs);
+    return {
+      refusals: await unsignable(issuer, nodes),
+      warnings: [
+        ...(issuer === null ? [] : [sayIssuer(issuer, nodes.nowUnixMs)]),
+        ...(clientCas.length === 0 ? [] : [sayClientCas(clientCas)]),
+      ],
+      draft: { ...(ca !== undefined && { ca }), ...(clientCas.length > 0 && { clientCas }) },
+    };
+  } catch (error) {
+    return { refusals: [failureAsAdvice(failureOf(error))], warnings: [], draft: {} };
+  }
+}
+
+export function sayIssuer(issuer: Issuer, nowUnixMs: number): string {
+  const { subject, root, untilUnixMs } = viewOf(issuer);
+  const isSoon = untilUnixMs - nowUnixMs < RENEW_CERTIFICATES_BEFORE_MS;
+  const end = `It expires on ${dayOf(untilUnixMs)}, and what it signs with it${isSoon ? ': put a new one in place before then' : ''}.`;
+  return `Clients verify the nodes with the root ${root}, through the intermediate ${subject}. ${end}`;
+}
