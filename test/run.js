@@ -20,6 +20,7 @@ const debianPackages = {
   chromium: '/usr/bin/chromium',
   'openssh-server': '/usr/sbin/sshd',
   'openssh-client': '/usr/bin/ssh',
+  openssl: '/usr/bin/openssl',
   'etcd-client': '/usr/bin/etcdctl',
   'etcd-server': '/usr/bin/etcd',
   'gnome-keyring': '/usr/bin/gnome-keyring-daemon',

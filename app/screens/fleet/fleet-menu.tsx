@@ -2,7 +2,7 @@ import { EllipsisVertical } from 'lucide-react';
 import { Button } from '../../ui/button.tsx';
 import { Menu, MenuItem } from '../../ui/menu.tsx';
 
-type FleetMenuChoice = 'importHosts' | 'applyFile' | 'restore' | 'adopt' | 'importKeys' | 'stopLab';
+type FleetMenuChoice = 'importHosts' | 'applyFile' | 'restore' | 'adopt' | 'importKeys' | 'cas' | 'stopLab';
 
 /** Less frequent actions on the fleet. */
 export function FleetMenu(props: { hasHosts: boolean; hasLab: boolean; onChoose: (choice: FleetMenuChoice) => void }) {
@@ -25,6 +25,7 @@ export function FleetMenu(props: { hasHosts: boolean; hasLab: boolean; onChoose:
       <MenuItem {...item('restore', !props.hasHosts)}>Restore a backup into a new cluster…</MenuItem>
       <MenuItem {...item('adopt', !props.hasHosts)}>Take over a cluster from its hosts…</MenuItem>
       <MenuItem {...item('importKeys')}>Import keys from another console…</MenuItem>
+      <MenuItem {...item('cas')}>Company CAs…</MenuItem>
       {props.hasLab && (
         <MenuItem {...item('stopLab')} danger>
           Remove the trial cluster…

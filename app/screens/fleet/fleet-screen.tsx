@@ -12,6 +12,7 @@ import { Button } from '../../ui/button.tsx';
 import { Card } from '../../ui/card.tsx';
 import { plural } from '../../words/format.ts';
 import { AddHostDialog } from './add-host-dialog.tsx';
+import { CasDialog } from './cas-dialog.tsx';
 import { CheckHostsDialog } from './check-hosts-dialog.tsx';
 import { ClusterCard } from './cluster-card.tsx';
 import { CreateClusterDialog } from './create/create-cluster-dialog.tsx';
@@ -34,6 +35,7 @@ const dialogs = [
   'restore',
   'adopt',
   'importKeys',
+  'cas',
   'stopLab',
 ] as const;
 const provisioning = new Set(['labUp', 'labDown', 'clusterCreate', 'clusterDestroy']);
@@ -116,6 +118,7 @@ export function FleetScreen() {
       {dialog === 'applyFile' && <ClusterFileDialog cluster={null} onClose={onClose} />}
       {dialog === 'restore' && <RestoreDialog onClose={onClose} />}
       {dialog === 'adopt' && <AdoptDialog about={null} onClose={onClose} />}
+      {dialog === 'cas' && <CasDialog onClose={onClose} />}
       {dialog === 'importKeys' && <ImportKeysDialog onClose={onClose} />}
       {dialog === 'stopLab' && <StopLabDialog onClose={onClose} />}
     </div>

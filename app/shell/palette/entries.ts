@@ -50,6 +50,7 @@ export function entriesOf(
     ...(hasHosts ? [dialog({ name: 'restore' }, 'Restore a backup into a new cluster', 'fleet')] : []),
     ...(hasHosts ? [dialog({ name: 'adopt' }, 'Take over a cluster found on hosts', 'fleet')] : []),
     dialog({ name: 'applyFile' }, 'Open a cluster file', 'fleet', 'yaml'),
+    dialog({ name: 'cas' }, 'Company CAs', 'fleet'),
     dialog({ name: 'importKeys' }, 'Import keys from another console', 'fleet'),
     ...runbookSchema.options.map(runbook),
   ];

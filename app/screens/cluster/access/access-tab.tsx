@@ -11,6 +11,7 @@ import { SourceNotices } from '../data/no-majority.tsx';
 import { every } from '../data/read-again.ts';
 import { CertificatesCard } from './certificates-card.tsx';
 import { ConnectCard, UserCertificateDialog } from './connect-card.tsx';
+import { TrustCard } from './trust-card.tsx';
 import { type Wish, WishDialog } from './wish-dialog.tsx';
 import { RolesCard, UsersCard } from './user-cards.tsx';
 
@@ -40,7 +41,10 @@ export function AccessTab({ cluster }: { cluster: ClusterView }) {
         {state !== undefined && <RolesCard {...{ state, onWish }} />}
         <ConnectCard cluster={cluster} onCertificate={() => setCertificateOf('')} />
       </div>
-      <CertificatesCard cluster={cluster} />
+      <div className="grid min-w-0 grid-cols-[minmax(0,1fr)] gap-3.5">
+<CertificatesCard cluster={cluster} />
+<TrustCard cluster={cluster} />
+</div>
       {open !== null && (
         <WishDialog {...open} cluster={{ clusterId, clusterName: cluster.name }} onClose={() => setOpen(null)} />
       )}

@@ -43,7 +43,7 @@ export function ExportKeysDialog({ cluster, onClose }: { cluster: ClusterView; o
       open
       onClose={onClose}
       title={`Export the keys of ${cluster.name}`}
-      description="For another console, or in case this computer is lost. With the key of the certificate authority it can change and add nodes, and sign records."
+      description="For another console, or in case this computer is lost. With the key of the certificate authority it can change and add nodes, and sign records. The file also has the key of the cluster's intermediate, if there is one."
       footer={
         <>
           <Button onClick={onClose}>{exported === null ? 'Cancel' : 'Close'}</Button>

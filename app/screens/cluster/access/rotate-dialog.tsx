@@ -1,11 +1,13 @@
 import { type ReactNode, useState } from 'react';
 import type { RotateOrder } from '../../../../electron/contract/certificates.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
+import { CaChoice } from '../../../actions/cas/ca-choice.tsx';
 import { WhyField } from '../../../actions/why-field.tsx';
 import { WorkDialog } from '../../../actions/work-dialog.tsx';
 import { engine } from '../../../state/connection.ts';
 import { CheckField } from '../../../ui/check-field.tsx';
 import { TextField } from '../../../ui/field.tsx';
+import { Fold } from '../../../ui/fold.tsx';
 import { Sentences } from '../../../ui/sentences.tsx';
 import { InTurn } from '../in-turn.tsx';
 
@@ -124,14 +126,19 @@ function Rotation(
   const { cluster, order, children, ...dialog } = props;
   const { clusterId, nodes } = cluster;
   const [why, setWhy] = useState('');
+  const [ca, setCa] = useState<RotateOrder['ca']>();
   const isEarlier = nodes.some(({ sample }) => sample !== null && sample.certificates === undefined);
   return (
     <WorkDialog
       {...dialog}
       description={<span className="font-mono text-xs">{clusterId}</span>}
-      call={() => engine().clusters.rotateCertificates({ ...order, clusterId, why: why.trim() || null })}
+      call={() => engine().clusters.rotateCertificates({ ...order, ca, clusterId, why: why.trim() || null })}
     >
       {children}
+      <Fold title="Company CA" testId="ca-of-rotation">
+        <CaChoice canKeep value={ca} onChange={setCa} />
+        <p className="mt-1 text-xs text-faint">Under another root, replace the certificate authority too, because clients must move.</p>
+      </Fold>
       {isEarlier && (
         <>
           <p>

@@ -2,6 +2,8 @@
 import { useState } from 'react';
 import type { HostView } from '../../../../electron/contract/model.ts';
 import { newClusterSettings } from '../../../../electron/contract/settings.ts';
+import { CaChoice } from '../../../actions/cas/ca-choice.tsx';
+import { CertificateFilesField } from '../../../actions/cas/certificate-files-field.tsx';
 import { folderProblem, nameProblem } from '../../../actions/field-problems.ts';
 import { NodePortFields } from '../../../actions/port-field.tsx';
 import { SettingsFields } from '../../../actions/settings-fields.tsx';
@@ -56,6 +58,17 @@ export function ClusterFormView({ form, hosts }: { form: ClusterForm; hosts: rea
           typed={fields.settings}
           onChange={(settings) => set({ settings })}
         />
+      </Fold>
+      <Fold title="Company CA" testId="cas-of-cluster" startsOpen={fields.ca !== null || fields.clientCas.length > 0}>
+        <div className="grid gap-3">
+          <CaChoice value={fields.ca} onChange={(ca) => set({ ca: ca ?? null })} />
+          <CertificateFilesField
+            multiple
+            label="Further authorities, whose clients are admitted"
+            hint={fields.clientCas.length === 0 ? 'Of a chain, only the lowest authority is trusted.' : `Files chosen: ${fields.clientCas.length}.`}
+            onChange={(clientCas) => set({ clientCas })}
+          />
+        </div>
       </Fold>
     </div>
   );

@@ -15,6 +15,9 @@ const blank = {
   peerPort: '',
   clientPort: '',
   settings: {} as TypedSettings,
+  /** null: the cluster's own authority. */
+  ca: null as string | null,
+  clientCas: [] as readonly string[],
 };
 export type ClusterFields = typeof blank;
 
@@ -58,5 +61,7 @@ function requestOf(fields: ClusterFields): ClusterRequest | null {
     peerPort: peerPort === '' ? null : Number(peerPort),
     clientPort: clientPort === '' ? null : Number(clientPort),
     settings,
+    ...(fields.ca !== null && { ca: fields.ca }),
+    ...(fields.clientCas.length > 0 && { clientCas: [...fields.clientCas] }),
   };
 }

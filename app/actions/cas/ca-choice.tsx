@@ -1,0 +1,40 @@
+import { useQuery } from '@tanstack/react-query';
+import { calls } from '../../state/calls.ts';
+import { FailureNote } from '../../ui/failure-note.tsx';
+import { SelectField } from '../../ui/field.tsx';
+import { formatDate } from '../../words/format.ts';
+
+/** No name of an intermediate has a space. */
+const OWN = 'own authority';
+
+interface Props {
+  /** The name of an intermediate. null: the cluster's own authority. undefined: as before. */
+  readonly value: string | null | undefined;
+  readonly onChange: (ca: string | null | undefined) => void;
+  /** The cluster exists. */
+  readonly canKeep?: boolean;
+}
+
+/** Chooses who signs the certificates that nodes show to clients. */
+export function CaChoice({ value, onChange, canKeep = false }: Props) {
+  const { data = [], error } = useQuery(calls.cas.list.queryOptions());
+  const kept = data.flatMap(({ name, signed }) =>
+    signed === null ? [] : { value: name, label: `${name}: ${signed.subject}, until ${formatDate(signed.untilUnixMs)}` },
+  );
+  return (
+    <div>
+      <SelectField
+        label="Who signs the certificates that nodes show to clients"
+        value={value === null ? OWN : (value ?? '')}
+        options={[
+          ...(canKeep ? [{ value: '', label: 'As before' }] : []),
+          { value: OWN, label: "The cluster's own authority" },
+          ...kept,
+        ]}
+        onChange={({ target }) => onChange(target.value === OWN ? null : target.value || undefined)}
+      />
+      <p className="mt-1 text-xs text-faint">Intermediates are added under “Company CAs” in the menu of the fleet.</p>
+      <FailureNote failure={error} className="mt-2" />
+    </div>
+  );
+}

@@ -1,0 +1,33 @@
+import { type ReactNode, useState } from 'react';
+import { CERTIFICATE_FILE_BYTES, CLIENT_CAS_AT_MOST, certificateFileText } from '../../../electron/contract/cas.ts';
+import { TextField } from '../../ui/field.tsx';
+
+interface Props {
+  readonly label: string;
+  readonly hint: ReactNode;
+  readonly multiple?: boolean;
+  /** The texts of the chosen files, as the engine takes them. */
+  readonly onChange: (files: string[]) => void;
+}
+
+/** Chooses files with certificates or keys. */
+export function CertificateFilesField({ onChange, ...field }: Props) {
+  const [problem, setProblem] = useState<string | null>(null);
+  const choose = async (files: readonly File[]) => {
+    const large = files.find(({ size }) => size > CERTIFICATE_FILE_BYTES);
+    const tooMany = files.length > CLIENT_CAS_AT_MOST ? `choose ${CLIENT_CAS_AT_MOST} files at most` : null;
+    const wrong = large === undefined ? tooMany : `${large.name} is too large for a file of certificates`;
+    setProblem(wrong);
+    const read = async (file: File) => certificateFileText(new Uint8Array(await file.arrayBuffer()));
+    onChange(wrong === null ? await Promise.all(files.map(read)) : []);
+  };
+  return (
+    <TextField
+      {...field}
+      type="file"
+      problem={problem}
+      className="[&_input]:h-auto [&_input]:py-1.5"
+      onChange={(event) => void choose([...(event.target.files ?? [])])}
+    />
+  );
+}

@@ -1,0 +1,97 @@
+/** Whose certificates the cluster admits: its intermediate, further authorities, and issued and revoked certificates. */
+import { useQuery } from '@tanstack/react-query';
+import { type ReactNode, useState } from 'react';
+import type { ClusterTrust } from '../../../../electron/contract/cas.ts';
+import type { ClusterView } from '../../../../electron/contract/model.ts';
+import { calls } from '../../../state/calls.ts';
+import { Button } from '../../../ui/button.tsx';
+import { Card } from '../../../ui/card.tsx';
+import { FailureNote } from '../../../ui/failure-note.tsx';
+import { ScrollRegion } from '../../../ui/scroll-region.tsx';
+import { WorkRow } from '../../../ui/work-row.tsx';
+import { formatDate } from '../../../words/format.ts';
+import { TrustDialog, type TrustWish } from './trust-dialog.tsx';
+
+/** Commands and other dialogs change it too. It is read from this computer's files. */
+const AGAIN_MS = 3000;
+
+export function TrustCard({ cluster }: { cluster: ClusterView }) {
+  const { clusterId } = cluster;
+  const [wish, setWish] = useState<TrustWish | null>(null);
+  const { data, error } = useQuery(calls.cas.ofCluster.queryOptions({ input: { clusterId }, refetchInterval: AGAIN_MS }));
+  return (
+    <Card title="Trust" testId="trust">
+      <FailureNote failure={error} />
+      {data !== undefined && <Trust {...data} onWish={setWish} />}
+      {wish !== null && <TrustDialog {...{ cluster, wish }} onClose={() => setWish(null)} />}
+    </Card>
+  );
+}
+
+function Trust({ ca, clientCas, issued, revoked, onWish }: ClusterTrust & { onWish: (wish: TrustWish) => void }) {
+  const button = (verb: string, what: string, wish: TrustWish) => (
+    <Button needsEngine size="sm" look="ghost" aria-label={`${verb} ${what}`} onClick={() => onWish(wish)}>
+      {verb}…
+    </Button>
+  );
+  return (
+    <>
+      <p className="pb-2 text-xs text-dim [overflow-wrap:anywhere]">
+        {ca === null
+          ? "Clients verify the nodes with the cluster's own authority."
+          : `Clients verify the nodes with the root ${ca.root}, through ${ca.subject}, until ${formatDate(ca.untilUnixMs)}.`}
+        {ca?.hasKey === false && <span className="font-medium text-warn"> Its key is not on this computer.</span>}
+      </p>
+      <ul className="border-t border-line">
+        <WorkRow
+          title="Trust a further authority"
+          verb="Add"
+          said="Its clients are admitted. It cannot vouch for a node or a console."
+          testId="client-ca-add"
+          onClick={() => onWish('addClientCa')}
+        />
+        <WorkRow
+          title="Revoke a client's certificate"
+          verb="Revoke"
+          said="Every node refuses it at once, and closes its connections."
+          testId="revoke-certificate"
+          onClick={() => onWish('revoke')}
+        />
+      </ul>
+      <ScrollRegion label="Authorities and certificates of clients" className="max-h-64 overflow-y-auto -outline-offset-2">
+        <ul>
+          {clientCas.map(({ subject, fingerprint, untilUnixMs }) => (
+            <Row key={fingerprint} name={`clients of ${subject}`} id={fingerprint} when={`until ${formatDate(untilUnixMs)}`}>
+              {button('Remove', subject, { kind: 'clientCaRemove', fingerprint })}
+            </Row>
+          ))}
+          {issued.map(({ name, serial, untilUnixMs, isLatest }) => (
+            <Row key={serial} name={isLatest ? name : `${name}, replaced`} id={serial} when={`until ${formatDate(untilUnixMs)}`}>
+              {button('Revoke', `${name}, ${serial}`, { kind: 'revokeSerial', serial })}
+            </Row>
+          ))}
+          {revoked.map(({ name, serial, issuer, atUnixMs }) => (
+            <Row key={`${serial} ${issuer}`} name={name ?? 'unknown'} id={serial} when={`since ${formatDate(atUnixMs)}`}>
+              <span className="pr-2 text-xs text-bad">revoked</span>
+            </Row>
+          ))}
+        </ul>
+      </ScrollRegion>
+    </>
+  );
+}
+
+function Row({ name, id, when, children }: { name: string; id: string; when: string; children: ReactNode }) {
+  return (
+    <li className="grid min-h-9 grid-cols-[minmax(0,1fr)_6rem_8rem_5rem] items-center gap-2 border-t border-line">
+      <span className="truncate" title={name}>
+        {name}
+      </span>
+      <span className="truncate font-mono text-xs text-faint" title={id}>
+        {id}
+      </span>
+      <span className="text-xs text-dim">{when}</span>
+      <span className="justify-self-end">{children}</span>
+    </li>
+  );
+}
