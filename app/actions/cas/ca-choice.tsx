@@ -19,7 +19,9 @@ interface Props {
 export function CaChoice({ value, onChange, canKeep = false }: Props) {
   const { data = [], error } = useQuery(calls.cas.list.queryOptions());
   const kept = data.flatMap(({ name, signed }) =>
-    signed === null ? [] : { value: name, label: `${name}: ${signed.subject}, until ${formatDate(signed.untilUnixMs)}` },
+    signed === null
+      ? []
+      : { value: name, label: `${name}: ${signed.subject}, until ${formatDate(signed.untilUnixMs)}` },
   );
   return (
     <div>

@@ -35,7 +35,12 @@ async function signedBy(name: string, host = 'a.example.test'): Promise<string> 
 beforeAll(() => {
   company.make('root').make('policy', { by: 'root', key: 'p384', days: 100 });
   const extensions = [...AS_AUTHORITY, 'subjectKeyIdentifier=01:02:03:04'];
-  company.make('rsa', { by: 'policy', key: 'rsa', subject: '/DC=test/DC=example/O=Müller, Inc./CN=Issuing', extensions });
+  company.make('rsa', {
+    by: 'policy',
+    key: 'rsa',
+    subject: '/DC=test/DC=example/O=Müller, Inc./CN=Issuing',
+    extensions,
+  });
   company.make('ec', { by: 'root' }).make('ann', { by: 'ec', extensions: AS_CLIENT, serial: '7' });
 });
 afterAll(() => rmSync(dir, { recursive: true }));
@@ -45,7 +50,17 @@ describe('an intermediate', () => {
     const chain = ['-certfile', 'root.pem', '-certfile', 'policy.pem'];
     company.openssl('crl2pkcs7', '-nocrl', ...chain, '-outform', 'DER', '-out', 'chain.p7b');
     company.openssl('x509', '-in', 'rsa.pem', '-outform', 'DER', '-out', 'rsa.cer');
-    company.openssl('rsa', '-in', 'rsa.key', '-traditional', '-aes128', '-passout', 'pass:sesame', '-out', 'locked.key');
+    company.openssl(
+      'rsa',
+      '-in',
+      'rsa.key',
+      '-traditional',
+      '-aes128',
+      '-passout',
+      'pass:sesame',
+      '-out',
+      'locked.key',
+    );
     const files = ['chain.p7b', 'locked.key', 'rsa.cer'];
     expect(await refusal(add('windows', files))).toBe('The key is encrypted.');
     expect(await refusal(add('windows', files, 'wrong'))).toBe('The passphrase does not open the key.');
@@ -67,13 +82,16 @@ describe('an intermediate', () => {
     writeFileSync(company.path('asked.csr'), await cas.request(asked));
     expect(company.openssl('req', '-in', 'asked.csr', '-verify', '-noout', '-text')).toContain('CA:TRUE, pathlen:0');
     expect(() => cas.get('asked')).toThrow('not answered yet');
-    const permitted = 'nameConstraints=critical,permitted;DNS:example.test,permitted;IP:10.0.0.0/255.0.0.0,permitted;dirName:part';
+    const permitted =
+      'nameConstraints=critical,permitted;DNS:example.test,permitted;IP:10.0.0.0/255.0.0.0,permitted;dirName:part';
     company.sign('asked', { by: 'root', extensions: [...AS_AUTHORITY, permitted, '[part]', 'O=Example, Inc.'] });
     await add('asked', ['root.pem', 'asked.pem']);
     expect(verified(await signedBy('asked'), 'a.example.test')).toBe('leaf.pem: OK');
     const why = (...hosts: string[]) => whyCannotSign(cas.get('asked'), { hosts, nowUnixMs: Date.now() });
     expect(await why('a.example.test', '10.1.2.3')).toBeNull();
-    expect((await why('a.example.test', 'b.test', '192.0.2.1'))?.message).toContain('not sign for b.test and 192.0.2.1');
+    expect((await why('a.example.test', 'b.test', '192.0.2.1'))?.message).toContain(
+      'not sign for b.test and 192.0.2.1',
+    );
   });
 
   it('is refused with the reason', async () => {
@@ -97,7 +115,14 @@ describe('an intermediate', () => {
     const clusterId = 'c-aaaaaaaa';
     const keys = new ClusterKeys({ clustersDir: dir, clusterId, clock: Date.now });
     const node = { nodeId: 'n-aaaaaaaa', name: 'node-1', memberSlot: 1, peerPort: 1, clientPort: 2 };
-    const member = { ...node, ...asFounder, clusterId, hostId: 'h-aaaaaaaa', address: 'a.example.test', dataFolder: null };
+    const member = {
+      ...node,
+      ...asFounder,
+      clusterId,
+      hostId: 'h-aaaaaaaa',
+      address: 'a.example.test',
+      dataFolder: null,
+    };
     await keys.ensure();
     for (const issuer of [cas.get('ec'), null]) {
       let rotation = await keys.beginRotation({ authority: 'new', hold: false, issuer });
@@ -106,7 +131,9 @@ describe('an intermediate', () => {
       writeFileSync(company.path('handed.pem'), readFileSync(keys.access().ca));
       for (; rotation.phase !== 'settle'; rotation = await keys.rotation.advance(rotation)) {
         writeFileSync(company.path('leaf.pem'), (await keys.ofNode(member)).client.certificate);
-        expect(company.openssl('verify', '-CAfile', 'handed.pem', '-untrusted', 'leaf.pem', 'leaf.pem')).toContain('OK');
+        expect(company.openssl('verify', '-CAfile', 'handed.pem', '-untrusted', 'leaf.pem', 'leaf.pem')).toContain(
+          'OK',
+        );
       }
       await keys.rotation.settle([member.nodeId]);
       await keys.issuers.share();

@@ -42,9 +42,9 @@ export function AccessTab({ cluster }: { cluster: ClusterView }) {
         <ConnectCard cluster={cluster} onCertificate={() => setCertificateOf('')} />
       </div>
       <div className="grid min-w-0 grid-cols-[minmax(0,1fr)] gap-3.5">
-<CertificatesCard cluster={cluster} />
-<TrustCard cluster={cluster} />
-</div>
+        <CertificatesCard cluster={cluster} />
+        <TrustCard cluster={cluster} />
+      </div>
       {open !== null && (
         <WishDialog {...open} cluster={{ clusterId, clusterName: cluster.name }} onClose={() => setOpen(null)} />
       )}

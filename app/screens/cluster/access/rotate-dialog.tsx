@@ -137,7 +137,9 @@ function Rotation(
       {children}
       <Fold title="Company CA" testId="ca-of-rotation">
         <CaChoice canKeep value={ca} onChange={setCa} />
-        <p className="mt-1 text-xs text-faint">Under another root, replace the certificate authority too, because clients must move.</p>
+        <p className="mt-1 text-xs text-faint">
+          Under another root, replace the certificate authority too, because clients must move.
+        </p>
       </Fold>
       {isEarlier && (
         <>

@@ -18,7 +18,9 @@ const AGAIN_MS = 3000;
 export function TrustCard({ cluster }: { cluster: ClusterView }) {
   const { clusterId } = cluster;
   const [wish, setWish] = useState<TrustWish | null>(null);
-  const { data, error } = useQuery(calls.cas.ofCluster.queryOptions({ input: { clusterId }, refetchInterval: AGAIN_MS }));
+  const { data, error } = useQuery(
+    calls.cas.ofCluster.queryOptions({ input: { clusterId }, refetchInterval: AGAIN_MS }),
+  );
   return (
     <Card title="Trust" testId="trust">
       <FailureNote failure={error} />
@@ -58,20 +60,38 @@ function Trust({ ca, clientCas, issued, revoked, onWish }: ClusterTrust & { onWi
           onClick={() => onWish('revoke')}
         />
       </ul>
-      <ScrollRegion label="Authorities and certificates of clients" className="max-h-64 overflow-y-auto -outline-offset-2">
+      <ScrollRegion
+        label="Authorities and certificates of clients"
+        className="max-h-64 overflow-y-auto -outline-offset-2"
+      >
         <ul>
           {clientCas.map(({ subject, fingerprint, untilUnixMs }) => (
-            <Row key={fingerprint} name={`clients of ${subject}`} id={fingerprint} when={`until ${formatDate(untilUnixMs)}`}>
+            <Row
+              key={fingerprint}
+              name={`clients of ${subject}`}
+              id={fingerprint}
+              when={`until ${formatDate(untilUnixMs)}`}
+            >
               {button('Remove', subject, { kind: 'clientCaRemove', fingerprint })}
             </Row>
           ))}
           {issued.map(({ name, serial, untilUnixMs, isLatest }) => (
-            <Row key={serial} name={isLatest ? name : `${name}, replaced`} id={serial} when={`until ${formatDate(untilUnixMs)}`}>
+            <Row
+              key={serial}
+              name={isLatest ? name : `${name}, replaced`}
+              id={serial}
+              when={`until ${formatDate(untilUnixMs)}`}
+            >
               {button('Revoke', `${name}, ${serial}`, { kind: 'revokeSerial', serial })}
             </Row>
           ))}
           {revoked.map(({ name, serial, issuer, atUnixMs }) => (
-            <Row key={`${serial} ${issuer}`} name={name ?? 'unknown'} id={serial} when={`since ${formatDate(atUnixMs)}`}>
+            <Row
+              key={`${serial} ${issuer}`}
+              name={name ?? 'unknown'}
+              id={serial}
+              when={`since ${formatDate(atUnixMs)}`}
+            >
               <span className="pr-2 text-xs text-bad">revoked</span>
             </Row>
           ))}

@@ -26,14 +26,24 @@ const words: Readonly<Record<TrustChange['kind'] | Extract<TrustWish, string>, [
 };
 
 /** Shows what a change of trust does, then makes it. */
-export function TrustDialog({ cluster, wish, onClose }: { cluster: ClusterView; wish: TrustWish; onClose: () => void }) {
+export function TrustDialog({
+  cluster,
+  wish,
+  onClose,
+}: {
+  cluster: ClusterView;
+  wish: TrustWish;
+  onClose: () => void;
+}) {
   const { clusterId } = cluster;
   const [files, setFiles] = useState<string[]>([]);
   const [serial, setSerial] = useState('');
   const [why, setWhy] = useState('');
   const change = changeOf(wish, { files, serial: serial.trim() });
   const input = change === null ? skipToken : { clusterId, change };
-  const { data: preview, error } = useQuery(delayed(serial === '' ? 0 : TYPING_MS, calls.cas.preview.queryOptions({ input })));
+  const { data: preview, error } = useQuery(
+    delayed(serial === '' ? 0 : TYPING_MS, calls.cas.preview.queryOptions({ input })),
+  );
   const [title, run] = words[typeof wish === 'string' ? wish : wish.kind];
   const call = async () => {
     if (change === null) throw new Error('there is no change to make');

@@ -65,7 +65,11 @@ export function ClusterFormView({ form, hosts }: { form: ClusterForm; hosts: rea
           <CertificateFilesField
             multiple
             label="Further authorities, whose clients are admitted"
-            hint={fields.clientCas.length === 0 ? 'Of a chain, only the lowest authority is trusted.' : `Files chosen: ${fields.clientCas.length}.`}
+            hint={
+              fields.clientCas.length === 0
+                ? 'Of a chain, only the lowest authority is trusted.'
+                : `Files chosen: ${fields.clientCas.length}.`
+            }
             onChange={(clientCas) => set({ clientCas })}
           />
         </div>
