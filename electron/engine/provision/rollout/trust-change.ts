@@ -78,7 +78,7 @@ async function previewTrust(
   const noKey =
     certificates.length === 0
       ? advice(`${name} has no certificates yet. Apply its plan first.`, { kind: 'applyPlan', cluster: name })
-      : failureAsAdvice(noAuthorityKey(name));
+      : failureAsAdvice(failureOf(noAuthorityKey(name)));
   const refusals = pair === null ? [noKey] : await earlierReleases(parts, cluster);
   return { title, runs: [...runs], ...objections(refusals, warnings) };
 }
