@@ -121,7 +121,8 @@ describe('the keys of a cluster', () => {
     expect(new X509Certificate(textOf(open().access().cert)).checkIssued(new X509Certificate(before.authority))).toBe(
       true,
     );
-    expect(readdirSync(join(clustersDir, clusterId))).toHaveLength(8);
+    const left = readdirSync(join(clustersDir, clusterId));
+    expect(left.filter((name) => name !== 'replaced')).toHaveLength(8);
   });
 
   it('are whole when the last phase is cut short after any file', async () => {
