@@ -230,10 +230,16 @@ export class ClusterKeys {
     return { ca: this.issuers.fileForClients, cert: this.#file('operator.pem'), key: this.#file('operator.key') };
   }
 
-  /** The files for clients. Throws FailureError `noAuthorityKey`, `rotationUnderWay`. */
-  async handOut(cluster: string): Promise<AccessFiles> {
+  /** An adopted cluster may lack the authority's key here. For a new cluster, it will be created. */
+  async refuseWithoutKey(cluster: string): Promise<void> {
     const { certificates, pair } = await this.authorityHere();
     if (pair === null && certificates.length > 0) throw noAuthorityKey(cluster);
+  }
+
+  /** The files for clients. Throws FailureError `noAuthorityKey`, `rotationUnderWay`. */
+  async handOut(cluster: string): Promise<AccessFiles> {
+    await this.refuseWithoutKey(cluster);
+    const { certificates } = await this.authorityHere();
     await this.issuers.share();
     // After a lost key, the first ones are issued when the nodes trust the new authority.
     if (certificates.length < 2 || (await loadPair([this.dir], OPERATOR)) !== null) return this.access();

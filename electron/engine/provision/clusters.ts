@@ -12,7 +12,7 @@ import { changedSettings } from '../../contract/settings.ts';
 import type { Audit } from '../audit/audit.ts';
 import { readBackup } from '../backup/backup-file.ts';
 import type { CertificateDates } from '../certificates/certificate-dates.ts';
-import { type AccessFiles, ClusterKeys, noAuthorityKey } from '../certificates/cluster-keys.ts';
+import { type AccessFiles, ClusterKeys } from '../certificates/cluster-keys.ts';
 import type { KeptCas } from '../certificates/kept-cas.ts';
 import type { EngineResources } from '../computer/resources.ts';
 import { FailureError } from '../failures/failure.ts';
@@ -100,7 +100,7 @@ export class Clusters {
       changes: this.#changes,
       whyBehind: (cluster: StoredCluster) => this.#shared.whyBehind(cluster),
       refuseWhileBusy: (cluster: StoredCluster) => this.#refuseWhileBusy(cluster),
-      refuseWithoutKey: (cluster: StoredCluster) => this.#refuseWithoutKey(cluster),
+      refuseWithoutKey: ({ clusterId, name }: StoredCluster) => keysOf(clusterId).refuseWithoutKey(name),
     };
     this.members = new Members(changing);
     this.duties = new ClusterDuties(changing);
@@ -294,12 +294,6 @@ export class Clusters {
     return this.#changes.begin(this.#destruction(cluster));
   }
 
-  /** An adopted cluster may lack the authority's key here. For a new cluster, it will be created. */
-  async #refuseWithoutKey({ clusterId, name }: StoredCluster): Promise<void> {
-    const { certificates, pair } = await this.keysOf(clusterId).authorityHere();
-    if (pair === null && certificates.length > 0) throw noAuthorityKey(name);
-  }
-
   #refuseWhileBusy(cluster: StoredCluster): void {
     const running = this.#options.operations.runningOn(cluster.clusterId);
     if (!running) return;
@@ -322,7 +316,7 @@ export class Clusters {
     const { agreed = null, why = null, follows = false } = given;
     const startedAtUnixMs = clock();
     const before = this.get(clusterId);
-    await this.#refuseWithoutKey(before);
+    await this.keysOf(clusterId).refuseWithoutKey(before.name);
     const cluster: StoredCluster = { ...this.#planning.withVersions(before), lifecycle: 'provisioning' };
     store.putCluster(cluster);
     let isBegun = before.lifecycle !== 'provisioned';
