@@ -34,6 +34,8 @@ const filePlanSchema = z.object({
   /** Names of the nodes that are deleted with their data. */
   deletes: z.array(z.string()),
   stopsWrites: z.boolean(),
+  /** Of the file's hosts. */
+  survival: clusterPlanSchema.shape.survival,
   refusals: z.array(z.string()),
   warnings: z.array(z.string()),
   remedies: remediesSchema,

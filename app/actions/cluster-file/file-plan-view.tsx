@@ -1,5 +1,6 @@
 /** What applying a cluster file does: objections, new hosts, and the steps with their usual previews. */
 import { type FilePlan, hasNothingToDo } from '../../../electron/contract/cluster-files.ts';
+import { survived } from '../../../electron/contract/survival.ts';
 import { Fold } from '../../ui/fold.tsx';
 import { Objections } from '../../ui/objections.tsx';
 import { InOrder } from '../in-order.tsx';
@@ -14,6 +15,11 @@ export function FilePlanView({ plan }: { plan: FilePlan }) {
       {refusals.length === 0 && hasNothingToDo(plan) && (
         <p className="font-semibold">Nothing to do: {name} is as the file describes it.</p>
       )}
+      {survived(plan).map((text) => (
+        <p key={text} className="text-dim">
+          {text}
+        </p>
+      ))}
       {newHosts.length > 0 && (
         <section aria-label="New hosts">
           <h3 className="mb-1 text-xs font-semibold text-dim">
@@ -48,7 +54,9 @@ export function FilePlanView({ plan }: { plan: FilePlan }) {
           ))}
         </ol>
       )}
-      {onHosts !== null && refusals.length === 0 && <PlanView plan={{ ...onHosts, warnings: [], remedies: [] }} />}
+      {onHosts !== null && refusals.length === 0 && (
+        <PlanView plan={{ ...onHosts, warnings: [], remedies: [], survival: [] }} />
+      )}
     </div>
   );
 }

@@ -40,5 +40,9 @@ export async function creation(
     return [operationId];
   };
   const title = `Create ${file.name} on ${listed(hosts.map(({ entry }) => entry.name))}`;
-  return { steps: [{ title, begin }], onHosts, objections: onHosts === null ? [] : [onHosts] };
+  return {
+    steps: [{ title, runs: isKnown ? [] : ['check the hosts, and change none unless all are fit'], begin }],
+    onHosts,
+    objections: onHosts === null ? [] : [onHosts],
+  };
 }

@@ -3,8 +3,10 @@ import { createHash } from 'node:crypto';
 import type { FilePlan, GivenFile } from '../../contract/cluster-files.ts';
 import { canonicalJson } from '../provision/plan/canonical-json.ts';
 import { remediesOf } from '../status/advice.ts';
+import { emptySite } from '../status/leader-site.ts';
+import { plannedSurvival, risksIn } from '../status/survival.ts';
 import { hasOtherLogin, hostsOf, isKeyUnknown, isSettled } from './file-hosts.ts';
-import { hostSteps, meetHosts } from './host-steps.ts';
+import { hasOtherLabels, hostSteps, meetHosts } from './host-steps.ts';
 import { creation } from './new-cluster.ts';
 import type { FileParts, Objections, Step } from './parts.ts';
 import { changes } from './present-cluster.ts';
@@ -22,10 +24,20 @@ export async function planFile(parts: FileParts, given: GivenFile): Promise<{ pl
     ({ stored, login }) => stored === null || (isKeyUnknown(parts, stored) && !hasOtherLogin(stored, login)),
   );
   const ofCluster = await (cluster === null
-    ? creation(parts, { file, hosts, isKnown: hosts.every((host) => isSettled(parts, host)) })
+    ? creation(parts, { file, hosts, isKnown: hosts.every((host) => isSettled(parts, host) && !hasOtherLabels(host)) })
     : changes(parts, { file, hosts, cluster }));
   const steps = [...ofHosts, ...ofCluster.steps];
-  const objections: Objections[] = [...met, ...steps, ...ofCluster.objections];
+  const logins = hosts.map(({ login }) => login);
+  const survival = plannedSurvival(logins);
+  const noSite = emptySite(file.settings.settings.leaderSite, logins);
+  const placing = cluster === null ? { refusals: noSite } : { warnings: noSite };
+  const objections: Objections[] = [
+    ...met,
+    ...steps,
+    ...ofCluster.objections,
+    placing,
+    { warnings: risksIn(survival) },
+  ];
   const refusals = [...new Set(objections.flatMap((one) => one.refusals ?? []))];
   const { onHosts } = ofCluster;
   const shown = {
@@ -50,6 +62,7 @@ export async function planFile(parts: FileParts, given: GivenFile): Promise<{ pl
       stopsWrites,
     })),
     onHosts,
+    survival,
     refusals,
     warnings: [...new Set(objections.flatMap((one) => one.warnings ?? []))],
     ...remediesOf(objections),

@@ -50,7 +50,9 @@ export async function changes(parts: FileParts, wish: Wish): Promise<Steps> {
   const away = placed.filter(({ host, answers }) => host !== undefined && !answers);
   const isRelabelled = placed.some(({ host }) => host !== undefined && hasOtherLabels(host));
   const isNeeded = isOwed || (looked?.changes ?? 0) > 0 || ((looked === null || isRelabelled) && away.length === 0);
-  const restarts = looked === null || hasRestarts(looked) || placed.some(({ host }) => changesLeaderSite(file, host));
+  // A new node joins with the present settings.
+  const isForeseen = looked !== null && (differences.length === 0 || members.steps.length === 0);
+  const restarts = !isForeseen || hasRestarts(looked) || placed.some(({ host }) => changesLeaderSite(file, host));
   const apply = (title: string) =>
     applyStep(parts, wish, { title, restarts, needsAll: !needsStart && hosts.length < 3 });
   const title = differences.length > 0 ? `Change ${differences.join(', ')}` : 'Apply the pending changes to the hosts';
@@ -115,14 +117,17 @@ async function heard({ nodes, hosts, store }: FileParts, cluster: StoredCluster)
 /** The plan of the hosts with the file's settings. null: it would object to what earlier steps clear away. */
 async function lookAtHosts(
   parts: FileParts,
-  { file, cluster }: Wish,
+  { file, hosts: wanted, cluster }: Wish,
   { placed, needsStart }: { placed: readonly Placed[]; needsStart: boolean },
 ): Promise<ClusterPlan | null> {
   const isChanging = ({ host }: Placed) => host !== undefined && !isSettled(parts, host);
   const isInTheWay = ({ standing, moving, host, answers }: Placed) =>
     standing !== 'voter' || moving || !(host || answers);
   if (placed.some(isChanging) || (!needsStart && placed.some(isInTheWay))) return null;
-  const plan = await parts.clusters.planOf(reconfigured(cluster, file.settings));
+  const plan = await parts.clusters.planOf(
+    reconfigured(cluster, file.settings),
+    wanted.map(({ login }) => login),
+  );
   if (needsStart) return plan;
   const staying = ({ hostId }: { hostId: string }) => placed.some((one) => one.hostId === hostId && one.host);
   const hosts = plan.hosts.filter(staying);

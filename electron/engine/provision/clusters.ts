@@ -7,7 +7,7 @@ import type { SharedRecord as SharedRecordView } from '../../contract/adoption.t
 import type { BackupContent, RestoreRequest } from '../../contract/backup.ts';
 import type { RotateOrder } from '../../contract/certificates.ts';
 import type { ClusterPlan, ConfigureRequest } from '../../contract/clusters.ts';
-import type { Operation } from '../../contract/model.ts';
+import type { HostAddress, Operation } from '../../contract/model.ts';
 import { changedSettings } from '../../contract/settings.ts';
 import type { Audit } from '../audit/audit.ts';
 import { readBackup } from '../backup/backup-file.ts';
@@ -148,8 +148,9 @@ export class Clusters {
   }
 
   /** A console that is behind would plan to undo the changes of another one. */
-  async planOf(cluster: StoredCluster): Promise<ClusterPlan> {
-    const [plan, behind] = await Promise.all([this.#planning.ofCluster(cluster), this.#shared.whyBehind(cluster)]);
+  async planOf(cluster: StoredCluster, placed?: readonly HostAddress[]): Promise<ClusterPlan> {
+    const planned = this.#planning.ofCluster(cluster, placed);
+    const [plan, behind] = await Promise.all([planned, this.#shared.whyBehind(cluster)]);
     return behind === null ? withLeftovers(plan, this.#parts, cluster) : refusedPlan(plan, [behind]);
   }
 

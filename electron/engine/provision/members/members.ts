@@ -74,6 +74,7 @@ export class Members {
     const preview = previewOf({
       change,
       status: { ...nodes.status(cluster.clusterId), ...assumed },
+      isOneOfSeveral: assumed !== undefined,
       member,
       begun: 'hostId' in change ? carriedBeside(store, change) : null,
       hosts: {

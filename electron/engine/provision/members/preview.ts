@@ -22,6 +22,8 @@ export interface PreviewInput {
   readonly begun: StoredMember | null;
   /** Names of the host that gets a node, and of the host on which a node leaves or moves. null: there is none. */
   readonly hosts: { readonly coming: string | null; readonly present: string | null };
+  /** Further changes follow, so racks and sites are not judged after this one. */
+  readonly isOneOfSeveral?: boolean;
   /** The labels of the host that gets a node. */
   readonly comingLabels?: Labels | undefined;
   /** Reasons against the new node's host. */
@@ -41,7 +43,7 @@ export function previewOf(input: PreviewInput): MembersPreview {
     title: titleOf(input),
     ...objections(
       [...input.unfit, ...lateOptions(input), ...refusalsOf(input, quorums)],
-      [...warningsOf(input, quorums), ...placing],
+      [...warningsOf(input, quorums), ...(input.isOneOfSeveral ? [] : placing)],
     ),
     ...(survival.length > 0 && { survival }),
     runs: runsOf(input),

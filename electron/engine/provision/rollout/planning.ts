@@ -7,6 +7,7 @@ import type { NodeAddresses } from '../../../../cluster-node/contract/node-addre
 import { DEFAULT_ELECTION_TIMEOUT_MS, DEFAULT_HEARTBEAT_MS } from '../../../../cluster-node/contract/node-config.ts';
 import type { ClusterPlan } from '../../../contract/clusters.ts';
 import { nodeAddressesOf } from '../../../contract/host-network.ts';
+import type { HostAddress } from '../../../contract/model.ts';
 import { changedSettings, newClusterSettings, type SettingsChange } from '../../../contract/settings.ts';
 import type { NodePort } from '../../actions/node-port.ts';
 import { type CertificateDates, certificateWarnings } from '../../certificates/certificate-dates.ts';
@@ -98,11 +99,11 @@ export class Planning {
     return this.#planned({ ...judged, warnings }, { draft, wishes: await this.wishes(cluster, members) });
   }
 
-  /** Plans changes of an existing cluster. */
-  async ofCluster(cluster: StoredCluster): Promise<ClusterPlan> {
+  /** Plans changes of an existing cluster. `wanted`: the hosts by which to judge its racks and sites, if not its own. */
+  async ofCluster(cluster: StoredCluster, wanted?: readonly HostAddress[]): Promise<ClusterPlan> {
     const { hosts, store, dates, clock } = this.#options;
     const members = store.listMembers(cluster.clusterId);
-    const placed = members.map(({ hostId }) => hosts.get(hostId));
+    const placed = wanted ?? members.map(({ hostId }) => hosts.get(hostId));
     const survival = plannedSurvival(placed);
     const judged = {
       ...(survival.length > 0 && { survival }),
