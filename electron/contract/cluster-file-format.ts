@@ -9,6 +9,7 @@ import {
   timeoutBounds,
 } from '../../cluster-node/contract/node-config.ts';
 import { givenAddressSchema } from './address.ts';
+import { CLIENT_CAS_AT_MOST } from './cas.ts';
 import { readFingerprint } from './fingerprint.ts';
 import { givenNetworkSchema, type NetworkField, networkTexts } from './host-network.ts';
 import { readLabels } from './labels.ts';
@@ -184,6 +185,12 @@ export const clusterFileSchema = z
     name: nameSchema.describe('Name of the cluster.'),
     place: placeSchema.default('home').describe("Install in the login's home, or in system folders. Cannot change."),
     ...nodeEntries,
+    ca: nameSchema.optional().describe('The intermediate that signs the certificates that nodes show to clients.'),
+    'client-cas': z
+      .array(z.string().min(1))
+      .max(CLIENT_CAS_AT_MOST)
+      .optional()
+      .describe('Further authorities whose clients are admitted, each a path or a certificate.'),
     hosts: hostEntries.describe('One node runs on each. A name alone stands for a host of the fleet or ~/.ssh/config.'),
     settings: settingEntries.prefault({}).describe('A setting that is left out has its default.'),
   })

@@ -10,7 +10,12 @@ import type { FileParts, Steps } from './parts.ts';
 /** `isKnown`: the fleet has all hosts as the file describes them, so they can be examined. */
 export async function creation(
   { calls, store, audit }: FileParts,
-  { file, hosts, isKnown }: { file: ClusterFile; hosts: readonly FileHost[]; isKnown: boolean },
+  {
+    file,
+    hosts,
+    clientCas,
+    isKnown,
+  }: { file: ClusterFile; hosts: readonly FileHost[]; clientCas: string[]; isKnown: boolean },
 ): Promise<Steps> {
   const request = (): ClusterRequest => {
     const fleet = new Map(store.listHosts().map(({ name, hostId }) => [name, hostId]));
@@ -29,6 +34,8 @@ export async function creation(
       dataFolders: Object.fromEntries(
         nodes.flatMap(({ hostId, dataFolder }) => (dataFolder ? [[hostId, dataFolder]] : [])),
       ),
+      ca: file.ca,
+      clientCas,
       timeouts,
       settings: settingsChangeTo(settings),
     };

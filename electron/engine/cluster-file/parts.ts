@@ -22,6 +22,7 @@ export interface FileParts {
   readonly operations: Operations;
   readonly audit: Audit;
   readonly world: ConfigWorld;
+  readonly clock: () => number;
 }
 
 export interface Objections {

@@ -5,6 +5,7 @@ import { canonicalJson } from '../provision/plan/canonical-json.ts';
 import { remediesOf } from '../status/advice.ts';
 import { emptySite } from '../status/leader-site.ts';
 import { plannedSurvival, risksIn } from '../status/survival.ts';
+import { caSteps, clientCasOf } from './ca-steps.ts';
 import { hasOtherLogin, hostsOf, isKeyUnknown, isSettled } from './file-hosts.ts';
 import { hasOtherLabels, hostSteps, meetHosts } from './host-steps.ts';
 import { creation } from './new-cluster.ts';
@@ -18,15 +19,22 @@ export async function planFile(parts: FileParts, given: GivenFile): Promise<{ pl
   const { file } = read;
   const hosts = await hostsOf(parts, read, given.folder);
   const cluster = parts.store.listClusters().find(({ name }) => name === file.name) ?? null;
+  const clientCas = await clientCasOf(parts, read, { folder: given.folder, cluster });
   const met = await meetHosts(parts, hosts);
   const ofHosts = await hostSteps(parts, hosts);
   const missing = hosts.filter(
     ({ stored, login }) => stored === null || (isKeyUnknown(parts, stored) && !hasOtherLogin(stored, login)),
   );
   const ofCluster = await (cluster === null
-    ? creation(parts, { file, hosts, isKnown: hosts.every((host) => isSettled(parts, host) && !hasOtherLabels(host)) })
+    ? creation(parts, {
+        file,
+        hosts,
+        clientCas,
+        isKnown: hosts.every((host) => isSettled(parts, host) && !hasOtherLabels(host)),
+      })
     : changes(parts, { file, hosts, cluster }));
-  const steps = [...ofHosts, ...ofCluster.steps];
+  const ofCas = await caSteps(parts, { file, cluster, clientCas });
+  const steps = [...ofHosts, ...ofCluster.steps, ...ofCas.steps];
   const logins = hosts.map(({ login }) => login);
   const survival = plannedSurvival(logins);
   const noSite = emptySite(file.settings.settings.leaderSite, logins);
@@ -35,6 +43,7 @@ export async function planFile(parts: FileParts, given: GivenFile): Promise<{ pl
     ...met,
     ...steps,
     ...ofCluster.objections,
+    ofCas,
     placing,
     { warnings: risksIn(survival) },
   ];
@@ -47,7 +56,13 @@ export async function planFile(parts: FileParts, given: GivenFile): Promise<{ pl
     stopsWrites: steps.some(({ stopsWrites }) => stopsWrites),
   };
   // The plan of a new cluster has ids and free ports that are drawn anew.
-  const agreed = { ...shown, file, titles: steps.map(({ title }) => title), onHosts: cluster && onHosts?.hash };
+  const agreed = {
+    ...shown,
+    file,
+    clientCas,
+    titles: steps.map(({ title }) => title),
+    onHosts: cluster && onHosts?.hash,
+  };
   const plan = {
     ...shown,
     newHosts: missing.map(({ entry, login: { name, user, address, port, via } }) => ({

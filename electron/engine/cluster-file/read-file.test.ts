@@ -69,6 +69,7 @@ it('reads every setting as it is written, and the JSON schema has each', () => {
 
 it.each([
   ['', 'line 1: a cluster file has the entries name and hosts'],
+  ['```yaml\nname: a\n```', 'line 1: remove the ```'],
   ['hosts: [a]', 'line 1: "name" is missing.'],
   ['name: a\nhosts: []', 'line 2: "hosts": give at least one host.'],
   ['name: a\nhosts:\n  - a\n  - Db_2', 'line 4: "hosts": use lower-case letters'],

@@ -33,10 +33,13 @@ export async function writeFile(parts: FileParts, clusterId: string): Promise<st
     name,
     /^\d+$/.test(text) ? Number(text) : text,
   ]);
+  const { ca, clientCas } = await parts.calls.cas.ofCluster({ clusterId });
   const file: z.input<typeof clusterFileSchema> = {
     name: cluster.name,
     place: cluster.place,
     ...those(nodes[0] ?? {}, true),
+    ...(ca?.name && { ca: ca.name }),
+    ...(clientCas.length > 0 && { 'client-cas': clientCas.map(({ certificate }) => `${certificate.trim()}\n`) }),
     hosts: await Promise.all(hosts),
     settings: Object.fromEntries(settings),
   };

@@ -87,7 +87,7 @@ export function inventoryLogin(host: ListedHost, instead: Instead): InventoryLog
     keyFile:
       instead.keyFile ?? checked(find('identityfile'), 'path of a key file', (text) => !/\p{Cc}|^-----/u.test(text)),
     via: instead.via ?? checked(find('proxyjump'), 'jump hosts of the form [user@]host[:port]', isJumps),
-    warnings: [...given.flatMap((one) => one?.warnings ?? []), ...secretWarnings(host)],
+    warnings: [...given.flatMap((one) => one?.warnings ?? []), ...secretWarnings(host), ...capitalWarnings(host)],
   };
 }
 
@@ -164,4 +164,11 @@ function secretWarnings(host: ListedHost): string[] {
   return SECRETS.flatMap((name) => host.variable(name) ?? []).map(({ name, origin }) =>
     located(origin, `${name} is not read. Synod asks for a password if the host wants one.`),
   );
+}
+
+/** Ansible's environment variables have these names in capitals, so people write them that way here too. */
+function capitalWarnings(host: ListedHost): string[] {
+  return [...Object.values(VARIABLES).flat(), ...ARGUMENTS]
+    .flatMap((name) => host.variable(name.toUpperCase()) ?? [])
+    .map(({ name, origin }) => located(origin, `${name} is ignored, as by Ansible: write ${name.toLowerCase()}.`));
 }

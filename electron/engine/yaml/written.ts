@@ -11,6 +11,7 @@ export function writtenTree(
   what: string,
   refuse: (offset: number, message: string) => never,
 ): Node | null {
+  if (text.startsWith('```')) refuse(0, 'remove the ``` that Markdown puts around code.');
   // Text that was copied from a web page or a chat is indented with no-break spaces.
   return yamlTree(text.replaceAll('\u00a0', ' '), {
     maxValues: MAX_VALUES,

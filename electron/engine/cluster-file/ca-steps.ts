@@ -1,0 +1,84 @@
+/** The steps that bring a cluster to the file's intermediate and client CAs. */
+import { readFile, stat } from 'node:fs/promises';
+import { CERTIFICATE_FILE_BYTES, certificateFileText, type TrustChange } from '../../contract/cas.ts';
+import type { ClusterFile } from '../../contract/cluster-file-format.ts';
+import { subjectOf } from '../certificates/ca-files.ts';
+import { clientCasIn } from '../certificates/client-trust.ts';
+import { fingerprintOf } from '../certificates/validity.ts';
+import { failureOf } from '../failures/failure.ts';
+import { advice, objections } from '../status/advice.ts';
+import type { StoredCluster } from '../store/records.ts';
+import { pathOf } from './file-hosts.ts';
+import type { FileParts, Objections, Step } from './parts.ts';
+import type { ReadFile } from './read-file.ts';
+
+/** The certificates that `client-cas` gives or names, as PEM. Throws FailureError `badClusterFile`. */
+export async function clientCasOf(
+  parts: FileParts,
+  { file, refuse }: ReadFile,
+  { folder, cluster }: { folder: string | undefined; cluster: StoredCluster | null },
+): Promise<string[]> {
+  const read = async (written: string): Promise<string[]> => {
+    // One that the cluster has may have expired since.
+    const present = cluster?.trust?.clientCas.find((one) => one.trim() === written);
+    if (present !== undefined) return [present];
+    const text = written.includes('-----BEGIN') ? written : await textAt(pathOf(parts, written, folder));
+    return clientCasIn([text], parts.clock());
+  };
+  const all = (file['client-cas'] ?? []).map((written, at) =>
+    read(written).catch((error: unknown) => refuse(['client-cas', at], `"client-cas": ${failureOf(error).message}`)),
+  );
+  return [...new Set((await Promise.all(all)).flat())];
+}
+
+async function textAt(path: string | null): Promise<string> {
+  if (path === null) throw new Error('give a certificate, or a path that begins with / or ~.');
+  const found = await stat(path);
+  if (!found.isFile() || found.size > CERTIFICATE_FILE_BYTES) throw new Error(`${path} is no file of certificates.`);
+  return certificateFileText(await readFile(path));
+}
+
+/** For a new cluster there are none, but an intermediate that this console lacks is refused. */
+export async function caSteps(
+  { calls }: FileParts,
+  { file, cluster, clientCas }: { file: ClusterFile; cluster: StoredCluster | null; clientCas: readonly string[] },
+): Promise<{ steps: Step[] } & Objections> {
+  const wanted = (await calls.cas.list()).find(({ name }) => name === file.ca)?.signed ?? null;
+  if (file.ca !== undefined && wanted === null)
+    return { steps: [], refusals: [`"ca": this console keeps no signed intermediate ${file.ca}. Import it first.`] };
+  if (cluster === null) return { steps: [] };
+  const { clusterId, name } = cluster;
+  const present = await calls.cas.ofCluster({ clusterId });
+  const trustStep = async (title: string, change: TrustChange): Promise<Step> => ({
+    ...(await calls.cas.preview({ clusterId, change })),
+    title,
+    begin: async (why) => [(await calls.cas.change({ clusterId, change, why })).operationId],
+  });
+  const added = clientCas.filter((one) => !present.clientCas.some(({ certificate }) => certificate === one));
+  const dropped = present.clientCas.filter(({ certificate }) => !clientCas.includes(certificate));
+  const steps = await Promise.all([
+    ...added.map((one) =>
+      trustStep(`Admit the clients of ${subjectOf(one)} (${fingerprintOf(one)})`, {
+        kind: 'clientCaAdd',
+        files: [one],
+      }),
+    ),
+    ...dropped.map(({ subject, fingerprint }) =>
+      trustStep(`Refuse the clients of ${subject} (${fingerprint})`, { kind: 'clientCaRemove', fingerprint }),
+    ),
+  ]);
+  // A file cannot name an intermediate that this console does not keep, so leaving it out changes nothing.
+  if (wanted === null ? !present.ca?.name : wanted.fingerprint === present.ca?.fingerprint) return { steps };
+  if (wanted === null || wanted.root !== present.ca?.root) {
+    const text = `"ca" cannot change this way: the clients of ${name} would have to trust another root. Bring it in together with a new authority, in stages.`;
+    const way = advice(text, { kind: wanted === null ? 'useOwnCa' : 'replaceRoot', cluster: name, ca: file.ca });
+    return { steps: [], ...objections([way], []) };
+  }
+  const begin = async (why: string | null) => [
+    (await calls.clusters.rotateCertificates({ clusterId, authority: false, hold: false, ca: file.ca, why }))
+      .operationId,
+  ];
+  return {
+    steps: [...steps, { title: `Have the intermediate ${file.ca} sign new certificates for the nodes`, begin }],
+  };
+}
