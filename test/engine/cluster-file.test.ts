@@ -1,7 +1,9 @@
 /** A cluster comes from a file, on hosts that the fleet does not know, and follows the file's changes. */
+import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { hasNothingToDo } from '../../electron/contract/cluster-files.ts';
+import { Company } from '../fixtures/company-ca.ts';
 import { freePorts } from '../fixtures/free-ports.ts';
 import { until } from '../fixtures/until.ts';
 import { buildResources, succeeded, withSmallRuntime } from './engine-under-test.ts';
@@ -33,7 +35,22 @@ it('creates, writes, changes and continues', { timeout: 240_000 }, async () => {
     const { address, port, user } = consoles.addressOf(at, name);
     return { name, address, port, user, key: consoles.lab.clientKeyPath, labels: { rack: `r${at + 1}` } };
   });
-  const first = { name: 'orders', 'peer-port': peerPort, 'client-port': clientPort, settings: { heartbeat: 60 } };
+  const company = new Company(join(consoles.dist, 'ca'))
+    .make('root')
+    .make('old', { by: 'root' })
+    .make('new', { by: 'root' });
+  for (const name of ['old', 'new']) {
+    const files = [`${name}.pem`, `${name}.key`, 'root.pem'].map((file) => company.text(file));
+    await client.cas.add({ name, files, passphrase: null });
+  }
+  const first = {
+    name: 'orders',
+    ca: 'old',
+    'peer-port': peerPort,
+    'client-port': clientPort,
+    'client-cas': [company.text('old.pem')],
+    settings: { heartbeat: 60 },
+  };
 
   const wrongKey = { ...first, hosts: [{ ...db1, fingerprint: `SHA256:${'A'.repeat(43)}` }] };
   expect(await client.clusterFiles.plan(given(wrongKey))).toMatchObject({ newHosts: [{ name: 'db1' }] });
@@ -52,10 +69,20 @@ it('creates, writes, changes and continues', { timeout: 240_000 }, async () => {
   const { text } = await client.clusterFiles.write({ clusterId });
   expect(parse(text)).toMatchObject({ ...first, hosts: [one], settings: { heartbeat: '60ms' } });
   expect(hasNothingToDo(await client.clusterFiles.plan({ text, source: 'written' }))).toBe(true);
-  const { refusals } = await client.clusterFiles.plan(given({ ...wrongKey, place: 'system', 'peer-port': 1234 }));
-  expect(refusals.join()).toMatch(/not by the key.*"place" cannot change.*"peer-port" cannot change/);
+  const { refusals } = await client.clusterFiles.plan(
+    given({ ...wrongKey, ca: undefined, place: 'system', 'peer-port': 1234 }),
+  );
+  expect(refusals.join()).toMatch(
+    /not by the key.*"place" cannot change.*"peer-port" cannot change.*"ca" cannot change/,
+  );
 
-  const second = { ...first, hosts: [{ name: 'db2', labels: { site: 'a' } }], settings: { quota: '64MiB' } };
+  const second = {
+    ...first,
+    ca: 'new',
+    'client-cas': [company.path('new.pem')],
+    hosts: [{ name: 'db2', labels: { site: 'a' } }],
+    settings: { quota: '64MiB' },
+  };
   await expect(apply(second)).rejects.toMatchObject(failure('notConfirmed'));
   const confirmNames = ['node-1'];
   await expect(apply(second, { confirmNames, acceptOutage: false })).rejects.toMatchObject(failure('notAgreed'));
@@ -74,6 +101,8 @@ it('creates, writes, changes and continues', { timeout: 240_000 }, async () => {
   expect(parse((await client.clusterFiles.write({ clusterId })).text).hosts).toEqual([
     { ...two, labels: { site: 'a' } },
   ]);
+  const trust = { ca: { name: 'new' }, clientCas: [{ subject: expect.stringContaining('CN=new') }] };
+  expect(await client.cas.ofCluster({ clusterId })).toMatchObject(trust);
   const [left, [nodeId = ''] = []] = consoles.namesAt('nodes');
   expect(left).toEqual([]);
   const config = JSON.parse(consoles.filesAt('nodes', nodeId, 'config.json')[1] ?? '');

@@ -130,6 +130,11 @@ it('names passwords and options that it does not take, and returns no other vari
   expect(JSON.stringify(seen)).not.toContain('hunter2');
 });
 
+it('says that a variable in capitals does not count', async () => {
+  const [host] = (await view('short ANSIBLE_USER=other\n')).hosts;
+  expect(host).toMatchObject({ user: 'ops', warnings: [expect.stringContaining('line 1: ANSIBLE_USER is ignored')] });
+});
+
 it('takes labels from variables, and warns of those that it cannot read without showing them', async () => {
   const text = 'a rack=R1\nb rack=7 dc=west\nc rack="{{ hidden }}"\nd rack="hidden row"\n[all:vars]\ndc=east\n';
   const { hosts, warnings } = await view(text, { labelFrom: 'site=dc,room' });
