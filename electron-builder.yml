@@ -26,10 +26,11 @@ extraResources:
     to: synod/simulator
   - from: dist/build.json
     to: synod/build.json
-  - from: node_modules/node-linux-${arch}/bin/node
-    to: synod/runtime/bin/node
-  - from: node_modules/node-linux-${arch}/package.json
-    to: synod/runtime/package.json
+  - from: electron/desktop/resources
+    to: synod/bin
+    filter: [synod, synod.cmd]
+# Adds the Node runtimes, or fails.
+afterPack: electron/build/after-pack.ts
 asar: true
 # Links to a screen open the application.
 protocols:
@@ -47,14 +48,59 @@ linux:
   category: Development
   synopsis: Console for Paxos clusters over SSH
   description: Provision, operate, break and explain real Paxos clusters from one window.
-  target: [deb, rpm, AppImage]
+  # An example. Packagers give their own: -c.linux.maintainer=… -c.extraMetadata.homepage=…
+  maintainer: Synod contributors <synod@example.org>
+  target: [deb, rpm, tar.gz]
 deb:
   packageName: synod
+  packageCategory: admin
+  afterInstall: electron/desktop/resources/after-install.sh
+  afterRemove: electron/desktop/resources/after-remove.sh
+  depends:
+    - libasound2t64 | libasound2
+    - libatspi2.0-0
+    - libgbm1
+    - libgtk-3-0
+    - libnotify4
+    - libnss3
+    - libsecret-1-0
+    - libstdc++6
+    - libudev1
+    - xdg-utils
+  recommends: [openssh-client]
+  fpm:
+    - electron/desktop/resources/usr-bin-synod=/usr/bin/synod
+    - dist/cli/completion.bash=/usr/share/bash-completion/completions/synod
+    - dist/cli/completion.fish=/usr/share/fish/vendor_completions.d/synod.fish
+    - dist/cli/completion.zsh=/usr/share/zsh/vendor-completions/_synod
 rpm:
   packageName: synod
+  afterInstall: electron/desktop/resources/after-install.sh
+  afterRemove: electron/desktop/resources/after-remove.sh
+  # Libraries by their own names, which are the same in Fedora, RHEL and SUSE.
+  depends:
+    - libasound.so.2()(64bit)
+    - libatspi.so.0()(64bit)
+    - libgbm.so.1()(64bit)
+    - libgtk-3.so.0()(64bit)
+    - libnotify.so.4()(64bit)
+    - libnss3.so()(64bit)
+    - libsecret-1.so.0()(64bit)
+    - libstdc++.so.6()(64bit)
+    - libudev.so.1()(64bit)
+    - xdg-utils
+  fpm:
+    - electron/desktop/resources/usr-bin-synod=/usr/bin/synod
+    - dist/cli/completion.bash=/usr/share/bash-completion/completions/synod
+    - dist/cli/completion.fish=/usr/share/fish/vendor_completions.d/synod.fish
+    - dist/cli/completion.zsh=/usr/share/zsh/site-functions/_synod
 mac:
   category: public.app-category.developer-tools
   hardenedRuntime: true
+  # These are programs for Linux, and their digests must not change.
+  signIgnore: [/synod/hosts/]
+  extendInfo:
+    NSLocalNetworkUsageDescription: Synod reaches your hosts over SSH.
   target: [dmg]
 win:
   target: [nsis]

@@ -37,6 +37,12 @@ const debianPackages = {
   xvfb: '/usr/bin/Xvfb',
   openbox: '/usr/bin/openbox',
   xdotool: '/usr/bin/xdotool',
+  // For its packages.
+  rpm: '/usr/bin/rpmbuild',
+  '7zip': '/usr/bin/7zz',
+  libnotify4: '/usr/share/doc/libnotify4',
+  'libsecret-1-0': '/usr/share/doc/libsecret-1-0',
+  'xdg-utils': '/usr/bin/xdg-open',
 };
 
 /** The same for the lab of hosts (docs/internals/lab.md), which some machines cannot run anyway. */

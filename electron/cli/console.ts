@@ -124,9 +124,9 @@ export async function serveUntilInterrupted({ stateDir, ...options }: ConsoleOpt
 }
 
 /** Opens the console in Electron, else in a browser window, else prints its address. */
-export async function openConsole({ stateDir, ...options }: ConsoleOptions): Promise<void> {
+export async function openConsole({ stateDir, ...options }: ConsoleOptions, { inBrowser = false } = {}): Promise<void> {
   noteNewFolder(stateDir);
-  const electron = await openElectronWindow(stateDir, distDir);
+  const electron = inBrowser ? null : await openElectronWindow(stateDir, distDir);
   void interrupted().then(() => electron?.close());
   const ended = await electron?.ended;
   if (ended !== undefined && 'exitCode' in ended) {

@@ -1,16 +1,18 @@
 /**
- * Starts the desktop application, if Electron's npm package is installed and its binary exists or can be downloaded.
+ * Starts the desktop application: that of the package, or Electron's binary if it is there or can be downloaded.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { installedPackage } from '../build/installed.js';
 import { makePrivateFolder } from '../engine/computer/private-files.ts';
+import { packagedWindow } from '../engine/computer/programs.ts';
+import { desktop } from '../engine/computer/system.ts';
 import { note } from './context.ts';
 import { START_AGAIN, STARTED_BY_COMMAND } from './electron-exit.ts';
 import { linesOf } from './lines.ts';
-import { hasDisplay } from './open-window.ts';
 import { print } from './output.ts';
+import { OWN_NODE_VARIABLE } from './resources.ts';
 
 /** Time limit for the download of Electron's binary. */
 const FETCH_TIMEOUT_MS = 90_000;
@@ -32,22 +34,21 @@ export interface ElectronWindow {
 
 /** Opens the application for this state folder. null: there is no display, or Electron's binary is not available. */
 export async function openElectronWindow(stateDir: string, distDir: string): Promise<ElectronWindow | null> {
-  if (!hasDisplay()) return null;
-  const appDir = dirname(distDir);
-  const electronDir = installedPackage(appDir, 'electron') ?? join(appDir, 'node_modules/electron');
-  const binary =
-    electronBinary(electronDir) ?? ((await fetchElectron(electronDir, stateDir)) ? electronBinary(electronDir) : null);
-  if (binary === null) return null;
-  const words = [appDir, `--synod-state=${stateDir}`, `--${STARTED_BY_COMMAND}`];
+  if (!desktop.hasDisplay()) return null;
+  const found = await findWindow(stateDir, distDir);
+  if (found === null) return null;
+  const { binary } = found;
+  const words = [...found.words, `--synod-state=${stateDir}`, `--${STARTED_BY_COMMAND}`];
+  const env = { ...process.env, [OWN_NODE_VARIABLE]: process.execPath };
   let child: ChildProcess | null = null;
   let isClosed = false;
   const run = async (): ElectronWindow['ended'] => {
     try {
-      child = spawn(binary, words, { stdio: ['inherit', 'inherit', 'pipe'] });
+      child = spawn(binary, words, { stdio: ['inherit', 'inherit', 'pipe'], env });
     } catch (error) {
       // The file is not a valid program, for example because a download was cut off.
       return {
-        obstacle: `Electron cannot start: ${(error as Error).message}. Remove ${electronDir} and install again.`,
+        obstacle: `Electron cannot start: ${(error as Error).message}. Remove ${found.folder} and install again.`,
       };
     }
     const end = await endOf(child, binary);
@@ -63,6 +64,15 @@ export async function openElectronWindow(stateDir: string, distDir: string): Pro
     clearTimeout(timer);
   };
   return { ended, close };
+}
+
+async function findWindow(stateDir: string, distDir: string) {
+  const appDir = dirname(distDir);
+  if (existsSync(join(appDir, 'app.asar')))
+    return { binary: packagedWindow(distDir), words: [], folder: dirname(appDir) };
+  const folder = installedPackage(appDir, 'electron') ?? join(appDir, 'node_modules/electron');
+  const binary = electronBinary(folder) ?? ((await fetchElectron(folder, stateDir)) ? electronBinary(folder) : null);
+  return binary === null ? null : { binary, words: [appDir], folder };
 }
 
 async function endOf(child: ChildProcess, binary: string): ReturnType<() => ElectronWindow['ended']> {

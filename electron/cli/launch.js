@@ -41,8 +41,10 @@ function fail(text) {
 
 /** Runs a command with its output on stderr, because stdout belongs to the real command. Signals are passed on. */
 async function run(command, args, next) {
-  const shell = process.platform === 'win32';
-  const child = spawn(command, args, { cwd: root, stdio: ['ignore', 2, 2], shell });
+  // On Windows npm is a script for `cmd`. Other programs are started without it, because their paths may have spaces.
+  const shell = process.platform === 'win32' && command === 'npm';
+  const [program, words] = shell ? [[command, ...args].join(' '), []] : [command, args];
+  const child = spawn(program, words, { cwd: root, stdio: ['ignore', 2, 2], shell });
   const end = (signal) => {
     child.kill(signal);
     setTimeout(() => child.kill('SIGKILL'), 3000).unref();
@@ -129,22 +131,27 @@ async function install() {
 }
 
 /**
- * The pinned runtime, if there is a package for this platform. Otherwise the Node that runs this file.
+ * On Linux the pinned runtime, which npm has installed for the hosts. Otherwise the Node that runs this file.
  * @returns {string}
  */
 function runtime() {
-  const name = `node-${process.platform}-${process.arch}`;
-  const packaged = installedPackage(root, name);
+  const name = `node-linux-${process.arch}`;
+  const isPinned = process.platform === 'linux' && ['x64', 'arm64'].includes(process.arch);
+  const packaged = isPinned ? installedPackage(root, name) : null;
   if (packaged !== null) return join(packaged, 'bin/node');
   if (Number(process.versions.node.split('.')[0]) >= 24) return process.execPath;
   return fail(
-    `the npm package ${name} is missing. npm skips it if the download fails. Install Synod again, or install Node 24 or later.`,
+    isPinned
+      ? `the npm package ${name} is missing. npm skips it if the download fails. Install Synod again, or install Node 24 or later.`
+      : `Node ${process.versions.node} is too old for this system. Install Node 24 or later.`,
   );
 }
 
 async function prepare({ build: wantsBuild }) {
   if (Number(process.versions.node.split('.')[0]) < 20)
     fail(`Node ${process.versions.node} is too old. Install 20 or later.`);
+  // Says at once if this Node is too old, where the installation brings no other.
+  if (process.platform !== 'linux') runtime();
   const isCheckout = existsSync(join(root, 'package-lock.json'));
   if (!isCheckout) return;
   if (!isInstalled()) await withLock(() => isInstalled() || install());

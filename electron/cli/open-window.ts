@@ -1,8 +1,10 @@
 /** Opens the console in an app window of a Chromium-based browser, with its own profile. */
 import { type ChildProcess, spawn } from 'node:child_process';
-import { accessSync, constants, mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { delimiter, join } from 'node:path';
+import { join } from 'node:path';
+import { findBrowser } from '../engine/computer/programs.ts';
+import { desktop } from '../engine/computer/system.ts';
 
 export type AppWindow =
   | { readonly opened: true; readonly closed: Promise<void>; close(): void }
@@ -20,7 +22,7 @@ const windowOptions = [
 
 /** `SYNOD_BROWSER` selects a different Chromium-based browser. */
 export async function openAppWindow(url: string): Promise<AppWindow> {
-  if (!hasDisplay()) return { opened: false, reason: 'There is no display.' };
+  if (!desktop.hasDisplay()) return { opened: false, reason: 'There is no display.' };
   const browser = process.env['SYNOD_BROWSER'] ?? findBrowser();
   if (browser === null) return { opened: false, reason: 'No Chromium-based browser was found.' };
   // Chromium's sandbox does not work as root, and must not be disabled.
@@ -36,35 +38,4 @@ function ended(child: ChildProcess): Promise<void> {
     child.on('exit', () => resolve());
     child.on('error', () => resolve());
   });
-}
-
-export function hasDisplay(): boolean {
-  return process.platform !== 'linux' || Boolean(process.env['DISPLAY'] ?? process.env['WAYLAND_DISPLAY']);
-}
-
-function findBrowser(): string | null {
-  const names = [
-    'chromium',
-    'chromium-browser',
-    'google-chrome-stable',
-    'google-chrome',
-    'microsoft-edge',
-    'brave-browser',
-  ];
-  const places = (process.env['PATH'] ?? '')
-    .split(delimiter)
-    .flatMap((folder) => names.map((name) => join(folder, name)));
-  const macApps = ['Google Chrome', 'Chromium', 'Microsoft Edge', 'Brave Browser'].map(
-    (app) => `/Applications/${app}.app/Contents/MacOS/${app}`,
-  );
-  return [...places, ...(process.platform === 'darwin' ? macApps : [])].find(isExecutable) ?? null;
-}
-
-function isExecutable(path: string): boolean {
-  try {
-    accessSync(path, constants.X_OK);
-    return true;
-  } catch {
-    return false;
-  }
 }

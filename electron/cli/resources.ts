@@ -3,59 +3,54 @@ import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import * as z from 'zod';
 import { installedPackage } from '../build/installed.js';
+import { cacheDir } from '../engine/computer/folders.ts';
+import { HOST_RUNTIME_VERSION, hostRuntimes } from '../engine/computer/host-runtime.ts';
+import { executable } from '../engine/computer/programs.ts';
+import { nodeTarget } from '../engine/computer/system.ts';
 import type { EngineResources } from '../engine/engine.ts';
-import { resolveCacheDir } from './state-dir.ts';
 
-const buildRecordSchema = z.object({
-  version: z.string(),
-  nodeBundle: z.object({ version: z.string(), sha256: z.string() }),
-  runtimePackages: z.record(z.string(), z.object({ name: z.string(), version: z.string(), integrity: z.string() })),
-});
+const buildRecordSchema = z.object({ nodeBundle: z.object({ version: z.string() }) });
+
+/** `synod start` tells the window with it which Node to use, where no package has brought one. */
+export const OWN_NODE_VARIABLE = 'SYNOD_NODE';
 
 /** `distDir`: `dist/`, or the folder of the packaged application. Throws if the build is incomplete. */
 export function loadResources(distDir: string): EngineResources {
   const record = buildRecordSchema.parse(JSON.parse(readFileSync(join(distDir, 'build.json'), 'utf8')));
-  const runtime = findRuntime(distDir);
-  const nodeExecutable = process.versions['electron'] === undefined ? process.execPath : runtime.path;
   return {
-    runtimeVersion: runtime.version,
-    runtimes: { ...otherRuntimes(distDir), [process.arch]: runtime.path },
-    runtimePackages: record.runtimePackages,
-    runtimeCacheDir: join(resolveCacheDir(), 'runtimes'),
+    runtimeVersion: `node-${HOST_RUNTIME_VERSION}`,
+    ...runtimeResources(distDir),
     nodeBundlePath: join(distDir, 'node/synod-node.cjs'),
     nodeBundleVersion: record.nodeBundle.version,
-    labServerPath: process.platform === 'win32' ? null : join(distDir, 'lab/server.js'),
+    labServerPath: join(distDir, 'lab/server.js'),
     historyThreadPath: join(distDir, 'history/thread.js'),
     simulatorPath: join(distDir, 'simulator/drill.js'),
-    nodeExecutable,
+    nodeExecutable: ownNode(distDir),
   };
 }
 
-/** Runtimes for other architectures, if they were installed by hand. npm installs only the one for this computer. */
-function otherRuntimes(distDir: string): Record<string, string> {
-  const found = ['x64', 'arm64'].flatMap((architecture) => {
-    const folder = installedPackage(dirname(distDir), `node-linux-${architecture}`);
+/**
+ * A package carries the hosts' runtimes, and on Linux one of them is its own. npm installs only the one that this
+ * computer can run, if there is one.
+ */
+export function runtimeResources(distDir: string) {
+  const present = Object.entries(hostRuntimes).flatMap(([architecture, { name }]) => {
+    const packaged = join(distDir, nodeTarget === `linux-${architecture}` ? 'runtime' : `hosts/${name}`);
+    const folder = existsSync(packaged) ? packaged : installedPackage(dirname(distDir), name);
     return folder === null ? [] : [[architecture, join(folder, 'bin/node')] as const];
   });
-  return Object.fromEntries(found);
+  return {
+    runtimes: Object.fromEntries(present),
+    runtimePackages: hostRuntimes,
+    runtimeCacheDir: join(cacheDir(), 'runtimes'),
+  };
 }
 
-/**
- * The runtime for hosts with the console's architecture: from the packaged application, or installed by npm. Runtimes
- * for other architectures are downloaded when needed.
- */
-function findRuntime(distDir: string): { path: string; version: string } {
-  const packaged = join(distDir, 'runtime');
-  const installed = installedPackage(dirname(distDir), `node-linux-${process.arch}`);
-  for (const folder of [packaged, installed]) {
-    if (folder === null || !existsSync(folder)) continue;
-    const path = join(folder, 'bin/node');
-    const { version } = z
-      .object({ version: z.string() })
-      .parse(JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')));
-    return { path, version: `node-${version}` };
-  }
-  throw new Error(
-    `the Node runtime for hosts is missing. Install Synod again with npm, which installs node-linux-${process.arch} too.`,
-  );
+/** A Node that runs on this computer. Electron's own program is none, because it refuses to run scripts. */
+function ownNode(distDir: string): string {
+  if (process.versions['electron'] === undefined) return process.execPath;
+  const packaged = join(distDir, 'runtime/bin', executable('node'));
+  if (existsSync(packaged)) return packaged;
+  const installed = installedPackage(dirname(distDir), `node-${nodeTarget}`);
+  return installed === null ? (process.env[OWN_NODE_VARIABLE] ?? 'node') : join(installed, 'bin/node');
 }

@@ -2,11 +2,12 @@
  * Asks the person at the terminal. Questions are printed on stderr, or directly on the terminal if stderr is
  * redirected. Secrets are not echoed.
  */
-import { openSync, readFileSync } from 'node:fs';
+import { openSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { Writable } from 'node:stream';
 import { setTimeout as pause } from 'node:timers/promises';
 import { WriteStream } from 'node:tty';
+import { ownJob } from '../engine/computer/programs.ts';
 import { commandEnded, isHosting, whenRunning } from './launcher.ts';
 import { type Lines, rendered } from './lines.ts';
 import { clearLive } from './output.ts';
@@ -59,26 +60,17 @@ function openTerminal(): WriteStream | null {
  * from the terminal.
  */
 function wasTyped(): boolean {
-  const now = job();
+  const now = ownJob();
   if (now === null) return false;
   const { parent, group, foreground } = now;
   return group === foreground && (group === process.pid || group === parent);
-}
-
-/** null: this system does not tell. `foreground`: -1 without a terminal. */
-function job(): Record<'parent' | 'group' | 'foreground', number> | null {
-  if (process.platform !== 'linux') return null;
-  // Fields after the name (proc_pid_stat(5)): state, parent, group, session, terminal, foreground group.
-  const stat = readFileSync('/proc/self/stat', 'utf8');
-  const [, parent, group, , , foreground] = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-  return { parent: Number(parent), group: Number(group), foreground: Number(foreground) };
 }
 
 /** The system stops a background job that asks. That would stop the engine too, so only the launcher is stopped. */
 async function inForeground(): Promise<void> {
   await whenRunning();
   while (isHosting()) {
-    const now = job();
+    const now = ownJob();
     if (now === null || now.group === now.foreground || now.foreground < 0) return;
     process.kill(now.parent, 'SIGTSTP');
     await pause(FOREGROUND_POLL_MS);

@@ -77,8 +77,11 @@ const listedBackupSchema = takenBackupSchema.extend({
 });
 export type ListedBackup = z.infer<typeof listedBackupSchema>;
 
-/** An absolute path on the engine's computer. */
-export const localPathSchema = z.string().startsWith('/', 'give an absolute path').max(4096);
+/** An absolute path on the engine's computer. On Windows it begins with a drive or a server. */
+export const localPathSchema = z
+  .string()
+  .regex(/^(\/|[A-Za-z]:[\\/]|\\\\)/, 'give an absolute path')
+  .max(4096);
 
 const restoreRequestSchema = clusterRequestSchema.extend({
   path: localPathSchema,

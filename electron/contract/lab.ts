@@ -12,6 +12,8 @@ export const labStatusSchema = z.object({
   ),
   /** Files and processes that a stopped lab left behind. */
   residue: z.array(z.string()),
+  /** Present if this computer cannot be a host. */
+  obstacle: z.object({ message: z.string(), nextStep: z.string() }).optional(),
 });
 
 export const labCalls = {

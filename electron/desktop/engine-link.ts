@@ -116,7 +116,7 @@ export class EngineProcess {
       this.#process = null;
       child.kill();
       if (!this.#isStopping) void this.#askToRetry(message.message, message.nextStep);
-    } else child.postMessage(this.#serveSecret(message));
+    } else void this.#serveSecret(message).then((answer) => child.postMessage(answer));
   }
 
   async #askToRetry(message: string, detail: string): Promise<void> {
@@ -135,12 +135,12 @@ export class EngineProcess {
     else app.quit();
   }
 
-  #serveSecret(message: Exclude<ToShell, { kind: 'failed' | 'serving' }>): ToEngine {
+  async #serveSecret(message: Exclude<ToShell, { kind: 'failed' | 'serving' }>): Promise<ToEngine> {
     const { secrets } = this.#options;
     try {
-      if (message.kind === 'secretSet') secrets.set(message.hostId, message.secret);
+      if (message.kind === 'secretSet') await secrets.set(message.hostId, message.secret);
       if (message.kind === 'secretDelete') secrets.delete(message.hostId);
-      const secret = message.kind === 'secretGet' ? secrets.get(message.hostId) : null;
+      const secret = message.kind === 'secretGet' ? await secrets.get(message.hostId) : null;
       return { kind: 'secretReply', id: message.id, secret };
     } catch (error) {
       return { kind: 'secretFailed', id: message.id, message: (error as Error).message };

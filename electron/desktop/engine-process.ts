@@ -4,6 +4,7 @@
  */
 import type { MessagePortMain } from 'electron';
 import { loadResources } from '../cli/resources.ts';
+import { adoptLoginPath } from '../engine/computer/programs.ts';
 import { joinOrOpen } from '../serve/join-or-open.ts';
 import { joinEngine } from './joined-engine.ts';
 import { openOwnEngine } from './own-engine.ts';
@@ -21,6 +22,7 @@ const shell = process.parentPort;
 const tell = (message: ToShell) => shell.postMessage(message);
 
 async function main(): Promise<void> {
+  await adoptLoginPath();
   const resources = loadResources(distDir);
   const secrets = shellSecrets({ tell, persistent: keepsSecrets === 'keeps-secrets' });
   const engine = await joinOrOpen<ServedEngine>(

@@ -6,14 +6,14 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { app, type BrowserWindow } from 'electron';
 import { START_AGAIN, STARTED_BY_COMMAND } from '../cli/electron-exit.ts';
-import { resolveCacheDir } from '../cli/state-dir.ts';
+import { cacheDir } from '../engine/computer/folders.ts';
 import { makePrivateFolder } from '../engine/computer/private-files.ts';
 
 /** A window that has drawn nothing after this time never will. */
 const DRAWN_WITHIN_MS = 20_000;
 
 /** In the cache folder, because it depends on the display and not on the fleet. */
-const memory = join(resolveCacheDir(), 'draws-without-driver');
+const memory = join(cacheDir(), 'draws-without-driver');
 
 /** Must run before the application is ready. */
 export function chooseGraphics(): void {

@@ -10,7 +10,7 @@ import { loadResources } from '../cli/resources.ts';
  */
 export function openInBrowser(distDir: string, stateDir: string): void {
   process.stderr.write('Synod does not run without its sandbox. The console opens in a browser window instead.\n');
-  const words = [join(distDir, 'cli/synod.js'), '--state', stateDir, 'start'];
+  const words = [join(distDir, 'cli/synod.js'), '--state', stateDir, 'start', '--browser'];
   const command = spawn(loadResources(distDir).nodeExecutable, words, { stdio: ['ignore', 'pipe', 'pipe'] });
   let said = '';
   command.stderr.on('data', (text: Buffer) => {

@@ -6,15 +6,17 @@
 import { accessSync, constants } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { app, dialog, ipcMain, Menu } from 'electron';
+import { app, dialog, ipcMain, Menu, safeStorage } from 'electron';
 import { resolveStateDir } from '../cli/state-dir.ts';
 import { makePrivateFolder } from '../engine/computer/private-files.ts';
+import { desktop } from '../engine/computer/system.ts';
 import { EngineProcess } from './engine-link.ts';
 import { chooseGraphics } from './graphics.ts';
 import { openInBrowser } from './in-browser.ts';
 import { menuTemplate } from './menu.ts';
 import { quitInOrder } from './quitting.ts';
 import { hasOverlongLink, screenLinkIn } from './screen-link.ts';
+import { type Sealing, sealingOf } from './sealing.ts';
 import { SecretFile } from './secret-file.ts';
 import { lockDownSession, registerAppProtocol } from './security.ts';
 import { createWindow, raise } from './window.ts';
@@ -23,11 +25,11 @@ const here = fileURLToPath(new URL('.', import.meta.url));
 const stateDir = resolveStateDir(app.commandLine.getSwitchValue('synod-state') || undefined);
 const distDir = app.isPackaged ? join(process.resourcesPath, 'synod') : join(here, '..');
 
-function start(): void {
+function start(sealing: Sealing | null): void {
   const appDir = join(here, '../app');
   registerAppProtocol(appDir);
   lockDownSession(appDir);
-  const secrets = new SecretFile(join(stateDir, 'secrets.json'));
+  const secrets = new SecretFile(join(stateDir, 'secrets.json'), sealing);
   const engine = new EngineProcess({ script: join(here, 'engine.js'), stateDir, distDir, secrets });
   const open = (link: string | null) =>
     createWindow({
@@ -43,8 +45,10 @@ function start(): void {
     else if (link !== null) void window.loadURL(link);
     raise(window);
   };
-  const template = menuTemplate(process.platform, () => (window.isDestroyed() ? null : window.webContents));
+  const template = menuTemplate(() => (window.isDestroyed() ? null : window.webContents));
+  app.setAboutPanelOptions({ applicationName: 'Synod', applicationVersion: app.getVersion() });
   Menu.setApplicationMenu(Menu.buildFromTemplate(template));
+  if (app.isPackaged && desktop.registersOwnLinks) app.setAsDefaultProtocolClient('synod');
   quitInOrder(engine, () => window);
   ipcMain.on('synod:show', () => show(null));
   app.on('second-instance', (_event, words) => show(screenLinkIn(words)));
@@ -71,7 +75,7 @@ function refuseStateFolder(error: Error): void {
 /** Electron uses the keyring only on desktops that it knows, which excludes sway and i3. */
 function useKeyring(): void {
   const isKde = /kde/i.test(process.env['XDG_CURRENT_DESKTOP'] ?? '');
-  if (process.platform !== 'linux' || isKde || app.commandLine.hasSwitch('password-store')) return;
+  if (!desktop.usesSecretService || isKde || app.commandLine.hasSwitch('password-store')) return;
   app.commandLine.appendSwitch('password-store', 'gnome-libsecret');
 }
 
@@ -97,7 +101,7 @@ function main(): void {
   app.enableSandbox();
   chooseGraphics();
   useKeyring();
-  void app.whenReady().then(start);
+  void app.whenReady().then(async () => start(await sealingOf(safeStorage, desktop)));
 }
 
 // No await at the top level: Electron becomes ready only after this module has been evaluated.

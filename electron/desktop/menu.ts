@@ -1,11 +1,12 @@
 /** The application's menu. Nothing in it changes a cluster, so no shortcut can do so by accident. */
 import { app, clipboard, type MenuItemConstructorOptions, type WebContents } from 'electron';
+import { desktop } from '../engine/computer/system.ts';
 
 type Item = MenuItemConstructorOptions;
 
 /** `contents` returns null when no window is open. */
-export function menuTemplate(platform: NodeJS.Platform, contents: () => WebContents | null): Item[] {
-  const isMac = platform === 'darwin';
+export function menuTemplate(contents: () => WebContents | null): Item[] {
+  const isMac = desktop.hasApplicationMenu;
   return [
     ...(isMac ? [{ role: 'appMenu' } satisfies Item] : []),
     isMac ? { role: 'fileMenu' } : { label: 'File', submenu: [quitItem()] },
@@ -13,6 +14,7 @@ export function menuTemplate(platform: NodeJS.Platform, contents: () => WebConte
     { label: 'View', submenu: viewItems() },
     { label: 'Go', submenu: goItems(isMac, contents) },
     { role: 'windowMenu' },
+    ...(isMac ? [] : [{ label: 'Help', submenu: [{ role: 'about', label: 'About Synod' }] } satisfies Item]),
   ];
 }
 

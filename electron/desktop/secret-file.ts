@@ -4,38 +4,38 @@
  */
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { safeStorage } from 'electron';
 import * as z from 'zod';
+import type { Sealing } from './sealing.ts';
 
 const fileSchema = z.record(z.string(), z.string());
 
 export class SecretFile {
   readonly #path: string;
+  readonly #sealing: Sealing | null;
 
-  constructor(path: string) {
+  constructor(path: string, sealing: Sealing | null) {
     this.#path = path;
+    this.#sealing = sealing;
   }
 
   /** Whether the operating system offers encryption. Otherwise nothing is stored. */
   isSafe(): boolean {
-    return canEncrypt();
+    return this.#sealing !== null;
   }
 
   /** Returns null when nothing is stored or the keyring cannot decrypt it. */
-  get(hostId: string): string | null {
+  async get(hostId: string): Promise<string | null> {
     const sealed = this.#read()[hostId];
-    if (sealed === undefined || !canEncrypt()) return null;
-    try {
-      return safeStorage.decryptString(Buffer.from(sealed, 'base64'));
-    } catch {
-      return null;
-    }
+    if (sealed === undefined || this.#sealing === null) return null;
+    return this.#sealing.open(Buffer.from(sealed, 'base64')).catch(() => null);
   }
 
   /** Throws when the operating system cannot encrypt. */
-  set(hostId: string, secret: string): void {
-    if (!canEncrypt()) throw new Error('this system offers no encryption for secrets, so the secret was not stored');
-    this.#write({ ...this.#read(), [hostId]: safeStorage.encryptString(secret).toString('base64') });
+  async set(hostId: string, secret: string): Promise<void> {
+    if (this.#sealing === null)
+      throw new Error('this system offers no encryption for secrets, so the secret was not stored');
+    const sealed = await this.#sealing.seal(secret);
+    this.#write({ ...this.#read(), [hostId]: sealed.toString('base64') });
   }
 
   delete(hostId: string): void {
@@ -57,10 +57,4 @@ export class SecretFile {
     writeFileSync(`${this.#path}.new`, JSON.stringify(secrets), { mode: 0o600 });
     renameSync(`${this.#path}.new`, this.#path);
   }
-}
-
-/** On Linux without a keyring Electron uses a fixed key, which protects nothing. */
-function canEncrypt(): boolean {
-  if (!safeStorage.isEncryptionAvailable()) return false;
-  return process.platform !== 'linux' || safeStorage.getSelectedStorageBackend() !== 'basic_text';
 }

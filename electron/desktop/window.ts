@@ -1,4 +1,5 @@
 import { app, BrowserWindow, nativeTheme, screen, type WebContents } from 'electron';
+import { desktop } from '../engine/computer/system.ts';
 import { offerContextMenu } from './context-menu.ts';
 import { startAgainIfBlank } from './graphics.ts';
 import { APP_ORIGIN } from './origin.ts';
@@ -48,7 +49,7 @@ export function createWindow(options: WindowOptions): BrowserWindow {
   window.on('hide', keepPlace);
   window.on('close', (event) => {
     keepPlace();
-    if (process.platform === 'darwin') return;
+    if (desktop.hasApplicationMenu) return;
     // The window stays open until the application may quit.
     event.preventDefault();
     app.quit();

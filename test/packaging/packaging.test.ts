@@ -2,22 +2,28 @@
  * The packaged application: built with the real Electron, copied to another folder, and started there by an ordinary user who does the main
  * job. So its fuses, its resources and the runtime for hosts are proven as a user gets them.
  */
-import { spawnSync } from 'node:child_process';
+import { execFile, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { listPackage } from '@electron/asar';
-import { Arch, build, Platform } from 'electron-builder';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { hostRuntimes } from '../../electron/engine/computer/host-runtime.ts';
+import { findProgram } from '../../electron/engine/computer/programs.ts';
 import { root } from '../demo/synod.ts';
 import { asOrdinaryUser, linkedInto } from '../desktop/ordinary-user.ts';
 import { type PackagedApp, startPackaged } from '../desktop/packaged-app.ts';
 import { Desk, electronDist, electronVersion, whatIsMissing } from '../desktop/real-electron.ts';
 import { StandInBrowser } from '../desktop/stand-in-browser.ts';
 import { ClusterOnScreen } from '../e2e/cluster-on-screen.ts';
+import { until } from '../fixtures/until.ts';
+import { canThrowAway, ThrowAwayRoot } from './throw-away-root.ts';
 
 const obstacle = whatIsMissing();
+const canInstall = ['dpkg-deb', 'rpmbuild', '7zz'].every((name) => findProgram([name]) !== null) && canThrowAway();
+const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { version: string };
 
 describe.skipIf(obstacle !== '')('the packaged application', () => {
   const output = mkdtempSync(join(tmpdir(), 'synod-packaging-'));
@@ -26,20 +32,16 @@ describe.skipIf(obstacle !== '')('the packaged application', () => {
   let running: PackagedApp | null = null;
 
   beforeAll(async () => {
-    await build({
-      projectDir: root,
-      publish: 'never',
-      targets: Platform.LINUX.createTarget('dir', Arch.x64),
-      config: {
-        extends: join(root, 'electron-builder.yml'),
-        electronDist,
-        electronVersion,
-        directories: { output },
-      },
-    });
+    const options = [`-c.electronDist=${electronDist}`, `-c.electronVersion=${electronVersion}`];
+    const targets = canInstall ? ['deb', 'rpm', 'tar.gz'] : ['dir'];
+    await promisify(execFile)(
+      process.execPath,
+      ['electron/build/package.ts', ...options, `-c.directories.output=${output}`, '--linux', ...targets],
+      { cwd: root, env: { ...process.env, ELECTRON_BUILDER_COMPRESSION_LEVEL: '0' } },
+    );
     desk = await Desk.open();
     installed = linkedInto(desk.home, join(output, 'linux-unpacked'), 'Synod app');
-  }, 180_000);
+  }, 400_000);
   afterAll(async () => {
     await running?.close();
     desk?.close();
@@ -87,6 +89,62 @@ describe.skipIf(obstacle !== '')('the packaged application', () => {
     expect(stdout).toBe('');
     // In this order: run as Node, encrypt cookies, NODE_OPTIONS, --inspect, check the archive's integrity, load only the archive.
     expect(fusesOf(readFileSync(binary)).slice(0, 6)).toBe('010011');
+  });
+
+  describe.skipIf(!canInstall)('in a throw-away root', () => {
+    let system: ThrowAwayRoot;
+    const leftovers = () => system.run("cd /run/changes; find . -ipath '*synod*' ! -type c");
+    beforeAll(async () => {
+      system = await ThrowAwayRoot.open(output);
+      return () => system.close();
+    });
+
+    it('the deb installs the window and the command line, with every library that they need', async () => {
+      await system.run('dpkg -i /run/packages/*.deb');
+      expect(await system.asUser('synod --version')).toBe(version);
+      const entry = await system.run('cat /usr/share/applications/synod.desktop');
+      expect(entry).toContain('Exec=/opt/Synod/synod %U');
+      expect(entry).toContain('x-scheme-handler/synod');
+      expect(await system.run('ls /usr/share/icons/hicolor/*/apps/synod.png')).not.toBe('');
+      const wanted = await system.run('apt-cache depends --recurse --important --installed synod | grep -v "^ "');
+      const needed = await system.run(`for file in $(ldd /opt/Synod/synod /opt/Synod/resources/synod/runtime/bin/node |
+        awk '$3 ~ /^\\/(usr|lib)/ {print $3}'); do echo "*\${file#/usr}"; done | sort -u | xargs dpkg -S | cut -d: -f1`);
+      expect(wanted.split('\n')).toEqual(expect.arrayContaining(['libasound2', ...needed.split('\n')]));
+    }, 120_000);
+
+    it('an ordinary user starts the window and creates a cluster, which outlives an upgrade', async () => {
+      await system.run('setsid Xvfb :1 -nolisten tcp >/dev/null 2>&1 &');
+      await until('the display', () => system.run('test -S /tmp/.X11-unix/X1'));
+      await system.asUser('setsid synod start >/tmp/home/window.log 2>&1 & echo $! >/tmp/home/window.pid');
+      await until('the window', () => system.asUser('xdotool search --onlyvisible --name Synod'), 90_000);
+      await until('its engine', () => system.asUser('test -S ~/.local/state/synod/engine.sock'));
+      await system.asUser('synod lab up --hosts 1; synod cluster create one --hosts host-1 --yes; synod kv put a b');
+      const completing = 'COMP_WORDS=(synod status o); COMP_CWORD=2; _synod; echo "${COMPREPLY[@]}"';
+      expect(await system.asUser(`set +eu; . /usr/share/bash-completion/completions/synod; ${completing}`)).toBe('one');
+      await system.run('dpkg -i /run/packages/*.deb');
+      expect(await system.asUser('synod kv get a')).toBe('b');
+      await system.asUser('synod lab down --yes; kill $(cat /tmp/home/window.pid)');
+    }, 240_000);
+
+    it('removing it leaves nothing', async () => {
+      await system.run('dpkg --purge synod');
+      expect(await leftovers()).toBe('');
+    });
+
+    it('the rpm keeps its command in an upgrade, and the runtimes for hosts as they are pinned', async () => {
+      await system.run('rpm -i --nodeps /run/packages/*.rpm; rpm --reinstall --nodeps /run/packages/*.rpm');
+      expect(await system.asUser('synod --version')).toBe(version);
+      const digests = await system.run('find /opt/Synod -name node -type f | xargs openssl dgst -sha256');
+      for (const { sha256 } of Object.values(hostRuntimes)) expect(digests).toContain(sha256);
+      await system.run('rpm -e synod');
+      expect(await leftovers()).toBe('');
+    }, 120_000);
+
+    it('the archive has the command line', async () => {
+      await system.asUser('mkdir ~/"my programs"');
+      await system.run('tar -xf /run/packages/*.tar.gz -C "/tmp/home/my programs"');
+      expect(await system.asUser('ln -s ~/my*/*/resources/synod/bin/synod ~/link; ~/link --version')).toBe(version);
+    });
   });
 });
 

@@ -1,29 +1,32 @@
+import { useQuery } from '@tanstack/react-query';
 import { MonitorPlay, Server } from 'lucide-react';
 import { useState } from 'react';
+import { calls } from '../../state/calls.ts';
 import { Button } from '../../ui/button.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { Segmented } from '../../ui/segmented.tsx';
 import { useTryIt } from './use-try-it.ts';
 
+const TRIAL =
+  'Starts SSH hosts on loopback addresses, installs a node on each, and creates a cluster, with the same steps as on your own machines. Needs neither root nor containers. To remove it all, use the menu of the fleet.';
+
 /** Two ways to start: hosts on this computer, or your own hosts. */
 export function EmptyFleet({ onAddHost, onImport }: { onAddHost: () => void; onImport: () => void }) {
   const [nodes, setNodes] = useState(3);
   const { tryIt, asked, failure } = useTryIt();
+  const obstacle = useQuery(calls.lab.status.queryOptions()).data?.obstacle;
   return (
     <section aria-label="Getting started" className="mx-auto mt-[6vh] grid w-full max-w-[880px] grid-cols-2 gap-4">
       <div className="surface flex flex-col gap-3 border-accent/50 p-6">
         <MonitorPlay aria-hidden className="size-7 text-accent" strokeWidth={1.6} />
         <h2 className="text-lg font-semibold">Try it on this computer</h2>
-        <p className="text-dim">
-          Starts SSH hosts on loopback addresses, installs a node on each, and creates a cluster, with the same steps as
-          on your own machines. Needs neither root nor containers. To remove it all, use the menu of the fleet.
-        </p>
+        <p className="text-dim">{obstacle === undefined ? TRIAL : `${obstacle.message} ${obstacle.nextStep}`}</p>
         <div className="mt-auto flex flex-wrap items-center gap-3 pt-2">
           <Button
             needsEngine
             look="primary"
             size="lg"
-            disabled={asked}
+            disabled={asked || obstacle !== undefined}
             data-testid="try-it"
             onClick={() => tryIt(nodes)}
           >

@@ -1,11 +1,11 @@
 /** `synod cluster adopt|export-keys|import-keys`: shares a cluster with another console. */
-import { open, readFile, rm } from 'node:fs/promises';
+import { readFile, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { Command } from 'commander';
 import type { Adoption } from '../../contract/adoption.ts';
 import { passphraseSchema } from '../../contract/adoption.ts';
 import { decodeText } from '../../contract/text-file.ts';
-import { syncFolder } from '../../engine/certificates/key-files.ts';
+import { createPrivateFile, syncFolder } from '../../engine/computer/private-files.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { again } from '../again.ts';
 import {
@@ -111,7 +111,7 @@ async function writeNew<T extends { sealed: string }>(name: string, exportKeys: 
   const notWritten = (error: unknown) => {
     throw new UsageError(`cannot write ${name}: ${(error as Error).message}`);
   };
-  const file = await open(localPath(name), 'wx', 0o600).catch(notWritten);
+  const file = await createPrivateFile(localPath(name)).catch(notWritten);
   try {
     const exported = await exportKeys();
     await file.writeFile(exported.sealed).catch(notWritten);

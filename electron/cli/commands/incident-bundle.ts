@@ -1,9 +1,9 @@
 /** `synod incident export` and `open`. */
 import { accessSync, constants, existsSync, openAsBlob, statSync } from 'node:fs';
-import { rm, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { Command } from 'commander';
 import { readBundle } from '../../contract/bundle.ts';
+import { writePrivateFile } from '../../engine/computer/private-files.ts';
 import { FailureError, failureOf } from '../../engine/failures/failure.ts';
 import { type GlobalOptions, note, printResult, UsageError, withEngine } from '../context.ts';
 import { localPath } from '../local-path.ts';
@@ -52,8 +52,7 @@ async function exportBundle(given: ExportOptions, options: GlobalOptions): Promi
     return client.bundles.export({ clusterId, ...period, keyNames, replaceAddresses });
   });
   const content = Buffer.from(base64, 'base64');
-  await writeFile(file, content, { mode: 0o600, flag: 'wx' }).catch(async (error: NodeJS.ErrnoException) => {
-    if (error.syscall !== 'open') await rm(file, { force: true });
+  await writePrivateFile(file, content).catch(async (error: NodeJS.ErrnoException) => {
     const message = `Cannot write ${given.out}: ${error.message}`;
     throw new FailureError({ kind: 'bundleNotSaved', message, nextStep: 'Choose another path for --out.' });
   });

@@ -1,6 +1,6 @@
 /** `synod kv export|import`: the keys of a prefix as a JSON file. */
 import { existsSync } from 'node:fs';
-import { link, open, readFile, rename, rm, stat } from 'node:fs/promises';
+import { link, readFile, rename, rm, stat } from 'node:fs/promises';
 import { basename } from 'node:path';
 import type { Command } from 'commander';
 import type { Imported } from '../../contract/key-file.ts';
@@ -15,6 +15,7 @@ import {
   refuseLargeFile,
   runImport,
 } from '../../contract/key-transfer.ts';
+import { createPrivateFile } from '../../engine/computer/private-files.ts';
 import { counted } from '../../engine/status/wording.ts';
 import { again } from '../again.ts';
 import { type GlobalOptions, Interrupted, printResult, UsageError } from '../context.ts';
@@ -159,7 +160,7 @@ async function save(parts: AsyncIterable<ExportPart>, path: string): Promise<Omi
   const aside = `${path}.${process.pid}.part`;
   const pressed = new AbortController();
   const stopListening = onFirstInterrupt(() => pressed.abort());
-  const file = await open(aside, 'wx', 0o600).catch((error: NodeJS.ErrnoException) => {
+  const file = await createPrivateFile(aside).catch((error: NodeJS.ErrnoException) => {
     stopListening();
     throw new UsageError(
       `cannot write ${path}: ${error.code === 'ENOENT' ? 'there is no such folder' : error.message}`,

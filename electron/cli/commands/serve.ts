@@ -22,8 +22,9 @@ export function addServeCommands(program: Command): void {
   program
     .command('start')
     .description('open the console')
-    .action(async () => {
+    .option('--browser', 'in a browser window, also where the desktop application is there')
+    .action(async ({ browser = false }: { browser?: boolean }) => {
       const { openConsole } = await import('../console.ts');
-      await openConsole(options());
+      await openConsole(options(), { inBrowser: browser });
     });
 }

@@ -6,6 +6,8 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { clientEndpointOf } from '../../../cluster-node/contract/node-addresses.ts';
 import { etcdctlCall } from '../../contract/client-call.ts';
+import { hostObstacle } from '../../engine/computer/system.ts';
+import { FailureError } from '../../engine/failures/failure.ts';
 import { labDown } from '../../engine/lab/lab.ts';
 import { labRootFor } from '../../engine/lab/lab-place.ts';
 import { type ResidueScope, settledResidue } from '../../engine/lab/residue.ts';
@@ -34,6 +36,7 @@ export interface DemoOptions {
 
 /** Exits the process, because interrupted work may still wait for answers that never come. */
 export async function demo(options: DemoOptions): Promise<never> {
+  if (hostObstacle !== null) throw new FailureError({ kind: 'noLab', ...hostObstacle });
   await cleanUpAfterOthers();
   const place = await makePlace();
   const opened = new Opened();

@@ -2,7 +2,7 @@
 import type { Stats } from 'node:fs';
 import { link, lstat, rename } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { syncFolder } from '../certificates/key-files.ts';
+import { syncFolder } from '../computer/private-files.ts';
 import { FailureError } from '../failures/failure.ts';
 
 /** Throws FailureError `fileExists` if the path exists. `force` allows replacing a regular file, but nothing else. */

@@ -4,9 +4,10 @@
  * and everything is on disk. If the transfer fails, the temporary file is removed.
  */
 import { createHash, randomBytes } from 'node:crypto';
-import { open, rm } from 'node:fs/promises';
+import { rm } from 'node:fs/promises';
 import { snapshotSizeIn, snapshotSlotIn } from '../../../cluster-node/contract/snapshot-preamble.ts';
 import type { BackupManifest } from '../../contract/backup.ts';
+import { createPrivateFile } from '../computer/private-files.ts';
 import { EtcdCallError } from '../etcd/call-error.ts';
 import { EtcdClient } from '../etcd/client.ts';
 import { FailureError, failureOf } from '../failures/failure.ts';
@@ -77,7 +78,7 @@ async function takeFrom(
   const { member } = way;
   const { path, force } = request;
   const aside = `${path}.${randomBytes(4).toString('hex')}.part`;
-  const file = await open(aside, 'wx', 0o600).catch((cause: Error) => {
+  const file = await createPrivateFile(aside).catch((cause: Error) => {
     throw notWritten(path, cause);
   });
   const client = new EtcdClient(way, TIMEOUTS);

@@ -8,6 +8,7 @@ import { randomBytes } from 'node:crypto';
 import { mkdir, open, readdir, readFile, rename } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { decodeText } from '../../contract/text-file.ts';
+import { syncFolder } from '../computer/private-files.ts';
 import { certificatesIn, type KeyPair } from './certificates.ts';
 
 export const AUTHORITY = 'ca';
@@ -80,11 +81,6 @@ export async function writeDurably(path: string, content: string): Promise<void>
   }
   await rename(aside, path);
   await syncFolder(dirname(path));
-}
-
-export async function syncFolder(path: string): Promise<void> {
-  const folder = await open(path, 'r');
-  await folder.sync().finally(() => folder.close());
 }
 
 async function readFirst(folders: readonly string[], file: string): Promise<string | null> {

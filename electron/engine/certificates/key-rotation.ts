@@ -15,6 +15,7 @@
 import { rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
+import { syncFolder } from '../computer/private-files.ts';
 import type { KeyPair } from './certificates.ts';
 import type { Issuer } from './issuer.ts';
 import {
@@ -24,7 +25,6 @@ import {
   pairNamesIn,
   readText,
   savePair,
-  syncFolder,
   writeDurably,
 } from './key-files.ts';
 

@@ -1,6 +1,10 @@
-/** Creates files and folders that only this user can read. Some contain keys. */
+/** Creates files and folders that only this user can read, and makes them durable. Some contain keys. */
+import { execFileSync } from 'node:child_process';
 import { chmodSync, closeSync, mkdirSync, openSync, statSync } from 'node:fs';
-import { dirname } from 'node:path';
+import { type FileHandle, open, rm } from 'node:fs/promises';
+import { dirname, join, sep } from 'node:path';
+import { folderIn } from './folders.ts';
+import { system } from './system.ts';
 
 /**
  * Creates the folder and its missing parents with mode 0700, or restricts an existing folder to that mode. Throws the
@@ -8,7 +12,8 @@ import { dirname } from 'node:path';
  */
 export function makePrivateFolder(path: string): void {
   makeLevels(path);
-  if (process.platform !== 'win32' && (statSync(path).mode & 0o077) !== 0) chmodSync(path, 0o700);
+  if (system === 'windows') grantOnlyToUser(path, 'folder');
+  else if ((statSync(path).mode & 0o077) !== 0) chmodSync(path, 0o700);
 }
 
 /**
@@ -41,6 +46,51 @@ export function makePrivateFile(path: string): void {
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
     // Changes the mode by path: closing a file descriptor would release this process's locks on the file (fcntl(2)).
-    if (process.platform !== 'win32' && (statSync(path).mode & 0o077) !== 0) chmodSync(path, 0o600);
+    if (system !== 'windows' && (statSync(path).mode & 0o077) !== 0) chmodSync(path, 0o600);
   }
+}
+
+/** Creates a file outside the state folder, and restricts it before anything is in it. Throws if it exists. */
+export async function createPrivateFile(path: string): Promise<FileHandle> {
+  const file = await open(path, 'wx', 0o600);
+  try {
+    if (system === 'windows') grantOnlyToUser(path, 'file');
+    return file;
+  } catch (error) {
+    await file.close();
+    await rm(path, { force: true });
+    throw error;
+  }
+}
+
+/** Like `createPrivateFile`, with its content. Leaves no half-written file. */
+export async function writePrivateFile(path: string, content: Uint8Array): Promise<void> {
+  const file = await createPrivateFile(path);
+  try {
+    await file.writeFile(content).finally(() => file.close());
+  } catch (error) {
+    await rm(path, { force: true });
+    throw error;
+  }
+}
+
+/** What is created in these inherits their rights. */
+const grantedFolders: string[] = [];
+
+/** Windows ignores modes. This drops the inherited rights, and gives all rights to this user. */
+function grantOnlyToUser(path: string, kind: 'file' | 'folder'): void {
+  if (grantedFolders.some((folder) => `${path}${sep}`.startsWith(`${folder}${sep}`))) return;
+  const { USERDOMAIN: domain, USERNAME: name } = process.env;
+  const rights = `${domain ? `${domain}\\` : ''}${name}:${kind === 'folder' ? '(OI)(CI)' : ''}F`;
+  // With its whole path, because Windows looks for programs in the current folder first.
+  const icacls = join(folderIn('SystemRoot') ?? 'C:\\Windows', 'System32/icacls.exe');
+  execFileSync(icacls, [path, '/inheritance:r', '/grant:r', rights, '/q'], { stdio: 'pipe', windowsHide: true });
+  if (kind === 'folder') grantedFolders.push(path);
+}
+
+/** Makes the names in a folder durable. Windows has no such call: NTFS keeps them in its journal. */
+export async function syncFolder(path: string): Promise<void> {
+  if (system === 'windows') return;
+  const folder = await open(path, 'r');
+  await folder.sync().finally(() => folder.close());
 }

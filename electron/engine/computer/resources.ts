@@ -1,13 +1,13 @@
+import type { RuntimePackage } from './host-runtime.ts';
+
 /** Files that the engine ships to hosts or starts on this computer. */
 export interface EngineResources {
   /** Name of the runtime's folder on hosts of any architecture. */
   readonly runtimeVersion: string;
   /** Paths of the available Node executables for hosts, by architecture in Node's names ("x64", "arm64"). */
   readonly runtimes: Readonly<Record<string, string>>;
-  /** npm packages with the executables for other architectures. `integrity` is as in package-lock.json. */
-  readonly runtimePackages: Readonly<
-    Record<string, { readonly name: string; readonly version: string; readonly integrity: string }>
-  >;
+  /** What those must be, and where missing ones come from. An architecture without an entry takes its file as it is. */
+  readonly runtimePackages: Readonly<Record<string, RuntimePackage>>;
   /** Folder for downloaded runtimes. */
   readonly runtimeCacheDir: string;
   /** The bundle with node, agent and supervisor. Its version is the name of its folder on hosts. */
@@ -19,6 +19,6 @@ export interface EngineResources {
   readonly historyThreadPath: string | null;
   /** Program that runs a drill in the simulator. */
   readonly simulatorPath: string;
-  /** The Node executable that runs the lab and the simulator. */
+  /** A Node that runs on this computer, for the lab, the simulator and ssh's questions. */
   readonly nodeExecutable: string;
 }

@@ -4,6 +4,7 @@
  * stdin and stdout, never as arguments.
  */
 import { spawn } from 'node:child_process';
+import { desktop } from '../computer/system.ts';
 import { memorySecretStore, type SecretStore } from './secrets.ts';
 
 const TOOL = 'secret-tool';
@@ -18,7 +19,7 @@ export async function keyringOrMemory(): Promise<SecretStore> {
 }
 
 async function hasKeyring(): Promise<boolean> {
-  if (process.platform !== 'linux' || !process.env['DBUS_SESSION_BUS_ADDRESS']) return false;
+  if (!desktop.usesSecretService || !process.env['DBUS_SESSION_BUS_ADDRESS']) return false;
   try {
     // This finds no secret. It prints an error only if there is no keyring.
     const { stderr } = await run(['lookup', ...attributes('probe:')], { timeoutMs: PROBE_TIMEOUT_MS });

@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { existsSync, realpathSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { ownUser } from '../computer/own-user.ts';
+import { hostObstacle } from '../computer/system.ts';
 import { LONGEST_ROOT_BYTES } from './lab-state.ts';
 
 /**
@@ -13,7 +14,7 @@ import { LONGEST_ROOT_BYTES } from './lab-state.ts';
 export function labRootFor(stateDir: string): string {
   const real = existsSync(stateDir) ? realpathSync(stateDir) : resolve(stateDir);
   const inside = join(real, 'lab');
-  if (Buffer.byteLength(inside) <= LONGEST_ROOT_BYTES || process.platform === 'win32') return inside;
+  if (Buffer.byteLength(inside) <= LONGEST_ROOT_BYTES || hostObstacle !== null) return inside;
   const digest = createHash('sha256').update(real).digest('hex').slice(0, 12);
   return join(realpathSync('/tmp'), `synod-lab-${ownUser().uid}-${digest}`);
 }

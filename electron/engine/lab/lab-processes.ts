@@ -2,10 +2,8 @@
  * Finds the processes of a lab: those with its marker in the environment, and those that run a program from its
  * folder.
  */
-import { execFile } from 'node:child_process';
 import { readdir, readFile, readlink } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
-import { promisify } from 'node:util';
 import { LAB_HOST_VARIABLE, LAB_ROOT_VARIABLE } from './lab-state.ts';
 import { identify, type ProcessIdentity, signalProcess } from './process-identity.ts';
 
@@ -69,9 +67,7 @@ function describe({ identity, command }: LabProcess): string {
 }
 
 async function allPids(): Promise<number[]> {
-  if (process.platform === 'linux') return (await readdir('/proc')).filter((name) => /^\d+$/.test(name)).map(Number);
-  const { stdout } = await promisify(execFile)('ps', ['-A', '-o', 'pid=']);
-  return stdout.split('\n').map(Number).filter(Boolean);
+  return (await readdir('/proc')).filter((name) => /^\d+$/.test(name)).map(Number);
 }
 
 async function asLabProcess(pid: number, root: string): Promise<LabProcess | null> {
@@ -88,11 +84,7 @@ async function belongs(pid: number, root: string): Promise<boolean> {
 }
 
 async function environmentOf(pid: number): Promise<string[]> {
-  if (process.platform === 'linux') {
-    return (await readFile(`/proc/${pid}/environ`, 'utf8').catch(() => '')).split('\0');
-  }
-  const ps = await promisify(execFile)('ps', ['-E', '-ww', '-o', 'command=', '-p', String(pid)]).catch(() => null);
-  return (ps?.stdout ?? '').trim().split(' ');
+  return (await readFile(`/proc/${pid}/environ`, 'utf8').catch(() => '')).split('\0');
 }
 
 async function commandOf(pid: number): Promise<string> {

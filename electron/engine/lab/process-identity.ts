@@ -1,19 +1,17 @@
 /** Identifies a process by id and start time, because the system reuses ids. */
-import { execFile } from 'node:child_process';
 import { readdir, readFile } from 'node:fs/promises';
-import { promisify } from 'node:util';
 import * as z from 'zod';
 
 export const processIdentitySchema = z.object({
   pid: z.number().int().positive(),
-  /** Linux: clock ticks since boot, from /proc/<pid>/stat. Other systems: output of `ps -o lstart=`. */
+  /** Clock ticks since boot, from /proc/<pid>/stat. */
   startedAt: z.string(),
 });
 export type ProcessIdentity = z.infer<typeof processIdentitySchema>;
 
 /** null: the process does not exist, or has ended and is a zombie. */
 export async function identify(pid: number): Promise<ProcessIdentity | null> {
-  const startedAt = process.platform === 'linux' ? await startFromProc(pid) : await startFromPs(pid);
+  const startedAt = await startFromProc(pid);
   return startedAt === null ? null : { pid, startedAt };
 }
 
@@ -47,10 +45,4 @@ async function startFromProc(pid: number): Promise<string | null> {
 async function hasOtherThreads(pid: number): Promise<boolean> {
   const threads = await readdir(`/proc/${pid}/task`).catch(() => []);
   return threads.length > 1;
-}
-
-async function startFromPs(pid: number): Promise<string | null> {
-  const ps = await promisify(execFile)('ps', ['-o', 'lstart=', '-p', String(pid)]).catch(() => null);
-  const started = ps?.stdout.trim() ?? '';
-  return started === '' ? null : started;
 }

@@ -9,6 +9,7 @@ import type { labStatusSchema } from '../../contract/lab.ts';
 import type { Operation } from '../../contract/model.ts';
 import type { Agents } from '../agents/agents.ts';
 import type { EngineResources } from '../computer/resources.ts';
+import { hostObstacle } from '../computer/system.ts';
 import { FailureError, failureOf } from '../failures/failure.ts';
 import type { Hosts } from '../hosts/hosts.ts';
 import { type LabStatus, labDown, labStatus, labUp } from '../lab/lab.ts';
@@ -44,6 +45,7 @@ export class LabFleet {
   }
 
   async status(): Promise<z.infer<typeof labStatusSchema>> {
+    if (hostObstacle !== null) return { running: false, hosts: [], residue: [], obstacle: hostObstacle };
     const { root, store } = this.#options;
     const { running, state } = await labStatus(root);
     const residue = running ? [] : await labResidue(root, { hosts: state?.hosts ?? [], ports: placesOf(store) });
@@ -60,8 +62,9 @@ export class LabFleet {
     };
   }
 
-  /** Throws FailureError `busy` while an operation runs on the lab or one of its clusters. */
-  #refuseWhileBusy(): void {
+  /** Throws FailureError `noLab` on other systems than Linux, and `busy` while an operation runs on the lab or its clusters. */
+  #refuseUnlessReady(): void {
+    if (hostObstacle !== null) throw new FailureError({ kind: 'noLab', ...hostObstacle });
     const { operations, store } = this.#options;
     const ofLab = new Set(store.listClusters().flatMap((one) => (one.origin === 'lab' ? one.clusterId : [])));
     const running = operations
@@ -76,7 +79,7 @@ export class LabFleet {
   }
 
   up(hosts: number): Operation {
-    this.#refuseWhileBusy();
+    this.#refuseUnlessReady();
     const title = `Start ${hosts} hosts on this computer`;
     return this.#options.operations.begin({ kind: 'labUp', title }, async (run) => {
       const added = await this.#bringUp(hosts, run);
@@ -86,7 +89,7 @@ export class LabFleet {
 
   /** Starts hosts and creates a cluster on them. If the lab already has a cluster, provisions that one again. */
   tryIt(nodes: number): Operation {
-    this.#refuseWhileBusy();
+    this.#refuseUnlessReady();
     const title = `Try it on this computer with ${nodes} ${nodes === 1 ? 'node' : 'nodes'}`;
     return this.#options.operations.begin({ kind: 'labUp', title }, async (run) => {
       const hosts = await this.#bringUp(nodes, run);
@@ -162,7 +165,7 @@ export class LabFleet {
   }
 
   down(): Operation {
-    this.#refuseWhileBusy();
+    this.#refuseUnlessReady();
     const title = 'Remove the hosts on this computer';
     return this.#options.operations.begin({ kind: 'labDown', title }, (run) => this.#takeDown(run));
   }

@@ -1,7 +1,6 @@
 /** Connects to hosts that are not reached directly: through a jump host (ProxyJump) or a command (ProxyCommand). */
-import { spawn } from 'node:child_process';
 import { Duplex } from 'node:stream';
-import { callerEnvironment } from '../computer/caller.ts';
+import { startInShell } from '../computer/programs.ts';
 import { atTheHop } from './basics/hop-failure.ts';
 import type { OpenWay } from './basics/link.ts';
 import { SshError } from './basics/ssh-error.ts';
@@ -34,9 +33,7 @@ const MAX_STDERR_CHARACTERS = 1000;
 
 /** Like ssh, runs the command in the user's shell. Its input and output are the connection. */
 function commandStream(target: SshTarget, command: string): Duplex {
-  const env = callerEnvironment();
-  const shell = env['SHELL'] ?? '/bin/sh';
-  const child = spawn(shell, ['-c', `exec ${command}`], { stdio: 'pipe', env });
+  const child = startInShell(command, { replacesShell: true });
   const stream = new Duplex({
     read: () => child.stdout.resume(),
     // If the command does not accept more data, its exit explains why.

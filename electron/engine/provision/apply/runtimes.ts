@@ -1,115 +1,115 @@
 /**
- * Finds the Node runtime for a host's architecture. Hosts may have no internet access, so all files come from this
- * computer. The runtime is part of this installation, was downloaded before, or is downloaded now with npm. Version
- * and digest must be the ones of this build.
+ * Finds the Node runtime for a host's architecture. Hosts may have no internet access, so it comes from this computer:
+ * it is part of this installation, was downloaded before, or is downloaded now. It must have the pinned digest.
  */
-import { listed } from '../../../../cluster-node/contract/wording.ts';
-import { execFile } from 'node:child_process';
-import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { mkdir, mkdtemp, readFile, rename, rm } from 'node:fs/promises';
-import { join } from 'node:path';
-import { promisify } from 'node:util';
+import { mkdir, mkdtemp, rename, rm, stat } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { listed } from '../../../../cluster-node/contract/wording.ts';
+import type { RuntimePackage } from '../../computer/host-runtime.ts';
 import type { EngineResources } from '../../computer/resources.ts';
 import { FailureError } from '../../failures/failure.ts';
+import { sha256OfFile } from '../../ssh/upload.ts';
 import { runtimeArchitectures } from '../plan/platform.ts';
 
-const run = promisify(execFile);
-const FETCH_TIMEOUT_MS = 180_000;
+type Resources = Pick<EngineResources, 'runtimes' | 'runtimePackages' | 'runtimeCacheDir'>;
+
+export interface FileFacts {
+  readonly digest: string;
+  readonly bytes: number;
+}
 
 export class Runtimes {
-  readonly #resources: Pick<EngineResources, 'runtimes' | 'runtimePackages' | 'runtimeCacheDir'>;
-  readonly #fetching = new Map<string, Promise<string>>();
+  readonly #resources: Resources;
+  readonly #fetching = new Map<string, Promise<void>>();
+  readonly #facts = new Map<string, { stamp: string; digest: Promise<string> }>();
 
-  constructor(resources: Pick<EngineResources, 'runtimes' | 'runtimePackages' | 'runtimeCacheDir'>) {
+  constructor(resources: Resources) {
     this.#resources = resources;
   }
 
-  /** `machine`: output of `uname -m`. Throws FailureError `wrongArchitecture`, `noRuntime`. */
+  /** What a host must have. Needs no download. `machine`: output of `uname -m`. Throws FailureError `wrongArchitecture`. */
+  async describe(machine: string, host: string): Promise<FileFacts> {
+    const { pinned, installed } = this.#sourcesOf(machine, host);
+    return pinned ? { digest: pinned.sha256, bytes: pinned.bytes } : this.factsOf(installed ?? '');
+  }
+
+  /** A file that has the digest now. Throws FailureError `wrongArchitecture`, `noRuntime`. */
   async pathFor(machine: string, host: string): Promise<string> {
-    const architecture = runtimeArchitectures[machine];
-    const { runtimes, runtimePackages } = this.#resources;
-    const known = [...new Set([...Object.keys(runtimes), ...Object.keys(runtimePackages)])];
-    if (architecture === undefined || !known.includes(architecture))
-      throw new FailureError({
-        kind: 'wrongArchitecture',
-        host,
-        message: `${host} is ${machine}, and there is a runtime for ${listed(known)} only.`,
-        nextStep: 'Use a host of another architecture.',
-      });
-    const atHand = runtimes[architecture] ?? null;
-    if (atHand !== null) return atHand;
-    const cached = join(this.#folderOf(architecture), 'bin/node');
-    if (existsSync(cached)) return cached;
-    const fetching = this.#fetching.get(architecture) ?? this.#fetch(architecture);
-    this.#fetching.set(architecture, fetching);
+    const { pinned, installed } = this.#sourcesOf(machine, host);
+    if (pinned === undefined) return installed ?? '';
+    const cached = join(this.#resources.runtimeCacheDir, `${pinned.name}-${pinned.version}`, 'bin/node');
+    const changed: string[] = [];
+    for (const path of [installed, cached]) {
+      if (path === undefined || !existsSync(path)) continue;
+      if ((await this.factsOf(path)).digest === pinned.sha256) return path;
+      changed.push(path);
+    }
+    const { downloadUrl, unpackRuntime } = await import('./runtime-download.ts');
+    const url = downloadUrl(pinned);
+    const brought = join(this.#resources.runtimeCacheDir, `${pinned.name}-${pinned.version}.tgz`);
+    const from = existsSync(brought) ? brought : url;
+    const fetching = this.#fetching.get(cached) ?? install(pinned, cached, (to) => unpackRuntime(from, pinned, to));
+    this.#fetching.set(cached, fetching);
     try {
-      return await fetching;
+      await fetching;
+      return cached;
     } catch (cause) {
-      throw this.#notAtHand({ architecture, machine, host, cause });
+      // Without a login that the registry's address may hold.
+      const address = `${url.origin}${url.pathname}`;
+      const why = `${from === url ? 'The download failed' : `${brought} cannot be used`}: ${(cause as Error).message}.`;
+      const damage = changed.length === 0 ? '' : ` ${listed(changed)} has another digest, and is not used.`;
+      throw new FailureError(
+        {
+          kind: 'noRuntime',
+          host,
+          message: `${host} is ${machine}, and the Node runtime for it is not available.${damage} ${why}`,
+          nextStep: `Download ${address} on a computer with network access, save it here as ${brought}, then run this again.`,
+        },
+        { cause },
+      );
     } finally {
-      this.#fetching.delete(architecture);
+      this.#fetching.delete(cached);
     }
   }
 
-  #folderOf(architecture: string): string {
-    const { name, version } = this.#packageOf(architecture);
-    return join(this.#resources.runtimeCacheDir, `${name}-${version}`);
+  /** A file is read again only if it has changed. */
+  async factsOf(path: string): Promise<FileFacts> {
+    const { size, ctimeMs, mtimeMs } = await stat(path);
+    const stamp = `${size} ${ctimeMs} ${mtimeMs}`;
+    const known = this.#facts.get(path);
+    const digest = known?.stamp === stamp ? known.digest : sha256OfFile(path);
+    this.#facts.set(path, { stamp, digest });
+    return { digest: await digest, bytes: size };
   }
 
-  #packageOf(architecture: string): { name: string; version: string; integrity: string } {
-    const found = this.#resources.runtimePackages[architecture];
-    if (found === undefined) throw new Error(`no package holds a runtime for ${architecture}`);
-    return found;
-  }
-
-  async #fetch(architecture: string): Promise<string> {
-    const { name, version, integrity } = this.#packageOf(architecture);
-    const folder = this.#folderOf(architecture);
-    await mkdir(this.#resources.runtimeCacheDir, { recursive: true });
-    const aside = await mkdtemp(join(this.#resources.runtimeCacheDir, '.fetching-'));
-    try {
-      // Also accepts a file that a person has copied here, if its digest is right.
-      const brought = join(this.#resources.runtimeCacheDir, `${name}-${version}.tgz`);
-      if (!existsSync(brought))
-        await run('npm', ['pack', `${name}@${version}`, '--pack-destination', aside, '--ignore-scripts'], {
-          timeout: FETCH_TIMEOUT_MS,
-          cwd: aside,
-        });
-      const archive = existsSync(brought) ? brought : join(aside, `${name}-${version}.tgz`);
-      const digest = `sha512-${createHash('sha512')
-        .update(await readFile(archive))
-        .digest('base64')}`;
-      if (digest !== integrity) throw new Error(`${archive} has the digest ${digest}, not ${integrity}`);
-      await run('tar', ['-xzf', archive, '-C', aside, '--strip-components=1', 'package/bin/node']);
-      await rm(join(aside, `${name}-${version}.tgz`), { force: true });
-      await rename(aside, folder);
-      return join(folder, 'bin/node');
-    } finally {
-      await rm(aside, { recursive: true, force: true });
-    }
-  }
-
-  #notAtHand(at: { architecture: string; machine: string; host: string; cause: unknown }): FailureError {
-    const { name, version } = this.#packageOf(at.architecture);
-    const why = whyNot(at.cause);
-    return new FailureError(
-      {
-        kind: 'noRuntime',
-        host: at.host,
-        command: `npm pack ${name}@${version}`,
-        message: `${at.host} is ${at.machine}, and the Node runtime for it is not available: ${why}.`,
-        nextStep: `Run \`npm pack ${name}@${version}\` on a computer with network access, put the file into ${this.#resources.runtimeCacheDir}, then run this again.`,
-      },
-      { cause: at.cause },
-    );
+  /** At least one of the two is there. */
+  #sourcesOf(machine: string, host: string): { pinned: RuntimePackage | undefined; installed: string | undefined } {
+    const architecture = runtimeArchitectures[machine] ?? '';
+    const { runtimes, runtimePackages } = this.#resources;
+    const known = Object.keys({ ...runtimes, ...runtimePackages });
+    if (known.includes(architecture))
+      return { pinned: runtimePackages[architecture], installed: runtimes[architecture] };
+    throw new FailureError({
+      kind: 'wrongArchitecture',
+      host,
+      message: `${host} is ${machine}, and there is a runtime for ${listed(known)} only.`,
+      nextStep: 'Use a host of another architecture.',
+    });
   }
 }
 
-/** npm's first error message, if there is one. */
-function whyNot(cause: unknown): string {
-  const said = (cause as { stderr?: unknown }).stderr;
-  const line =
-    typeof said === 'string' ? said.split('\n').find((one) => /^npm (error|ERR!) [^c]/.test(one)) : undefined;
-  return line?.replace(/^npm (error|ERR!) /, '') ?? (cause instanceof Error ? cause.message : String(cause));
+/** The file gets its name only when it is whole and has the digest. */
+async function install(pinned: RuntimePackage, path: string, write: (to: string) => Promise<void>): Promise<void> {
+  await mkdir(dirname(path), { recursive: true });
+  const aside = await mkdtemp(join(dirname(path), '.fetching-'));
+  try {
+    const file = join(aside, 'node');
+    await write(file);
+    const digest = await sha256OfFile(file);
+    if (digest !== pinned.sha256) throw new Error(`its runtime has the digest ${digest}, not ${pinned.sha256}`);
+    await rename(file, path);
+  } finally {
+    await rm(aside, { recursive: true, force: true });
+  }
 }

@@ -9,7 +9,7 @@ import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import type { BackupContent, RestoreRequest } from '../../../contract/backup.ts';
 import { readBackup } from '../../backup/backup-file.ts';
-import { syncFolder } from '../../certificates/key-files.ts';
+import { syncFolder } from '../../computer/private-files.ts';
 import { FailureError } from '../../failures/failure.ts';
 import { generationOf, type StoredCluster, seedSchema } from '../../store/records.ts';
 import type { FleetStore } from '../../store/store.ts';

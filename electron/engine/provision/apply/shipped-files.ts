@@ -2,16 +2,16 @@
  * The two large files for each host: the Node runtime for its architecture, and the release. Their digests are
  * computed once.
  */
-import { open, stat } from 'node:fs/promises';
+import { open } from 'node:fs/promises';
 import { deflateSync } from 'node:zlib';
 import type { EngineResources } from '../../computer/resources.ts';
 import { ConcurrencyLimit } from '../../ssh/basics/concurrency-limit.ts';
 import type { Executor } from '../../ssh/elevation.ts';
-import { sha256OfFile, type UploadResult, upload } from '../../ssh/upload.ts';
+import { type UploadResult, upload } from '../../ssh/upload.ts';
 import type { ShippedResource } from '../plan/resources.ts';
-import type { Runtimes } from './runtimes.ts';
+import type { FileFacts, Runtimes } from './runtimes.ts';
 
-export type ShippedFacts = Readonly<Record<'runtime' | 'release', { readonly digest: string; readonly bytes: number }>>;
+export type ShippedFacts = Readonly<Record<'runtime' | 'release', FileFacts>>;
 
 export interface ShipOptions {
   /** Path of the snapshot for a restored cluster. null: none. */
@@ -29,25 +29,24 @@ export class Shipping {
   readonly #runtimes: Runtimes;
   /** Keyed by host and path. */
   readonly #turns = new Map<string, ConcurrencyLimit>();
-  readonly #digests = new Map<string, { key: string; digest: Promise<string> }>();
 
   constructor(parts: { resources: EngineResources; runtimes: Runtimes }) {
     this.#resources = parts.resources;
     this.#runtimes = parts.runtimes;
   }
 
-  /** The files for a host with this architecture. Throws FailureError `noRuntime`. */
+  /** The files for a host with this architecture. Throws FailureError `wrongArchitecture`. */
   async describe(architecture: string, host: string): Promise<ShippedFacts> {
     const [runtime, release] = await Promise.all([
-      this.#runtimes.pathFor(architecture, host).then((path) => this.#describe(path)),
-      this.#describe(this.#resources.nodeBundlePath),
+      this.#runtimes.describe(architecture, host),
+      this.#runtimes.factsOf(this.#resources.nodeBundlePath),
     ]);
     return { runtime, release };
   }
 
   /**
    * Uploads a file. Does nothing if the host has it already. If several clusters are created on a host at the same
-   * time, the second one waits and then finds the files. Throws SshError.
+   * time, the second one waits and then finds the files. Throws SshError, and FailureError `noRuntime`.
    */
   async ship(executor: Executor, file: ShippedResource, options: ShipOptions): Promise<UploadResult> {
     const place = `${executor.label} ${file.path}`;
@@ -77,17 +76,6 @@ export class Shipping {
     if (source === 'runtime') return this.#runtimes.pathFor(options.architecture, host);
     if (options.seedPath === null) throw new Error('there is no seed to ship');
     return options.seedPath;
-  }
-
-  async #describe(path: string): Promise<{ digest: string; bytes: number }> {
-    const { size, mtimeMs } = await stat(path);
-    // Depends on path, size and time, so that the digest of a new build is computed again.
-    const key = `${size} ${mtimeMs}`;
-    const known = this.#digests.get(path);
-    if (known?.key === key) return { digest: await known.digest, bytes: size };
-    const digest = sha256OfFile(path);
-    this.#digests.set(path, { key, digest });
-    return { digest: await digest, bytes: size };
   }
 }
 

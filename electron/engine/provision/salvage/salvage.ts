@@ -12,7 +12,7 @@ import {
   salvagedSchema,
 } from '../../../../cluster-node/contract/salvage.ts';
 import { readBackup } from '../../backup/backup-file.ts';
-import { syncFolder } from '../../certificates/key-files.ts';
+import { syncFolder } from '../../computer/private-files.ts';
 import { FailureError, isAbort } from '../../failures/failure.ts';
 import type { StepReport } from '../../operations/operations.ts';
 import { transferReport } from '../../operations/transfer.ts';

@@ -2,6 +2,8 @@
  * Reads ssh_config files into one list of lines, with included files in their place. A snapshot finds the lines that
  * can concern a host without visiting the blocks of other hosts, so that listing all hosts takes linear time.
  */
+import { isAbsolute } from 'node:path';
+import { systemSshDir } from '../../computer/folders.ts';
 import { ConfigError } from './config-error.ts';
 import { expandPath, type TokenValues } from './tokens.ts';
 import { argumentsOf, type ConfigLine, configLines } from './words.ts';
@@ -94,7 +96,7 @@ async function readLines(source: Source, world: ConfigWorld, into: FileLine[]): 
 /** Adds the lines of the files that an Include line names. Throws ConfigError. */
 export async function readIncluded(line: FileLine, tokens: TokenValues, world: ConfigWorld, into: FileLine[]) {
   const { kind, depth, under } = line;
-  const folder = kind === 'user' ? `${world.home}/.ssh` : '/etc/ssh';
+  const folder = kind === 'user' ? `${world.home}/.ssh` : systemSshDir();
   for (const pattern of wordsOf(line)) {
     let path: string;
     try {
@@ -104,7 +106,7 @@ export async function readIncluded(line: FileLine, tokens: TokenValues, world: C
       if (pattern.includes('${')) continue;
       throw ConfigError.at(line, error);
     }
-    for (const found of await world.glob(path.startsWith('/') ? path : `${folder}/${path}`)) {
+    for (const found of await world.glob(isAbsolute(path) ? path : `${folder}/${path}`)) {
       if (depth === MAX_INCLUDE_DEPTH) throw new ConfigError(`too many nested Includes, more than ${depth}`, line);
       await readLines({ path: found, kind, depth: depth + 1, under }, world, into);
     }

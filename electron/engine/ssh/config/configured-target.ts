@@ -1,4 +1,5 @@
 /** Determines from the SSH configuration how Synod logs in to a host and its jump hosts. */
+import { usualSshAgent } from '../../computer/programs.ts';
 import { SshError } from '../basics/ssh-error.ts';
 import {
   type AuthChoice,
@@ -120,7 +121,7 @@ function authOf(choice: AuthChoice, settings: SshSettings, { secrets, world }: P
   const key = (path: string): SshAuth => ({ kind: 'key', path, passphrase: secrets.passphrase(path) });
   const password: SshAuth = { kind: 'password', password: secrets.password(login) };
   const questions: SshAuth = { kind: 'interactive', answer: secrets.answer(login) };
-  const socket = settings.identityAgent ?? world.environment['SSH_AUTH_SOCK'] ?? 'none';
+  const socket = settings.identityAgent ?? usualSshAgent(world.environment) ?? 'none';
   switch (choice.kind) {
     case 'key':
       return [key(choice.path)];

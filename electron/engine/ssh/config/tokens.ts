@@ -79,9 +79,11 @@ function expandVariables(value: string, person: Person): string {
   });
 }
 
-/** Expands `~` and `~name`. For an unknown user, leaves the text unchanged. */
+/** Expands `~` and `~name`, also before a backslash. For an unknown user, leaves the text unchanged. */
 export function expandTilde(value: string, person: Pick<Person, 'home' | 'homeOf'>): string {
-  return value.replace(/^~([^/]*)/, (all, name: string) => (name === '' ? person.home : (person.homeOf(name) ?? all)));
+  return value.replace(/^~([^/\\]*)/, (all, name: string) =>
+    name === '' ? person.home : (person.homeOf(name) ?? all),
+  );
 }
 
 function replaceTokens(value: string, meanings: Readonly<Record<string, string>>): string {

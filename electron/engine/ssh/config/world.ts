@@ -1,14 +1,16 @@
 /** The environment for evaluating ssh_config: this computer, its user and files. Tests use a different one. */
-import { execFile, spawn } from 'node:child_process';
+import { execFile } from 'node:child_process';
 import { lookup } from 'node:dns/promises';
 import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
 import { lstat, readdir, readFile } from 'node:fs/promises';
 import { homedir, hostname, networkInterfaces } from 'node:os';
-import { isAbsolute, join } from 'node:path';
+import { join, parse, sep } from 'node:path';
 import { decodeText } from '../../../contract/text-file.ts';
+import { systemSshDir } from '../../computer/folders.ts';
 import { callerEnvironment } from '../../computer/caller.ts';
 import { ownUser } from '../../computer/own-user.ts';
+import { startInShell } from '../../computer/programs.ts';
 
 export interface ConfigWorld {
   /** Configuration files in the order in which they are read. The first value counts. */
@@ -41,7 +43,7 @@ export function realWorld(overrides: Partial<ConfigWorld> = {}): ConfigWorld {
   return {
     files: [
       { path: join(home, '.ssh/config'), kind: 'user' },
-      { path: '/etc/ssh/ssh_config', kind: 'system' },
+      { path: join(systemSshDir(), 'ssh_config'), kind: 'system' },
     ],
     home,
     homeOf: (user) => (user === username ? home : homeInPasswd(user)),
@@ -84,14 +86,17 @@ export async function readIfPresent(path: string): Promise<string | null> {
 }
 
 async function succeeds(command: string): Promise<boolean> {
-  const env = callerEnvironment();
-  const shell = env['SHELL'] ?? '/bin/sh';
-  const child = spawn(shell, ['-c', command], { stdio: 'ignore', env, timeout: 10_000 });
+  const child = startInShell(command, { timeoutMs: 10_000 });
+  child.stdin.end();
+  for (const output of [child.stdout, child.stderr]) output.resume();
   try {
     const [code] = (await once(child, 'exit')) as [number | null];
     return code === 0;
   } catch {
     return false;
+  } finally {
+    // A program that the command left running would keep these open, and this process with them.
+    for (const output of [child.stdout, child.stderr]) output.destroy();
   }
 }
 
@@ -108,8 +113,10 @@ function sshVersion(): Promise<string> {
  * pattern starts with a dot.
  */
 async function expandGlob(pattern: string): Promise<string[]> {
-  let found = [isAbsolute(pattern) ? '/' : '.'];
-  for (const part of pattern.split('/').filter((name) => name !== '')) {
+  const { root } = parse(pattern);
+  const parts = pattern.slice(root.length).replaceAll(sep, '/').split('/');
+  let found = [root || '.'];
+  for (const part of parts.filter((name) => name !== '')) {
     const pattern = patternOf(part);
     const fits = (name: string) => pattern?.test(name) && (part.startsWith('.') || !name.startsWith('.'));
     // A plain name needs no listing, which would be repeated for each of many Include lines.

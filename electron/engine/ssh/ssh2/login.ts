@@ -1,7 +1,7 @@
 /** Tries the target's login methods one after the other. Asks for a secret only when it is needed. */
 import { readFile } from 'node:fs/promises';
 import type { AnyAuthMethod, AuthenticationType } from 'ssh2';
-import { callerEnvironment } from '../../computer/caller.ts';
+import { usualSshAgent } from '../../computer/programs.ts';
 import type { Questions, SecretCallback, SshAuth, SshTarget } from '../basics/target.ts';
 import { ChosenKeysAgent, chooseKeys, publicKeyOf } from '../keys/agent-keys.ts';
 import { type OpenedKey, openKey } from '../keys/private-key.ts';
@@ -119,7 +119,7 @@ export class Login {
   }
 
   async #agentMethod(auth: Way<'agent'>): Promise<AnyAuthMethod | null> {
-    const socket = auth.socket ?? callerEnvironment()['SSH_AUTH_SOCK'] ?? '';
+    const socket = auth.socket ?? usualSshAgent() ?? '';
     if (socket === '') return this.#skip('SSH agent: none is running (SSH_AUTH_SOCK is not set)');
     const named = await Promise.all((auth.first ?? []).map(publicKeyOf));
     const first = named.filter((key) => key !== null);

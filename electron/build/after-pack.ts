@@ -1,0 +1,65 @@
+/**
+ * electron-builder's hook, before signing: puts the Node runtimes into the application. A package without them could
+ * provision no host without a network, so the build fails instead.
+ */
+import { chmodSync, copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
+import { open } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { type AfterPackContext, Arch } from 'electron-builder';
+import { runtimeResources } from '../cli/resources.ts';
+import { hostRuntimes } from '../engine/computer/host-runtime.ts';
+import { nodeTarget } from '../engine/computer/system.ts';
+import { failureOf } from '../engine/failures/failure.ts';
+import { Runtimes } from '../engine/provision/apply/runtimes.ts';
+
+export default async function afterPack(context: AfterPackContext): Promise<void> {
+  const { appOutDir, electronPlatformName: platform, packager } = context;
+  const architecture = Arch[context.arch];
+  if (platform === 'linux') await refuseOtherElectron(join(appOutDir, 'synod'), architecture);
+  await addRuntimes(join(packager.getResourcesDir(appOutDir), 'synod'), { platform, architecture });
+}
+
+/** `distDir`: the folder in the application that has the command line. */
+export async function addRuntimes(distDir: string, target: { platform: string; architecture: string }): Promise<void> {
+  const { platform, architecture } = target;
+  const runtimes = new Runtimes(runtimeResources(join(import.meta.dirname, '../../dist')));
+  const ownNode = join(distDir, 'runtime/bin', platform === 'win32' ? 'node.exe' : 'node');
+  const isHostsRuntime = platform === 'linux' && architecture in hostRuntimes;
+  if (!isHostsRuntime) copyProgram(nodeOfThisBuild(`${platform}-${architecture}`), ownNode);
+  for (const [machine, { name }] of Object.entries(hostRuntimes)) {
+    const source = await runtimes.pathFor(machine === 'x64' ? 'amd64' : machine, 'A host').catch((error: unknown) => {
+      const { message, nextStep } = failureOf(error);
+      throw new Error(`${message} ${nextStep}`);
+    });
+    copyProgram(
+      source,
+      isHostsRuntime && machine === architecture ? ownNode : join(distDir, 'hosts', name, 'bin/node'),
+    );
+  }
+  writeFileSync(join(distDir, 'package.json'), '{ "type": "module" }\n');
+}
+
+function copyProgram(from: string, to: string): void {
+  mkdirSync(dirname(to), { recursive: true });
+  copyFileSync(from, to);
+  chmodSync(to, 0o755);
+}
+
+/** For macOS and Windows the command line gets the Node that runs the build, which must therefore run there too. */
+function nodeOfThisBuild(target: string): string {
+  if (target !== nodeTarget)
+    throw new Error(`Build the package for ${target} on such a computer, not on ${nodeTarget}.`);
+  const shared = Object.entries(process.config.variables).filter(
+    ([name, is]) => /^node_shared/.test(name) && is === true,
+  );
+  if (shared.length === 0) return process.execPath;
+  throw new Error(`${process.execPath} needs libraries of this computer. Build with a Node from the Node.js project.`);
+}
+
+/** electron-builder takes an Electron that it is given without looking at it. elf(5): `e_machine`. */
+async function refuseOtherElectron(program: string, architecture: string): Promise<void> {
+  const file = await open(program);
+  const { buffer } = await file.read(Buffer.alloc(2), 0, 2, 18).finally(() => file.close());
+  const found = { 62: 'x64', 183: 'arm64' }[buffer.readUInt16LE()] ?? 'another architecture';
+  if (found !== architecture) throw new Error(`The package is for ${architecture}, but this Electron is for ${found}.`);
+}

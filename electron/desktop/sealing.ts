@@ -1,0 +1,36 @@
+/** Encrypts with the operating system's keyring, by Electron's newer calls where it has them. Both read the same data. */
+import type { SafeStorage } from 'electron';
+
+export interface Sealing {
+  seal(text: string): Promise<Buffer>;
+  /** Rejects if the keyring no longer has the key. */
+  open(sealed: Buffer): Promise<string>;
+}
+
+type Older = 'isEncryptionAvailable' | 'encryptString' | 'decryptString';
+type Newer = 'isAsyncEncryptionAvailable' | 'encryptStringAsync' | 'decryptStringAsync';
+export type Keyring = Pick<SafeStorage, Older> | Pick<SafeStorage, Newer>;
+
+/** Without a keyring, Chromium on Linux uses a key that everybody knows, and marks the data with this. */
+const FIXED_KEY_MARK = 'v10';
+
+/** null: the system offers no encryption that protects anything. */
+export async function sealingOf(keyring: Keyring, { usesSecretService }: { usesSecretService: boolean }) {
+  const sealing = 'encryptStringAsync' in keyring ? await newer(keyring) : older(keyring);
+  if (sealing === null || !usesSecretService) return sealing;
+  const sample = await sealing.seal('sample').catch(() => null);
+  return sample === null || sample.toString('latin1').startsWith(FIXED_KEY_MARK) ? null : sealing;
+}
+
+async function newer(keyring: Pick<SafeStorage, Newer>): Promise<Sealing | null> {
+  if (!(await keyring.isAsyncEncryptionAvailable())) return null;
+  return {
+    seal: (text) => keyring.encryptStringAsync(text),
+    open: async (sealed) => (await keyring.decryptStringAsync(sealed)).result,
+  };
+}
+
+function older(keyring: Pick<SafeStorage, Older>): Sealing | null {
+  if (!keyring.isEncryptionAvailable()) return null;
+  return { seal: async (text) => keyring.encryptString(text), open: async (sealed) => keyring.decryptString(sealed) };
+}

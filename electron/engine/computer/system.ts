@@ -1,0 +1,32 @@
+/** The operating system of this computer. Only this folder may ask Node for it; the linter sees to that. */
+
+export type System = 'linux' | 'mac' | 'windows';
+
+/** Other systems of the Unix family are treated like Linux. */
+export const system: System =
+  process.platform === 'win32' ? 'windows' : process.platform === 'darwin' ? 'mac' : 'linux';
+
+/** System and architecture of the running Node, in its own names: `linux-x64`. */
+export const nodeTarget = `${process.platform}-${process.arch}`;
+
+/** Why this computer cannot run nodes itself, and what to do instead. null: it can. */
+export const hostObstacle: { readonly message: string; readonly nextStep: string } | null =
+  process.platform === 'linux'
+    ? null
+    : {
+        message: 'This computer cannot be a host, because nodes run only on Linux.',
+        nextStep:
+          system === 'windows'
+            ? 'Run Synod inside WSL 2 for a trial, or add Linux machines as hosts.'
+            : 'Run Synod on a Linux machine, which may be virtual, or add Linux machines as hosts.',
+      };
+
+export const desktop = {
+  /** A Mac's menu begins with the application's own, and closing the window does not quit. */
+  hasApplicationMenu: system === 'mac',
+  /** The keyring is a service that may be missing. Windows and macOS always have theirs. */
+  usesSecretService: system === 'linux',
+  /** The installer for Windows does not register the application's links. */
+  registersOwnLinks: system === 'windows',
+  hasDisplay: (): boolean => system !== 'linux' || Boolean(process.env['DISPLAY'] ?? process.env['WAYLAND_DISPLAY']),
+};
