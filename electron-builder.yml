@@ -26,6 +26,9 @@ extraResources:
     to: synod/simulator
   - from: dist/build.json
     to: synod/build.json
+  - from: electron
+    to: synod/electron
+    filter: [cli/*.js, build/installed.js, build/sources.js]
   - from: electron/desktop/resources
     to: synod/bin
     filter: [synod, synod.cmd]
@@ -46,6 +49,7 @@ electronFuses:
   onlyLoadAppFromAsar: true
 linux:
   category: Development
+  syncDesktopName: true
   synopsis: Console for Paxos clusters over SSH
   description: Provision, operate, break and explain real Paxos clusters from one window.
   # An example. Packagers give their own: -c.linux.maintainer=… -c.extraMetadata.homepage=…

@@ -16,7 +16,10 @@ export default async function afterPack(context: AfterPackContext): Promise<void
   const { appOutDir, electronPlatformName: platform, packager } = context;
   const architecture = Arch[context.arch];
   if (platform === 'linux') await refuseOtherElectron(join(appOutDir, 'synod'), architecture);
-  await addRuntimes(join(packager.getResourcesDir(appOutDir), 'synod'), { platform, architecture });
+  const distDir = join(packager.getResourcesDir(appOutDir), 'synod');
+  await addRuntimes(distDir, { platform, architecture });
+  // For the launcher of the command line.
+  writeFileSync(join(distDir, 'package.json'), JSON.stringify({ type: 'module', version: packager.appInfo.version }));
 }
 
 /** `distDir`: the folder in the application that has the command line. */
@@ -36,7 +39,6 @@ export async function addRuntimes(distDir: string, target: { platform: string; a
       isHostsRuntime && machine === architecture ? ownNode : join(distDir, 'hosts', name, 'bin/node'),
     );
   }
-  writeFileSync(join(distDir, 'package.json'), '{ "type": "module" }\n');
 }
 
 function copyProgram(from: string, to: string): void {

@@ -17,6 +17,8 @@ import { isFresh } from '../build/sources.js';
 import { LAUNCHER_VARIABLE, LINE_FD, TOLD } from './launcher-line.js';
 
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
+/** The desktop package has the built programs right in its folder. */
+const dist = existsSync(join(root, 'build.json')) ? root : join(root, 'dist');
 const ENDING = ['SIGINT', 'SIGTERM', 'SIGHUP'];
 /**
  * The engine creates many short-lived objects. At most 16 MB save a tenth of its memory without costing time, and at least as much
@@ -190,7 +192,7 @@ function handOver(script, options = {}, passCtrlC = (child) => child.kill('SIGIN
  * a terminal it gets its own process group, which a job runner's SIGKILL does not reach.
  */
 function handOverCommand(words) {
-  const script = [...SEMI_SPACES, join(root, 'dist/cli/synod.js'), ...words];
+  const script = [...SEMI_SPACES, join(dist, 'cli/synod.js'), ...words];
   if (process.platform === 'win32') return void handOver(script);
   const detached = !hasTerminal();
   const options = { stdio: [0, 1, 2, 'pipe'], detached, env: { [LAUNCHER_VARIABLE]: detached ? 'own' : 'shared' } };
@@ -224,12 +226,12 @@ if (args.length === 1 && (first === '--version' || first === '-V')) {
   process.stdout.write(`${JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')).version}\n`);
   process.exit(0);
 }
-if (first === 'complete-names') handOver([join(root, 'dist/cli/names.js'), ...rest]);
+if (first === 'complete-names') handOver([join(dist, 'cli/names.js'), ...rest]);
 else await start();
 
 async function start() {
   await prepare({ build: first !== '--run' });
-  const completion = join(root, `dist/cli/completion.${rest[0]}`);
+  const completion = join(dist, `cli/completion.${rest[0]}`);
   if (first === '--run') handOver(rest);
   else if (first === 'completion' && args.length === 2 && existsSync(completion))
     process.stdout.write(readFileSync(completion));

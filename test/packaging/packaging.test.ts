@@ -38,7 +38,9 @@ describe.skipIf(obstacle !== '')('the packaged application', () => {
       process.execPath,
       ['electron/build/package.ts', ...options, `-c.directories.output=${output}`, '--linux', ...targets],
       { cwd: root, env: { ...process.env, ELECTRON_BUILDER_COMPRESSION_LEVEL: '0' } },
-    );
+    ).catch((error: { stdout: string; stderr: string }) => {
+      throw new Error(`the packages were not built:\n${error.stdout}${error.stderr}`);
+    });
     desk = await Desk.open();
     installed = linkedInto(desk.home, join(output, 'linux-unpacked'), 'Synod app');
   }, 400_000);
