@@ -1,6 +1,6 @@
 /** Sorts the test files by what they need. A file's folder and text decide, so a new test needs no entry anywhere. */
 import { globSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, sep } from 'node:path';
 
 const root = join(import.meta.dirname, '..');
 
@@ -20,7 +20,11 @@ function groupOf(file: string): Group {
   return REPLACES_MODULES_OR_GLOBALS.test(text) ? 'unit-isolated' : 'unit';
 }
 
+/** These compute only. All others may need Linux: its shell, /proc, unix sockets, or nodes. */
+const PORTABLE = '{app,electron/contract,electron/engine/{status,checker,*/pure},cluster-node/{paxos,machine,basics}}';
+const folders = process.platform === 'linux' ? '{app,electron,cluster-node,test}' : PORTABLE;
+
 export const testFiles = Object.groupBy(
-  globSync('{app,electron,cluster-node,test}/**/*.test.{ts,tsx}', { cwd: root }),
+  globSync(`${folders}/**/*.test.{ts,tsx}`, { cwd: root }).map((file) => file.replaceAll(sep, '/')),
   groupOf,
 );

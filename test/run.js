@@ -7,7 +7,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { userInfo } from 'node:os';
-import { dirname, join } from 'node:path';
+import { delimiter, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { condaFolder, condaPackages, GO_CLIENT, goSettings } from './clients/programs.js';
 import { installEtcd } from './etcd/install-etcd.js';
@@ -70,7 +70,7 @@ const clientPackages = {
 
 async function run(command, args) {
   process.stdout.write(`\n> ${command} ${args.join(' ')}\n`);
-  const env = { ...process.env, PATH: `${binaries}:${process.env.PATH}` };
+  const env = { ...process.env, PATH: `${binaries}${delimiter}${process.env.PATH}` };
   const child = spawn(command, args, { cwd: root, stdio: ['ignore', 'inherit', 'inherit'], env });
   const [status] = await once(child, 'exit').catch(() => [1]);
   return status ?? 1;
@@ -162,6 +162,14 @@ async function prepare() {
   return status;
 }
 
+if (process.platform !== 'linux') {
+  process.stdout.write(
+    'Nodes run only on Linux. So `npm run check` and all tests are skipped, except those that only compute. Use WSL 2 or a Linux machine for them.\n',
+  );
+  await must(run(process.execPath, ['electron/cli/launch.js', '--prepare-only']));
+  const projects = ['--project', 'unit', '--project', 'unit-isolated'];
+  process.exit(await run(process.execPath, ['node_modules/vitest/vitest.mjs', 'run', ...projects, ...chosen]));
+}
 if (!hasLoginShell())
   process.stdout.write('Tests that log in over sshd are skipped: this account has no login shell.\n');
 // On a new machine the preparation mostly waits for downloads, so the checks and the unit tests run meanwhile.

@@ -1,8 +1,8 @@
-/** Connects to the unix socket of a running engine. */
+/** Connects to the socket of a running engine. */
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
-import { connect } from 'node:net';
+import type { Socket } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { createORPCClient } from '@orpc/client';
@@ -11,6 +11,7 @@ import type { ContractRouterClient } from '@orpc/contract';
 import { WebSocket } from 'ws';
 import type { Contract } from '../contract/contract.ts';
 import type { Caller } from '../engine/computer/caller.ts';
+import { connectPrivately } from '../engine/computer/private-socket.ts';
 import { FailureError } from '../engine/failures/failure.ts';
 import { ADDRESS_PATH, INTRODUCES, OPENED_BY } from './socket-protocol.ts';
 import { engineSocketPath } from './socket-server.ts';
@@ -30,10 +31,10 @@ const consoleCaller = (canAnswer: boolean): Caller => ({ isConsole: true, canAns
 
 /** Returns a new address of the console that uses this state folder, or null when there is none. */
 export async function addressOfRunning(stateDir: string): Promise<string | null> {
-  const socketPath = engineSocketPath(stateDir);
-  const asked = get({ socketPath, path: ADDRESS_PATH, timeout: CONSOLE_PATIENCE_MS, agent: false });
-  asked.on('timeout', () => asked.destroy());
   try {
+    const socket = await connectPrivately(engineSocketPath(stateDir), CONSOLE_PATIENCE_MS);
+    const asked = get({ createConnection: () => socket, path: ADDRESS_PATH, timeout: CONSOLE_PATIENCE_MS });
+    asked.on('timeout', () => asked.destroy());
     const [answer] = (await once(asked, 'response')) as [IncomingMessage];
     const body = await text(answer);
     return answer.statusCode === 200 ? body : null;
@@ -97,30 +98,32 @@ async function dial(stateDir: string, caller: Caller): Promise<{ socket: WebSock
   const path = engineSocketPath(stateDir);
   if (!existsSync(path)) return null;
   const timeout = caller.isConsole ? CONSOLE_PATIENCE_MS : COMMAND_PATIENCE_MS;
-  // The path is not put into the URL, which would change spaces and other characters in it.
+  try {
+    return await introduce(await connectPrivately(path, timeout), caller, timeout);
+  } catch (error) {
+    const failed = error as NodeJS.ErrnoException;
+    if (NOBODY_THERE.has(failed.code)) return null;
+    throw new FailureError(
+      {
+        kind: 'engineSilent',
+        message: `The engine that uses ${stateDir} does not answer: ${failed.message}.`,
+        nextStep: `Wait for it, or stop it; the clusters keep running. Its process id is in ${join(stateDir, 'engine.json')}.`,
+      },
+      { cause: failed },
+    );
+  }
+}
+
+async function introduce(connection: Socket, caller: Caller, handshakeTimeout: number) {
   const socket = new WebSocket('ws://localhost/rpc', {
-    createConnection: () => connect({ path, timeout }),
-    handshakeTimeout: timeout,
+    createConnection: () => connection,
+    handshakeTimeout,
     headers: { [INTRODUCES]: 'yes' },
   });
   const upgraded = Promise.withResolvers<IncomingMessage>();
   socket.once('upgrade', upgraded.resolve);
-  const failed = await new Promise<NodeJS.ErrnoException | null>((resolve) => {
-    socket.once('open', () => resolve(null));
-    socket.on('error', resolve);
-  });
-  if (failed === null) {
-    const openedBy = (await upgraded.promise).headers[OPENED_BY];
-    if (openedBy !== undefined) socket.send(JSON.stringify(caller));
-    return { socket, isOfCommand: openedBy === 'command' };
-  }
-  if (NOBODY_THERE.has(failed.code)) return null;
-  throw new FailureError(
-    {
-      kind: 'engineSilent',
-      message: `The engine that uses ${stateDir} does not answer: ${failed.message}.`,
-      nextStep: `Wait for it, or stop it; the clusters keep running. Its process id is in ${join(stateDir, 'engine.json')}.`,
-    },
-    { cause: failed },
-  );
+  await new Promise((resolve, reject) => socket.once('open', resolve).on('error', reject));
+  const openedBy = (await upgraded.promise).headers[OPENED_BY];
+  if (openedBy !== undefined) socket.send(JSON.stringify(caller));
+  return { socket, isOfCommand: openedBy === 'command' };
 }

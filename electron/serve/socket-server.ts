@@ -1,11 +1,10 @@
 /**
- * The engine's unix socket, through which other commands and consoles use it. Only the owner of the state folder (mode
- * 0700) can open it. Most commands get no guest, so the protocol is loaded when the first one connects.
+ * The engine's socket, through which other commands and consoles use it. Only the owner of the state folder can open
+ * it. Most commands get no guest, so the protocol is loaded when the first one connects.
  */
-import { once } from 'node:events';
-import { chmodSync, rmSync } from 'node:fs';
-import { createServer, type Socket } from 'node:net';
+import type { Socket } from 'node:net';
 import { join } from 'node:path';
+import { LONGEST_SOCKET_PATH, listenPrivately } from '../engine/computer/private-socket.ts';
 import type { Engine } from '../engine/engine.ts';
 import { FailureError } from '../engine/failures/failure.ts';
 import type { Reception, SocketOptions } from './socket-guests.ts';
@@ -28,10 +27,9 @@ export async function openEngineSocket(
 ): Promise<EngineSocket> {
   const path = engineSocketPath(stateDir);
   refuseLongPath(path);
-  rmSync(path, { force: true });
   const guests = new Map<Socket, Promise<unknown>>();
   let reception: Promise<Reception> | undefined;
-  const server = createServer({ pauseOnConnect: true, allowHalfOpen: true }, (socket) => {
+  const server = await listenPrivately(path, (socket) => {
     socket.on('error', () => socket.destroy());
     reception ??= import('./socket-guests.ts').then(({ receptionOf }) => receptionOf(engine, options));
     // A guest that cannot be served sees its connection end, and reports that.
@@ -41,8 +39,6 @@ export async function openEngineSocket(
       visit.then(() => guests.delete(socket)),
     );
   });
-  await once(server.listen(path), 'listening');
-  chmodSync(path, 0o600);
   const close = async (): Promise<void> => {
     for (const socket of guests.keys()) socket.destroy();
     await new Promise((resolve) => server.close(resolve));
@@ -57,12 +53,9 @@ export async function openEngineSocket(
   };
 }
 
-/** Longest path of a socket in bytes (unix(7), without the final zero). */
-const LONGEST_SOCKET_PATH = process.platform === 'darwin' ? 103 : 107;
-
 function refuseLongPath(path: string): void {
   const tooMany = Buffer.byteLength(path) - LONGEST_SOCKET_PATH;
-  if (tooMany <= 0 || process.platform === 'win32') return;
+  if (tooMany <= 0) return;
   throw new FailureError({
     kind: 'stateFolderUnusable',
     message: `The state folder's path is too long for a socket in it: ${path}`,

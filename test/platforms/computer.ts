@@ -34,7 +34,10 @@ export function mac(packageFile: string): Computer {
   const home = mkdtempSync(join(tmpdir(), 'a mac '));
   const launcher = installPackage(packageFile, home, ['--os=darwin', '--cpu=arm64']);
   const claim = join(home, 'claim.cjs');
-  writeFileSync(claim, "Object.defineProperties(process, { platform: { value: 'darwin' }, arch: { value: 'arm64' } });");
+  writeFileSync(
+    claim,
+    "Object.defineProperties(process, { platform: { value: 'darwin' }, arch: { value: 'arm64' } });",
+  );
   const { PATH, NODE_EXTRA_CA_CERTS, npm_config_registry } = process.env;
   const env = { PATH, NODE_EXTRA_CA_CERTS, npm_config_registry, HOME: home, NODE_OPTIONS: `--require "${claim}"` };
   return {

@@ -104,7 +104,10 @@ describe.for([
       const { url } = await until('the address', () => JSON.parse(served.stdout()), 120_000);
       const page = await browser.newPage();
       await page.goto(url);
-      await page.getByRole('link', { name: /orders/ }).first().waitFor();
+      await page
+        .getByRole('link', { name: /orders/ })
+        .first()
+        .waitFor();
       await synod('cluster destroy orders --confirm orders');
       await page.getByRole('region', { name: 'No cluster yet' }).waitFor();
     } finally {

@@ -16,7 +16,18 @@ const SETTINGS = ['PATH=/usr/bin:/bin', 'HOME=/root', 'WINEPREFIX=/wine', 'WINED
 /** Without these, Wine offers downloads and writes menu entries. */
 const WITHOUT = 'WINEDLLOVERRIDES=mscoree,mshtml,winemenubuilder.exe=';
 
-const inRoot = (...words: string[]) => ['--mount', 'sh', '-c', ENTER, ROOT, 'env', '-i', ...SETTINGS, WITHOUT, ...words];
+const inRoot = (...words: string[]) => [
+  '--mount',
+  'sh',
+  '-c',
+  ENTER,
+  ROOT,
+  'env',
+  '-i',
+  ...SETTINGS,
+  WITHOUT,
+  ...words,
+];
 const must = (program: string, words: string[]) => void execFileSync(program, words, { stdio: 'ignore' });
 
 function prepare(): void {

@@ -18,15 +18,7 @@ import * as z from 'zod';
 import { syncFolder } from '../computer/private-files.ts';
 import type { KeyPair } from './certificates.ts';
 import type { Issuer } from './issuer.ts';
-import {
-  AUTHORITY,
-  loadAuthorities,
-  movePairs,
-  pairNamesIn,
-  readText,
-  savePair,
-  writeDurably,
-} from './key-files.ts';
+import { AUTHORITY, loadAuthorities, movePairs, pairNamesIn, readText, savePair, writeDurably } from './key-files.ts';
 
 export const rotationPhaseSchema = z.enum(['trustBoth', 'handOut', 'renew', 'forgetOld', 'settle']);
 export type RotationPhase = z.infer<typeof rotationPhaseSchema>;

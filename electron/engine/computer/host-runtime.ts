@@ -10,7 +10,7 @@ export interface RuntimePackage {
 
 export const HOST_RUNTIME_VERSION = '24.21.0';
 
-/** By architecture, in Node's names. No other file is sent to a host. */
+/** The keys are architectures, in the names of Node. No other file is sent to a host. */
 export const hostRuntimes = {
   x64: {
     name: 'node-linux-x64',

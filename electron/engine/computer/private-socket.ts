@@ -78,7 +78,8 @@ function hear(socket: Socket, wanted: string, withinMs: number): Promise<'right'
     const wrong = () => end('wrong');
     const read = () => {
       const said = socket.read(PASSWORD_BYTES) as Buffer | null;
-      if (said !== null) end(said.length === PASSWORD_BYTES && timingSafeEqual(said, Buffer.from(wanted)) ? 'right' : 'wrong');
+      if (said !== null)
+        end(said.length === PASSWORD_BYTES && timingSafeEqual(said, Buffer.from(wanted)) ? 'right' : 'wrong');
     };
     const timer = setTimeout(() => end('late'), withinMs).unref();
     socket.on('readable', read).on('end', wrong).on('close', wrong);
