@@ -52,7 +52,7 @@ function nodeOfThisBuild(target: string): string {
   if (target !== nodeTarget)
     throw new Error(`Build the package for ${target} on such a computer, not on ${nodeTarget}.`);
   const shared = Object.entries(process.config.variables).filter(
-    ([name, is]) => /^node_shared/.test(name) && is === true,
+    ([name, is]) => name.startsWith('node_shared') && is === true,
   );
   if (shared.length === 0) return process.execPath;
   throw new Error(`${process.execPath} needs libraries of this computer. Build with a Node from the Node.js project.`);
