@@ -55,7 +55,7 @@ const clusterTrustSchema = z.object({
 export type ClusterTrust = z.infer<typeof clusterTrustSchema>;
 
 export const trustChangeSchema = z.discriminatedUnion('kind', [
-  /** Of a chain, only the lowest authority is trusted. */
+  /** Only the lowest authority of a chain is trusted. */
   z.object({ kind: z.literal('clientCaAdd'), files: certificateFilesSchema.min(1) }),
   /** The fingerprint may be cut short. */
   z.object({ kind: z.literal('clientCaRemove'), fingerprint: z.string().min(4).max(200) }),

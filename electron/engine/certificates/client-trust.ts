@@ -46,7 +46,7 @@ export async function planTrust(change: TrustChange, facts: TrustFacts): Promise
   }
 }
 
-/** Of each file, the authorities that have signed no other in it. Throws FailureError `badCa`. */
+/** The authorities in each file that have signed no other in it. Throws FailureError `badCa`. */
 export async function clientCasIn(files: readonly string[], nowUnixMs: number): Promise<string[]> {
   const lowest = new Set<string>();
   for (const file of files) {
@@ -120,7 +120,7 @@ function revokeCertificate(certificate: string, facts: TrustFacts): TrustPlan {
   const { serialNumber, issuer, subjectAltName } = new X509Certificate(certificate);
   const name = commonNameOf(certificate);
   const isOwn = facts.authorities.some((one) => isIssuedBy(certificate, one));
-  // Of the cluster's own certificates, only those of nodes have further names.
+  // The cluster's own authority gives further names only to nodes.
   if (isOwn && (subjectAltName !== undefined || name === CONSOLE_USER))
     throw badCa(`This is the certificate of a node, ${name}.`, 'To shut out its key, replace the authority.');
   const isKnown = isOwn || facts.before.clientCas.some((one) => isIssuedBy(certificate, one));

@@ -3,6 +3,7 @@
  * key too, so peers, consoles and the cluster's record stay under the cluster's own authority.
  */
 import { createPrivateKey, X509Certificate } from 'node:crypto';
+import { isIP } from 'node:net';
 import { duplexPair } from 'node:stream';
 import tls from 'node:tls';
 import * as z from 'zod';
@@ -121,7 +122,9 @@ export async function whyCannotSign(
   for (const host of hosts) if ((await whyClientsRefuse(issuer, [host])) !== null) refused.push(host);
   return failure(
     `${named} may not sign for ${listed(refused)}: ${refusal}.`,
-    'Use names and addresses within its name constraints, or import one that permits these.',
+    process.versions['electron'] !== undefined && refused.some((host) => isIP(host))
+      ? 'The desktop application cannot verify constraints on IP addresses. Use host names, or close it and use the command line.'
+      : 'Use names and addresses within its name constraints, or import one that permits these.',
   );
 }
 
@@ -134,7 +137,8 @@ function useIt(cluster: string | undefined) {
  * constraints, path lengths, purposes and weak keys. TLS knows only the real clock. null: it is accepted.
  */
 async function whyClientsRefuse(issuer: Issuer, hosts: readonly string[]): Promise<string | null> {
-  const leaf = { commonName: 'trial', hosts, uris: [], usages: ['server'] } as const;
+  // A common name that looks like a host's would be judged by the name constraints.
+  const leaf = { commonName: 'a trial', hosts, uris: [], usages: ['server'] } as const;
   const { certificate: cert, key } = await issueUnder(issuer, leaf, Date.now());
   const [near, far] = duplexPair();
   return new Promise<string | null>((resolve, reject) => {
