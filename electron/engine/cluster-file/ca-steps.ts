@@ -40,7 +40,7 @@ async function textAt(path: string | null): Promise<string> {
 
 /** For a new cluster there are none, but an intermediate that this console lacks is refused. */
 export async function caSteps(
-  { calls }: FileParts,
+  { calls, clusters }: FileParts,
   { file, cluster, clientCas }: { file: ClusterFile; cluster: StoredCluster | null; clientCas: readonly string[] },
 ): Promise<{ steps: Step[] } & Objections> {
   const wanted = (await calls.cas.list()).find(({ name }) => name === file.ca)?.signed ?? null;
@@ -73,6 +73,11 @@ export async function caSteps(
     const text = `"ca" cannot change this way: the clients of ${name} would have to trust another root. Bring it in together with a new authority, in stages.`;
     const way = advice(text, { kind: wanted === null ? 'useOwnCa' : 'replaceRoot', cluster: name, ca: file.ca });
     return { steps: [], ...objections([way], []) };
+  }
+  // A renewal would end the pause, and shut out the clients that have not moved yet.
+  if ((await clusters.keysOf(clusterId).rotation.current())?.authority) {
+    const text = `"ca" cannot change while the authority of ${name} is being replaced. Finish that first.`;
+    return { steps: [], ...objections([advice(text, { kind: 'finishAuthority', cluster: name })], []) };
   }
   const begin = async (why: string | null) => [
     (await calls.clusters.rotateCertificates({ clusterId, authority: false, hold: false, ca: file.ca, why }))
