@@ -10,6 +10,7 @@ import type { PlanRecord } from '../plan/plan-record.ts';
 import type { Claim } from '../record/claim.ts';
 import { checkHosts, hostsLeft, namesOf, notRestarted, reportHostsAway } from './hosts-away.ts';
 import * as phase from './phases.ts';
+import { noteServing } from './reseed.ts';
 import {
   announceOnHosts,
   newRollout,
@@ -59,6 +60,7 @@ const applyPhases = ({ agreed, follows, leftovers }: ProvisionRequest): RolloutP
   phase.verifyHosts,
   phase.awaitQuorum,
   { title: 'Remove abandoned nodes and old copies', applies: phase.shouldServe, run: leftovers.afterQuorum },
+  { ...noteServing, applies: ({ away }) => away.length > 0 },
   phase.testWrite,
   reportHostsAway(hostsLeft),
   phase.recordOtherMembers,

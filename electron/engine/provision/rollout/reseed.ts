@@ -65,7 +65,7 @@ export const beginGeneration = (next: Next): RolloutPhase => ({
   },
 });
 
-const noteServing: RolloutPhase = {
+export const noteServing: RolloutPhase = {
   title: 'Note that the generation serves',
   run: ({ parts, cluster, away }) => parts.seeds.planted(cluster.clusterId, { isEverywhere: away.length === 0 }),
 };

@@ -29,7 +29,9 @@ export async function hasStoppedWriting(port: NodePort, clusterId: string, signa
   const serving = await follow(port, wait, (now) => (isServing(now) ? now : null));
   if (serving !== null) return isAboveQuota(serving);
   const status = port.status(clusterId);
-  return status.configId > 0 && isServing(status) === false;
+  // After an interrupted restore or recovery, no node has run in the present generation.
+  const hasWorked = status.configId > 0 || (status.cluster.beginnings?.length ?? 0) > 0;
+  return hasWorked && isServing(status) === false;
 }
 
 /** Nodes that were stopped through this console and not started since. */
