@@ -10,7 +10,7 @@ const stopped: Change = { service: { state: 'stopped', pid: null }, sample: fals
 
 /** No node has reported, so nothing tells that the cluster ever worked, except these. */
 function afterBeginnings(beginnings: GenerationBeginning[]): Promise<boolean> {
-  const observed = observedExample({ size: 3, changes: { 1: stopped, 2: stopped, 3: stopped } });
+  const observed = observedExample({ voters: 3, change: { 1: stopped, 2: stopped, 3: stopped } });
   const status = clusterStatusOf({ ...observed, cluster: { ...observed.cluster, beginnings } });
   const port = { observations: { waitFor: async () => null }, status: () => status } as unknown as NodePort;
   return hasStoppedWriting(port, observed.cluster.clusterId, new AbortController().signal);
