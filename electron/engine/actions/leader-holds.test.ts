@@ -2,7 +2,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import type { Operation } from '../../contract/model.ts';
 import { clusterStatusOf } from '../status/cluster-status.ts';
 import { nodeIdOf, observedExample } from '../status/observed-example.ts';
-import { holdLeaders, type LeaderHoldsParts } from './leader-holds.ts';
+import { holdLeaders } from './leader-holds.ts';
 
 it('holds the nodes that prefer a site for as long as a drill runs, but not for a backup', async () => {
   vi.useFakeTimers();
@@ -12,7 +12,7 @@ it('holds the nodes that prefer a site for as long as a drill runs, but not for 
   const call = vi.fn(() => Promise.reject(new Error('the host is away')));
   const operation = (kind: Operation['kind']) => ({ kind, clusterId: 'c-00000001', endedAtUnixMs: null }) as Operation;
   let running = [operation('clusterBackup')];
-  let changed = (_: Operation): void => undefined;
+  let changed: (operation: Operation) => void = () => undefined;
   const stop = holdLeaders({
     operations: {
       running: () => running,
@@ -21,7 +21,7 @@ it('holds the nodes that prefer a site for as long as a drill runs, but not for 
         return () => undefined;
       },
     },
-    nodes: { status: () => status, agents: { call } as unknown as LeaderHoldsParts['nodes']['agents'] },
+    nodes: { status: () => status, agents: { call } },
   });
   await vi.advanceTimersByTimeAsync(4000);
   running = [operation('drillRun')];

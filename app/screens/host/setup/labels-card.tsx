@@ -16,7 +16,7 @@ export function LabelsCard({ host }: { host: HostView }) {
   const labels = readLabels(typed ?? present);
   const isChanged = typeof labels !== 'string' && showLabels({ labels }).join(' ') !== present;
   return (
-    <Card title="Place" testId="host-labels">
+    <Card title="Rack and site" testId="host-labels">
       <form
         className="grid gap-3"
         onSubmit={(event) => {

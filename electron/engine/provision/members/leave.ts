@@ -4,7 +4,6 @@ import { heirOf, runFailover } from '../../actions/hand-over.ts';
 import { FailureError, failureOf } from '../../failures/failure.ts';
 import { wayToForget } from '../../hosts/host-in-use.ts';
 import { advice, asNextStep, joined, nextStepOf } from '../../status/advice.ts';
-import type { ClusterStatus } from '../../status/cluster-status.ts';
 import { asSentence } from '../../status/wording.ts';
 import type { StoredMember } from '../../store/records.ts';
 import { HostApply, hostStepsOf, stepName } from '../apply/host-apply.ts';

@@ -53,8 +53,8 @@ export function previewOf(input: PreviewInput): MembersPreview {
 }
 
 function votersAfter({ change, status, member, begun, hosts, comingLabels }: PreviewInput): PlacedVoter[] {
-  const others = [change.kind === 'move' ? null : member, begun].map((one) => one?.memberSlot);
-  const staying = placedVoters(status).filter(({ memberSlot }) => !others.includes(memberSlot));
+  const others = new Set([change.kind === 'move' ? null : member, begun].map((one) => one?.memberSlot));
+  const staying = placedVoters(status).filter(({ memberSlot }) => !others.has(memberSlot));
   return hosts.coming === null ? staying : [...staying, { name: hosts.coming, labels: comingLabels, works: true }];
 }
 
