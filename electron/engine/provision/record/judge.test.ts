@@ -4,7 +4,7 @@ import { createAuthority, type KeyPair } from '../../certificates/certificates.t
 import { fingerprintOf } from '../../certificates/validity.ts';
 import { FailureError } from '../../failures/failure.ts';
 import { asFounder } from '../../store/records.ts';
-import { type ClusterRecord, type RecordedOperation, signRecord, verifyRecord } from './cluster-record.ts';
+import { type ClusterRecord, digestOf, type RecordedOperation, signRecord, verifyRecord } from './cluster-record.ts';
 import { isSettled, type Judging, lockedByOther, refuseOthersRecords, type SeenOn } from './judge.ts';
 
 const cluster = { name: 'orders', clusterId: 'c-0000test', place: 'home' } as const;
@@ -89,8 +89,10 @@ describe('what hosts show to a console', () => {
 
   it('is believed as it was signed, and in no other form', () => {
     const text = signRecord(record(3), authority);
-    expect(verifyRecord(text, [other.certificate, authority.certificate])).toMatchObject({
+    expect(verifyRecord(text, [other.certificate, authority.certificate])).toEqual({
       record: record(3),
+      text,
+      digest: digestOf(text),
       authority: fingerprintOf(authority.certificate),
     });
     // The order of fields and spaces between them do not matter.
