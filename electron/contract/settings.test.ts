@@ -24,6 +24,13 @@ test.for([
   ['maxConnections', '10000', 10_000, '10000'],
   ['leaderSite', 'Site=AM', 'am', 'am'],
   ['leaderSite', 'off', null, 'off'],
+  [
+    'tlsSans',
+    'LB.example.COM., [fd00::1] *.a.example 10.0.0.9',
+    ['*.a.example', '10.0.0.9', 'fd00::1', 'lb.example.com'],
+    '*.a.example,10.0.0.9,fd00::1,lb.example.com',
+  ],
+  ['tlsSans', 'none', null, 'none'],
 ] as const)('%s: reads %j, and reads what it shows', ([name, text, value, shown]) => {
   const change = readSetting(name, text);
   expect(change).toStrictEqual({ [name]: value });
@@ -40,6 +47,10 @@ test.for([
   ['maxRequestBytes', ['1500', '11MiB', 'off']],
   ['maxConnections', ['0', '60001', '100.5']],
   ['leaderSite', ['', 'a,b', 'rack=r1']],
+  [
+    'tlsSans',
+    ['', 'lb:2379', 'https://lb', '10.0.0.256', '010.0.0.1', '*.com', 'a.*.b', 'a..b', '-a', 'none,lb', 'büro.example'],
+  ],
 ] as const)('%s: refuses what is unclear or out of range', ([name, texts]) => {
   expect(texts.filter((text) => typeof readSetting(name, text) !== 'string')).toEqual([]);
 });

@@ -5,7 +5,7 @@ import { defaultClientBounds } from '../../cluster-node/api/client-server.ts';
 import { MAX_STREAMS } from '../../cluster-node/api/http2/connection.ts';
 import { MAX_JSON_NESTING, MAX_OBJECTS } from '../../cluster-node/api/plain/gateway-json.ts';
 import { MAX_MEMBER_SLOT } from '../../cluster-node/contract/ballot.ts';
-import { clusterSettingsSchema } from '../../cluster-node/contract/cluster-settings.ts';
+import { clusterSettingsSchema, MOST_TLS_SANS } from '../../cluster-node/contract/cluster-settings.ts';
 import { MAX_WINDOW_SLOTS } from '../../cluster-node/contract/held-slots.ts';
 import { MAX_TXN_LEVELS } from '../../cluster-node/machine/check.ts';
 import { passphraseSchema, sealedKeysSchema } from '../../electron/contract/adoption.ts';
@@ -71,6 +71,7 @@ it.for([
   ['settings', '`--max-txn-ops`', ...rangeOf('maxTxnOps')],
   ['settings', '`--max-request-bytes`', ...rangeOf('maxRequestBytes')],
   ['settings', '`--max-connections`', ...rangeOf('maxConnections')],
+  ['settings', '`--tls-san`', MOST_TLS_SANS],
   ['requests', 'lists', MAX_JSON_NESTING],
   ['requests', 'requests', MAX_OBJECTS],
   ['connections', 'clients', defaultClientBounds.connections],

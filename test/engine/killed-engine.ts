@@ -13,8 +13,7 @@ async function begin(client: Client, [what = '', name = '', path = '']: string[]
   if (what === 'tryIt') return (await client.lab.tryIt({ nodes: 3 })).operationId;
   if (what === 'move') {
     const { hostId = '' } = (await client.fleet.get()).hosts.find((host) => host.name === name) ?? {};
-    const { address = '', port = 0 } = JSON.parse(path) as { address?: string; port?: number };
-    return (await client.hosts.change({ hostId, address, port })).operationIds[0] ?? '';
+    return (await client.hosts.change({ hostId, ...(JSON.parse(path) as object) })).operationIds[0] ?? '';
   }
   if (what === 'apply') return (await client.clusters.apply({ name, plan: null, why: 'killed' })).operationId;
   if (what === 'restore') {

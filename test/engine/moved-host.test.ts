@@ -3,8 +3,13 @@
  * way. Every acknowledged write is there afterwards, and all that clients saw is one history.
  */
 import { X509Certificate } from 'node:crypto';
+import { once } from 'node:events';
 import { appendFileSync, readFileSync } from 'node:fs';
+import { request } from 'node:https';
+import { connect, createServer, type Server, type Socket } from 'node:net';
 import { join } from 'node:path';
+import { pipeline } from 'node:stream';
+import { json } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { DemoCluster } from '../../electron/cli/demo/endpoints.ts';
 import type { EngineResources } from '../../electron/engine/engine.ts';
@@ -37,6 +42,7 @@ describe.skipIf(process.platform !== 'linux')('a host with a new address', { tim
   const secondDir = makeStateDir();
   let second: EngineUnderTest;
   let clusterId = '';
+  const servers: Server[] = [];
 
   beforeAll(async () => {
     const dist = join(stateDir, 'dist');
@@ -50,10 +56,16 @@ describe.skipIf(process.platform !== 'linux')('a host with a new address', { tim
     await under.engine.close();
     await second.engine.close();
     addresses.close();
+    for (const server of servers) server.close();
     await cleanUp(stateDir);
     await cleanUp(secondDir);
   });
 
+  const serveAt = async (host: string, port: number, serve: (socket: Socket) => unknown) => {
+    const server = createServer({ noDelay: true }, (socket) => void serve(socket.on('error', () => {})));
+    servers.push(server);
+    await once(server.listen(port, host), 'listening');
+  };
   const hostNamed = async (name: string) => {
     const host = (await under.client.fleet.get()).hosts.find((one) => one.name === name);
     if (host === undefined) throw new Error(`there is no ${name}`);
@@ -364,6 +376,41 @@ describe.skipIf(process.platform !== 'linux')('a host with a new address', { tim
     const { hosts } = (await readLabState(labRootFor(stateDir))) ?? { hosts: [] };
     for (const { home } of hosts)
       expect(readFileSync(join(home, '.synod/clusters', `${clusterId}.json`), 'utf8')).toContain('"name": "db1"');
+  });
+
+  it('tells peers and clients other addresses than it listens on, also if the engine is killed on the way', async () => {
+    const { name, nodes, heartbeatMs, electionTimeoutMs } = await clusterNow();
+    const { hostId, address } = await hostNamed('host-3');
+    const { peerPort = 0, clientPort = 0 } = nodes.find((node) => node.hostId === hostId) ?? {};
+    const to = { peerAddress: '127.66.4.1', listenPeer: '127.66.4.2', clientAddress: '127.66.4.3' };
+    await serveAt('127.66.4.9', peerPort, (socket) => socket.end('another program'));
+    expect((await under.client.hosts.previewChange({ hostId, ...to, peerAddress: '127.66.4.9' })).refusals).toEqual(
+      Array.from({ length: 2 }, () => expect.stringContaining(`does not reach 127.66.4.9 port ${peerPort}`)),
+    );
+    await serveAt(to.peerAddress, peerPort, (socket) =>
+      pipeline(socket, connect(peerPort, to.listenPeer), socket, () => {}),
+    );
+    const settings = { tlsSans: ['lb.example.test'] };
+    await under.client.clusters.configure({ clusterId, heartbeatMs, electionTimeoutMs, settings });
+    await underLoad('host-3', async () => {
+      await under.engine.close();
+      await killAtStep({ stateDir, resources, work: ['move', 'host-3', JSON.stringify(to)] }, 'Catch up');
+      under = await startEngine(stateDir, resources);
+      await succeeded(under.client, (await under.client.clusters.apply({ name, plan: null, why: null })).operationId);
+    });
+    expect((await hostNamed('host-3')).address).toBe(address);
+    expect(await under.client.clusters.plan({ clusterId })).toMatchObject({ changes: 0, refusals: [] });
+    const { endpoints, tls } = await under.client.clusters.access({ clusterId });
+    const [ca, cert, key] = [tls?.ca, tls?.cert, tls?.key].map((path) => readFileSync(path ?? ''));
+    const urls = { peerURLs: [`https://127.66.4.1:${peerPort}`], clientURLs: [`https://127.66.4.3:${clientPort}`] };
+    expect(endpoints).toContain(urls.clientURLs[0]);
+    for (const endpoint of endpoints) {
+      const options = { method: 'POST', ca, cert, key, servername: 'lb.example.test', agent: false };
+      const [answer] = await once(request(`${endpoint}/v3/cluster/member/list`, options).end('{}'), 'response');
+      expect(await json(answer)).toMatchObject({ members: expect.arrayContaining([expect.objectContaining(urls)]) });
+    }
+    expect(await adopt()).toMatchObject({ differences: [] });
+    expect((await second.client.fleet.get()).hosts).toContainEqual(expect.objectContaining({ address, ...to }));
   });
 
   it('leaves nothing to apply on the other hosts when its node is removed', async () => {

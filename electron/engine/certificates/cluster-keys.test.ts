@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { keepAuthorities } from '../provision/adoption/adopted-keys.ts';
-import { asFounder, type StoredMember } from '../store/records.ts';
+import { asFounder, movedTo, type StoredMember } from '../store/records.ts';
 import { CertificateDates, certificateWarnings } from './certificate-dates.ts';
 import { createAuthority } from './certificates.ts';
 import { ClusterKeys } from './cluster-keys.ts';
@@ -38,6 +38,24 @@ describe('the keys of a cluster', () => {
     clustersDir = mkdtempSync(join(tmpdir(), 'sy-keys-'));
   });
   afterEach(() => rmSync(clustersDir, { recursive: true }));
+
+  it('name where clients reach a node, where they did until it moved, and exactly the further names', async () => {
+    const withNames = (...names: string[]) =>
+      new ClusterKeys({ clustersDir, clusterId, clock: () => now, tlsSans: () => names });
+    const namesIn = ({ client }: NodeKeys) =>
+      new X509Certificate(client.certificate).subjectAltName?.split(', DNS:localhost')[0];
+    const plain = await withNames().ofNode(member);
+    const moved = movedTo(member, { address: member.address, clientAddress: 'db1.example' }, true);
+    const names = ['*.etcd.example', 'fd00::1'];
+    const named = await withNames(...names).ofNode(moved);
+    expect(namesIn(named)).toBe(
+      'DNS:db1.example, IP Address:192.0.2.1, DNS:*.etcd.example, IP Address:FD00:0:0:0:0:0:0:1',
+    );
+    expect(named.peer).toEqual(plain.peer);
+    expect(await withNames(...names).known(moved)).toEqual(named);
+    for (const other of [['fd00::1'], ['*.etcd.example', 'fd00::2'], [...names, 'lb']])
+      expect(await withNames(...other).known(moved)).toBeNull();
+  });
 
   const certificatesIn = (text: string) => text.match(/-----BEGIN[^-]+-----[^-]+-----END[^-]+-----/g) ?? [];
   /** Index of the trusted authority that signed the node's certificate. null: none of them. */

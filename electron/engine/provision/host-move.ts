@@ -10,6 +10,8 @@ import { type Finding, fail, refusing } from './plan/check-item.ts';
 
 type Given = Omit<HostChange, 'hostId' | 'secret' | 'fingerprint'>;
 
+type Bound = Pick<GatheredFacts, 'ownAddress' | 'ownClientAddress'>;
+
 export interface Move {
   readonly before: StoredHost;
   readonly wanted: StoredHost;
@@ -76,7 +78,10 @@ export function runsOfMove(cluster: string, member: StoredMember, host: StoredHo
  * Other programs on the member's ports at its new addresses. A plan cannot tell them from the running node. But the
  * node has only one listener on each port, at the address in `was`.
  */
-export function portsInTheWay(member: StoredMember, { was, is }: Record<'was' | 'is', GatheredFacts>): Finding[] {
+export function portsInTheWay(
+  member: StoredMember,
+  { was, is }: { was: Bound; is: Bound & Pick<GatheredFacts, 'listeners'> },
+): Finding[] {
   return (['peer', 'client'] as const).flatMap((purpose) => {
     const port = purpose === 'peer' ? member.peerPort : member.clientPort;
     const address = listeningIn(is)[purpose].resolved ?? '';

@@ -152,19 +152,20 @@ export function firewallItem({ firewall, rights }: HostProbe, node: NodePorts): 
 
 function firewalldItem(firewalld: Firewalld, { address, clientAddress = address, ports }: NodePorts): CheckItem {
   const check = 'firewall';
-  const passages = ports.map((port, at) => ({
-    port,
-    ...passageOf(firewalld, { address: at === 0 ? address : clientAddress, port }),
-  }));
-  const zone = zoneFor(firewalld, address);
+  const passages = ports.map((port, at) => {
+    const to = { address: at === 0 ? address : clientAddress, port };
+    return { port, zone: zoneFor(firewalld, to.address), ...passageOf(firewalld, to) };
+  });
   const shut = passages.filter(({ forOthers, only }) => forOthers === 'shut' && only.length === 0);
   const denied = shut.find(({ deniedBy }) => deniedBy !== null);
+  // A fix is for one zone. If the other port is shut in another, the next check shows it.
+  const zone = (denied ?? shut[0])?.zone ?? zoneFor(firewalld, address);
   if (denied !== undefined) {
     const nextStep = `Remove that rule from the zone ${zone}, or allow the port by a rich rule with a lower priority number.`;
     return warn(check, `firewalld denies ${denied.port}: ${denied.deniedBy}`, nextStep);
   }
   if (shut.length > 0) {
-    const missing = shut.map(({ port }) => port);
+    const missing = shut.filter((one) => one.zone === zone).map(({ port }) => port);
     const fix = openPorts('firewalld', missing, zone === firewalld.defaultZone ? null : zone);
     return warn(check, `firewalld has no rule that allows ${listed(missing)}`, `${fix.title}.`, fix);
   }
