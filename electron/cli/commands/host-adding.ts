@@ -1,5 +1,5 @@
 /** Adds one host, and settles its host key. */
-import { networkOf } from '../../contract/host-network.ts';
+import { hasOwnNetwork, networkOf } from '../../contract/host-network.ts';
 import { changedLabels } from '../../contract/labels.ts';
 import type { HostView, NewHost } from '../../contract/model.ts';
 import type { Remedy } from '../../contract/remedies.ts';
@@ -12,7 +12,7 @@ import { confirm } from '../terminal.ts';
 import { noteWarnings } from './host-configured.ts';
 import { parseLabels } from './host-label.ts';
 import { authOf, type LoginOptions } from './host-login.ts';
-import { networkChangeOf } from './host-network.ts';
+import { engineTooOld, networkChangeOf } from './host-network.ts';
 
 /**
  * Adds a host and settles its key. If that fails, removes the host again, because an unreachable new host is usually a
@@ -80,7 +80,12 @@ async function withoutTrace(client: EngineClient, name: string, add: () => Promi
 
 async function addHost(client: EngineClient, name: string, given: LoginOptions): Promise<HostView> {
   const secret = given.passwordStdin ? await secretFromStdin('--password-stdin', `Password for ${name}: `) : null;
-  const view = await client.hosts.add(await newHost(client, name, given));
+  const wanted = await newHost(client, name, given);
+  const view = await client.hosts.add(wanted);
+  if (hasOwnNetwork(wanted) && !hasOwnNetwork(view)) {
+    await client.hosts.remove({ hostId: view.hostId });
+    throw engineTooOld();
+  }
   return secret === null ? view : await client.hosts.provideSecret({ hostId: view.hostId, secret });
 }
 

@@ -12,7 +12,7 @@ import { secretFromStdin } from '../secret.ts';
 import { resolveStateDir } from '../state-dir.ts';
 import { tellFirst } from '../told-first.ts';
 import { addLoginOptions, authOf, type LoginOptions } from './host-login.ts';
-import { addNetworkOptions, networkChangeOf } from './host-network.ts';
+import { addNetworkOptions, engineTooOld, networkChangeOf } from './host-network.ts';
 import { transportOption, viaOption } from './host-way.ts';
 
 interface ChangeOptions extends LoginOptions {
@@ -48,11 +48,8 @@ export function addHostChangeCommand(host: Command, program: Command): void {
         const found = findHost(await client.fleet.get(), name);
         const change = await changeOf(found.hostId, name, given);
         const preview = await client.hosts.previewChange(change);
-        // An engine of an earlier release would ignore the addresses of nodes. The first step is the login.
-        if (preview.restartsNodes === undefined && hasOwnNetwork(given))
-          throw new UsageError(
-            'the running console is of an earlier release, which lacks these options; close it first',
-          );
+        if (preview.restartsNodes === undefined && hasOwnNetwork(given)) throw engineTooOld();
+        // For an engine of an earlier release, which does not say it: the first step is the login.
         const { restartsNodes = given.address !== undefined && preview.runs.length > 1 } = preview;
         const isAgreed = given.yes === true || !restartsNodes;
         if (!(await tellFirst(preview, { options, isAgreed }))) return;

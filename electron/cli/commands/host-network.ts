@@ -8,6 +8,7 @@ import {
   networkOf,
   networkTexts,
 } from '../../contract/host-network.ts';
+import { UsageError } from '../context.ts';
 
 const STANDARD = 'default';
 
@@ -22,6 +23,11 @@ export function addNetworkOptions(command: Command): Command {
     });
   }
   return command;
+}
+
+/** Such an engine would ignore the options. */
+export function engineTooOld(): UsageError {
+  return new UsageError('the running console is of an earlier release, without addresses for nodes; close it first');
 }
 
 /** The word "default" removes an address. */

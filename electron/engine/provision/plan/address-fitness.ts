@@ -50,7 +50,7 @@ function findingOf(port: Port, { state, resolved, hostsLine, reachedAt }: OwnAdd
     listen === told ? ` If ${told} is translated on the way, set the listen address for ${who} to that instead.` : '';
   const nextStep = isName
     ? `Make ${listen} mean ${real} in /etc/hosts there, or change the host's ${field} to that.`
-    : `Change the host's ${field} to ${real}.${translated}`;
+    : `Change the host's ${field} to one that it has${reachedAt === null ? '' : `, such as ${reachedAt}`}.${translated}`;
   const refused = (found: string) => refusing('wrongAddress', fail(check, found, nextStep));
   switch (state) {
     case 'usable': {
