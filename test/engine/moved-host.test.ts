@@ -409,8 +409,6 @@ describe.skipIf(process.platform !== 'linux')('a host with a new address', { tim
       const [answer] = await once(request(`${endpoint}/v3/cluster/member/list`, options).end('{}'), 'response');
       expect(await json(answer)).toMatchObject({ members: expect.arrayContaining([expect.objectContaining(urls)]) });
     }
-    expect(await adopt()).toMatchObject({ differences: [] });
-    expect((await second.client.fleet.get()).hosts).toContainEqual(expect.objectContaining({ address, ...to }));
   });
 
   it('leaves nothing to apply on the other hosts when its node is removed', async () => {

@@ -52,7 +52,7 @@ export function ClusterFormView({ form, hosts }: { form: ClusterForm; hosts: rea
           <NodePortFields placeholder="automatic" ports={form.fields} onChange={form.set} />
         </div>
       </Fold>
-      <Fold title="Compaction, quota and metrics" testId="settings-of-cluster">
+      <Fold title="Compaction, quota, metrics and further names" testId="settings-of-cluster">
         <SettingsFields
           before={newClusterSettings}
           typed={fields.settings}
