@@ -94,7 +94,8 @@ it('takes labels as targets, also those of a node that the drill adds', () => {
   const voters = defaultModel(3).voters.map((voter, at) => Object.assign(voter, { labels: { rack: `r${at + 1}` } }));
   const model = { voters, hosts: [{ hostId: 'h-00000009', name: 'spare', labels: { rack: 'r1' } }] };
   const gapAfter = (...steps: string[]) =>
-    simulate([...steps, 'isolate: rack=r1, for: 3 s', 'until: healthy'], { model }).figures.writeGapMs;
-  expect(gapAfter('replace: node-1')).toBeLessThan(1500);
+    simulate([...steps, 'stop: rack=r1, for: 3 s', 'until: healthy'], { model }).figures.writeGapMs;
+  expect(gapAfter('replace: node-1', 'stop: rack=r2, for: 5 s')).toBeGreaterThan(2800);
+  expect(gapAfter()).toBeLessThan(1500);
   expect(gapAfter('replace: node-3, on: spare')).toBeGreaterThan(2800);
 });
