@@ -37,8 +37,12 @@ describe.runIf(process.platform === 'linux')("a cluster under a company's CA", {
     await client.cas.add({ name: 'corp', files, passphrase: null });
     const [peerPort = 0, clientPort = 0] = await freePorts(2);
     const created = await client.clusters.create({
-      ...{ name: 'orders', hostIds: hosts.map(({ hostId }) => hostId), peerPort, clientPort },
-      ...{ ca: 'corp', clientCas: [company.text('staff.pem') + company.text('root.pem')] },
+      name: 'orders',
+      hostIds: hosts.map(({ hostId }) => hostId),
+      peerPort,
+      clientPort,
+      ca: 'corp',
+      clientCas: [company.text('staff.pem') + company.text('root.pem')],
     });
     await succeeded(client, created.operationId);
     ({ clusterId } = created);
@@ -54,8 +58,18 @@ describe.runIf(process.platform === 'linux')("a cluster under a company's CA", {
     key: company.text(`${name}.key`),
   });
   const as = (name: string) => [
-    ...['--endpoints', endpoints.join(), '--cacert', company.path('root.pem'), '--command-timeout', '60s'],
-    ...['--dial-timeout', '60s', '--cert', company.path(`${name}.pem`), '--key', company.path(`${name}.key`)],
+    '--endpoints',
+    endpoints.join(),
+    '--cacert',
+    company.path('root.pem'),
+    '--command-timeout',
+    '60s',
+    '--dial-timeout',
+    '60s',
+    '--cert',
+    company.path(`${name}.pem`),
+    '--key',
+    company.path(`${name}.key`),
   ];
   const etcdctl = (...args: string[]) =>
     new Promise<string>((resolve) => execFile('etcdctl', args, (_, out, error) => resolve(`${out}${error}`.trim())));
