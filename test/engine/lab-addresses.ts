@@ -1,6 +1,9 @@
 /** More addresses for hosts of a lab: what a host is reached at changes while the host stays the same. */
+import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
+import net from 'node:net';
+import { pipeline } from 'node:stream';
 import type { Connection, Server } from 'ssh2';
 import { startEmbeddedHost } from '../../electron/engine/lab/embedded-host.ts';
 import { labRootFor } from '../../electron/engine/lab/lab-place.ts';
@@ -10,7 +13,7 @@ import { signalProcess } from '../../electron/engine/lab/process-identity.ts';
 
 export class LabAddresses {
   readonly #stateDir: string;
-  #machines: { name: string; server: Server; connections: Connection[] }[] = [];
+  #machines: { name: string; server: Server | net.Server; connections: Connection[] }[] = [];
 
   constructor(stateDir: string) {
     this.#stateDir = stateDir;
@@ -23,6 +26,18 @@ export class LabAddresses {
       server.close();
       for (const connection of connections) connection.end();
     }
+  }
+
+  /** A program on no host of the lab. */
+  async serveAt(address: string, port: number, serve: (socket: net.Socket) => unknown): Promise<void> {
+    const server = net.createServer({ noDelay: true }, (socket) => void serve(socket.on('error', () => {})));
+    this.#machines.push({ name: address, server, connections: [] });
+    await once(server.listen(port, address), 'listening');
+  }
+
+  /** Connections to `outer` arrive at `inner`. */
+  translate(outer: string, inner: string, port: number): Promise<void> {
+    return this.serveAt(outer, port, (socket) => pipeline(socket, net.connect(port, inner), socket, () => {}));
   }
 
   /** All that runs on it ends at once, and nothing answers any more at the addresses that it has from here. */

@@ -3,17 +3,11 @@
  * way. Every acknowledged write is there afterwards, and all that clients saw is one history.
  */
 import { X509Certificate } from 'node:crypto';
-import { once } from 'node:events';
 import { appendFileSync, readFileSync } from 'node:fs';
-import { request } from 'node:https';
-import { connect, createServer, type Server, type Socket } from 'node:net';
 import { join } from 'node:path';
-import { pipeline } from 'node:stream';
-import { json } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { DemoCluster } from '../../electron/cli/demo/endpoints.ts';
 import type { EngineResources } from '../../electron/engine/engine.ts';
-import { EtcdClient } from '../../electron/engine/etcd/client.ts';
 import { labRootFor } from '../../electron/engine/lab/lab-place.ts';
 import { endLabProcesses } from '../../electron/engine/lab/lab-processes.ts';
 import { labLayout, readLabState } from '../../electron/engine/lab/lab-state.ts';
@@ -31,6 +25,7 @@ import {
 } from './engine-under-test.ts';
 import { killAtStep } from './kill-engine.ts';
 import { LabAddresses } from './lab-addresses.ts';
+import { memberList, servingAddresses } from './member-list.ts';
 import { trusted } from './two-consoles.ts';
 import { whileJudged, whileWriting } from './under-load.ts';
 
@@ -42,7 +37,6 @@ describe.skipIf(process.platform !== 'linux')('a host with a new address', { tim
   const secondDir = makeStateDir();
   let second: EngineUnderTest;
   let clusterId = '';
-  const servers: Server[] = [];
 
   beforeAll(async () => {
     const dist = join(stateDir, 'dist');
@@ -56,16 +50,10 @@ describe.skipIf(process.platform !== 'linux')('a host with a new address', { tim
     await under.engine.close();
     await second.engine.close();
     addresses.close();
-    for (const server of servers) server.close();
     await cleanUp(stateDir);
     await cleanUp(secondDir);
   });
 
-  const serveAt = async (host: string, port: number, serve: (socket: Socket) => unknown) => {
-    const server = createServer({ noDelay: true }, (socket) => void serve(socket.on('error', () => {})));
-    servers.push(server);
-    await once(server.listen(port, host), 'listening');
-  };
   const hostNamed = async (name: string) => {
     const host = (await under.client.fleet.get()).hosts.find((one) => one.name === name);
     if (host === undefined) throw new Error(`there is no ${name}`);
@@ -96,22 +84,7 @@ describe.skipIf(process.platform !== 'linux')('a host with a new address', { tim
     expectShortGap(gapMs);
   };
 
-  /** As etcd's clients hear of it, from every node under its address of now and by a certificate that names it. */
-  const membersByEachNode = async (at?: readonly string[]) => {
-    const { endpoints, tls } = await under.client.clusters.access({ clusterId });
-    if (tls === null) throw new Error('it has no certificates');
-    const [ca = '', cert = '', key = ''] = [tls.ca, tls.cert, tls.key].map((path) => readFileSync(path, 'utf8'));
-    return Promise.all(
-      endpoints
-        .filter((endpoint) => at?.includes(new URL(endpoint).hostname) ?? true)
-        .map(async (endpoint) => {
-          const client = new EtcdClient({ endpoint, tls: { ca, cert, key } });
-          await client.get('a');
-          client.close();
-          return new URL(endpoint).hostname;
-        }),
-    );
-  };
+  const membersByEachNode = (at?: readonly string[]) => servingAddresses(under, clusterId, at);
 
   it('says what it means, and changes nothing, before it is asked for', async () => {
     const { hostId, address } = await hostNamed('host-3');
@@ -383,13 +356,11 @@ describe.skipIf(process.platform !== 'linux')('a host with a new address', { tim
     const { hostId, address } = await hostNamed('host-3');
     const { peerPort = 0, clientPort = 0 } = nodes.find((node) => node.hostId === hostId) ?? {};
     const to = { peerAddress: '127.66.4.1', listenPeer: '127.66.4.2', clientAddress: '127.66.4.3' };
-    await serveAt('127.66.4.9', peerPort, (socket) => socket.end('another program'));
+    await addresses.serveAt('127.66.4.9', peerPort, (socket) => socket.end('another program'));
     expect((await under.client.hosts.previewChange({ hostId, ...to, peerAddress: '127.66.4.9' })).refusals).toEqual(
       Array.from({ length: 2 }, () => expect.stringContaining(`does not reach 127.66.4.9 port ${peerPort}`)),
     );
-    await serveAt(to.peerAddress, peerPort, (socket) =>
-      pipeline(socket, connect(peerPort, to.listenPeer), socket, () => {}),
-    );
+    await addresses.translate(to.peerAddress, to.listenPeer, peerPort);
     const settings = { tlsSans: ['lb.example.test'] };
     await under.client.clusters.configure({ clusterId, heartbeatMs, electionTimeoutMs, settings });
     await underLoad('host-3', async () => {
@@ -401,14 +372,10 @@ describe.skipIf(process.platform !== 'linux')('a host with a new address', { tim
     expect((await hostNamed('host-3')).address).toBe(address);
     expect(await under.client.clusters.plan({ clusterId })).toMatchObject({ changes: 0, refusals: [] });
     const { endpoints, tls } = await under.client.clusters.access({ clusterId });
-    const [ca, cert, key] = [tls?.ca, tls?.cert, tls?.key].map((path) => readFileSync(path ?? ''));
     const urls = { peerURLs: [`https://127.66.4.1:${peerPort}`], clientURLs: [`https://127.66.4.3:${clientPort}`] };
     expect(endpoints).toContain(urls.clientURLs[0]);
-    for (const endpoint of endpoints) {
-      const options = { method: 'POST', ca, cert, key, servername: 'lb.example.test', agent: false };
-      const [answer] = await once(request(`${endpoint}/v3/cluster/member/list`, options).end('{}'), 'response');
-      expect(await json(answer)).toMatchObject({ members: expect.arrayContaining([expect.objectContaining(urls)]) });
-    }
+    for (const endpoint of endpoints)
+      expect(await memberList(endpoint, tls, 'lb.example.test')).toContainEqual(expect.objectContaining(urls));
   });
 
   it('leaves nothing to apply on the other hosts when its node is removed', async () => {
