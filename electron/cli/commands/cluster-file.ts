@@ -64,7 +64,7 @@ export async function planFromFile(given: FileOptions): Promise<void> {
   await withEngine(resolveStateDir(given.state), async (client) => {
     const plan = await planOf(client, file, given);
     const isRefused = plan.refusals.length > 0;
-    const apply = `${commandLine(['cluster', 'apply', '--file', given.file, '--plan', plan.hash ?? ''])}${plan.deletes.length > 0 ? ` --confirm ${plan.deletes.join()}` : ''}`;
+    const apply = applyCommand(plan, given, ['--plan', plan.hash ?? '']);
     const next = isRefused || hasNothingToDo(plan) ? [] : `To apply exactly this plan: ${apply}`;
     printResult(given, { ok: !isRefused, plan }, () => [describeFilePlan(plan), next]);
     process.exitCode = planExitCodes[isRefused ? 'refused' : hasNothingToDo(plan) ? 'nothingToDo' : 'pending'];
@@ -93,7 +93,7 @@ export async function applyFromFile(given: FileOptions): Promise<void> {
     const order = { plan: plan.hash ?? '', confirmNames: plan.deletes, acceptOutage: true, why: given.why ?? null };
     const { operationId } = await client.clusterFiles.apply({ ...file, ...order });
     // Without --plan: after some steps, the rest is a different plan.
-    const operation = await follow(client, operationId, again({ '--plan': null, '--yes': true }));
+    const operation = await follow(client, operationId, applyCommand(plan, given, ['--yes']));
     const { clusterId } = findCluster(await client.fleet.get(), plan.name);
     printResult(given, { ok: true, clusterId, changes: plan.steps.length, operation }, () =>
       describeOutcome(operation),
@@ -102,6 +102,11 @@ export async function applyFromFile(given: FileOptions): Promise<void> {
     note('This computer has the only copy of its keys.');
     for (const hint of hintsFor({ remedies: [{ kind: 'saveKeys', cluster: plan.name }] })) note(`  ${hint}`);
   });
+}
+
+function applyCommand({ deletes }: FilePlan, { file }: FileOptions, consent: readonly string[]): string {
+  const names = deletes.length > 0 ? ['--confirm', deletes.join()] : [];
+  return commandLine(['cluster', 'apply', '--file', file, ...consent, ...names]);
 }
 
 async function readFile(path: string): Promise<GivenFile> {
