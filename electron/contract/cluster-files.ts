@@ -34,7 +34,7 @@ const filePlanSchema = z.object({
   /** Names of the nodes that are deleted with their data. */
   deletes: z.array(z.string()),
   stopsWrites: z.boolean(),
-  /** Of the file's hosts. */
+  /** What a cluster on the file's hosts survives. */
   survival: clusterPlanSchema.shape.survival,
   refusals: z.array(z.string()),
   warnings: z.array(z.string()),

@@ -59,7 +59,7 @@ it('the map of the engine has all its folders, in the order that the check holds
     textOf('ARCHITECTURE.md')
       .split(/^ {2}engine\/.*$/m)[1]
       ?.split(/^ {2}\S/m)[0] ?? '';
-  expect([...map.matchAll(/^ {4}([a-z]+)\//gm)].map(([, folder]) => folder)).toEqual(order);
+  expect([...map.matchAll(/^ {4}([a-z-]+)\//gm)].map(([, folder]) => folder)).toEqual(order);
 });
 
 it('decisions are headed by the number of their file', () => {

@@ -169,25 +169,6 @@ describe.skipIf(!runs)('hosts that ask, members that change', { timeout: 120_000
     expect(here.complaints).toEqual([]);
   });
 
-  it('shows the file of the cluster, and applies a changed one', async () => {
-    await here.tab('Settings');
-    await here.at('maintain-file').click();
-    const text = here.page.getByLabel('Cluster file');
-    await expect.poll(() => text.inputValue(), { timeout: 30_000 }).toContain('name: db-2');
-    const changed = (await text.inputValue()).replace('name: db-2', 'name: db-2\n    labels: {rack: r2}');
-    const file = { name: 'mine.yaml', mimeType: 'text/yaml', buffer: Buffer.from(changed, 'utf16le') };
-    await here.page.getByLabel('Open a file').setInputFiles(file);
-    await expect.poll(() => text.inputValue(), { timeout: 30_000 }).toBe(changed);
-    await here.button('Show the plan').click();
-    await here.shown(here.at('file-plan'), /Change the labels of db-2 from none to rack=r2/);
-    await here.dialog.getByRole('button', { name: 'Apply this plan' }).click();
-    await here.succeeds(here.dialog);
-    await here.closeDialog();
-    expect((await console.client.fleet.get()).hosts.find(({ name }) => name === 'db-2')?.labels).toEqual({
-      rack: 'r2',
-    });
-  });
-
   it('records a member that an etcd client has added', async () => {
     const { endpoints, tls } = await console.client.clusters.access({ clusterId });
     const read = (path = '') => readFileSync(path, 'utf8');

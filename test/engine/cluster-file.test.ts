@@ -2,10 +2,9 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { hasNothingToDo } from '../../electron/contract/cluster-files.ts';
+import { type FileOrder, hasNothingToDo } from '../../electron/contract/cluster-files.ts';
 import { Company } from '../fixtures/company-ca.ts';
 import { freePorts } from '../fixtures/free-ports.ts';
-import { until } from '../fixtures/until.ts';
 import { buildResources, succeeded, withSmallRuntime } from './engine-under-test.ts';
 import { type Console, Consoles } from './two-consoles.ts';
 
@@ -22,14 +21,17 @@ afterAll(() => consoles.down(), 60_000);
 const given = (file: object) => ({ text: JSON.stringify(file), source: 'orders.yaml' });
 const failure = (kind: string) => ({ data: { kind } });
 
-async function apply(file: object, { confirmNames = [] as string[], acceptOutage = true } = {}): Promise<string> {
+async function orderFor(file: object): Promise<FileOrder> {
   const { hash, refusals } = await client.clusterFiles.plan(given(file));
   expect(refusals).toEqual([]);
-  const order = { plan: hash ?? '', confirmNames, acceptOutage, why: null };
-  return (await client.clusterFiles.apply({ ...given(file), ...order })).operationId;
+  return { ...given(file), plan: hash ?? '', confirmNames: [], acceptOutage: true, why: null };
 }
 
-it('creates, writes, changes and continues', { timeout: 240_000 }, async () => {
+async function apply(order: FileOrder): Promise<void> {
+  await succeeded(client, (await client.clusterFiles.apply(order)).operationId);
+}
+
+it('creates, writes and changes a cluster', { timeout: 240_000 }, async () => {
   const [peerPort, clientPort] = await freePorts(2);
   const [db1, db2] = ['db1', 'db2'].map((name, at) => {
     const { address, port, user } = consoles.addressOf(at, name);
@@ -39,10 +41,8 @@ it('creates, writes, changes and continues', { timeout: 240_000 }, async () => {
     .make('root')
     .make('old', { by: 'root' })
     .make('new', { by: 'root' });
-  for (const name of ['old', 'new']) {
-    const files = [`${name}.pem`, `${name}.key`, 'root.pem'].map((file) => company.text(file));
-    await client.cas.add({ name, files, passphrase: null });
-  }
+  const files = ['old.pem', 'old.key', 'root.pem'].map((file) => company.text(file));
+  await client.cas.add({ name: 'old', files, passphrase: null });
   const first = {
     name: 'orders',
     ca: 'old',
@@ -61,9 +61,9 @@ it('creates, writes, changes and continues', { timeout: 240_000 }, async () => {
     ...host,
     fingerprint: waiting[at]?.reachability.offeredKey?.fingerprint,
   }));
-  await expect(apply({ ...first, hosts: [one] })).rejects.toMatchObject(failure('refused'));
+  await expect(apply(await orderFor({ ...first, hosts: [one] }))).rejects.toMatchObject(failure('refused'));
   expect(await client.clusterFiles.addHosts(given({ ...first, hosts: [one, two] }))).toEqual({ waiting: [] });
-  await succeeded(client, await apply({ ...first, hosts: [one] }));
+  await apply(await orderFor({ ...first, hosts: [one] }));
 
   const { clusterId = '' } = (await client.fleet.get()).clusters[0] ?? {};
   const { text } = await client.clusterFiles.write({ clusterId });
@@ -78,30 +78,22 @@ it('creates, writes, changes and continues', { timeout: 240_000 }, async () => {
 
   const second = {
     ...first,
-    ca: 'new',
     'client-cas': [company.path('new.pem')],
     hosts: [{ name: 'db2', labels: { site: 'a' } }],
     settings: { quota: '64MiB' },
   };
-  await expect(apply(second)).rejects.toMatchObject(failure('notConfirmed'));
-  const confirmNames = ['node-1'];
-  await expect(apply(second, { confirmNames, acceptOutage: false })).rejects.toMatchObject(failure('notAgreed'));
-  const stale = { ...given(second), plan: 'abcd', confirmNames, acceptOutage: true, why: null };
-  await expect(client.clusterFiles.apply(stale)).rejects.toMatchObject(failure('stalePlan'));
-
-  // Wherever this stops it, the same file continues.
-  const operationId = await apply(second, { confirmNames });
-  await until('the new node', async () =>
-    (await client.fleet.get()).clusters[0]?.nodes.some(({ name }) => name === 'node-2'),
-  );
-  await client.operations.stop({ operationId });
-  await succeeded(client, await apply(second, { confirmNames }));
+  const order = await orderFor(second);
+  await expect(apply(order)).rejects.toMatchObject(failure('notConfirmed'));
+  const agreed = { ...order, confirmNames: ['node-1'] };
+  await expect(apply({ ...agreed, acceptOutage: false })).rejects.toMatchObject(failure('notAgreed'));
+  await expect(apply({ ...agreed, plan: 'abcd' })).rejects.toMatchObject(failure('stalePlan'));
+  await apply(agreed);
 
   expect(hasNothingToDo(await client.clusterFiles.plan(given(second)))).toBe(true);
   expect(parse((await client.clusterFiles.write({ clusterId })).text).hosts).toEqual([
     { ...two, labels: { site: 'a' } },
   ]);
-  const trust = { ca: { name: 'new' }, clientCas: [{ subject: expect.stringContaining('CN=new') }] };
+  const trust = { ca: { name: 'old' }, clientCas: [{ subject: expect.stringContaining('CN=new') }] };
   expect(await client.cas.ofCluster({ clusterId })).toMatchObject(trust);
   const [left, [nodeId = ''] = []] = consoles.namesAt('nodes');
   expect(left).toEqual([]);

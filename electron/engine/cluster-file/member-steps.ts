@@ -8,7 +8,7 @@ import { type FileHost, isSettled } from './file-hosts.ts';
 import { memberChanges, type NodeChange, type PresentNode, type WantedNode } from './member-changes.ts';
 import type { FileParts, Objections, Step } from './parts.ts';
 
-export interface MembersWish {
+interface MembersWish {
   readonly file: ClusterFile;
   readonly hosts: readonly FileHost[];
   readonly status: ClusterStatus;

@@ -7,7 +7,7 @@ import { FailureError } from '../failures/failure.ts';
 import { notKnown, spelledAs, textIn, writtenTree } from '../yaml/written.ts';
 
 type Schema = z.core.JSONSchema.JSONSchema;
-export type Path = readonly PropertyKey[];
+type Path = readonly PropertyKey[];
 
 export interface ReadFile {
   readonly file: ClusterFile;
