@@ -69,7 +69,7 @@ export function runsOfMove(cluster: string, member: StoredMember, host: StoredHo
       : [`let ${member.name} listen on ${peer} for peers and on ${client} for clients`];
   return [
     ...listens,
-    ...steps.with(-1, `${steps.at(-1)}; other pending changes are applied with it`),
+    ...steps.with(steps.length - 1, `${steps.at(-1)}; other pending changes are applied with it`),
     'check that a leader has a quorum, and that every node reads a test write',
   ].map((step) => `${cluster}: ${step}`);
 }
