@@ -30,6 +30,7 @@ function strictOrder(name, root, folders) {
 const engineOrder = [
   'cluster-file',
   'bundles',
+  'alerts',
   'incidents',
   'drills',
   'preflight',

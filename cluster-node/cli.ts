@@ -27,6 +27,8 @@ async function main(argv: readonly string[]): Promise<number> {
       return (await import('./supervisor/pause-holder.ts')).holdPause(rest);
     case 'password-thread':
       return (await import('./runtime/clients/password-thread.ts')).servePasswords();
+    case 'alert-thread':
+      return (await import('./alerts/alert-thread.ts')).serveAlerts();
     case 'inspect':
       return inspect(rest);
     case 'salvage':

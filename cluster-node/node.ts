@@ -7,6 +7,7 @@
  */
 import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { NodeAlerts } from './alerts/node-alerts.ts';
 import { type ClientServer, clientBoundsOf, createClientServer } from './api/client-server.ts';
 import { listenForMetrics } from './api/plain/metrics-listener.ts';
 import { VERSION } from './basics/version.ts';
@@ -77,6 +78,7 @@ export class SynodNode {
   readonly #reconfiguring: Reconfiguring;
   readonly #serving: ServingWatch;
   readonly #sampler: RecorderSampler;
+  readonly #alerts: NodeAlerts;
   #ticks: NodeJS.Timeout | null = null;
   #closeMetrics: (() => void) | null = null;
   #isStopping = false;
@@ -117,6 +119,7 @@ export class SynodNode {
       onSuperseded: (generationId) => this.#onSuperseded(generationId),
       onMemberCall: (from, call) =>
         'id' in call ? memberChanges.onCall(from, call) : this.#placement.onCall(from, call),
+      onGossip: (from, gossip) => this.#alerts.hear(from, gossip),
       needsCurrentRelease: () => this.#state.machine.admin.isUsed,
       serveSnapshot: (from, socket) => snapshots.serve(from, socket),
     });
@@ -202,6 +205,7 @@ export class SynodNode {
     this.#descriptors = new DescriptorWatch(this.#clients.listener, alarms);
     this.#serving = new ServingWatch({ ...parts, status: following.status });
     this.#sampler = this.#startRecording();
+    this.#alerts = new NodeAlerts({ ...parts, glance: () => this.#glance(), links: this.#links });
     parts.diskEvents.on('durable', (upTo, tookMs) => this.#onDurable(upTo, tookMs));
     parts.diskEvents.on('stalled', (isStalled, error) => {
       this.#logDisk.onStalled(isStalled, error);
@@ -231,10 +235,12 @@ export class SynodNode {
     eventLog.onDamages(storage.damages, recovered.core.faulty.length > 0);
     if (snapshots.newest !== null) this.#state.noteSnapshot(snapshots.newest);
     eventLog.record({ kind: 'started', text: `started ${VERSION} with ${decidedUpTo} decided slots` });
+    this.#alerts.open();
     admin.serve(
       adminHandlers({
         ...this.#parts,
         boot: this.#boot,
+        alerts: this.#alerts,
         faults: this.#faults,
         handover: this.#handover,
         placement: this.#placement,
@@ -265,6 +271,7 @@ export class SynodNode {
     this.#isStopping = this.#port.isStopping = true;
     if (this.#ticks) clearInterval(this.#ticks);
     this.#closeMetrics?.();
+    this.#alerts.close();
     this.#pending.stop();
     this.#loop.stop();
     // A stalled disk would keep the log from closing.
@@ -363,6 +370,7 @@ export class SynodNode {
       machine: this.#state.machine,
       snapshotSlot: snapshots.newestSlot,
       alarms: alarms.list(),
+      alerts: this.#alerts.status,
       pendingCalls: this.#pending.size,
       watchers: this.#port.watches.size,
       isConnected: (member) => this.#links.transport.isConnected(member),

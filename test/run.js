@@ -27,6 +27,8 @@ const debianPackages = {
   'libsecret-tools': '/usr/bin/secret-tool',
   'dbus-daemon': '/usr/bin/dbus-run-session',
   prometheus: '/usr/bin/prometheus',
+  'prometheus-alertmanager': '/usr/bin/prometheus-alertmanager',
+  'python3-aiosmtpd': '/usr/lib/python3/dist-packages/aiosmtpd',
   zsh: '/usr/bin/zsh',
   fish: '/usr/bin/fish',
   // For the desktop application: what Electron is linked to, a display, a window manager, and a person's keys.

@@ -62,6 +62,7 @@ function wayOf({ kind, node: name, host }: Remedy, { clusterId, nodes }: Cluster
     showAccess: tab('Access for clients', 'access'),
     showPlan: tab('Review the plan', 'settings'),
     applyPlan: tab('Review the plan', 'settings'),
+    testAlerts: tab('Show the receivers', 'settings'),
     unwatchPorts: tab('Show the client ports', 'nodes'),
     checkHosts: { label: 'Check hosts on Fleet', run: () => goTo({ screen: 'fleet' }) },
   };

@@ -12,6 +12,7 @@ const hints: Readonly<Partial<Record<Remedy['kind'], (remedy: Remedy) => string>
   showPlan: () => PLAN,
   applyPlan: () => PLAN,
   abandonChange: () => "“Abandon” is on the cluster's tab “Settings”.",
+  testAlerts: () => "The receivers are on the cluster's tab “Settings”.",
   raiseQuota: () => "The quota is on the cluster's tab “Settings”.",
   destroyCluster: () => "“Destroy” is on the cluster's tab “Settings”.",
   restoreInPlace: () => "“Restore in place” is on the cluster's tab “Backups”.",

@@ -4,6 +4,7 @@
  */
 import * as z from 'zod';
 import { alarmKindSchema } from './alarms.ts';
+import { alertTestSchema, SEND_WITHIN_MS } from './alerts.ts';
 import { changeRefusalSchema, configurationChangeSchema, configurationSchema } from './configuration.ts';
 import { withEventFacts, withExitReason } from './earlier-releases.ts';
 import { exitReasonSchema } from './exit-codes.ts';
@@ -100,6 +101,11 @@ export const adminCalls = {
   },
   /** Stops watching the paths to client ports that are broken now. Returns the members that they lead to. */
   unwatchPorts: { params: nothing, result: z.object({ memberSlots: z.array(z.number().int()) }) },
+  /** Sends a test message to one receiver of alerts, or to all. Each has `timeoutMs` to take it. */
+  testAlerts: {
+    params: z.object({ receiver: z.string().nullable(), timeoutMs: z.literal(SEND_WITHIN_MS) }),
+    result: z.object({ results: z.array(alertTestSchema) }),
+  },
   injectFault: { params: nodeLeaseSchema, result: activeNodeFaultSchema },
   /** Heals one fault; healing an unknown fault is not an error. */
   healFault: { params: z.object({ faultId: z.string() }), result: z.object({ healed: z.boolean() }) },

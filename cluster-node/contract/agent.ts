@@ -45,6 +45,7 @@ export const nodeCalls = {
   configuration: passedOn(adminCalls.configuration),
   reconfigure: passedOn(adminCalls.reconfigure),
   unwatchPorts: passedOn(adminCalls.unwatchPorts),
+  testAlerts: passedOn(adminCalls.testAlerts),
   heldSlots: passedOnAs('window', adminCalls.heldSlots),
   heldValue: passedOn(adminCalls.heldValue),
   traffic: passedOn(adminCalls.traffic),

@@ -1,6 +1,7 @@
 /** Where a cluster's nodes send alerts, and when they keep quiet. */
 import * as z from 'zod';
-import { hostAddressSchema } from './node-config.ts';
+import { alertAfterBounds } from './alerts.ts';
+import { hostAddressSchema, within } from './node-config.ts';
 
 export const MOST_RECEIVERS = 16;
 
@@ -53,6 +54,8 @@ export type Silence = z.infer<typeof silenceSchema>;
 export const alertSettingsSchema = z.object({
   receivers: z.array(receiverSchema).max(MOST_RECEIVERS),
   silences: z.array(silenceSchema),
+  /** How long a problem lasts before it is reported. Absent: `DEFAULT_ALERT_AFTER_MS`. */
+  afterMs: within(alertAfterBounds).optional(),
   /** Where a served console is reached. Absent: messages link to the desktop application. */
   consoleUrl: z.string().optional(),
 });

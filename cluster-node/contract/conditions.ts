@@ -1,4 +1,4 @@
-/** The table of what can be wrong with a cluster, a node or a host. Incidents are made of these conditions. */
+/** The table of what can be wrong with a cluster, a node or a host. Incidents and alerts are made of these conditions. */
 
 export const incidentKinds = [
   'writesStopped',
@@ -69,6 +69,7 @@ const table = {
     ifPlanned: 'harmlessIfIdle',
     says: ['commits slowly', 'committed slowly'],
   },
+  quotaNearlyFull: { kind: 'alarm', level: 'warn', says: ['is near its quota', 'was near its quota'] },
   certificatesExpiring: {
     kind: 'certificates',
     level: 'warn',

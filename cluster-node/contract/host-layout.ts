@@ -42,6 +42,8 @@ export const nodeLayout = {
   birth: 'born.json',
   /** Exists while a fault keeps the node down or crashing. It is next to `birth` in both places. */
   downtime: 'downtime.json',
+  /** The alerts that the node knows, and what receivers were told. It is next to `birth` in both places. */
+  alerts: 'alerts.json',
   tlsDir: 'tls',
   dataDir: 'data',
   logFile: 'log/node.log',

@@ -25,6 +25,11 @@ export type ChangeCall = z.infer<typeof changeCallSchema>;
 const memberCallSchema = z.union([changeCallSchema, siteCallSchema]);
 export type MemberCall = z.infer<typeof memberCallSchema>;
 
+/** Only the thread for alerts reads the text. Nodes of earlier releases ignore it. */
+const gossipSchema = z.object({ alerts: z.string() });
+export type Gossip = z.infer<typeof gossipSchema>;
+const frameSchema = z.union([gossipSchema, memberCallSchema]);
+
 /** A `MemberCall` on a connection between nodes. Only for peers of the current release (peer/release.ts). */
 export interface MemberCallFrame {
   readonly kind: 'memberCall';
@@ -32,9 +37,9 @@ export interface MemberCallFrame {
 }
 
 /** null: the frame holds no call. */
-export function memberCallIn({ json }: MemberCallFrame): MemberCall | null {
+export function memberCallIn({ json }: MemberCallFrame): MemberCall | Gossip | null {
   try {
-    return memberCallSchema.parse(JSON.parse(json));
+    return frameSchema.parse(JSON.parse(json));
   } catch {
     return null;
   }

@@ -3,6 +3,7 @@
  */
 import * as z from 'zod';
 import { alarmSchema, stops } from './alarms.ts';
+import { alertStatusSchema } from './alerts.ts';
 import { clientsSampleSchema } from './client-calls.ts';
 import { alarmKindIn, withExitReason } from './earlier-releases.ts';
 import { exitReasonSchema } from './exit-codes.ts';
@@ -114,6 +115,8 @@ const nodeClaimsSchema = z.object({
   certificates: loadedCertificatesSchema.optional(),
   /** Revision of the duties that it follows; 0: none. Missing for nodes of earlier releases, which have no duties. */
   dutiesRevision: z.number().int().min(0).optional(),
+  /** Missing: it has no receivers. */
+  alerts: alertStatusSchema.optional(),
   /** It knows of a write that earlier releases cannot read. Their nodes do not report this. */
   hasLargeWrites: z.boolean().optional(),
   /** Missing: the node knows of no preferred site. */

@@ -1,7 +1,7 @@
 /** Finds the troubles of one node. It judges live samples and recorded ones by the same rules. */
 import { type Alarm, stops } from '../contract/alarms.ts';
 import { DISK_HANGS_AFTER_MS } from '../contract/conditions.ts';
-import { formatDuration } from '../contract/wording.ts';
+import { formatBytes, formatDuration } from '../contract/wording.ts';
 import { quoted, type Subject, type Tenses, type Trouble, troubleOf } from './trouble.ts';
 
 /** A node at one moment. */
@@ -13,7 +13,11 @@ export interface NodeVitals {
   readonly writePendingMs: number;
   /** It runs, and the cluster has a leader, but one of the two does not hear the other. */
   readonly isCutOff: boolean;
+  /** Missing: unknown, as in a flight record. */
+  readonly store?: { readonly bytes: number; readonly quotaBytes: number | null } | undefined;
 }
+
+const NEARLY_FULL = 0.9;
 
 export function nodeTroubles(node: Subject, vitals: NodeVitals): Trouble[] {
   return [...notWorking(node, vitals), ...alarmed(node, vitals)];
@@ -31,10 +35,20 @@ function notWorking(node: Subject, { absence, alarms, writePendingMs, isCutOff }
   return isCutOff ? [troubleOf('nodeCutOff', node, text)] : [];
 }
 
-function alarmed(node: Subject, { alarms }: NodeVitals): Trouble[] {
-  if (alarms.length === 0) return [];
+function alarmed(node: Subject, { alarms, store }: NodeVitals): Trouble[] {
+  if (alarms.length === 0) return nearQuota(node, store);
   const condition = stops(alarms, 'votes') ? 'alarmStopsVotes' : stops(alarms, 'puts') ? 'alarmStopsPuts' : 'alarm';
   return [troubleOf(condition, node, quoted(alarms.map(({ text }) => sentenceOf(text)).join(' ')))];
+}
+
+function nearQuota(node: Subject, store: NodeVitals['store']): Trouble[] {
+  if (!store?.quotaBytes || store.bytes < NEARLY_FULL * store.quotaBytes) return [];
+  const share = `more than ${100 * NEARLY_FULL} % of ${formatBytes(store.quotaBytes)}`;
+  const text = [
+    `Keys and history take ${share}. Above that, puts are refused.`,
+    `Keys and history took ${share}.`,
+  ] as const;
+  return [troubleOf('quotaNearlyFull', node, text)];
 }
 
 function sentenceOf(text: string): string {

@@ -24,6 +24,7 @@ const byRemedy: Readonly<Record<Remedy['kind'], (names: Names) => Hint>> = {
   applyPlan: ({ cluster }) => ['To apply the plan', ['cluster', 'apply', cluster]],
   abandonChange: ({ cluster }) => ['To give it up', ['cluster', 'abandon', cluster]],
   raiseQuota: ({ cluster }) => ['To raise the quota', ['cluster', 'configure', cluster, '--quota', 'SIZE']],
+  testAlerts: ({ cluster }) => ['To test it', ['alert', 'test', cluster]],
   disarmAlarms: ({ cluster }) => ['To disarm it', ['cluster', 'disarm', cluster]],
   destroyCluster: ({ cluster }) => ['To destroy the cluster', ['cluster', 'destroy', cluster]],
   backUpFromNode: ({ cluster, node }) => [

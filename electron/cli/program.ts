@@ -1,5 +1,6 @@
 /** All commands and options of `synod`. Each file in `commands/` adds some. */
 import { Command, Help, type OutputConfiguration } from 'commander';
+import { addAlertCommands } from './commands/alert.ts';
 import { addAuthCommands } from './commands/auth.ts';
 import { addCaCommands } from './commands/ca.ts';
 import { addClientsCommand } from './commands/clients.ts';
@@ -64,6 +65,7 @@ export function createProgram(version: string, output: OutputConfiguration): Com
   addFaultCommands(program);
   addDrillCommands(program);
   addIncidentCommands(program);
+  addAlertCommands(program);
   addHistoryCommands(program);
   addSlotsCommand(program);
   addKeyValueCommands(program);

@@ -10,6 +10,7 @@ import {
 } from '../../cluster-node/contract/node-config.ts';
 import { givenAddressSchema } from './address.ts';
 import { CLIENT_CAS_AT_MOST } from './cas.ts';
+import { alertEntries } from './cluster-file-alerts.ts';
 import { readFingerprint } from './fingerprint.ts';
 import { givenNetworkSchema, type NetworkField, networkTexts } from './host-network.ts';
 import { readLabels } from './labels.ts';
@@ -193,6 +194,7 @@ export const clusterFileSchema = z
       .describe('Further authorities whose clients are admitted, each a path or a certificate.'),
     hosts: hostEntries.describe('One node runs on each. A name alone stands for a host of the fleet or ~/.ssh/config.'),
     settings: settingEntries.prefault({}).describe('A setting that is left out has its default.'),
+    alerts: alertEntries.optional().describe('Where the nodes send alerts. Left out: as it is.'),
   })
   .meta({ title: 'Synod cluster file' });
 export type ClusterFile = z.output<typeof clusterFileSchema>;

@@ -5,6 +5,7 @@
 import { consoleCalls } from './about.ts';
 import { accessCalls } from './access.ts';
 import { actionCalls } from './actions.ts';
+import { alertCalls } from './alerts.ts';
 import { auditCalls } from './audit.ts';
 import { backupCalls } from './backup.ts';
 import { bundleCalls } from './bundle.ts';
@@ -61,6 +62,7 @@ export const contract = {
   probes: probeCalls,
   history: historyCalls,
   causes: causeCalls,
+  alerts: alertCalls,
   incidents: incidentCalls,
   bundles: bundleCalls,
   clients: clientCalls,

@@ -8,6 +8,7 @@ import { exitReasonSchema } from '../../cluster-node/contract/exit-codes.ts';
 import { faultKindSchema, linkSchema } from '../../cluster-node/contract/fault.ts';
 import { hostSampleSchema, nodeSampleSchema, serviceStateSchema } from '../../cluster-node/contract/sample.ts';
 import { addressSchema, givenAddressSchema } from './address.ts';
+import { alertsViewSchema } from './alert-view.ts';
 import { clusterKeysViewSchema } from './certificates.ts';
 import { clientsViewSchema } from '../../cluster-node/contract/client-service.ts';
 import { cautionSchema, diagnosisSchema } from './diagnoses.ts';
@@ -291,7 +292,9 @@ export const clusterViewSchema = z.object({
   certificatesExpireAtUnixMs: z.number().nullable(),
   /** Missing: unknown. */
   keys: clusterKeysViewSchema.optional(),
-  /** Nodes that a logout or a reboot would leave down. Missing: none is known. */
+  /** Missing: none were ever set. */
+  alerts: alertsViewSchema.optional(),
+  /** What will hurt later: nodes that a logout or a reboot would leave down, alerts that would not arrive. */
   cautions: z.array(cautionSchema).optional(),
   /** With the nodes that work now. The health's level does not count it. Missing: no labels, or no quorum. */
   survival: z.array(survivalSchema).optional(),

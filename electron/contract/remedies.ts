@@ -48,6 +48,7 @@ export const remedySchema = z.object({
     'restartNode',
     'healFaults',
     'unwatchPorts',
+    'testAlerts',
     'checkHosts',
     'removeHost',
     'forgetHost',

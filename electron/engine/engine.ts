@@ -16,6 +16,7 @@ import { Actions } from './actions/actions.ts';
 import { holdLeaders } from './actions/leader-holds.ts';
 import { natureOf } from './actions/registry.ts';
 import { Agents } from './agents/agents.ts';
+import { alertHandlers } from './alerts/alert-calls.ts';
 import { Audit } from './audit/audit.ts';
 import { auditHandlers } from './audit/audit-calls.ts';
 import { backupHandlers } from './backup/backup-calls.ts';
@@ -293,6 +294,7 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
     probes: probeHandlers({ probes, agents, audit, status: nodes.status }),
     history: historyHandlers({ history, answers, recordedFaults: (question) => ledger.recorded(question) }),
     causes: causeHandlers(causes),
+    alerts: alertHandlers({ ...shared, clusters, status: nodes.status }),
     incidents: incidentHandlers(incidentParts),
     bundles: bundleHandlers({ ...incidentParts, privileges, clusters, causes, answers, fleet }),
     clients: clientHandlers(clients),

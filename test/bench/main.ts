@@ -10,6 +10,7 @@
  *   memory     resident memory of one node beside one of etcd, for millions of versions
  *   hosts      provisioning on five hosts of the lab, and plans over a hundred
  *   incidents  how many incidents on real hosts are explained with the right cause
+ *   alerts     how soon real receivers hear that two hosts of three lost power
  *   dead-ends  whether the remedies lead out of each interrupted change, in each bad state
  *   recorder   what the flight recorder costs a node
  *   counting   what counting its clients' calls costs a node
@@ -22,6 +23,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { benchDeadEnds } from '../dead-ends/suite.ts';
+import { benchAlerts } from './alerts.ts';
 import { benchClients } from './clients/suite.ts';
 import { benchConsole } from './console/suite.ts';
 import { benchCounting } from './counting.ts';
@@ -53,6 +55,7 @@ const suites: Readonly<Record<string, Suite>> = {
   memory: { run: benchMemory, file: 'memory/suite.ts' },
   hosts: { run: benchHosts, file: 'hosts/suite.ts' },
   incidents: { run: benchIncidents, file: 'incidents/suite.ts' },
+  alerts: { run: benchAlerts, file: 'alerts.ts' },
   'dead-ends': { run: benchDeadEnds, file: '../dead-ends/suite.ts' },
   recorder: { run: benchRecorder, file: 'recorder.ts' },
   counting: { run: benchCounting, file: 'counting.ts' },

@@ -1,8 +1,9 @@
 /** A cluster's settings, and members that a client has added, go from the command line to the record on the hosts. */
-import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { globSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { createServer as createHttpServer } from 'node:http';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { listenOn } from '../../cluster-node/net/listen.ts';
 import { labRootFor } from '../../electron/engine/lab/lab-place.ts';
@@ -84,6 +85,48 @@ test('a changed cluster file needs consent, and names to delete nodes', { timeou
   expect(await run(`cluster apply --file ${file} --yes --confirm node-2`, 2)).toContain('"deletes":["node-1"]');
   writeFileSync(file, text);
   expect(await run(`cluster apply --file ${file} --yes`)).toContain('"changes":0');
+});
+
+test('a receiver of alerts reaches the running node, and its secret nothing else', { timeout: 120_000 }, async () => {
+  const TOKEN = 'tok3n';
+  const paths = new Set<string | undefined>();
+  const hook = createHttpServer((request, response) => {
+    paths.add(request.url);
+    response.writeHead(500).end();
+  });
+  onTestFinished(() => void hook.close());
+  const [port = 0] = await freePorts(1);
+  await listenOn(hook, { host: '127.0.0.1', port });
+  const { home } = (await readLabState(labRootFor(state)))!.hosts[0]!;
+  const hasToken = (path: string) => {
+    try {
+      return readFileSync(path).includes(TOKEN);
+    } catch {
+      // It is a socket, or a temporary file that is gone.
+      return false;
+    }
+  };
+  const withToken = () =>
+    [
+      ...globSync(join(home, '.synod/{nodes/*,nodes/*/log,clusters}/*.*')),
+      ...globSync(join(state, '{.,clusters/*}/*.*')),
+    ]
+      .filter((path) => hasToken(path))
+      .map((path) => `${basename(path)} ${(statSync(path).mode & 0o777).toString(8)}`);
+
+  await run(`alert add orders --webhook http://127.0.0.1:${port}/${TOKEN}`);
+  expect(await run('alert test orders', 1)).toContain('it answered with HTTP status 500');
+  expect([...paths]).toEqual([`/${TOKEN}`]);
+  expect(withToken()).toEqual(['duties.json 600', 'secrets.json 600']);
+  await until('the failure to show', async () => (await run('status orders')).includes('do not reach webhook'));
+
+  const { text } = JSON.parse(await run('cluster file orders')) as { text: string };
+  expect(text).toContain(`webhook: http://127.0.0.1:${port}/...`);
+  const file = join(place, 'orders.yaml');
+  writeFileSync(file, text);
+  await run(`cluster plan --file ${file}`);
+  await run('alert remove orders webhook');
+  expect(withToken()).toEqual([]);
 });
 
 test('apply records a member that an etcd client has added', { timeout: 120_000 }, async () => {

@@ -1,6 +1,7 @@
 /** Handlers for the calls on the admin socket. Their parameters have been parsed already. */
 import { AdminCallError, type AdminHandlers } from '../../api/admin.ts';
 import type { NodePort } from '../../api/port.ts';
+import type { AlertTest } from '../../contract/alerts.ts';
 import { faultName, type NodeFault } from '../../contract/fault.ts';
 import { prefixSizes } from '../../metrics/clients/prefix-sizes.ts';
 import type { NodeFaults } from '../faults/node-faults.ts';
@@ -17,6 +18,7 @@ import type { NodeMeters } from '../telemetry/sample.ts';
 export interface AdminParts extends AcceptorSources {
   readonly loaded: Pick<LoadedConfig, 'config'>;
   readonly boot: number;
+  readonly alerts: { test(receiver: string | null): Promise<AlertTest[]> };
   readonly eventLog: EventLog;
   readonly faults: NodeFaults;
   readonly handover: Handover;
@@ -52,6 +54,7 @@ export function adminHandlers(parts: AdminParts): AdminHandlers {
     configuration: () => ({ configuration: membership.configuration }),
     reconfigure: ({ change, timeoutMs }) => reconfiguring.change(change, timeoutMs),
     unwatchPorts: () => ({ memberSlots: parts.serving.unwatchBroken() }),
+    testAlerts: async ({ receiver }) => ({ results: await parts.alerts.test(receiver) }),
     injectFault: (lease) => {
       const active = faults.inject(lease);
       const what = describeFault(lease.fault, (member) => membership.nameOf(member));

@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 import type { Logger } from 'pino';
 import type { Ballot, MemberSlot, Slot } from '../../contract/ballot.ts';
 import type { Configuration } from '../../contract/configuration.ts';
-import { type MemberCall, type MemberCallFrame, memberCallIn } from '../../contract/member-call.ts';
+import { type Gossip, type MemberCall, type MemberCallFrame, memberCallIn } from '../../contract/member-call.ts';
 import type { MemberAddress } from '../../contract/node-config.ts';
 import type { MemberEndpoint } from '../../machine/admin/admin-change.ts';
 import type { Input } from '../../paxos/interface.ts';
@@ -49,6 +49,7 @@ export interface PeerLinksParts {
   /** A member sent the digest of its state. */
   readonly onDigest: (from: MemberSlot, digest: StateDigest) => void;
   readonly onMemberCall: (from: MemberSlot, call: MemberCall) => void;
+  readonly onGossip: (from: MemberSlot, gossip: string) => void;
   readonly onSuperseded: (generationId: string) => void;
   /** True once the log holds entries that an older release cannot execute. */
   readonly needsCurrentRelease: () => boolean;
@@ -86,6 +87,7 @@ export class PeerLinks {
         if (!membership.slots.includes(from)) return;
         const call = memberCallIn(frame);
         if (call === null) void parts.revocations.hear(frame);
+        else if ('alerts' in call) parts.onGossip(from, call.alerts);
         else parts.onMemberCall(from, call);
       },
       onSnapshotConnection: (from, socket) => parts.serveSnapshot(nameOf(from), socket),
@@ -111,7 +113,7 @@ export class PeerLinks {
     return member === this.#parts.self.memberSlot || this.transport.isConnected(member);
   }
 
-  sendCall(to: MemberSlot, call: MemberCall): void {
+  sendCall(to: MemberSlot, call: MemberCall | Gossip): void {
     if ((this.releaseOf(to) ?? 'first') !== 'first')
       this.transport.send(to, { kind: 'memberCall', json: JSON.stringify(call) });
   }

@@ -80,6 +80,7 @@ export interface SampleSources {
   readonly meters: NodeMeters;
   readonly largeWrites: { readonly wereMade: boolean };
   readonly duties: { readonly revision: number };
+  readonly alerts: NodeGlance['alerts'];
   readonly snapshotSlot: number;
   readonly alarms: readonly Alarm[];
   readonly pendingCalls: number;
@@ -139,6 +140,7 @@ export function nodeGlance(sources: SampleSources): NodeGlance {
     residentBytes: process.memoryUsage.rss(),
     store: { bytes: machine.held.totalBytes, quotaBytes: sources.quotaBytes },
     dutiesRevision: sources.duties.revision,
+    alerts: sources.alerts,
     hasLargeWrites: sources.largeWrites.wereMade,
     certificates: sources.loaded.certificates.loaded,
     peers: core.peers.map((peer) => ({

@@ -150,6 +150,12 @@ function largeWritesLine({ nodes }: ClusterView): string[] {
   return wereMade ? ['large writes: were made, so there is no way back to a release without them'] : [];
 }
 
+function alertsLine({ alerts }: ClusterView): string[] {
+  if (!alerts?.receivers.length) return [];
+  const firing = alerts.firing === null ? 'unknown' : alerts.firing.map(({ title }) => title).join('; ') || 'nothing';
+  return [`alerts: to ${alerts.receivers.map(({ name }) => name).join(', ')}; firing: ${firing}`];
+}
+
 function describeCluster(cluster: ClusterView): Lines {
   const leader = cluster.leader;
   const leads = cluster.nodes.find((node) => node.nodeId === leader?.nodeId)?.name;
@@ -177,6 +183,7 @@ function describeCluster(cluster: ClusterView): Lines {
     ...certificatesLine(cluster),
     ...keysLine(cluster),
     ...largeWritesLine(cluster),
+    ...alertsLine(cluster),
     ...(cluster.cautions ?? []).flatMap((caution) => [
       `caution: ${caution.cause} ${caution.nextStep}`,
       ...hintsFor(caution).map((hint) => `  ${hint}`),

@@ -25,7 +25,7 @@ export async function applyFile(parts: FileParts, order: FileOrder): Promise<Ope
       run.announce(named.map(({ name }) => name));
       for (const { step, name } of named)
         await run.step(name, async (report) => {
-          const isLast = step === steps.at(-1);
+          const isLast = steps.slice(steps.indexOf(step) + 1).every(({ isDuty }) => isDuty);
           return { state: 'succeeded', detail: await carryOut(parts, step, { run, report, why: order.why, isLast }) };
         });
       return `${plan.name} is as the file describes it.`;

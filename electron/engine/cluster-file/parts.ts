@@ -36,6 +36,8 @@ export interface Step extends Partial<FileStep>, Objections {
   readonly title: string;
   /** Name of the node that it deletes. */
   readonly deletes?: string;
+  /** It changes only duties, so it finishes nothing that an earlier step has left. */
+  readonly isDuty?: boolean;
   /** Makes the change, and returns the operations that it has started. */
   readonly begin: (why: string | null) => Promise<readonly string[]>;
 }

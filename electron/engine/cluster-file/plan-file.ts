@@ -5,6 +5,7 @@ import { canonicalJson } from '../provision/plan/canonical-json.ts';
 import { remediesOf } from '../status/advice.ts';
 import { emptySite } from '../status/leader-site.ts';
 import { plannedSurvival, risksIn } from '../status/survival.ts';
+import { alertSteps } from './alert-steps.ts';
 import { caSteps, clientCasOf } from './ca-steps.ts';
 import { hasOtherLogin, hostsOf, isKeyUnknown, isSettled } from './file-hosts.ts';
 import { hasOtherLabels, hostSteps, meetHosts } from './host-steps.ts';
@@ -34,7 +35,8 @@ export async function planFile(parts: FileParts, given: GivenFile): Promise<{ pl
       })
     : changes(parts, { file, hosts, cluster }));
   const ofCas = await caSteps(parts, { file, cluster, clientCas });
-  const steps = [...ofHosts, ...ofCluster.steps, ...ofCas.steps];
+  const ofAlerts = await alertSteps(parts, { read, folder: given.folder, cluster });
+  const steps = [...ofHosts, ...ofCluster.steps, ...ofCas.steps, ...ofAlerts];
   const logins = hosts.map(({ login }) => login);
   const survival = plannedSurvival(logins);
   const noSite = emptySite(file.settings.settings.leaderSite, logins);

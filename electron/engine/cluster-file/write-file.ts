@@ -10,6 +10,7 @@ import {
 import { networkFields } from '../../contract/host-network.ts';
 import { fingerprintOf, type KnownHostLine } from '../ssh/basics/known-hosts.ts';
 import type { StoredHost, StoredMember } from '../store/records.ts';
+import { alertEntriesOf } from './alert-steps.ts';
 import { withNodeAddress } from './file-hosts.ts';
 import type { FileParts } from './parts.ts';
 
@@ -42,6 +43,7 @@ export async function writeFile(parts: FileParts, clusterId: string): Promise<st
     ...(clientCas.length > 0 && { 'client-cas': clientCas.map(({ certificate }) => `${certificate.trim()}\n`) }),
     hosts: await Promise.all(hosts),
     settings: Object.fromEntries(settings),
+    ...(await alertEntriesOf(parts, clusterId)),
   };
   // Tools that read YAML 1.1 take an unquoted "off" for false.
   const document = new Document(file, { compat: 'yaml-1.1', aliasDuplicateObjects: false });

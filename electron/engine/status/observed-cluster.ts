@@ -5,6 +5,7 @@
  */
 
 import type { ClusterSettings } from '../../../cluster-node/contract/cluster-settings.ts';
+import type { Duties } from '../../../cluster-node/contract/duties.ts';
 import type { Generation } from '../../../cluster-node/contract/generation.ts';
 import type { NodeAddresses } from '../../../cluster-node/contract/node-addresses.ts';
 import type { MemberAddress } from '../../../cluster-node/contract/node-config.ts';
@@ -49,6 +50,7 @@ export interface ClusterDesired {
   readonly createdAtUnixMs: number;
   readonly lifecycle: ClusterView['lifecycle'];
   readonly place: ClusterView['place'];
+  readonly duties?: Duties | undefined;
   readonly heartbeatMs: number;
   readonly electionTimeoutMs: number;
   readonly settings?: ClusterView['settings'];

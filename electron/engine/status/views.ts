@@ -6,6 +6,7 @@ import type { HostSample } from '../../../cluster-node/contract/sample.ts';
 import { networkOf, nodeAddressesOf } from '../../contract/host-network.ts';
 import type { ClusterView, Failure, HostAddress, HostFacts, HostView, NodeView } from '../../contract/model.ts';
 import { remediesOf, textOf } from './advice.ts';
+import { alertsOf, dutyCautions } from './alerts.ts';
 import { cautionsOf } from './cautions.ts';
 import { clientsOf } from './clients-view.ts';
 import { healthOf } from './cluster-health.ts';
@@ -107,7 +108,8 @@ export function clusterView(observed: ObservedCluster): ClusterView {
   // the highest 99th percentile.
   const busiest = samples.toSorted((a, b) => b.commitLatency.count - a.commitLatency.count)[0];
   const health = healthOf(status);
-  const cautions = cautionsOf(status);
+  const alerts = alertsOf(status);
+  const cautions = [...cautionsOf(status), ...dutyCautions(status, alerts)];
   const survival = survivalNow(status);
   const leaderSite = leaderSiteOf(status);
   const unfinished = [...unfinishedOf(status), ...sayUnmanaged(status), ...sayDamagedKeys(status)];
@@ -140,6 +142,7 @@ export function clusterView(observed: ObservedCluster): ClusterView {
         ? { authorityKey: 'missing', replacement: null }
         : { authorityKey: observed.keys.authorityKey, replacement: observed.keys.replacement },
     }),
+    ...(alerts && { alerts }),
     ...(cautions.length > 0 && { cautions }),
     ...(survival.length > 0 && { survival }),
     ...(leaderSite && { leaderSite }),

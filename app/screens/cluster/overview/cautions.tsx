@@ -3,11 +3,11 @@ import { waysOf } from '../../../actions/remedy-ways.ts';
 import { FindingIcon } from '../../../ui/condition.tsx';
 import { Button } from '../../../ui/button.tsx';
 
-/** One line for each group of nodes that a logout or a reboot would leave down. */
+/** One line for each thing that will hurt later. */
 export function Cautions({ cluster }: { cluster: ClusterView }) {
-  return cluster.cautions?.map(({ kind, nodeIds, cause, nextStep, remedies }) => (
+  return cluster.cautions?.map(({ kind, cause, nextStep, remedies }) => (
     <div
-      key={nodeIds.join()}
+      key={cause}
       data-testid="caution"
       className="name flex items-center gap-2.5 rounded-lg border border-line px-3.5 py-1.5"
     >

@@ -117,6 +117,7 @@ function nodeVitalsOf(node: NodeView, cluster: ClusterView, hosts: readonly Host
     ),
     alarms: sample?.activeAlarms ?? [],
     writePendingMs: sample?.writePendingMs ?? 0,
+    store: sample?.store,
     isCutOff: isLed && sample !== null && (sample.believedLeader !== leader.memberSlot || isUnheard === true),
   };
 }

@@ -1,0 +1,77 @@
+import { type ChangeEvent, useState } from 'react';
+import { receiverKinds } from '../../../../electron/contract/alert-view.ts';
+import { type NewReceiver, newReceiverSchema, SMTP_FORMS } from '../../../../electron/contract/alerts.ts';
+import { AreaField, TextField } from '../../../ui/field.tsx';
+import { Segmented } from '../../../ui/segmented.tsx';
+import { AlertChangeDialog, type AlertDialogProps } from './alert-dialogs.tsx';
+
+type Kind = NewReceiver['kind'];
+
+export const kindLabels: Readonly<Record<Kind, string>> = {
+  alertmanager: 'Alertmanager',
+  webhook: 'Webhook',
+  mail: 'Mail',
+  heartbeat: 'Heartbeat',
+};
+
+const meanings: Readonly<Record<Kind, string>> = {
+  alertmanager: 'The nodes send to its API v2, and repeat an alert while it fires.',
+  webhook: 'The nodes post the body that Alertmanager posts, with a text that chat tools show.',
+  mail: 'The nodes send one mail when a problem has begun, and one when it is over.',
+  heartbeat: 'A node calls it once a minute while clients are served, so that a dead site is noticed by its silence.',
+};
+
+const empty = { name: '', url: '', to: '', smtp: '', from: '', user: '', password: '', ca: '' };
+
+export function AddReceiverDialog(props: AlertDialogProps) {
+  const [kind, setKind] = useState<Kind>('alertmanager');
+  const [typed, setTyped] = useState(empty);
+  const given = Object.entries(typed).map(([name, text]) => [
+    name,
+    (name === 'password' ? text : text.trim()) || undefined,
+  ]);
+  const to = typed.to.split(',').map((one) => one.trim());
+  const parsed = newReceiverSchema.safeParse({ ...Object.fromEntries(given), kind, to });
+  const field = (name: keyof typeof empty) => ({
+    value: typed[name],
+    problem: typed[name] === '' ? null : parsed.error?.issues.find(({ path }) => path[0] === name)?.message,
+    onChange: ({ target }: ChangeEvent<HTMLInputElement | HTMLTextAreaElement>) =>
+      setTyped({ ...typed, [name]: target.value }),
+  });
+  return (
+    <AlertChangeDialog
+      {...props}
+      title={`Add a receiver to ${props.cluster.name}`}
+      run="Add"
+      change={parsed.success ? { kind: 'add', receiver: parsed.data } : null}
+    >
+      <div>
+        <Segmented
+          label="Kind"
+          value={kind}
+          options={receiverKinds.map((value) => ({ value, label: kindLabels[value] }))}
+          onChange={setKind}
+        />
+      </div>
+      <p>{meanings[kind]}</p>
+      {kind === 'mail' ? (
+        <div className="grid grid-cols-2 gap-3">
+          <TextField label="To" hint="separated by commas" {...field('to')} />
+          <TextField label="From" hint="empty: the first recipient" {...field('from')} />
+          <TextField label="Mail server" hint={SMTP_FORMS} className="col-span-2" {...field('smtp')} />
+          <TextField label="User" hint="empty: no login" {...field('user')} />
+          <TextField label="Password" type="password" {...field('password')} />
+        </div>
+      ) : (
+        <TextField label="URL" hint="It may hold a token, so only its host is shown afterwards." {...field('url')} />
+      )}
+      <TextField label="Name" placeholder={kind} {...field('name')} />
+      <AreaField
+        label="Own certificate authority"
+        hint="PEM. Empty: the public ones."
+        style={{ height: 56 }}
+        {...field('ca')}
+      />
+    </AlertChangeDialog>
+  );
+}

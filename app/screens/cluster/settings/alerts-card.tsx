@@ -1,0 +1,143 @@
+/** Where the nodes send alerts, what fires now, and the ways to change that. */
+import { useMutation } from '@tanstack/react-query';
+import { type ReactNode, useState } from 'react';
+import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
+import type { AlertsView } from '../../../../electron/contract/alert-view.ts';
+import type { AlertTested } from '../../../../electron/contract/alerts.ts';
+import type { ClusterView } from '../../../../electron/contract/model.ts';
+import { calls } from '../../../state/calls.ts';
+import { Button } from '../../../ui/button.tsx';
+import { Card } from '../../../ui/card.tsx';
+import { FindingIcon } from '../../../ui/condition.tsx';
+import { FailureNote } from '../../../ui/failure-note.tsx';
+import { formatDateTime } from '../../../words/format.ts';
+import { AddReceiverDialog, kindLabels } from './add-receiver-dialog.tsx';
+import { AlertChangeDialog, AlertSettingsDialog, SilenceDialog } from './alert-dialogs.tsx';
+
+type Asked =
+  | { readonly dialog: 'add' | 'silence' | 'settings' }
+  | { readonly dialog: 'remove'; readonly name: string }
+  | { readonly dialog: 'endSilence'; readonly hostId: string | null };
+
+const row = 'flex items-center gap-3 border-line py-2 not-first:border-t';
+
+export function AlertsCard({ cluster }: { cluster: ClusterView }) {
+  const [asked, ask] = useState<Asked | null>(null);
+  const { alerts, clusterId } = cluster;
+  const opens = (label: string, wanted: Asked) => (
+    <Button needsEngine size="sm" className="shrink-0" onClick={() => ask(wanted)}>
+      {label}
+    </Button>
+  );
+  const shared = { cluster, onClose: () => ask(null) };
+  const hasReceivers = alerts !== undefined && alerts.receivers.length > 0;
+  return (
+    <Card
+      title="Alerts"
+      testId="alerts-card"
+      aside={
+        <span className="flex items-center gap-2">
+          {hasReceivers && `sent by the nodes after ${formatDuration(alerts.afterMs)}`}
+          {hasReceivers && opens('Change…', { dialog: 'settings' })}
+          {hasReceivers && opens('Silence…', { dialog: 'silence' })}
+          {opens('Add a receiver…', { dialog: 'add' })}
+        </span>
+      }
+    >
+      {!hasReceivers && (
+        <p className="text-dim">
+          Nobody is told of trouble while no console runs. The nodes can send alerts to Alertmanager, a chat or mail.
+        </p>
+      )}
+      <ul>
+        {alerts?.firing?.map(({ key, level, title, sinceUnixMs, isSilenced }) => (
+          <li key={key} className={row}>
+            <FindingIcon level={level} />
+            <p className="name min-w-0">
+              {title}{' '}
+              <span className="text-dim">
+                since {formatDateTime(sinceUnixMs)}
+                {isSilenced && ', silenced'}
+              </span>
+            </p>
+          </li>
+        ))}
+        {alerts?.silences.map(({ host, hostId, untilUnixMs }) => (
+          <li key={`${hostId}/${untilUnixMs}`} className={row}>
+            <p className="name min-w-0 flex-1 text-warn">
+              {host === null ? 'All alerts' : `Alerts about ${host}`} are silenced until {formatDateTime(untilUnixMs)}.
+            </p>
+            {opens('End…', { dialog: 'endSilence', hostId })}
+          </li>
+        ))}
+        {alerts?.receivers.map((receiver) => (
+          <ReceiverRow key={receiver.name} clusterId={clusterId} receiver={receiver}>
+            {opens('Remove…', { dialog: 'remove', name: receiver.name })}
+          </ReceiverRow>
+        ))}
+      </ul>
+      {asked?.dialog === 'add' && <AddReceiverDialog {...shared} />}
+      {asked?.dialog === 'silence' && <SilenceDialog {...shared} />}
+      {asked?.dialog === 'settings' && alerts && <AlertSettingsDialog {...shared} alerts={alerts} />}
+      {asked?.dialog === 'remove' && (
+        <AlertChangeDialog
+          {...shared}
+          title={`Remove ${asked.name}`}
+          run="Remove"
+          change={{ kind: 'remove', name: asked.name }}
+        >
+          <p>The nodes send nothing more to it, and its secret is deleted from the hosts.</p>
+        </AlertChangeDialog>
+      )}
+      {asked?.dialog === 'endSilence' && (
+        <AlertChangeDialog
+          {...shared}
+          title="End the silence"
+          run="End"
+          change={{ kind: 'silence', forMs: null, hostId: asked.hostId }}
+        >
+          <p>What is still wrong is reported at once.</p>
+        </AlertChangeDialog>
+      )}
+    </Card>
+  );
+}
+
+function ReceiverRow(props: { clusterId: string; receiver: AlertsView['receivers'][number]; children: ReactNode }) {
+  const { name, kind, target, failures } = props.receiver;
+  const testing = useMutation(calls.alerts.test.mutationOptions());
+  const results = testing.data?.results ?? [];
+  const isNews = ({ node, failure }: AlertTested) => failure === null || !failures.some((one) => one.node === node);
+  return (
+    <li className={row} data-testid="receiver">
+      <div className="name min-w-0 flex-1">
+        <h3 className="font-medium">{name}</h3>
+        <p className="text-xs text-dim">
+          {kindLabels[kind]}: {target}
+        </p>
+        {failures.map(({ node, reason, sinceUnixMs }) => (
+          <p key={node} className="text-xs text-bad">
+            Not reached from {node} since {formatDateTime(sinceUnixMs)}: {reason}.
+          </p>
+        ))}
+        <output className="block text-xs">
+          {results.filter(isNews).map(({ node, failure }) => (
+            <span key={node} className={failure === null ? 'block text-ok' : 'block text-bad'}>
+              The test from {node} {failure === null ? 'was taken' : `failed: ${failure}`}.
+            </span>
+          ))}
+        </output>
+        <FailureNote failure={testing.error} />
+      </div>
+      <Button
+        needsEngine
+        size="sm"
+        disabled={testing.isPending}
+        onClick={() => testing.mutate({ clusterId: props.clusterId, receiver: name })}
+      >
+        {testing.isPending ? 'Sending…' : 'Send a test'}
+      </Button>
+      {props.children}
+    </li>
+  );
+}

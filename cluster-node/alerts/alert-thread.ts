@@ -1,0 +1,130 @@
+/** The thread that judges and sends a node's alerts. Whatever a receiver or a library does here, the node goes on. */
+import { once } from 'node:events';
+import { readFile, statfs } from 'node:fs/promises';
+import { parentPort, workerData } from 'node:worker_threads';
+import { singleFlight } from '../agent/bounded.ts';
+import { readHardware } from '../agent/host/hardware.ts';
+import { type Receiver, secretNameOf } from '../contract/alert-settings.ts';
+import { heatReasons, memoryErrorReasons, raidReasons, spaceReasons } from '../judgement/host-troubles.ts';
+import { writeFileDurably } from '../storage/files.ts';
+import { Alerter } from './alerter.ts';
+import { deliver } from './deliver.ts';
+import { type Item, itemOf, type Sender, subjectOf, testItem } from './message.ts';
+import { type OwnVitals, vitalsOf } from './report.ts';
+import type { Configured, FromThread, ThreadData, ToThread } from './thread-messages.ts';
+
+const READ_HOST_MS = 5000;
+
+export async function serveAlerts(): Promise<number> {
+  const parent = parentPort;
+  if (parent === null) throw new Error('this command runs only as a thread of a node');
+  const data = workerData as ThreadData;
+  const kept = await readFile(data.keptPath, 'utf8').catch(() => null);
+  const thread = new AlertThread(data, kept, (message) => parent.postMessage(message));
+  parent.on('message', (message: ToThread) => thread.take(message));
+  await once(parent, 'close');
+  return 0;
+}
+
+class AlertThread {
+  readonly #data: ThreadData;
+  readonly #post: (message: FromThread) => void;
+  readonly #alerter: Alerter;
+  #configured: Omit<Configured, 'kind' | 'revision'> = { settings: { receivers: [], silences: [] }, secrets: {} };
+  #host: OwnVitals['host'] = [];
+  #hostReadAtMs = -Infinity;
+  #keptVersion: string;
+
+  // A disk that hangs holds one of each.
+  readonly #readHost = singleFlight(async () => {
+    this.#host = await badOnHost(this.#data.dataDir);
+  });
+  readonly #keep = singleFlight(async () => {
+    const { version, text } = this.#alerter.kept;
+    if (version === this.#keptVersion) return;
+    await writeFileDurably(this.#data.keptPath, Buffer.from(text()));
+    this.#keptVersion = version;
+  });
+
+  constructor(data: ThreadData, kept: string | null, post: (message: FromThread) => void) {
+    this.#data = data;
+    this.#post = post;
+    this.#alerter = new Alerter({
+      cluster: data.cluster,
+      self: data.self.memberSlot,
+      kept,
+      send: (receiver, notices) =>
+        this.#send(
+          receiver,
+          notices.map((notice) => itemOf(notice, this.#sender)),
+        ),
+    });
+    this.#keptVersion = this.#alerter.kept.version;
+  }
+
+  take(message: ToThread): void {
+    switch (message.kind) {
+      case 'configure':
+        this.#configured = message;
+        return this.#alerter.configure(message.settings, message.revision);
+      case 'hear':
+        return this.#alerter.hear(message.from, message.gossip);
+      case 'look':
+        return this.#look(message);
+      case 'test':
+        return void this.#test(message);
+    }
+  }
+
+  get #sender(): Sender {
+    const { cluster, self } = this.#data;
+    const { consoleUrl } = this.#configured.settings;
+    return { clusterId: cluster.clusterId, cluster: cluster.name, node: self.name, consoleUrl };
+  }
+
+  #look({ glance, members }: Extract<ToThread, { kind: 'look' }>): void {
+    const monotonicMs = performance.now();
+    if (monotonicMs - this.#hostReadAtMs >= READ_HOST_MS) {
+      this.#hostReadAtMs = monotonicMs;
+      this.#readHost().catch(() => undefined);
+    }
+    const vitals = vitalsOf(glance, { host: this.#host, electionTimeoutMs: this.#data.electionTimeoutMs });
+    const gossip = this.#alerter.look({ monotonicMs, unixMs: Date.now(), vitals, members });
+    this.#post({ kind: 'looked', gossip, status: this.#alerter.status });
+    // On a full disk alerts go on from memory, and the next look tries again.
+    this.#keep().catch(() => undefined);
+  }
+
+  async #test({ id, receiver: only }: Extract<ToThread, { kind: 'test' }>): Promise<void> {
+    const receivers = this.#configured.settings.receivers.filter(({ name }) => only === null || name === only);
+    const results = await Promise.all(
+      receivers.map(async (receiver) => {
+        if (receiver.kind === 'heartbeat' && !this.#alerter.isServed)
+          return { receiver: receiver.name, failure: 'it is not called while clients are not served' };
+        const failure = await this.#send(receiver, [testItem(this.#sender, Date.now())]);
+        this.#alerter.noteTest(receiver.name, failure);
+        return { receiver: receiver.name, failure };
+      }),
+    );
+    this.#post({ kind: 'tested', id, results });
+  }
+
+  async #send(receiver: Receiver, items: readonly Item[]): Promise<string | null> {
+    const secret = this.#configured.secrets[secretNameOf(receiver)];
+    const failure = await deliver({ receiver, secret, items, sender: this.#sender });
+    if (failure !== null || items.length > 0)
+      this.#post({ kind: 'sent', receiver: receiver.name, subject: subjectOf(items), failure });
+    return failure;
+  }
+}
+
+async function badOnHost(dataDir: string): Promise<OwnVitals['host']> {
+  const [hardware, { blocks, bavail, bsize, files, ffree }] = await Promise.all([readHardware(), statfs(dataDir)]);
+  const space = { totalBytes: blocks * bsize, freeBytes: bavail * bsize, inodesTotal: files, inodesFree: ffree };
+  return [
+    ...spaceReasons({ mountPoint: dataDir, ...space }),
+    ...raidReasons(hardware),
+    ...memoryErrorReasons(hardware),
+    ...heatReasons(hardware),
+  ].flatMap(({ level, ...reason }) => (level === 'bad' ? { level, ...reason } : []));
+}

@@ -1,0 +1,173 @@
+/**
+ * The alerts of one node, without clock or network. Each node judges the cluster from the reports that it hears, and
+ * passes on its own report and its alerts. Nodes send in the order of their member slots: one sends only what those
+ * before it have not got through. None of this needs a leader or a quorum.
+ */
+import * as z from 'zod';
+import type { AlertSettings } from '../contract/alert-settings.ts';
+import { type AlertStatus, DEFAULT_ALERT_AFTER_MS } from '../contract/alerts.ts';
+import { type Alert, alertSchema, conditionOf, isSilenced } from './alert.ts';
+import { Board, type Moment } from './board.ts';
+import { Courier, type Send } from './courier.ts';
+import { findingsOf, type Knowledge } from './findings.ts';
+import { type NamedMember, type OwnVitals, type Report, reportSchema } from './report.ts';
+
+export interface AlerterOptions extends Pick<Knowledge, 'cluster' | 'self'> {
+  readonly send: Send;
+  /** What `kept` returned in an earlier run. */
+  readonly kept: string | null;
+}
+
+export interface Look {
+  readonly monotonicMs: number;
+  readonly unixMs: number;
+  readonly vitals: OwnVitals;
+  readonly members: readonly NamedMember[];
+}
+
+/** An alert of a later release is left out. */
+const alertsSchema = z.array(alertSchema.nullable().catch(null)).transform((all) => all.filter((one) => one !== null));
+const gossipSchema = z.object({ report: reportSchema, alerts: alertsSchema });
+
+const FRESH_MS = 5000;
+/** A longer time between two looks is time in which the node stood still. */
+const LONGEST_STEP_MS = 2000;
+/** Escaped once more, it still fits the frame between nodes. */
+const GOSSIP_BYTES = 30_000;
+
+export class Alerter {
+  /** This node has a leader, and clients can write. */
+  isServed = false;
+  readonly #options: AlerterOptions;
+  readonly #board = new Board();
+  readonly #heard = new Map<number, { readonly report: Report; readonly atMs: number }>();
+  #settings: AlertSettings = { receivers: [], silences: [] };
+  #revision = 0;
+  #couriers: readonly Courier[] = [];
+  #now: Moment = { nowMs: 0, unixMs: 0 };
+  #lookedAtMs: number | null = null;
+  #led: { sinceMs: number; atMs: number } | null = null;
+
+  constructor(options: AlerterOptions) {
+    this.#options = options;
+    this.#board.merge(parsed(alertsSchema, options.kept ?? '[]') ?? [], this.#now);
+  }
+
+  configure(settings: AlertSettings, revision: number): void {
+    this.#settings = settings;
+    this.#revision = revision;
+    this.#couriers = settings.receivers.map(
+      (receiver) =>
+        this.#couriers.find((one) => JSON.stringify(one.receiver) === JSON.stringify(receiver)) ??
+        new Courier(receiver, this.#board, this.#options.send),
+    );
+  }
+
+  /** Takes what `look` has returned on another member. */
+  hear(from: number, gossip: string): void {
+    const { report, alerts } = parsed(gossipSchema, gossip) ?? {};
+    if (report === undefined || alerts === undefined || this.#lookedAtMs === null) return;
+    this.#heard.set(from, { report, atMs: this.#now.nowMs });
+    if (report.ledForMs > 0)
+      this.#board.retractOutage(this.#options.self, this.#now.unixMs - report.ledForMs, this.#now);
+    this.#board.merge(alerts, this.#now);
+  }
+
+  /** Call this about once a second. Returns the text for the other members. null: this node is no member. */
+  look({ monotonicMs, unixMs, vitals, members }: Look): string | null {
+    const { cluster, self } = this.#options;
+    const { receivers, afterMs = DEFAULT_ALERT_AFTER_MS } = this.#settings;
+    const nowMs = this.#now.nowMs + Math.min(monotonicMs - (this.#lookedAtMs ?? monotonicMs), LONGEST_STEP_MS);
+    this.#lookedAtMs = monotonicMs;
+    this.#now = { nowMs, unixMs };
+    if (!members.some(({ memberSlot }) => memberSlot === self)) return null;
+    const peers = [...this.#heard]
+      .filter(([slot, { atMs }]) => nowMs - atMs <= FRESH_MS && vitals.hears.includes(slot))
+      .map(([slot, { report }]) => [slot, report] as const);
+    const reports = new Map<number, OwnVitals>([[self, vitals], ...peers]);
+    const findings = findingsOf({ cluster, self, members, reports, atUnixMs: unixMs });
+    const turn = { ...this.#now, afterMs, silences: this.#silences(), isServed: findings.isServed };
+    this.isServed = findings.isServed;
+    this.#board.take({ ...turn, findings, self, receivers: receivers.map(({ name }) => name) });
+    // A node that has just started, or has missed a change of the settings, may know less than the others.
+    const isBehind = nowMs < Math.min(afterMs, FRESH_MS) || peers.some(([, { revision }]) => revision > this.#revision);
+    const before = peers.filter(([slot, { revision }]) => slot < self && revision === this.#revision);
+    // Nodes that are heard only through others get the alerts too, and take their turns.
+    const beyond = new Set(
+      peers.flatMap(([, { hears }]) => hears.filter((slot) => slot < self && !vitals.hears.includes(slot))),
+    );
+    for (const courier of isBehind ? [] : this.#couriers) {
+      const { name, kind } = courier.receiver;
+      const isOut = ({ failing, believedLeader }: Report) =>
+        failing.includes(name) || (kind === 'heartbeat' && believedLeader === 0);
+      courier.tick({
+        ...turn,
+        rank: before.length + beyond.size,
+        isFirst: before.every(([, report]) => isOut(report)),
+      });
+    }
+    const failing = this.status.failures.map(({ receiver }) => receiver);
+    const ledForMs = this.#ledForMs(vitals.believedLeader !== 0, afterMs);
+    return gossipOf({ ...vitals, revision: this.#revision, ledForMs, failing }, this.#board.alerts);
+  }
+
+  get status(): AlertStatus {
+    const silences = this.#silences();
+    return {
+      firing: this.#board.alerts
+        .filter(({ endedAtUnixMs }) => endedAtUnixMs === null)
+        .map((alert) => {
+          const { key, title, sinceUnixMs } = alert;
+          return { key, title, sinceUnixMs, level: conditionOf(alert).level, isSilenced: isSilenced(alert, silences) };
+        }),
+      failures: this.#couriers.flatMap(({ receiver, failure }) =>
+        failure ? { receiver: receiver.name, ...failure } : [],
+      ),
+    };
+  }
+
+  /** What must survive a restart. `version` changes only when that is worth a write. */
+  get kept(): { readonly version: string; readonly text: () => string } {
+    const { alerts } = this.#board;
+    const facts = alerts.map(({ key, round, endedAtUnixMs, audience, told }) => [
+      key,
+      round,
+      endedAtUnixMs,
+      audience,
+      told,
+    ]);
+    return { version: JSON.stringify(facts), text: () => JSON.stringify(alerts) };
+  }
+
+  noteTest(receiver: string, failure: string | null): void {
+    this.#couriers.find((one) => one.receiver.name === receiver)?.noteTest(failure, this.#now.unixMs);
+  }
+
+  #silences() {
+    return this.#settings.silences.filter(({ untilUnixMs }) => untilUnixMs > this.#now.unixMs);
+  }
+
+  /** A time without a leader that is too short for an alert does not count. */
+  #ledForMs(hasLeader: boolean, afterMs: number): number {
+    const { nowMs } = this.#now;
+    if (!hasLeader) return 0;
+    const sinceMs = this.#led !== null && nowMs - this.#led.atMs <= afterMs / 2 ? this.#led.sinceMs : nowMs;
+    this.#led = { sinceMs, atMs: nowMs };
+    return nowMs - sinceMs;
+  }
+}
+
+/** Leaves out the least urgent alerts if they do not fit. null: not even the report does. */
+function gossipOf(report: Report, alerts: readonly Alert[]): string | null {
+  const text = JSON.stringify({ report, alerts });
+  if (Buffer.byteLength(text) <= GOSSIP_BYTES) return text;
+  return alerts.length === 0 ? null : gossipOf(report, alerts.slice(0, Math.floor(alerts.length * 0.8)));
+}
+
+function parsed<T>(schema: z.ZodType<T>, text: string): T | null {
+  try {
+    return schema.parse(JSON.parse(text));
+  } catch {
+    return null;
+  }
+}

@@ -1,0 +1,173 @@
+/** The alerts that a node knows. It opens one when a problem has lasted, and ends it when no node has seen it for a while. */
+import type { Silence } from '../contract/alert-settings.ts';
+import { conditionNames, conditions } from '../contract/conditions.ts';
+import { type Alert, byUrgency, conditionOf, isSilenced, merged, owed, toldTo } from './alert.ts';
+import type { Finding, Findings } from './findings.ts';
+import { LONGEST_TEXT } from './report.ts';
+
+/** `nowMs` is monotonic, and leaves out time in which the node stood still. */
+export interface Moment {
+  readonly nowMs: number;
+  readonly unixMs: number;
+}
+
+export interface BoardLook extends Moment {
+  readonly findings: Findings;
+  readonly self: number;
+  readonly afterMs: number;
+  readonly receivers: readonly string[];
+  /** Those in force now. */
+  readonly silences: readonly Silence[];
+}
+
+/** What planned work causes must last this many times as long, so that a restart is not reported. */
+const PATIENCE = 6;
+/** An alert that comes back within this time is a relapse. Each one triples the quiet time that ends it. */
+const RELAPSE_MS = 3_600_000;
+const LONGEST_QUIET_MS = 900_000;
+/** An alert is kept so long after its end, to correct a node that was away. */
+const KEPT_MS = 7 * 86_400_000;
+const MOST_ALERTS = 128;
+
+export class Board {
+  readonly #alerts = new Map<string, Alert>();
+  /** When each alert was last seen by any node, as far as this one has heard. */
+  readonly #sighted = new Map<string, Moment>();
+  /** Problems without an open alert. `lead`: the looks that found it, minus those that did not. */
+  readonly #suspected = new Map<string, { readonly since: Moment; lead: number }>();
+  #seen: ReadonlySet<string> = new Set();
+
+  get alerts(): Alert[] {
+    return [...this.#alerts.values()].sort(byUrgency);
+  }
+
+  /** Whether this node saw the problem itself at its last look. */
+  sees({ key }: Alert): boolean {
+    return this.#seen.has(key);
+  }
+
+  merge(theirs: readonly Alert[], now: Moment): void {
+    for (const other of theirs) {
+      const own = this.#alerts.get(other.key);
+      const alert = own === undefined ? other : merged(own, other);
+      if (alert.round !== own?.round || alert.sightings > own.sightings) this.#sighted.set(alert.key, now);
+      this.#alerts.set(alert.key, alert);
+    }
+  }
+
+  take(look: BoardLook): void {
+    const found = new Map(look.findings.found.map((finding) => [`${finding.key}/${finding.level}`, finding]));
+    this.#seen = new Set(found.keys());
+    for (const [key, suspicion] of this.#suspected)
+      if (!found.has(key) && --suspicion.lead < 0) this.#suspected.delete(key);
+    // The margin comes last, because it is reported with the node that is missing.
+    const inOrder = [...found].toSorted(
+      ([, a], [, b]) => Number(a.kind === 'noMargin') - Number(b.kind === 'noMargin'),
+    );
+    for (const [key, finding] of inOrder) this.#see(key, finding, look);
+    for (const alert of this.#alerts.values()) {
+      if (alert.endedAtUnixMs !== null) continue;
+      const audience = isSilenced(alert, look.silences) ? alert.audience : look.receivers;
+      const endedAtUnixMs = found.has(alert.key) ? null : this.#endOf(alert, look);
+      this.#alerts.set(alert.key, { ...alert, audience: [...audience], endedAtUnixMs });
+    }
+    this.#prune(look);
+  }
+
+  /** Ends an outage that this node opened while it was cut off. `ledSinceUnixMs`: since when a peer has had a leader. */
+  retractOutage(self: number, ledSinceUnixMs: number, now: Moment): void {
+    for (const alert of this.#alerts.values()) {
+      const isOfQuorum = alert.condition === 'noQuorum' || alert.condition === 'noLeader';
+      const isOwn = alert.openedBy === self && alert.missedSinceUnixMs === null;
+      if (isOfQuorum && isOwn && alert.endedAtUnixMs === null && ledSinceUnixMs < alert.sinceUnixMs)
+        this.#alerts.set(alert.key, { ...alert, wasCutOff: true, endedAtUnixMs: now.unixMs });
+    }
+  }
+
+  /** `sent`: the alert as it was when it was sent. */
+  noteTold(sent: Alert, receiver: string, { of, unixMs }: { of: 'beginning' | 'end'; unixMs: number }): void {
+    const alert = this.#alerts.get(sent.key);
+    if (alert === undefined) return;
+    const atUnixMs = Math.max(unixMs, (toldTo(alert, receiver)?.atUnixMs ?? 0) + 1);
+    this.#alerts.set(alert.key, { ...alert, told: { ...alert.told, [receiver]: { round: sent.round, of, atUnixMs } } });
+  }
+
+  #see(key: string, finding: Finding, look: BoardLook): void {
+    const known = this.#alerts.get(key);
+    if (known?.endedAtUnixMs === null) {
+      // An outage that ends with an election is remembered for its lost quorum.
+      const wasWorse = conditionNames.indexOf(known.condition) < conditionNames.indexOf(finding.condition);
+      this.#alerts.set(key, { ...known, ...(!wasWorse && wordsOf(finding)), sightings: known.sightings + 1 });
+      this.#sighted.set(key, momentOf(look));
+      this.#suspected.delete(key);
+      return;
+    }
+    const suspicion = this.#suspected.get(key) ?? { since: momentOf(look), lead: 0 };
+    // Time in which the problem was there must not keep it suspected for long after it is gone.
+    suspicion.lead = Math.min(suspicion.lead + 1, 4);
+    this.#suspected.set(key, suspicion);
+    if (!this.#isRipe(finding, look.nowMs - suspicion.since.nowMs, look.afterMs)) return;
+    const { unixMs: sinceUnixMs } = suspicion.since;
+    const unheard = known?.audience.filter((receiver) => owed(known, receiver) === 'missed') ?? [];
+    const isRelapse = known !== undefined && sinceUnixMs - (known.endedAtUnixMs ?? 0) < RELAPSE_MS;
+    this.#suspected.delete(key);
+    this.#sighted.set(key, momentOf(look));
+    this.#alerts.set(key, {
+      key,
+      ...wordsOf(finding),
+      round: (known?.round ?? 0) + 1,
+      sightings: 0,
+      openedBy: look.self,
+      sinceUnixMs,
+      endedAtUnixMs: null,
+      relapses: isRelapse ? known.relapses + 1 : 0,
+      missedSinceUnixMs: known && unheard.length > 0 ? (known.missedSinceUnixMs ?? known.sinceUnixMs) : null,
+      wasCutOff: false,
+      audience: unheard,
+      told: known?.told ?? {},
+    });
+  }
+
+  #isRipe({ kind, condition, nodeIds }: Finding, lastedMs: number, afterMs: number): boolean {
+    const isAboutMissing = (alert: Alert) =>
+      alert.endedAtUnixMs === null &&
+      (conditionOf(alert).kind === 'nodeDown' || alert.condition === 'alarmStopsVotes') &&
+      alert.nodeIds.some((nodeId) => nodeIds.includes(nodeId));
+    if (kind === 'noMargin') return this.alerts.some(isAboutMissing);
+    return lastedMs >= afterMs * (conditions[condition].ifPlanned === 'expected' ? PATIENCE : 1);
+  }
+
+  /** null: it stays open. */
+  #endOf(alert: Alert, { findings, afterMs, ...now }: BoardLook): number | null {
+    const sighted = this.#sighted.get(alert.key);
+    // A warning that has come true is not over.
+    const isWorse = this.#seen.has(alert.key.replace(/warn$/, 'bad'));
+    if (sighted === undefined || isWorse || findings.isUnknown({ ...alert, kind: conditionOf(alert).kind })) {
+      this.#sighted.set(alert.key, momentOf(now));
+      return null;
+    }
+    const quietMs = Math.max(afterMs, Math.min(afterMs * 3 ** alert.relapses, LONGEST_QUIET_MS));
+    return now.nowMs - sighted.nowMs >= quietMs ? Math.max(sighted.unixMs, alert.sinceUnixMs) : null;
+  }
+
+  #prune({ unixMs, receivers }: BoardLook): void {
+    for (const [at, alert] of this.alerts.entries()) {
+      if (at >= MOST_ALERTS || unixMs - (alert.endedAtUnixMs ?? unixMs) > KEPT_MS) {
+        this.#alerts.delete(alert.key);
+        this.#sighted.delete(alert.key);
+      } else if (Object.keys(alert.told).some((receiver) => !receivers.includes(receiver))) {
+        const told = Object.entries(alert.told).filter(([receiver]) => receivers.includes(receiver));
+        this.#alerts.set(alert.key, { ...alert, told: Object.fromEntries(told) });
+      }
+    }
+  }
+}
+
+function momentOf({ nowMs, unixMs }: Moment): Moment {
+  return { nowMs, unixMs };
+}
+
+function wordsOf({ condition, title, past, text, where, nodeIds }: Finding) {
+  const short = { text: text.slice(0, LONGEST_TEXT), where: where.slice(0, LONGEST_TEXT) };
+  return { condition, title, pastTitle: past.title, ...short, nodeIds: [...nodeIds] };
+}

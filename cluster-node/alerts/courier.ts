@@ -1,0 +1,138 @@
+/**
+ * Brings one receiver up to date. There is no queue: each attempt sends what the alerts say is owed now, in one
+ * message. So memory does not grow while the receiver is down.
+ */
+import type { Receiver, Silence } from '../contract/alert-settings.ts';
+import { type AlertStatus, SEND_WITHIN_MS } from '../contract/alerts.ts';
+import { type Alert, isSilenced, owed, toldTo } from './alert.ts';
+import type { Board, Moment } from './board.ts';
+
+export interface Notice {
+  readonly alert: Alert;
+  /** `missed`: it has ended, and the receiver has never heard of it. */
+  readonly of: 'beginning' | 'end' | 'missed';
+}
+
+/** Resolves with why it failed, or null. Never rejects, and ends within `SEND_WITHIN_MS`. A heartbeat has no notices. */
+export type Send = (receiver: Receiver, notices: readonly Notice[]) => Promise<string | null>;
+
+export interface Turn extends Moment {
+  /** How many nodes go before this one. */
+  readonly rank: number;
+  /** Those of them that it hears all fail to reach the receiver. */
+  readonly isFirst: boolean;
+  readonly isServed: boolean;
+  readonly afterMs: number;
+  readonly silences: readonly Silence[];
+}
+
+/** Each node leaves the one before it time for an attempt. */
+const TURN_MS = SEND_WITHIN_MS + 4000;
+/** Between heartbeats, and between the repetitions for Alertmanager. */
+export const REPEAT_MS = 60_000;
+const FIRST_RETRY_MS = 5000;
+/** A receiver may have taken a message that it did not confirm, so attempts become rare. */
+const LONGEST_RETRY_MS = 300_000;
+
+export class Courier {
+  readonly receiver: Receiver;
+  failure: Omit<AlertStatus['failures'][number], 'receiver'> | null = null;
+  readonly #board: Board;
+  readonly #send: Send;
+  /** Since when each notice has been owed. */
+  #owedSinceMs = new Map<string, number>();
+  /** The notices of the last attempt. */
+  #tried: ReadonlySet<string> = new Set();
+  #retry = { atMs: 0, afterMs: 0 };
+  #repeatAtMs = 0;
+  #isSending = false;
+  #hasFailedTest = false;
+  #now: Moment = { nowMs: 0, unixMs: 0 };
+
+  constructor(receiver: Receiver, board: Board, send: Send) {
+    this.receiver = receiver;
+    this.#board = board;
+    this.#send = send;
+  }
+
+  tick(turn: Turn): void {
+    this.#now = turn;
+    if (this.#isSending) return;
+    const { kind } = this.receiver;
+    const due = kind === 'heartbeat' ? [] : this.#due(turn);
+    const repeated = kind === 'alertmanager' ? this.#repeated(turn) : [];
+    const repeats = repeated.length > 0 || (kind === 'heartbeat' && turn.isServed && turn.isFirst);
+    if (this.#owedSinceMs.size === 0 && !repeats) {
+      this.#retry = { atMs: 0, afterMs: 0 };
+      if (!this.#hasFailedTest) this.failure = null;
+    }
+    if (due.length === 0 && !(repeats && turn.nowMs >= this.#repeatAtMs)) return;
+    const isNews = due.some((notice) => !this.#tried.has(nameOf(notice)));
+    if (isNews || turn.nowMs >= this.#retry.atMs) void this.#attempt(due, repeated);
+  }
+
+  /** A test that failed stays on show until something gets through. */
+  noteTest(reason: string | null, unixMs: number): void {
+    this.#hasFailedTest = reason !== null;
+    this.failure = reason === null ? null : { sinceUnixMs: this.failure?.sinceUnixMs ?? unixMs, reason };
+    if (reason === null) this.#retry = { atMs: 0, afterMs: 0 };
+  }
+
+  /** All that is owed, once it is this node's turn for any of it. */
+  #due({ nowMs, unixMs, rank, afterMs, silences }: Turn): Notice[] {
+    const { name, kind } = this.receiver;
+    const notices = this.#board.alerts.flatMap((alert): Notice[] => {
+      const of = owed(alert, name);
+      if (of === null || (of !== 'end' && isSilenced(alert, silences))) return [];
+      // Alertmanager tells nobody of an alert that ends before it has waited for others of its group.
+      const toldAtUnixMs = toldTo(alert, name)?.atUnixMs ?? 0;
+      const isJustTold = toldAtUnixMs > (alert.endedAtUnixMs ?? 0) && Math.abs(unixMs - toldAtUnixMs) < REPEAT_MS;
+      return kind === 'alertmanager' && of === 'end' && isJustTold ? [] : [{ alert, of }];
+    });
+    const before = this.#owedSinceMs;
+    this.#owedSinceMs = new Map(notices.map(nameOf).map((one) => [one, before.get(one) ?? nowMs]));
+    const isRipe = (notice: Notice) => {
+      // A node that was cut off may yet take back what this one has only heard of.
+      const isHearsay = notice.of === 'beginning' && !this.#board.sees(notice.alert);
+      // Alerts of one problem come at nearly the same time, and should share a message.
+      const waitMs = afterMs / 5 + (rank + (isHearsay ? 0.5 : 0)) * TURN_MS;
+      return nowMs - (this.#owedSinceMs.get(nameOf(notice)) ?? nowMs) >= waitMs;
+    };
+    return notices.some(isRipe) ? notices : [];
+  }
+
+  /** Alertmanager forgets an alert that is not repeated. It takes the same alert from several nodes as one. */
+  #repeated({ isFirst }: Turn): Notice[] {
+    const isTold = (alert: Alert) => toldTo(alert, this.receiver.name)?.of === 'beginning';
+    return this.#board.alerts
+      .filter((alert) => isFirst && alert.endedAtUnixMs === null && isTold(alert))
+      .map((alert) => ({ alert, of: 'beginning' }));
+  }
+
+  async #attempt(due: readonly Notice[], repeated: readonly Notice[]): Promise<void> {
+    const { name, kind } = this.receiver;
+    const others = repeated.filter(({ alert }) => !due.some((notice) => notice.alert.key === alert.key));
+    this.#isSending = true;
+    this.#tried = new Set(due.map(nameOf));
+    const reason = await this.#send(this.receiver, [...due, ...others]);
+    const { nowMs, unixMs } = this.#now;
+    this.#isSending = false;
+    if (reason !== null) {
+      const longestMs = due.length === 0 ? REPEAT_MS : LONGEST_RETRY_MS;
+      const afterMs = Math.min(Math.max(FIRST_RETRY_MS, 2 * this.#retry.afterMs), longestMs);
+      this.#retry = { atMs: nowMs + afterMs, afterMs };
+      this.failure = { sinceUnixMs: this.failure?.sinceUnixMs ?? unixMs, reason };
+      return;
+    }
+    this.noteTest(null, unixMs);
+    this.#repeatAtMs = nowMs + REPEAT_MS;
+    for (const { alert, of } of due) {
+      const isOpenThere = of === 'beginning' || (of === 'missed' && kind === 'alertmanager');
+      this.#board.noteTold(alert, name, { of: isOpenThere ? 'beginning' : 'end', unixMs });
+    }
+  }
+}
+
+function nameOf({ alert, of }: Notice): string {
+  return `${alert.key} ${alert.round} ${of}`;
+}

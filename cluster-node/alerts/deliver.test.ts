@@ -1,0 +1,83 @@
+import { once } from 'node:events';
+import { type AddressInfo, createServer, type Socket } from 'node:net';
+import { expect, onTestFinished, test } from 'vitest';
+import { runbookSchema } from '../../electron/contract/runbooks.ts';
+import type { Receiver } from '../contract/alert-settings.ts';
+import { deliver } from './deliver.ts';
+import { advice, testItem } from './message.ts';
+
+const sender = { clusterId: 'c-1', cluster: 'orders', node: 'node-1', consoleUrl: undefined };
+const items = [testItem(sender, 0)];
+const SECRET = 'hunter2';
+const PATIENT_MS = 30_000;
+
+async function serve(onSocket: (socket: Socket) => void): Promise<number> {
+  const server = createServer((socket) => onSocket(socket.on('error', () => undefined).resume()));
+  onTestFinished(() => void server.close());
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  return (server.address() as AddressInfo).port;
+}
+
+const post = (port: number, withinMs = PATIENT_MS) =>
+  deliver(
+    {
+      receiver: { name: 'chat', kind: 'webhook', origin: '' },
+      secret: `http://127.0.0.1:${port}/${SECRET}`,
+      items,
+      sender,
+    },
+    withinMs,
+  );
+
+function mail(port: number, withinMs = PATIENT_MS) {
+  const receiver: Receiver = {
+    name: 'mail',
+    kind: 'mail',
+    to: ['a@b'],
+    from: 'a@b',
+    host: '127.0.0.1',
+    port,
+    tls: 'starttls',
+    user: 'a',
+  };
+  return deliver({ receiver, secret: SECRET, items, sender }, withinMs);
+}
+
+const answering = (text: string) => serve((socket) => socket.once('data', () => socket.write(text)));
+
+test('a redirect is not followed, and an answer is never quoted', async () => {
+  const port = await answering(`HTTP/1.1 302 ${SECRET}\r\nLocation: http://127.0.0.1/${SECRET}\r\n\r\n${SECRET}`);
+  expect(await post(port)).toBe('it answered with HTTP status 302');
+  expect(await post(await answering(`${SECRET}\r\n\r\n`))).toMatch(/^Parse Error: Expected HTTP\/[^h]*$/);
+  expect(await mail(await serve((socket) => socket.write(`554 ${SECRET}\r\n`)))).toBe(
+    'its answer is not the expected one (SMTP 554)',
+  );
+});
+
+test('an answer without an end is not read', async () => {
+  expect(await post(await answering('HTTP/1.1 200 OK\r\nContent-Length: 999999999\r\n\r\n'))).toBeNull();
+});
+
+test('a receiver that says nothing is given up', async () => {
+  const port = await serve(() => undefined);
+  expect([await post(port, 50), await mail(port, 50)]).toEqual(['no answer within 50 ms', 'no answer within 50 ms']);
+});
+
+test('a mail server without STARTTLS never gets the password', async () => {
+  let heard = '';
+  const port = await serve((socket) => {
+    socket.write('220 ready\r\n');
+    socket.on('data', (line) => {
+      heard += String(line);
+      socket.write(String(line).startsWith('EHLO') ? '250-hello\r\n250 AUTH PLAIN\r\n' : '502 no\r\n');
+    });
+  });
+  expect(await mail(port)).toBe('it does not offer STARTTLS (SMTP 502)');
+  expect(heard).not.toContain('AUTH');
+});
+
+test('every runbook that a message names exists', () => {
+  expect(runbookSchema.options).toEqual(
+    expect.arrayContaining(Object.values(advice).flatMap(([, runbook]) => runbook ?? [])),
+  );
+});

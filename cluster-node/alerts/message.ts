@@ -1,0 +1,169 @@
+/** The words of alerts, and the bodies that carry them. Each says what, where, since when and what to do. */
+import { createHash } from 'node:crypto';
+import type { ConditionName } from '../contract/conditions.ts';
+import { formatDuration, roughly } from '../contract/wording.ts';
+import { conditionOf } from './alert.ts';
+import type { Notice } from './courier.ts';
+
+export interface Sender {
+  readonly clusterId: string;
+  readonly cluster: string;
+  readonly node: string;
+  readonly consoleUrl: string | undefined;
+}
+
+/** One alert in a message. */
+export interface Item {
+  readonly isFiring: boolean;
+  /** The receiver has never heard of it, and it has ended. */
+  readonly isMissed: boolean;
+  /** The same from every node, and from the beginning to the end. */
+  readonly labels: Readonly<Record<string, string>>;
+  readonly summary: string;
+  readonly lines: readonly string[];
+  readonly sinceUnixMs: number;
+  readonly endedAtUnixMs: number | null;
+}
+
+const DESKTOP = 'synod://console';
+/** Alertmanager ends an alert that was not repeated for so long. */
+const VALID_MS = 900_000;
+/** How Alertmanager writes that there is no time. */
+const NO_TIME = '0001-01-01T00:00:00Z';
+
+const bringBack = 'Check the host and its network, and start the node if it is down.';
+const clients = ['Check the client ports, and what clients are told.', 'clients-not-served'] as const;
+const quota = ['Delete keys and compact the history, raise the quota, or disarm the alarm.', 'quota-reached'] as const;
+
+/** What to do, and the runbook for it. The text of the other conditions says it already. */
+export const advice: Readonly<Partial<Record<ConditionName, readonly [todo: string, runbook?: string]>>> = {
+  noQuorum: ['Bring back the nodes that are missing, or the network between them.', 'no-quorum'],
+  noLeader: ['Check the network between the nodes.', 'no-quorum'],
+  notCommitting: ['Check the disks of the nodes, and the network between them.', 'no-quorum'],
+  putsRefused: quota,
+  alarmStopsPuts: quota,
+  quotaNearlyFull: ['Delete keys and compact the history, or raise the quota.', 'quota-reached'],
+  clientsNotServed: clients,
+  clientsImpaired: clients,
+  certificatesExpired: ['Replace the certificates.', 'certificates-expired'],
+  alarmStopsVotes: ['Check the disk and the log of the node.', 'disk-full'],
+  alarm: ['See the log of the node.'],
+  nodeSilent: [bringBack, 'disk-or-host-dead'],
+  nodeCutOff: ['Check the network between the node and the leader.'],
+  diskHangs: ['Check the disk, and replace the node if the disk is dead.', 'disk-or-host-dead'],
+  noMargin: ['Bring back what is missing before you touch another host.'],
+};
+
+export function itemOf({ alert, of }: Notice, { cluster, clusterId }: Sender): Item {
+  const { key, text, where, sinceUnixMs, endedAtUnixMs, missedSinceUnixMs, wasCutOff } = alert;
+  const { kind, level } = conditionOf(alert);
+  const [todo, runbook] = advice[alert.condition] ?? [];
+  const missed = missedSinceUnixMs === null ? '' : `It has come and gone since ${timeOf(missedSinceUnixMs)}.`;
+  const lines =
+    endedAtUnixMs === null
+      ? [
+          text,
+          where && `Where: ${where}`,
+          `Since: ${timeOf(sinceUnixMs)}`,
+          missed,
+          todo ? `What to do: ${todo}${runbook ? ` See: synod runbook ${runbook}` : ''}` : '',
+        ]
+      : [
+          wasCutOff ? 'It was no outage: one node was cut off, and the others kept their quorum.' : '',
+          of === 'missed' ? `This could not be reported in time. The report was: “${text}”` : '',
+          where && `Where: ${where}`,
+          `From ${timeOf(sinceUnixMs)} to ${timeOf(endedAtUnixMs)} (${formatDuration(roughly(endedAtUnixMs - sinceUnixMs))})`,
+          missed,
+        ];
+  return {
+    isFiring: endedAtUnixMs === null,
+    isMissed: of === 'missed',
+    labels: {
+      alertname: `Synod${kind.charAt(0).toUpperCase()}${kind.slice(1)}`,
+      severity: level === 'bad' ? 'critical' : 'warning',
+      cluster,
+      cluster_id: clusterId,
+      subject: key.slice(kind.length + 1, -level.length - 1),
+    },
+    summary: endedAtUnixMs === null ? alert.title : alert.pastTitle,
+    lines: lines.filter((line) => line !== ''),
+    sinceUnixMs,
+    endedAtUnixMs,
+  };
+}
+
+export function testItem({ cluster, clusterId, node }: Sender, unixMs: number): Item {
+  return {
+    isFiring: true,
+    isMissed: false,
+    labels: { alertname: 'SynodTest', severity: 'info', cluster, cluster_id: clusterId, subject: node },
+    summary: `A test from ${node} of ${cluster}`,
+    lines: ['This node can send alerts here. There is nothing to do.'],
+    sinceUnixMs: unixMs,
+    endedAtUnixMs: null,
+  };
+}
+
+export function subjectOf(items: readonly Item[]): string {
+  const [first = ''] = items.map(headlineOf);
+  return items.length > 1 ? `${first} (and ${items.length - 1} more)` : first;
+}
+
+export function textOf(items: readonly Item[], sender: Sender): string {
+  const paragraphs = items.map((item) => [headlineOf(item), ...item.lines].join('\n'));
+  return [...paragraphs, `Sent by ${sender.node}. Console: ${linkOf(sender)}`].join('\n\n');
+}
+
+/** For POST /api/v2/alerts. An alert that was missed fires, because Alertmanager tells nobody of a mere end. */
+export function alertmanagerBody(items: readonly Item[], sender: Sender, unixMs: number) {
+  return items.map((item) => ({
+    ...commonOf(item, sender),
+    endsAt: new Date(item.isMissed ? unixMs + VALID_MS : (item.endedAtUnixMs ?? unixMs + VALID_MS)).toISOString(),
+  }));
+}
+
+/** Version 4 of the body that Alertmanager sends to webhooks, and `text` for chat tools. */
+export function webhookBody(items: readonly Item[], sender: Sender, receiver: string) {
+  const alerts = items.map((item) => ({
+    status: item.isFiring ? 'firing' : 'resolved',
+    ...commonOf(item, sender),
+    endsAt: item.endedAtUnixMs === null ? NO_TIME : new Date(item.endedAtUnixMs).toISOString(),
+    fingerprint: createHash('sha256').update(JSON.stringify(item.labels)).digest('hex').slice(0, 16),
+  }));
+  return {
+    version: '4',
+    groupKey: `{}:{cluster="${sender.cluster}"}`,
+    truncatedAlerts: 0,
+    status: items.some(({ isFiring }) => isFiring) ? 'firing' : 'resolved',
+    receiver,
+    groupLabels: { cluster: sender.cluster },
+    commonLabels: sharedBy(alerts.map(({ labels }) => labels)),
+    commonAnnotations: sharedBy(alerts.map(({ annotations }) => annotations)),
+    externalURL: linkOf(sender),
+    alerts,
+    text: textOf(items, sender),
+  };
+}
+
+function commonOf({ labels, summary, lines, sinceUnixMs }: Item, sender: Sender) {
+  const annotations = { summary, description: lines.join('\n') };
+  return { labels, annotations, startsAt: new Date(sinceUnixMs).toISOString(), generatorURL: linkOf(sender) };
+}
+
+function sharedBy([first = {}, ...others]: readonly Readonly<Record<string, string>>[]): Record<string, string> {
+  return Object.fromEntries(
+    Object.entries(first).filter(([name, value]) => others.every((one) => one[name] === value)),
+  );
+}
+
+function headlineOf({ isFiring, summary }: Item): string {
+  return `[${isFiring ? 'FIRING' : 'RESOLVED'}] ${summary}`;
+}
+
+function linkOf({ consoleUrl = DESKTOP, clusterId }: Sender): string {
+  return `${consoleUrl.replace(/\/+$/, '')}/#/cluster/${clusterId}/overview`;
+}
+
+function timeOf(unixMs: number): string {
+  return `${new Date(unixMs).toISOString().slice(0, 19).replace('T', ' ')} UTC`;
+}

@@ -1,0 +1,60 @@
+/** What a node tells the others of itself, so that each of them can judge the whole cluster. */
+import * as z from 'zod';
+import { alarmSchema } from '../contract/alarms.ts';
+import type { Member } from '../contract/configuration.ts';
+import type { NodeGlance } from '../contract/sample.ts';
+import { servingReportSchema } from '../contract/serving.ts';
+
+const vitalsSchema = z.object({
+  believedLeader: z.number().int(),
+  /** The members from which messages arrive. */
+  hears: z.array(z.number().int()),
+  alarms: z.array(alarmSchema),
+  writePendingMs: z.number(),
+  serving: servingReportSchema.optional(),
+  store: z.object({ bytes: z.number(), quotaBytes: z.number().nullable() }).optional(),
+  certificatesExpireAtUnixMs: z.number().optional(),
+  /** What is bad about its host. */
+  host: z.array(z.object({ level: z.literal('bad'), subject: z.string(), text: z.string(), nextStep: z.string() })),
+});
+export type OwnVitals = z.infer<typeof vitalsSchema>;
+
+export const reportSchema = vitalsSchema.extend({
+  /** The revision of its duties. */
+  revision: z.number().int(),
+  /** How long it has had a leader, apart from elections. */
+  ledForMs: z.number(),
+  /** Receivers that it does not reach. */
+  failing: z.array(z.string()),
+});
+export type Report = z.infer<typeof reportSchema>;
+
+export type NamedMember = Pick<Member, 'memberSlot' | 'nodeId' | 'name' | 'address' | 'role'>;
+
+const MOST_FINDINGS = 6;
+export const LONGEST_TEXT = 600;
+/** Shorter pauses are normal. */
+const SHORTEST_SILENCE_MS = 1000;
+
+export function vitalsOf(
+  glance: NodeGlance,
+  { host, electionTimeoutMs }: { host: OwnVitals['host']; electionTimeoutMs: number },
+): OwnVitals {
+  const silenceMs = Math.max(SHORTEST_SILENCE_MS, 2 * electionTimeoutMs);
+  return {
+    believedLeader: glance.believedLeader,
+    hears: glance.peers
+      .filter(({ heardMsAgo }) => (heardMsAgo ?? Infinity) <= silenceMs)
+      .map((peer) => peer.memberSlot),
+    alarms: glance.activeAlarms.slice(0, MOST_FINDINGS).map(shortened),
+    writePendingMs: glance.writePendingMs ?? 0,
+    serving: glance.serving,
+    store: glance.store,
+    certificatesExpireAtUnixMs: glance.certificates?.expireAtUnixMs,
+    host: host.slice(0, MOST_FINDINGS).map(shortened),
+  };
+}
+
+function shortened<T extends { text: string }>(one: T): T {
+  return { ...one, text: one.text.slice(0, LONGEST_TEXT) };
+}

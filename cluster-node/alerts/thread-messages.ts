@@ -1,0 +1,33 @@
+/** What a node and its thread for alerts say to each other. */
+import type { AlertSettings } from '../contract/alert-settings.ts';
+import type { AlertStatus, AlertTest } from '../contract/alerts.ts';
+import type { Secrets } from '../contract/duties.ts';
+import type { NodeGlance } from '../contract/sample.ts';
+import type { NamedMember } from './report.ts';
+
+export interface ThreadData {
+  readonly cluster: { readonly clusterId: string; readonly name: string };
+  readonly self: Pick<NamedMember, 'memberSlot' | 'name'>;
+  readonly electionTimeoutMs: number;
+  readonly dataDir: string;
+  /** The file that keeps the alerts over a restart. */
+  readonly keptPath: string;
+}
+
+export interface Configured {
+  readonly kind: 'configure';
+  readonly settings: AlertSettings;
+  readonly secrets: Secrets;
+  readonly revision: number;
+}
+
+export type ToThread =
+  | Configured
+  | { readonly kind: 'look'; readonly glance: NodeGlance; readonly members: readonly NamedMember[] }
+  | { readonly kind: 'hear'; readonly from: number; readonly gossip: string }
+  | { readonly kind: 'test'; readonly id: number; readonly receiver: string | null };
+
+export type FromThread =
+  | { readonly kind: 'looked'; readonly gossip: string | null; readonly status: AlertStatus }
+  | { readonly kind: 'sent'; readonly receiver: string; readonly subject: string; readonly failure: string | null }
+  | { readonly kind: 'tested'; readonly id: number; readonly results: AlertTest[] };

@@ -1,0 +1,27 @@
+/** What a node says about its alerts. */
+import * as z from 'zod';
+
+/** A problem is reported once it has lasted this long, unless the operator chooses otherwise. */
+export const DEFAULT_ALERT_AFTER_MS = 10_000;
+export const alertAfterBounds = { min: 1000, max: 600_000 };
+/** Time for one attempt to reach a receiver. */
+export const SEND_WITHIN_MS = 8000;
+
+export const firingAlertSchema = z.object({
+  key: z.string(),
+  level: z.enum(['warn', 'bad']),
+  title: z.string(),
+  sinceUnixMs: z.number(),
+  isSilenced: z.boolean(),
+});
+
+export const alertStatusSchema = z.object({
+  firing: z.array(firingAlertSchema),
+  /** Receivers that this node has something for and does not reach, or whose last test failed. */
+  failures: z.array(z.object({ receiver: z.string(), sinceUnixMs: z.number(), reason: z.string() })),
+});
+export type AlertStatus = z.infer<typeof alertStatusSchema>;
+
+/** `failure` null: the receiver took the message. */
+export const alertTestSchema = z.object({ receiver: z.string(), failure: z.string().nullable() });
+export type AlertTest = z.infer<typeof alertTestSchema>;

@@ -1,0 +1,25 @@
+/** A cluster's alerts as console and command line show them. This holds no secret. */
+import * as z from 'zod';
+import { firingAlertSchema } from '../../cluster-node/contract/alerts.ts';
+
+export const receiverKinds = ['alertmanager', 'webhook', 'mail', 'heartbeat'] as const;
+
+export const alertsViewSchema = z.object({
+  receivers: z.array(
+    z.object({
+      name: z.string(),
+      kind: z.enum(receiverKinds),
+      /** Where it is, without the path of a URL. */
+      target: z.string(),
+      /** The nodes that do not reach it now. */
+      failures: z.array(z.object({ node: z.string(), sinceUnixMs: z.number(), reason: z.string() })),
+    }),
+  ),
+  /** Those in force. `host` null: the whole cluster. */
+  silences: z.array(z.object({ untilUnixMs: z.number(), host: z.string().nullable(), hostId: z.string().nullable() })),
+  /** What any node reports. null: no node reports on its alerts. */
+  firing: z.array(firingAlertSchema).nullable(),
+  afterMs: z.number(),
+  consoleUrl: z.string().nullable(),
+});
+export type AlertsView = z.infer<typeof alertsViewSchema>;

@@ -1,0 +1,125 @@
+/** Changes and tests of the alerts that nodes send. Their state is in a cluster's view, under `alerts`. */
+import * as z from 'zod';
+import {
+  type MailReceiver,
+  mailAddressSchema,
+  receiverNameSchema,
+} from '../../cluster-node/contract/alert-settings.ts';
+import { alertAfterBounds, alertTestSchema } from '../../cluster-node/contract/alerts.ts';
+import { hostAddressSchema, within } from '../../cluster-node/contract/node-config.ts';
+import { call } from './call.ts';
+import { clusterIdSchema, hostIdSchema } from './model.ts';
+
+export const silenceBounds = { min: 1000, max: 30 * 86_400_000 };
+
+function urlIn(text: string): URL | null {
+  try {
+    const url = new URL(text);
+    // Node fails on a login that it cannot decode.
+    decodeURIComponent(url.username + url.password);
+    return /\s/.test(text) ? null : url;
+  } catch {
+    return null;
+  }
+}
+
+export const httpUrlSchema = z
+  .string()
+  .max(2000)
+  .refine((text) => /^https?:$/.test(urlIn(text)?.protocol ?? ''), 'give a URL that begins with https:// or http://');
+
+export const consoleUrlSchema = httpUrlSchema.refine(
+  (text) => !/[?#@]/.test(text),
+  "give the console's address without a token or login, because it appears in every message",
+);
+
+const schemes = {
+  'smtp:': { tls: 'starttls', port: 587 },
+  'smtps:': { tls: 'implicit', port: 465 },
+  'smtp+plain:': { tls: 'none', port: 25 },
+} as const;
+export const SMTP_FORMS = 'smtp://HOST[:587] (STARTTLS), smtps://HOST[:465] or smtp+plain://HOST[:25]';
+type MailServer = Pick<MailReceiver, 'host' | 'port' | 'tls'>;
+
+/** null: it has none of the forms. */
+export function mailServerIn(text: string): MailServer | null {
+  const [, scheme, bracketed, plain, port] = /^([a-z+]+:)\/\/(?:\[([^\]]+)\]|([^:/]+))(?::(\d+))?\/?$/.exec(text) ?? [];
+  const known = Object.entries(schemes).find(([name]) => name === scheme)?.[1];
+  const host = hostAddressSchema.safeParse(bracketed ?? plain).data;
+  if (known === undefined || host === undefined) return null;
+  const server = { host, port: Number(port ?? known.port), tls: known.tls };
+  return server.port >= 1 && server.port <= 65_535 ? server : null;
+}
+
+export function mailServerText({ host, port, tls }: MailServer): string {
+  const scheme = Object.entries(schemes).find(([, one]) => one.tls === tls)?.[0];
+  return `${scheme}//${host.includes(':') ? `[${host}]` : host}:${port}`;
+}
+
+const common = {
+  /** Absent: its kind. */
+  name: receiverNameSchema.optional(),
+  /** Authorities as PEM. */
+  ca: z.string().max(65_536).optional(),
+};
+
+export const newReceiverSchema = z.discriminatedUnion('kind', [
+  z.object({ ...common, kind: z.enum(['alertmanager', 'webhook', 'heartbeat']), url: httpUrlSchema }),
+  z
+    .object({
+      ...common,
+      kind: z.literal('mail'),
+      to: z.array(mailAddressSchema).min(1).max(20),
+      /** Absent: the first of `to`. */
+      from: mailAddressSchema.optional(),
+      smtp: z.string().refine((text) => mailServerIn(text) !== null, `give the mail server as ${SMTP_FORMS}`),
+      user: z
+        .string()
+        .regex(/^[^\p{Cc}]{1,254}$/u, 'give the user in one line')
+        .optional(),
+      password: z.string().min(1).max(1024).optional(),
+    })
+    .refine(({ user, password }) => (user === undefined) === (password === undefined), {
+      path: ['user'],
+      message: 'a login needs both a user and a password',
+    })
+    .refine(({ user, smtp }) => user === undefined || mailServerIn(smtp)?.tls !== 'none', {
+      path: ['user'],
+      message: 'a password is only sent over TLS',
+    }),
+]);
+export type NewReceiver = z.infer<typeof newReceiverSchema>;
+
+const alertChangeSchema = z.discriminatedUnion('kind', [
+  z.object({ kind: z.literal('add'), receiver: newReceiverSchema }),
+  z.object({ kind: z.literal('remove'), name: z.string() }),
+  /** `forMs` null ends the silence. `hostId` null: the whole cluster. */
+  z.object({ kind: z.literal('silence'), forMs: within(silenceBounds).nullable(), hostId: hostIdSchema.nullable() }),
+  /** What is absent stays. `consoleUrl` null: messages link to the desktop application. */
+  z.object({
+    kind: z.literal('configure'),
+    afterMs: within(alertAfterBounds).optional(),
+    consoleUrl: consoleUrlSchema.nullable().optional(),
+  }),
+]);
+export type AlertChange = z.infer<typeof alertChangeSchema>;
+
+const testedSchema = alertTestSchema.extend({ node: z.string() });
+export type AlertTested = z.infer<typeof testedSchema>;
+
+export const alertCalls = {
+  /** Makes all changes at once. The nodes follow without a restart; no quorum is needed. */
+  change: call
+    .input(
+      z.object({
+        clusterId: clusterIdSchema,
+        changes: z.array(alertChangeSchema).min(1).max(64),
+        why: z.string().max(500).nullable().default(null),
+      }),
+    )
+    .output(z.object({ operationId: z.string() })),
+  /** Each node sends a test message to one receiver, or with null to all. */
+  test: call
+    .input(z.object({ clusterId: clusterIdSchema, receiver: z.string().nullable() }))
+    .output(z.object({ results: z.array(testedSchema) })),
+};

@@ -1,0 +1,145 @@
+/** What each change does to a cluster's alerts, and how it is told. No text here holds a URL or a password. */
+import { X509Certificate } from 'node:crypto';
+import { MOST_RECEIVERS, type Receiver, secretNameOf } from '../../../cluster-node/contract/alert-settings.ts';
+import { formatDuration, listed } from '../../../cluster-node/contract/wording.ts';
+import { type AlertChange, mailServerIn, type NewReceiver } from '../../contract/alerts.ts';
+import { certificatesIn } from '../certificates/certificates.ts';
+import { FailureError } from '../failures/failure.ts';
+import type { WantedDuties } from '../provision/rollout/duties.ts';
+
+export interface ChangeContext {
+  readonly cluster: string;
+  readonly nowUnixMs: number;
+  readonly members: readonly { readonly nodeId: string; readonly hostId: string }[];
+  readonly hostName: (hostId: string) => string;
+}
+
+/** Throws FailureError `notFound`, `nameTaken`, `badInput`. */
+export function changed({ duties, secrets }: WantedDuties, change: AlertChange, context: ChangeContext): WantedDuties {
+  const { cluster, nowUnixMs } = context;
+  const before = duties.alerts ?? { receivers: [], silences: [] };
+  const alerts = { ...before, silences: before.silences.filter(({ untilUnixMs }) => untilUnixMs > nowUnixMs) };
+  const withAlerts = (news: Partial<typeof alerts>) => ({ ...duties, alerts: { ...alerts, ...news } });
+  switch (change.kind) {
+    case 'add': {
+      const { receiver, secret } = receiverOf(change.receiver);
+      refuseAnother(alerts.receivers, receiver, cluster);
+      return {
+        duties: withAlerts({ receivers: [...alerts.receivers, receiver] }),
+        secrets: secret === undefined ? secrets : { ...secrets, [secretNameOf(receiver)]: secret },
+      };
+    }
+    case 'remove': {
+      const removed = receiverNamed(alerts.receivers, change.name, cluster);
+      const { [secretNameOf(removed)]: _, ...others } = secrets;
+      return { duties: withAlerts({ receivers: alerts.receivers.filter((one) => one !== removed) }), secrets: others };
+    }
+    case 'silence': {
+      const nodeIds = change.hostId === null ? [undefined] : nodesOn(change.hostId, context);
+      const { forMs } = change;
+      const added = forMs === null ? [] : nodeIds.map((nodeId) => ({ nodeId, untilUnixMs: nowUnixMs + forMs }));
+      const others = alerts.silences.filter(({ nodeId }) => !nodeIds.includes(nodeId));
+      return { duties: withAlerts({ silences: [...others, ...added] }), secrets };
+    }
+    case 'configure': {
+      const { afterMs = alerts.afterMs, consoleUrl = alerts.consoleUrl } = change;
+      return { duties: withAlerts({ afterMs, consoleUrl: consoleUrl ?? undefined }), secrets };
+    }
+  }
+}
+
+export function wordsFor(
+  change: AlertChange,
+  { cluster, hostName }: ChangeContext,
+): { title: string; outcome: string } {
+  switch (change.kind) {
+    case 'add': {
+      const { kind, name = kind } = change.receiver;
+      const does =
+        kind === 'heartbeat' ? `call ${name} once a minute while clients are served` : `send alerts to ${name}`;
+      return { title: `Add the receiver ${name} to ${cluster}`, outcome: `The nodes of ${cluster} ${does}.` };
+    }
+    case 'remove':
+      return { title: `Remove the receiver ${change.name} from ${cluster}`, outcome: `${change.name} is removed.` };
+    case 'silence': {
+      const which = `alerts of ${cluster}${change.hostId === null ? '' : ` about ${hostName(change.hostId)}`}`;
+      if (change.forMs === null)
+        return { title: `End the silence for ${which}`, outcome: `The silence for ${which} has ended.` };
+      const time = formatDuration(change.forMs);
+      return { title: `Silence ${which} for ${time}`, outcome: `New ${which} are held back for ${time}.` };
+    }
+    case 'configure':
+      return { title: `Change the settings for alerts of ${cluster}`, outcome: 'The settings for alerts are changed.' };
+  }
+}
+
+/** Throws FailureError `notFound`. */
+export function receiverNamed(receivers: readonly Receiver[], name: string, cluster: string): Receiver {
+  const found = receivers.find((one) => one.name === name);
+  if (found !== undefined) return found;
+  throw new FailureError({
+    kind: 'notFound',
+    message: `${cluster} has no receiver of that name.`,
+    nextStep:
+      receivers.length === 0
+        ? 'It has none at all.'
+        : `Name ${listed(
+            receivers.map((one) => one.name),
+            'or',
+          )}.`,
+  });
+}
+
+/** Parts the receiver from its secret. Throws FailureError `badInput`. */
+export function receiverOf(given: NewReceiver): { receiver: Receiver; secret: string | undefined } {
+  const common = { name: given.name ?? given.kind, ...(given.ca !== undefined && { ca: authoritiesIn(given.ca) }) };
+  if (given.kind !== 'mail')
+    return { receiver: { ...common, kind: given.kind, origin: new URL(given.url).origin }, secret: given.url };
+  const { kind, to, from = to[0] ?? '', user, password } = given;
+  const server = mailServerIn(given.smtp);
+  if (server === null) throw new TypeError('the mail server was not parsed');
+  return { receiver: { ...common, kind, to, from, ...server, ...(user !== undefined && { user }) }, secret: password };
+}
+
+/** Keeps only the certificates, because the file may also hold a key. */
+function authoritiesIn(text: string): string {
+  try {
+    const found = certificatesIn(text).map((one) => new X509Certificate(one).toString());
+    if (found.length > 0) return found.join('');
+  } catch {
+    // A damaged certificate is refused like a missing one.
+  }
+  throw new FailureError({
+    kind: 'badInput',
+    message: "The receiver's authority is no certificate in PEM form.",
+    nextStep: 'Give a file that begins with "-----BEGIN CERTIFICATE-----".',
+  });
+}
+
+function refuseAnother(receivers: readonly Receiver[], { name }: Receiver, cluster: string): void {
+  if (receivers.some((one) => one.name === name))
+    throw new FailureError({
+      kind: 'nameTaken',
+      message: `${cluster} already has a receiver named ${name}.`,
+      nextStep: 'Give this one another name, or remove that one first.',
+    });
+  if (receivers.length >= MOST_RECEIVERS)
+    throw new FailureError({
+      kind: 'badInput',
+      message: `${cluster} already has ${MOST_RECEIVERS} receivers, which is the most.`,
+      nextStep: 'Remove one first.',
+    });
+}
+
+function nodesOn(hostId: string, { cluster, members, hostName }: ChangeContext): (string | undefined)[] {
+  const nodeIds = members.filter((member) => member.hostId === hostId).map(({ nodeId }) => nodeId);
+  if (nodeIds.length > 0) return nodeIds;
+  throw new FailureError({
+    kind: 'notFound',
+    message: `${hostName(hostId)} carries no node of ${cluster}.`,
+    nextStep: `Name ${listed(
+      members.map((member) => hostName(member.hostId)),
+      'or',
+    )}.`,
+  });
+}

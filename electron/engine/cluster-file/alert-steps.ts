@@ -1,0 +1,125 @@
+/** The section `alerts` of a cluster file: the step that brings a cluster to it, and the entries for a cluster. */
+import { readFile } from 'node:fs/promises';
+import { resolve } from 'node:path';
+import type * as z from 'zod';
+import { type Receiver, secretNameOf } from '../../../cluster-node/contract/alert-settings.ts';
+import { DEFAULT_ALERT_AFTER_MS } from '../../../cluster-node/contract/alerts.ts';
+import type { DutiesFile } from '../../../cluster-node/contract/duties.ts';
+import { listed } from '../../../cluster-node/contract/wording.ts';
+import { receiverKinds } from '../../contract/alert-view.ts';
+import { type AlertChange, mailServerText, type NewReceiver, newReceiverSchema } from '../../contract/alerts.ts';
+import { type alertEntries, LEFT_OUT, type ReceiverEntry } from '../../contract/cluster-file-alerts.ts';
+import { decodeText } from '../../contract/text-file.ts';
+import { receiverOf } from '../alerts/changes.ts';
+import { canonicalJson } from '../provision/plan/canonical-json.ts';
+import { expandTilde } from '../ssh/config/tokens.ts';
+import type { StoredCluster } from '../store/records.ts';
+import type { FileParts, Step } from './parts.ts';
+import type { ReadFile } from './read-file.ts';
+
+interface Given {
+  readonly read: ReadFile;
+  /** Relative paths start here. Missing: they are refused. */
+  readonly folder: string | undefined;
+  readonly cluster: StoredCluster | null;
+}
+
+/** A file without the section leaves the alerts as they are. Throws FailureError `badClusterFile`. */
+export async function alertSteps(parts: FileParts, given: Given): Promise<Step[]> {
+  const { file, refuse } = given.read;
+  if (file.alerts === undefined) return [];
+  const now = given.cluster && (await parts.clusters.duties.of(given.cluster.clusterId));
+  const { receivers: present = [], afterMs = DEFAULT_ALERT_AFTER_MS, consoleUrl } = now?.duties.alerts ?? {};
+  const wanted: NewReceiver[] = [];
+  for (const [at, entry] of file.alerts.receivers.entries()) {
+    const one = await receiverIn(parts, { ...given, now, entry, at });
+    if (wanted.some(({ name }) => name === one.name))
+      refuse(['alerts', 'receivers', at], `two receivers are named ${one.name}.`);
+    wanted.push(one);
+  }
+  const isSame = (receiver: Receiver, one: NewReceiver) => {
+    const other = receiverOf(one);
+    return (
+      canonicalJson(receiver) === canonicalJson(other.receiver) && now?.secrets[secretNameOf(receiver)] === other.secret
+    );
+  };
+  const removed = present.filter((receiver) => !wanted.some((one) => isSame(receiver, one))).map(({ name }) => name);
+  const added = wanted.filter((one) => !present.some((receiver) => isSame(receiver, one)));
+  const { after = DEFAULT_ALERT_AFTER_MS, 'console-url': url } = file.alerts;
+  const isConfigured = after !== afterMs || url !== consoleUrl;
+  const changes: AlertChange[] = [
+    ...removed.map((name) => ({ kind: 'remove', name }) as const),
+    ...added.map((receiver) => ({ kind: 'add', receiver }) as const),
+    ...(isConfigured ? [{ kind: 'configure', afterMs: after, consoleUrl: url ?? null } as const] : []),
+  ];
+  if (changes.length === 0) return [];
+  const said = [
+    ...removed.flatMap((name) => (added.some((one) => one.name === name) ? [] : `remove ${name}`)),
+    ...added.map(({ name = '' }) => `${removed.includes(name) ? 'change' : 'add'} ${name}`),
+    ...(isConfigured ? ['change the settings'] : []),
+  ];
+  const begin = async (why: string | null) => {
+    const clusterId = parts.store.listClusters().find(({ name }) => name === file.name)?.clusterId ?? '';
+    return [(await parts.calls.alerts.change({ clusterId, changes, why })).operationId];
+  };
+  return [{ title: `Alerts: ${listed(said)}`, isDuty: true, begin }];
+}
+
+async function receiverIn(
+  { world }: FileParts,
+  { read, folder, now, entry, at }: Given & { now: DutiesFile | null; entry: ReceiverEntry; at: number },
+): Promise<NewReceiver> {
+  const refuse = (message: string, ...field: string[]) => read.refuse(['alerts', 'receivers', at, ...field], message);
+  const textOf = async (field: 'ca' | 'secret-file') => {
+    const path = entry[field];
+    if (path === undefined || (field === 'ca' && path.includes('-----BEGIN'))) return path;
+    if (folder === undefined && !/^[~/]/.test(path)) refuse(`"${field}" needs an absolute path here.`, field);
+    return readFile(resolve(folder ?? '', expandTilde(path, world))).then(decodeText, (error: NodeJS.ErrnoException) =>
+      refuse(`"${field}" cannot be read: ${error.code}.`, field),
+    );
+  };
+  const kind = receiverKinds.find((one) => entry[one] !== undefined) ?? 'mail';
+  const { name = kind, mail: to, smtp, from, user } = entry;
+  const isKnown = now?.duties.alerts?.receivers.some((one) => one.name === name && one.kind === kind);
+  const inFile = (await textOf('secret-file'))?.split('\n')[0];
+  const secret = () =>
+    inFile ??
+    (isKnown ? now?.secrets[secretNameOf({ name })] : undefined) ??
+    refuse(
+      `the cluster does not have the ${kind === 'mail' ? 'password' : 'whole URL'} of ${name}: give "secret-file".`,
+    );
+  const written = kind === 'mail' ? '' : (entry[kind] ?? '');
+  const url = written.endsWith(LEFT_OUT) ? secret().trim() : written;
+  if (inFile !== undefined && (kind === 'mail' ? user === undefined : url === written))
+    refuse(`"secret-file" needs a "user", or a URL that ends in "${LEFT_OUT}".`, 'secret-file');
+  if (URL.parse(url)?.origin !== URL.parse(written)?.origin)
+    refuse(`the secret URL of ${name} is at another host: give "secret-file" with the whole URL.`, kind);
+  const own = kind === 'mail' ? { to, smtp, from, user, password: user === undefined ? undefined : secret() } : { url };
+  const parsed = newReceiverSchema.safeParse({ kind, name, ca: await textOf('ca'), ...own });
+  if (!parsed.success) return refuse(`${name}: ${parsed.error.issues[0]?.message}.`);
+  try {
+    receiverOf(parsed.data);
+  } catch {
+    refuse('"ca" is no certificate in PEM form.', 'ca');
+  }
+  return parsed.data;
+}
+
+/** The field `alerts`, if the cluster has receivers. */
+export async function alertEntriesOf(
+  parts: FileParts,
+  clusterId: string,
+): Promise<{ alerts?: z.input<typeof alertEntries> }> {
+  const now = await parts.clusters.duties.of(clusterId);
+  const { receivers = [], afterMs = DEFAULT_ALERT_AFTER_MS, consoleUrl } = now?.duties.alerts ?? {};
+  if (receivers.length === 0) return {};
+  const entries = receivers.map((receiver): ReceiverEntry => {
+    const { name, ca } = receiver;
+    if (receiver.kind === 'mail')
+      return { name, mail: receiver.to, smtp: mailServerText(receiver), from: receiver.from, user: receiver.user, ca };
+    const url = now?.secrets[secretNameOf(receiver)];
+    const isBare = url === receiver.origin || url === `${receiver.origin}/`;
+    return { name, [receiver.kind]: isBare ? url : `${receiver.origin}${LEFT_OUT}`, ca };
+  });
+  return { alerts: { after: `${afterMs / 1000}s`, 'console-url': consoleUrl, receivers: entries } };
+}
