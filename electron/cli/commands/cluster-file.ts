@@ -30,7 +30,7 @@ import { confirm, confirmName, isAtTerminal } from '../terminal.ts';
 import { readText } from '../text-input.ts';
 import { describeFilePlan, refused } from './plan-text.ts';
 
-export interface FileOptions extends GlobalOptions {
+interface FileOptions extends GlobalOptions {
   readonly file: string;
   /** The cluster that the command names, if it names one. */
   readonly name: string | undefined;
