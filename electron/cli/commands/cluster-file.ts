@@ -129,7 +129,11 @@ function refuseOtherPlan({ hash, name }: FilePlan, given: FileOptions): void {
     throw new UsageError('--plan: give the hash of the plan, or at least its first 4 characters');
   if (hash?.startsWith(given.plan)) return;
   throw new CommandFailure({
-    ...{ host: null, step: 'plan', command: null, exitCode: null, stderr: null },
+    host: null,
+    step: 'plan',
+    command: null,
+    exitCode: null,
+    stderr: null,
     kind: 'stalePlan',
     message: `${name} or its file has changed since the plan ${given.plan}. Nothing was changed on any host.`,
     nextStep: `Plan it again: ${commandLine(['cluster', 'plan', '--file', given.file])}`,
@@ -195,7 +199,11 @@ async function askAbout(client: EngineClient, host: HostView, waiting: readonly 
   }
   const keys = new Set(waiting.filter(({ reachability }) => reachability.offeredKey !== null).map(offered));
   throw new CommandFailure({
-    ...{ host: host.name, step: 'connect', command: null, exitCode: null, stderr: null },
+    host: host.name,
+    step: 'connect',
+    command: null,
+    exitCode: null,
+    stderr: null,
     kind: 'hostKeyUnknown',
     message: 'The file lacks the fingerprints of host keys that are not trusted yet. Nothing was changed on any host.',
     nextStep: [

@@ -7,8 +7,16 @@ function plan(present: readonly Node[], wanted: readonly Node[]): string[] {
   const given = (node: Node) => (typeof node === 'string' ? { host: node } : node);
   const nodes = present.map(
     (node, at): PresentNode => ({
-      ...{ nodeId: `n${at + 1}`, name: `n${at + 1}`, memberSlot: at + 1, peerPort: 2380, clientPort: 2379 },
-      ...{ dataFolder: null, standing: 'voter', works: true, isReachable: true, moving: null },
+      nodeId: `n${at + 1}`,
+      name: `n${at + 1}`,
+      memberSlot: at + 1,
+      peerPort: 2380,
+      clientPort: 2379,
+      dataFolder: null,
+      standing: 'voter',
+      works: true,
+      isReachable: true,
+      moving: null,
       ...given(node),
     }),
   );

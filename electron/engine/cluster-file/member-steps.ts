@@ -53,7 +53,13 @@ function presentNodes({ store, hosts }: FileParts, { hosts: wanted, status, quor
   return members
     .toSorted((a, b) => a.memberSlot - b.memberSlot)
     .map(({ nodeId, name, memberSlot, hostId, peerPort, clientPort, dataFolder, moving, former }) => ({
-      ...{ nodeId, name, memberSlot, peerPort, clientPort, dataFolder, moving },
+      nodeId,
+      name,
+      memberSlot,
+      peerPort,
+      clientPort,
+      dataFolder,
+      moving,
       host: wanted.find(({ stored }) => stored?.hostId === hostId)?.entry.name ?? hosts.get(hostId).name,
       standing: former ? 'former' : (status.members.find((one) => one.nodeId === nodeId)?.standing ?? 'removed'),
       works: quorum.working.includes(memberSlot),

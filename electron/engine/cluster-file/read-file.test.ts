@@ -12,8 +12,7 @@ function refusal(text: string) {
     return read(text);
   } catch (error) {
     const { kind, message, line } = failureOf(error);
-    expect([kind, line]).toEqual(['badClusterFile', Number(/line (\d+)/.exec(message)?.[1])]);
-    return message;
+    return kind === 'badClusterFile' && message.includes(`line ${line}:`) ? message : kind;
   }
 }
 

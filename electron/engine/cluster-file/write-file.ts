@@ -63,7 +63,10 @@ async function hostEntry({ hosts, world }: FileParts, host: StoredHost): Promise
   const jumps = (await hosts.targets.knownJumpKeys(host).catch(() => [])).map(fingerprintsOf);
   const fromHome = (path: string) => (path.startsWith(`${world.home}/`) ? `~${path.slice(world.home.length)}` : path);
   return {
-    ...{ name, address, port, user },
+    name,
+    address,
+    port,
+    user,
     ...(auth.kind === 'key' ? { key: fromHome(auth.path) } : auth.kind !== 'default' && { login: auth.kind }),
     ...(alias !== null && { alias }),
     ...(via !== null && { via }),
