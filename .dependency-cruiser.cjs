@@ -90,6 +90,7 @@ const nodeOrder = [
   'runtime/events',
   'runtime/telemetry',
   'runtime/process',
+  'backups',
   'recorder',
   'peer',
   'api',

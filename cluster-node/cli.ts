@@ -1,7 +1,8 @@
 /**
  * `synod-node`: everything that runs on a host, in one program. `run` is the node; `agent` serves one SSH session; `supervise`
  * keeps a node running where no service manager does; `pause` stops a node for a while; `inspect` reads a data folder, and `salvage`
- * does so for a recovery; `version` prints the release. Each command loads only its own part, because a host runs several of these processes.
+ * does so for a recovery; `backup` takes, copies or reads a scheduled backup;
+ * `version` prints the release. Each command loads only its own part, because a host runs several of these processes.
  */
 import { parseArgs } from 'node:util';
 import { nodeExitCodes } from './contract/exit-codes.ts';
@@ -29,6 +30,8 @@ async function main(argv: readonly string[]): Promise<number> {
       return (await import('./runtime/clients/password-thread.ts')).servePasswords();
     case 'alert-thread':
       return (await import('./alerts/alert-thread.ts')).serveAlerts();
+    case 'backup':
+      return (await import('./backups/jobs.ts')).runBackupJob();
     case 'inspect':
       return inspect(rest);
     case 'salvage':

@@ -43,6 +43,7 @@ import { StateKeeper } from './runtime/state/state-keeper.ts';
 import { HealthWatch } from './runtime/telemetry/health-watch.ts';
 import { MemoryWatch } from './runtime/telemetry/memory-watch.ts';
 import { nodeGlance } from './runtime/telemetry/sample.ts';
+import { startBackups } from './start-backups.ts';
 
 const HANDOVER_ON_STOP_MS = 1000;
 const CLIENT_GRACE_MS = 500;
@@ -79,6 +80,7 @@ export class SynodNode {
   readonly #serving: ServingWatch;
   readonly #sampler: RecorderSampler;
   readonly #alerts: NodeAlerts;
+  readonly #backups: ReturnType<typeof startBackups>;
   #ticks: NodeJS.Timeout | null = null;
   #closeMetrics: (() => void) | null = null;
   #isStopping = false;
@@ -115,6 +117,7 @@ export class SynodNode {
       logDisk: this.#logDisk,
       isLoopBacklogged: () => this.#loop.isBacklogged,
       submit,
+      onBackupConnection: (socket) => (this.#backups ? this.#backups.serve(socket) : socket.destroy()),
       onDigest: (from, digest) => this.#state.onPeerDigest(from, digest),
       onSuperseded: (generationId) => this.#onSuperseded(generationId),
       onMemberCall: (from, call) =>
@@ -206,6 +209,7 @@ export class SynodNode {
     this.#serving = new ServingWatch({ ...parts, status: following.status });
     this.#sampler = this.#startRecording();
     this.#alerts = new NodeAlerts({ ...parts, glance: () => this.#glance(), links: this.#links });
+    this.#backups = startBackups(parts, { port: this.#port, loop: this.#loop, filter });
     parts.diskEvents.on('durable', (upTo, tookMs) => this.#onDurable(upTo, tookMs));
     parts.diskEvents.on('stalled', (isStalled, error) => {
       this.#logDisk.onStalled(isStalled, error);
@@ -247,6 +251,7 @@ export class SynodNode {
         reconfiguring: this.#reconfiguring,
         glance: () => this.#glance(),
         serving: this.#serving,
+        backups: this.#backups,
         port: this.#port,
         status: () => this.#loop.status(),
       }),
@@ -272,6 +277,7 @@ export class SynodNode {
     if (this.#ticks) clearInterval(this.#ticks);
     this.#closeMetrics?.();
     this.#alerts.close();
+    this.#backups?.close();
     this.#pending.stop();
     this.#loop.stop();
     // A stalled disk would keep the log from closing.
@@ -361,21 +367,21 @@ export class SynodNode {
   }
 
   #glance(): NodeGlance {
-    const { snapshots, alarms } = this.#parts;
     return nodeGlance({
       ...this.#parts,
       self: this.#self,
       version: VERSION,
       core: this.#loop.status(),
       machine: this.#state.machine,
-      snapshotSlot: snapshots.newestSlot,
-      alarms: alarms.list(),
       alerts: this.#alerts.status,
+      snapshotSlot: this.#parts.snapshots.newestSlot,
+      alarms: this.#parts.alarms.list(),
       pendingCalls: this.#pending.size,
       watchers: this.#port.watches.size,
       isConnected: (member) => this.#links.transport.isConnected(member),
       faults: this.#faults.list(),
       quotaBytes: this.#memory.quotaBytes,
+      backups: this.#backups?.report(),
       serving: this.#serving.report(),
       leaderSite: this.#placement.report(),
     });

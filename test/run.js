@@ -66,6 +66,7 @@ const clientPackages = {
   'python3-psycopg2': '/usr/lib/python3/dist-packages/psycopg2',
   'python3-etcd3': '/usr/lib/python3/dist-packages/etcd3',
   haproxy: '/usr/sbin/haproxy',
+  age: '/usr/bin/age',
   'golang-go': '/usr/bin/go',
   'golang-etcd-server-dev': GO_CLIENT,
 };

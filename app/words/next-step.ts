@@ -41,6 +41,7 @@ const hints: Readonly<Partial<Record<Remedy['kind'], (remedy: Remedy) => string>
   replaceRoot: () => CERTIFICATES,
   removeLab: () => 'In this window, the lab is called the trial cluster.',
   backUpFromNode: () => "“Back up” on the cluster's tab “Backups” can take what one node knows, under “Content”.",
+  scheduleBackups: () => "“Turn on” is on the cluster's tab “Backups”.",
   setPrometheus: () => 'The address is set at a terminal: synod history prometheus URL',
 };
 

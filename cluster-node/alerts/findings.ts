@@ -1,7 +1,9 @@
 /** Applies the rules of incidents to what one node knows: its own report and those of the members that it hears. */
 import { stops } from '../contract/alarms.ts';
+import { backupTroubleIn } from '../contract/backups.ts';
 import { DISK_HANGS_AFTER_MS, type IncidentKind, isOutage } from '../contract/conditions.ts';
 import { listed } from '../contract/wording.ts';
+import { backupTroubles } from '../judgement/backup-troubles.ts';
 import { certificateTroubles } from '../judgement/certificate-troubles.ts';
 import { clientServiceOf } from '../judgement/client-service.ts';
 import { clientReason } from '../judgement/client-words.ts';
@@ -119,7 +121,10 @@ function nodeFindings({ cluster, reports }: Knowledge, member: NamedMember, hear
 function sharedFindings({ cluster, reports, atUnixMs }: Knowledge): Finding[] {
   const all = [...reports.values()];
   const endUnixMs = Math.min(...all.map((one) => one.certificatesExpireAtUnixMs ?? Infinity));
-  const troubles = certificateTroubles(clusterSubject(cluster), { endUnixMs, atUnixMs });
+  const troubles = [
+    ...certificateTroubles(clusterSubject(cluster), { endUnixMs, atUnixMs }),
+    ...backupTroubles(clusterSubject(cluster), backupTroubleIn(all.flatMap(({ backups }) => backups ?? []))),
+  ];
   return troubles.map((trouble) => ({ ...trouble, nodeIds: [], where: '' }));
 }
 

@@ -1,6 +1,7 @@
 /** What a node tells the others of itself, so that each of them can judge the whole cluster. */
 import * as z from 'zod';
 import { alarmSchema } from '../contract/alarms.ts';
+import { backupReportSchema } from '../contract/backups.ts';
 import type { Member } from '../contract/configuration.ts';
 import type { NodeGlance } from '../contract/sample.ts';
 import { servingReportSchema } from '../contract/serving.ts';
@@ -14,6 +15,7 @@ const vitalsSchema = z.object({
   serving: servingReportSchema.optional(),
   store: z.object({ bytes: z.number(), quotaBytes: z.number().nullable() }).optional(),
   certificatesExpireAtUnixMs: z.number().optional(),
+  backups: backupReportSchema.optional(),
   /** What is bad about its host. */
   host: z.array(z.object({ level: z.literal('bad'), subject: z.string(), text: z.string(), nextStep: z.string() })),
 });
@@ -51,6 +53,7 @@ export function vitalsOf(
     serving: glance.serving,
     store: glance.store,
     certificatesExpireAtUnixMs: glance.certificates?.expireAtUnixMs,
+    backups: glance.backups,
     host: host.slice(0, MOST_FINDINGS).map(shortened),
   };
 }

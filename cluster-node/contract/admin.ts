@@ -5,6 +5,7 @@
 import * as z from 'zod';
 import { alarmKindSchema } from './alarms.ts';
 import { alertTestSchema, SEND_WITHIN_MS } from './alerts.ts';
+import { backupNoteSchema } from './backups.ts';
 import { changeRefusalSchema, configurationChangeSchema, configurationSchema } from './configuration.ts';
 import { withEventFacts, withExitReason } from './earlier-releases.ts';
 import { exitReasonSchema } from './exit-codes.ts';
@@ -105,6 +106,15 @@ export const adminCalls = {
   testAlerts: {
     params: z.object({ receiver: z.string().nullable(), timeoutMs: z.literal(SEND_WITHIN_MS) }),
     result: z.object({ results: z.array(alertTestSchema) }),
+  },
+  /** Takes a scheduled backup now. While it is `running` after `timeoutMs`, ask again with the same id. */
+  testBackup: {
+    params: z.object({ testId: z.string().max(100), timeoutMs: z.number().int().min(50).max(30_000) }),
+    result: z.discriminatedUnion('state', [
+      z.object({ state: z.literal('running') }),
+      z.object({ state: z.literal('taken'), note: backupNoteSchema }),
+      z.object({ state: z.literal('failed'), reason: z.string() }),
+    ]),
   },
   injectFault: { params: nodeLeaseSchema, result: activeNodeFaultSchema },
   /** Heals one fault; healing an unknown fault is not an error. */

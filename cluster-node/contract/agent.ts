@@ -46,6 +46,7 @@ export const nodeCalls = {
   reconfigure: passedOn(adminCalls.reconfigure),
   unwatchPorts: passedOn(adminCalls.unwatchPorts),
   testAlerts: passedOn(adminCalls.testAlerts),
+  testBackup: passedOn(adminCalls.testBackup),
   heldSlots: passedOnAs('window', adminCalls.heldSlots),
   heldValue: passedOn(adminCalls.heldValue),
   traffic: passedOn(adminCalls.traffic),

@@ -68,6 +68,13 @@ export const clusterSettingsSchema = z.object({
   maxRequestBytes: z.number().int().min(65_536).max(MOST_REQUEST_BYTES).optional(),
   /** Connections of clients to one node. Absent: `DEFAULT_CONNECTIONS`. A node's unit allows 65,536 open files. */
   maxConnections: z.number().int().min(64).max(60_000).optional(),
+  /** How often the nodes take a backup (backups.ts). Absent: never. */
+  backupEveryMs: z
+    .number()
+    .int()
+    .min(60_000)
+    .max(7 * 24 * HOUR_MS)
+    .optional(),
   /** The leader should be on a host whose label `site` has this value. Absent: anywhere. */
   leaderSite: labelValueSchema.optional(),
   /** Further names and IP addresses in the certificates that nodes show to clients, such as a load balancer's. */
@@ -83,7 +90,10 @@ export type ClusterSettings = z.infer<typeof clusterSettingsSchema>;
 export const DEFAULT_WATCH_PROGRESS_MS = 600_000;
 
 /** What a cluster is created with, unless the operator chooses otherwise. */
-export const newClusterSettings: ClusterSettings = { autoCompaction: { mode: 'periodic', retentionMs: HOUR_MS } };
+export const newClusterSettings: ClusterSettings = {
+  autoCompaction: { mode: 'periodic', retentionMs: HOUR_MS },
+  backupEveryMs: 6 * HOUR_MS,
+};
 
 /** Where the node that listens for clients at `nodeAddress` serves health and metrics without certificates. null: nowhere. */
 export function metricsListenerOf(

@@ -10,6 +10,7 @@ export const incidentKinds = [
   'nodeDown',
   'alarm',
   'certificates',
+  'backup',
   'host',
 ] as const;
 export type IncidentKind = (typeof incidentKinds)[number];
@@ -70,6 +71,8 @@ const table = {
     says: ['commits slowly', 'committed slowly'],
   },
   quotaNearlyFull: { kind: 'alarm', level: 'warn', says: ['is near its quota', 'was near its quota'] },
+  backupFailed: { kind: 'backup', level: 'warn', says: ['has a backup that fails', 'had a backup that failed'] },
+  backupOverdue: { kind: 'backup', level: 'warn', says: ['has an overdue backup', 'had an overdue backup'] },
   certificatesExpiring: {
     kind: 'certificates',
     level: 'warn',

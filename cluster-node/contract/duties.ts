@@ -4,12 +4,14 @@
  */
 import * as z from 'zod';
 import { alertSettingsSchema } from './alert-settings.ts';
+import { backupSettingsSchema } from './backups.ts';
 
 /** Holds no secret, so it may be shown. */
 export const dutiesSchema = z.object({
   /** Grows with each change. */
   revision: z.number().int().min(1),
   alerts: alertSettingsSchema.optional(),
+  backups: backupSettingsSchema.optional(),
 });
 export type Duties = z.infer<typeof dutiesSchema>;
 

@@ -4,6 +4,7 @@
 import * as z from 'zod';
 import { alarmSchema, stops } from './alarms.ts';
 import { alertStatusSchema } from './alerts.ts';
+import { backupReportSchema } from './backups.ts';
 import { clientsSampleSchema } from './client-calls.ts';
 import { alarmKindIn, withExitReason } from './earlier-releases.ts';
 import { exitReasonSchema } from './exit-codes.ts';
@@ -117,6 +118,8 @@ const nodeClaimsSchema = z.object({
   dutiesRevision: z.number().int().min(0).optional(),
   /** Missing: it has no receivers. */
   alerts: alertStatusSchema.optional(),
+  /** Missing: it takes no backups. */
+  backups: backupReportSchema.optional(),
   /** It knows of a write that earlier releases cannot read. Their nodes do not report this. */
   hasLargeWrites: z.boolean().optional(),
   /** Missing: the node knows of no preferred site. */

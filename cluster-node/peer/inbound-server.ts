@@ -19,7 +19,7 @@ import { FrameSplitter } from './frame-splitter.ts';
 import { type PeerTls, peerNodeIds } from './identity.ts';
 import { helloMismatch } from './outbound-link.ts';
 import type { PeerRelease } from '../contract/peer-release.ts';
-import { releaseAt, releaseOffer } from './release.ts';
+import { BACKUPS_PROTOCOL, releaseAt, releaseOffer } from './release.ts';
 
 /** Timeout for handshake and hello together. */
 const HELLO_TIMEOUT_MS = 4000;
@@ -48,6 +48,8 @@ export interface InboundServerOptions {
   readonly onWelcome: (from: MemberAddress, hello: Hello) => void;
   readonly onMessage: (from: MemberSlot, message: PeerMessage | DigestFrame | MemberCallFrame, bytes: number) => void;
   readonly onSnapshotConnection: (from: MemberSlot, socket: Socket) => void;
+  /** Its certificate is the cluster's, but may be of any node or user. Missing: it is closed. */
+  readonly onBackupConnection?: ((socket: tls.TLSSocket) => void) | undefined;
   readonly onRefused: (remote: string, reason: string) => void;
 }
 
@@ -63,7 +65,7 @@ export class InboundServer {
     this.#server = createTlsServer(
       options.tls,
       {
-        ...releaseOffer,
+        ALPNProtocols: [BACKUPS_PROTOCOL, ...releaseOffer.ALPNProtocols],
         requestCert: true,
         // Unauthorized peers are refused in #accept, where the reason can be sent and logged; node:tls would drop the
         // connection silently.
@@ -109,6 +111,11 @@ export class InboundServer {
     if (!socket.authorized) {
       this.#refuse(socket, `its certificate is not of this cluster: ${String(socket.authorizationError)}`);
       return;
+    }
+    if (socket.alpnProtocol === BACKUPS_PROTOCOL) {
+      const { onBackupConnection = () => socket.destroy() } = this.#options;
+      this.#newcomers.admit(socket);
+      return onBackupConnection(socket);
     }
     const onData = (chunk: Buffer): void => {
       try {

@@ -19,7 +19,7 @@ import type { LinkFlaw } from '../contract/recording.ts';
 import { LineLimit } from '../net/line-limit.ts';
 import { type DigestFrame, encodeFrame, type Hello } from './codec.ts';
 import type { PeerTls } from './identity.ts';
-import { InboundServer } from './inbound-server.ts';
+import { InboundServer, type InboundServerOptions } from './inbound-server.ts';
 import type { LinkFilter } from './link-filter.ts';
 import { OutboundLink, type PeerAddress } from './outbound-link.ts';
 import type { PeerRelease } from '../contract/peer-release.ts';
@@ -55,6 +55,7 @@ export interface TransportOptions {
    * beyond the hello.
    */
   readonly onSnapshotConnection: (from: MemberSlot, socket: Socket) => void;
+  readonly onBackupConnection?: InboundServerOptions['onBackupConnection'];
 }
 
 export class Transport {
@@ -95,6 +96,7 @@ export class Transport {
         if (filter.dropsFrom(from) || filter.dropsTo(from)) socket.destroy();
         else options.onSnapshotConnection(from, socket);
       },
+      onBackupConnection: options.onBackupConnection,
       onRefused: (remote, reason) => {
         const leftOut = refusals.next();
         if (leftOut === null) return;

@@ -31,6 +31,7 @@ const byRemedy: Readonly<Record<Remedy['kind'], (names: Names) => Hint>> = {
     `To back up what ${node} knows`,
     ['cluster', 'backup', cluster, '--to', 'FILE', '--as-known-by', node],
   ],
+  scheduleBackups: ({ cluster }) => ['To turn them on', ['cluster', 'configure', cluster, '--backup-every', '6h']],
   restoreBackup: () => ['To restore it', ['cluster', 'restore', 'FILE', '--name', 'NEW', '--hosts', 'HOSTS']],
   restoreInPlace: ({ cluster }) => ['To restore a backup', ['cluster', 'restore', 'FILE', '--into', cluster]],
   undoRestore: ({ cluster }) => ['To go back', ['cluster', 'undo-restore', cluster]],
@@ -100,8 +101,10 @@ const byFailure: Readonly<Partial<Record<Failure['kind'], Hint>>> = {
   authoritiesDiffer: ['Run', { '--authority': 'FINGERPRINT' }],
   drillExists: ['To replace it', { '--replace': true }],
   fileExists: ['To replace a regular file', { '--force': true }],
+  identityNeeded: ['Run', { '--identity': 'FILE' }],
   lossNotAccepted: ['To accept it', { '--accept-loss': true }],
   notAgreed: ['To accept it', { '--accept-outage': true }],
+  s3LoginNeeded: ['Run', { '--s3-access-key': 'ID', '--s3-secret-stdin': true }],
   sudoPasswordNeeded: ['In a script', { '--sudo-password-stdin': true }],
   whichCluster: ['Run', { '--cluster': 'NAME' }],
 };

@@ -19,6 +19,7 @@ const options: Readonly<Record<SettingName, { readonly flag: string; readonly va
   maxTxnOps: { flag: '--max-txn-ops', value: '<number>' },
   maxRequestBytes: { flag: '--max-request-bytes', value: '<size>' },
   maxConnections: { flag: '--max-connections', value: '<number>' },
+  backupEveryMs: { flag: '--backup-every', value: '<time>' },
   leaderSite: { flag: '--leader-site', value: '<site>' },
   tlsSans: { flag: '--tls-san', value: '<names>' },
 };
@@ -33,6 +34,7 @@ export type SettingOptions = Partial<
     | 'maxTxnOps'
     | 'maxRequestBytes'
     | 'maxConnections'
+    | 'backupEvery'
     | 'leaderSite'
     | 'tlsSan',
     SettingsChange
@@ -63,6 +65,7 @@ export function settingsChangeOf(given: SettingOptions): SettingsChange {
     ...given.maxTxnOps,
     ...given.maxRequestBytes,
     ...given.maxConnections,
+    ...given.backupEvery,
     ...given.leaderSite,
     ...given.tlsSan,
   };

@@ -1,9 +1,11 @@
-/** Backups of clusters, as files on the engine's computer. */
+/** Backups of clusters. They are verified and restored as files on the engine's computer. */
 import * as z from 'zod';
+import { recipientsSchema } from '../../cluster-node/contract/backups.ts';
 import { call } from './call.ts';
 import { clusterRequestSchema } from './clusters.ts';
 import { clusterIdSchema, nameSchema, nodeIdSchema } from './model.ts';
 import { startedSchema } from './operations.ts';
+import { backupChangeSchema, s3LoginSchema, scheduledBackupsSchema } from './scheduled-backups.ts';
 
 /** The header of a backup file. */
 export const backupManifestSchema = z.object({
@@ -49,7 +51,7 @@ export const localFolderSchema = z.object({
   parent: z.string().nullable(),
   /** Names, without hidden folders. */
   folders: z.array(z.string()),
-  /** Files whose name ends in ".backup" or ".db" or contains "snapshot", newest first. */
+  /** Files whose name ends in ".backup", ".db" or ".age" or contains "snapshot", newest first. */
   backups: z.array(z.object({ name: z.string(), bytes: z.number(), modifiedAtUnixMs: z.number() })),
 });
 export type LocalFolder = z.infer<typeof localFolderSchema>;
@@ -68,6 +70,7 @@ export const takenBackupSchema = backupManifestSchema
     path: z.string(),
     /** It has what one node knew, so the last changes may be missing. */
     isKnownOnly: z.boolean(),
+    isEncrypted: z.boolean().optional(),
   });
 const listedBackupSchema = takenBackupSchema.extend({
   /** A file is at its path now. Only verifying it tells whether it is whole. */
@@ -90,6 +93,16 @@ const restoreRequestSchema = clusterRequestSchema.extend({
 });
 export type RestoreRequest = z.infer<typeof restoreRequestSchema>;
 
+const fetchRequestSchema = z.object({
+  /** The name of a scheduled backup, the location of one of its copies, or a file on the engine's computer. */
+  from: z.string().min(1).max(4096),
+  /** Needed for S3, unless it is the store of a cluster that is known here. */
+  login: s3LoginSchema.optional(),
+  /** The text of age's file with secret keys. It is not kept. */
+  identity: z.string().max(65_536).optional(),
+});
+export type FetchRequest = z.input<typeof fetchRequestSchema>;
+
 export const backupCalls = {
   /** Writes every acknowledged change to a file on the engine's computer, readable by its user only. */
   take: call
@@ -104,6 +117,8 @@ export const backupCalls = {
          * changes.
          */
         asKnownBy: nodeIdSchema.nullable().default(null),
+        /** Encrypts the file to these public keys of age. */
+        recipients: recipientsSchema.default([]),
         why: z.string().max(500).nullable(),
       }),
     )
@@ -118,4 +133,22 @@ export const backupCalls = {
   restore: call
     .input(restoreRequestSchema)
     .output(startedSchema.extend({ clusterId: clusterIdSchema, manifest: backupContentSchema })),
+  /** Changes the settings of scheduled backups on the running nodes. */
+  configure: call
+    .input(backupChangeSchema.extend({ clusterId: clusterIdSchema, why: z.string().max(500).nullable() }))
+    .output(startedSchema),
+  /** Lets a node take a scheduled backup now, and send it to the store. */
+  test: call.input(z.object({ clusterId: clusterIdSchema })).output(startedSchema),
+  /** Looks on the cluster's hosts and in its store. */
+  scheduled: call.input(z.object({ clusterId: clusterIdSchema })).output(scheduledBackupsSchema),
+  /** Those of all clusters in a URL of S3, in `HOST:/FOLDER`, or in a folder on the engine's computer. */
+  stored: call
+    .input(z.object({ location: fetchRequestSchema.shape.from, login: s3LoginSchema.optional() }))
+    .output(scheduledBackupsSchema),
+  /** Fetches and decrypts a backup as far as needed. The path is valid for an hour, for verifying and restoring. */
+  open: call.input(fetchRequestSchema).output(z.object({ path: z.string() })),
+  /** Copies a scheduled backup to a new file on the engine's computer. It stays encrypted. */
+  save: call
+    .input(fetchRequestSchema.omit({ identity: true }).extend({ to: localPathSchema }))
+    .output(z.object({ path: z.string() })),
 };

@@ -3,6 +3,7 @@
  * One schema checks the file, guides its reader, and gives the JSON schema for editors.
  */
 import * as z from 'zod';
+import { folderStoreSchema, type Keep, recipientsSchema, s3StoreSchema } from '../../cluster-node/contract/backups.ts';
 import {
   DEFAULT_ELECTION_TIMEOUT_MS,
   DEFAULT_HEARTBEAT_MS,
@@ -17,6 +18,7 @@ import { readLabels } from './labels.ts';
 import { givenJumpsSchema, transportSchema } from './login.ts';
 import { folderSchema, hostAddressSchema, nameSchema, placeSchema } from './model.ts';
 import { readDuration, type Unreadable } from './quantities.ts';
+import { KEEP_FORMS, readKeep, showKeep } from './scheduled-backups.ts';
 import {
   type ClusterSettings,
   changedSettings,
@@ -181,6 +183,26 @@ const hostEntries = z
         context.addIssue({ code: 'custom', path: [at], message: `${name} is listed twice; a host carries one node` });
   });
 
+const backupEntries = z.strictObject({
+  keep: readBy<Keep>((text) => readKeep(text) ?? { message: `give ${KEEP_FORMS}` })
+    .optional()
+    .describe(`Keep one for each of so many ${KEEP_FORMS}. Default: ${showKeep()}.`),
+  'encrypt-to': recipientsSchema.optional().describe('Public keys of age. Default: not encrypted.'),
+  to: z
+    .string()
+    .overwrite((place) => place.replace(/\/+$/, ''))
+    .refine(
+      (place) => [folderStoreSchema.shape.path, s3StoreSchema.shape.url].some((form) => form.safeParse(place).success),
+      'give https://HOST[:PORT]/BUCKET[/PREFIX] or an absolute path, with letters, digits, ".", "_" and "-"',
+    )
+    .optional()
+    .describe('A URL of S3, or a folder on every host. Default: on the hosts only.'),
+  's3-access-key': s3StoreSchema.shape.accessKey.optional().describe('The id of the access key.'),
+  's3-secret-file': z.string().min(1).max(4096).optional().describe('A file with its secret key. Default: as it is.'),
+  's3-region': s3StoreSchema.shape.region.unwrap().optional().describe('Default: us-east-1.'),
+  's3-ca': z.string().min(1).max(65_536).optional().describe("The endpoint's certificate authority: a path, or PEM."),
+});
+
 export const clusterFileSchema = z
   .strictObject({
     name: nameSchema.describe('Name of the cluster.'),
@@ -195,6 +217,7 @@ export const clusterFileSchema = z
     hosts: hostEntries.describe('One node runs on each. A name alone stands for a host of the fleet or ~/.ssh/config.'),
     settings: settingEntries.prefault({}).describe('A setting that is left out has its default.'),
     alerts: alertEntries.optional().describe('Where the nodes send alerts. Left out: as it is.'),
+    backups: backupEntries.optional().describe('Scheduled backups. Without this section, they stay as they are.'),
   })
   .meta({ title: 'Synod cluster file' });
 export type ClusterFile = z.output<typeof clusterFileSchema>;

@@ -12,6 +12,7 @@ interface KindsByArea {
   store: 'storeCorrupt' | 'storeTooNew' | 'noPrometheus' | 'prometheusFailed';
   file: 'fileExists' | 'fileNotWritten' | 'cannotWrite' | 'folderNotRead' | 'badClusterFile';
   backup: 'backupFailed' | 'badBackup' | 'noSeed' | 'nothingSetAside' | 'badBundle' | 'bundleNotSaved';
+  scheduledBackup: 'identityNeeded' | 's3LoginNeeded';
   recovery: 'notSalvaged' | 'lossNotAccepted';
   lab: 'noLab' | 'labCopied' | 'labUnreadable';
   host: 'duplicateHost' | 'hostInUse' | 'otherMachine' | 'noOfferedKey' | 'hostKeyMismatch';

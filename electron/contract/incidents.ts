@@ -131,9 +131,9 @@ export function periodAround(incident: Incident, nowUnixMs: number, known: reado
   return { fromUnixMs: Math.floor(beganAtUnixMs - beforeMs), toUnixMs: Math.ceil(toUnixMs) };
 }
 
-/** Certificates run out by themselves, so the recordings have nothing to say about it. */
+/** The recordings have nothing to say about certificates, which run out by themselves, or about backups. */
 export function hasCause({ kind }: Pick<Incident, 'kind'>): boolean {
-  return kind !== 'certificates';
+  return kind !== 'certificates' && kind !== 'backup';
 }
 
 /** Whether an incident is about this cluster or one of its hosts. */

@@ -17,6 +17,7 @@ import { givenNetworkSchema, hostNetworkSchema } from './host-network.ts';
 import { labelsSchema } from './labels.ts';
 import { givenJumpsSchema, hostAuthSchema, jumpsSchema, transportSchema } from './login.ts';
 import { remediesSchema } from './remedies.ts';
+import { backupsViewSchema } from './scheduled-backups.ts';
 import { leaderSiteViewSchema, survivalSchema } from './survival.ts';
 
 export { formatBallot } from '../../cluster-node/contract/ballot.ts';
@@ -294,6 +295,8 @@ export const clusterViewSchema = z.object({
   keys: clusterKeysViewSchema.optional(),
   /** Missing: none were ever set. */
   alerts: alertsViewSchema.optional(),
+  /** Engines of earlier releases do not report this. */
+  backups: backupsViewSchema.optional(),
   /** What will hurt later: nodes that a logout or a reboot would leave down, alerts that would not arrive. */
   cautions: z.array(cautionSchema).optional(),
   /** With the nodes that work now. The health's level does not count it. Missing: no labels, or no quorum. */

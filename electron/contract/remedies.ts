@@ -23,6 +23,7 @@ export const remedySchema = z.object({
     'disarmAlarms',
     'destroyCluster',
     'backUpFromNode',
+    'scheduleBackups',
     'restoreBackup',
     'restoreInPlace',
     'undoRestore',

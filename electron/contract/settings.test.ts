@@ -22,6 +22,8 @@ test.for([
   ['maxRequestBytes', '10485760', 10 * 2 ** 20, '10MiB'],
   ['maxRequestBytes', '1.5 MiB', null, '1536KiB'],
   ['maxConnections', '10000', 10_000, '10000'],
+  ['backupEveryMs', '90 min', 5_400_000, '90m'],
+  ['backupEveryMs', 'off', null, 'off'],
   ['leaderSite', 'Site=AM', 'am', 'am'],
   ['leaderSite', 'off', null, 'off'],
   [
@@ -46,6 +48,7 @@ test.for([
   ['maxTxnOps', ['', '127', '65537', '1e3', '0x100']],
   ['maxRequestBytes', ['1500', '11MiB', 'off']],
   ['maxConnections', ['0', '60001', '100.5']],
+  ['backupEveryMs', ['59s', '8d', '6', '']],
   ['leaderSite', ['', 'a,b', 'rack=r1']],
   [
     'tlsSans',
@@ -66,5 +69,8 @@ test('a refusal names the cause, or else what the setting takes', () => {
 test('a change keeps the settings that it does not name', () => {
   const settings = changedSettings(newClusterSettings, { quotaBytes: 2e9, autoCompaction: undefined });
   expect(settings).toStrictEqual({ ...newClusterSettings, quotaBytes: 2e9 });
-  expect(changedSettings(settings, { autoCompaction: null })).toStrictEqual({ quotaBytes: 2e9 });
+  expect(changedSettings(settings, { autoCompaction: null })).toStrictEqual({
+    quotaBytes: 2e9,
+    backupEveryMs: 21_600_000,
+  });
 });

@@ -25,6 +25,7 @@ export const settingsChangeSchema = z.strictObject({
   maxTxnOps: shape.maxTxnOps.nullish(),
   maxRequestBytes: shape.maxRequestBytes.nullish(),
   maxConnections: shape.maxConnections.nullish(),
+  backupEveryMs: shape.backupEveryMs.nullish(),
   leaderSite: shape.leaderSite.nullish(),
   tlsSans: shape.tlsSans.nullish(),
 });
@@ -129,6 +130,17 @@ export const settingTexts: Readonly<Record<SettingName, SettingText>> = {
     forms: 'a number from 64 to 60000',
     read: (text) => unlessDefault(readCount(text), DEFAULT_CONNECTIONS),
     show: ({ maxConnections = DEFAULT_CONNECTIONS }) => String(maxConnections),
+  },
+  backupEveryMs: {
+    label: 'Backup every',
+    meaning: 'how often the nodes take a backup by themselves',
+    forms: 'a time from 1m to 7d, or off',
+    read: (text) => {
+      if (text === 'off') return null;
+      const ms = readDuration(text);
+      return typeof ms === 'number' ? Math.round(ms) : ms;
+    },
+    show: ({ backupEveryMs }) => (backupEveryMs === undefined ? 'off' : showAmount(backupEveryMs, times)),
   },
   leaderSite: {
     label: 'Leader site',

@@ -21,6 +21,7 @@ import { Audit } from './audit/audit.ts';
 import { auditHandlers } from './audit/audit-calls.ts';
 import { backupHandlers } from './backup/backup-calls.ts';
 import { Backups } from './backup/backups.ts';
+import { Fetched } from './backup/fetched.ts';
 import { bundleHandlers } from './bundles/bundle-calls.ts';
 import { Callers } from './callers.ts';
 import { causeHandlers } from './causes/cause-calls.ts';
@@ -64,6 +65,7 @@ import { preflightHandlers } from './preflight/preflight-calls.ts';
 import { Runtimes } from './provision/apply/runtimes.ts';
 import { Seeds } from './provision/apply/seeds.ts';
 import { Shipping } from './provision/apply/shipped-files.ts';
+import { configureBackups } from './provision/backup-settings.ts';
 import { clusterHandlers } from './provision/cluster-calls.ts';
 import { Clusters } from './provision/clusters.ts';
 import { hostChangeHandlers } from './provision/host-change-calls.ts';
@@ -215,6 +217,8 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
     lockSeconds,
   });
   const backups = new Backups({ store, operations, audit, ways: clusters.ways, nodes, clock });
+  const scheduled = { ...shared, privileges, nodes, dutiesOf: (clusterId: string) => clusters.duties.of(clusterId) };
+  const fetched = new Fetched(scheduled, folder.file('fetched'));
   const lab = new LabFleet({ root: labRoot, resources, store, hosts, agents, clusters, operations });
   const acceptors = new Acceptors({ agents, store, observations, history: answers, clock });
   const health = new HostHealths({ store, agents, observations, history, clock });
@@ -278,7 +282,13 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
     },
     prompts: promptHandlers(prompts),
     clusters: clusterHandlers({ clusters, audit, store, history }),
-    backups: backupHandlers({ backups, restore: (request) => clusters.restore(request) }),
+    backups: backupHandlers({
+      ...scheduled,
+      backups,
+      fetched,
+      restore: (request) => clusters.restore(request),
+      configure: (request) => configureBackups(clusters, request),
+    }),
     restores: restoreHandlers(clusters.restores),
     kv: kvHandlers(data),
     leases: leaseHandlers(data),
@@ -326,6 +336,7 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
       await agents.close();
       hosts.close();
       await ended;
+      fetched.clear();
       await history.store?.close();
       store.close();
       folder.release();

@@ -7,6 +7,8 @@
  *   clients    the same, at what Kubernetes and service discovery do: watches, leases, lists
  *   recovery   five nodes beside five of etcd, after all went at once or had full disks
  *   lost-majority  `cluster recover` with 100 MB, after two hosts of three lost power
+ *   backups    what a scheduled backup of 500 MB costs clients and the node
+ *   site-lost  encrypted backups go to SeaweedFS, all hosts and the console are lost, and a new console restores
  *   memory     resident memory of one node beside one of etcd, for millions of versions
  *   hosts      provisioning on five hosts of the lab, and plans over a hundred
  *   incidents  how many incidents on real hosts are explained with the right cause
@@ -24,6 +26,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { benchDeadEnds } from '../dead-ends/suite.ts';
 import { benchAlerts } from './alerts.ts';
+import { benchBackups } from './backups/cost.ts';
+import { benchSiteLost } from './backups/site-lost.ts';
 import { benchClients } from './clients/suite.ts';
 import { benchConsole } from './console/suite.ts';
 import { benchCounting } from './counting.ts';
@@ -52,6 +56,8 @@ const suites: Readonly<Record<string, Suite>> = {
   clients: { run: benchClients, file: 'clients/suite.ts' },
   recovery: { run: benchRecovery, file: 'recovery/suite.ts' },
   'lost-majority': { run: benchLostMajority, file: 'lost-majority.ts' },
+  backups: { run: benchBackups, file: 'backups/cost.ts' },
+  'site-lost': { run: benchSiteLost, file: 'backups/site-lost.ts' },
   memory: { run: benchMemory, file: 'memory/suite.ts' },
   hosts: { run: benchHosts, file: 'hosts/suite.ts' },
   incidents: { run: benchIncidents, file: 'incidents/suite.ts' },

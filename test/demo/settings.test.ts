@@ -1,5 +1,5 @@
 /** A cluster's settings, and members that a client has added, go from the command line to the record on the hosts. */
-import { globSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { createServer as createHttpServer } from 'node:http';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -56,6 +56,7 @@ test('settings are created, checked, changed and removed', { timeout: 240_000 },
     maxTxnOps: 500,
     maxRequestBytes: 4 << 20,
     maxConnections: 5000,
+    backupEveryMs: 21_600_000,
     leaderSite: 'a',
   };
   expect(onHost('nodes/*/config.json')).toMatchObject({ ...settings, isInLeaderSite: true });
@@ -65,11 +66,21 @@ test('settings are created, checked, changed and removed', { timeout: 240_000 },
   await run('cluster plan orders --quota 16MiB');
   expect(await run('cluster plan orders --quota 1GiB', 64)).toContain('cluster configure orders --quota 1GiB');
 
+  const store = join(place, 'store');
+  mkdirSync(store);
+  await run(`backup configure orders --keep 12h,3d --to ${store}`);
+  await run('backup test orders');
+  const backup = JSON.parse(await run('backup list orders')).backups.at(-1);
+  expect(backup.copies).toMatchObject([{ kind: 'host' }, { kind: 'folder' }]);
+  writeFileSync(globSync(join(home, '.synod/nodes/*/data/backups', backup.name))[0]!, 'damaged on the host');
+  expect(JSON.parse(await run(`backup verify ${backup.name}`)).manifest.revision).toBe(backup.revision);
+
   await run(`cluster configure orders --listen-metrics ${taken}`);
   expect(await run('cluster plan orders', 3)).toContain(`port ${taken} of ${address} is in use`);
 
   await run('cluster configure orders --max-txn-ops 128 --max-request-bytes 1.5MiB --max-connections 2048');
   await run('cluster configure orders --listen-metrics off --auto-compaction off --quota auto --leader-site off');
+  await run('cluster configure orders --backup-every off');
   await run('cluster apply orders --yes');
   expect(onHost('clusters/*.json').cluster.settings).toEqual({ watchProgressMs: 5000 });
   expect(Object.keys(onHost('nodes/*/config.json')).filter((name) => name in settings)).toEqual(['watchProgressMs']);

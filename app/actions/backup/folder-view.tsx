@@ -71,7 +71,7 @@ export function FolderView(props: {
   );
 }
 
-function Line(props: {
+export function Line(props: {
   icon: typeof Folder;
   isPicked?: boolean;
   onClick?: (() => void) | undefined;

@@ -28,6 +28,8 @@ export interface AdminParts extends AcceptorSources {
   readonly glance: () => NodeGlance;
   readonly port: Pick<NodePort, 'meter' | 'machine'>;
   readonly serving: Pick<ServingWatch, 'unwatchBroken'>;
+  /** null: the cluster takes none. */
+  readonly backups: { readonly test: AdminHandlers['testBackup'] } | null;
 }
 
 export function adminHandlers(parts: AdminParts): AdminHandlers {
@@ -55,6 +57,7 @@ export function adminHandlers(parts: AdminParts): AdminHandlers {
     reconfigure: ({ change, timeoutMs }) => reconfiguring.change(change, timeoutMs),
     unwatchPorts: () => ({ memberSlots: parts.serving.unwatchBroken() }),
     testAlerts: async ({ receiver }) => ({ results: await parts.alerts.test(receiver) }),
+    testBackup: (params) => parts.backups?.test(params) ?? { state: 'failed', reason: 'This node takes no backups.' },
     injectFault: (lease) => {
       const active = faults.inject(lease);
       const what = describeFault(lease.fault, (member) => membership.nameOf(member));

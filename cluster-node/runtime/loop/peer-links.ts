@@ -1,5 +1,6 @@
 /** The connections to the other members: whom this node connects to, and where their messages go. */
 import type { Socket } from 'node:net';
+import type { TLSSocket } from 'node:tls';
 import type { Logger } from 'pino';
 import type { Ballot, MemberSlot, Slot } from '../../contract/ballot.ts';
 import type { Configuration } from '../../contract/configuration.ts';
@@ -54,6 +55,7 @@ export interface PeerLinksParts {
   /** True once the log holds entries that an older release cannot execute. */
   readonly needsCurrentRelease: () => boolean;
   readonly serveSnapshot: (from: string, socket: Socket) => void;
+  readonly onBackupConnection?: (socket: TLSSocket) => void;
 }
 
 export class PeerLinks {

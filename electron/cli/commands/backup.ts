@@ -1,25 +1,22 @@
-/** `synod cluster backup|restore` and `synod backup verify`. The files are on this computer. */
+/** `synod cluster backup|restore` and `synod backup verify`. */
 import type { Command } from 'commander';
-import { formatBytes } from '../../../cluster-node/contract/wording.ts';
-import {
-  type BackupContent,
-  type ListedBackup,
-  revisionBumpSchema,
-  USUAL_REVISION_BUMP,
-} from '../../contract/backup.ts';
+import { type BackupContent, revisionBumpSchema, USUAL_REVISION_BUMP } from '../../contract/backup.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { commandLine } from '../again.ts';
+import { addSourceOptions, openBackup, recipientsOf, type SourceOptions, sourceOptionNames } from '../backup-source.ts';
 import { addClusterOptions, type ClusterOptions, newCluster } from '../cluster-options.ts';
 import { type GlobalOptions, note, printResult, UsageError, withEngine } from '../context.ts';
 import { findCluster, findNode, parseName } from '../find.ts';
 import { follow, waitingFor } from '../follow.ts';
 import { localPath } from '../local-path.ts';
-import { joinByComma } from '../options.ts';
+import { collect, joinByComma } from '../options.ts';
 import { resolveStateDir } from '../state-dir.ts';
 import { addInPlaceOptions, addSetAsideCommands, type InPlaceOptions, restoreInPlace } from './restore-in-place.ts';
+import { addScheduledBackupCommands } from './scheduled-backups.ts';
 
 const KEPT = `
 The file comes from \`synod cluster backup\` or from \`etcdctl snapshot save\`.
+For a scheduled backup, give its name or location from \`synod backup list\`.
 The cluster gets all keys with their values, versions and revisions, and all
 leases, users and roles. Its revision is raised and its history compacted, so
 that clients which have seen later revisions read again. A damaged file is
@@ -37,7 +34,7 @@ backup. If it is interrupted, \`synod cluster create NAME --hosts …\` continue
 /** The options of `restore` that go with --into. All others describe a new cluster. */
 const IN_PLACE = new Set(['into', 'yes', 'confirm', 'why']);
 
-interface RestoreOptions extends ClusterOptions, InPlaceOptions {
+interface RestoreOptions extends ClusterOptions, InPlaceOptions, SourceOptions {
   readonly name?: string;
   readonly into?: string;
   readonly bumpRevision: string;
@@ -47,6 +44,7 @@ interface BackupOptions {
   readonly to: string;
   readonly force?: boolean;
   readonly asKnownBy?: string;
+  readonly encryptTo?: string[];
   readonly why?: string;
 }
 
@@ -63,6 +61,7 @@ export function addBackupCommands(program: Command, cluster: Command): void {
       '--as-known-by <node>',
       'read from this node only; works without a majority, but the last changes may be missing',
     )
+    .option('--encrypt-to <key>', 'encrypt it to this public key of age; can be repeated', collect)
     .option('--why <text>', 'the reason, for the audit')
     .action(async (name: string, given: BackupOptions) => {
       const backUp = async (client: EngineClient): Promise<void> => {
@@ -70,7 +69,8 @@ export function addBackupCommands(program: Command, cluster: Command): void {
         const { clusterId } = cluster;
         const asKnownBy = given.asKnownBy === undefined ? null : findNode(cluster, given.asKnownBy).nodeId;
         const path = localPath(given.to);
-        const order = { clusterId, path, force: given.force ?? false, asKnownBy, why: given.why ?? null };
+        const recipients = recipientsOf(given.encryptTo ?? []);
+        const order = { clusterId, path, force: given.force ?? false, asKnownBy, recipients, why: given.why ?? null };
         const operation = await follow(client, (await client.backups.take(order)).operationId);
         printResult(program.opts(), { ok: true, path, operation }, () => operation.outcome ?? `Saved to ${path}.`);
       };
@@ -83,7 +83,7 @@ export function addBackupCommands(program: Command, cluster: Command): void {
     .description('restore a backup into a cluster, or as a new one')
     .option('--into <cluster>', 'replace the data of this cluster');
   addClusterOptions(
-    addInPlaceOptions(restore)
+    addSourceOptions(addInPlaceOptions(restore))
       .option('--name <name>', 'name of the new cluster')
       .option('--hosts <hosts>', 'its hosts: names, separated by commas', joinByComma)
       .option('--bump-revision <number>', 'raise the revision by this amount', String(USUAL_REVISION_BUMP)),
@@ -92,17 +92,17 @@ export function addBackupCommands(program: Command, cluster: Command): void {
     .action(async (file: string, given: RestoreOptions) => {
       refuseMixed(restore, given);
       const revisionBump = parseBump(given);
-      if (given.into !== undefined) {
-        const wanted = { name: given.into, source: { kind: 'backup', path: localPath(file) }, revisionBump } as const;
-        return withEngine(stateDir(), (client) => restoreInPlace(client, wanted, { given, options: program.opts() }));
-      }
+      const { into } = given;
+      if (into !== undefined)
+        return withEngine(stateDir(), async (client) => {
+          const source = { kind: 'backup', path: await openBackup(client, file, given) } as const;
+          await restoreInPlace(client, { name: into, source, revisionBump }, { given, options: program.opts() });
+        });
       const name = parseName(given.name ?? '');
       await withEngine(stateDir(), async (client) => {
         const request = newCluster(await client.fleet.get(), name, given);
-        const started = await waitingFor(
-          `reading ${file}`,
-          client.backups.restore({ ...request, path: localPath(file), revisionBump }),
-        );
+        const path = await openBackup(client, file, given);
+        const started = await waitingFor(`reading ${file}`, client.backups.restore({ ...request, path, revisionBump }));
         note(describe(started.manifest));
         if (revisionBump > 0)
           note(`${name} begins at revision ${started.manifest.revision + revisionBump}; earlier ones are compacted.`);
@@ -115,29 +115,16 @@ export function addBackupCommands(program: Command, cluster: Command): void {
 
   addSetAsideCommands(program, cluster);
 
-  const backup = program.command('backup').description('list and check backup files');
-  backup
-    .command('list')
-    .description('list the backups that this console has taken, newest first')
-    .option('--cluster <name>', 'only those of this cluster')
-    .action(async (given: { cluster?: string }) => {
-      await withEngine(stateDir(), async (client) => {
-        const clusterId =
-          given.cluster === undefined ? null : findCluster(await client.fleet.get(), given.cluster).clusterId;
-        const backups = await client.backups.list({ clusterId });
-        printResult(program.opts(), { ok: true, backups }, () =>
-          backups.length === 0 ? 'This console knows of no backup.' : backups.map(describeListed),
-        );
-      });
-    });
+  const backup = program.command('backup').description('list and check backups, and set up scheduled ones');
+  addScheduledBackupCommands(program, backup);
 
-  backup
-    .command('verify')
+  addSourceOptions(backup.command('verify'))
     .argument('<file>')
     .description('check that a backup is complete, and show its content')
-    .action(async (file: string) => {
+    .action(async (file: string, given: SourceOptions) => {
       await withEngine(stateDir(), async (client) => {
-        const manifest = await waitingFor(`reading ${file}`, client.backups.verify({ path: localPath(file) }));
+        const path = await openBackup(client, file, given);
+        const manifest = await waitingFor(`reading ${file}`, client.backups.verify({ path }));
         printResult(program.opts(), { ok: true, manifest }, () => describe(manifest));
       });
     });
@@ -148,7 +135,11 @@ function refuseMixed(restore: Command, { into, name, hosts }: RestoreOptions): v
   const isInPlace = into !== undefined;
   const stray = restore.options.find((option) => {
     const key = option.attributeName();
-    return key !== 'bumpRevision' && restore.getOptionValueSource(key) === 'cli' && IN_PLACE.has(key) !== isInPlace;
+    return (
+      !['bumpRevision', ...sourceOptionNames].includes(key) &&
+      restore.getOptionValueSource(key) === 'cli' &&
+      IN_PLACE.has(key) !== isInPlace
+    );
   });
   if (stray !== undefined)
     throw new UsageError(
@@ -166,20 +157,6 @@ function parseBump({ bumpRevision: text, into }: RestoreOptions): number {
   throw new UsageError(
     `--bump-revision takes a whole number from ${least} to ${revisionBumpSchema.maxValue}, not "${text}"`,
   );
-}
-
-function describeListed({
-  clusterName,
-  createdAtUnixMs,
-  revision,
-  snapshotBytes,
-  path,
-  isThere,
-  isCutOff,
-}: ListedBackup): string {
-  const state = isCutOff ? '  (cut off)' : isThere ? '' : '  (no longer there)';
-  const when = `${new Date(createdAtUnixMs).toISOString().slice(0, 19)}Z`;
-  return `${when}  ${clusterName}  revision ${revision}  ${formatBytes(snapshotBytes)}  ${path}${state}`;
 }
 
 function describe(manifest: BackupContent): string {

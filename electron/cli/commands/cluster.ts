@@ -145,7 +145,11 @@ export function addClusterCommands(program: Command): void {
       const options = program.opts<GlobalOptions>();
       await withEngine(stateDir(), async (client) => {
         const { clusterId } = findCluster(await client.fleet.get(), name);
-        await agree(given, { what: `This deletes the nodes of ${name} with all their data.`, name, isTyped: true });
+        await agree(given, {
+          what: `This deletes the nodes of ${name} with all their data, and the scheduled backups on their hosts.`,
+          name,
+          isTyped: true,
+        });
         await observedCluster(client, clusterId);
         const operation = await act(client, { kind: 'clusterDestroy', clusterId, confirmName: name }, { yes: true });
         printResult(options, { ok: true, operation }, () => operation.outcome ?? `${name} was destroyed.`);

@@ -3,11 +3,14 @@ import { type Command, Option } from 'commander';
 import { formatBallot } from '../../../cluster-node/contract/ballot.ts';
 import { clientEndpointOf } from '../../../cluster-node/contract/node-addresses.ts';
 import { isBroken, type PathState } from '../../../cluster-node/contract/probes.ts';
+import { formatDuration, roughly } from '../../../cluster-node/contract/wording.ts';
 import { wholes } from '../../contract/changes.ts';
 import type { FleetSnapshot } from '../../contract/fleet.ts';
 import { labelKeysOf, labelOf } from '../../contract/labels.ts';
 import type { ClusterView, NodeView } from '../../contract/model.ts';
 import { besideUndoing } from '../../contract/remedies.ts';
+import { describeBackupSettings } from '../../contract/scheduled-backups.ts';
+import { settingTexts } from '../../contract/settings.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { commandLine } from '../again.ts';
 import { type GlobalOptions, note, printResult, withEngine } from '../context.ts';
@@ -145,6 +148,18 @@ function keysLine({ keys, name }: ClusterView): string[] {
   return [`keys: this computer has the only copy; export them: ${command}`];
 }
 
+function backupLines({ name, settings = {}, backups }: ClusterView): string[] {
+  if (backups === undefined) return [];
+  if (settings.backupEveryMs === undefined)
+    return [`backups: off. ${hintsFor({ remedies: [{ kind: 'scheduleBackups', cluster: name }] }).join()}`];
+  const { lastAtUnixMs: last, trouble } = backups;
+  const age = last ? `${formatDuration(Math.max(1000, roughly(Date.now() - last)))} ago` : 'unknown';
+  const how = `every ${settingTexts.backupEveryMs.show(settings)}, ${describeBackupSettings(backups.settings)}`;
+  const line = `backups: ${last === null ? 'none yet' : `last good one ${age}`}; ${how}`;
+  if (!trouble) return [line];
+  return [line, `  ${trouble.text} ${trouble.nextStep}`, `  To test them: ${commandLine(['backup', 'test', name])}`];
+}
+
 function largeWritesLine({ nodes }: ClusterView): string[] {
   const wereMade = nodes.some(({ sample }) => sample?.hasLargeWrites);
   return wereMade ? ['large writes: were made, so there is no way back to a release without them'] : [];
@@ -182,6 +197,7 @@ function describeCluster(cluster: ClusterView): Lines {
     ...placementLines(cluster),
     ...certificatesLine(cluster),
     ...keysLine(cluster),
+    ...backupLines(cluster),
     ...largeWritesLine(cluster),
     ...alertsLine(cluster),
     ...(cluster.cautions ?? []).flatMap((caution) => [

@@ -1,5 +1,6 @@
 /** Removing a cluster from its hosts, with its data. */
 import { hostPlace } from '../../../cluster-node/contract/host-layout.ts';
+import { sayFateOfBackups } from '../status/backups-view.ts';
 import type { ClusterStatus } from '../status/cluster-status.ts';
 import type { ActionKind, ActionOf } from './action-kind.ts';
 import type { Draft } from './draft.ts';
@@ -27,6 +28,7 @@ function destruction(status: ClusterStatus, confirmName: string): Draft {
         : [`Type the cluster's name, ${cluster.name}, to confirm: its data is deleted.`],
     warnings: [
       `The data of ${cluster.name} is deleted on every node${keys > 0 ? ` (${keys} ${keys === 1 ? 'key' : 'keys'})` : ''}.`,
+      ...sayFateOfBackups(cluster),
       ...unreachable.map((member) => `${member.name} cannot be reached now: its files stay on its host.`),
     ],
     runs: status.members.flatMap((member) => {

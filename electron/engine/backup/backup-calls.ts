@@ -1,21 +1,29 @@
 import { implement } from '@orpc/server';
 import { type BackupContent, backupCalls, type RestoreRequest } from '../../contract/backup.ts';
 import type { Operation } from '../../contract/model.ts';
+import type { BackupChange } from '../../contract/scheduled-backups.ts';
 import { readBackup } from './backup-file.ts';
 import type { Backups } from './backups.ts';
 import { browseFolder } from './browse-folder.ts';
+import type { Fetched } from './fetched.ts';
+import { gathered, listAt, listEach, placesOf, type ScheduledParts } from './scheduled.ts';
+import { type TestParts, testBackup } from './test-backup.ts';
 
 const os = implement(backupCalls);
 
-export interface BackupCallParts {
+export interface BackupCallParts extends ScheduledParts, TestParts {
   readonly backups: Backups;
+  readonly fetched: Fetched;
   /** Creates the new cluster. This folder may not import `provision`, which does it. */
   readonly restore: (
     request: RestoreRequest,
   ) => Promise<{ readonly operation: Operation; readonly clusterId: string; readonly manifest: BackupContent }>;
+  /** Likewise. */
+  readonly configure: (request: BackupChange & { clusterId: string; why: string | null }) => Promise<Operation>;
 }
 
-export function backupHandlers({ backups, restore }: BackupCallParts) {
+export function backupHandlers(parts: BackupCallParts) {
+  const { backups, fetched, restore, configure } = parts;
   return os.router({
     take: os.take.handler(({ input }) => backups.begin(input)),
     list: os.list.handler(({ input }) => backups.list(input.clusterId)),
@@ -25,5 +33,13 @@ export function backupHandlers({ backups, restore }: BackupCallParts) {
       const { operation, clusterId, manifest } = await restore(input);
       return { operationId: operation.operationId, clusterId, manifest };
     }),
+    configure: os.configure.handler(({ input }) => configure(input)),
+    test: os.test.handler(({ input }) => testBackup(parts, input.clusterId)),
+    scheduled: os.scheduled.handler(async ({ input: { clusterId } }) =>
+      gathered(await listEach(await placesOf(parts, parts.store.cluster(clusterId)), clusterId)),
+    ),
+    stored: os.stored.handler(({ input }) => listAt(parts, input.location, input.login)),
+    open: os.open.handler(async ({ input }) => ({ path: await fetched.open(input) })),
+    save: os.save.handler(async ({ input }) => ({ path: await fetched.save(input, input.to) })),
   });
 }

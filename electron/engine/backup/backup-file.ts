@@ -1,43 +1,44 @@
-/**
- * The format of a backup: one file with its own description and digest.
- *
- *   "SYNODBK1"
- *   a snapshot as nodes have it on disk (cluster-node/storage/snapshot-file.ts)
- *   the manifest, JSON in UTF-8
- *   length of the manifest u32 (little-endian), SHA-256 of everything before it, "SYNODEND"
- *
- * The manifest is at the end, because its content is only known then. A file without a valid end is not a backup.
- */
+/** Writes and reads backups in the format of cluster-node/formats/backup-format.ts. */
 import { createHash } from 'node:crypto';
 import { type FileHandle, open, stat } from 'node:fs/promises';
 import * as z from 'zod';
+import {
+  BACKUP_END,
+  BACKUP_MAGIC,
+  MANIFEST_LENGTH_BYTES,
+  manifestBytes,
+} from '../../../cluster-node/formats/backup-format.ts';
 import { type BackupContent, type BackupManifest, backupManifestSchema } from '../../contract/backup.ts';
+import { AGE_MAGIC, needsIdentity, type Sink } from './age.ts';
 import { bad, bytesAt, eachPiece, type TakePiece } from './file-pieces.ts';
 import { isSavedSnapshot, readSavedSnapshot } from './saved-snapshot.ts';
 
 /** The first bytes of a backup. */
-export const MAGIC = Buffer.from('SYNODBK1');
-const END = Buffer.from('SYNODEND');
+export const MAGIC = Buffer.from(BACKUP_MAGIC);
+const END = Buffer.from(BACKUP_END);
 const DIGEST_BYTES = 32;
-const LENGTH_BYTES = 4;
-const TRAILER_BYTES = LENGTH_BYTES + DIGEST_BYTES + END.length;
+const TRAILER_BYTES = MANIFEST_LENGTH_BYTES + DIGEST_BYTES + END.length;
 const MAX_MANIFEST_BYTES = 64 * 1024;
 
 /** Writes a backup to an open, empty file. */
 export class BackupWriter {
   readonly #file: FileHandle;
+  readonly #sink: Sink;
   readonly #whole = createHash('sha256');
   readonly #snapshot = createHash('sha256');
   #snapshotBytes = 0;
-  #length = 0;
+  #isBegun = false;
 
-  constructor(file: FileHandle) {
+  /** `sink`: what the bytes go through on their way to the file. */
+  constructor(file: FileHandle, sink?: Sink) {
     this.#file = file;
+    this.#sink = sink ?? { write: (bytes) => file.writeFile(bytes), end: () => Promise.resolve() };
   }
 
   /** Appends a piece of the snapshot. */
   async add(bytes: Uint8Array): Promise<void> {
-    if (this.#length === 0) await this.#write(MAGIC);
+    if (!this.#isBegun) await this.#write(MAGIC);
+    this.#isBegun = true;
     this.#snapshot.update(bytes);
     this.#snapshotBytes += bytes.length;
     await this.#write(bytes);
@@ -47,31 +48,22 @@ export class BackupWriter {
   async finish(about: Omit<BackupManifest, 'snapshotBytes' | 'snapshotSha256'>): Promise<BackupManifest> {
     const snapshotSha256 = this.#snapshot.digest('hex');
     const manifest = { ...about, snapshotBytes: this.#snapshotBytes, snapshotSha256 };
-    const text = Buffer.from(JSON.stringify(manifest));
-    const length = Buffer.alloc(LENGTH_BYTES);
-    length.writeUInt32LE(text.length);
-    await this.#write(text);
-    await this.#write(length);
-    await this.#put(Buffer.concat([this.#whole.digest(), END]));
+    await this.#write(manifestBytes(manifest));
+    await this.#sink.write(Buffer.concat([this.#whole.digest(), END]));
+    await this.#sink.end();
     await this.#file.sync();
     return manifest;
   }
 
   async #write(bytes: Uint8Array): Promise<void> {
     this.#whole.update(bytes);
-    await this.#put(bytes);
-  }
-
-  async #put(bytes: Uint8Array): Promise<void> {
-    for (let done = 0; done < bytes.length; )
-      done += (await this.#file.write(bytes, done, bytes.length - done, this.#length + done)).bytesWritten;
-    this.#length += bytes.length;
+    await this.#sink.write(bytes);
   }
 }
 
 /**
  * Reads and verifies the whole file. `onSnapshot` gets the snapshot in pieces, which are only verified at the end.
- * It also reads files of `etcdctl snapshot save`. Throws FailureError `badBackup`.
+ * It also reads files of `etcdctl snapshot save`. Throws FailureError `badBackup`, `identityNeeded`.
  */
 export async function readBackup(
   path: string,
@@ -84,6 +76,7 @@ export async function readBackup(
   if (!(await stat(path).catch(cannotBeRead)).isFile()) throw bad(path, 'it is not a file');
   const file = await open(path, 'r').catch(cannotBeRead);
   try {
+    if ((await bytesAt(file, 0, AGE_MAGIC.length)).equals(AGE_MAGIC)) throw needsIdentity(path);
     if (await isSavedSnapshot(file)) return await readSavedSnapshot(file, path, onSnapshot);
     const { manifest, snapshotEnd, size } = await manifestOf(file, path);
     const whole = createHash('sha256');

@@ -12,6 +12,7 @@ import type { Operations } from '../operations/operations.ts';
 import { wayWithoutQuorum } from '../status/lost-quorum.ts';
 import type { StoredMember } from '../store/records.ts';
 import type { FleetStore } from '../store/store.ts';
+import { encrypterFor } from './age.ts';
 import { refuseTaken } from './backup-place.ts';
 import { leftoversIn, sayLeftovers } from './leftovers.ts';
 import { takeBackup } from './take-backup.ts';
@@ -34,6 +35,8 @@ export interface BackupOrder {
   readonly force: boolean;
   /** Id of a node: only what this node knows. null: everything that was acknowledged. */
   readonly asKnownBy: string | null;
+  /** Public keys of age. Empty: the file is not encrypted. */
+  readonly recipients: readonly string[];
   readonly why: string | null;
 }
 
@@ -48,11 +51,13 @@ export class Backups {
    * Starts a backup. It changes nothing on hosts, so it may run beside another operation. Throws FailureError
    * `notFound`, `fileExists`.
    */
-  async begin({ clusterId, path, force, asKnownBy, why }: BackupOrder): Promise<Operation> {
+  async begin({ clusterId, path, force, asKnownBy, recipients, why }: BackupOrder): Promise<Operation> {
     const { store, ways, operations, audit, nodes, clock } = this.#options;
     const cluster = store.cluster(clusterId);
     // Checked before any data is sent, and again before the file is moved to its path.
     await refuseTaken(path, force);
+    const isEncrypted = recipients.length > 0;
+    if (isEncrypted) await encrypterFor(recipients);
     const kind = 'clusterBackup';
     const title = `Back up ${cluster.name}`;
     // Has no cluster id, because that would block other operations on the cluster.
@@ -69,15 +74,20 @@ export class Backups {
             lastResort: () => wayWithoutQuorum(nodes.status(clusterId)),
           };
           const made = await takeBackup(
-            { ...request, path, force, nowUnixMs: clock() },
+            { ...request, path, force, recipients, nowUnixMs: clock() },
             { signal: run.signal, report },
           );
-          const unlisted = this.#keep({ ...made, path, isKnownOnly: request.isKnownOnly });
+          const unlisted = this.#keep({
+            ...made,
+            path,
+            isKnownOnly: request.isKnownOnly,
+            ...(isEncrypted && { isEncrypted }),
+          });
           const size = formatBytes(made.snapshotBytes);
           const left = sayLeftovers(await leftoversIn(dirname(path)));
           const doubt =
             asKnownBy === null ? '' : ` It is what ${made.nodeName} alone knew: later changes may be missing.`;
-          outcome = `${cluster.name} up to revision ${made.revision} (slot ${made.slot}) is in ${path}: ${size}, SHA-256 of the snapshot ${made.snapshotSha256}.${doubt}${left}${unlisted}`;
+          outcome = `${cluster.name} up to revision ${made.revision} (slot ${made.slot}) is in ${path}${isEncrypted ? ', encrypted' : ''}: ${size}, SHA-256 of the snapshot ${made.snapshotSha256}.${doubt}${left}${unlisted}`;
           return { state: 'succeeded', detail: `from ${made.nodeName}, ${size}` };
         });
         return outcome;

@@ -6,7 +6,7 @@ import type { LocalFolder } from '../../contract/backup.ts';
 import { FailureError } from '../failures/failure.ts';
 
 const MOST_SHOWN = 1000;
-const BACKUP_NAME = /\.(backup|db)$|snapshot/i;
+const BACKUP_NAME = /\.(backup|db|age)$|snapshot/i;
 
 /** `wanted` null: the home folder. Throws FailureError `folderNotRead`. */
 export async function browseFolder(wanted: string | null): Promise<LocalFolder> {

@@ -16,6 +16,7 @@ import type { StepReport } from '../operations/operations.ts';
 import { transferReport } from '../operations/transfer.ts';
 import { type Advice, advice, asNextStep } from '../status/advice.ts';
 import type { StoredCluster, StoredMember } from '../store/records.ts';
+import { encryptingTo } from './age.ts';
 import { BackupWriter } from './backup-file.ts';
 import { notWritten, putInPlace } from './backup-place.ts';
 
@@ -28,6 +29,8 @@ export interface BackupRequest {
   readonly force: boolean;
   /** Only what the node knows, without asking a majority. */
   readonly isKnownOnly?: boolean;
+  /** Public keys of age. */
+  readonly recipients?: readonly string[];
   /** Called after a failure. Returns advice for a cluster that will never have a majority again, or null. */
   readonly lastResort?: () => Advice | null;
   readonly nowUnixMs: number;
@@ -76,7 +79,7 @@ async function takeFrom(
   at: { signal: AbortSignal; report: StepReport },
 ): Promise<BackupManifest> {
   const { member } = way;
-  const { path, force } = request;
+  const { path, force, recipients = [] } = request;
   const aside = `${path}.${randomBytes(4).toString('hex')}.part`;
   const file = await createPrivateFile(aside).catch((cause: Error) => {
     throw notWritten(path, cause);
@@ -85,7 +88,8 @@ async function takeFrom(
   const stop = () => client.close();
   at.signal.addEventListener('abort', stop);
   try {
-    const manifest = await receive(client, new BackupWriter(file), { member, request, report: at.report });
+    const writer = new BackupWriter(file, recipients.length === 0 ? undefined : await encryptingTo(file, recipients));
+    const manifest = await receive(client, writer, { member, request, report: at.report });
     await file.close();
     await putInPlace(aside, path, force);
     return manifest;

@@ -6,6 +6,7 @@ import { remediesOf } from '../status/advice.ts';
 import { emptySite } from '../status/leader-site.ts';
 import { plannedSurvival, risksIn } from '../status/survival.ts';
 import { alertSteps } from './alert-steps.ts';
+import { backupSteps } from './backup-steps.ts';
 import { caSteps, clientCasOf } from './ca-steps.ts';
 import { hasOtherLogin, hostsOf, isKeyUnknown, isSettled } from './file-hosts.ts';
 import { hasOtherLabels, hostSteps, meetHosts } from './host-steps.ts';
@@ -36,7 +37,8 @@ export async function planFile(parts: FileParts, given: GivenFile): Promise<{ pl
     : changes(parts, { file, hosts, cluster }));
   const ofCas = await caSteps(parts, { file, cluster, clientCas });
   const ofAlerts = await alertSteps(parts, { read, folder: given.folder, cluster });
-  const steps = [...ofHosts, ...ofCluster.steps, ...ofCas.steps, ...ofAlerts];
+  const ofBackups = await backupSteps(parts, { read, folder: given.folder, cluster });
+  const steps = [...ofHosts, ...ofCluster.steps, ...ofCas.steps, ...ofAlerts, ...ofBackups];
   const logins = hosts.map(({ login }) => login);
   const survival = plannedSurvival(logins);
   const noSite = emptySite(file.settings.settings.leaderSite, logins);

@@ -11,6 +11,7 @@ import { networkFields } from '../../contract/host-network.ts';
 import { fingerprintOf, type KnownHostLine } from '../ssh/basics/known-hosts.ts';
 import type { StoredHost, StoredMember } from '../store/records.ts';
 import { alertEntriesOf } from './alert-steps.ts';
+import { backupEntriesOf } from './backup-steps.ts';
 import { withNodeAddress } from './file-hosts.ts';
 import type { FileParts } from './parts.ts';
 
@@ -44,6 +45,7 @@ export async function writeFile(parts: FileParts, clusterId: string): Promise<st
     hosts: await Promise.all(hosts),
     settings: Object.fromEntries(settings),
     ...(await alertEntriesOf(parts, clusterId)),
+    ...(cluster.duties?.backups && { backups: backupEntriesOf(cluster.duties.backups) }),
   };
   // Tools that read YAML 1.1 take an unquoted "off" for false.
   const document = new Document(file, { compat: 'yaml-1.1', aliasDuplicateObjects: false });

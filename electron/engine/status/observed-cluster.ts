@@ -54,6 +54,7 @@ export interface ClusterDesired {
   readonly heartbeatMs: number;
   readonly electionTimeoutMs: number;
   readonly settings?: ClusterView['settings'];
+  readonly duties?: Duties | undefined;
   readonly generation?: Generation | undefined;
   /** How each generation after the first began. */
   readonly beginnings?: readonly GenerationBeginning[] | undefined;

@@ -7,6 +7,7 @@ import { networkOf, nodeAddressesOf } from '../../contract/host-network.ts';
 import type { ClusterView, Failure, HostAddress, HostFacts, HostView, NodeView } from '../../contract/model.ts';
 import { remediesOf, textOf } from './advice.ts';
 import { alertsOf, dutyCautions } from './alerts.ts';
+import { backupsViewOf } from './backups-view.ts';
 import { cautionsOf } from './cautions.ts';
 import { clientsOf } from './clients-view.ts';
 import { healthOf } from './cluster-health.ts';
@@ -143,6 +144,7 @@ export function clusterView(observed: ObservedCluster): ClusterView {
         : { authorityKey: observed.keys.authorityKey, replacement: observed.keys.replacement },
     }),
     ...(alerts && { alerts }),
+    backups: backupsViewOf(status),
     ...(cautions.length > 0 && { cautions }),
     ...(survival.length > 0 && { survival }),
     ...(leaderSite && { leaderSite }),

@@ -1,6 +1,7 @@
 import { useState } from 'react';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { FolderView, useFolder } from '../../../actions/backup/folder-view.tsx';
+import { RecipientsField, recipientsIn } from '../../../actions/backup/recipients-field.tsx';
 import { useVerified, VerifiedView } from '../../../actions/backup/verified-view.tsx';
 import { WhyField } from '../../../actions/why-field.tsx';
 import { WorkDialog } from '../../../actions/work-dialog.tsx';
@@ -11,10 +12,14 @@ import { formatDateTime } from '../../../words/format.ts';
 
 export function BackupDialog({ cluster, onClose }: { cluster: ClusterView; onClose: () => void }) {
   const folder = useFolder();
-  const [file, setFile] = useState(() => fileNameFor(cluster.name));
+  const [named, setFile] = useState(() => fileNameFor(cluster.name));
   const [force, setForce] = useState(false);
   const [from, setFrom] = useState('');
   const [why, setWhy] = useState('');
+  const [keys, setKeys] = useState('');
+  const recipients = recipientsIn(keys);
+  const isEncrypted = recipients?.length !== 0;
+  const file = isEncrypted && named.endsWith('.backup') ? `${named}.age` : named;
   const { clusterId, name } = cluster;
   const at = folder.shown?.folder ?? null;
   const isThere = folder.shown?.backups.some((backup) => backup.name === file) === true;
@@ -27,24 +32,29 @@ export function BackupDialog({ cluster, onClose }: { cluster: ClusterView; onClo
       title={`Back up ${name}`}
       description="One node sends it while the cluster keeps running."
       run="Back up"
-      mayRun={path !== null && (!isThere || force)}
+      mayRun={path !== null && recipients !== null && (!isThere || force)}
       call={() =>
         engine().backups.take({
           clusterId,
           path: path ?? '',
           force,
           asKnownBy: from || null,
+          recipients: recipients ?? [],
           why: why.trim() === '' ? null : why.trim(),
         })
       }
-      proof={path !== null && <Proof path={path} />}
+      proof={path !== null && !isEncrypted && <Proof path={path} />}
     >
       <FolderView folder={folder} />
       <TextField
         label="File"
-        hint="Only you can read the file. The restore dialog lists files that end in .backup."
+        hint={
+          file === named
+            ? 'Only you can read the file. The restore dialog lists files that end in .backup.'
+            : `It is saved as ${file}.`
+        }
         problem={problem}
-        value={file}
+        value={named}
         onChange={(event) => setFile(event.target.value)}
       />
       {isThere && <CheckField label={`Replace the existing ${file}`} checked={force} onChange={setForce} />}
@@ -60,6 +70,7 @@ export function BackupDialog({ cluster, onClose }: { cluster: ClusterView; onClo
         value={from}
         onChange={(event) => setFrom(event.target.value)}
       />
+      <RecipientsField value={keys} onChange={setKeys} />
       <WhyField value={why} onChange={setWhy} />
     </WorkDialog>
   );

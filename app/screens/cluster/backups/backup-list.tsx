@@ -20,7 +20,7 @@ export function BackupList({ cluster }: { cluster: ClusterView }) {
   const [open, setOpen] = useState<{ dialog: 'verify' | 'restore'; file: string } | null>(null);
   const onClose = () => setOpen(null);
   return (
-    <Card title="Backups" aside="taken by this console, newest first" testId="backup-list">
+    <Card title="Backups by hand" aside="taken by this console, newest first" testId="backup-list">
       <div className="flex items-center gap-3">
         <Button
           needsEngine

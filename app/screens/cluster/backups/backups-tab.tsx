@@ -7,13 +7,17 @@ import { RunbookLink } from '../../../ui/runbook-link.tsx';
 import { WorkRow } from '../../../ui/work-row.tsx';
 import { LazyCharts } from '../lazy-charts.tsx';
 import { BackupList } from './backup-list.tsx';
+import { ScheduledCard } from './scheduled-card.tsx';
 import { SetAsideCard } from './set-aside-card.tsx';
 
 export function BackupsTab({ cluster }: { cluster: ClusterView }) {
   const { clusterId } = cluster;
   return (
     <div className="grid gap-3.5 min-[1700px]:grid-cols-[minmax(0,1fr)_560px]">
-      <BackupList cluster={cluster} />
+      <div className="grid content-start gap-3.5">
+        <ScheduledCard cluster={cluster} />
+        <BackupList cluster={cluster} />
+      </div>
       <div className="grid grid-cols-[repeat(auto-fit,minmax(420px,1fr))] gap-3.5">
         <Card title="Getting data back" aside={<RunbookLink runbook="keys-deleted" />}>
           <ul>

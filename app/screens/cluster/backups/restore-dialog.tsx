@@ -1,9 +1,9 @@
 /** Restores a cluster in place: what would change, a typed confirmation, then the progress. */
 import { skipToken, useQuery } from '@tanstack/react-query';
-import { type ReactNode, useState } from 'react';
+import type { ReactNode } from 'react';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import type { RestorePreview, RestoreSource } from '../../../../electron/contract/restore.ts';
-import { FolderView, useFolder } from '../../../actions/backup/folder-view.tsx';
+import { SourcePicker, SourceProgress, useBackupSource } from '../../../actions/backup/backup-source.tsx';
 import { InOrder } from '../../../actions/in-order.tsx';
 import { WorkDialog } from '../../../actions/work-dialog.tsx';
 import { calls } from '../../../state/calls.ts';
@@ -21,27 +21,30 @@ interface Opened {
 
 /** `file`: the backup that is selected at first. */
 export function RestoreFileDialog({ cluster, onClose, file }: Opened & { file?: string }) {
-  const [path, setPath] = useState(file ?? null);
-  const folder = useFolder();
+  const chosen = useBackupSource(file);
+  const { path, picked } = chosen;
   const source = path === null ? null : ({ kind: 'backup', path } as const);
   return (
     <RestoreDialog {...{ cluster, onClose, source }} title={`Restore a backup into ${cluster.name}`} run="Restore">
-      {(reset) =>
-        path === null ? (
-          <FolderView folder={folder} onPick={setPath} />
+      {(reset, failure) =>
+        picked === null ? (
+          <SourcePicker source={chosen} />
         ) : (
-          <p className="flex items-center gap-3">
-            <code className="min-w-0 flex-1 font-mono text-xs [overflow-wrap:anywhere]">{path}</code>
-            <Button
-              size="sm"
-              onClick={() => {
-                reset();
-                setPath(null);
-              }}
-            >
-              Select another file
-            </Button>
-          </p>
+          <>
+            <p className="flex items-center gap-3">
+              <code className="min-w-0 flex-1 font-mono text-xs [overflow-wrap:anywhere]">{picked.from}</code>
+              <Button
+                size="sm"
+                onClick={() => {
+                  reset();
+                  chosen.pick(null);
+                }}
+              >
+                Select another file
+              </Button>
+            </p>
+            <SourceProgress source={chosen} failure={failure} />
+          </>
         )
       }
     </RestoreDialog>
@@ -65,8 +68,8 @@ function RestoreDialog(
     source: RestoreSource | null;
     title: string;
     run: string;
-    /** Selects the source. It gets a function that takes the confirmation back. */
-    children?: (reset: () => void) => ReactNode;
+    /** Selects the source. It gets a function that takes the confirmation back, and why the preview has failed. */
+    children?: (reset: () => void, failure: Error | null) => ReactNode;
   },
 ) {
   const { clusterId, name } = props.cluster;
@@ -93,7 +96,7 @@ function RestoreDialog(
           : engine().restores.run({ ...request, ...confirmation.order })
       }
     >
-      {props.children?.(confirmation.reset)}
+      {props.children?.(confirmation.reset, error)}
       {isFetching && <Busy>Comparing with {name}. Nothing is changed…</Busy>}
       <FailureNote failure={error} />
       {preview && <PreviewView preview={preview} />}

@@ -1,14 +1,12 @@
-import { useState } from 'react';
-import { FolderView, useFolder } from '../../../actions/backup/folder-view.tsx';
+import { SourcePicker, SourceProgress, useBackupSource } from '../../../actions/backup/backup-source.tsx';
 import { useVerified, VerifiedView } from '../../../actions/backup/verified-view.tsx';
 import { Button } from '../../../ui/button.tsx';
 import { Dialog } from '../../../ui/dialog.tsx';
 
-/** `file`: the backup to verify. Without it, the operator selects one. */
+/** `file`: the name or path of the backup to verify. Without it, the operator selects one. */
 export function VerifyDialog({ onClose, file }: { onClose: () => void; file?: string }) {
-  const [path, setPath] = useState(file ?? null);
-  const folder = useFolder();
-  const verified = useVerified(path);
+  const source = useBackupSource(file);
+  const verified = useVerified(source.path);
   return (
     <Dialog
       open
@@ -18,7 +16,8 @@ export function VerifyDialog({ onClose, file }: { onClose: () => void; file?: st
       footer={<Button onClick={onClose}>Close</Button>}
     >
       <div className="grid gap-3">
-        {file === undefined && <FolderView folder={folder} picked={path} onPick={setPath} />}
+        {file === undefined && <SourcePicker source={source} />}
+        <SourceProgress source={source} failure={verified.error} />
         <VerifiedView verified={verified} />
       </div>
     </Dialog>

@@ -62,7 +62,7 @@ export function ServiceFigures({ cluster }: { cluster: ClusterView }) {
         {p99s.length > 0 ? formatMs(Math.max(...p99s)) : made === null ? null : '–'}
       </KeyFigure>
       <Quota cluster={cluster} />
-      <LastBackup clusterId={clusterId} />
+      <LastBackup cluster={cluster} />
     </KeyFigureRow>
   );
 }
@@ -111,10 +111,16 @@ function Quota({ cluster }: { cluster: ClusterView }) {
   );
 }
 
-function LastBackup({ clusterId }: { clusterId: string }) {
+function LastBackup({ cluster: { clusterId, settings, backups: scheduled } }: { cluster: ClusterView }) {
   const { data: backups } = useBackups(clusterId);
-  const last = backups?.find(({ isThere, isCutOff }) => isThere && !isCutOff);
-  const none = backups?.length === 0 ? 'by this console' : 'still in its place';
+  const { lastAtUnixMs, trouble } = scheduled ?? {};
+  const isOn = settings?.backupEveryMs !== undefined;
+  const byHand = backups?.find(({ isThere, isCutOff }) => isThere && !isCutOff);
+  const isLater = lastAtUnixMs != null && lastAtUnixMs > (byHand?.createdAtUnixMs ?? 0);
+  const last = isLater ? { createdAtUnixMs: lastAtUnixMs, isKnownOnly: false } : byHand;
+  const isUnknown = last === undefined && (backups === undefined || (isOn && lastAtUnixMs === undefined));
+  const none = isOn ? 'yet' : backups?.length === 0 ? 'by this console' : 'still in its place';
+  const usual = isUnknown ? '' : last === undefined ? none : last.isKnownOnly ? 'maybe stale' : '';
   const button = (
     <Button needsEngine size="sm" className="justify-self-start" onClick={() => openClusterDialog('backup', clusterId)}>
       Take a backup…
@@ -123,10 +129,11 @@ function LastBackup({ clusterId }: { clusterId: string }) {
   return (
     <KeyFigure
       term="Last backup"
-      note={last === undefined ? none : last.isKnownOnly ? 'maybe stale' : ''}
+      note={trouble ? (trouble.condition === 'backupFailed' ? 'failing' : 'overdue') : usual}
+      tone={trouble ? 'warn' : undefined}
       below={button}
     >
-      {backups === undefined ? null : last === undefined ? 'none' : <Ago at={last.createdAtUnixMs} />}
+      {isUnknown ? null : last === undefined ? 'none' : <Ago at={last.createdAtUnixMs} />}
     </KeyFigure>
   );
 }

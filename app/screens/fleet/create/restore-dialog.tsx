@@ -4,7 +4,7 @@
 import { skipToken, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { USUAL_REVISION_BUMP } from '../../../../electron/contract/backup.ts';
-import { FolderView, useFolder } from '../../../actions/backup/folder-view.tsx';
+import { SourcePicker, SourceProgress, useBackupSource } from '../../../actions/backup/backup-source.tsx';
 import { useVerified, VerifiedView } from '../../../actions/backup/verified-view.tsx';
 import { PlanView } from '../../../actions/rollout/plan-view.tsx';
 import { StartedView } from '../../../actions/started-view.tsx';
@@ -33,9 +33,9 @@ const after: Partial<Record<Stage, Stage>> = { file: 'form', form: 'plan' };
 
 export function RestoreDialog({ onClose }: { onClose: () => void }) {
   const [chosen, setChosen] = useState<Stage>('file');
-  const [path, setPath] = useState<string | null>(null);
   const [raises, setRaises] = useState(true);
-  const folder = useFolder();
+  const source = useBackupSource();
+  const { path } = source;
   const verified = useVerified(path);
   const hosts = useHosts();
   const form = useClusterForm();
@@ -101,7 +101,8 @@ export function RestoreDialog({ onClose }: { onClose: () => void }) {
         <StartedView started={started} />
         {stage === 'file' && (
           <>
-            <FolderView folder={folder} picked={path} onPick={setPath} />
+            <SourcePicker source={source} />
+            <SourceProgress source={source} failure={verified.error} />
             <VerifiedView verified={verified} />
             <CheckField
               label="Raise the revision and compact the history"
@@ -123,7 +124,8 @@ export function RestoreDialog({ onClose }: { onClose: () => void }) {
             {planned.isSuccess && <PlanView plan={planned.data} />}
             {planned.isSuccess && (
               <p className="text-dim">
-                The content of {path} is also sent to each host. The plan is computed again when the restore starts.
+                The content of {source.picked?.from} is also sent to each host. The plan is computed again when the
+                restore starts.
               </p>
             )}
           </>

@@ -1,6 +1,7 @@
 /** Finds what is wrong with the fleet now. */
 
 import { listed } from '../../../../cluster-node/contract/wording.ts';
+import { backupTroubles } from '../../../../cluster-node/judgement/backup-troubles.ts';
 import { certificateTroubles } from '../../../../cluster-node/judgement/certificate-troubles.ts';
 import { hostTroubles } from '../../../../cluster-node/judgement/host-troubles.ts';
 import { RENEW_CERTIFICATES_BEFORE_MS } from '../../../contract/certificates.ts';
@@ -38,6 +39,7 @@ export function lookAt(fleet: Fleet, health: readonly HostHealthSummary[], { jud
     if (cluster === undefined) return false;
     if (!judged.includes(cluster)) return true;
     if (kind === 'certificates') return cluster.certificatesExpireAtUnixMs === null;
+    if (kind === 'backup') return cluster.nodes.every(({ sample }) => sample === null);
     if (hostId === null) return cluster.quorum.tolerates === null;
     const node = cluster.nodes.find((one) => one.hostId === hostId);
     return node?.condition === 'unknown' && !(kind === 'nodeDown' && node.isVouchedFor);
@@ -47,6 +49,7 @@ export function lookAt(fleet: Fleet, health: readonly HostHealthSummary[], { jud
       ...judgeOf(cluster).troubles(vitalsOf(cluster, atUnixMs), thresholds),
       ...cluster.nodes.flatMap((node) => nodeTroubles(nodeSubject(node, cluster), nodeVitalsOf(node, cluster, hosts))),
       ...troublesOfCertificates(cluster, atUnixMs),
+      ...backupTroubles(clusterSubject(cluster), cluster.backups?.trouble ?? null),
     ]),
     ...hosts.flatMap((host) => troublesOfHost(host, told.get(host.hostId))),
   ];

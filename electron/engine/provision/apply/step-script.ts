@@ -4,6 +4,7 @@
  * renamed, and their folders are synced, so that they survive a power failure. The whole script is one function that
  * is called in the last line. So it does nothing if it arrives incomplete.
  */
+import { BACKUP_FOLDER } from '../../../../cluster-node/contract/backups.ts';
 import { type NodePlace, type PlaceName, SET_ASIDE_PREFIX } from '../../../../cluster-node/contract/host-layout.ts';
 import { shellQuote } from '../../ssh/basics/shell-command.ts';
 import type { HostStep } from '../plan/host-plan.ts';
@@ -210,7 +211,7 @@ function addUser(name: string, home: string): string {
 function setAside(dataDir: string, to: string): string {
   return `to=${words(to)}
 for entry in ${words(`${dataDir}/superblock`)} ${words(dataDir)}/*; do
-  case "\${entry##*/}" in recorder|lost+found|${SET_ASIDE_PREFIX}*) continue ;; esac
+  case "\${entry##*/}" in recorder|${BACKUP_FOLDER}|lost+found|${SET_ASIDE_PREFIX}*) continue ;; esac
   [ -e "$entry" ] || [ -L "$entry" ] || continue
   folder "$to.part" '' 0700
   mv -T --backup=numbered -- "$entry" "$to.part/\${entry##*/}"

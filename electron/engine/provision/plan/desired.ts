@@ -1,5 +1,6 @@
 /** Lists everything that a host needs for one node, from the first folder to the running service. */
 import type { ClusterSettings } from '../../../../cluster-node/contract/cluster-settings.ts';
+import type { Duties } from '../../../../cluster-node/contract/duties.ts';
 import type { Generation } from '../../../../cluster-node/contract/generation.ts';
 import {
   birthOf,
@@ -34,6 +35,7 @@ export interface DesiredInput {
     readonly heartbeatMs: number;
     readonly electionTimeoutMs: number;
     readonly settings?: ClusterSettings | undefined;
+    readonly duties?: Duties | undefined;
   };
   readonly host?: Labelled;
   readonly member: MemberAddress & NodeAddresses;
@@ -176,7 +178,9 @@ function unit(input: DesiredInput, access: Access): Resource[] {
   const { nodeId, name: nodeName, peerPort, clientPort } = member;
   const node = place.node(nodeId);
   const names = { nodeId, nodeName, clusterName: cluster.name };
-  const content = unitOf({ ...names, place: node, dataDir: dataDirOf(input), peerPort, clientPort });
+  const store = cluster.duties?.backups?.store;
+  const backupFolder = store?.kind === 'folder' ? store.path : undefined;
+  const content = unitOf({ ...names, backupFolder, place: node, dataDir: dataDirOf(input), peerPort, clientPort });
   return [file(input, { path: node.unit.path, access, content }), link(wantsOf(node.unit), node.unit.path)];
 }
 

@@ -14,6 +14,8 @@ export interface UnitInput {
   readonly dataDir: string;
   readonly peerPort: number;
   readonly clientPort: number;
+  /** The folder that backups are sent to. */
+  readonly backupFolder?: string | undefined;
 }
 
 export function unitOf(node: UnitInput): string {
@@ -56,6 +58,8 @@ function systemUnit(node: UnitInput): string {
       ['RuntimeDirectory', `synod/${node.nodeId}`],
       ['RuntimeDirectoryMode', '0700'],
       ['ReadWritePaths', writable.map(quoted).join(' ')],
+      // With the dash, the node also starts while that folder is missing.
+      ...(node.backupFolder === undefined ? [] : [['ReadWritePaths', `-${node.backupFolder}`] as const]),
       ['Restart', 'always'],
       ['RestartSec', '1'],
       ['RestartPreventExitStatus', [...restartIsFutile].join(' ')],

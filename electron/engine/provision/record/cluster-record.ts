@@ -9,6 +9,7 @@ import { createHash, createPrivateKey, sign, verify, X509Certificate } from 'nod
 import * as z from 'zod';
 import { hasOwnNetwork } from '../../../contract/host-network.ts';
 import { hostAddressSchema } from '../../../contract/model.ts';
+import { newClusterSettings } from '../../../contract/settings.ts';
 import type { KeyPair } from '../../certificates/certificates.ts';
 import { fingerprintOf } from '../../certificates/validity.ts';
 import {
@@ -84,8 +85,12 @@ export function recordOf({ cluster, members, issuer, sequence, lastOperation }: 
 }
 
 function hasLaterFields({ cluster, members }: Pick<RecordParts, 'cluster' | 'members'>): boolean {
+  const everyMs = cluster.settings?.backupEveryMs;
   const later = [
     cluster.trust,
+    cluster.duties?.backups,
+    // Not the usual schedule, or earlier releases could take over no new cluster at all.
+    everyMs === newClusterSettings.backupEveryMs ? undefined : everyMs,
     cluster.settings?.leaderSite,
     cluster.settings?.tlsSans,
     ...members.flatMap(({ host, member }) => [host.labels, member.loggedClientAddress]),

@@ -1,0 +1,131 @@
+/** Selects a backup, on this computer or in a store, and has the engine fetch and decrypt it. */
+import { skipToken, useMutation, useQuery } from '@tanstack/react-query';
+import { FileArchive } from 'lucide-react';
+import { useState } from 'react';
+import { formatBytes } from '../../../cluster-node/contract/wording.ts';
+import type { FetchRequest } from '../../../electron/contract/backup.ts';
+import { calls } from '../../state/calls.ts';
+import { Busy } from '../../ui/busy.tsx';
+import { Button } from '../../ui/button.tsx';
+import { FailureNote } from '../../ui/failure-note.tsx';
+import { TextField } from '../../ui/field.tsx';
+import { Segmented } from '../../ui/segmented.tsx';
+import { formatCount, formatDateTime } from '../../words/format.ts';
+import { type FolderSeen, FolderView, Line, useFolder } from './folder-view.tsx';
+import { loginOf, NO_LOGIN, S3Fields } from './s3-fields.tsx';
+
+type Picked = Omit<FetchRequest, 'identity'>;
+
+const WHOLE_KEY = /AGE-SECRET-KEY-[A-Z0-9-]{59}/;
+
+/** `first`: the name or path of the backup that is selected at first. `path`: of a plain file, once there is one. */
+export function useBackupSource(first?: string) {
+  const [picked, pick] = useState<Picked | null>(first === undefined ? null : { from: first });
+  const [identity, setIdentity] = useState('');
+  const folder = useFolder();
+  // A file of `cluster backup` may be encrypted under any name, so the key is also offered on request.
+  const [hasKey, setHasKey] = useState(false);
+  const isEncrypted = picked !== null && (hasKey || picked.from.endsWith('.age'));
+  const isPlain = picked?.from.startsWith('/') === true && !isEncrypted;
+  const isReady = picked !== null && !isPlain && (!isEncrypted || WHOLE_KEY.test(identity));
+  const opened = useQuery(
+    calls.backups.open.queryOptions({ input: isReady ? { ...picked, ...(isEncrypted && { identity }) } : skipToken }),
+  );
+  const path = isPlain ? picked.from : (opened.data?.path ?? null);
+  return { picked, pick, folder, isEncrypted, setHasKey, identity, setIdentity, opened, path };
+}
+type BackupSource = ReturnType<typeof useBackupSource>;
+
+export function SourcePicker({ source }: { source: BackupSource }) {
+  const [where, setWhere] = useState<'here' | 'store'>('here');
+  const { folder, picked, pick } = source;
+  return (
+    <>
+      <div>
+        <Segmented
+          label="Where the backup is"
+          value={where}
+          onChange={setWhere}
+          options={[
+            { value: 'here', label: 'On this computer' },
+            { value: 'store', label: 'In S3 or on a host' },
+          ]}
+        />
+      </div>
+      {where === 'here' ? <Local {...{ folder, picked, pick }} /> : <Stored {...{ picked, pick }} />}
+    </>
+  );
+}
+
+function Local({ folder, picked, pick }: Pick<BackupSource, 'picked' | 'pick'> & { folder: FolderSeen }) {
+  return <FolderView folder={folder} picked={picked?.from ?? null} onPick={(from) => pick({ from })} />;
+}
+
+function Stored({ picked, pick }: Pick<BackupSource, 'picked' | 'pick'>) {
+  const [location, setLocation] = useState('');
+  const [typed, setTyped] = useState(NO_LOGIN);
+  const listing = useMutation(calls.backups.stored.mutationOptions());
+  const isS3 = /^https?:\/\//.test(location.trim());
+  const isWhole = location.trim() !== '' && (!isS3 || (typed.accessKey !== '' && typed.secretKey !== ''));
+  return (
+    <>
+      <TextField
+        label="Place"
+        hint="https://HOST[:PORT]/BUCKET[/PREFIX] for S3, or HOST:/FOLDER for a host of the fleet"
+        value={location}
+        onChange={(event) => setLocation(event.target.value)}
+      />
+      {isS3 && <S3Fields typed={typed} onChange={setTyped} />}
+      <Button
+        needsEngine
+        className="justify-self-start"
+        disabled={!isWhole || listing.isPending}
+        onClick={() => listing.mutate({ location: location.trim(), ...(isS3 && { login: loginOf(typed) }) })}
+      >
+        {listing.isPending ? 'Looking…' : 'List its backups'}
+      </Button>
+      <FailureNote failure={listing.error} />
+      {listing.isSuccess && (
+        <ul className="max-h-56 overflow-y-auto rounded-lg border border-line bg-bg" aria-label="Backups there">
+          {listing.data.backups.map(({ path, clusterName, createdAtUnixMs, revision, fileBytes, isEncrypted }) => (
+            <Line
+              key={path}
+              icon={FileArchive}
+              isPicked={picked?.from === path}
+              onClick={() => pick({ from: path, login: listing.variables.login })}
+              aside={`revision ${formatCount(revision)} · ${formatBytes(fileBytes)}${isEncrypted ? ' · encrypted' : ''}`}
+            >
+              {clusterName}, {formatDateTime(createdAtUnixMs)}
+            </Line>
+          ))}
+          {listing.data.backups.length === 0 && <li className="px-3 py-1.5 text-faint">There is none.</li>}
+        </ul>
+      )}
+    </>
+  );
+}
+
+/** Asks for the key of an encrypted backup, and shows how fetching goes. `failure`: of reading the plain file. */
+export function SourceProgress({ source, failure }: { source: BackupSource; failure: Error | null }) {
+  const { isEncrypted, identity, setIdentity, opened } = source;
+  return (
+    <>
+      {!isEncrypted && failure !== null && source.path === source.picked?.from && (
+        <Button size="sm" className="justify-self-start" onClick={() => source.setHasKey(true)}>
+          It is encrypted with age…
+        </Button>
+      )}
+      {isEncrypted && (
+        <TextField
+          label="Secret key of age"
+          type="password"
+          hint="It begins with AGE-SECRET-KEY-. It is not kept, and no host gets it."
+          value={identity}
+          onChange={(event) => setIdentity(event.target.value)}
+        />
+      )}
+      {opened.isFetching && <Busy>Fetching the backup…</Busy>}
+      <FailureNote failure={opened.error} />
+    </>
+  );
+}

@@ -1,0 +1,125 @@
+/** The backups that a cluster's nodes take by themselves. */
+import { keepPreviousData, useQuery } from '@tanstack/react-query';
+import { useState } from 'react';
+import { formatBytes } from '../../../../cluster-node/contract/wording.ts';
+import type { ClusterView } from '../../../../electron/contract/model.ts';
+import { describeBackupSettings, describeCopies } from '../../../../electron/contract/scheduled-backups.ts';
+import { settingTexts } from '../../../../electron/contract/settings.ts';
+import { openClusterDialog } from '../../../actions/requests.ts';
+import { WorkDialog } from '../../../actions/work-dialog.tsx';
+import { calls, perOccasion } from '../../../state/calls.ts';
+import { engine } from '../../../state/connection.ts';
+import { Busy } from '../../../ui/busy.tsx';
+import { Button } from '../../../ui/button.tsx';
+import { Card } from '../../../ui/card.tsx';
+import { FailureNote } from '../../../ui/failure-note.tsx';
+import { Ago } from '../../../ui/figures.tsx';
+import { TableHead } from '../../../ui/table-head.tsx';
+import { formatCount, formatDateTime } from '../../../words/format.ts';
+import { RestoreFileDialog } from './restore-dialog.tsx';
+import { SaveDialog } from './save-dialog.tsx';
+import { StoreDialog } from './store-dialog.tsx';
+import { VerifyDialog } from './verify-dialog.tsx';
+
+const columns = ['taken', 'up to revision', 'size', 'copies'];
+/** A backup's further copies appear a little after it. */
+const LOOK_AGAIN_MS = 30_000;
+
+type Open = { dialog: 'store' | 'test' } | { dialog: 'verify' | 'restore' | 'save'; name: string };
+
+export function ScheduledCard({ cluster }: { cluster: ClusterView }) {
+  const { clusterId, settings = {}, backups: { settings: duty = {}, lastAtUnixMs, trouble } = {} } = cluster;
+  const isOn = settings.backupEveryMs !== undefined;
+  const { data: found, error } = useQuery(
+    perOccasion(
+      `${lastAtUnixMs} ${describeBackupSettings(duty)}`,
+      calls.backups.scheduled.queryOptions({
+        input: { clusterId },
+        placeholderData: keepPreviousData,
+        refetchInterval: LOOK_AGAIN_MS,
+      }),
+    ),
+  );
+  const [open, setOpen] = useState<Open | null>(null);
+  const onClose = () => setOpen(null);
+  const opener = (label: string, wanted: Open, size?: 'sm') => (
+    <Button needsEngine {...(size && { size })} onClick={() => setOpen(wanted)}>
+      {label}
+    </Button>
+  );
+  return (
+    <Card title="Scheduled backups" aside="taken by the nodes, also while no console runs" testId="scheduled-backups">
+      <div className="flex items-center gap-2">
+        <p className="min-w-0 flex-1 text-dim [overflow-wrap:anywhere]">
+          {isOn
+            ? `Every ${settingTexts.backupEveryMs.show(settings)}, ${describeBackupSettings(duty)}.`
+            : 'They are off. Set “Backup every” to 6h, for example, and apply the plan.'}
+          {isOn && found?.backups.length === 0 && ' None was found yet.'}
+        </p>
+        <Button needsEngine look={isOn ? 'plain' : 'primary'} onClick={() => openClusterDialog('settings', clusterId)}>
+          {isOn ? 'How often…' : 'Turn on…'}
+        </Button>
+        {opener('Store and encryption…', { dialog: 'store' })}
+        {isOn && opener('Test…', { dialog: 'test' })}
+      </div>
+      {trouble && (
+        <p className="mt-2 [overflow-wrap:anywhere]">
+          <span className="font-medium text-warn">{trouble.text}</span> {trouble.nextStep}
+        </p>
+      )}
+      <FailureNote failure={error} />
+      {found === undefined && error === null && <Busy>Asking the hosts…</Busy>}
+      {found !== undefined && found.backups.length > 0 && (
+        <div className="mt-2 max-h-96 overflow-y-auto">
+          <table className="w-full border-collapse text-left whitespace-nowrap">
+            <TableHead columns={columns} className="pr-5" withActions />
+            <tbody>
+              {found.backups.map(({ name, createdAtUnixMs, revision, snapshotBytes, isEncrypted, copies }) => (
+                <tr key={name} className="h-11 border-t border-line">
+                  <th scope="row" className="pr-5 font-medium" title={name}>
+                    {formatDateTime(createdAtUnixMs)}{' '}
+                    <span className="font-normal text-faint">
+                      · <Ago at={createdAtUnixMs} />
+                    </span>
+                  </th>
+                  <td className="pr-5">{formatCount(revision)}</td>
+                  <td className="pr-5">
+                    {formatBytes(snapshotBytes)}
+                    {isEncrypted && <span className="text-faint">, encrypted</span>}
+                  </td>
+                  <td className="w-full pr-5 whitespace-normal text-dim">{describeCopies({ copies })}</td>
+                  <td>
+                    <span className="flex gap-1.5">
+                      {opener('Verify…', { dialog: 'verify', name }, 'sm')}
+                      {opener('Save…', { dialog: 'save', name }, 'sm')}
+                      {opener('Restore…', { dialog: 'restore', name }, 'sm')}
+                    </span>
+                  </td>
+                </tr>
+              ))}
+            </tbody>
+          </table>
+        </div>
+      )}
+      {found?.unknown.map(({ place, reason }) => (
+        <p key={place} className="mt-1 text-xs text-unknown [overflow-wrap:anywhere]">
+          Unknown for {place}: {reason}.
+        </p>
+      ))}
+      {open?.dialog === 'store' && <StoreDialog cluster={cluster} onClose={onClose} />}
+      {open?.dialog === 'verify' && <VerifyDialog file={open.name} onClose={onClose} />}
+      {open?.dialog === 'save' && <SaveDialog name={open.name} onClose={onClose} />}
+      {open?.dialog === 'restore' && <RestoreFileDialog cluster={cluster} file={open.name} onClose={onClose} />}
+      {open?.dialog === 'test' && (
+        <WorkDialog
+          onClose={onClose}
+          title={`Test the backups of ${cluster.name}`}
+          run="Test"
+          call={() => engine().backups.test({ clusterId })}
+        >
+          <p>A node takes a scheduled backup now, sends it to the store if there is one, and reads it back.</p>
+        </WorkDialog>
+      )}
+    </Card>
+  );
+}

@@ -1,0 +1,77 @@
+/** A folder of backups. Writing is slow on purpose and synced as it goes, so that the log's syncs never queue behind it. */
+import { randomBytes } from 'node:crypto';
+import { createReadStream } from 'node:fs';
+import { open, readdir, rename, rm, statfs } from 'node:fs/promises';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { readBackupName } from '../contract/backups.ts';
+import { syncFolder } from '../storage/files.ts';
+import type { Bytes, Store } from './store.ts';
+
+const BYTES_PER_MS = 32 * 1024;
+const SYNC_EVERY_BYTES = 2 ** 20;
+const UNFINISHED = /(\.json)?\.[0-9a-f]{8}\.part$/;
+
+/** The backup that an unfinished file belongs to. null: the name is of another kind. */
+export function unfinishedOf(name: string): ReturnType<typeof readBackupName> {
+  return UNFINISHED.test(name) ? readBackupName(name.replace(UNFINISHED, '')) : null;
+}
+
+export class FolderStore implements Store {
+  readonly location: string;
+  readonly #keepFreeBytes: number;
+
+  /** Writing stops when less than `keepFreeBytes` are free. */
+  constructor(path: string, keepFreeBytes = 0) {
+    this.location = path;
+    this.#keepFreeBytes = keepFreeBytes;
+  }
+
+  names(): Promise<string[]> {
+    return readdir(this.location);
+  }
+
+  async *read(name: string): AsyncIterable<Uint8Array> {
+    yield* createReadStream(join(this.location, name), { highWaterMark: 2 ** 18 });
+  }
+
+  async write(name: string, bytes: Bytes): Promise<void> {
+    const path = join(this.location, name);
+    const aside = `${path}.${randomBytes(4).toString('hex')}.part`;
+    try {
+      await this.#fill(aside, bytes);
+      await rename(aside, path);
+      await syncFolder(this.location);
+    } catch (error) {
+      await rm(aside, { force: true }).catch(() => undefined);
+      // The random name would make each failure look new.
+      throw new Error((error as Error).message.replace(aside, this.location), { cause: error });
+    }
+  }
+
+  remove(name: string): Promise<void> {
+    return rm(join(this.location, name), { force: true });
+  }
+
+  async #fill(path: string, bytes: Bytes): Promise<void> {
+    const file = await open(path, 'wx', 0o600);
+    try {
+      let unsynced = 0;
+      let sinceMs = performance.now();
+      for await (const piece of bytes) {
+        await file.writeFile(piece);
+        unsynced += piece.length;
+        if (unsynced < SYNC_EVERY_BYTES) continue;
+        await file.datasync();
+        const { bavail, bsize } = await statfs(this.location);
+        if (bavail * bsize < this.#keepFreeBytes)
+          throw new Error(`${this.location} has reached the space that is kept free for the log`);
+        await sleep(Math.max(0, sinceMs + unsynced / BYTES_PER_MS - performance.now()));
+        [unsynced, sinceMs] = [0, performance.now()];
+      }
+      await file.sync();
+    } finally {
+      await file.close();
+    }
+  }
+}

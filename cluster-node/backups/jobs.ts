@@ -1,0 +1,187 @@
+/**
+ * `synod-node backup`: does one job of contract/backup-jobs.ts. It is a process of its own, so that hashing, encryption
+ * and a store that hangs never cost a node time or memory.
+ */
+import { createHash } from 'node:crypto';
+import { writeSync } from 'node:fs';
+import { stat } from 'node:fs/promises';
+import { setPriority } from 'node:os';
+import { backupJobSchema, type BackupJob, type JobOf, type ReachedStore } from '../contract/backup-jobs.ts';
+import type { BackupNote } from '../contract/backups.ts';
+import { formatDuration } from '../contract/wording.ts';
+import { BACKUP_END, BACKUP_MAGIC, manifestBytes } from '../formats/backup-format.ts';
+import { ask, written } from './exchange.ts';
+import { FolderStore, unfinishedOf } from './folder-store.ts';
+import { expiredOf } from './retention.ts';
+import { type Bytes, notedIn, notesIn, putBackup, removeBackup, type Store, verify } from './store.ts';
+
+const STALLED_MS = 90_000;
+const NICENESS = 10;
+
+export async function runBackupJob(): Promise<number> {
+  process.umask(0o077);
+  const onProgress = watchOver();
+  try {
+    const { line, rest } = await firstLine(process.stdin);
+    await carryOut(jobIn(line), { input: rest, onProgress });
+    return 0;
+  } catch (error) {
+    writeSync(process.stderr.fd, `${(error as Error).message}\n`);
+    return 1;
+  }
+}
+
+/** Ends this process when its parent is gone or nothing moves. A signal does that even while a call hangs in NFS. */
+function watchOver(): () => void {
+  try {
+    setPriority(NICENESS);
+  } catch {
+    // A node's unit forbids it.
+  }
+  const parent = process.ppid;
+  let idleMs = 0;
+  setInterval(() => {
+    idleMs += 250;
+    if (idleMs >= STALLED_MS)
+      writeSync(process.stderr.fd, `nothing was read or written for ${formatDuration(STALLED_MS)}\n`);
+    if (idleMs >= STALLED_MS || process.ppid !== parent) process.kill(process.pid, 'SIGKILL');
+  }, 250);
+  return () => void (idleMs = 0);
+}
+
+async function firstLine(input: AsyncIterable<Buffer>): Promise<{ line: string; rest: AsyncIterable<Buffer> }> {
+  const pieces = input[Symbol.asyncIterator]();
+  let head = Buffer.alloc(0);
+  while (!head.includes('\n')) {
+    const next = await pieces.next();
+    if (next.done) throw new Error('no job came from standard input');
+    head = Buffer.concat([head, next.value]);
+  }
+  const end = head.indexOf('\n');
+  async function* rest() {
+    yield head.subarray(end + 1);
+    yield* { [Symbol.asyncIterator]: () => pieces };
+  }
+  return { line: head.toString('utf8', 0, end), rest: rest() };
+}
+
+/** A parser's message may quote a secret. */
+function jobIn(line: string): BackupJob {
+  try {
+    return backupJobSchema.parse(JSON.parse(line));
+  } catch {
+    throw new Error('the job is not one that this release knows');
+  }
+}
+
+async function carryOut(
+  job: BackupJob,
+  { input, onProgress }: { input: Bytes; onProgress: () => void },
+): Promise<void> {
+  async function* moving(bytes: Bytes) {
+    for await (const piece of bytes) {
+      onProgress();
+      yield piece;
+    }
+  }
+  const watched = (store: Store): Store => ({
+    location: store.location,
+    names: () => store.names().finally(onProgress),
+    read: (name) => moving(store.read(name)),
+    write: (name, bytes, size) => store.write(name, moving(bytes), size),
+    remove: (name) => store.remove(name).finally(onProgress),
+  });
+  const print = (note: BackupNote) => written(process.stdout, Buffer.from(`${JSON.stringify(note)}\n`));
+  switch (job.kind) {
+    case 'take': {
+      const own = new FolderStore(job.folder, job.keepFreeBytes);
+      const note = await take(job, moving(input), own);
+      await verify(watched(own), note);
+      return print(note);
+    }
+    case 'copy': {
+      const { folder, keepFreeBytes, note, peer, tls } = job;
+      return putBackup(watched(new FolderStore(folder, keepFreeBytes)), note, ask(peer, tls, { name: note.name }));
+    }
+    case 'send':
+      return send(job, watched(await storeOf(job.store, (await isOnLogDisk(job)) ? job.keepFreeBytes : 0)));
+    case 'list':
+      for (const note of await notesIn(watched(await storeOf(job.store)), job.clusterId)) await print(note);
+      return;
+    case 'read':
+      for await (const piece of watched(await storeOf(job.store)).read(job.name)) await written(process.stdout, piece);
+  }
+}
+
+async function storeOf(store: ReachedStore, keepFreeBytes = 0): Promise<Store> {
+  if (store.kind === 'folder') return new FolderStore(store.path, keepFreeBytes);
+  return new (await import('./s3-store.ts')).S3Store(store);
+}
+
+/** For example because its mount is missing. */
+async function isOnLogDisk({ store, folder }: JobOf<'send'>): Promise<boolean> {
+  return store.kind === 'folder' && (await stat(store.path)).dev === (await stat(folder)).dev;
+}
+
+async function take(job: JobOf<'take'>, snapshot: Bytes, own: FolderStore): Promise<BackupNote> {
+  const { about, nodeVersion, slot, recipients } = job;
+  const { name, isEncrypted: _, ...origin } = about;
+  const [ofSnapshot, ofWhole, ofFile] = [createHash('sha256'), createHash('sha256'), createHash('sha256')];
+  let [snapshotBytes, fileBytes] = [0, 0];
+  const counted = (piece: Uint8Array) => {
+    ofWhole.update(piece);
+    return piece;
+  };
+  async function* backup() {
+    yield counted(Buffer.from(BACKUP_MAGIC));
+    for await (const piece of snapshot) {
+      ofSnapshot.update(piece);
+      snapshotBytes += piece.length;
+      yield counted(piece);
+    }
+    const snapshotSha256 = ofSnapshot.digest('hex');
+    yield counted(manifestBytes({ formatVersion: 1, ...origin, nodeVersion, slot, snapshotBytes, snapshotSha256 }));
+    yield Buffer.concat([ofWhole.digest(), Buffer.from(BACKUP_END)]);
+  }
+  async function* file() {
+    for await (const piece of recipients.length === 0 ? backup() : await encrypted(backup(), recipients)) {
+      ofFile.update(piece);
+      fileBytes += piece.length;
+      yield piece;
+    }
+  }
+  await own.write(name, file());
+  return { ...about, snapshotBytes, fileBytes, fileSha256: ofFile.digest('hex') };
+}
+
+async function encrypted(bytes: AsyncIterable<Uint8Array>, recipients: readonly string[]): Promise<Bytes> {
+  const encrypter = new (await import('age-encryption')).Encrypter();
+  for (const recipient of recipients) encrypter.addRecipient(recipient);
+  return encrypter.encrypt(ReadableStream.from(bytes));
+}
+
+/** Prunes only after the newest backup has arrived, and only what a node of this cluster has put there. */
+async function send({ folder, clusterId, notes, keep }: JobOf<'send'>, store: Store): Promise<void> {
+  const names = await store.names();
+  const noted = notedIn(names, clusterId);
+  const there = noted.filter(({ isThere }) => isThere);
+  const unwanted = expiredOf([...there, ...notes], keep, Date.now());
+  const missing = notes.filter(({ name }) => !unwanted.has(name) && !there.some((one) => one.name === name));
+  const sent: BackupNote[] = [];
+  for (const note of missing) {
+    try {
+      await putBackup(store, note, new FolderStore(folder).read(note.name));
+      sent.push(note);
+    } catch (error) {
+      // An older one may be damaged here, and is tried again with the next backup.
+      if (note === notes[0]) throw error;
+    }
+  }
+  const expired = expiredOf([...there, ...sent], keep, Date.now());
+  const isGone = ({ name, isThere }: (typeof noted)[number]) => !isThere && !sent.some((one) => one.name === name);
+  for (const { name } of noted.filter((one) => expired.has(one.name) || isGone(one))) await removeBackup(store, name);
+  for (const name of names) {
+    const backup = unfinishedOf(name);
+    if (backup?.clusterId === clusterId && backup.name !== notes[0]?.name) await store.remove(name);
+  }
+}

@@ -1,0 +1,233 @@
+/** Connects the keeper to a running node: its disk, its state, the other members and its duties. */
+import { existsSync } from 'node:fs';
+import { mkdir, stat, statfs } from 'node:fs/promises';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { TLSSocket } from 'node:tls';
+import type { Logger } from 'pino';
+import type { SnapshotSource } from '../api/port.ts';
+import { VERSION } from '../basics/version.ts';
+import type { AdminParams, AdminResult } from '../contract/admin.ts';
+import {
+  BACKUP_FOLDER,
+  type BackupNote,
+  type BackupReport,
+  backupName,
+  backupNoteSchema,
+  DEFAULT_KEEP,
+  readBackupName,
+  S3_SECRET,
+} from '../contract/backups.ts';
+import type { DutiesFile } from '../contract/duties.ts';
+import type { MemberAddress, NodeConfig } from '../contract/node-config.ts';
+import type { TlsTexts } from '../net/current-tls.ts';
+import { peerNodeIds } from '../peer/identity.ts';
+import { answer, holdingOf } from './exchange.ts';
+import { FolderStore, unfinishedOf } from './folder-store.ts';
+import { BackupKeeper, type KeeperPort } from './keeper.ts';
+import type { Policy } from './needs.ts';
+import { runJob } from './run-job.ts';
+import { notesIn, removeBackup, writeNote } from './store.ts';
+
+export interface NodeBackupsParts {
+  readonly loaded: {
+    readonly config: Pick<NodeConfig, 'clusterId' | 'clusterName'>;
+    readonly self: MemberAddress;
+    readonly dataDir: string;
+    readonly dutiesPath: string;
+    readonly peerTls: TlsTexts;
+  };
+  readonly everyMs: number;
+  readonly duties: { follow(listener: (file: DutiesFile | null) => void): void };
+  readonly logger: Pick<Logger, 'info' | 'warn'>;
+  readonly standing: KeeperPort['standing'];
+  /** The other members that this node is connected to. */
+  readonly peers: () => readonly MemberAddress[];
+  readonly stateBytes: () => number;
+  /** Everything that was acknowledged before the call. A piece is valid until the next is requested. */
+  readonly snapshot: () => Promise<SnapshotSource>;
+}
+
+const MIB = 2 ** 20;
+/** The log grows to about the size of the state, and a new snapshot is written beside the two that are kept. */
+const STATES_FOR_LOG = 3;
+const SEGMENTS_BYTES = 128 * MIB;
+/** A share of the disk stays free too, so that backups alone do not make it nearly full. */
+const FREE_RATIO = 0.2;
+const MOST_FREE_BYTES = 8192 * MIB;
+/** The slowest rates at which a job counts as working. */
+const DISK_BYTES_PER_MS = 1024;
+const NETWORK_BYTES_PER_MS = 64;
+const LEAST_JOB_MS = 120_000;
+
+export class NodeBackups {
+  readonly #parts: NodeBackupsParts;
+  readonly #own: FolderStore;
+  readonly #keeper: BackupKeeper;
+  readonly #closed = new AbortController();
+  #duties: DutiesFile | null = null;
+  #notes: BackupNote[] = [];
+  #test: { readonly testId: string; readonly ended: Promise<AdminResult<'testBackup'>> } | null = null;
+
+  constructor(parts: NodeBackupsParts) {
+    const { loaded, logger, standing } = parts;
+    this.#parts = parts;
+    this.#own = new FolderStore(join(loaded.dataDir, BACKUP_FOLDER));
+    const port: KeeperPort = {
+      self: loaded.self,
+      nowUnixMs: () => Date.now(),
+      nowMs: () => performance.now(),
+      policy: () => this.#policy(),
+      standing,
+      askOthers: async (lastAtUnixMs) => {
+        const voters = parts.peers().filter(({ memberSlot }) => standing().voters.includes(memberSlot));
+        const answers = await Promise.all(voters.map((peer) => holdingOf(peer, loaded.peerTls, lastAtUnixMs)));
+        return answers.filter((one) => one !== null);
+      },
+      held: () => this.#held(),
+      room: async () => ({ spareBytes: (await this.#disk()).spareBytes, stateBytes: parts.stateBytes() }),
+      take: (policy) => this.#take(policy),
+      copy: (note, from) => this.#copy(note, from),
+      send: (notes, policy) => this.#send(notes, policy),
+      remove: async ({ name }, why) => {
+        await removeBackup(this.#own, name);
+        if (why === 'room') logger.warn({ backup: name }, 'deleted a backup early, because the disk is short of space');
+      },
+      onFailure: (text) => this.#closed.signal.aborted || logger.warn(text),
+    };
+    this.#keeper = new BackupKeeper(port, parts.everyMs);
+    parts.duties.follow((file) => {
+      this.#duties = file;
+      this.#keeper.hurry();
+    });
+    void this.#run();
+  }
+
+  report(): BackupReport {
+    return this.#keeper.report();
+  }
+
+  /** Old backups then make room for the log. */
+  onDiskFull(): void {
+    this.#keeper.hurry();
+  }
+
+  /** A node of this cluster has connected for backups. */
+  serve(socket: TLSSocket): void {
+    const claimed = peerNodeIds(socket);
+    if (!this.#parts.peers().some(({ nodeId }) => claimed.includes(nodeId))) socket.destroy();
+    else void answer(socket, { folder: this.#own.location, holding: (last) => this.#keeper.answer(last) });
+  }
+
+  test({ testId, timeoutMs }: AdminParams<'testBackup'>): Promise<AdminResult<'testBackup'>> {
+    if (this.#test?.testId !== testId) {
+      const ended = this.#keeper.takeNow().then(
+        (note) => ({ state: 'taken', note }) as const,
+        ({ message }: Error) => ({ state: 'failed', reason: message }) as const,
+      );
+      this.#test = { testId, ended };
+    }
+    return Promise.race([this.#test.ended, sleep(timeoutMs, { state: 'running' } as const, { ref: false })]);
+  }
+
+  close(): void {
+    this.#closed.abort();
+  }
+
+  async #run(): Promise<void> {
+    // The first look meets the same error, and reports it.
+    await this.#keeper.open().catch(() => undefined);
+    const ticks = setInterval(() => void this.#keeper.tick(), 1000).unref();
+    if (this.#closed.signal.aborted) clearInterval(ticks);
+    this.#closed.signal.addEventListener('abort', () => clearInterval(ticks));
+  }
+
+  /** Without its duties, a node would leave backups in the clear, or delete some that are to be kept. */
+  #policy(): Policy {
+    const { loaded, everyMs } = this.#parts;
+    if (this.#duties === null && existsSync(loaded.dutiesPath))
+      throw new Error(`${loaded.dutiesPath} cannot be used; applying the cluster's plan writes it again`);
+    return { everyMs, revision: this.#duties?.duties.revision ?? 0, ...this.#duties?.duties.backups };
+  }
+
+  /** Also deletes what interrupted jobs have left. No job runs meanwhile. */
+  async #held(): Promise<BackupNote[]> {
+    const own = this.#own;
+    const names = await own.names().catch((error: NodeJS.ErrnoException) => {
+      if (error.code === 'ENOENT') return [];
+      throw error;
+    });
+    if (names.length === 0) return [];
+    const { clusterId } = this.#parts.loaded.config;
+    const noted = await notesIn(own, clusterId, this.#notes);
+    this.#notes = [];
+    for (const note of noted)
+      if ((await stat(join(own.location, note.name))).size === note.fileBytes) this.#notes.push(note);
+    for (const name of names) {
+      const isLeft = (unfinishedOf(name) ?? readBackupName(name))?.clusterId === clusterId;
+      if (isLeft && !this.#notes.some((note) => note.name === name)) await removeBackup(own, name);
+    }
+    return [...this.#notes];
+  }
+
+  async #disk(): Promise<{ keepFreeBytes: number; spareBytes: number }> {
+    const { blocks, bavail, bsize } = await statfs(this.#parts.loaded.dataDir);
+    const forLog = STATES_FOR_LOG * this.#parts.stateBytes() + SEGMENTS_BYTES;
+    const keepFreeBytes = Math.max(forLog, Math.min(blocks * bsize * FREE_RATIO, MOST_FREE_BYTES));
+    return { keepFreeBytes, spareBytes: bavail * bsize - keepFreeBytes };
+  }
+
+  /** Not recursive: if the data folder is gone, the node is being removed. */
+  async #prepared(): Promise<{ folder: string; keepFreeBytes: number }> {
+    const folder = this.#own.location;
+    await mkdir(folder, { mode: 0o700 }).catch((error: NodeJS.ErrnoException) => {
+      if (error.code !== 'EEXIST') throw error;
+    });
+    return { folder, keepFreeBytes: (await this.#disk()).keepFreeBytes };
+  }
+
+  async #take({ recipients = [] }: Policy): Promise<BackupNote> {
+    const { loaded, logger } = this.#parts;
+    const { clusterId, clusterName } = loaded.config;
+    const own = await this.#prepared();
+    const named = { clusterId, clusterName, createdAtUnixMs: Date.now(), isEncrypted: recipients.length > 0 };
+    const source = await this.#parts.snapshot();
+    try {
+      const about = { ...named, name: backupName(named), nodeName: loaded.self.name, revision: source.revision };
+      const printed = await runJob(
+        { kind: 'take', ...own, about, nodeVersion: VERSION, slot: source.slot, recipients },
+        { input: source.bytes, ...this.#limits(this.#parts.stateBytes() / DISK_BYTES_PER_MS) },
+      );
+      const note = backupNoteSchema.parse(JSON.parse(printed));
+      await writeNote(this.#own, note);
+      logger.info({ backup: note.name, revision: note.revision, bytes: note.fileBytes }, 'took a backup');
+      return note;
+    } finally {
+      source.close();
+    }
+  }
+
+  async #copy(note: BackupNote, from: number): Promise<void> {
+    const peer = this.#parts.peers().find(({ memberSlot }) => memberSlot === from);
+    if (peer === undefined) throw new Error('the member that has it is no longer connected');
+    const { ca, cert, key } = this.#parts.loaded.peerTls;
+    const job = { kind: 'copy', ...(await this.#prepared()), note, peer, tls: { ca, cert, key } } as const;
+    await runJob(job, this.#limits(note.fileBytes / NETWORK_BYTES_PER_MS));
+  }
+
+  async #send(notes: readonly BackupNote[], { store, keep = DEFAULT_KEEP }: Policy): Promise<void> {
+    if (store === undefined) return;
+    const secretKey = this.#duties?.secrets[S3_SECRET] ?? '';
+    if (store.kind === 's3' && secretKey === '') throw new Error(`the secret key for ${store.url} is not set`);
+    const { clusterId } = this.#parts.loaded.config;
+    const reached = store.kind === 's3' ? { ...store, secretKey } : store;
+    await runJob(
+      { kind: 'send', ...(await this.#prepared()), clusterId, notes: [...notes], store: reached, keep },
+      this.#limits(notes.reduce((sum, { fileBytes }) => sum + fileBytes, 0) / NETWORK_BYTES_PER_MS),
+    );
+  }
+
+  #limits(forBytesMs: number) {
+    return { timeoutMs: Math.min(LEAST_JOB_MS + forBytesMs, 86_400_000), signal: this.#closed.signal };
+  }
+}

@@ -1,0 +1,96 @@
+/** What folders and S3 have in common, and what is done with either. */
+import { createHash } from 'node:crypto';
+import { type BackupNote, NOTE_ENDING, type NamedBackup, noteIn, readBackupName } from '../contract/backups.ts';
+
+export type Bytes = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
+export type Size = Pick<BackupNote, 'fileBytes' | 'fileSha256'>;
+
+export interface Store {
+  /** The folder or URL. */
+  readonly location: string;
+  names(): Promise<string[]>;
+  read(name: string): AsyncIterable<Uint8Array>;
+  /** The name appears only when everything is written. */
+  write(name: string, bytes: Bytes, size: Size): Promise<void>;
+  /** A name that does not exist is no error. */
+  remove(name: string): Promise<void>;
+}
+
+const MOST_NOTE_BYTES = 4096;
+const NOTES_AT_ONCE = 8;
+
+export async function sizeOf(bytes: Bytes): Promise<Size> {
+  const hash = createHash('sha256');
+  let fileBytes = 0;
+  for await (const piece of bytes) {
+    hash.update(piece);
+    fileBytes += piece.length;
+  }
+  return { fileBytes, fileSha256: hash.digest('hex') };
+}
+
+/** null: there is more than `mostBytes`. */
+export async function textOf(bytes: Bytes, mostBytes: number): Promise<string | null> {
+  const pieces: Uint8Array[] = [];
+  let length = 0;
+  for await (const piece of bytes) {
+    length += piece.length;
+    if (length > mostBytes) return null;
+    pieces.push(piece);
+  }
+  return Buffer.concat(pieces).toString();
+}
+
+/** Reads a file back, and deletes it if it differs. */
+export async function verify(store: Store, { name, fileSha256 }: BackupNote): Promise<void> {
+  if ((await sizeOf(store.read(name))).fileSha256 === fileSha256) return;
+  await store.remove(name);
+  throw new Error(`${store.location}/${name} had another SHA-256 than the backup when it was read back`);
+}
+
+export async function writeNote(store: Store, note: BackupNote): Promise<void> {
+  const bytes = [Buffer.from(`${JSON.stringify(note)}\n`)];
+  await store.write(`${note.name}${NOTE_ENDING}`, bytes, await sizeOf(bytes));
+}
+
+export async function putBackup(store: Store, note: BackupNote, bytes: Bytes): Promise<void> {
+  await store.write(note.name, bytes, note);
+  await verify(store, note);
+  await writeNote(store, note);
+}
+
+/** The note goes last, so that what an interruption leaves is still known as a node's. */
+export async function removeBackup(store: Store, name: string): Promise<void> {
+  await store.remove(name);
+  await store.remove(`${name}${NOTE_ENDING}`);
+}
+
+/** The backups that have a note among these names, and whether their file is there. `clusterId` null: of all clusters. */
+export function notedIn(names: readonly string[], clusterId: string | null): (NamedBackup & { isThere: boolean })[] {
+  const all = new Set(names);
+  return names
+    .flatMap((name) => (name.endsWith(NOTE_ENDING) && readBackupName(name.slice(0, -NOTE_ENDING.length))) || [])
+    .filter((backup) => clusterId === null || backup.clusterId === clusterId)
+    .map((backup) => ({ ...backup, isThere: all.has(backup.name) }));
+}
+
+/** The good backups. `known`: notes that need not be read again. */
+export async function notesIn(
+  store: Store,
+  clusterId: string | null,
+  known: readonly BackupNote[] = [],
+): Promise<BackupNote[]> {
+  const waiting = notedIn(await store.names(), clusterId).filter(({ isThere }) => isThere);
+  const notes: BackupNote[] = [];
+  const read = async (name: string) => noteIn((await textOf(store.read(name + NOTE_ENDING), MOST_NOTE_BYTES)) ?? '');
+  const work = async () => {
+    for (let next = waiting.pop(); next !== undefined; next = waiting.pop()) {
+      const { name } = next;
+      const note = known.find((one) => one.name === name) ?? (await read(name));
+      if (note?.name === name) notes.push(note);
+    }
+  };
+  // One at a time in a node, where a disk that hangs must not take all threads of the pool.
+  await Promise.all(Array.from({ length: store.location.startsWith('/') ? 1 : NOTES_AT_ONCE }, work));
+  return notes;
+}

@@ -1,0 +1,151 @@
+/**
+ * Backups that the nodes take by themselves. How often is a setting of the cluster (`backupEveryMs`). What is kept, who
+ * can read it and where it goes is one of its duties.
+ */
+import * as z from 'zod';
+
+/** In a node's data folder. */
+export const BACKUP_FOLDER = 'backups';
+/** Name of the duties' secret that holds the secret key for S3. */
+export const S3_SECRET = 'backups/s3';
+
+const kept = z.number().int().min(0).max(1000);
+/** For how many hours, days and weeks one backup each is kept. */
+export const keepSchema = z.object({ hours: kept, days: kept, weeks: kept });
+export type Keep = z.infer<typeof keepSchema>;
+export const DEFAULT_KEEP: Keep = { hours: 24, days: 7, weeks: 4 };
+
+export const recipientsSchema = z
+  .array(z.string().regex(/^age1[a-z0-9]{58,2000}$/, 'give a public key of age, which begins with "age1"'))
+  .max(16);
+
+const PLAIN_NAMES = '(/[A-Za-z0-9_][A-Za-z0-9._-]*)+';
+
+export const folderStoreSchema = z.object({
+  kind: z.literal('folder'),
+  path: z
+    .string()
+    .max(200)
+    .regex(new RegExp(`^${PLAIN_NAMES}$`), 'give an absolute path of letters, digits, ".", "_" and "-"'),
+});
+
+export const s3StoreSchema = z.object({
+  kind: z.literal('s3'),
+  /** Endpoint, bucket and prefix. */
+  url: z
+    .string()
+    .max(500)
+    .regex(
+      new RegExp(`^https?://([A-Za-z0-9.-]+|\\[[0-9A-Fa-f:]+\\])(:\\d{1,5})?${PLAIN_NAMES}$`),
+      'give https://HOST[:PORT]/BUCKET[/PREFIX], with letters, digits, ".", "_" and "-"',
+    ),
+  region: z
+    .string()
+    .regex(/^[A-Za-z0-9_-]{1,64}$/, 'give a region such as eu-central-1')
+    .default('us-east-1'),
+  accessKey: z.string().regex(/^[!-~]{1,256}$/, 'give the id of an access key'),
+  /** PEM. Missing: the public authorities. */
+  ca: z.string().trim().max(65_536).includes('-----BEGIN', 'give certificates in PEM format').optional(),
+});
+
+/** A place off the hosts. */
+export const backupStoreSchema = z.discriminatedUnion('kind', [folderStoreSchema, s3StoreSchema]);
+export type BackupStore = z.infer<typeof backupStoreSchema>;
+
+export const backupSettingsSchema = z.object({
+  /** Missing: `DEFAULT_KEEP`. */
+  keep: keepSchema.optional(),
+  /** Public keys of age. Missing: backups are not encrypted. */
+  recipients: recipientsSchema.min(1).optional(),
+  store: backupStoreSchema.optional(),
+});
+export type BackupSettings = z.infer<typeof backupSettingsSchema>;
+
+export function locationOf(store: BackupStore): string {
+  return store.kind === 'folder' ? store.path : store.url;
+}
+
+const NAME = /^([a-z0-9-]{1,32})\.(c-[a-z0-9]{8})\.(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)(\.\d{3})Z\.backup(\.age)?$/;
+
+/** What the name of a scheduled backup says, such as `orders.c-k3x9q2ab.20261126T120000.000Z.backup.age`. */
+export interface NamedBackup {
+  readonly name: string;
+  readonly clusterName: string;
+  readonly clusterId: string;
+  readonly createdAtUnixMs: number;
+  readonly isEncrypted: boolean;
+}
+
+export function backupName({
+  clusterName,
+  clusterId,
+  createdAtUnixMs,
+  isEncrypted,
+}: Omit<NamedBackup, 'name'>): string {
+  const time = new Date(createdAtUnixMs).toISOString().replaceAll(/[-:]/g, '');
+  return `${clusterName}.${clusterId}.${time}.backup${isEncrypted ? '.age' : ''}`;
+}
+
+/** null: no node gives a backup this name. */
+export function readBackupName(name: string): NamedBackup | null {
+  const [, clusterName = '', clusterId = '', year, month, day, hour, minute, second, ms, age] = NAME.exec(name) ?? [];
+  const createdAtUnixMs = Date.parse(`${year}-${month}-${day}T${hour}:${minute}:${second}${ms}Z`);
+  if (Number.isNaN(createdAtUnixMs)) return null;
+  return { name, clusterName, clusterId, createdAtUnixMs, isEncrypted: age !== undefined };
+}
+
+/** Added to a backup's name for the file of its note. */
+export const NOTE_ENDING = '.json';
+
+/** Describes a backup, also an encrypted one. It is written after the backup was read back, so it marks a good one. */
+export const backupNoteSchema = z.object({
+  name: z.string().regex(NAME),
+  clusterName: z.string().regex(/^[a-z0-9][a-z0-9-]{0,31}$/),
+  clusterId: z.string().regex(/^c-[a-z0-9]{8}$/),
+  nodeName: z.string().regex(/^[a-z0-9][a-z0-9-]{0,31}$/),
+  createdAtUnixMs: z.number().min(0).max(8e15),
+  isEncrypted: z.boolean(),
+  revision: z.number().int().min(1),
+  snapshotBytes: z.number().int().min(1),
+  fileBytes: z.number().int().min(1),
+  fileSha256: z.string().regex(/^[0-9a-f]{64}$/),
+});
+export type BackupNote = z.infer<typeof backupNoteSchema>;
+
+/** null: the text is no note. */
+export function noteIn(text: string): BackupNote | null {
+  try {
+    return backupNoteSchema.parse(JSON.parse(text));
+  } catch {
+    return null;
+  }
+}
+
+const troubleSchema = z.object({
+  condition: z.enum(['backupFailed', 'backupOverdue']).catch('backupFailed'),
+  text: z.string(),
+  nextStep: z.string(),
+});
+export type BackupTrouble = z.infer<typeof troubleSchema>;
+
+/** What one node knows of the whole cluster's scheduled backups. */
+export const backupReportSchema = z.object({
+  /** When the last good one began. null: it knows of none. */
+  lastAtUnixMs: z.number().nullable(),
+  trouble: troubleSchema.nullable(),
+  /** When it last compared with a quorum, and whether nothing was left to do then. */
+  lookedAtUnixMs: z.number(),
+  isSettled: z.boolean(),
+});
+export type BackupReport = z.infer<typeof backupReportSchema>;
+
+/** A node may be behind: the others may know of a later backup, or have seen since that all is well. */
+export function backupTroubleIn(reports: readonly BackupReport[]): BackupTrouble | null {
+  const isOutdated = ({ trouble, lastAtUnixMs, lookedAtUnixMs }: BackupReport) =>
+    reports.some((other) =>
+      trouble?.condition === 'backupOverdue'
+        ? (other.lastAtUnixMs ?? 0) > (lastAtUnixMs ?? 0)
+        : other.isSettled && other.lookedAtUnixMs >= lookedAtUnixMs,
+    );
+  return reports.find((report) => report.trouble !== null && !isOutdated(report))?.trouble ?? null;
+}

@@ -1,0 +1,84 @@
+/** Backups that the nodes take by themselves: their settings as people type them, and where they are. */
+import * as z from 'zod';
+import {
+  backupNoteSchema,
+  backupReportSchema,
+  type BackupSettings,
+  backupSettingsSchema,
+  backupStoreSchema,
+  DEFAULT_KEEP,
+  type Keep,
+  keepSchema,
+  locationOf,
+  s3StoreSchema,
+} from '../../cluster-node/contract/backups.ts';
+
+/** Of a cluster. `lastAtUnixMs` is on a host's clock, and missing while no node that takes backups reports. */
+export const backupsViewSchema = backupReportSchema
+  .pick({ lastAtUnixMs: true, trouble: true })
+  .partial()
+  .extend({ settings: backupSettingsSchema });
+
+const secretKeySchema = z.string().min(1).max(1024);
+
+export const s3LoginSchema = s3StoreSchema.omit({ kind: true, url: true }).extend({ secretKey: secretKeySchema });
+export type S3Login = z.input<typeof s3LoginSchema>;
+
+/** An absent setting stays as it is, and null removes it. */
+export const backupChangeSchema = z.object({
+  keep: keepSchema.nullish(),
+  recipients: backupSettingsSchema.shape.recipients.nullish(),
+  store: backupStoreSchema.nullish(),
+  /** For S3. Absent: the one that is set, if endpoint and access key stay the same. */
+  secretKey: secretKeySchema.optional(),
+});
+export type BackupChange = z.infer<typeof backupChangeSchema>;
+
+const scheduledBackupSchema = backupNoteSchema.extend({
+  /** The location of its first copy. */
+  path: z.string(),
+  copies: z.array(
+    z.object({
+      kind: z.enum(['host', 'folder', 's3']),
+      /** `HOST:/PATH`, a URL, or a path on the engine's computer. */
+      location: z.string(),
+      /** Name of the host through which it is read. */
+      host: z.string().nullable(),
+    }),
+  ),
+});
+export type ScheduledBackup = z.infer<typeof scheduledBackupSchema>;
+
+export const scheduledBackupsSchema = z.object({
+  /** Newest first. */
+  backups: z.array(scheduledBackupSchema),
+  /** Places that could not be read. They may have more. */
+  unknown: z.array(z.object({ place: z.string(), reason: z.string() })),
+});
+export type ScheduledBackups = z.infer<typeof scheduledBackupsSchema>;
+
+export const KEEP_FORMS = 'hours, days and weeks, such as 24h,7d,4w';
+
+/** null: the text is not as `KEEP_FORMS` says. A unit that is left out keeps none. */
+export function readKeep(text: string): Keep | null {
+  const [whole, hours = 0, days = 0, weeks = 0] =
+    /^(?:(\d+)h)?,?(?:(\d+)d)?,?(?:(\d+)w)?$/.exec(text.replaceAll(' ', '').toLowerCase()) ?? [];
+  if (whole === undefined || !/\d/.test(whole)) return null;
+  return keepSchema.safeParse({ hours: Number(hours), days: Number(days), weeks: Number(weeks) }).data ?? null;
+}
+
+export function showKeep({ hours, days, weeks }: Keep = DEFAULT_KEEP): string {
+  return `${hours}h,${days}d,${weeks}w`;
+}
+
+/** Such as "kept 24h,7d,4w, encrypted, sent to /mnt/backups". */
+export function describeBackupSettings({ keep, recipients, store }: BackupSettings): string {
+  const where = store ? `sent to ${locationOf(store)}` : 'on the hosts only';
+  return `kept ${showKeep(keep)}, ${recipients ? 'encrypted' : 'not encrypted'}, ${where}`;
+}
+
+/** Such as "db1, db2, S3". */
+export function describeCopies({ copies }: Pick<ScheduledBackup, 'copies'>): string {
+  const names = copies.map(({ kind, host }) => (kind === 'host' ? host : kind === 's3' ? 'S3' : 'folder'));
+  return [...new Set(names)].join(', ');
+}

@@ -1,0 +1,87 @@
+/** Changes what is kept of a cluster's scheduled backups, who can read them, and where they are sent. */
+import { X509Certificate } from 'node:crypto';
+import {
+  type BackupSettings,
+  type BackupStore,
+  backupSettingsSchema,
+  S3_SECRET,
+} from '../../../cluster-node/contract/backups.ts';
+import { hostPlace } from '../../../cluster-node/contract/host-layout.ts';
+import type { Operation } from '../../contract/model.ts';
+import { type BackupChange, describeBackupSettings } from '../../contract/scheduled-backups.ts';
+import { encrypterFor } from '../backup/age.ts';
+import { FailureError } from '../failures/failure.ts';
+import type { StoredCluster } from '../store/records.ts';
+import type { Clusters } from './clusters.ts';
+import { HIDDEN_FOLDERS } from './plan/unit.ts';
+import type { WantedDuties } from './rollout/duties.ts';
+
+function badInput(message: string, nextStep: string): FailureError {
+  return new FailureError({ kind: 'badInput', message, nextStep: `${nextStep} Nothing was changed.` });
+}
+
+/** Throws FailureError `badInput`, and those of a change of duties. */
+export async function configureBackups(
+  clusters: Pick<Clusters, 'get' | 'duties'>,
+  { clusterId, why, ...wanted }: BackupChange & { clusterId: string; why: string | null },
+): Promise<Operation> {
+  const cluster = clusters.get(clusterId);
+  await checkBackupChange(cluster, wanted);
+  const change = (now: WantedDuties) => withBackups(now, wanted);
+  const { backups = {} } = change((await clusters.duties.of(clusterId)) ?? { duties: {}, secrets: {} }).duties;
+  const outcome = [
+    `Backups of ${cluster.name} are ${describeBackupSettings(backups)}.`,
+    ...(cluster.settings?.backupEveryMs === undefined ? ['None is taken until you set how often.'] : []),
+    ...(changesUnits(cluster.place, cluster.duties?.backups, backups)
+      ? ["Apply the cluster's plan now: the nodes' units name the folder that they may write to."]
+      : []),
+  ].join(' ');
+  return clusters.duties.change({ clusterId, title: `Change the backups of ${cluster.name}`, why, change, outcome });
+}
+
+/** In the system place, a node's unit names the folder. */
+export function changesUnits(place: StoredCluster['place'], before?: BackupSettings, after?: BackupSettings): boolean {
+  const folderOf = ({ store }: BackupSettings = {}) => (store?.kind === 'folder' ? store.path : null);
+  return place === 'system' && folderOf(before) !== folderOf(after);
+}
+
+/** Throws FailureError `badInput`. */
+export async function checkBackupChange({ place }: Pick<StoredCluster, 'place'>, { recipients, store }: BackupChange) {
+  if (recipients) await encrypterFor(recipients);
+  if (store?.kind === 's3' && !URL.canParse(store.url)) throw badInput(`${store.url} is no URL.`, 'Correct it.');
+  if (store?.kind === 's3' && store.ca !== undefined && !isCertificate(store.ca))
+    throw badInput('The authority for S3 is no certificate.', 'Give a PEM file with certificates, and no key in it.');
+  if (store?.kind !== 'folder') return;
+  const isIn = (folder: string) => `${store.path}/`.startsWith(`${folder}/`);
+  const own = hostPlace('system').roots.find(isIn);
+  if (own !== undefined) throw badInput(`${own} is removed with the cluster.`, 'Choose a folder outside it.');
+  const hidden = place === 'system' ? HIDDEN_FOLDERS.find(isIn) : undefined;
+  if (hidden !== undefined)
+    throw badInput(`Nodes in the system place cannot see ${hidden}.`, 'Choose a folder outside it.');
+}
+
+function isCertificate(pem: string): boolean {
+  try {
+    return new X509Certificate(pem).raw.length > 0 && !pem.includes('KEY-----');
+  } catch {
+    return false;
+  }
+}
+
+/** A secret key stays only with its endpoint and access key. Throws FailureError `s3LoginNeeded`. */
+export function withBackups({ duties, secrets }: WantedDuties, { secretKey, ...change }: BackupChange): WantedDuties {
+  const given = Object.entries(change).filter(([, value]) => value !== undefined);
+  const entries = Object.entries({ ...duties.backups, ...Object.fromEntries(given) });
+  const backups = backupSettingsSchema.parse(Object.fromEntries(entries.filter(([, value]) => value !== null)));
+  const { [S3_SECRET]: before, ...others } = secrets;
+  const { store } = backups;
+  if (store?.kind !== 's3') return { duties: { ...duties, backups }, secrets: others };
+  const loginOf = (one?: BackupStore) => one?.kind === 's3' && `${new URL(one.url).origin} ${one.accessKey}`;
+  const secret = secretKey ?? (loginOf(store) === loginOf(duties.backups?.store) ? before : undefined);
+  if (secret !== undefined) return { duties: { ...duties, backups }, secrets: { ...others, [S3_SECRET]: secret } };
+  throw new FailureError({
+    kind: 's3LoginNeeded',
+    message: `The secret key for ${store.url} is missing.`,
+    nextStep: 'Give it with the access key. Nothing was changed.',
+  });
+}

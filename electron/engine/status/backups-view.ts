@@ -1,0 +1,21 @@
+/** What the nodes report of a cluster's scheduled backups, and what becomes of those. Pure. */
+import { backupTroubleIn, locationOf } from '../../../cluster-node/contract/backups.ts';
+import type { ClusterView } from '../../contract/model.ts';
+import type { ClusterStatus } from './cluster-status.ts';
+import type { ClusterDesired } from './observed-cluster.ts';
+
+export function backupsViewOf({ cluster, members }: ClusterStatus): NonNullable<ClusterView['backups']> {
+  const settings = cluster.duties?.backups ?? {};
+  const reports = members.flatMap(({ sample }) => sample?.backups ?? []);
+  if (reports.length === 0) return { settings };
+  const lastAtUnixMs = Math.max(...reports.map((report) => report.lastAtUnixMs ?? 0)) || null;
+  return { settings, lastAtUnixMs, trouble: backupTroubleIn(reports) };
+}
+
+/** For a cluster that is about to be destroyed. Empty: it takes no backups by itself. */
+export function sayFateOfBackups({ settings, duties }: Pick<ClusterDesired, 'settings' | 'duties'>): string[] {
+  const store = duties?.backups?.store;
+  if (settings?.backupEveryMs === undefined && store === undefined) return [];
+  const staying = store === undefined ? 'There is no copy off the hosts.' : `Those in ${locationOf(store)} stay.`;
+  return [`The scheduled backups on its hosts are deleted too. ${staying} Files that you saved yourself stay.`];
+}
