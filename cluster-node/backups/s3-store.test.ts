@@ -9,7 +9,7 @@ import { putBackup, sizeOf } from './store.ts';
 
 async function storeAnswering(answer: RequestListener): Promise<S3Store> {
   const server = createServer(answer).listen(0, '127.0.0.1');
-  onTestFinished(() => void server.close().closeAllConnections());
+  onTestFinished(() => server.close().closeAllConnections());
   await once(server, 'listening');
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/bucket/a/b`;
   return new S3Store({ kind: 's3', url, region: 'eu', accessKey: 'id', secretKey: 'hush' });

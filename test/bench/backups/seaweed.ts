@@ -31,10 +31,21 @@ export async function startSeaweed(program: string, folder: string) {
     .flatMap((part) => [`${part}.port`, `${part}.port.grpc`])
     .map((name, index) => `-${name}=${ports[index]}`);
   const words = [
-    ...['server', '-s3', `-dir=${folder}`, `-ip=${ADDRESS}`, `-ip.bind=${ADDRESS}`, ...portOptions],
-    ...['-master.telemetry=false', '-master.volumeSizeLimitMB=64', '-volume.max=32', '-s3.port.iceberg=0'],
-    ...[`-s3.config=${at('s3')}`, `-s3.cert.file=${at('cert')}`, `-s3.key.file=${at('key')}`],
-    ...[`-s3.localSocket=${at('s3.sock')}`, `-filer.localSocket=${at('filer.sock')}`],
+    'server',
+    '-s3',
+    `-dir=${folder}`,
+    `-ip=${ADDRESS}`,
+    `-ip.bind=${ADDRESS}`,
+    ...portOptions,
+    '-master.telemetry=false',
+    '-master.volumeSizeLimitMB=64',
+    '-volume.max=32',
+    '-s3.port.iceberg=0',
+    `-s3.config=${at('s3')}`,
+    `-s3.cert.file=${at('cert')}`,
+    `-s3.key.file=${at('key')}`,
+    `-s3.localSocket=${at('s3.sock')}`,
+    `-filer.localSocket=${at('filer.sock')}`,
   ];
   const server = spawn(program, words, { cwd: folder, stdio: 'ignore' });
   await once(server, 'spawn');
