@@ -40,7 +40,7 @@ export interface Findings {
 /** Nodes do not judge how fast commits are. */
 const NEVER_SLOW = { slowFactor: Infinity, slowFloorMs: Infinity };
 /** Only those who hear the leader can tell. */
-const underLeader: readonly IncidentKind[] = ['nodeDown', 'noMargin', 'clientsImpaired'];
+const underLeader: ReadonlySet<IncidentKind> = new Set(['nodeDown', 'noMargin', 'clientsImpaired']);
 
 export function findingsOf(known: Knowledge): Findings {
   const { self, members, reports } = known;
@@ -53,12 +53,11 @@ export function findingsOf(known: Knowledge): Findings {
   const isCutOffAlone = leader !== 0 && !isLed;
   const ofCluster = isCutOffAlone ? [] : clusterFindings(known, { heard, hasLeader: isLed });
   const ofNodes = members.flatMap((member) => nodeFindings(known, member, isLed ? heard : null));
-  const reporting = members.filter(({ memberSlot }) => reports.has(memberSlot));
-  const isUnheard = (nodeId: string) => members.some((one) => one.nodeId === nodeId && !reporting.includes(one));
+  const isUnheard = (nodeId: string) => members.some((one) => one.nodeId === nodeId && !reports.has(one.memberSlot));
   return {
     found: [...ofCluster, ...ofNodes, ...sharedFindings(known)],
     isServed: isLed && !ofCluster.some(isOutage),
-    isUnknown: ({ kind, nodeIds }) => (underLeader.includes(kind) ? !isLed : nodeIds.some(isUnheard)),
+    isUnknown: ({ kind, nodeIds }) => (underLeader.has(kind) ? !isLed : nodeIds.some(isUnheard)),
   };
 }
 
