@@ -35,7 +35,7 @@ export interface Need {
 }
 
 export interface Survey {
-  /** Of the voters that answer. */
+  /** One for each voter that answers. */
   readonly holdings: readonly Holding[];
   readonly voters: number;
   readonly nowUnixMs: number;

@@ -13,7 +13,7 @@ import {
   s3StoreSchema,
 } from '../../cluster-node/contract/backups.ts';
 
-/** Of a cluster. `lastAtUnixMs` is on a host's clock, and missing while no node that takes backups reports. */
+/** A cluster's scheduled backups. `lastAtUnixMs` is on a host's clock, and missing while no node that takes backups reports. */
 export const backupsViewSchema = backupReportSchema
   .pick({ lastAtUnixMs: true, trouble: true })
   .partial()

@@ -69,7 +69,7 @@ interface HostFolder {
   readonly kind: 'host' | 'folder';
   readonly host: StoredHost;
   readonly path: string;
-  /** Of the nodes that wrote there. null: unknown. */
+  /** The place of the nodes that wrote there. null: unknown. */
   readonly place: PlaceName | null;
 }
 
