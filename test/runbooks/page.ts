@@ -17,8 +17,10 @@ export interface Section {
 export const textOf = (runbook: Runbook): string =>
   readFileSync(join(import.meta.dirname, `../../docs/runbooks/${runbook}.md`), 'utf8');
 
-export function sectionsOf(runbook: Runbook): Section[] {
-  const [, ...sections] = textOf(runbook).split(/^#{2,3} /m);
+export const sectionsOf = (runbook: Runbook): Section[] => sectionsIn(textOf(runbook));
+
+export function sectionsIn(page: string): Section[] {
+  const [, ...sections] = page.split(/^#{2,3} /m);
   return sections.map((text) => ({
     heading: text.slice(0, text.indexOf('\n')),
     commands: [...text.matchAll(/^ *```sh\n(.*?)^ *```/gms)]
