@@ -5,6 +5,7 @@ import { copyFileSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
+import type { ClusterView } from '../../electron/contract/model.ts';
 import { hostRuntimes } from '../../electron/engine/computer/host-runtime.ts';
 import { labDown, labUp } from '../../electron/engine/lab/lab.ts';
 import type { LabState } from '../../electron/engine/lab/lab-state.ts';
@@ -53,7 +54,13 @@ describe.for([
     return stdout;
   }
 
-  const leader = async () => /"leader(?:NodeId|Name)?":"([^"]+)"/.exec(await synod('--json status'))?.[1];
+  async function roles() {
+    const [{ leader, nodes }] = JSON.parse(await synod('--json status')).clusters as [ClusterView];
+    const { leads = [], follows = [] } = Object.groupBy(nodes, ({ nodeId }) =>
+      nodeId === leader?.nodeId ? 'leads' : 'follows',
+    );
+    return { leader: leads[0]?.name, follower: follows[0]?.name };
+  }
 
   it('says at once that it cannot be a host, and what to do', async () => {
     for (const words of [['demo'], ['lab', 'up']])
@@ -82,9 +89,9 @@ describe.for([
   });
 
   it('moves the leader, and runs a drill', async () => {
-    const before = await leader();
-    await synod('failover --yes');
-    expect([before, undefined]).not.toContain(await leader());
+    const { follower } = await roles();
+    await synod(`failover ${follower}`);
+    expect((await roles()).leader).toBe(follower);
     await synod('drill run leader-alone --yes');
   });
 

@@ -3,7 +3,7 @@
  * root and debootstrap. The root is kept for later runs.
  */
 import { execFileSync, spawn } from 'node:child_process';
-import { closeSync, existsSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
+import { closeSync, existsSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { HOST_RUNTIME_VERSION } from '../../electron/engine/computer/host-runtime.ts';
 import { type Computer, installPackage } from './computer.ts';
@@ -54,6 +54,10 @@ export function windows(packageFile: string): Computer {
   forget();
   // Keeps Wine's server from starting again for each command.
   must('unshare', inRoot('/usr/lib/wine/wineserver', '--persistent'));
+  // The registry may be one that only this machine's settings lead to.
+  const { NODE_EXTRA_CA_CERTS: authorities, npm_config_registry: registry = '' } = process.env;
+  writeFileSync(join(folder, 'ca.pem'), authorities ? readFileSync(authorities) : '');
+  const settings = [`NODE_EXTRA_CA_CERTS=${pathOf(join(folder, 'ca.pem'))}`, `npm_config_registry=${registry}`];
   let started = 0;
   return {
     home,
@@ -64,7 +68,9 @@ export function windows(packageFile: string): Computer {
       // Wine cannot write to a pipe of Linux.
       const paths = ['out', 'err'].map((name) => join(folder, `${++started}.${name}`));
       const files = paths.map((path) => openSync(path, 'w'));
-      const child = spawn('unshare', inRoot(WINE, 'C:\\node.exe', launcher, ...words), { stdio: ['ignore', ...files] });
+      const child = spawn('unshare', inRoot(...settings, WINE, 'C:\\node.exe', launcher, ...words), {
+        stdio: ['ignore', ...files],
+      });
       for (const file of files) closeSync(file);
       const [stdout, stderr] = paths.map((path) => () => readFileSync(path, 'utf8')) as [() => string, () => string];
       return { child, stdout, stderr };
