@@ -31,7 +31,8 @@ export function localClient(engine: Engine, caller?: Caller): EngineClient {
   return createRouterClient(engine.router, {
     context: {},
     interceptors: [
-      async ({ next }) => {
+      async (call) => {
+        const next = () => call.next();
         await whenRunning();
         return (caller ? onBehalfOf(caller, async () => next()) : Promise.resolve(next())).finally(whenRunning);
       },

@@ -11,7 +11,8 @@ const COMMENT = /^\s*(?:\/\*\*?[^]*?\*\/|\/\/.*$)/gm;
 /** Texts that are written into files, which are read without the console. */
 const inFiles = ['A lab of Synod', "'synod cluster authority'", 'again: `synod drill run'];
 /** Lines that run or recommend another program, which has an option with the same name as one of `synod`. */
-const OTHER_PROGRAM = /\b(?:systemctl|firewall-cmd|journalctl)\b|'inspect'|agent --place|\/\(--user\[|!== '--all'/;
+const OTHER_PROGRAM =
+  /\b(?:systemctl|firewall-cmd|journalctl)\b|'inspect'|agent --place|--label=Synod|\/\(--user\[|!== '--all'/;
 
 const withSubcommands = (command: Command): Command[] => [command, ...command.commands.flatMap(withSubcommands)];
 const program = createProgram('', {});

@@ -23,6 +23,7 @@ const readersOf = {
     'ca-files.ts',
     'sealed-keys.ts',
   ],
+  OpenSSL: ['certificates/names.ts'],
   commander: ['cli/main.ts', 'cli/wrong-use.ts'],
   Electron: ['electron-window.ts'],
   V8: ['gateway-json.ts'],

@@ -10,7 +10,6 @@ import * as z from 'zod';
 import type { MemberCallFrame } from '../../contract/member-call.ts';
 import { type Revoked, revokedSchema } from '../../contract/trust.ts';
 import { REVOKED_FILE } from '../../storage/notes.ts';
-import type { NodeCertificates } from '../birth/node-certificates.ts';
 
 /** Frames may be lost while a connection stays up. */
 const TELL_AGAIN_MS = 5000;
@@ -19,7 +18,8 @@ const TELL_AGAIN_MS = 5000;
 const listSchema = z.object({ revoked: z.array(revokedSchema) });
 
 export interface RevocationsParts {
-  readonly certificates: Pick<NodeCertificates, 'revoked' | 'revoke'>;
+  /** `revoke` returns whether any was new. */
+  readonly certificates: { readonly revoked: readonly Revoked[]; revoke(more: readonly Revoked[]): boolean };
   readonly dataDir: string;
   readonly logger: Logger;
 }

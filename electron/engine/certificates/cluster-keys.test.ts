@@ -41,7 +41,12 @@ describe('the keys of a cluster', () => {
 
   it('name where clients reach a node, where they did until it moved, and exactly the further names', async () => {
     const withNames = (...names: string[]) =>
-      new ClusterKeys({ clustersDir, clusterId, clock: () => now, tlsSans: () => names });
+      new ClusterKeys({
+        clustersDir,
+        clusterId,
+        clock: () => now,
+        stored: () => ({ name: 'orders', settings: { tlsSans: names } }),
+      });
     const namesIn = ({ client }: NodeKeys) =>
       new X509Certificate(client.certificate).subjectAltName?.split(', DNS:localhost')[0];
     const plain = await withNames().ofNode(member);

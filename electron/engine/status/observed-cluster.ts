@@ -50,7 +50,6 @@ export interface ClusterDesired {
   readonly createdAtUnixMs: number;
   readonly lifecycle: ClusterView['lifecycle'];
   readonly place: ClusterView['place'];
-  readonly duties?: Duties | undefined;
   readonly heartbeatMs: number;
   readonly electionTimeoutMs: number;
   readonly settings?: ClusterView['settings'];

@@ -15,7 +15,7 @@ import { beforeChanges, FailureError, type FailureFacts } from '../../failures/f
 import type { OperationRun, StepName, StepReport, StepResult } from '../../operations/operations.ts';
 import { transferReport } from '../../operations/transfer.ts';
 import { scriptFromStdin } from '../../ssh/basics/shell-command.ts';
-import { SshError } from '../../ssh/basics/ssh-error.ts';
+import { isConnectionBroken } from '../../ssh/basics/ssh-error.ts';
 import type { Executor } from '../../ssh/elevation.ts';
 import { asNextStep, seeLog } from '../../status/advice.ts';
 import type { NodeKeyFiles } from '../plan/desired.ts';
@@ -228,7 +228,7 @@ export class HostApply {
         await work(this.looked.steps.filter((step) => step.resource.phase === phase));
         return;
       } catch (error) {
-        if (tried === TRIES || !isBroken(error) || this.#run.signal.aborted) throw error;
+        if (tried === TRIES || !isConnectionBroken(error) || this.#run.signal.aborted) throw error;
         await this.#look();
       }
     }
@@ -393,9 +393,4 @@ export class HostApply {
   #failure(facts: FailureFacts): FailureError {
     return new FailureError({ ...facts, host: this.#wish.host.name });
   }
-}
-
-/** True if the connection broke, so the result of the last command is unknown. */
-function isBroken(error: unknown): boolean {
-  return error instanceof SshError && (error.kind === 'connectionLost' || error.kind === 'outcomeUnknown');
 }

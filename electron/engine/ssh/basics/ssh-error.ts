@@ -96,3 +96,8 @@ function bounded(command: string): string {
     ? command
     : `${command.slice(0, MAX_ERROR_COMMAND_CHARACTERS)}…`;
 }
+
+/** True if the connection broke, so the result of the last command is unknown. */
+export function isConnectionBroken(error: unknown): boolean {
+  return error instanceof SshError && (error.kind === 'connectionLost' || error.kind === 'outcomeUnknown');
+}
