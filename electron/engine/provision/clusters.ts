@@ -23,6 +23,7 @@ import { endpointOf, reconfigured, type StoredCluster } from '../store/records.t
 import { Sharing } from './adoption/sharing.ts';
 import type { ApplyParts } from './apply/host-apply.ts';
 import type { Seeds } from './apply/seeds.ts';
+import { refuseTakenName, refuseWhileBusy } from './exclusion.ts';
 import { forgetNodesOn } from './members/gone-host.ts';
 import { leftoversOf, markInterrupted, withLeftovers } from './members/leftovers.ts';
 import { Members } from './members/members.ts';
@@ -189,6 +190,7 @@ export class Clusters {
   #store({ draft, name }: PlanRecord, also: () => void = () => undefined): StoredCluster {
     if (draft === null) throw new Error(`the plan of ${name} makes no cluster`);
     const { store } = this.#options;
+    refuseTakenName(store, name);
     const { cluster, members } = this.#planning.clusterOf(draft);
     this.keysOf(cluster.clusterId).issuers.begin(draft.ca === undefined ? null : this.#options.cas.get(draft.ca));
     store.transaction(() => {
@@ -243,6 +245,7 @@ export class Clusters {
 
   /** Called after one of its hosts was changed. `isOfNodes`: applies the plan. Otherwise only updates the record. */
   follow(cluster: StoredCluster, { title, isOfNodes }: { title: string; isOfNodes: boolean }): Operation {
+    this.#refuseWhileBusy(cluster);
     if (isOfNodes) return this.#begin(cluster, title, { follows: true, title });
     return this.#changes.begin({
       kind: 'clusterCreate',
@@ -296,13 +299,7 @@ export class Clusters {
   }
 
   #refuseWhileBusy(cluster: StoredCluster): void {
-    const running = this.#options.operations.runningOn(cluster.clusterId);
-    if (!running) return;
-    throw new FailureError({
-      kind: 'busy',
-      message: `${cluster.name} is being worked on: ${running.title}.`,
-      nextStep: 'Wait until that has ended.',
-    });
+    refuseWhileBusy(this.#options.operations, cluster);
   }
 
   #begin(cluster: StoredCluster, title: string, given: ProvisionOptions = {}): Operation {

@@ -23,6 +23,7 @@ import { type Advice, advice, failureAsAdvice, joined, objections, remediesOf, t
 import { movedTo, type StoredCluster, type StoredHost, type StoredMember } from '../store/records.ts';
 import type { FleetStore } from '../store/store.ts';
 import type { Clusters } from './clusters.ts';
+import { refuseWhileBusy } from './exclusion.ts';
 import { type Move, moveOf, portsInTheWay, runsOfMove, titleOf } from './host-move.ts';
 import { addressFindings } from './plan/address-fitness.ts';
 import { objectionsTo } from './plan/fitness.ts';
@@ -116,7 +117,7 @@ export class HostChanges {
 
   /**
    * Starts the change. Returns the operations of the clusters, and why some do not follow yet. Throws FailureError
-   * `refused` with all reasons.
+   * `refused` with all reasons, and `busy`.
    */
   async begin(change: HostChange): Promise<Begun> {
     const release = await this.#oneAtATime.enter();
@@ -124,7 +125,7 @@ export class HostChanges {
   }
 
   async #begin(change: HostChange): Promise<Begun> {
-    const { hosts, privileges, audit, store, clusters } = this.#parts;
+    const { hosts, privileges, audit, store, clusters, operations } = this.#parts;
     const wish = this.#wishOf(change);
     const { before, wanted, moves, title } = wish;
     const refusals = await this.#refusals(wish, change);
@@ -132,6 +133,7 @@ export class HostChanges {
     const isOtherLogin = wanted.user !== before.user || JSON.stringify(wanted.auth) !== JSON.stringify(before.auth);
     const secret = change.secret ?? (isOtherLogin ? null : undefined);
     const also = () => {
+      for (const cluster of wish.clusters) refuseWhileBusy(operations, cluster);
       for (const member of moves ? store.listMembersOnHost(before.hostId) : []) {
         const isSettled = store.getCluster(member.clusterId)?.lifecycle === 'provisioned';
         store.putMember(movedTo(member, nodeAddressesOf(wanted), isSettled));
