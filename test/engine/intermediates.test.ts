@@ -11,6 +11,7 @@ import { clientCasIn, EMPTY_TRUST, planTrust } from '../../electron/engine/certi
 import { ClusterKeys } from '../../electron/engine/certificates/cluster-keys.ts';
 import { issueUnder, whyCannotSign } from '../../electron/engine/certificates/issuer.ts';
 import { KeptCas } from '../../electron/engine/certificates/kept-cas.ts';
+import { unsignableMove } from '../../electron/engine/provision/rollout/planned-cas.ts';
 import { endOf } from '../../electron/engine/certificates/validity.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'synod-cas-'));
@@ -92,6 +93,18 @@ describe('an intermediate', () => {
     expect((await why('a.example.test', 'b.test', '192.0.2.1'))?.message).toContain(
       'not sign for b.test and 192.0.2.1',
     );
+  });
+
+  it('must be able to sign for a node that moves, unless the names for clients stay', async () => {
+    company.make('narrow', { by: 'root', extensions: [...AS_AUTHORITY, 'nameConstraints=permitted;DNS:example.test'] });
+    await add('narrow', ['narrow.pem', 'narrow.key', 'root.pem']);
+    const [issuer, before] = [cas.get('narrow'), { address: 'a.example.test' }];
+    const at = { before, tlsSans: [], nowUnixMs: Date.now() };
+    const movedTo = (address: string) => ({ ...at, moved: { address, formerAddresses: [before.address] } });
+    expect(await unsignableMove(issuer, movedTo('b.example.test'))).toEqual([]);
+    expect(JSON.stringify(await unsignableMove(issuer, movedTo('b.test')))).toContain('may not sign for b.test');
+    const forPeers = { address: 'b.test', clientAddress: before.address };
+    expect(await unsignableMove({ ...issuer, key: null }, { ...at, moved: forPeers })).toEqual([]);
   });
 
   it('is refused with the reason', async () => {

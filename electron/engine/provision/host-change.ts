@@ -28,6 +28,7 @@ import { type Move, moveOf, portsInTheWay, runsOfMove, titleOf } from './host-mo
 import { addressFindings } from './plan/address-fitness.ts';
 import { objectionsTo } from './plan/fitness.ts';
 import { allHosts } from './rollout/all-hosts.ts';
+import { unsignableMove } from './rollout/planned-cas.ts';
 import { refusedBy } from './rollout/planning.ts';
 import { isMajority, stoppedOnPurpose } from './rollout/some-hosts.ts';
 
@@ -134,10 +135,8 @@ export class HostChanges {
     const secret = change.secret ?? (isOtherLogin ? null : undefined);
     const also = () => {
       for (const cluster of wish.clusters) refuseWhileBusy(operations, cluster);
-      for (const member of moves ? store.listMembersOnHost(before.hostId) : []) {
-        const isSettled = store.getCluster(member.clusterId)?.lifecycle === 'provisioned';
-        store.putMember(movedTo(member, nodeAddressesOf(wanted), isSettled));
-      }
+      for (const member of moves ? store.listMembersOnHost(before.hostId) : [])
+        store.putMember(this.#moved(member, wanted));
     };
     await audit.act({ kind: 'hostChange', title, host: wanted.name }, async () => {
       await privileges.forget(before.hostId);
@@ -151,6 +150,24 @@ export class HostChanges {
       ),
       waiting: waiting.map(({ why }) => why),
     };
+  }
+
+  #moved(member: StoredMember, wanted: StoredHost): StoredMember {
+    const isSettled = this.#parts.store.getCluster(member.clusterId)?.lifecycle === 'provisioned';
+    return movedTo(member, nodeAddressesOf(wanted), isSettled);
+  }
+
+  /** Once stored, such an address would stay among the node's former ones, and no certificate could be issued for it. */
+  async #unsignable({ clusterId, name, settings }: StoredCluster, { carried, wanted }: Wish): Promise<Advice[]> {
+    const { clusters, nodes } = this.#parts;
+    const before = carried.find((member) => member.clusterId === clusterId);
+    if (before === undefined) return [];
+    const at = { tlsSans: settings?.tlsSans, cluster: name, nowUnixMs: nodes.status(clusterId).nowUnixMs };
+    return unsignableMove(await clusters.keysOf(clusterId).issuer(), {
+      ...at,
+      before,
+      moved: this.#moved(before, wanted),
+    });
   }
 
   #wishOf({ hostId, secret: _secret, fingerprint: _fingerprint, ...given }: HostChange): Wish {
@@ -175,9 +192,9 @@ export class HostChanges {
       const running = operations.runningOn(clusterId);
       return running ? [`"${running.title}" is still running; wait for its end.`] : [];
     });
-    for (const { clusterId, name } of moves ? clusters : []) {
-      const { pair } = await all.keysOf(clusterId).authorityHere();
-      if (pair === null) reasons.push(say(noAuthorityKey(name)));
+    for (const cluster of moves ? clusters : []) {
+      const { pair } = await all.keysOf(cluster.clusterId).authorityHere();
+      reasons.push(...(pair === null ? [say(noAuthorityKey(cluster.name))] : await this.#unsignable(cluster, wish)));
     }
     try {
       const { secret = null, fingerprint = null } = change;

@@ -7,6 +7,7 @@ import type { KeptCas } from '../../certificates/kept-cas.ts';
 import { namesForClients } from '../../certificates/names.ts';
 import { failureOf } from '../../failures/failure.ts';
 import { type Advice, failureAsAdvice } from '../../status/advice.ts';
+import type { StoredMember } from '../../store/records.ts';
 import type { ClusterDraft } from '../plan/plan-record.ts';
 
 interface Nodes {
@@ -25,6 +26,21 @@ export async function unsignable(issuer: Issuer | null, { members, tlsSans = [],
   const failure = await whyCannotSign(issuer, { ...at, hosts });
   return failure === null ? [] : [failureAsAdvice(failureOf(failure))];
 }
+
+/** Why the intermediate cannot sign for a node after its move. A move that keeps its names needs no signature. */
+export async function unsignableMove(
+  issuer: Issuer | null,
+  { before, moved, ...at }: Omit<Nodes, 'members'> & Record<'before' | 'moved', Moving>,
+): Promise<Advice[]> {
+  const [was, is] = [before, moved].map((member) =>
+    namesForClients(member, at.tlsSans ?? [])
+      .toSorted()
+      .join(),
+  );
+  return unsignable(issuer, { ...at, members: was === is ? [] : [moved] });
+}
+
+type Moving = NodeAddresses & Pick<StoredMember, 'formerAddresses'>;
 
 interface PlannedCas {
   readonly refusals: readonly Advice[];
