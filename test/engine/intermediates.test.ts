@@ -7,6 +7,7 @@ import { AS_AUTHORITY, AS_CLIENT, Company } from '../fixtures/company-ca.ts';
 import { certificateFileText } from '../../electron/contract/cas.ts';
 import { failureOf } from '../../electron/engine/failures/failure.ts';
 import { asFounder } from '../../electron/engine/store/records.ts';
+import { isIssuedFor } from '../../electron/engine/certificates/certificates.ts';
 import { clientCasIn, EMPTY_TRUST, planTrust } from '../../electron/engine/certificates/client-trust.ts';
 import { ClusterKeys } from '../../electron/engine/certificates/cluster-keys.ts';
 import { issueUnder, whyCannotSign } from '../../electron/engine/certificates/issuer.ts';
@@ -21,6 +22,17 @@ const file = (name: string) => certificateFileText(readFileSync(company.path(nam
 const add = (name: string, files: string[], passphrase: string | null = null) =>
   cas.add({ name, files: files.map(file), passphrase });
 const refusal = (work: Promise<unknown>) => work.then(String, (error: unknown) => failureOf(error).message);
+
+const clusterId = 'c-aaaaaaaa';
+const node = { nodeId: 'n-aaaaaaaa', name: 'node-1', memberSlot: 1, peerPort: 1, clientPort: 2 };
+const member = {
+  ...node,
+  ...asFounder,
+  clusterId,
+  hostId: 'h-aaaaaaaa',
+  address: 'a.example.test',
+  dataFolder: null,
+};
 
 function verified(certificate: string, host: string): string {
   writeFileSync(company.path('leaf.pem'), certificate);
@@ -107,6 +119,20 @@ describe('an intermediate', () => {
     expect(await unsignableMove({ ...issuer, key: null }, { ...at, moved: forPeers })).toEqual([]);
   });
 
+  it('signs for localhost only while that is a further name', async () => {
+    await add('ec', ['ec.pem', 'ec.key', 'root.pem']);
+    const keysWith = (...tlsSans: string[]) => {
+      const stored = () => ({ name: 'orders', settings: { tlsSans } });
+      return new ClusterKeys({ clustersDir: join(dir, 'local'), clusterId, clock: Date.now, stored });
+    };
+    keysWith().issuers.begin(cas.get('ec'));
+    for (const tlsSans of [[], ['localhost'], []]) {
+      const { client } = await keysWith(...tlsSans).ofNode(member);
+      expect(isIssuedFor(client.certificate, 'localhost')).toBe(tlsSans.length > 0);
+      expect((await keysWith(...tlsSans).known(member))?.client).toEqual(client);
+    }
+  });
+
   it('is refused with the reason', async () => {
     company.make('mail', { by: 'root', extensions: [...AS_AUTHORITY, 'extendedKeyUsage=emailProtection'] });
     company.openssl('pkcs12', '-export', '-in', 'ec.pem', '-inkey', 'ec.key', '-passout', 'pass:x', '-out', 'ec.pfx');
@@ -125,17 +151,7 @@ describe('an intermediate', () => {
 
   it('comes and goes with a new authority, and clients can verify the nodes in every phase', async () => {
     await add('ec', ['ec.pem', 'ec.key', 'root.pem']);
-    const clusterId = 'c-aaaaaaaa';
     const keys = new ClusterKeys({ clustersDir: dir, clusterId, clock: Date.now });
-    const node = { nodeId: 'n-aaaaaaaa', name: 'node-1', memberSlot: 1, peerPort: 1, clientPort: 2 };
-    const member = {
-      ...node,
-      ...asFounder,
-      clusterId,
-      hostId: 'h-aaaaaaaa',
-      address: 'a.example.test',
-      dataFolder: null,
-    };
     await keys.ensure();
     for (const issuer of [cas.get('ec'), null]) {
       let rotation = await keys.beginRotation({ authority: 'new', hold: false, issuer });

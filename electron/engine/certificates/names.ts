@@ -21,8 +21,15 @@ export function namesForClients(
   return [...new Set([clientAddressOf(member), ...(member.formerAddresses ?? []), ...tlsSans])];
 }
 
-/** Names of the node's own host. A certificate fits with and without them. */
+/** Names of the node's own host. A certificate of the cluster's own authority fits with and without them. */
 const LOCAL = /^(DNS:|IP Address:)?(localhost|127\.0\.0\.1|::1|0:0:0:0:0:0:0:1)$/;
+
+/** For a certificate of an intermediate, which has local names only if they were asked for. */
+export function hasExactly(certificate: string, hosts: readonly string[]): boolean {
+  const names = new X509Certificate(certificate).subjectAltName?.split(', ') ?? [];
+  const has = (host: string) => names.includes(`DNS:${host}`) || isIssuedFor(certificate, host);
+  return hosts.every(has) && names.length <= hosts.length;
+}
 
 /** True if the certificate has the requested host names and addresses, and no others. */
 export function hasNamesOf(certificate: string, { hosts }: LeafRequest): boolean {

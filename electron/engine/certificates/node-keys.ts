@@ -1,12 +1,12 @@
 /** Which certificates a node has in each phase of a replacement, and who signs them. */
 import type { NodeTrust } from '../../../cluster-node/contract/trust.ts';
 import type { StoredCluster, StoredMember } from '../store/records.ts';
-import { certificatesIn, issue, type KeyPair, type LeafRequest } from './certificates.ts';
+import { certificatesIn, issue, type KeyPair } from './certificates.ts';
 import type { ClusterIssuers } from './cluster-issuers.ts';
 import { hasChain, issueUnder, whyCannotSign } from './issuer.ts';
 import { loadAuthorities, loadCertificate, loadKey, savePair } from './key-files.ts';
 import type { Rotation } from './key-rotation.ts';
-import { hasNamesOf, leavesOf, namesForClients } from './names.ts';
+import { hasExactly, hasNamesOf, leavesOf, namesForClients } from './names.ts';
 import { isDue, isPair, isSignedBy, isValidAt } from './validity.ts';
 
 export interface NodeKeys {
@@ -103,8 +103,12 @@ async function lookAt({ standing, issuers, tlsSans, cluster }: NodeKeysParts, me
   const { roots, isOwnToo } = await issuers.rootsOf(standing.trusted);
   const signers = { peer: trusted, client: isOwnToo ? [...trusted, ...roots] : roots };
   const wanted = leavesOf(member, tlsSans);
+  const hasNames = (use: Use) => (certificate: string) =>
+    hasChain(certificate)
+      ? hasExactly(certificate, namesForClients(member, tlsSans))
+      : hasNamesOf(certificate, wanted[use]);
   const found = (use: Use, folders = standing.leaves) =>
-    fittingLeaf(folders, `${member.nodeId}-${use}`, { request: wanted[use], signers: signers[use] });
+    fittingLeaf(folders, `${member.nodeId}-${use}`, { hasNames: hasNames(use), signers: signers[use] });
   const trust = cluster?.trust && { trust: trustText({ ...cluster.trust, roots }) };
   return { found, wanted, common: { authority: trusted.join(''), ...trust } };
 }
@@ -118,10 +122,10 @@ function trustText({ roots, clientCas, revoked }: NodeTrust): string {
 async function fittingLeaf(
   folders: readonly string[],
   name: string,
-  { request, signers }: { request: LeafRequest; signers: readonly string[] },
+  { hasNames, signers }: { hasNames: (certificate: string) => boolean; signers: readonly string[] },
 ): Promise<KeyPair | null> {
   const pair = { certificate: (await loadCertificate(folders, name)) ?? '', key: (await loadKey(folders, name)) ?? '' };
-  if (!isPair(pair) || !hasNamesOf(pair.certificate, request)) return null;
+  if (!isPair(pair) || !hasNames(pair.certificate)) return null;
   const top = certificatesIn(pair.certificate).at(-1) ?? '';
   return signers.some((signer) => isSignedBy(top, signer)) ? pair : null;
 }
