@@ -8,6 +8,7 @@ import type { Adoption, AdoptionRequest } from '../../../contract/adoption.ts';
 import { hasOwnNetwork, networkFields } from '../../../contract/host-network.ts';
 import type { Agents } from '../../agents/agents.ts';
 import { agentTarget } from '../../agents/agents.ts';
+import { dropRevokedFiles } from '../../certificates/client-files.ts';
 import type { ClusterKeys } from '../../certificates/cluster-keys.ts';
 import { keepSecrets } from '../../certificates/duty-secrets.ts';
 import { fingerprintOf } from '../../certificates/validity.ts';
@@ -77,6 +78,7 @@ export async function adopt(parts: AdoptionParts, request: AdoptionRequest & { d
   await keepAuthorities(keys, trusted, record.issuer);
   const nodes = found.flatMap((one) => one.nodes).filter(({ config }) => config?.clusterId === clusterId);
   await keepNodeKeys(dir, nodes);
+  await dropRevokedFiles(dir, record.cluster.trust?.revoked ?? []);
   if ((await keys.authorityHere()).pair !== null) await keys.ensure();
   const hostIds = await hostsFor(parts, record, found);
   const duties = newestDuties(nodes);
