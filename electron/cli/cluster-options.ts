@@ -10,7 +10,7 @@ import type { EngineClient } from '../serve/engine-socket.ts';
 import { commandLine } from './again.ts';
 import { readCertificateFile } from './certificate-file.ts';
 import { wholeNumber } from './commands/lab.ts';
-import { note, UsageError } from './context.ts';
+import { note, refuseEarlierEngine, UsageError } from './context.ts';
 import { findHost, parseName } from './find.ts';
 import { collect } from './options.ts';
 import { addSettingOptions, otherSettings, type SettingOptions, settingsChangeOf } from './setting-options.ts';
@@ -137,6 +137,11 @@ export function refuseDifferences(fleet: Fleet, cluster: Existing, given: Cluste
 }
 
 const namesOf = (hosts: readonly HostView[]): string => listed(hosts.map(({ name }) => name));
+
+/** An engine of an earlier release would create the cluster without them. Throws UsageError. */
+export function refuseIgnoredCas(client: EngineClient, given: ClusterOptions): void {
+  refuseEarlierEngine(client, { '--ca': given.ca, '--client-ca': given.clientCa });
+}
 
 /** Like `refuseDifferences`, for the options that name authorities. */
 export async function refuseOtherCas(

@@ -65,6 +65,15 @@ export class Interrupted extends CommandFailure {}
 const stopping = new WeakMap<EngineClient, AnyEngine['stop']>();
 export const stopOf = (client: EngineClient): AnyEngine['stop'] | undefined => stopping.get(client);
 
+const earlier = new WeakSet<EngineClient>();
+
+/** For options that a running console of an earlier release would ignore. Throws UsageError. */
+export function refuseEarlierEngine(client: EngineClient, options: Record<string, unknown>): void {
+  const given = Object.keys(options).find((flag) => options[flag] !== undefined);
+  if (given !== undefined && earlier.has(client))
+    throw new UsageError(`the running console is of an earlier release, without ${given}; close it first`);
+}
+
 const repeating = new WeakMap<EngineClient, OtherOptions>();
 
 /** From now on, the command can be repeated safely only with these options. */
@@ -124,8 +133,9 @@ async function withEngineOf<T>(
   // Imported late, so that commands without an engine start fast.
   const { joinOrOpenEngine } = await import('./engine.ts');
   for (let attempt = 1; ; attempt++) {
-    const { client, close, stop, isOver, isOfCommand } = await joinOrOpenEngine(stateDir, isAtTerminal());
+    const { client, close, stop, isOver, isOfCommand, isEarlier } = await joinOrOpenEngine(stateDir, isAtTerminal());
     stopping.set(client, stop);
+    if (isEarlier) earlier.add(client);
     try {
       await provideSudoPassword(client);
       return await answering(client, work);

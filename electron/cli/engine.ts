@@ -48,6 +48,7 @@ export interface AnyEngine {
   /** Whether the engine of another process has stopped. */
   readonly isOver: () => boolean;
   readonly isOfCommand: boolean;
+  readonly isEarlier?: boolean;
 }
 
 /** `canAnswer`: a person is at the command's terminal. */

@@ -50,6 +50,8 @@ export interface JoinedEngine {
   readonly isOver: () => boolean;
   /** A command has opened the engine, not a console. */
   readonly isOfCommand: boolean;
+  /** It is of a release before 0.2, and ignores the fields that it does not know. */
+  readonly isEarlier: boolean;
 }
 
 /**
@@ -59,13 +61,13 @@ export interface JoinedEngine {
 export async function connectToEngine(stateDir: string, caller = consoleCaller(false)): Promise<JoinedEngine | null> {
   const dialed = await dial(stateDir, caller);
   if (dialed === null) return null;
-  const { socket, isOfCommand } = dialed;
+  const { socket, ...about } = dialed;
   const link = new RPCLink({ websocket: socket as unknown as globalThis.WebSocket });
   return {
     client: createORPCClient(link),
     close: () => socket.close(),
     isOver: () => socket.readyState !== socket.OPEN,
-    isOfCommand,
+    ...about,
   };
 }
 
@@ -94,7 +96,9 @@ export async function holdEngine(stateDir: string, version: string): Promise<Web
   }
 }
 
-async function dial(stateDir: string, caller: Caller): Promise<{ socket: WebSocket; isOfCommand: boolean } | null> {
+type Dialed = Pick<JoinedEngine, 'isOfCommand' | 'isEarlier'> & { readonly socket: WebSocket };
+
+async function dial(stateDir: string, caller: Caller): Promise<Dialed | null> {
   const path = engineSocketPath(stateDir);
   if (!existsSync(path)) return null;
   const timeout = caller.isConsole ? CONSOLE_PATIENCE_MS : COMMAND_PATIENCE_MS;
@@ -125,5 +129,5 @@ async function introduce(connection: Socket, caller: Caller, handshakeTimeout: n
   await new Promise((resolve, reject) => socket.once('open', resolve).on('error', reject));
   const openedBy = (await upgraded.promise).headers[OPENED_BY];
   if (openedBy !== undefined) socket.send(JSON.stringify(caller));
-  return { socket, isOfCommand: openedBy === 'command' };
+  return { socket, isOfCommand: openedBy === 'command', isEarlier: openedBy === undefined };
 }

@@ -4,7 +4,7 @@ import { type BackupContent, revisionBumpSchema, USUAL_REVISION_BUMP } from '../
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { commandLine } from '../again.ts';
 import { addSourceOptions, openBackup, recipientsOf, type SourceOptions, sourceOptionNames } from '../backup-source.ts';
-import { addClusterOptions, type ClusterOptions, newCluster } from '../cluster-options.ts';
+import { addClusterOptions, type ClusterOptions, newCluster, refuseIgnoredCas } from '../cluster-options.ts';
 import { type GlobalOptions, note, printResult, UsageError, withEngine } from '../context.ts';
 import { findCluster, findNode, parseName } from '../find.ts';
 import { follow, waitingFor } from '../follow.ts';
@@ -100,6 +100,7 @@ export function addBackupCommands(program: Command, cluster: Command): void {
         });
       const name = parseName(given.name ?? '');
       await withEngine(stateDir(), async (client) => {
+        refuseIgnoredCas(client, given);
         const request = newCluster(await client.fleet.get(), name, given);
         const path = await openBackup(client, file, given);
         const started = await waitingFor(`reading ${file}`, client.backups.restore({ ...request, path, revisionBump }));

@@ -8,6 +8,7 @@ import {
   type ClusterOptions,
   newCluster,
   refuseDifferences,
+  refuseIgnoredCas,
   refuseOtherCas,
 } from '../cluster-options.ts';
 import { addConsentOption, agree, agreeToPlan, type Consent } from '../consent.ts';
@@ -52,6 +53,7 @@ export function addClusterCommands(program: Command): void {
     const name = parseName(text);
     const options = program.opts<GlobalOptions>();
     await withEngine(stateDir(), async (client) => {
+      refuseIgnoredCas(client, given);
       const fleet = await client.fleet.get();
       const existing = fleet.clusters.find((view) => view.name === name);
       if (existing !== undefined) {

@@ -5,7 +5,7 @@ import type { HostView, NewHost } from '../../contract/model.ts';
 import type { Remedy } from '../../contract/remedies.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { again, type OtherOptions } from '../again.ts';
-import { CommandFailure, failureIn, UsageError } from '../context.ts';
+import { CommandFailure, failureIn, refuseEarlierEngine, UsageError } from '../context.ts';
 import { secretFromStdin } from '../secret.ts';
 import { endAsInterrupted, onFirstInterrupt } from '../signals.ts';
 import { confirm } from '../terminal.ts';
@@ -79,6 +79,7 @@ async function withoutTrace(client: EngineClient, name: string, add: () => Promi
 }
 
 async function addHost(client: EngineClient, name: string, given: LoginOptions): Promise<HostView> {
+  refuseEarlierEngine(client, { '--label': given.label });
   const secret = given.passwordStdin ? await secretFromStdin('--password-stdin', `Password for ${name}: `) : null;
   const wanted = await newHost(client, name, given);
   const view = await client.hosts.add(wanted);

@@ -9,6 +9,7 @@ import {
   type ClusterOptions,
   newCluster,
   refuseDifferences,
+  refuseIgnoredCas,
   refuseOtherCas,
 } from '../cluster-options.ts';
 import { agreeToPlan } from '../consent.ts';
@@ -140,6 +141,7 @@ async function apply(
 }
 
 async function planOf(client: EngineClient, name: string, given: ClusterOptions): Promise<ClusterPlan> {
+  refuseIgnoredCas(client, given);
   const fleet = await client.fleet.get();
   const existing = fleet.clusters.find((one) => one.name === name);
   if (existing === undefined) return client.clusters.plan(newCluster(fleet, name, given));

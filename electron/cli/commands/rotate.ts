@@ -3,7 +3,7 @@ import { type Command, Option } from 'commander';
 import type { ClusterView } from '../../contract/model.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { addConsentOption, agree, agreeToRestarts, type Consent, refuseOtherName } from '../consent.ts';
-import { type GlobalOptions, printResult, UsageError, withEngine } from '../context.ts';
+import { type GlobalOptions, printResult, refuseEarlierEngine, UsageError, withEngine } from '../context.ts';
 import { findCluster } from '../find.ts';
 import { describeOutcome, follow } from '../follow.ts';
 import { observedCluster } from '../observed.ts';
@@ -49,6 +49,7 @@ export function addRotateCommand(program: Command, cluster: Command): void {
       if (given.hold && !given.authority) throw new UsageError('--hold can only be used with --authority');
       const options = program.opts<GlobalOptions>();
       await withEngine(resolveStateDir(options.state), async (client) => {
+        refuseEarlierEngine(client, { '--ca': given.ca, '--own-ca': given.ownCa });
         const found = findCluster(await client.fleet.get(), name);
         const isLost = given.authority === true && found.keys?.authorityKey === 'missing';
         await agreeToRotation(client, given, { cluster: found, isLost });
