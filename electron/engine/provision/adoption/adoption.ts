@@ -235,6 +235,8 @@ async function hostsFor(
   const { store, hosts } = parts;
   const auth = found[0]?.host.auth ?? { kind: 'default' };
   const hostIds = new Map<string, string>();
+  const usesLabels =
+    record.cluster.settings?.leaderSite !== undefined || record.members.some(({ host }) => host.labels);
   for (const member of record.members) {
     const { nodeId, host } = member;
     const moved = movedHost(store, found, member);
@@ -243,7 +245,7 @@ async function hostsFor(
       hostOf(store, found, member) ?? (await hosts.add({ ...host, auth, name: freeName(store, host.name) }));
     // The labels decide which nodes are in the leader's site, so all consoles must plan with the same.
     const known = hosts.get(hostId);
-    if (host.labels) store.putHost({ ...known, labels: host.labels });
+    if (usesLabels) store.putHost({ ...known, labels: host.labels });
     hostIds.set(nodeId, hostId);
     await takeNetwork(hosts, hostId, member);
   }
