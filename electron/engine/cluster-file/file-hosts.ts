@@ -5,7 +5,7 @@ import { type HostEntry, networkEntries } from '../../contract/cluster-file-form
 import { networkFields, networkOf } from '../../contract/host-network.ts';
 import { changedLabels } from '../../contract/labels.ts';
 import type { HostAuth } from '../../contract/login.ts';
-import type { HostAddress, HostView } from '../../contract/model.ts';
+import type { Failure, HostAddress, HostView } from '../../contract/model.ts';
 import { FailureError } from '../failures/failure.ts';
 import { twinsOf } from '../hosts/duplicate-host.ts';
 import { expandTilde } from '../ssh/config/tokens.ts';
@@ -106,13 +106,23 @@ export async function addHosts(parts: FileParts, wanted: readonly FileHost[]): P
       const view = await trustGiven(parts, hosts.view(hostId), entry);
       const { state, failure } = view.reachability;
       if (state === 'hostKeyUnknown' || state === 'authFailed') waiting.push(view);
-      else if (failure !== null) throw new FailureError(failure);
+      else if (failure !== null) throw new FailureError(stored === null ? ofNewHost(entry, failure) : failure);
     } catch (error) {
       if (stored === null) await calls.hosts.remove({ hostId });
       throw error;
     }
   }
   return waiting;
+}
+
+/** An entry that gives no way to its host may be a misspelt name of the fleet. */
+function ofNewHost({ name, address, alias }: HostEntry, failure: Failure): Failure {
+  if (failure.kind !== 'unreachable' || (address ?? alias) !== undefined) return failure;
+  return {
+    ...failure,
+    message: `${name} is not in the fleet, and the file gives no address for it. Under its name: ${failure.message}`,
+    nextStep: 'Correct the name in the file, or give the host an "address" there.',
+  };
 }
 
 export function isKeyUnknown({ hosts }: FileParts, { hostId }: StoredHost): boolean {
