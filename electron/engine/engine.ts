@@ -281,7 +281,7 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
       ...preflightHandlers(hostParts),
     },
     prompts: promptHandlers(prompts),
-    clusters: clusterHandlers({ clusters, audit, store, history }),
+    clusters: clusterHandlers({ clusters, audit, store, history, clock }),
     backups: backupHandlers({
       ...scheduled,
       backups,

@@ -122,7 +122,7 @@ describe('an intermediate', () => {
   it('signs for localhost only while that is a further name', async () => {
     await add('ec', ['ec.pem', 'ec.key', 'root.pem']);
     const keysWith = (...tlsSans: string[]) => {
-      const stored = () => ({ name: 'orders', settings: { tlsSans } });
+      const stored = () => ({ name: 'orders', lifecycle: 'provisioned' as const, settings: { tlsSans } });
       return new ClusterKeys({ clustersDir: join(dir, 'local'), clusterId, clock: Date.now, stored });
     };
     keysWith().issuers.begin(cas.get('ec'));

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { keepAuthorities } from '../provision/adoption/adopted-keys.ts';
-import { asFounder, movedTo, type StoredMember } from '../store/records.ts';
+import { asFounder, movedTo, type StoredCluster, type StoredMember } from '../store/records.ts';
 import { CertificateDates, certificateWarnings } from './certificate-dates.ts';
 import { createAuthority } from './certificates.ts';
 import { ClusterKeys } from './cluster-keys.ts';
@@ -30,6 +30,10 @@ describe('the keys of a cluster', () => {
   let clustersDir = '';
   const now = Date.parse('2026-01-01T00:00:00Z');
   const open = (atUnixMs = now) => new ClusterKeys({ clustersDir, clusterId, clock: () => atUnixMs });
+  const withStored = (more: Partial<StoredCluster>) => {
+    const stored = () => ({ name: 'orders', lifecycle: 'provisioned' as const, ...more });
+    return new ClusterKeys({ clustersDir, clusterId, clock: () => now, stored });
+  };
   const inYears = (years: number) => now + years * 365.25 * 86_400_000;
   const roundAt = async (atUnixMs: number, wanted: Partial<Wanted> = {}) =>
     nextRound(await open(atUnixMs).condition([member]), { authority: false, finish: false, ...wanted });
@@ -40,13 +44,7 @@ describe('the keys of a cluster', () => {
   afterEach(() => rmSync(clustersDir, { recursive: true }));
 
   it('name where clients reach a node, where they did until it moved, and exactly the further names', async () => {
-    const withNames = (...names: string[]) =>
-      new ClusterKeys({
-        clustersDir,
-        clusterId,
-        clock: () => now,
-        stored: () => ({ name: 'orders', settings: { tlsSans: names } }),
-      });
+    const withNames = (...tlsSans: string[]) => withStored({ settings: { tlsSans } });
     const namesIn = ({ client }: NodeKeys) =>
       new X509Certificate(client.certificate).subjectAltName?.split(', DNS:localhost')[0];
     const plain = await withNames().ofNode(member);
@@ -60,6 +58,17 @@ describe('the keys of a cluster', () => {
     expect(await withNames(...names).known(moved)).toEqual(named);
     for (const other of [['fd00::1'], ['*.etcd.example', 'fd00::2'], [...names, 'lb']])
       expect(await withNames(...other).known(moved)).toBeNull();
+  });
+
+  it('keep their further names until an apply begins, although a plan sees that others are configured', async () => {
+    const settings = { tlsSans: ['old.example'] };
+    const before = await withStored({ settings }).ofNode(member);
+    const lastApplied = { heartbeatMs: 50, electionTimeoutMs: 300, settings };
+    const pending = { settings: { tlsSans: ['new.example'] }, lastApplied };
+    expect(await withStored(pending).ofNode(member)).toEqual(before);
+    expect(await withStored(pending).known(member)).toBeNull();
+    const { client } = await withStored({ ...pending, lifecycle: 'provisioning' }).ofNode(member);
+    expect(new X509Certificate(client.certificate).checkHost('new.example')).toBe('new.example');
   });
 
   const certificatesIn = (text: string) => text.match(/-----BEGIN[^-]+-----[^-]+-----END[^-]+-----/g) ?? [];

@@ -20,6 +20,7 @@ import type { KeptCas } from './kept-cas.ts';
 import { AUTHORITY, loadAuthorities, loadKey, loadPair, pairNamesIn, savePair, writeDurably } from './key-files.ts';
 import { changeNotes, readNotes } from './key-notes.ts';
 import { canGoBack, KeyRotation, type Rotation } from './key-rotation.ts';
+import { namesInEffect } from './names.ts';
 import type { KeysCondition } from './next-round.ts';
 import {
   type NodeKeys,
@@ -62,7 +63,7 @@ interface ClusterKeysOptions {
   readonly clusterId: string;
   readonly clock: () => number;
   /** The cluster as it is wanted now. */
-  readonly stored?: () => Pick<StoredCluster, 'name' | 'settings' | 'trust'> | null;
+  readonly stored?: () => Pick<StoredCluster, 'name' | 'lifecycle' | 'settings' | 'lastApplied' | 'trust'> | null;
   readonly cas?: KeptCas;
 }
 
@@ -100,9 +101,12 @@ export class ClusterKeys {
     return issuedKeys(await this.#nodeParts(), member, { authority, renews, nowUnixMs: this.#clock() });
   }
 
-  /** The node's certificates, if all exist and fit. Otherwise null. Creates nothing. */
-  async known(member: StoredMember): Promise<NodeKeys | null> {
-    return knownKeys(await this.#nodeParts(), member);
+  /** The node's certificates, if all exist and fit these further names. Otherwise null. Creates nothing. */
+  async known(
+    member: StoredMember,
+    tlsSans: readonly string[] = this.#stored()?.settings?.tlsSans ?? [],
+  ): Promise<NodeKeys | null> {
+    return knownKeys({ ...(await this.#nodeParts()), tlsSans }, member);
   }
 
   /** The intermediate that signs for the nodes in this phase. null: the authority itself does. */
@@ -287,7 +291,7 @@ export class ClusterKeys {
   async #nodeParts(): Promise<NodeKeysParts> {
     const { dir, issuers } = this;
     const cluster = this.#stored();
-    return { dir, issuers, cluster, tlsSans: cluster?.settings?.tlsSans ?? [], standing: await this.#standing() };
+    return { dir, issuers, cluster, tlsSans: cluster ? namesInEffect(cluster) : [], standing: await this.#standing() };
   }
 
   async #standing(): Promise<Standing> {

@@ -1,7 +1,7 @@
 /** Which names the certificates of a node carry. */
 import { X509Certificate } from 'node:crypto';
 import { clientAddressOf, type NodeAddresses } from '../../../cluster-node/contract/node-addresses.ts';
-import type { StoredMember } from '../store/records.ts';
+import type { StoredCluster, StoredMember } from '../store/records.ts';
 import { clientApiLeaf, isIssuedFor, type LeafRequest, peerLeaf } from './certificates.ts';
 
 /** `tlsSans`: the cluster's further names. */
@@ -19,6 +19,14 @@ export function namesForClients(
   tlsSans: readonly string[],
 ): string[] {
   return [...new Set([clientAddressOf(member), ...(member.formerAddresses ?? []), ...tlsSans])];
+}
+
+/** The further names to issue with. Other ones that are configured wait until an apply begins. */
+export function namesInEffect(
+  cluster: Pick<StoredCluster, 'lifecycle' | 'settings' | 'lastApplied'>,
+): readonly string[] {
+  const applied = cluster.lifecycle === 'provisioned' ? cluster.lastApplied : undefined;
+  return (applied ?? cluster).settings?.tlsSans ?? [];
 }
 
 /** Names of the node's own host. A certificate of the cluster's own authority fits with and without them. */

@@ -4,16 +4,31 @@
  */
 import type { Adoption, AdoptionRequest } from '../../contract/adoption.ts';
 import type { ConfigureRequest } from '../../contract/clusters.ts';
-import { describeSettings } from '../../contract/settings.ts';
+import { changedSettings, describeSettings } from '../../contract/settings.ts';
 import type { Audit } from '../audit/audit.ts';
+import { objections } from '../status/advice.ts';
 import type { StoredCluster } from '../store/records.ts';
+import type { FleetStore } from '../store/store.ts';
 import type { Clusters } from './clusters.ts';
+import { unsignableNames } from './rollout/planned-cas.ts';
+import { refusedBy } from './rollout/planning.ts';
+
+export interface ClusterActParts {
+  readonly clusters: Clusters;
+  readonly audit: Audit;
+  readonly store: FleetStore;
+  readonly clock: () => number;
+}
 
 export class ClusterActs {
   readonly #clusters: Clusters;
   readonly #audit: Audit;
+  readonly #store: FleetStore;
+  readonly #clock: () => number;
 
-  constructor({ clusters, audit }: { clusters: Clusters; audit: Audit }) {
+  constructor({ clusters, audit, store, clock }: ClusterActParts) {
+    this.#store = store;
+    this.#clock = clock;
     this.#clusters = clusters;
     this.#audit = audit;
   }
@@ -24,8 +39,19 @@ export class ClusterActs {
     const act = { kind: 'clusterConfigure', title: `${verb} of ${cluster}`, cluster };
     const say = ({ heartbeatMs, electionTimeoutMs, settings }: StoredCluster) =>
       `heartbeat ${heartbeatMs} ms, election timeout ${electionTimeoutMs} ms, ${describeSettings(settings)}, effective at the next apply`;
+    await this.#refuseUnsignable(wanted);
     const stored = await this.#audit.act(act, () => this.#clusters.configure(wanted), say);
     return { heartbeatMs: stored.heartbeatMs, electionTimeoutMs: stored.electionTimeoutMs, settings: stored.settings };
+  }
+
+  /** A recovery or a restore would meet such names only after it has stopped the nodes. */
+  async #refuseUnsignable({ clusterId, settings: change }: ConfigureRequest): Promise<void> {
+    const { name: cluster, settings } = this.#clusters.get(clusterId);
+    const { tlsSans } = changedSettings(settings, change);
+    if (String(tlsSans) === String(settings?.tlsSans)) return;
+    const nodes = { members: this.#store.listMembers(clusterId), tlsSans, cluster, nowUnixMs: this.#clock() };
+    const refusals = await unsignableNames(this.#clusters.keysOf(clusterId), nodes);
+    if (refusals.length > 0) throw refusedBy(objections(refusals, []));
   }
 
   async access({ clusterId, user }: { clusterId: string; user?: string | undefined }) {

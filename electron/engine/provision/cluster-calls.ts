@@ -1,19 +1,13 @@
 import { implement } from '@orpc/server';
 import { clusterCalls } from '../../contract/clusters.ts';
 import type { Operation } from '../../contract/model.ts';
-import type { Audit } from '../audit/audit.ts';
-import type { FleetStore } from '../store/store.ts';
 import type { History } from '../telemetry/history.ts';
 import { clusterSeries } from '../telemetry/series.ts';
-import { ClusterActs } from './cluster-acts.ts';
-import type { Clusters } from './clusters.ts';
+import { type ClusterActParts, ClusterActs } from './cluster-acts.ts';
 
 const os = implement(clusterCalls);
 
-export interface ClusterCallParts {
-  readonly clusters: Clusters;
-  readonly audit: Audit;
-  readonly store: FleetStore;
+export interface ClusterCallParts extends ClusterActParts {
   readonly history: History;
 }
 

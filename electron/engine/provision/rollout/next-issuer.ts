@@ -2,7 +2,7 @@
 import type { RotateOrder } from '../../../contract/certificates.ts';
 import { EMPTY_TRUST } from '../../certificates/client-trust.ts';
 import { endOfChain, type Issuer, isSameRoot, whyCannotSign } from '../../certificates/issuer.ts';
-import { namesForClients } from '../../certificates/names.ts';
+import { namesForClients, namesInEffect } from '../../certificates/names.ts';
 import type { Round } from '../../certificates/next-round.ts';
 import { FailureError } from '../../failures/failure.ts';
 import { objections } from '../../status/advice.ts';
@@ -31,7 +31,7 @@ export async function nextIssuer(work: CertificateWork, asked: Asked): Promise<I
   const isKept = wanted.key === null && !hasExpired && (asked.round !== 'renew' || asked.order.authority);
   const hosts = parts.store
     .listMembers(cluster.clusterId)
-    .flatMap((member) => namesForClients(member, cluster.settings?.tlsSans ?? []));
+    .flatMap((member) => namesForClients(member, namesInEffect(cluster)));
   const failure = isKept ? null : await whyCannotSign(wanted, { hosts, cluster: cluster.name, nowUnixMs });
   if (failure !== null) throw failure;
   const earlier = await earlierReleases(parts, cluster);

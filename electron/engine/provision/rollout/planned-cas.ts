@@ -2,6 +2,7 @@
 import type { NodeAddresses } from '../../../../cluster-node/contract/node-addresses.ts';
 import { RENEW_CERTIFICATES_BEFORE_MS } from '../../../contract/certificates.ts';
 import { clientCasIn, sayClientCas } from '../../certificates/client-trust.ts';
+import type { ClusterKeys } from '../../certificates/cluster-keys.ts';
 import { dayOf, type Issuer, viewOf, whyCannotSign } from '../../certificates/issuer.ts';
 import type { KeptCas } from '../../certificates/kept-cas.ts';
 import { namesForClients } from '../../certificates/names.ts';
@@ -41,6 +42,19 @@ export async function unsignableMove(
 }
 
 type Moving = NodeAddresses & Pick<StoredMember, 'formerAddresses'>;
+
+/**
+ * Why the intermediate cannot sign for these further names. Members whose certificates have them already do not count.
+ */
+export async function unsignableNames(
+  keys: ClusterKeys,
+  { members, ...rest }: Omit<Nodes, 'members'> & { readonly members: readonly StoredMember[] },
+): Promise<Advice[]> {
+  const issuer = await keys.issuer();
+  if (issuer === null) return [];
+  const known = await Promise.all(members.map((member) => keys.known(member, rest.tlsSans ?? [])));
+  return unsignable(issuer, { ...rest, members: members.filter((_, at) => known[at] === null) });
+}
 
 interface PlannedCas {
   readonly refusals: readonly Advice[];

@@ -163,7 +163,7 @@ export class Planning {
         member,
         members,
         moved: moved.map(addressOf),
-        keys: await keys.known(member),
+        keys: await keys.known(member, cluster.settings?.tlsSans ?? []),
         duties: duties === null ? undefined : dutiesText(duties),
         // Nodes that were added later get the data from the others.
         seed: member.joined ? null : seeds.of(cluster),

@@ -6,6 +6,7 @@
 import { listed } from '../../../../cluster-node/contract/wording.ts';
 import type { RotateOrder } from '../../../contract/certificates.ts';
 import { type ClusterKeys, noAuthorityKey } from '../../certificates/cluster-keys.ts';
+import { namesInEffect } from '../../certificates/names.ts';
 import type { Issuer } from '../../certificates/issuer.ts';
 import type { Rotation, RotationPhase } from '../../certificates/key-rotation.ts';
 import { type KeysCondition, nextRound, type Round } from '../../certificates/next-round.ts';
@@ -151,9 +152,9 @@ function refuseMinority({ cluster, hosts }: Work): void {
  * Clients of a lost authority work only while the nodes show its certificates, which cannot be issued again. So those
  * that the adoption could not read are read now.
  */
-async function fetchNodeKeys({ parts, keys, hosts, claim }: Work): Promise<void> {
+async function fetchNodeKeys({ parts, cluster, keys, hosts, claim }: Work): Promise<void> {
   for (const { member, host } of hosts.reached) {
-    if ((await keys.known(member)) !== null) continue;
+    if ((await keys.known(member, namesInEffect(cluster))) !== null) continue;
     const found = await findOnHost(parts, host, { withKeys: true, signal: claim.run.signal });
     const nodes = found.flatMap((one) => one.nodes).filter(({ nodeId }) => nodeId === member.nodeId);
     await keepNodeKeys(keys.dir, nodes);
