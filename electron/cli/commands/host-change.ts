@@ -1,7 +1,7 @@
 /** `synod host change`: changes the name, address or login of a host. */
 import type { Command } from 'commander';
 import type { HostChange } from '../../contract/host-change.ts';
-import { hasOwnNetwork } from '../../contract/host-network.ts';
+import { hasOwnNetwork, networkFields, networkTexts } from '../../contract/host-network.ts';
 import type { Operation } from '../../contract/model.ts';
 import { again, commandLine } from '../again.ts';
 import { type GlobalOptions, planExitCodes, printResult, UsageError, withEngine } from '../context.ts';
@@ -65,6 +65,9 @@ export function addHostChangeCommand(host: Command, program: Command): void {
         if (waiting.length > 0) process.exitCode = planExitCodes.pending;
         printResult(options, { ok: true, host: view, operations, waiting, remedies }, () => [
           `${view.name}: ${view.user}@${view.address}, port ${view.port}, is ${view.reachability.state}.`,
+          ...networkFields
+            .filter((field) => change[field] !== undefined)
+            .map((field) => `${networkTexts[field].label}: ${view[field] ?? networkTexts[field].standard}.`),
           ...operations.map(({ title, outcome }) => outcome ?? title),
           ...waiting,
           ...hintsFor({ remedies }),
