@@ -3,6 +3,7 @@ import { cn } from './class-names.ts';
 
 const box =
   'h-8 w-full rounded-md border border-edge bg-bg px-2.5 text-sm text-text placeholder:text-faint disabled:opacity-50';
+const fileBox = 'px-0 file:mr-3 file:h-full file:bg-raise file:px-3 file:font-medium';
 
 interface FieldFrame {
   readonly label: string;
@@ -40,7 +41,7 @@ export function TextField({ label, hint, problem, className, ...input }: Compone
     <Framed {...{ label, hint, problem, className }}>
       {(ties) => (
         <input
-          className={cn(box, problem != null && 'border-bad')}
+          className={cn(box, input.type === 'file' && fileBox, problem != null && 'border-bad')}
           autoComplete="off"
           spellCheck={false}
           {...ties}

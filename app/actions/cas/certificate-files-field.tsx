@@ -26,7 +26,6 @@ export function CertificateFilesField({ onChange, ...field }: Props) {
       {...field}
       type="file"
       problem={problem}
-      className="[&_input]:h-auto [&_input]:py-1.5"
       onChange={(event) => void choose([...(event.target.files ?? [])])}
     />
   );

@@ -60,7 +60,6 @@ export function ClusterFileDialog({ cluster, onClose }: { cluster: ClusterView |
           label="Open a file"
           type="file"
           problem={problem}
-          className="[&_input]:h-auto [&_input]:py-1.5"
           onChange={(event) => void open(event.target.files?.[0])}
         />
         <AreaField

@@ -68,7 +68,6 @@ export function ImportKeysDialog({ onClose }: { onClose: () => void }) {
             label="File"
             type="file"
             problem={problem}
-            className="[&_input]:h-auto [&_input]:py-1.5"
             onChange={(event) => void choose(event.target.files?.[0])}
           />
           <TextField

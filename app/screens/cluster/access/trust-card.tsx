@@ -104,9 +104,7 @@ function Trust({ ca, clientCas, issued, revoked, onWish }: ClusterTrust & { onWi
 function Row({ name, id, when, children }: { name: string; id: string; when: string; children: ReactNode }) {
   return (
     <li className="grid min-h-9 grid-cols-[minmax(0,1fr)_6rem_8rem_5rem] items-center gap-2 border-t border-line">
-      <span className="truncate" title={name}>
-        {name}
-      </span>
+      <span className="py-1 [overflow-wrap:anywhere]">{name}</span>
       <span className="truncate font-mono text-xs text-faint" title={id}>
         {id}
       </span>

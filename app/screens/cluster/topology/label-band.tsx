@@ -4,6 +4,7 @@ const LONGEST_NAME = 10;
 
 /** A band behind the nodes of one rack or site, with its name. `at`: their positions on a ring of `count` nodes. */
 export function LabelBand(props: {
+  labelKey: string;
   value: string;
   at: readonly number[];
   count: number;
@@ -19,6 +20,8 @@ export function LabelBand(props: {
     count,
     at.length % 2 === 1 ? radius + 38 : count <= 4 ? 0 : radius + 8,
   );
+  const named = `${props.labelKey} ${value}`;
+  const text = named.length > LONGEST_NAME ? value : named;
   const colour = props.isCritical ? 'var(--color-warn)' : 'var(--color-dim)';
   return (
     <g data-testid="label-band">
@@ -32,7 +35,7 @@ export function LabelBand(props: {
         opacity="0.14"
       />
       <text x={name.x} y={name.y + 5} textAnchor="middle" fontSize="15" fontWeight="600" fill={colour}>
-        {value.length > LONGEST_NAME ? `…${value.slice(1 - LONGEST_NAME)}` : value}
+        {text.length > LONGEST_NAME ? `…${text.slice(1 - LONGEST_NAME)}` : text}
       </text>
     </g>
   );

@@ -53,6 +53,7 @@ export const TopologyGraph = memo(function TopologyGraph(props: {
           <LabelBand
             key={group.value}
             {...group}
+            labelKey={key ?? ''}
             count={nodes.length}
             radius={radius}
             isCritical={critical.includes(group.value)}

@@ -101,7 +101,6 @@ export function ImportDialog({ clusterId, clusterName, onClose }: ChangedCluster
           type="file"
           label="File"
           accept=".json,application/json"
-          className="[&>input]:p-0 [&>input]:file:mr-3 [&>input]:file:h-full [&>input]:file:bg-raise [&>input]:file:px-3 [&>input]:file:font-medium"
           disabled={run.isPending}
           onChange={(event) => compareAgain(event.target.files?.[0])}
         />
