@@ -29,9 +29,13 @@ export async function listenPrivately(path: string, onSocket: (socket: Socket) =
   return server;
 }
 
-/** Rejects with the system's error. Its code is ECONNREFUSED if somebody else has taken the pipe's name. */
+/**
+ * Rejects with the system's error. Its code is ECONNREFUSED if somebody else has taken the pipe's name. The socket emits
+ * `timeout` after a silence of `withinMs`: an HTTP request sets no timer on a socket that it is given.
+ */
 export async function connectPrivately(path: string, withinMs: number): Promise<Socket> {
-  return system === 'windows' ? connectWithPasswords(path, withinMs) : reach(path);
+  const socket = await (system === 'windows' ? connectWithPasswords(path, withinMs) : reach(path));
+  return socket.setTimeout(withinMs);
 }
 
 async function reach(path: string): Promise<Socket> {
