@@ -170,7 +170,7 @@ export const predictionSchema = drillOutcomeSchema.extend({
 });
 export type Prediction = z.infer<typeof predictionSchema>;
 
-/** What a list shows of a report. */
+/** Names a run, with its verdict. */
 export const drillRunSchema = drillOutcomeSchema.pick({ verdict: true, summary: true }).extend({
   operationId: operationIdSchema,
   drill: z.string(),
@@ -179,7 +179,10 @@ export const drillRunSchema = drillOutcomeSchema.pick({ verdict: true, summary: 
   clusterId: clusterIdSchema,
   startedAtUnixMs: z.number(),
 });
-export type DrillRun = z.infer<typeof drillRunSchema>;
+
+/** What a list shows of a report. Engines of earlier releases list no figures. */
+const listedRunSchema = drillRunSchema.extend({ writeGapMs: z.number().optional() });
+export type DrillRun = z.infer<typeof listedRunSchema>;
 
 export const drillReportSchema = drillRunSchema.extend({
   ...drillOutcomeSchema.shape,
@@ -191,6 +194,8 @@ export const drillReportSchema = drillRunSchema.extend({
   endedAtUnixMs: z.number(),
   /** How the clients reached each node. Missing in reports of earlier releases. */
   clientWays: z.array(z.object({ node: z.string(), way: z.enum(['direct', 'ssh']) })).optional(),
+  /** Its steps were aborted. A broken guarantee makes the verdict `fail` nevertheless. */
+  wasAborted: z.boolean().optional(),
   /** What was checked after the last step. `holds` false: it was not seen. */
   healing: z.array(z.object({ text: z.string(), holds: z.boolean() })),
   /** A text says why there is none. */
@@ -210,6 +215,8 @@ export type DrillPicture = z.infer<typeof drillPictureSchema>;
 const drillPageSchema = z.object({
   /** The whole report as a page that needs no other file. */
   html: z.string(),
+  /** The run as JUnit XML. */
+  junit: z.string().optional(),
   pictures: z.array(drillPictureSchema),
   /** This run beside the prediction and the last run. */
   comparison: z.object({ head: z.array(z.string()), rows: z.array(z.array(z.string())), notes: z.array(z.string()) }),
@@ -250,7 +257,7 @@ export const drillCalls = {
   /** null: its clients do not work now. */
   live: call.input(ofRun).output(liveDrillSchema.nullable()),
   /** Newest first. Only the last 100 are kept. */
-  reports: call.input(z.object({ clusterId: clusterIdSchema.nullable() })).output(z.array(drillRunSchema)),
+  reports: call.input(z.object({ clusterId: clusterIdSchema.nullable() })).output(z.array(listedRunSchema)),
   report: call.input(ofRun).output(drillReportSchema),
   page: call.input(ofRun).output(drillPageSchema),
 };

@@ -27,6 +27,7 @@ import { Reports } from './report/reports.ts';
 import { changeOf } from './run/change-members.ts';
 import { ClusterWatch } from './run/cluster-watch.ts';
 import { Doubts } from './run/doubts.ts';
+import { ForeignHeals } from './run/foreign-heals.ts';
 import { runDrill } from './run/run-drill.ts';
 import { type DrillPort, type Running, waitUntil } from './run/running.ts';
 import { defaultModel, modelOf, predict, type SimulatorRequest } from './simulator.ts';
@@ -145,7 +146,8 @@ export class Drills {
     const watch = new ClusterWatch(port, order.clusterId);
     const prefix = `synod-drill/${holderOf(port.store)}/`;
     const probe = new Probe({ ...drill, nodes, prefix, runId: operationId, seed: order.seed });
-    return { port, operationId, order, drill, watch, probe, doubts: new Doubts(port.faults) };
+    const foreignHeals = new ForeignHeals(port.faults, () => watch.status);
+    return { port, operationId, order, drill, watch, probe, foreignHeals, doubts: new Doubts(port.faults) };
   }
 
   async #carryOut(running: Running, run: OperationRun): Promise<Outcome> {

@@ -29,6 +29,8 @@ export async function changeMembers(running: Running, move: MoveOf<'members'>, s
   const change = changeOf(port.store, order.clusterId, move);
   if (typeof change === 'string') throw new Ended('notInjected', change);
   watch.noteLeader();
+  // A change of members may restart any node.
+  running.foreignHeals.release();
   const why = `drill ${drill.name} (${running.operationId})`;
   const request = { change, confirmName: leaves?.name ?? null, acceptOutage: false, why };
   const { operationId } = await port.members.begin(request, running.operationId);

@@ -15,6 +15,7 @@ export function proof(holds: boolean, yes: string, no: string): Proof {
 /** `holds`: every node has answered that it holds no fault. */
 export async function endFaults(running: Running, signal: AbortSignal): Promise<Proof> {
   running.probe.lock.wake();
+  running.foreignHeals.release();
   await running.doubts.seekProofs();
   const outcome = await healEverything(running.port.faults, innerRun(running, signal), running.order);
   return typeof outcome === 'string' ? { holds: true, text: outcome } : { holds: false, text: outcome.outcome };

@@ -29,7 +29,7 @@ export async function runDrill(
   running: Running,
   run: OperationRun,
   closed: AbortSignal,
-): Promise<DrillOutcome & Pick<DrillReport, 'healing'>> {
+): Promise<DrillOutcome & Pick<DrillReport, 'healing' | 'wasAborted'>> {
   const { drill, probe, watch } = running;
   run.announce([BEGIN, ...drill.steps.map(({ name }) => name), HEAL, JUDGE].map(whole));
   const always = <R extends StepResult>(name: string, limitMs: number, work: (signal: AbortSignal) => Promise<R>) => {
@@ -68,12 +68,12 @@ export async function runDrill(
   const verdict = verdictOf(drill.expect, { figures, ended: ended ?? idle, unhealed });
   for (const { title, names, isWhole } of unproven)
     if (!isWhole) verdict.summary += ` On ${listed(names)}, no effect was seen of ${title}.`;
-  return { ...verdict, steps, faults, figures, healing };
+  return { ...verdict, steps, faults, figures, healing, wasAborted: ended?.verdict === 'aborted' };
 }
 
 /** Never rejects. */
 async function runSteps(running: Running, run: OperationRun) {
-  const { drill, order, probe } = running;
+  const { drill, order, probe, foreignHeals } = running;
   const { log } = probe;
   const steps: DrillOutcome['steps'] = [];
   const moves = new Moves(drill.steps, order.seed);
@@ -114,6 +114,9 @@ async function runSteps(running: Running, run: OperationRun) {
       guard.check();
       signal.throwIfAborted();
       await record(step.name, () => runStep(running, { step, moves }, signal), step.verb);
+      // The heal itself may have ended the step, such as "until: healthy".
+      await foreignHeals.look();
+      if (foreignHeals.found !== null) throw healedElsewhere(foreignHeals.found);
     }
     return { steps, ended: null };
   } catch (error) {
@@ -122,6 +125,8 @@ async function runSteps(running: Running, run: OperationRun) {
     guard.stop();
   }
 }
+
+const healedElsewhere = (title: string) => new Ended('aborted', `another console healed ${title} meanwhile`);
 
 function rootOf(error: unknown): unknown {
   return error instanceof FailureError && error.cause !== undefined ? rootOf(error.cause) : error;
@@ -135,7 +140,7 @@ function tell({ drill, probe: { log } }: Running, report: StepReport, doneSteps:
 }
 
 /** Checks the abort conditions until it is stopped. The signal's reason says which one was met. */
-function startGuard({ port, order, drill, probe, watch, doubts }: Running) {
+function startGuard({ port, order, drill, probe, watch, doubts, foreignHeals }: Running) {
   const abort = new AbortController();
   const check = () => {
     try {
@@ -143,7 +148,9 @@ function startGuard({ port, order, drill, probe, watch, doubts }: Running) {
       const vitals = { ...probe.log.vitals, leaderChanges: watch.leaderChanges, nodesDown };
       const met = drill.aborts.find((condition) => condition.isMet(vitals));
       if (met) abort.abort(new Ended('aborted', met.text));
+      if (foreignHeals.found !== null) abort.abort(healedElsewhere(foreignHeals.found));
       void doubts.seekProofs();
+      void foreignHeals.look();
     } catch (error) {
       // The cluster may have been destroyed meanwhile.
       abort.abort(new Ended('aborted', failureOf(error).message));

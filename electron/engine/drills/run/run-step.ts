@@ -1,5 +1,6 @@
 /** Carries out one step on a real cluster, with the refusals that an operator would get. */
 import { setTimeout as delay } from 'node:timers/promises';
+import { endsProcess } from '../../../../cluster-node/contract/fault.ts';
 import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
 import type { Action } from '../../../contract/actions.ts';
 import type { FailureKind } from '../../../contract/failure-kinds.ts';
@@ -83,7 +84,7 @@ async function make(running: Running, move: Move, signal: AbortSignal): Promise<
 }
 
 async function act(running: Running, action: Action, signal: AbortSignal): Promise<string> {
-  const { port, watch, doubts, order } = running;
+  const { port, watch, doubts, foreignHeals, order } = running;
   // The action may end a process, and with it the evidence of an earlier fault.
   await doubts.seekProofs();
   signal.throwIfAborted();
@@ -97,6 +98,10 @@ async function act(running: Running, action: Action, signal: AbortSignal): Promi
   const { run } = kindOf(action);
   if (typeof run !== 'function') throw new Error(`${action.kind} is no step of a drill`);
   watch.noteLeader();
+  if (action.kind === 'nodeRestart') foreignHeals.release([action.nodeId]);
+  if ('ttlMs' in action && endsProcess(action.kind))
+    foreignHeals.release('nodeIds' in action ? action.nodeIds : undefined);
+  const beganAtUnixMs = port.faults.clock();
   const inner = innerRun(running, signal);
   // A drill's failover is no lasting choice of a leader.
   const outcome = await (action.kind === 'failover'
@@ -104,6 +109,10 @@ async function act(running: Running, action: Action, signal: AbortSignal): Promi
     : run(port, inner, action));
   if (typeof outcome !== 'string') throw new Ended('unknown', outcome.outcome);
   if (inner.unknown.includes(PROVE)) doubts.addLastFault(status);
+  const injected = port.faults.ledger
+    .list(order.clusterId)
+    .findLast(({ kind, injectedAtUnixMs }) => kind === action.kind && injectedAtUnixMs >= beganAtUnixMs);
+  if (injected && 'ttlMs' in action) foreignHeals.follow(injected, { before: status, ttlMs: action.ttlMs });
   return outcome;
 }
 

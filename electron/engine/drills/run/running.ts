@@ -12,6 +12,7 @@ import type { DrilledCluster } from '../file/moves.ts';
 import type { Probe, ProbedNode } from '../probe/probe.ts';
 import type { ClusterWatch } from './cluster-watch.ts';
 import type { Doubts } from './doubts.ts';
+import type { ForeignHeals } from './foreign-heals.ts';
 
 const LOOK_EVERY_MS = 100;
 
@@ -30,6 +31,7 @@ export interface Running {
   readonly probe: Probe;
   readonly watch: ClusterWatch;
   readonly doubts: Doubts;
+  readonly foreignHeals: ForeignHeals;
 }
 
 export function drilledOf({ members, leader, cluster, hosts }: ClusterStatus): DrilledCluster {
