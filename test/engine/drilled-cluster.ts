@@ -1,6 +1,6 @@
 /** A cluster on hosts of this computer, on which tests run drills. */
 import { join } from 'node:path';
-import { expect } from 'vitest';
+import { expect, onTestFinished } from 'vitest';
 import type { DrillOrder, DrillReport } from '../../electron/contract/drills.ts';
 import type { ClusterView } from '../../electron/contract/model.ts';
 import type { EngineResources } from '../../electron/engine/engine.ts';
@@ -18,6 +18,7 @@ import {
   succeeded,
   withSmallRuntime,
 } from './engine-under-test.ts';
+import { trusted } from './two-consoles.ts';
 
 export const drillOf = (steps: readonly string[], rest = ''): string =>
   `name: mine\nsteps:\n${steps.map((step) => `  - {${step}}`).join('\n')}\n${rest}`;
@@ -48,6 +49,18 @@ export class DrilledCluster {
     const { engine, resources } = this.under;
     await engine.close();
     this.#started = { ...(await startEngine(this.stateDir, resources)), resources };
+  }
+
+  /** A console with a state folder of its own that has adopted the cluster, until the test ends. */
+  async otherConsole(): Promise<EngineUnderTest> {
+    const other = await startEngine(join(this.stateDir, 'other'), this.under.resources);
+    onTestFinished(() => other.engine.close(), 60_000);
+    const hostIds: string[] = [];
+    for (const { name, address, port, user, auth } of (await this.client.fleet.get()).hosts)
+      hostIds.push((await trusted(other.client, { name, address, port, user, auth })).hostId);
+    const asked = { hostIds, cluster: null, authority: null };
+    await other.client.clusters.adopt({ ...asked, digest: (await other.client.clusters.lookToAdopt(asked)).digest });
+    return other;
   }
 
   async view(): Promise<ClusterView> {

@@ -1,6 +1,9 @@
 /** The ways in which a drill ends on real nodes, that it is healed in each, and what the console shows of it. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { isBuilt } from '../demo/synod.ts';
+import { openEngineSocket } from '../../electron/serve/socket-server.ts';
+import { isBuilt, startSynod } from '../demo/synod.ts';
 import { hasChromium, launchBrowser } from '../e2e/browser.ts';
 import { ConsoleInBrowser } from '../e2e/consoles-in-browser.ts';
 import { until } from '../fixtures/until.ts';
@@ -66,6 +69,51 @@ describe('a drill', { timeout: 240_000 }, () => {
     expect(outcome).toMatch(/^Aborted: an operator ran "Heal everything" meanwhile\./);
   });
 
+  const file = (name: string) => join(cluster.stateDir, name);
+
+  /** Runs `synod drill run` on the test's engine. */
+  async function command(drills: readonly string[], ...options: string[]) {
+    const socket = await openEngineSocket(cluster.under.engine, cluster.stateDir, {});
+    const paths = drills.map((text, at) => {
+      writeFileSync(file(`${at}.yaml`), text);
+      return file(`${at}.yaml`);
+    });
+    const { exited, firstObject, said } = startSynod([
+      '--state',
+      cluster.stateDir,
+      '--json',
+      'drill',
+      'run',
+      ...paths,
+      ...options,
+    ]);
+    const code = await exited.finally(() => socket.close());
+    return { code, result: await firstObject, said: said() };
+  }
+
+  it('goes on after a failure in a pipeline, but not after a heal from another console', async () => {
+    const other = await cluster.otherConsole();
+    const strict = drillOf(['until: writes'], 'expect: {write gap: 1 ms}');
+    const running = command([strict, LONG, strict], '--yes', '--junit', file('out/drills.xml'));
+    await faultHolds();
+    const heal = await other.client.actions.run({ kind: 'healAll', clusterId: (await cluster.view()).clusterId });
+    await ended(other.client, heal.operationId);
+    const drills = [
+      { verdict: 'fail' },
+      { verdict: 'aborted', summary: expect.stringContaining('another console healed') },
+      { verdict: null, summary: 'Not run: mine was aborted.' },
+    ];
+    expect(await running).toMatchObject({ code: 1, result: { ok: false, report: { verdict: 'fail' }, drills } });
+    expect(readFileSync(file('out/drills.xml'), 'utf8')).toMatch(/<testsuites .* failures="1" errors="2"/);
+  });
+
+  it('is not overwritten by a --junit that lacks its file', async () => {
+    expect(await command([LONG], '--junit', file('0.yaml'))).toMatchObject({
+      result: { error: { kind: 'cannotWrite' } },
+    });
+    expect(readFileSync(file('0.yaml'), 'utf8')).toBe(LONG);
+  });
+
   it('shows its write gap in the console, is stopped there, healed and reported', async ({ skip }) => {
     skip(!hasChromium || !isBuilt, 'needs Chromium and a build');
     const browser = await launchBrowser();
@@ -77,6 +125,7 @@ describe('a drill', { timeout: 240_000 }, () => {
       .first()
       .click();
     await screen.tab('Drills');
+    await screen.shown(screen.at('drill-trends'), /mine\s+\d of \d+\s+write gap\s+\d/);
     await screen.button('power-cut').click();
     await screen.shown(screen.at('drills'), /Accept that writes stop/);
     expect(await screen.at('drill-run').isDisabled()).toBe(true);

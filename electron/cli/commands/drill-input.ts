@@ -1,6 +1,7 @@
 /** Finds the text of the drill that a command names. */
+import { randomInt } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { MAX_DRILL_CHARACTERS } from '../../contract/drills.ts';
+import { MAX_DRILL_CHARACTERS, MAX_SEED } from '../../contract/drills.ts';
 import { operationIdSchema } from '../../contract/model.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { UsageError } from '../context.ts';
@@ -24,4 +25,9 @@ export async function findDrill(
   throw new UsageError(
     `there is no file and no drill "${given}". There are: ${drills.map(({ name }) => name).join(', ')}`,
   );
+}
+
+export async function seeded(client: EngineClient, given: string, options: { readonly seed?: number }) {
+  const found = await findDrill(client, given);
+  return { ...found, seed: options.seed ?? found.seed ?? randomInt(MAX_SEED) };
 }

@@ -57,16 +57,17 @@ export function describeReport(report: DrillReport, { comparison, again }: Drill
   ]);
 }
 
-export function describeRuns(runs: readonly DrillRun[]): Lines {
-  if (runs.length === 0) return 'No drill has run.';
+export function describeRuns(runs: readonly DrillRun[], drill?: string): Lines {
+  if (runs.length === 0) return drill === undefined ? 'No drill has run.' : `There is no report of ${drill}.`;
   const rows = runs.map((run) => [
     run.operationId,
     new Date(run.startedAtUnixMs).toISOString(),
     run.drill,
     run.cluster,
+    run.writeGapMs === undefined ? 'unknown' : seconds(run.writeGapMs),
     run.summary,
   ]);
-  return table(['run', 'when', 'drill', 'cluster', 'result'], rows);
+  return table(['run', 'when', 'drill', 'cluster', 'write gap', 'result'], rows);
 }
 
 function expectationsOf({ expectations }: DrillOutcome): Lines {

@@ -1,55 +1,30 @@
 /** `synod drill list|show|save|delete|check|run|simulate|report`. */
-import { randomInt } from 'node:crypto';
-import { writeFileSync } from 'node:fs';
 import { type Command, Option } from 'commander';
-import {
-  type DrillOrder,
-  type DrillReport,
-  MAX_REPEATS,
-  MAX_SEED,
-  MAX_SIMULATED_NODES,
-  seedAfter,
-} from '../../contract/drills.ts';
-import type { Failure } from '../../contract/model.ts';
+import { MAX_REPEATS, MAX_SEED, MAX_SIMULATED_NODES, seedAfter } from '../../contract/drills.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { again } from '../again.ts';
-import { agree, type Consent, refuseOtherName } from '../consent.ts';
-import {
-  CommandFailure,
-  failureIn,
-  type GlobalOptions,
-  note,
-  printResult,
-  UsageError,
-  withEngine,
-} from '../context.ts';
+import { type GlobalOptions, note, printResult, UsageError, withEngine } from '../context.ts';
 import { findCluster } from '../find.ts';
-import { follow, waitingFor } from '../follow.ts';
-import { hintsFor } from '../hints.ts';
-import { localPath } from '../local-path.ts';
+import { waitingFor } from '../follow.ts';
 import { observedCluster } from '../observed.ts';
 import { printData, printJson } from '../output.ts';
-import { wasInterrupted } from '../signals.ts';
 import { resolveStateDir } from '../state-dir.ts';
 import { table } from '../table.ts';
-import { findDrill } from './drill-input.ts';
+import { writeJunit, writePage } from './drill-files.ts';
+import { findDrill, seeded } from './drill-input.ts';
+import { type RunOptions, runDrills } from './drill-run.ts';
 import { describePrediction, describePreview, describeReport, describeRuns } from './drill-text.ts';
 import { wholeNumber } from './lab.ts';
 
 const DRILL = 'a file, "-" for standard input, a saved drill, one that comes with Synod, or the id of an earlier run';
 const FORMAT = `
-A drill is a YAML file. \`synod drill show leader-alone\` prints an example. The exit code is 0 only if the drill passes.`;
+A drill is a YAML file. \`synod drill show leader-alone\` prints an example. The exit code is 0 only if every drill passes.`;
 const SIMULATED_NODES = 5;
 
-interface Options extends GlobalOptions, Consent {
-  readonly cluster?: string;
-  readonly seed?: number;
-  readonly repeat?: number;
+interface Options extends RunOptions {
   readonly nodes?: number;
-  readonly report?: string;
   readonly html?: string;
   readonly replace?: boolean;
-  readonly why?: string;
+  readonly drill?: string;
 }
 
 export function addDrillCommands(program: Command): void {
@@ -98,13 +73,15 @@ export function addDrillCommands(program: Command): void {
     .action(doing(remove));
   onCluster('check', 'show what a drill would do, without running it').action(doing(check));
   onCluster('run', 'run a drill, end its faults, and check the results')
+    .argument('[more...]', 'further drills, which run one after the other')
     .addOption(repeat())
-    .option('--report <file>', 'write the report of the last run as an HTML page')
+    .option('--report <file>', 'write an HTML page about the first run that does not pass, or else the last')
+    .option('--junit <file>', 'write all runs as JUnit XML')
     .option('--yes', 'run without asking, even if writes stop or a node is deleted')
     .option('--confirm <cluster>', "like --yes, but only if this is the cluster's name")
     .option('--why <text>', 'reason, for the audit')
     .addHelpText('after', FORMAT)
-    .action(doing(run));
+    .action((first: string, more: string[], options: Options) => doing(runDrills)([first, ...more], options));
   onCluster('simulate', 'run a drill in the simulator, on a model of the cluster')
     .addOption(repeat())
     .addOption(
@@ -118,7 +95,9 @@ export function addDrillCommands(program: Command): void {
     .argument('[operation]', 'id of a run; without it, all runs are listed')
     .description('show the reports of earlier runs')
     .option('--cluster <cluster>', 'only runs on this cluster')
+    .option('--drill <name>', 'only runs of this drill')
     .option('--html <file>', 'write the report as an HTML page')
+    .option('--junit <file>', 'write the report as JUnit XML')
     .action(doing(showReports));
 }
 
@@ -148,70 +127,12 @@ async function remove(client: EngineClient, name: string, options: Options): Pro
   ]);
 }
 
-async function seeded(client: EngineClient, given: string, options: Options) {
-  const found = await findDrill(client, given);
-  return { ...found, seed: options.seed ?? found.seed ?? randomInt(MAX_SEED) };
-}
-
 async function check(client: EngineClient, given: string, options: Options): Promise<void> {
   const file = await seeded(client, given, options);
   const { clusterId } = await observedCluster(client, options.cluster);
   const preview = await client.drills.check({ ...file, clusterId });
   printResult(options, { ok: preview.refusals.length === 0, ...preview }, () => describePreview(preview));
   if (preview.refusals.length > 0) process.exitCode = 1;
-}
-
-/** Returns the result of the first run that does not pass, or of the last. Sets the exit code. */
-async function repeated<T extends { ok: boolean }>(
-  firstSeed: number,
-  { repeat = 1 }: Options,
-  once: (seed: number) => Promise<T>,
-): Promise<T> {
-  for (let done = 0; ; done++) {
-    const seed = seedAfter(firstSeed, done);
-    if (repeat > 1) note(`Run ${done + 1} of ${repeat}, seed ${seed}`);
-    const result = await once(seed);
-    if (!result.ok) process.exitCode = 1;
-    if (!result.ok || done + 1 === repeat || wasInterrupted()) return result;
-  }
-}
-
-async function run(client: EngineClient, given: string, options: Options): Promise<void> {
-  const file = await seeded(client, given, options);
-  const { clusterId, name } = await observedCluster(client, options.cluster);
-  refuseOtherName(options, name);
-  const preview = await client.drills.check({ ...file, clusterId });
-  const { refusals, warnings, stopsWrites, deletesData } = preview;
-  for (const warning of warnings) note(`warning: ${warning}`);
-  // A refusal comes back from the engine with its hints.
-  if (refusals.length === 0) for (const hint of hintsFor(preview)) note(hint);
-  const what = [stopsWrites, deletesData].filter(Boolean).join(' ');
-  const asks = refusals.length === 0 && what !== '';
-  if (asks) await agree(options, { what, name, isTyped: deletesData !== null });
-  const isAgreed = options.yes === true || options.confirm !== undefined;
-  const consent = { mayStopWrites: isAgreed || (asks && stopsWrites !== null), confirmName: asks ? name : null };
-  const order = { ...file, ...consent, clusterId, why: options.why ?? null };
-  const result = await repeated(file.seed, options, (seed) => runOnce(client, { ...order, seed }));
-  await printReport(client, result, { ...options, ...(options.report && { html: options.report }) });
-}
-
-interface Reported {
-  readonly ok: boolean;
-  readonly report: DrillReport;
-  readonly error?: Failure;
-}
-
-/** A signal stops the drill, which is then healed and judged as usual. */
-async function runOnce(client: EngineClient, order: DrillOrder): Promise<Reported> {
-  const started = await client.drills.run(order);
-  try {
-    await follow(client, started.operationId, again({}), async () => void (await client.operations.stop(started)));
-  } catch (error) {
-    const report = await client.drills.report(started).catch(() => null);
-    if (report === null || !(error instanceof CommandFailure)) throw error;
-    return { ok: false, error: failureIn(error), report };
-  }
-  return { ok: true, report: await client.drills.report(started) };
 }
 
 async function simulate(client: EngineClient, given: string, options: Options): Promise<void> {
@@ -221,11 +142,16 @@ async function simulate(client: EngineClient, given: string, options: Options): 
     options.nodes === undefined && hasCluster
       ? { clusterId: (await observedCluster(client, options.cluster)).clusterId }
       : { nodes: options.nodes ?? SIMULATED_NODES };
-  const result = await repeated(file.seed, options, async (seed) => {
+  const { repeat = 1 } = options;
+  for (let done = 0; ; done++) {
+    const seed = seedAfter(file.seed, done);
+    if (repeat > 1) note(`Run ${done + 1} of ${repeat}, seed ${seed}`);
     const prediction = await waitingFor('the simulator', client.drills.simulate({ ...file, seed, on }));
-    return { ok: prediction.verdict === 'pass', seed, prediction };
-  });
-  printResult(options, result, () => describePrediction(result.prediction, result.seed));
+    const ok = prediction.verdict === 'pass';
+    if (!ok) process.exitCode = 1;
+    if (!ok || done + 1 === repeat)
+      return printResult(options, { ok, seed, prediction }, () => describePrediction(prediction, seed));
+  }
 }
 
 async function showReports(client: EngineClient, operationId: string | undefined, options: Options): Promise<void> {
@@ -233,38 +159,19 @@ async function showReports(client: EngineClient, operationId: string | undefined
     const report = await client.drills.report({ operationId });
     if (![undefined, report.cluster, report.clusterId].includes(options.cluster))
       throw new UsageError(`${operationId} ran on ${report.cluster}, not on ${options.cluster}`);
-    return printReport(client, { ok: true, report }, options);
+    if (![undefined, report.drill].includes(options.drill))
+      throw new UsageError(`${operationId} is a run of ${report.drill}, not of ${options.drill}`);
+    const page = await client.drills.page({ operationId });
+    writePage(options.html, { report, page });
+    writeJunit(options.junit, [report]);
+    return printResult(options, { ok: true, report }, () => describeReport(report, page));
   }
   if (options.html !== undefined) throw new UsageError('--html needs the id of a run');
+  if (options.junit !== undefined) throw new UsageError('--junit needs the id of a run');
   const clusterId =
     options.cluster === undefined ? null : findCluster(await client.fleet.get(), options.cluster).clusterId;
-  const reports = await client.drills.reports({ clusterId });
-  printResult(options, { ok: true, reports }, () => describeRuns(reports));
-}
-
-async function printReport(client: EngineClient, result: Reported, options: Options): Promise<void> {
-  const { report } = result;
-  const page = await client.drills.page({ operationId: report.operationId });
-  if (options.html !== undefined) writePage(localPath(options.html), page.html, report);
-  const remedies = result.error?.remedies?.filter(({ kind }) => kind !== 'showDrillReport');
-  printResult(options, result, () => [describeReport(report, page), ...hintsFor({ remedies })]);
-}
-
-function writePage(path: string, html: string, { operationId, summary }: DrillReport): void {
-  try {
-    // An earlier page is replaced; any other file is not.
-    writeFileSync(path, html, { flag: /\.html?$/i.test(path) ? 'w' : 'wx' });
-  } catch (error) {
-    throw new CommandFailure({
-      kind: 'cannotWrite',
-      message: `${summary} Cannot write the report to ${path}: ${(error as Error).message}`,
-      host: null,
-      step: null,
-      command: null,
-      exitCode: null,
-      stderr: null,
-      nextStep: `To write it elsewhere: synod drill report ${operationId} --html FILE`,
-    });
-  }
-  note(`The report is in ${path}.`);
+  const reports = (await client.drills.reports({ clusterId })).filter(
+    ({ drill }) => drill === (options.drill ?? drill),
+  );
+  printResult(options, { ok: true, reports }, () => describeRuns(reports, options.drill));
 }

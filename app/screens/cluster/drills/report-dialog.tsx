@@ -19,6 +19,7 @@ export function ReportDialog(props: {
   const { data: report, error } = useQuery(calls.drills.report.queryOptions({ input }));
   const page = useQuery(calls.drills.page.queryOptions({ input }));
   const value = report && page.data && { report, page: page.data };
+  const junit = page.data?.junit;
   const file = `drill-${report?.drill}-${props.operationId}`;
   return (
     <Dialog
@@ -41,6 +42,7 @@ export function ReportDialog(props: {
             <Button onClick={() => saveFile(`${file}.json`, JSON.stringify(report, null, 2), 'application/json')}>
               Save as JSON
             </Button>
+            {junit && <Button onClick={() => saveFile(`${file}.xml`, junit, 'application/xml')}>Save as JUnit</Button>}
             <Button look="primary" onClick={() => saveFile(`${file}.html`, value.page.html, 'text/html')}>
               Save as page
             </Button>

@@ -9,9 +9,11 @@ export const COLOURS = `:root { color-scheme: light dark; --text: #16202c; --sof
 const SHAPES = `text { fill: var(--soft); font: 12px system-ui, sans-serif } text.strong { fill: var(--text) } line { stroke: var(--line) }
 rect { fill: var(--data) } rect.bad { fill: var(--bad) } rect.fault { fill: var(--fault) } rect.shade { fill: var(--fault); opacity: .16 }`;
 
-/** Escapes text for HTML and SVG. XML forbids control characters. */
+/** Escapes text for HTML and SVG. XML forbids control characters and a few others. */
 export function safe(text: string): string {
-  return text.replaceAll(/[^\P{Cc}\n\t]/gu, '').replaceAll(/[&<>"']/g, (character) => `&#${character.charCodeAt(0)};`);
+  return text
+    .replaceAll(/[^\P{Cc}\n\t]|[\p{Cs}\ufffe\uffff]/gu, '')
+    .replaceAll(/[&<>"']/g, (character) => `&#${character.charCodeAt(0)};`);
 }
 
 export function element(name: string, attributes: Record<string, string | number>, text = ''): string {

@@ -64,3 +64,21 @@ it('says which way the clients took, unless the report is of an earlier release'
   expect(pageOf('ssh', 'direct', 'ssh')).toContain('through SSH to node-1 and node-3, and directly to node-2.');
   expect(reportPage(report).html).not.toMatch(/SSH|directly/);
 });
+
+it.each([
+  ['pass', true, 'tests="1" failures="0" errors="0" skipped="0"'],
+  ['fail', false, 'tests="1" failures="1" errors="0" skipped="0"'],
+  ['unknown', null, 'tests="2" failures="0" errors="2" skipped="0"'],
+  ['unknown', true, 'tests="2" failures="0" errors="1" skipped="0"'],
+  ['aborted', true, 'tests="2" failures="0" errors="1" skipped="1"'],
+  ['notInjected', true, 'tests="2" failures="0" errors="1" skipped="1"'],
+] as const)('is green in JUnit only if it passed: %s, %s', (verdict, holds, counts) => {
+  const { junit } = reportPage({
+    ...report,
+    verdict,
+    expectations: [{ name: '"<\u001b\uffff', wanted: '0', seen: '2', holds }],
+  });
+  expect(junit).toContain(`<testsuite name="mine" ${counts} time="9.000"`);
+  expect(junit).toContain('<testcase classname="mine" name="&#34;&#60;">');
+  expect(junit).not.toContain('<script');
+});

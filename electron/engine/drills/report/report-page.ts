@@ -3,6 +3,7 @@ import { type DrillPage, type DrillReport, holdsWord, verdictWords } from '../..
 import { chartsOf, writesChart } from './charts.ts';
 import { comparisonOf, moment } from './comparison.ts';
 import { counterexamplePicture } from './counterexample.ts';
+import { junitOf } from './junit.ts';
 import { COLOURS, safe, WIDTH } from './markup.ts';
 
 const STYLE = `${COLOURS}
@@ -24,7 +25,7 @@ export function reportPage(report: DrillReport): DrillPage {
     comparison: comparisonOf(report),
     again: `synod drill run ${report.operationId} --cluster ${report.cluster} --seed ${report.seed}`,
   };
-  return { ...parts, html: htmlOf(report, parts) };
+  return { ...parts, html: htmlOf(report, parts), junit: junitOf([report]) };
 }
 
 function htmlOf(report: DrillReport, { pictures, comparison, again }: Omit<DrillPage, 'html'>): string {

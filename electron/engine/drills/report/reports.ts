@@ -1,10 +1,13 @@
 /** Keeps the reports of the last drills. */
+import * as z from 'zod';
 import { type DrillReport, type DrillRun, drillReportSchema, drillRunSchema } from '../../../contract/drills.ts';
 import { FailureError } from '../../failures/failure.ts';
 import type { FleetStore } from '../../store/store.ts';
 
 const KIND = 'drillRun';
 const MAX_REPORTS = 100;
+/** The part of a stored report that a list needs. */
+const headSchema = drillRunSchema.extend({ figures: z.object({ writeGapMs: z.number() }) });
 
 export class Reports {
   readonly #store: FleetStore;
@@ -15,8 +18,10 @@ export class Reports {
 
   /** Newest first. */
   list(clusterId: string | null): DrillRun[] {
-    const about = { kind: KIND, schema: drillRunSchema, limit: MAX_REPORTS };
-    return this.#store.findDocuments(about, (run) => clusterId === null || run.clusterId === clusterId);
+    const about = { kind: KIND, schema: headSchema, limit: MAX_REPORTS };
+    return this.#store
+      .findDocuments(about, (run) => clusterId === null || run.clusterId === clusterId)
+      .map(({ figures, ...run }) => Object.assign(run, figures));
   }
 
   /** Throws FailureError `notFound`. */

@@ -1,0 +1,177 @@
+/** `synod drill run`: checks all drills and gets consent for them, then runs one after the other. */
+import { type DrillOrder, type DrillReport, type GivenDrill, seedAfter } from '../../contract/drills.ts';
+import type { Failure } from '../../contract/model.ts';
+import type { EngineClient } from '../../serve/engine-socket.ts';
+import { again } from '../again.ts';
+import { agree, type Consent, refuseOtherName } from '../consent.ts';
+import { CommandFailure, failureIn, type GlobalOptions, note, printResult, UsageError } from '../context.ts';
+import { follow } from '../follow.ts';
+import { hintsFor } from '../hints.ts';
+import { paragraphs } from '../lines.ts';
+import { observedCluster } from '../observed.ts';
+import { interrupt, onFirstInterrupt, wasInterrupted } from '../signals.ts';
+import { table } from '../table.ts';
+import { writeJunit, writePage } from './drill-files.ts';
+import { seeded } from './drill-input.ts';
+import { describeReport } from './drill-text.ts';
+
+export interface RunOptions extends GlobalOptions, Consent {
+  readonly cluster?: string;
+  readonly seed?: number;
+  readonly repeat?: number;
+  readonly report?: string;
+  readonly junit?: string;
+  readonly why?: string;
+}
+
+/** One drill of the command line, and what has become of it. */
+interface Turn {
+  readonly source: string;
+  readonly reports: DrillReport[];
+  /** Why a run that is due has no report. null: none is due. */
+  missing: string | null;
+  error?: Failure;
+}
+
+const UNFINISHED = 'No result: the command ended before this drill did.';
+
+export async function runDrills(client: EngineClient, given: string[], options: RunOptions): Promise<void> {
+  const turns = given.map((source): Turn => ({ source, reports: [], missing: UNFINISHED }));
+  // Written first, so that a job that is killed does not show the results of the job before it.
+  save(turns, options);
+  const orders = await ordersFor(client, given, options).catch((error: unknown) => {
+    for (const turn of turns)
+      turn.missing = `Not run: ${error instanceof UsageError ? error.message : failureIn(error).message}`;
+    save(turns, options);
+    throw error;
+  });
+  // A signal between two runs must leave the reports too.
+  const stopListening = onFirstInterrupt(interrupt);
+  try {
+    for (const [at, order] of orders.entries()) {
+      const turn = turns[at] as Turn;
+      if (turns.length > 1) note(`Drill ${at + 1} of ${turns.length}: ${order.source}`);
+      await takeTurn(client, { turn, order, onRun: () => save(turns, options) }, options);
+      const obstacle = obstacleAfter(turn);
+      if (obstacle === null) continue;
+      for (const later of turns.slice(at + 1)) later.missing = `Not run: ${obstacle}.`;
+      break;
+    }
+    save(turns, options);
+    await printTurns(client, turns, options);
+  } finally {
+    stopListening();
+  }
+}
+
+function save(turns: readonly Turn[], { junit }: RunOptions): void {
+  const runsOf = ({ source, reports, missing }: Turn) => [
+    ...reports,
+    ...(missing === null ? [] : [{ drill: source, reason: missing }]),
+  ];
+  writeJunit(junit, turns.flatMap(runsOf));
+}
+
+async function ordersFor(client: EngineClient, given: string[], options: RunOptions): Promise<DrillOrder[]> {
+  if (given.filter((one) => one === '-').length > 1) throw new UsageError('standard input holds only one drill');
+  const files = await Promise.all(given.map((one) => seeded(client, one, options)));
+  const { clusterId, name } = await observedCluster(client, options.cluster);
+  refuseOtherName(options, name);
+  const orders: DrillOrder[] = [];
+  for (const file of files) {
+    if (files.length > 1) note(`Checking ${file.source}`);
+    orders.push(await agreedOrder(client, { ...file, clusterId }, { ...options, name }));
+  }
+  return orders;
+}
+
+/** `name`: that of the cluster. */
+async function agreedOrder(
+  client: EngineClient,
+  drill: GivenDrill,
+  { name, ...options }: RunOptions & { name: string },
+): Promise<DrillOrder> {
+  const preview = await client.drills.check(drill);
+  const { refusals, warnings, stopsWrites, deletesData } = preview;
+  for (const warning of warnings) note(`warning: ${warning}`);
+  // A refusal comes back from the engine with its hints, unless an earlier drill removes its cause.
+  if (refusals.length === 0) for (const hint of hintsFor(preview)) note(hint);
+  const what = [stopsWrites, deletesData].filter(Boolean).join(' ');
+  const asks = refusals.length === 0 && what !== '';
+  if (asks) await agree(options, { what, name, isTyped: deletesData !== null });
+  const isAgreed = options.yes === true || options.confirm !== undefined;
+  return {
+    ...drill,
+    mayStopWrites: isAgreed || (asks && stopsWrites !== null),
+    confirmName: isAgreed || asks ? name : null,
+    why: options.why ?? null,
+  };
+}
+
+/** Runs a drill with each of its seeds, until a run does not pass. */
+async function takeTurn(
+  client: EngineClient,
+  { turn, order, onRun }: { turn: Turn; order: DrillOrder; onRun: () => void },
+  { repeat = 1 }: RunOptions,
+): Promise<void> {
+  for (let done = 0; done < repeat && !turn.error && !wasInterrupted(); done++) {
+    const seed = seedAfter(order.seed, done);
+    if (repeat > 1) note(`Run ${done + 1} of ${repeat}, seed ${seed}`);
+    try {
+      const { report, error } = await runOnce(client, { ...order, seed });
+      turn.reports.push(report);
+      if (error) turn.error = error;
+      if (error || done + 1 === repeat) turn.missing = null;
+    } catch (error) {
+      turn.missing = `No result: ${failureIn(error).message}`;
+      throw error;
+    } finally {
+      onRun();
+    }
+  }
+}
+
+/** A signal stops the drill, which is then healed and judged as usual. */
+async function runOnce(client: EngineClient, order: DrillOrder): Promise<{ report: DrillReport; error?: Failure }> {
+  const started = await client.drills.run(order);
+  const stop = async () => void (await client.operations.stop(started));
+  try {
+    if (wasInterrupted()) await stop();
+    await follow(client, started.operationId, again({}), stop);
+  } catch (error) {
+    const report = await client.drills.report(started).catch(() => null);
+    if (report === null || !(error instanceof CommandFailure)) throw error;
+    return { error: failureIn(error), report };
+  }
+  return { report: await client.drills.report(started) };
+}
+
+/** Why no further fault may be injected. null: the next drill may run, even if this one failed. */
+function obstacleAfter({ reports }: Turn): string | null {
+  const last = reports.at(-1);
+  if (last === undefined || wasInterrupted()) return 'the command was interrupted';
+  if (last.verdict === 'aborted' || last.wasAborted) return `${last.drill} was aborted`;
+  return last.healing.every(({ holds }) => holds) ? null : `the recovery from ${last.drill} is not confirmed`;
+}
+
+async function printTurns(client: EngineClient, turns: readonly Turn[], options: RunOptions): Promise<void> {
+  const { reports, error } = turns.find((turn) => turn.error) ?? turns.findLast((turn) => turn.reports[0]) ?? {};
+  const report = reports?.at(-1);
+  if (report === undefined) throw new Error('no drill has run');
+  const drills = turns.map(({ source, reports, missing }) => {
+    const { operationId = null, verdict = null, summary = missing } = (missing === null && reports.at(-1)) || {};
+    return { source, operationId, verdict, summary };
+  });
+  const ok = drills.every(({ verdict }) => verdict === 'pass');
+  if (!ok) process.exitCode = 1;
+  const page = await client.drills.page({ operationId: report.operationId });
+  writePage(options.report, { report, page });
+  const remedies = error?.remedies?.filter(({ kind }) => kind !== 'showDrillReport');
+  const details = [describeReport(report, page), ...hintsFor({ remedies })];
+  const rows = drills.map(({ source, operationId, summary }) => [source, operationId ?? '', summary ?? '']);
+  printResult(options, { ok, error, report, drills }, () =>
+    turns.length === 1
+      ? details
+      : paragraphs([...(error ? [`${report.drill}:`, details] : []), table(['drill', 'run', 'result'], rows)]),
+  );
+}

@@ -1,0 +1,82 @@
+/** Drills as JUnit XML, which job runners display: a suite for each run, with a case for each expectation. */
+import type { DrillReport } from '../../../contract/drills.ts';
+import { safe } from './markup.ts';
+
+export const JUNIT_HEAD = '<?xml version="1.0" encoding="UTF-8"?>\n<testsuites name="Synod drills"';
+/** The case for a run that neither passed nor failed, so that no such run looks green. */
+const WHOLE = 'the drill is carried out';
+
+/** A drill that was ordered and has no report. */
+export interface NotRun {
+  readonly drill: string;
+  readonly reason: string;
+}
+
+interface Case {
+  readonly name: string;
+  readonly result: 'passed' | 'failure' | 'error' | 'skipped';
+  readonly message: string;
+}
+
+export function junitOf(runs: readonly (DrillReport | NotRun)[]): string {
+  return [`${JUNIT_HEAD} ${counts(runs.flatMap(casesOf))}>`, ...runs.flatMap(suiteOf), '</testsuites>', ''].join('\n');
+}
+
+function casesOf(run: DrillReport | NotRun): Case[] {
+  if ('reason' in run) return [{ name: WHOLE, result: 'error', message: run.reason }];
+  const { verdict, summary, expectations } = run;
+  // What held without the faults proves nothing.
+  const held = verdict === 'aborted' || verdict === 'notInjected' ? 'skipped' : 'passed';
+  const cases = expectations.map(
+    ({ name, wanted, seen, holds }): Case => ({
+      name,
+      result: holds === null ? 'error' : holds ? held : 'failure',
+      message: `${seen}, wanted ${wanted}`,
+    }),
+  );
+  return verdict === 'pass' || verdict === 'fail'
+    ? cases
+    : [...cases, { name: WHOLE, result: 'error', message: summary }];
+}
+
+function suiteOf(run: DrillReport | NotRun): string[] {
+  const cases = casesOf(run);
+  const head = `  <testsuite ${attributes({ name: run.drill })} ${counts(cases)}`;
+  const body = cases.map(({ name, result, message }) => {
+    const inner =
+      result === 'passed'
+        ? `<system-out>${safe(message)}</system-out>`
+        : `<${result} ${attributes({ message })}>${safe(message)}</${result}>`;
+    return `    <testcase ${attributes({ classname: run.drill, name })}>${inner}</testcase>`;
+  });
+  if ('reason' in run) return [`${head}>`, ...body, '  </testsuite>'];
+  const { cluster, seed, operationId, verdict, startedAtUnixMs, endedAtUnixMs } = run;
+  const time = ((endedAtUnixMs - startedAtUnixMs) / 1000).toFixed(3);
+  const properties = Object.entries({ cluster, seed, run: operationId, verdict }).map(
+    ([name, value]) => `<property ${attributes({ name, value })}/>`,
+  );
+  const story = [...run.steps.map(({ step, outcome }) => `${step}: ${outcome}`), run.summary];
+  return [
+    `${head} ${attributes({ time, timestamp: new Date(startedAtUnixMs).toISOString().slice(0, 19) })}>`,
+    `    <properties>${properties.join('')}</properties>`,
+    ...body,
+    `    <system-out>${safe(story.join('\n'))}</system-out>`,
+    '  </testsuite>',
+  ];
+}
+
+function counts(cases: readonly Case[]): string {
+  const count = (wanted: Case['result']) => cases.filter(({ result }) => result === wanted).length;
+  return attributes({
+    tests: cases.length,
+    failures: count('failure'),
+    errors: count('error'),
+    skipped: count('skipped'),
+  });
+}
+
+function attributes(values: Record<string, string | number>): string {
+  return Object.entries(values)
+    .map(([name, value]) => `${name}="${safe(String(value))}"`)
+    .join(' ');
+}
