@@ -13,7 +13,7 @@
  */
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { copyFileSync, cpSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, cpSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { type BuildOptions, build } from 'esbuild';
@@ -79,10 +79,23 @@ const nodeProgram: BuildOptions = {
   banner: { js: "'use strict';\nconst { Buffer, performance } = globalThis;" },
 };
 
+/**
+ * esbuild leaves other characters in comments and patterns. With a single one, V8 keeps the whole file in two bytes a
+ * character, and an agent's start takes a fifth longer.
+ */
+async function buildInAscii(options: BuildOptions): Promise<void> {
+  const { outputFiles } = await build({ ...options, write: false });
+  const escape = (unit: string) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`;
+  for (const { path, text } of outputFiles) {
+    mkdirSync(dirname(path), { recursive: true });
+    writeFileSync(path, text.replaceAll(/[\u0080-\uffff]/g, escape));
+  }
+}
+
 async function buildProcesses(): Promise<void> {
   await Promise.all([
-    build(nodeProgram),
-    build(commandLine),
+    buildInAscii(nodeProgram),
+    buildInAscii(commandLine),
     build(esm('electron/engine/lab/server-main.ts', 'dist/lab/server.js')),
     build(esm('electron/engine/telemetry/store/thread-main.ts', 'dist/history/thread.js')),
     build(esm('electron/simulator/main.ts', 'dist/simulator/drill.js')),
