@@ -1,7 +1,7 @@
 /** A cluster `orders` on three of four hosts of this computer, with a console that can be killed, and a client. */
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
-import { globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { globSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import * as z from 'zod';
@@ -51,10 +51,7 @@ export class Bed {
 
   static async open(): Promise<Bed> {
     const folder = makeStateDir();
-    const node = join(folder, 'node');
-    const warmly = `'${process.execPath}' --require '${join(import.meta.dirname, 'warm-start.cjs')}'`;
-    writeFileSync(node, `#!/bin/sh\nSYNOD_WARM_CODE='${folder}' exec ${warmly} "$@"\n`, { mode: 0o755 });
-    const resources = withSmallRuntime(await buildResources(folder), folder, node);
+    const resources = withSmallRuntime(await buildResources(folder), folder);
     mkdirSync(join(folder, 'disk'));
     return new Bed(folder, resources, await Hosts.up(folder, resources));
   }

@@ -16,7 +16,7 @@ import type { Operation } from '../../electron/contract/model.ts';
 import { createEngine, type Engine, type EngineOptions, type EngineResources } from '../../electron/engine/engine.ts';
 import { labDown } from '../../electron/engine/lab/lab.ts';
 import { labRootFor } from '../../electron/engine/lab/lab-place.ts';
-import { dist, nodeBundle } from '../fixtures/built.ts';
+import { dist, nodeBundle, warmCode, warmStart } from '../fixtures/built.ts';
 import { DEADLINE_MS } from '../fixtures/until.ts';
 
 export type Client = ContractRouterClient<Contract>;
@@ -38,15 +38,15 @@ export async function buildResources(outDir: string): Promise<EngineResources> {
  * A runtime that is a script of a few bytes: for tests that are not about the upload of 120 MB. `node`: where hosts have a Node; those
  * that are folders of this machine have this machine's.
  */
-export function withSmallRuntime(
-  resources: EngineResources,
-  outDir: string,
-  node = resources.runtimes[process.arch],
-): EngineResources {
+export function withSmallRuntime(resources: EngineResources, outDir: string, node?: string): EngineResources {
   const runtimePath = join(outDir, 'small-runtime');
+  mkdirSync(warmCode, { recursive: true });
   // Sessions get a clean environment; without this every start of a node would compile it anew.
-  const cache = `NODE_COMPILE_CACHE='${join(outDir, 'compiled')}'`;
-  writeFileSync(runtimePath, `#!/bin/sh\n${cache} exec '${node}' "$@"\n`, { mode: 0o755 });
+  const start =
+    node === undefined
+      ? `SYNOD_WARM_CODE='${warmCode}' exec '${resources.runtimes[process.arch]}' --require '${warmStart}'`
+      : `NODE_COMPILE_CACHE='${join(outDir, 'compiled')}' exec '${node}'`;
+  writeFileSync(runtimePath, `#!/bin/sh\n${start} "$@"\n`, { mode: 0o755 });
   return { ...resources, runtimes: { [process.arch]: runtimePath }, runtimeVersion: 'small-test' };
 }
 
