@@ -82,7 +82,7 @@ export async function applyFromFile(given: FileOptions): Promise<void> {
     if (!isAgreed && (given.json || !isAtTerminal())) return leavePending(plan, given);
     if (plan.newHosts.length > 0) {
       if (!isAgreed) await agreeToHosts(plan);
-      await addHosts(client, file);
+      await addHosts(client, file, plan);
       plan = await planOf(client, file, given);
       if (plan.refusals.length > 0)
         throw refused(plan, 'The hosts were added to the fleet, and nothing was changed on them.');
@@ -168,9 +168,15 @@ async function agreeAtTerminal(plan: FilePlan): Promise<void> {
 }
 
 /** Asks for one key at a time, because the answer about a jump host settles all hosts behind it. */
-async function addHosts(client: EngineClient, file: GivenFile): Promise<void> {
+export async function addHosts(
+  client: EngineClient,
+  file: GivenFile,
+  { newHosts }: Pick<FilePlan, 'newHosts'>,
+): Promise<void> {
   const before = new Set((await client.fleet.get()).hosts.map(({ hostId }) => hostId));
-  const added = async () => (await client.fleet.get()).hosts.filter(({ hostId }) => !before.has(hostId));
+  // Other commands may add hosts meanwhile.
+  const isOurs = ({ hostId, name }: HostView) => !before.has(hostId) && newHosts.some((host) => host.name === name);
+  const added = async () => (await client.fleet.get()).hosts.filter(isOurs);
   try {
     for (;;) {
       const { waiting } = await waitingFor('connecting to the hosts', client.clusterFiles.addHosts(file));

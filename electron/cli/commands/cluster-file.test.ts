@@ -1,0 +1,38 @@
+/** A file adds its host while another command adds one of its own. */
+import { expect, it, vi } from 'vitest';
+import type { EngineClient } from '../../serve/engine-socket.ts';
+import { addHosts } from './cluster-file.ts';
+
+vi.mock('../sudo-password.ts', () => ({ sudoPassword: () => 'secret' }));
+
+async function addBesideAnother(answer: () => Promise<unknown>) {
+  const hosts: object[] = [];
+  const [removed, givenPassword]: [string[], string[]] = [[], []];
+  const client = {
+    fleet: { get: () => Promise.resolve({ hosts }) },
+    hosts: {
+      remove: ({ hostId }: { hostId: string }) => removed.push(hostId),
+      provideSecret: ({ hostId }: { hostId: string }) => givenPassword.push(hostId),
+    },
+    clusterFiles: {
+      addHosts() {
+        for (const name of ['ours', 'theirs'])
+          hosts.push({ hostId: name, name, reachability: { state: 'hostKeyUnknown' } });
+        return answer();
+      },
+    },
+  } as unknown as EngineClient;
+  const newHosts = [{ name: 'ours', login: '', fingerprint: null }];
+  await addHosts(client, { text: '', source: 'orders.yaml' }, { newHosts }).catch(() => null);
+  return { removed, givenPassword };
+}
+
+it('removes only its own host when it fails', async () => {
+  const fail = () => Promise.reject(new Error('unreachable'));
+  expect(await addBesideAnother(fail)).toEqual({ removed: ['ours'], givenPassword: [] });
+});
+
+it('gives the sudo password only to its own host', async () => {
+  const succeed = () => Promise.resolve({ waiting: [] });
+  expect(await addBesideAnother(succeed)).toEqual({ removed: [], givenPassword: ['ours'] });
+});
