@@ -23,11 +23,15 @@ export async function applyFile(parts: FileParts, order: FileOrder): Promise<Ope
     async (run) => {
       const named = steps.map((step, at) => ({ step, name: { ...WHOLE, step: `${at + 1}. ${step.title}` } }));
       run.announce(named.map(({ name }) => name));
+      const done: Operation[] = [];
       for (const { step, name } of named)
         await run.step(name, async (report) => {
           const isLast = steps.slice(steps.indexOf(step) + 1).every(({ isDuty }) => isDuty);
-          return { state: 'succeeded', detail: await carryOut(parts, step, { run, report, why: order.why, isLast }) };
+          const ended = await carryOut(parts, step, { run, report, why: order.why, isLast });
+          done.push(...ended);
+          return { state: 'succeeded', detail: ended.map(({ outcome }) => outcome).join(' ') || null };
         });
+      failIfHostsAreLeft(parts, done);
       return `${plan.name} is as the file describes it.`;
     },
   );
@@ -59,8 +63,8 @@ interface Turn {
   readonly isLast: boolean;
 }
 
-/** Returns the outcomes of the step's operations. Throws the first failure. */
-async function carryOut(parts: FileParts, step: Step, turn: Turn): Promise<string | null> {
+/** Returns the step's operations when they have ended. Throws the first failure. */
+async function carryOut(parts: FileParts, step: Step, turn: Turn): Promise<Operation[]> {
   const ended = await Promise.all(
     (await step.begin(turn.why)).map((operationId) => followed(parts, operationId, turn)),
   );
@@ -78,7 +82,15 @@ async function carryOut(parts: FileParts, step: Step, turn: Turn): Promise<strin
       },
     );
   }
-  return ended.map(({ outcome }) => outcome).join(' ') || null;
+  return ended;
+}
+
+/** A step may leave hosts to a later one, but only an apply to that cluster finishes them. */
+function failIfHostsAreLeft({ store }: FileParts, done: readonly Operation[]): void {
+  for (const { clusterId, failure } of done.toReversed()) {
+    const isUnfinished = clusterId !== null && store.getCluster(clusterId)?.lifecycle === 'incomplete';
+    if (failure?.kind === 'hostsLeft' && isUnfinished) throw new FailureError(failure);
+  }
 }
 
 /** A host that does not answer is left to a later step, or keeps the files of a node that is out of the cluster. */
