@@ -314,7 +314,14 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
     nodes: nodeHandlers({ store, agents }),
     lab: labHandlers(lab),
   };
-  const clusterFiles = clusterFileHandlers({ ...shared, clusters, nodes, world, calls: createRouterClient(handlers) });
+  const clusterFiles = clusterFileHandlers({
+    ...shared,
+    clusters,
+    cas,
+    nodes,
+    world,
+    calls: createRouterClient(handlers),
+  });
   const router = createRouter({ ...handlers, clusterFiles });
   fleet.start();
   const stopHolding = holdLeaders({ operations, nodes });

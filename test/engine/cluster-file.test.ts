@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { type FileOrder, hasNothingToDo } from '../../electron/contract/cluster-files.ts';
-import { Company } from '../fixtures/company-ca.ts';
+import { AS_AUTHORITY, Company } from '../fixtures/company-ca.ts';
 import { freePorts } from '../fixtures/free-ports.ts';
 import { buildResources, succeeded, withSmallRuntime } from './engine-under-test.ts';
 import { type Console, Consoles } from './two-consoles.ts';
@@ -75,6 +75,18 @@ it('creates, writes and changes a cluster', { timeout: 240_000 }, async () => {
   expect(refusals.join()).toMatch(
     /not by the key.*"place" cannot change.*"peer-port" cannot change.*"ca" cannot change/,
   );
+
+  const constrained = [...AS_AUTHORITY, 'nameConstraints=critical,permitted;IP:192.0.2.0/255.255.255.0'];
+  company.make('namesake', { subject: '/O=Example/CN=root' }).make('foreign', { by: 'namesake' });
+  company.make('narrow', { by: 'root', extensions: constrained });
+  const refusalsUnder = async (ca: string, root: string) => {
+    const chain = [`${ca}.pem`, `${ca}.key`, `${root}.pem`].map((file) => company.text(file));
+    await client.cas.add({ name: ca, files: chain, passphrase: null });
+    return (await client.clusterFiles.plan(given({ ...first, ca, hosts: [one] }))).refusals.join();
+  };
+  expect(await refusalsUnder('foreign', 'namesake')).toContain('another root');
+  expect(await refusalsUnder('narrow', 'root')).toContain(`may not sign for ${db1?.address}`);
+  expect(await refusalsUnder('new', 'root')).toBe('');
 
   const second = {
     ...first,

@@ -2,13 +2,16 @@
 import { readFile, stat } from 'node:fs/promises';
 import { CERTIFICATE_FILE_BYTES, certificateFileText, type TrustChange } from '../../contract/cas.ts';
 import type { ClusterFile } from '../../contract/cluster-file-format.ts';
+import { nodeAddressesOf } from '../../contract/host-network.ts';
 import { subjectOf } from '../certificates/ca-files.ts';
 import { clientCasIn } from '../certificates/client-trust.ts';
+import { isSameRoot } from '../certificates/issuer.ts';
 import { fingerprintOf } from '../certificates/validity.ts';
 import { failureOf } from '../failures/failure.ts';
+import { unsignable } from '../provision/rollout/planned-cas.ts';
 import { advice, objections } from '../status/advice.ts';
 import type { StoredCluster } from '../store/records.ts';
-import { pathOf } from './file-hosts.ts';
+import { type FileHost, pathOf } from './file-hosts.ts';
 import type { FileParts, Objections, Step } from './parts.ts';
 import type { ReadFile } from './read-file.ts';
 
@@ -38,10 +41,17 @@ async function textAt(path: string | null): Promise<string> {
   return certificateFileText(await readFile(path));
 }
 
+interface Wish {
+  readonly file: ClusterFile;
+  readonly hosts: readonly FileHost[];
+  readonly cluster: StoredCluster | null;
+  readonly clientCas: readonly string[];
+}
+
 /** For a new cluster there are none, but an intermediate that this console lacks is refused. */
 export async function caSteps(
-  { calls, clusters }: FileParts,
-  { file, cluster, clientCas }: { file: ClusterFile; cluster: StoredCluster | null; clientCas: readonly string[] },
+  { calls, clusters, cas, clock }: FileParts,
+  { file, hosts, cluster, clientCas }: Wish,
 ): Promise<{ steps: Step[] } & Objections> {
   const wanted = (await calls.cas.list()).find(({ name }) => name === file.ca)?.signed ?? null;
   if (file.ca !== undefined && wanted === null)
@@ -69,16 +79,22 @@ export async function caSteps(
   ]);
   // A file cannot name an intermediate that this console does not keep, so leaving it out changes nothing.
   if (wanted === null ? !present.ca?.name : wanted.fingerprint === present.ca?.fingerprint) return { steps };
-  if (wanted === null || wanted.root !== present.ca?.root) {
+  const keys = clusters.keysOf(clusterId);
+  const issuer = file.ca === undefined ? null : cas.get(file.ca);
+  if (!isSameRoot(await keys.issuers.last(), issuer)) {
     const text = `"ca" cannot change this way: the clients of ${name} would have to trust another root. Bring it in together with a new authority, in stages.`;
     const way = advice(text, { kind: wanted === null ? 'useOwnCa' : 'replaceRoot', cluster: name, ca: file.ca });
     return { steps: [], ...objections([way], []) };
   }
   // A renewal would end the pause, and shut out the clients that have not moved yet.
-  if ((await clusters.keysOf(clusterId).rotation.current())?.authority) {
+  if ((await keys.rotation.current())?.authority) {
     const text = `"ca" cannot change while the authority of ${name} is being replaced. Finish that first.`;
     return { steps: [], ...objections([advice(text, { kind: 'finishAuthority', cluster: name })], []) };
   }
+  // This step comes last, so it must not be the first to find out.
+  const members = hosts.map(({ login }) => nodeAddressesOf(login));
+  const refusals = await unsignable(issuer, { members, tlsSans: file.settings.settings.tlsSans, nowUnixMs: clock() });
+  if (refusals.length > 0) return { steps: [], ...objections(refusals, []) };
   const begin = async (why: string | null) => [
     (await calls.clusters.rotateCertificates({ clusterId, authority: false, hold: false, ca: file.ca, why }))
       .operationId,

@@ -5,6 +5,7 @@ import type { ClusterPlan } from '../../contract/clusters.ts';
 import type { Contract } from '../../contract/contract.ts';
 import type { NodePort } from '../actions/node-port.ts';
 import type { Audit } from '../audit/audit.ts';
+import type { KeptCas } from '../certificates/kept-cas.ts';
 import type { Hosts } from '../hosts/hosts.ts';
 import type { Operations } from '../operations/operations.ts';
 import type { Clusters } from '../provision/clusters.ts';
@@ -18,6 +19,7 @@ export interface FileParts {
   readonly store: FleetStore;
   readonly hosts: Hosts;
   readonly clusters: Clusters;
+  readonly cas: Pick<KeptCas, 'get'>;
   readonly nodes: NodePort;
   readonly operations: Operations;
   readonly audit: Audit;

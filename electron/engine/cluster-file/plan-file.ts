@@ -35,7 +35,7 @@ export async function planFile(parts: FileParts, given: GivenFile): Promise<{ pl
         isKnown: hosts.every((host) => isSettled(parts, host) && !hasOtherLabels(host)),
       })
     : changes(parts, { file, hosts, cluster }));
-  const ofCas = await caSteps(parts, { file, cluster, clientCas });
+  const ofCas = await caSteps(parts, { file, hosts, cluster, clientCas });
   const ofAlerts = await alertSteps(parts, { read, folder: given.folder, cluster });
   const ofBackups = await backupSteps(parts, { read, folder: given.folder, cluster });
   const steps = [...ofHosts, ...ofCluster.steps, ...ofCas.steps, ...ofAlerts, ...ofBackups];
