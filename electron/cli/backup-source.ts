@@ -4,6 +4,7 @@ import { readFile } from 'node:fs/promises';
 import type { Command } from 'commander';
 import type * as z from 'zod';
 import { readBackupName, recipientsSchema } from '../../cluster-node/contract/backups.ts';
+import { isLocalPath } from '../contract/local-paths.ts';
 import { type S3Login, s3LoginSchema } from '../contract/scheduled-backups.ts';
 import { decodeText } from '../contract/text-file.ts';
 import type { EngineClient } from '../serve/engine-socket.ts';
@@ -88,7 +89,7 @@ export function locationOf(typed: string): string {
 /** Returns the path of the backup as a plain file on this computer. */
 export async function openBackup(client: EngineClient, typed: string, given: SourceOptions): Promise<string> {
   const from = locationOf(typed);
-  if (from.startsWith('/') && given.identity === undefined) return from;
+  if (isLocalPath(from) && given.identity === undefined) return from;
   const identity = given.identity === undefined ? undefined : await textOf(given.identity);
   const request = { from, identity, login: await loginOf(given) };
   return (await waitingFor('fetching the backup', client.backups.open(request))).path;

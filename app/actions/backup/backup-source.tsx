@@ -4,6 +4,7 @@ import { FileArchive } from 'lucide-react';
 import { useState } from 'react';
 import { formatBytes } from '../../../cluster-node/contract/wording.ts';
 import type { FetchRequest } from '../../../electron/contract/backup.ts';
+import { isLocalPath } from '../../../electron/contract/local-paths.ts';
 import { calls } from '../../state/calls.ts';
 import { Busy } from '../../ui/busy.tsx';
 import { Button } from '../../ui/button.tsx';
@@ -26,7 +27,7 @@ export function useBackupSource(first?: string) {
   // A file of `cluster backup` may be encrypted under any name, so the key is also offered on request.
   const [hasKey, setHasKey] = useState(false);
   const isEncrypted = picked !== null && (hasKey || picked.from.endsWith('.age'));
-  const isPlain = picked?.from.startsWith('/') === true && !isEncrypted;
+  const isPlain = picked !== null && isLocalPath(picked.from) && !isEncrypted;
   const isReady = picked !== null && !isPlain && (!isEncrypted || WHOLE_KEY.test(identity));
   const opened = useQuery(
     calls.backups.open.queryOptions({ input: isReady ? { ...picked, ...(isEncrypted && { identity }) } : skipToken }),

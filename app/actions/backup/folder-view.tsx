@@ -4,6 +4,7 @@ import { CornerLeftUp, FileArchive, Folder } from 'lucide-react';
 import { type ReactNode, useState } from 'react';
 import { formatBytes } from '../../../cluster-node/contract/wording.ts';
 import type { LocalFolder } from '../../../electron/contract/backup.ts';
+import { pathIn } from '../../../electron/contract/local-paths.ts';
 import { calls } from '../../state/calls.ts';
 import { cn } from '../../ui/class-names.ts';
 import { FailureNote } from '../../ui/failure-note.tsx';
@@ -34,7 +35,7 @@ export function FolderView(props: {
   const { onPick } = props;
   if (shown === null)
     return failure === null ? <p className="text-dim">Reading the folder…</p> : <FailureNote failure={failure} />;
-  const within = (name: string) => `${shown.folder === '/' ? '' : shown.folder}/${name}`;
+  const within = (name: string) => pathIn(shown.folder, name);
   return (
     <div className="grid gap-2">
       <FailureNote failure={failure} />

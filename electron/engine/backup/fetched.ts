@@ -9,6 +9,8 @@ import { basename, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { type BackupNote, type NamedBackup, readBackupName } from '../../../cluster-node/contract/backups.ts';
 import type { FetchRequest } from '../../contract/backup.ts';
+import { isLocalPath } from '../../contract/local-paths.ts';
+import { createPrivateFile } from '../computer/private-files.ts';
 import { FailureError } from '../failures/failure.ts';
 import { AGE_MAGIC, decrypt, needsIdentity } from './age.ts';
 import { readBackup } from './backup-file.ts';
@@ -42,7 +44,7 @@ export class Fetched {
   /** Returns the path of a file in the clear. Throws FailureError `badBackup`, `identityNeeded`, and those of `placeAt`. */
   async open({ from, login, identity }: FetchRequest): Promise<string> {
     const name = basename(from);
-    const isHere = from.startsWith('/');
+    const isHere = isLocalPath(from);
     const isEncrypted = isHere ? await beginsAsAge(from) : named(from).isEncrypted;
     if (isHere && !isEncrypted) return from;
     if (isEncrypted && identity === undefined) throw needsIdentity(name);
@@ -67,7 +69,7 @@ export class Fetched {
   async save(request: FetchRequest, to: string): Promise<string> {
     await refuseTaken(to, false);
     const aside = `${to}.${randomBytes(4).toString('hex')}.part`;
-    const file = await open(aside, 'wx', 0o600).catch((cause: Error) => {
+    const file = await createPrivateFile(aside).catch((cause: Error) => {
       throw notWritten(to, cause);
     });
     try {
@@ -105,7 +107,7 @@ export class Fetched {
 
   async #copiesOf({ name, clusterId }: NamedBackup, { from, login }: FetchRequest) {
     const parts = this.#parts;
-    const location = from.slice(0, Math.max(0, from.lastIndexOf('/')));
+    const location = from.slice(0, Math.max(0, from.lastIndexOf(name) - 1));
     const cluster = login === undefined ? parts.store.getCluster(clusterId) : null;
     const known = cluster === null ? [] : await placesOf(parts, cluster);
     const isGiven = (place: Place) => place.location === location;

@@ -146,7 +146,7 @@ export function storePlace(
 /** The job ends itself if nothing moves, or when this process ends. */
 function here({ resources }: PlacesParts): RunJob {
   return async (job, to) => {
-    const child = spawn(resources.nodeExecutable, [resources.nodeBundlePath, 'backup']);
+    const child = spawn(resources.nodeExecutable, [resources.nodeBundlePath, 'backup'], { windowsHide: true });
     child.stdin.on('error', () => undefined).end(jobLine(job));
     const output = to === undefined ? text(child.stdout) : pipeline(child.stdout, to).then(() => '');
     const [[code], printed, said] = await Promise.all([once(child, 'close'), output, text(child.stderr)]);

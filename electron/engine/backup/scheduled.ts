@@ -2,6 +2,7 @@
 import { BACKUP_FOLDER, type BackupNote, S3_SECRET, s3StoreSchema } from '../../../cluster-node/contract/backups.ts';
 import type { DutiesFile } from '../../../cluster-node/contract/duties.ts';
 import { dataDirOn, hostPlace } from '../../../cluster-node/contract/host-layout.ts';
+import { isLocalPath } from '../../contract/local-paths.ts';
 import {
   type S3Login,
   s3LoginSchema,
@@ -43,7 +44,7 @@ export async function placesOf(parts: ScheduledParts, cluster: StoredCluster): P
 /** `location`: a URL of S3, `HOST:/FOLDER`, or a folder on this computer. Throws FailureError `badInput`, `notFound`. */
 export function placeAt(parts: ScheduledParts, location: string, login: S3Login | undefined): Place {
   const from = location.replace(/(?<=.)\/+$/, '');
-  if (from.startsWith('/')) return storePlace(parts, { kind: 'folder', path: from });
+  if (isLocalPath(from)) return storePlace(parts, { kind: 'folder', path: from });
   if (s3StoreSchema.shape.url.safeParse(from).success) {
     if (login !== undefined) return storePlace(parts, { kind: 's3', url: from, ...s3LoginSchema.parse(login) });
     throw new FailureError({

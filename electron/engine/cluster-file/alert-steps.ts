@@ -1,6 +1,5 @@
 /** The section `alerts` of a cluster file: the step that brings a cluster to it, and the entries for a cluster. */
 import { readFile } from 'node:fs/promises';
-import { resolve } from 'node:path';
 import type * as z from 'zod';
 import { type Receiver, secretNameOf } from '../../../cluster-node/contract/alert-settings.ts';
 import { DEFAULT_ALERT_AFTER_MS } from '../../../cluster-node/contract/alerts.ts';
@@ -12,8 +11,8 @@ import { type alertEntries, LEFT_OUT, type ReceiverEntry } from '../../contract/
 import { decodeText } from '../../contract/text-file.ts';
 import { receiverOf } from '../alerts/changes.ts';
 import { canonicalJson } from '../provision/plan/canonical-json.ts';
-import { expandTilde } from '../ssh/config/tokens.ts';
 import type { StoredCluster } from '../store/records.ts';
+import { pathOf } from './file-hosts.ts';
 import type { FileParts, Step } from './parts.ts';
 import type { ReadFile } from './read-file.ts';
 
@@ -73,8 +72,8 @@ async function receiverIn(
   const textOf = async (field: 'ca' | 'secret-file') => {
     const path = entry[field];
     if (path === undefined || (field === 'ca' && path.includes('-----BEGIN'))) return path;
-    if (folder === undefined && !/^[~/]/.test(path)) refuse(`"${field}" needs an absolute path here.`, field);
-    return readFile(resolve(folder ?? '', expandTilde(path, world))).then(decodeText, (error: NodeJS.ErrnoException) =>
+    const whole = pathOf({ world }, path, folder) ?? refuse(`"${field}" needs an absolute path here.`, field);
+    return readFile(whole).then(decodeText, (error: NodeJS.ErrnoException) =>
       refuse(`"${field}" cannot be read: ${error.code}.`, field),
     );
   };

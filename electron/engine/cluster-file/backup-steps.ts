@@ -1,6 +1,5 @@
 /** The section `backups` of a cluster file. */
 import { readFile } from 'node:fs/promises';
-import { isAbsolute, join } from 'node:path';
 import { type BackupSettings, DEFAULT_KEEP, locationOf } from '../../../cluster-node/contract/backups.ts';
 import { type BackupChange, describeBackupSettings, showKeep } from '../../contract/scheduled-backups.ts';
 import { decodeText } from '../../contract/text-file.ts';
@@ -8,8 +7,8 @@ import { failureOf } from '../failures/failure.ts';
 import { changesUnits, checkBackupChange, withBackups } from '../provision/backup-settings.ts';
 import { canonicalJson } from '../provision/plan/canonical-json.ts';
 import type { WantedDuties } from '../provision/rollout/duties.ts';
-import { expandTilde } from '../ssh/config/tokens.ts';
 import type { StoredCluster } from '../store/records.ts';
+import { pathOf } from './file-hosts.ts';
 import type { FileParts, Step } from './parts.ts';
 import type { ReadFile } from './read-file.ts';
 
@@ -66,8 +65,7 @@ async function changeOf({ world }: FileParts, { read: { file, refuse }, folder }
   const textOf = async (entry: 's3-secret-file' | 's3-ca') => {
     const typed = s3[entry];
     if (typed === undefined || (entry === 's3-ca' && typed.includes('-----BEGIN'))) return typed;
-    const path = typed.startsWith('~') ? expandTilde(typed, world) : typed;
-    const whole = isAbsolute(path) ? path : join(folder ?? refuse(['backups', entry], 'give an absolute path.'), path);
+    const whole = pathOf({ world }, typed, folder) ?? refuse(['backups', entry], 'give an absolute path.');
     // Without the path, which may be the secret itself by mistake.
     return readFile(whole).then(decodeText, ({ code }: NodeJS.ErrnoException) =>
       refuse(['backups', entry], `the file of "${entry}" cannot be read: ${code}.`),

@@ -1,4 +1,5 @@
 /** Writes a cluster's wanted state as a file, from which a console without its hosts can create it again. */
+import { normalize, sep } from 'node:path';
 import { Document } from 'yaml';
 import type * as z from 'zod';
 import {
@@ -58,18 +59,25 @@ function nodeEntries({ peerPort, clientPort, dataFolder, moving }: StoredMember)
   return { 'peer-port': peerPort, 'client-port': clientPort, ...(folder !== null && { 'data-dir': folder }) };
 }
 
+/** With `~` and slashes, the path also fits a colleague's computer of another system. */
+function fromHome(path: string, home: string): string {
+  const whole = normalize(path);
+  return whole.startsWith(`${home}${sep}`) ? `~${whole.slice(home.length).replaceAll(sep, '/')}` : path;
+}
+
 async function hostEntry({ hosts, world }: FileParts, host: StoredHost): Promise<HostEntry> {
   const { name, address, port, user, auth, alias, via, transport } = host;
   const [fingerprint] = fingerprintsOf((await hosts.targets.knownKeys(host)).lines);
   // The file is useful without them, too.
   const jumps = (await hosts.targets.knownJumpKeys(host).catch(() => [])).map(fingerprintsOf);
-  const fromHome = (path: string) => (path.startsWith(`${world.home}/`) ? `~${path.slice(world.home.length)}` : path);
   return {
     name,
     address,
     port,
     user,
-    ...(auth.kind === 'key' ? { key: fromHome(auth.path) } : auth.kind !== 'default' && { login: auth.kind }),
+    ...(auth.kind === 'key'
+      ? { key: fromHome(auth.path, world.home) }
+      : auth.kind !== 'default' && { login: auth.kind }),
     ...(alias !== null && { alias }),
     ...(via !== null && { via }),
     ...(transport !== 'builtin' && { transport }),

@@ -94,6 +94,7 @@ export async function predict(
   const ran = promisify(execFile)(nodeExecutable, [simulatorPath], {
     signal,
     timeout: TIMEOUT_MS,
+    windowsHide: true,
     maxBuffer: MAX_OUTPUT_BYTES,
   });
   // If the program ends before it reads, its exit says why.

@@ -1,6 +1,7 @@
 /** Determines how to log in to each host, from its record and the SSH configuration. */
 import { join } from 'node:path';
 import type { ConfiguredHost } from '../../contract/login.ts';
+import { systemSshDir } from '../computer/folders.ts';
 import { type KnownHostLine, knownHostName, knownKeysOf } from '../ssh/basics/known-hosts.ts';
 import { type SshTarget, targetKey, targetLabel } from '../ssh/basics/target.ts';
 import { snapshotOf } from '../ssh/config/config-files.ts';
@@ -36,7 +37,11 @@ export class HostTargets {
   constructor(options: HostTargetsOptions) {
     this.#options = options;
     const { knownHostsPath, world } = options;
-    this.knownHostsPaths = [knownHostsPath, join(world.home, '.ssh/known_hosts'), '/etc/ssh/ssh_known_hosts'];
+    this.knownHostsPaths = [
+      knownHostsPath,
+      join(world.home, '.ssh/known_hosts'),
+      join(systemSshDir(), 'ssh_known_hosts'),
+    ];
   }
 
   /** Only the address, without the login. */

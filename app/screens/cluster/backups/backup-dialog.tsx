@@ -1,4 +1,5 @@
 import { useState } from 'react';
+import { pathIn } from '../../../../electron/contract/local-paths.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { FolderView, useFolder } from '../../../actions/backup/folder-view.tsx';
 import { RecipientsField, recipientsIn } from '../../../actions/backup/recipients-field.tsx';
@@ -25,7 +26,7 @@ export function BackupDialog({ cluster, onClose }: { cluster: ClusterView; onClo
   const isThere = folder.shown?.backups.some((backup) => backup.name === file) === true;
   const problem =
     /^[^/\0]{1,200}$/.test(file) && !file.startsWith('.') ? null : 'a file name without "/"; choose its folder above';
-  const path = at === null || problem !== null ? null : `${at === '/' ? '' : at}/${file}`;
+  const path = at === null || problem !== null ? null : pathIn(at, file);
   return (
     <WorkDialog
       onClose={onClose}

@@ -1,4 +1,5 @@
 import { useMutation } from '@tanstack/react-query';
+import { pathIn } from '../../../../electron/contract/local-paths.ts';
 import { FolderView, useFolder } from '../../../actions/backup/folder-view.tsx';
 import { calls } from '../../../state/calls.ts';
 import { Button } from '../../../ui/button.tsx';
@@ -23,7 +24,7 @@ export function SaveDialog({ name, onClose }: { name: string; onClose: () => voi
             needsEngine
             look="primary"
             disabled={at === undefined || saving.isPending || saving.isSuccess}
-            onClick={() => saving.mutate({ from: name, to: `${at === '/' ? '' : at}/${name}` })}
+            onClick={() => saving.mutate({ from: name, to: pathIn(at ?? '', name) })}
           >
             {saving.isPending ? 'Saving…' : 'Save in this folder'}
           </Button>

@@ -99,7 +99,10 @@ async function extract(backup: string, to: string): Promise<void> {
 /** A process of its own, because it holds all keys in memory and the engine does not link the node's state machine. */
 async function build({ planning }: ProvisioningParts, order: BuildOrder, signal: AbortSignal): Promise<Salvaged> {
   const { nodeExecutable, nodeBundlePath } = planning.resources;
-  const ran = promisify(execFile)(nodeExecutable, [nodeBundlePath, ...salvageArguments.build(order)], { signal });
+  const ran = promisify(execFile)(nodeExecutable, [nodeBundlePath, ...salvageArguments.build(order)], {
+    signal,
+    windowsHide: true,
+  });
   try {
     return salvagedSchema.parse(JSON.parse((await ran).stdout));
   } catch (cause) {

@@ -3,6 +3,8 @@
  * configuration", says why Synod does not call that. If ssh is installed, the tests compare both for many
  * configurations.
  */
+import { join } from 'node:path';
+import { systemSshDir } from '../../computer/folders.ts';
 import { ConfigError } from './config-error.ts';
 import { snapshotOf } from './config-files.ts';
 import { Evaluation, type RawSettings } from './evaluate.ts';
@@ -193,7 +195,8 @@ function settingsFrom(raw: RawSettings, names: Names, world: ConfigWorld): Omit<
 
 /** Only `~` is expanded in these paths. */
 function globalFiles(raw: RawSettings, world: ConfigWorld): string[] {
-  const files = raw.get('globalknownhostsfile') ?? ['/etc/ssh/ssh_known_hosts', '/etc/ssh/ssh_known_hosts2'];
+  const usual = ['ssh_known_hosts', 'ssh_known_hosts2'].map((name) => join(systemSshDir(), name));
+  const files = raw.get('globalknownhostsfile') ?? usual;
   return files.filter((file) => file.toLowerCase() !== 'none').map((file) => expandTilde(file, world));
 }
 

@@ -102,7 +102,7 @@ async function succeeds(command: string): Promise<boolean> {
 
 function sshVersion(): Promise<string> {
   return new Promise((resolve) => {
-    execFile('ssh', ['-V'], { timeout: 10_000 }, (_error, _stdout, stderr) =>
+    execFile('ssh', ['-V'], { timeout: 10_000, windowsHide: true }, (_error, _stdout, stderr) =>
       resolve(/^OpenSSH_[^\s,]+/.exec(stderr)?.[0] ?? ''),
     );
   });
