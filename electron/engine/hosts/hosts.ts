@@ -313,7 +313,7 @@ export class Hosts {
 
   close(): void {
     for (const live of this.#live.values()) live.unsubscribe();
-    this.#pool.close();
+    this.#pool.end();
   }
 
   /** Connects and collects facts. The host's reachability shows a failure. */

@@ -57,6 +57,8 @@ export interface SshPoolOptions {
 export interface SharedByHosts {
   connects: ConcurrencyLimit;
   openWay: OpenWay;
+  /** Aborts when the pool has ended. */
+  ended: AbortSignal;
 }
 
 export interface WaitOptions {
@@ -294,6 +296,7 @@ export class HostConnection {
   /** The running attempt to connect, or a new one. All callers share it. */
   async #attempt(): Promise<Link> {
     if (this.#link !== null) return this.#link;
+    if (this.#shared.ended.aborted) throw this.#givenUp(this.#shared.ended);
     this.#connecting ??= this.#connectOnce().finally(() => (this.#connecting = null));
     return await this.#connecting;
   }

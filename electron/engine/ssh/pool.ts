@@ -10,6 +10,7 @@ export class SshPool {
   readonly #hops = new Map<string, HostConnection>();
   readonly #options: SshPoolOptions;
   readonly #shared: SharedByHosts;
+  readonly #ended = new AbortController();
 
   readonly #wakeTimer: NodeJS.Timeout;
 
@@ -20,6 +21,7 @@ export class SshPool {
     this.#shared = {
       connects: new ConcurrencyLimit(options.concurrentConnects ?? 6),
       openWay: openWayOver((hop) => this.#hop(hop)),
+      ended: this.#ended.signal,
     };
   }
 
@@ -58,6 +60,12 @@ export class SshPool {
     for (const connection of [...this.#connections.values(), ...this.#hops.values()]) connection.close();
     this.#connections.clear();
     this.#hops.clear();
+  }
+
+  /** Closes for good. Work that is still under way would otherwise connect again, and keep the process alive. */
+  end(): void {
+    this.#ended.abort();
+    this.close();
   }
 
   #hop(target: SshTarget): HostConnection {
