@@ -47,6 +47,8 @@ electronFuses:
   enableNodeCliInspectArguments: false
   enableEmbeddedAsarIntegrityValidation: true
   onlyLoadAppFromAsar: true
+  # The fuses break Electron's signature. Without a certificate nothing else renews it, and Apple's processors demand one.
+  resetAdHocDarwinSignature: true
 linux:
   category: Development
   syncDesktopName: true
