@@ -1,16 +1,21 @@
 /** An operator's first day on Windows and on a Mac, as far as Linux can imitate them. The hosts are those of the lab. */
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
-import { copyFileSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, cpSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { beforeAll, describe, expect, it } from 'vitest';
+import { basename, dirname, join } from 'node:path';
+import { generateIdentity, identityToRecipient } from 'age-encryption';
+import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { parse, stringify } from 'yaml';
 import type { ClusterView } from '../../electron/contract/model.ts';
 import { hostRuntimes } from '../../electron/engine/computer/host-runtime.ts';
 import { labDown, labUp } from '../../electron/engine/lab/lab.ts';
 import type { LabState } from '../../electron/engine/lab/lab-state.ts';
 import { launchBrowser } from '../e2e/browser.ts';
 import { dist, root } from '../fixtures/built.ts';
+import { Company } from '../fixtures/company-ca.ts';
 import { freePorts } from '../fixtures/free-ports.ts';
 import { until } from '../fixtures/until.ts';
 import { type Computer, mac } from './computer.ts';
@@ -54,6 +59,10 @@ describe.for([
     return stdout;
   }
 
+  /** A folder that is removed with the computer. */
+  const own = (name = '') => join(computer.home, '.ssh/my files', name);
+  const typed = (name: string) => computer.pathOf(own(name));
+
   async function roles() {
     const [{ leader, nodes }] = JSON.parse(await synod('--json status')).clusters as [ClusterView];
     const { leads = [], follows = [] } = Object.groupBy(nodes, ({ nodeId }) =>
@@ -81,9 +90,12 @@ describe.for([
     expect(JSON.parse(await synod('--json host list')).hosts).toHaveLength(3);
   });
 
-  it('downloads the runtime for the hosts, and creates a cluster', async () => {
+  it('downloads the runtime for the hosts, and creates a cluster under an intermediate', async () => {
+    new Company(own()).make('root').make('corp', { by: 'root' });
+    await synod('ca import corp', ...['corp.pem', 'corp.key', 'root.pem'].map(typed));
     const [peer, client] = await freePorts(2);
-    await synod(`cluster create orders --hosts host-1,host-2,host-3 --peer-port ${peer} --client-port ${client} --yes`);
+    const ports = `--peer-port ${peer} --client-port ${client}`;
+    await synod(`cluster create orders --hosts host-1,host-2,host-3 ${ports} --ca corp --yes`);
     const { name, version } = hostRuntimes.x64;
     expect(existsSync(join(computer.cacheDir, `runtimes/${name}-${version}/bin/node`))).toBe(true);
   });
@@ -96,12 +108,45 @@ describe.for([
   });
 
   it('backs up and restores', async () => {
-    const file = computer.pathOf(join(computer.home, '.ssh/a backup'));
+    const file = typed('a backup');
     await synod('kv put greeting hello');
     await synod('cluster backup orders --to', file);
     await synod('kv del greeting --yes');
     await synod('cluster restore --into orders --confirm orders --yes', file);
     expect(await synod('kv get greeting')).toBe('hello');
+  });
+
+  it("applies a cluster file that names this computer's files, and the nodes send alerts by it", async () => {
+    const called: unknown[] = [];
+    const receiver = createServer((request, response) => response.end(() => called.push(request.url)));
+    await once(receiver.listen(0, '127.0.0.1'), 'listening');
+    onTestFinished(() => void receiver.close());
+    const origin = `http://127.0.0.1:${(receiver.address() as AddressInfo).port}`;
+    writeFileSync(own('chat url'), `${origin}/token\r\n`);
+    const entries = parse(await synod('cluster file orders'));
+    entries.hosts[0].key = ['..', 'key'].join(computer.separator);
+    entries['client-cas'] = [['~', '.ssh', 'my files', 'root.pem'].join(computer.separator)];
+    entries.alerts = { receivers: [{ webhook: `${origin}/...`, 'secret-file': typed('chat url') }] };
+    writeFileSync(own('orders.yaml'), stringify(entries).replaceAll('\n', '\r\n'));
+    await synod('cluster apply --yes --file', typed('orders.yaml'));
+    expect(parse(await synod('cluster file orders')).hosts[0].key).toBe('~/.ssh/key');
+    await synod('alert test orders');
+    expect(called).toContain('/token');
+  });
+
+  it('reads an encrypted scheduled backup from a host and from a folder of this computer', async () => {
+    const identity = await generateIdentity();
+    writeFileSync(own('age key'), identity);
+    await synod('backup configure orders --encrypt-to', await identityToRecipient(identity));
+    await synod('backup test orders');
+    const newest = async (...words: string[]): Promise<string> =>
+      JSON.parse(await synod('--json backup list', ...words)).backups[0].path;
+    const onHost = await newest('orders');
+    await synod('backup verify', onHost, '--identity', typed('age key'));
+    cpSync(dirname(onHost.replace(/^[^:]+:/, '')), own('store'), { recursive: true });
+    expect(await newest('--from', typed('store'))).toContain(basename(onHost));
+    await synod('backup save', typed(`store/${basename(onHost)}`), '--to', typed('saved'));
+    await synod('backup verify', typed('saved'), '--identity', typed('age key'));
   });
 
   it('serves the console to Chromium, and shares its engine with commands', async () => {

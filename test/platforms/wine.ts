@@ -10,6 +10,7 @@ import { type Computer, installPackage } from './computer.ts';
 
 const ROOT = '/var/tmp/synod-wine';
 const DRIVE = join(ROOT, 'wine/drive_c');
+export const NODE_FOR_WINDOWS = join(DRIVE, 'node.exe');
 const WINE = '/usr/lib/wine/wine64';
 const ENTER = 'mount -t proc proc "$0/proc" && mount --rbind /dev "$0/dev" && exec chroot "$0" "$@"';
 const SETTINGS = ['PATH=/usr/bin:/bin', 'HOME=/root', 'WINEPREFIX=/wine', 'WINEDEBUG=-all', 'LANG=C.UTF-8'];
@@ -31,7 +32,7 @@ const inRoot = (...words: string[]) => [
 const must = (program: string, words: string[]) => void execFileSync(program, words, { stdio: 'ignore' });
 
 function prepare(): void {
-  if (existsSync(join(DRIVE, 'node.exe'))) return;
+  if (existsSync(NODE_FOR_WINDOWS)) return;
   const known = execFileSync('apt-get', ['indextargets', '--format', '$(RELEASE) $(REPO_URI)'], { encoding: 'utf8' });
   const [, mirror = ''] = /^(?:bookworm|trixie) (\S+)$/m.exec(known) ?? [];
   must('unshare', ['--mount', 'debootstrap', '--variant=minbase', '--include=wine,wine64', 'trixie', ROOT, mirror]);
@@ -43,11 +44,18 @@ function prepare(): void {
 }
 
 export function windows(packageFile: string): Computer {
+  return underWine((folder, pathOf) =>
+    [NODE_FOR_WINDOWS, installPackage(packageFile, folder, ['--os=win32', '--cpu=x64'])].map(pathOf),
+  );
+}
+
+/** `install` puts Synod into the folder, and returns the words that start it. */
+export function underWine(install: (folder: string, pathOf: Computer['pathOf']) => string[]): Computer {
   prepare();
   const folder = mkdtempSync(join(DRIVE, 'Program Files/Synod test '));
   const home = join(DRIVE, 'users/root');
   const pathOf = (path: string) => `C:${path.slice(DRIVE.length)}`.replaceAll('/', '\\');
-  const launcher = pathOf(installPackage(packageFile, folder, ['--os=win32', '--cpu=x64']));
+  const synod = install(folder, pathOf);
   const forget = () => {
     for (const name of ['.ssh', 'AppData/Local/Synod']) rmSync(join(home, name), { recursive: true, force: true });
   };
@@ -68,7 +76,7 @@ export function windows(packageFile: string): Computer {
       // Wine cannot write to a pipe of Linux.
       const paths = ['out', 'err'].map((name) => join(folder, `${++started}.${name}`));
       const files = paths.map((path) => openSync(path, 'w'));
-      const child = spawn('unshare', inRoot(...settings, WINE, 'C:\\node.exe', launcher, ...words), {
+      const child = spawn('unshare', inRoot(...settings, WINE, ...synod, ...words), {
         stdio: ['ignore', ...files],
       });
       for (const file of files) closeSync(file);
