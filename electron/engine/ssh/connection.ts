@@ -196,10 +196,7 @@ export class HostConnection {
     return await this.#orGiveUp(opening, options.signal, abandon);
   }
 
-  /**
-   * Called after sleep or a change of network. Closes a connection that does not answer, or lets a lost one retry
-   * now.
-   */
+  /** After sleep or a change of network: closes a connection that does not answer, or lets a lost one retry now. */
   async wake(): Promise<void> {
     void this.#beside?.wake();
     const link = this.#link;
