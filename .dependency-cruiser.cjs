@@ -31,6 +31,7 @@ const engineOrder = [
   'cluster-file',
   'bundles',
   'alerts',
+  'maintenance',
   'incidents',
   'drills',
   'preflight',
@@ -77,6 +78,7 @@ const ordersWithin = {
 const nodeOrder = [
   'simulator',
   'alerts',
+  'maintenance',
   'agent',
   'supervisor',
   'inspect',

@@ -1,7 +1,7 @@
 /**
  * `synod-node`: everything that runs on a host, in one program. `run` is the node; `agent` serves one SSH session; `supervise`
  * keeps a node running where no service manager does; `pause` stops a node for a while; `inspect` reads a data folder, and `salvage`
- * does so for a recovery; `backup` takes, copies or reads a scheduled backup;
+ * does so for a recovery; `backup` takes, copies or reads a scheduled backup; `maintenance` takes or releases the host's turn;
  * `version` prints the release. Each command loads only its own part, because a host runs several of these processes.
  */
 import { parseArgs } from 'node:util';
@@ -13,6 +13,7 @@ const USAGE = `usage: synod-node run --config FILE
        synod-node supervise --node-dir DIR
        synod-node inspect --data DIR [--json] [--records FROM..TO]
        synod-node inspect --data DIR --recording [--json] [--from TIME] [--to TIME]
+       synod-node maintenance enter|exit [--help]
        synod-node version`;
 
 async function main(argv: readonly string[]): Promise<number> {
@@ -32,6 +33,8 @@ async function main(argv: readonly string[]): Promise<number> {
       return (await import('./alerts/alert-thread.ts')).serveAlerts();
     case 'backup':
       return (await import('./backups/jobs.ts')).runBackupJob();
+    case 'maintenance':
+      return (await import('./maintenance/command.ts')).runMaintenance(rest);
     case 'inspect':
       return inspect(rest);
     case 'salvage':

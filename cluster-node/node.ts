@@ -44,6 +44,7 @@ import { HealthWatch } from './runtime/telemetry/health-watch.ts';
 import { MemoryWatch } from './runtime/telemetry/memory-watch.ts';
 import { nodeGlance } from './runtime/telemetry/sample.ts';
 import { startBackups } from './start-backups.ts';
+import { startTurns } from './start-turns.ts';
 
 const HANDOVER_ON_STOP_MS = 1000;
 const CLIENT_GRACE_MS = 500;
@@ -81,6 +82,7 @@ export class SynodNode {
   readonly #sampler: RecorderSampler;
   readonly #alerts: NodeAlerts;
   readonly #backups: ReturnType<typeof startBackups>;
+  readonly #turns: ReturnType<typeof startTurns>;
   #ticks: NodeJS.Timeout | null = null;
   #closeMetrics: (() => void) | null = null;
   #isStopping = false;
@@ -120,8 +122,11 @@ export class SynodNode {
       onBackupConnection: (socket) => (this.#backups ? this.#backups.serve(socket) : socket.destroy()),
       onDigest: (from, digest) => this.#state.onPeerDigest(from, digest),
       onSuperseded: (generationId) => this.#onSuperseded(generationId),
-      onMemberCall: (from, call) =>
-        'id' in call ? memberChanges.onCall(from, call) : this.#placement.onCall(from, call),
+      onMemberCall: (from, call) => {
+        if ('id' in call) memberChanges.onCall(from, call);
+        else if ('maintenance' in call) this.#turns.hear(from, call.maintenance);
+        else this.#placement.onCall(from, call);
+      },
       onGossip: (from, gossip) => this.#alerts.hear(from, gossip),
       needsCurrentRelease: () => this.#state.machine.admin.isUsed,
       serveSnapshot: (from, socket) => snapshots.serve(from, socket),
@@ -179,14 +184,15 @@ export class SynodNode {
       handover: this.#handover,
       send: (to, call) => this.#links.sendCall(to, call),
       hasFault: () => this.#faults.list().length > 0,
-      isStrained: () => this.#isStopping || this.#memory.isShort,
+      isStrained: () => this.#isStopping || this.#memory.isShort || this.#turns.holder === self.memberSlot,
     });
     this.#reconfiguring = new Reconfiguring(following);
+    const stepDown = () => this.#handOverToBest(config.electionTimeoutMs + HANDOVER_ON_STOP_MS);
     const memberChanges: MemberChanges = new MemberChanges({
       ...following,
       reconfiguring: this.#reconfiguring,
       links: this.#links,
-      stepDown: () => this.#handOverToBest(config.electionTimeoutMs + HANDOVER_ON_STOP_MS),
+      stepDown,
     });
     this.#port = new ClientPort({
       ...parts,
@@ -208,7 +214,9 @@ export class SynodNode {
     this.#descriptors = new DescriptorWatch(this.#clients.listener, alarms);
     this.#serving = new ServingWatch({ ...parts, status: following.status });
     this.#sampler = this.#startRecording();
-    this.#alerts = new NodeAlerts({ ...parts, glance: () => this.#glance(), links: this.#links });
+    const glance = () => this.#glance();
+    this.#turns = startTurns(parts, { port: this.#port, loop: this.#loop, links: this.#links, glance, stepDown });
+    this.#alerts = new NodeAlerts({ ...parts, glance, links: this.#links });
     this.#backups = startBackups(parts, { port: this.#port, loop: this.#loop, filter });
     parts.diskEvents.on('durable', (upTo, tookMs) => this.#onDurable(upTo, tookMs));
     parts.diskEvents.on('stalled', (isStalled, error) => {
@@ -245,6 +253,7 @@ export class SynodNode {
         ...this.#parts,
         boot: this.#boot,
         alerts: this.#alerts,
+        turns: this.#turns,
         faults: this.#faults,
         handover: this.#handover,
         placement: this.#placement,
@@ -305,6 +314,7 @@ export class SynodNode {
     this.#serving.tick(nowMs, this.#state.machine.revision);
     this.#links.tick(nowMs);
     this.#placement.tick(nowMs);
+    this.#turns.tick(nowMs);
     this.#state.machine.sweep(SWEPT_VERSIONS_PER_MS * this.#tickMs);
     this.#memory.look(this.#state.machine.held, nowMs);
     this.#parts.largeWrites.look(this.#state.machine);
@@ -352,6 +362,7 @@ export class SynodNode {
       pendingRequests: this.#pending.size,
       watchers: this.#port.watches.size,
       dataBytes: storage.dataBytes,
+      inMaintenance: this.#turns.holder,
       isDiskFull: this.#logDisk.isFull,
       isMemoryShort: this.#memory.isShort,
       serving: this.#serving.report(),
@@ -383,6 +394,7 @@ export class SynodNode {
       quotaBytes: this.#memory.quotaBytes,
       backups: this.#backups?.report(),
       serving: this.#serving.report(),
+      maintenance: this.#turns.turn,
       leaderSite: this.#placement.report(),
     });
   }

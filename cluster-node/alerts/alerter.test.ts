@@ -187,6 +187,17 @@ describe('a silence', () => {
     expect(site.told()).toEqual(['beginning noQuorum', 'end noQuorum', 'beginning nodeSilent, beginning noMargin']);
   });
 
+  test('comes with maintenance, and ends with it', async () => {
+    const site = await calm(3);
+    for (const slot of [1, 2]) site.extras.set(slot, { inMaintenance: 'n-3' });
+    lose(site, 3);
+    await site.run(150);
+    expect(site.told()).toEqual([]);
+    site.extras.clear();
+    await site.run(30);
+    expect(site.told()).toEqual(['beginning nodeSilent, beginning noMargin']);
+  });
+
   test('of the cluster hides for good what begins and ends in it', async () => {
     const site = await calm(3);
     site.configure({ silences: [{ untilUnixMs: START_UNIX_MS + 200_000 }] });

@@ -43,6 +43,7 @@ export class Alerter {
   readonly #heard = new Map<number, { readonly report: Report; readonly atMs: number }>();
   #settings: AlertSettings = { receivers: [], silences: [] };
   #revision = 0;
+  #inMaintenance: string | undefined;
   #couriers: readonly Courier[] = [];
   #now: Moment = { nowMs: 0, unixMs: 0 };
   #lookedAtMs: number | null = null;
@@ -80,6 +81,7 @@ export class Alerter {
     const nowMs = this.#now.nowMs + Math.min(monotonicMs - (this.#lookedAtMs ?? monotonicMs), LONGEST_STEP_MS);
     this.#lookedAtMs = monotonicMs;
     this.#now = { nowMs, unixMs };
+    this.#inMaintenance = vitals.inMaintenance;
     if (!members.some(({ memberSlot }) => memberSlot === self)) return null;
     const peers = [...this.#heard]
       .filter(([slot, { atMs }]) => nowMs - atMs <= FRESH_MS && vitals.hears.includes(slot))
@@ -144,7 +146,8 @@ export class Alerter {
   }
 
   #silences() {
-    return this.#settings.silences.filter(({ untilUnixMs }) => untilUnixMs > this.#now.unixMs);
+    const set = this.#settings.silences.filter(({ untilUnixMs }) => untilUnixMs > this.#now.unixMs);
+    return this.#inMaintenance === undefined ? set : [...set, { nodeId: this.#inMaintenance, untilUnixMs: Infinity }];
   }
 
   /** A time without a leader that is too short for an alert does not count. */

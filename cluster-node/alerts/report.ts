@@ -10,6 +10,8 @@ const vitalsSchema = z.object({
   believedLeader: z.number().int(),
   /** The members from which messages arrive. */
   hears: z.array(z.number().int()),
+  /** The id of the node in maintenance. */
+  inMaintenance: z.string().optional(),
   alarms: z.array(alarmSchema),
   writePendingMs: z.number(),
   serving: servingReportSchema.optional(),
@@ -50,6 +52,7 @@ export function vitalsOf(
       .map((peer) => peer.memberSlot),
     alarms: glance.activeAlarms.slice(0, MOST_FINDINGS).map(shortened),
     writePendingMs: glance.writePendingMs ?? 0,
+    inMaintenance: glance.maintenance?.nodeId,
     serving: glance.serving,
     store: glance.store,
     certificatesExpireAtUnixMs: glance.certificates?.expireAtUnixMs,

@@ -11,6 +11,7 @@ import { withEventFacts, withExitReason } from './earlier-releases.ts';
 import { exitReasonSchema } from './exit-codes.ts';
 import { activeNodeFaultSchema, nodeLeaseSchema } from './fault.ts';
 import { heldSlotsSchema, heldValueSchema, slotWindowSchema } from './held-slots.ts';
+import { releaseTurnSchema, takeTurnSchema, turnResultSchema } from './maintenance.ts';
 import { nodeGlanceSchema, nodeSampleSchema } from './sample.ts';
 import { prefixSizesSchema, trafficSchema } from './traffic.ts';
 
@@ -116,6 +117,9 @@ export const adminCalls = {
       z.object({ state: z.literal('failed'), reason: z.string() }),
     ]),
   },
+  /** The cluster's turn for maintenance. Both calls can be repeated. */
+  takeTurn: { params: takeTurnSchema, result: turnResultSchema },
+  releaseTurn: { params: releaseTurnSchema, result: turnResultSchema },
   injectFault: { params: nodeLeaseSchema, result: activeNodeFaultSchema },
   /** Heals one fault; healing an unknown fault is not an error. */
   healFault: { params: z.object({ faultId: z.string() }), result: z.object({ healed: z.boolean() }) },

@@ -47,6 +47,8 @@ export const nodeCalls = {
   unwatchPorts: passedOn(adminCalls.unwatchPorts),
   testAlerts: passedOn(adminCalls.testAlerts),
   testBackup: passedOn(adminCalls.testBackup),
+  takeTurn: passedOn(adminCalls.takeTurn),
+  releaseTurn: passedOn(adminCalls.releaseTurn),
   heldSlots: passedOnAs('window', adminCalls.heldSlots),
   heldValue: passedOn(adminCalls.heldValue),
   traffic: passedOn(adminCalls.traffic),

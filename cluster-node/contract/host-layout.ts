@@ -44,6 +44,8 @@ export const nodeLayout = {
   downtime: 'downtime.json',
   /** The alerts that the node knows, and what receivers were told. It is next to `birth` in both places. */
   alerts: 'alerts.json',
+  /** The turn for maintenance that the node has granted. It is next to `birth` in both places. */
+  maintenance: 'maintenance.json',
   tlsDir: 'tls',
   dataDir: 'data',
   logFile: 'log/node.log',

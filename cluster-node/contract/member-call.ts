@@ -3,6 +3,7 @@ import * as z from 'zod';
 import { changeRefusalSchema, configurationChangeSchema, memberSchema } from './configuration.ts';
 import { changeRefusalIn } from './earlier-releases.ts';
 import { siteCallSchema } from './leader-site.ts';
+import { turnMessageSchema } from './maintenance.ts';
 
 const changeOutcomeSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('changed'), members: z.array(memberSchema) }),
@@ -22,7 +23,7 @@ const changeCallSchema = z.union([
 export type ChangeCall = z.infer<typeof changeCallSchema>;
 
 /** A node ignores calls that it does not know. */
-const memberCallSchema = z.union([changeCallSchema, siteCallSchema]);
+const memberCallSchema = z.union([changeCallSchema, siteCallSchema, z.object({ maintenance: turnMessageSchema })]);
 export type MemberCall = z.infer<typeof memberCallSchema>;
 
 /** Only the thread for alerts reads the text. Nodes of earlier releases ignore it. */

@@ -98,6 +98,8 @@ export const nodeFigures = {
   refusesPuts: 'last',
   stalledMs: 'last',
   revokedHandshakes: 'sum',
+  /** Slot of the member in maintenance; 0: none. */
+  inMaintenance: 'max',
 } as const satisfies Record<string, Combination>;
 
 /** What a node measures of each other member. */

@@ -10,6 +10,7 @@ import { alarmKindIn, withExitReason } from './earlier-releases.ts';
 import { exitReasonSchema } from './exit-codes.ts';
 import { drivesSchema, hardwareSchema } from './hardware.ts';
 import { siteReportSchema } from './leader-site.ts';
+import { turnSchema } from './maintenance.ts';
 import { servingReportSchema } from './serving.ts';
 
 const ratio = z.number().min(0).max(1);
@@ -124,6 +125,8 @@ const nodeClaimsSchema = z.object({
   hasLargeWrites: z.boolean().optional(),
   /** Missing: the node knows of no preferred site. */
   leaderSite: siteReportSchema.optional(),
+  /** The member in maintenance; null: none. Missing for nodes of earlier releases. */
+  maintenance: turnSchema.nullable().optional(),
   peers: z.array(peerSampleSchema),
   faults: z.array(z.object({ faultId: z.string(), remainingMs: z.number().min(0) })),
 });

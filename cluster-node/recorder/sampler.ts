@@ -30,6 +30,7 @@ interface SamplerParts {
     readonly pendingRequests: number;
     readonly watchers: number;
     readonly dataBytes: number;
+    readonly inMaintenance: number;
     readonly isDiskFull: boolean;
     readonly isMemoryShort: boolean;
     readonly serving: ServingReport;

@@ -41,6 +41,7 @@ const look = () => ({
   watchers: 0,
   dataBytes: 2 ** 26,
   isDiskFull: false,
+  inMaintenance: 0,
   isMemoryShort: false,
   serving: { probes: [], servedMsAgo: 1, refusal: null, refusesPuts: false, stalledMs: 0 },
 });

@@ -3,6 +3,7 @@ import { AdminCallError, type AdminHandlers } from '../../api/admin.ts';
 import type { NodePort } from '../../api/port.ts';
 import type { AlertTest } from '../../contract/alerts.ts';
 import { faultName, type NodeFault } from '../../contract/fault.ts';
+import type { TurnResult, TurnWish } from '../../contract/maintenance.ts';
 import { prefixSizes } from '../../metrics/clients/prefix-sizes.ts';
 import type { NodeFaults } from '../faults/node-faults.ts';
 import type { NodeGlance } from '../../contract/sample.ts';
@@ -19,6 +20,10 @@ export interface AdminParts extends AcceptorSources {
   readonly loaded: Pick<LoadedConfig, 'config'>;
   readonly boot: number;
   readonly alerts: { test(receiver: string | null): Promise<AlertTest[]> };
+  readonly turns: {
+    take(nodeId: string, wish: TurnWish): Promise<TurnResult>;
+    release(nodeId: string, isForced: boolean): Promise<TurnResult>;
+  };
   readonly eventLog: EventLog;
   readonly faults: NodeFaults;
   readonly handover: Handover;
@@ -58,6 +63,8 @@ export function adminHandlers(parts: AdminParts): AdminHandlers {
     unwatchPorts: () => ({ memberSlots: parts.serving.unwatchBroken() }),
     testAlerts: async ({ receiver }) => ({ results: await parts.alerts.test(receiver) }),
     testBackup: (params) => parts.backups?.test(params) ?? { state: 'failed', reason: 'This node takes no backups.' },
+    takeTurn: ({ forNodeId, ...wish }) => parts.turns.take(forNodeId, wish),
+    releaseTurn: ({ forNodeId, isForced }) => parts.turns.release(forNodeId, isForced),
     injectFault: (lease) => {
       const active = faults.inject(lease);
       const what = describeFault(lease.fault, (member) => membership.nameOf(member));

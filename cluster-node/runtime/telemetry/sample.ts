@@ -90,6 +90,7 @@ export interface SampleSources {
   readonly faults: readonly ActiveNodeFault[];
   readonly serving: ServingReport;
   readonly leaderSite?: SiteReport | undefined;
+  readonly maintenance: NodeGlance['maintenance'];
   readonly quotaBytes: number | null;
 }
 
@@ -132,6 +133,7 @@ export function nodeGlance(sources: SampleSources): NodeGlance {
     clients: meters.tally.clients.sample(sources.watchers),
     serving: sources.serving,
     leaderSite: sources.leaderSite,
+    maintenance: sources.maintenance,
     queues: {
       undecidedSlots: core.undecidedSlots,
       pendingRequests: Math.max(core.pendingRequests, sources.pendingCalls),

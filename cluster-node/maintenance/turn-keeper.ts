@@ -1,0 +1,191 @@
+/**
+ * Takes and releases the cluster's turn for maintenance. A node has the turn once a majority of the voters, itself not
+ * counted, has granted it on disk. Each grants one turn at a time, so two nodes never have it together. The same majority
+ * proves that it works, and is the quorum that remains.
+ *
+ * The turn is not in the log: clients never see it, a full quota does not block it, and earlier releases need not execute it.
+ */
+import type { Configuration, Member } from '../contract/configuration.ts';
+import type { Turn, TurnMessage, TurnRefusal, TurnResult, TurnWish } from '../contract/maintenance.ts';
+import type { TurnNote } from './turn-note.ts';
+import { type Answers, refusalOf, sayMissing, turnsIn } from './turn-rules.ts';
+
+type Ask = Extract<TurnMessage, { kind: 'ask' }>;
+type Answer = Extract<TurnMessage, { kind: 'answer' }>;
+
+export interface TurnKeeperParts {
+  readonly cluster: string;
+  readonly self: Pick<Member, 'memberSlot' | 'nodeId'>;
+  readonly note: TurnNote;
+  readonly configuration: () => Configuration;
+  readonly isConnected: (member: number) => boolean;
+  readonly send: (to: number, message: TurnMessage) => void;
+  /** Whether this node votes and has caught up. */
+  readonly works: () => Promise<boolean>;
+  /** 0: none. */
+  readonly leader: () => number;
+  readonly stepDown: () => void;
+  readonly newId: () => string;
+}
+
+export const ANSWER_WITHIN_MS = 3000;
+const TELL_MS = 1000;
+/** A turn near its end is not passed on, or the nodes would keep it alive between them. */
+const SHORTEST_TOLD_MS = 5000;
+/** Each hand-over makes writes wait, also one that fails. */
+const STEP_DOWN_AGAIN_MS = 10_000;
+const LEADER_LOOKS = 50;
+const LEADER_LOOK_MS = 100;
+
+export class TurnKeeper {
+  readonly #parts: TurnKeeperParts;
+  readonly #asked = new Map<string, (from: number, answer: Answer) => void>();
+  #isBusy = false;
+  #toldAtMs = -Infinity;
+  #steppedDownAtMs = -Infinity;
+
+  constructor(parts: TurnKeeperParts) {
+    this.#parts = parts;
+  }
+
+  get turn(): Turn | null {
+    return this.#parts.note.turn;
+  }
+
+  /** The slot of the member in maintenance; 0: none. */
+  get holder(): number {
+    return this.#member(this.turn?.nodeId)?.memberSlot ?? 0;
+  }
+
+  /** For a node that has the turn, this checks again that it may go down, and extends the turn. */
+  take(nodeId: string, { forMs, allowsDegraded }: TurnWish): Promise<TurnResult> {
+    const { cluster, configuration, newId, leader } = this.#parts;
+    return this.#alone(nodeId, async (member) => {
+      const judge = (answers: Answers) =>
+        refusalOf({ cluster, configuration: configuration(), member, allowsDegraded }, answers);
+      // Asking first keeps a host that only waits from writing to disks and from silencing anything.
+      const before = await this.#ask({});
+      const obstacle = judge(before);
+      if (obstacle) return obstacle;
+      const [held] = turnsIn(before);
+      const grant = { turnId: held?.turnId ?? newId(), nodeId, remainingMs: forMs };
+      const led = leader() === member.memberSlot;
+      // After a hand-over, the others must also work under the new leader.
+      const refusal =
+        judge(await this.#ask({ grant })) ??
+        (await this.#awaitOtherLeader(member)) ??
+        (led ? judge(await this.#ask({})) : null);
+      if (refusal && !held) await this.#ask({ end: grant.turnId });
+      return refusal ?? { kind: 'done', isChanged: !held };
+    });
+  }
+
+  release(nodeId: string, isForced: boolean): Promise<TurnResult> {
+    return this.#alone(nodeId, async (member) => {
+      const answers = await this.#ask({});
+      if (!isForced && !answers.get(member.memberSlot)?.works)
+        return { kind: 'notLevel', reason: `In ${this.#parts.cluster}, ${sayMissing(member, answers)}.` };
+      const turnIds = new Set(turnsIn(answers).flatMap((turn) => (turn.nodeId === nodeId ? turn.turnId : [])));
+      await Promise.all([...turnIds].map((end) => this.#ask({ end })));
+      return { kind: 'done', isChanged: turnIds.size > 0 };
+    });
+  }
+
+  hear(from: number, message: TurnMessage): void {
+    const { note } = this.#parts;
+    switch (message.kind) {
+      case 'ask':
+        return void this.#answer(from, message);
+      case 'answer':
+        return this.#asked.get(message.askId)?.(from, message);
+      case 'ended':
+        return void note.end(message.turnId);
+      case 'holds':
+        if (note.hasEnded(message.turn.turnId)) this.#send(from, { kind: 'ended', turnId: message.turn.turnId });
+        else if (note.turn === null) void note.grant(message.turn);
+    }
+  }
+
+  /** Keeps leadership away from a node in maintenance, and tells members that have missed a turn's beginning or end. */
+  tick(nowMs: number): void {
+    const { self, leader, stepDown } = this.#parts;
+    const { turn } = this;
+    if (turn === null) return;
+    if (
+      turn.nodeId === self.nodeId &&
+      nowMs - this.#steppedDownAtMs >= STEP_DOWN_AGAIN_MS &&
+      leader() === self.memberSlot
+    ) {
+      this.#steppedDownAtMs = nowMs;
+      stepDown();
+    }
+    if (nowMs - this.#toldAtMs < TELL_MS || turn.remainingMs < SHORTEST_TOLD_MS) return;
+    this.#toldAtMs = nowMs;
+    for (const member of this.#reached()) this.#send(member, { kind: 'holds', turn });
+  }
+
+  /** One call at a time: a call that fails must not end the turn that another has just confirmed. */
+  async #alone(nodeId: string, work: (member: Member) => Promise<TurnResult>): Promise<TurnResult> {
+    const member = this.#member(nodeId);
+    if (member === undefined)
+      return {
+        kind: 'noAnswer',
+        reason: `${nodeId} is not known as a member of ${this.#parts.cluster}: a change of members is unfinished.`,
+      };
+    if (this.#isBusy)
+      return { kind: 'held', reason: `Another command is asking for the turn of ${this.#parts.cluster}.` };
+    this.#isBusy = true;
+    try {
+      return await work(member);
+    } finally {
+      this.#isBusy = false;
+    }
+  }
+
+  async #awaitOtherLeader({ memberSlot, name }: Member): Promise<TurnRefusal | null> {
+    for (let looks = 0; looks < LEADER_LOOKS; looks += 1) {
+      if (![0, memberSlot].includes(this.#parts.leader())) return null;
+      await new Promise((resolve) => setTimeout(resolve, LEADER_LOOK_MS));
+    }
+    return { kind: 'stillLeads', reason: `No other node of ${this.#parts.cluster} has taken leadership from ${name}.` };
+  }
+
+  async #ask(question: Pick<Ask, 'grant' | 'end'>): Promise<Answers> {
+    const askId = this.#parts.newId();
+    const members = this.#reached();
+    const answers = new Map<number, Answer>();
+    const { promise, resolve } = Promise.withResolvers<void>();
+    const timer = setTimeout(resolve, ANSWER_WITHIN_MS);
+    this.#asked.set(askId, (from, answer) => {
+      if (answers.set(from, answer).size === members.length) resolve();
+    });
+    for (const member of members) this.#send(member, { kind: 'ask', askId, ...question });
+    await promise;
+    clearTimeout(timer);
+    this.#asked.delete(askId);
+    return answers;
+  }
+
+  async #answer(to: number, { askId, grant, end }: Ask): Promise<void> {
+    const { note, works } = this.#parts;
+    if (end !== undefined) await note.end(end);
+    const isGranted = grant === undefined || (await note.grant(grant));
+    this.#send(to, { kind: 'answer', askId, works: isGranted && (await works()), turn: note.turn });
+  }
+
+  #send(to: number, message: TurnMessage): void {
+    if (to === this.#parts.self.memberSlot) this.hear(to, message);
+    else this.#parts.send(to, message);
+  }
+
+  #reached(): number[] {
+    return this.#parts
+      .configuration()
+      .members.map(({ memberSlot }) => memberSlot)
+      .filter(this.#parts.isConnected);
+  }
+
+  #member(nodeId: string | undefined): Member | undefined {
+    return this.#parts.configuration().members.find((member) => member.nodeId === nodeId);
+  }
+}

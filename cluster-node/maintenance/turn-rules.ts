@@ -1,0 +1,49 @@
+/** Whether a node may go down, by what the members have just answered. */
+import { type Configuration, type Member, majorityOf, quorumSizesOf } from '../contract/configuration.ts';
+import type { Turn, TurnRefusal } from '../contract/maintenance.ts';
+import { formatDuration, listed, roughly } from '../contract/wording.ts';
+
+/** By member slot. */
+export type Answers = ReadonlyMap<number, { readonly works: boolean; readonly turn: Turn | null }>;
+
+interface Request {
+  readonly cluster: string;
+  readonly configuration: Configuration;
+  readonly member: Member;
+  readonly allowsDegraded: boolean;
+}
+
+export function refusalOf(
+  { cluster, configuration, member, allowsDegraded }: Request,
+  answers: Answers,
+): TurnRefusal | null {
+  const voters = configuration.members.filter(({ role }) => role === 'voter');
+  const others = voters.filter(({ nodeId }) => nodeId !== member.nodeId);
+  const { phase1, phase2 } = quorumSizesOf(configuration);
+  const needed = Math.max(phase1, phase2, majorityOf(voters.length));
+  const loses = `${cluster} would lose its quorum without ${member.name}`;
+  if (others.length < needed) return { kind: 'tooFewVoters', reason: `${loses}: it has no voter to spare.` };
+
+  const rival = turnsIn(answers).find(({ nodeId }) => nodeId !== member.nodeId);
+  if (rival) {
+    const holder = configuration.members.find(({ nodeId }) => nodeId === rival.nodeId);
+    const name = holder ? `${holder.name} (${holder.address})` : rival.nodeId;
+    const left = formatDuration(roughly(rival.remainingMs));
+    return { kind: 'held', reason: `${name} of ${cluster} is in maintenance, for up to ${left} more.` };
+  }
+
+  const missing = others.filter(({ memberSlot }) => !answers.get(memberSlot)?.works);
+  const why = listed(missing.map((one) => sayMissing(one, answers)));
+  if (others.length - missing.length < needed) return { kind: 'wouldLoseQuorum', reason: `${loses}: ${why}.` };
+  if (missing.length > 0 && !allowsDegraded)
+    return { kind: 'degraded', reason: `${cluster} already lacks a node: ${why}.` };
+  return null;
+}
+
+export function turnsIn(answers: Answers): Turn[] {
+  return [...answers.values()].flatMap(({ turn }) => turn ?? []);
+}
+
+export function sayMissing({ name, memberSlot }: Member, answers: Answers): string {
+  return `${name} ${answers.has(memberSlot) ? 'is behind or unwell' : 'does not answer'}`;
+}

@@ -1,0 +1,68 @@
+/** Gives the turn for maintenance what it needs of a running node. */
+import { randomUUID } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import type { NodePort } from './api/port.ts';
+import { DISK_HANGS_AFTER_MS } from './contract/conditions.ts';
+import { nodeLayout } from './contract/host-layout.ts';
+import type { NodeGlance } from './contract/sample.ts';
+import { ANSWER_WITHIN_MS, TurnKeeper } from './maintenance/turn-keeper.ts';
+import { TurnNote } from './maintenance/turn-note.ts';
+import type { NodeParts } from './node-parts.ts';
+import type { CoreLoop } from './runtime/loop/core-loop.ts';
+import type { PeerLinks } from './runtime/loop/peer-links.ts';
+import { writeFileDurably } from './storage/files.ts';
+
+interface Running {
+  readonly port: Pick<NodePort, 'readBarrier'>;
+  readonly loop: Pick<CoreLoop, 'status'>;
+  readonly links: PeerLinks;
+  readonly glance: () => NodeGlance;
+  readonly stepDown: () => Promise<void>;
+}
+
+export function startTurns({ loaded, membership, logger, eventLog }: NodeParts, running: Running): TurnKeeper {
+  const { loop, links } = running;
+  const path = join(dirname(loaded.birthPath), nodeLayout.maintenance);
+  const note = new TurnNote({
+    kept: textAt(path),
+    write: (text) =>
+      writeFileDurably(path, Buffer.from(text)).catch((err: unknown) => {
+        logger.warn({ err }, 'cannot keep the turn for maintenance');
+        throw err;
+      }),
+    isMember: (nodeId) => membership.members.some((member) => member.nodeId === nodeId),
+    monotonicMs: () => performance.now(),
+    unixMs: Date.now,
+  });
+  return new TurnKeeper({
+    cluster: loaded.config.clusterName,
+    self: loaded.self,
+    note,
+    configuration: () => membership.configuration,
+    isConnected: (member) => links.isConnected(member),
+    send: (to, maintenance) => links.sendCall(to, { maintenance }),
+    works: () => works(running).catch(() => false),
+    leader: () => loop.status().believedLeader,
+    stepDown: () => {
+      eventLog.record({ kind: 'handingOver', text: 'hands leadership over: its host is in maintenance' });
+      void running.stepDown();
+    },
+    newId: randomUUID,
+  });
+}
+
+/** A linearizable read proves that the node has a leader with a quorum, and has executed all that was decided. */
+async function works({ port, glance }: Running): Promise<boolean> {
+  await port.readBarrier((ANSWER_WITHIN_MS * 2) / 3);
+  const { votes, faultySlots, faults, writePendingMs = 0 } = glance();
+  return votes && faultySlots === 0 && faults.length === 0 && writePendingMs < DISK_HANGS_AFTER_MS;
+}
+
+function textAt(path: string): string | null {
+  try {
+    return readFileSync(path, 'utf8');
+  } catch {
+    return null;
+  }
+}
