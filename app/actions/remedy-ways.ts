@@ -13,7 +13,7 @@ export interface Way {
   readonly run: () => void;
 }
 
-type Cluster = Pick<ClusterView, 'clusterId' | 'nodes'>;
+type Cluster = Pick<ClusterView, 'clusterId' | 'nodes' | 'maintenance'>;
 
 /** In the order of the remedies, without those that have no place in the console. */
 export function waysOf(remedies: readonly Remedy[] = [], cluster: Cluster): Way[] {
@@ -25,7 +25,9 @@ export function waysOf(remedies: readonly Remedy[] = [], cluster: Cluster): Way[
   return [...new Map(ways.map((way) => [way.label, way])).values()];
 }
 
-function wayOf({ kind, node: name, host }: Remedy, { clusterId, nodes }: Cluster): Way | undefined {
+function wayOf({ kind, node: name, host }: Remedy, { clusterId, nodes, maintenance }: Cluster): Way | undefined {
+  if (kind === 'endMaintenance' && maintenance)
+    return { label: `Go to ${host}`, run: () => goTo({ screen: 'host', hostId: maintenance.hostId, tab: 'overview' }) };
   const tab = (label: string, to: ClusterTab): Way => ({
     label,
     run: () => goTo({ screen: 'cluster', clusterId, tab: to }),

@@ -24,6 +24,7 @@ const hints: Readonly<Partial<Record<Remedy['kind'], (remedy: Remedy) => string>
   moveNode: () => MEMBERS,
   startNode: () => "Nodes are started on the cluster's tab “Nodes”, under “Actions”.",
   unwatchPorts: () => "The cluster's tab “Nodes” shows each path, and stops watching those closed on purpose.",
+  endMaintenance: () => "“End maintenance” is on the host's screen.",
   checkHosts: () => '“Check hosts” is on the screen “Fleet”.',
   forgetHost: () => "“Remove from the fleet” is on the host's tab “Setup”.",
   recoverCluster: () => "“Recover” is in the cluster's status, and on its tab “Backups”.",

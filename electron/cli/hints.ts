@@ -88,6 +88,7 @@ const byRemedy: Readonly<Record<Remedy['kind'], (names: Names) => Hint>> = {
   healFaults: ({ cluster }) => ['To heal all faults', ['fault', 'heal', '--cluster', cluster]],
   unwatchPorts: ({ cluster }) => ['If the port was closed on purpose', ['cluster', 'unwatch', cluster]],
   checkHosts: ({ hosts = ['HOSTS'] }) => ['To check the hosts', ['host', 'check', ...hosts]],
+  endMaintenance: ({ host }) => ['To end the maintenance', ['host', 'maintenance', 'exit', host]],
   removeHost: ({ host }) => ['To remove the host', ['host', 'remove', host]],
   forgetHost: ({ host }) => ['If the host is gone for good', ['host', 'remove', host, '--gone']],
   changeKeyFile: ({ host }) => ['To use another key file', ['host', 'change', host, '--key', 'FILE']],
@@ -99,6 +100,7 @@ const byRemedy: Readonly<Record<Remedy['kind'], (names: Names) => Hint>> = {
 
 const byFailure: Readonly<Partial<Record<Failure['kind'], Hint>>> = {
   authoritiesDiffer: ['Run', { '--authority': 'FINGERPRINT' }],
+  degraded: ['To allow it', { '--allow-degraded': true }],
   drillExists: ['To replace it', { '--replace': true }],
   fileExists: ['To replace a regular file', { '--force': true }],
   identityNeeded: ['Run', { '--identity': 'FILE' }],

@@ -30,6 +30,7 @@ import { keySearchCalls } from './key-search.ts';
 import { kvCalls } from './kv.ts';
 import { labCalls } from './lab.ts';
 import { leaseCalls } from './leases.ts';
+import { maintenanceCalls } from './maintenance.ts';
 import { operationCalls } from './operations.ts';
 import { preflightCalls } from './preflight.ts';
 import { probeCalls } from './probes.ts';
@@ -43,6 +44,7 @@ export const contract = {
   console: consoleCalls,
   fleet: fleetCalls,
   hosts: { ...hostCalls, ...hostChangeCalls, ...inventoryCalls, ...preflightCalls },
+  maintenance: maintenanceCalls,
   prompts: promptCalls,
   clusters: clusterCalls,
   clusterFiles: clusterFileCalls,

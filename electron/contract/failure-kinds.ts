@@ -16,6 +16,7 @@ interface KindsByArea {
   recovery: 'notSalvaged' | 'lossNotAccepted';
   lab: 'noLab' | 'labCopied' | 'labUnreadable';
   host: 'duplicateHost' | 'hostInUse' | 'otherMachine' | 'noOfferedKey' | 'hostKeyMismatch';
+  maintenance: 'degraded' | 'notBack' | 'notBooted' | 'ownComputer';
   inventory: 'badInventory' | 'notOverSsh';
   probe: 'badFacts' | 'badObservation' | 'wrongArchitecture' | 'noRuntime' | 'noServiceManager';
   fitness: 'noRights' | 'noFolder' | 'noSpace' | 'noexec' | 'readOnly' | 'portInUse' | 'diskHangs';

@@ -303,6 +303,8 @@ export const clusterViewSchema = z.object({
   survival: z.array(survivalSchema).optional(),
   /** Missing: no site is preferred. */
   leaderSite: leaderSiteViewSchema.optional(),
+  /** The node whose host may go down. Missing: none is known. */
+  maintenance: z.object({ nodeId: nodeIdSchema, hostId: hostIdSchema, untilUnixMs: z.number() }).optional(),
   /** Unfinished changes, one sentence each. */
   unfinished: z.array(z.string()),
   /** For `unfinished`. */
@@ -359,6 +361,8 @@ export const operationSchema = z.object({
     'faultHeal',
     'alarmsDisarm',
     'hostFix',
+    'hostMaintenance',
+    'hostReboot',
     'drillRun',
   ]),
   title: z.string(),

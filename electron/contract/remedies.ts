@@ -51,6 +51,7 @@ export const remedySchema = z.object({
     'unwatchPorts',
     'testAlerts',
     'checkHosts',
+    'endMaintenance',
     'removeHost',
     'forgetHost',
     'changeKeyFile',

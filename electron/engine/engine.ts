@@ -58,6 +58,7 @@ import { nodesOfClusters } from './kv/nodes-to-ask.ts';
 import { labRootFor } from './lab/lab-place.ts';
 import { labLayout } from './lab/lab-state.ts';
 import { LiveFleet } from './live-fleet.ts';
+import { maintenanceHandlers } from './maintenance/maintenance-calls.ts';
 import { operationHandlers } from './operations/operation-calls.ts';
 import { Operations } from './operations/operations.ts';
 import { closedPathsTo } from './preflight/new-address.ts';
@@ -244,11 +245,12 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
     clock,
   });
   const faults = { agents, ledger, observations, clock, observed };
+  const refuseWhileHeld = (clusterId: string) => clusters.refuseWhileHeld(clusterId);
   const actions = new Actions({
     operations,
     faults,
     nodes,
-    refuseWhileHeld: (clusterId) => clusters.refuseWhileHeld(clusterId),
+    refuseWhileHeld,
     abandon: (clusterId, what) => abandonIn({ store, keys: clusters.keysOf(clusterId) }, clusterId, what),
     disarm: async (clusterId) => disarmAlarms(await data.nodesFor({ clusterId })),
     destroyCluster: ({ clusterId, confirmName }) => clusters.destroy(clusterId, confirmName),
@@ -280,6 +282,7 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
       ...inventoryHandlers({ targets: hosts.targets, world }),
       ...preflightHandlers(hostParts),
     },
+    maintenance: maintenanceHandlers({ ...shared, privileges, nodes, refuseWhileHeld }),
     prompts: promptHandlers(prompts),
     clusters: clusterHandlers({ clusters, audit, store, history, clock }),
     backups: backupHandlers({

@@ -2,7 +2,15 @@ import { EllipsisVertical } from 'lucide-react';
 import { Button } from '../../ui/button.tsx';
 import { Menu, MenuItem } from '../../ui/menu.tsx';
 
-type FleetMenuChoice = 'importHosts' | 'applyFile' | 'restore' | 'adopt' | 'importKeys' | 'cas' | 'stopLab';
+type FleetMenuChoice =
+  | 'importHosts'
+  | 'applyFile'
+  | 'restore'
+  | 'adopt'
+  | 'importKeys'
+  | 'cas'
+  | 'rebootHosts'
+  | 'stopLab';
 
 /** Less frequent actions on the fleet. */
 export function FleetMenu(props: { hasHosts: boolean; hasLab: boolean; onChoose: (choice: FleetMenuChoice) => void }) {
@@ -26,6 +34,7 @@ export function FleetMenu(props: { hasHosts: boolean; hasLab: boolean; onChoose:
       <MenuItem {...item('adopt', !props.hasHosts)}>Take over a cluster from its hosts…</MenuItem>
       <MenuItem {...item('importKeys')}>Import keys from another console…</MenuItem>
       <MenuItem {...item('cas')}>Company CAs…</MenuItem>
+      <MenuItem {...item('rebootHosts', !props.hasHosts)}>Reboot hosts…</MenuItem>
       {props.hasLab && (
         <MenuItem {...item('stopLab')} danger>
           Remove the trial cluster…

@@ -24,12 +24,14 @@ import { ImportHostsDialog } from './import/import-hosts-dialog.tsx';
 import { ImportKeysDialog } from './import-keys-dialog.tsx';
 import { Lately } from './lately.tsx';
 import { NoCluster } from './no-cluster.tsx';
+import { RebootHostsDialog } from './reboot-hosts-dialog.tsx';
 import { StopLabDialog } from './stop-lab-dialog.tsx';
 
 const dialogs = [
   'addHost',
   'importHosts',
   'checkHosts',
+  'rebootHosts',
   'createCluster',
   'applyFile',
   'restore',
@@ -38,7 +40,7 @@ const dialogs = [
   'cas',
   'stopLab',
 ] as const;
-const provisioning = new Set(['labUp', 'labDown', 'clusterCreate', 'clusterDestroy']);
+const provisioning = new Set(['labUp', 'labDown', 'clusterCreate', 'clusterDestroy', 'hostReboot']);
 
 export function FleetScreen() {
   const snapshot = useStore(fleet);
@@ -118,6 +120,7 @@ export function FleetScreen() {
       {dialog === 'applyFile' && <ClusterFileDialog cluster={null} onClose={onClose} />}
       {dialog === 'restore' && <RestoreDialog onClose={onClose} />}
       {dialog === 'adopt' && <AdoptDialog about={null} onClose={onClose} />}
+      {dialog === 'rebootHosts' && <RebootHostsDialog onClose={onClose} />}
       {dialog === 'cas' && <CasDialog onClose={onClose} />}
       {dialog === 'importKeys' && <ImportKeysDialog onClose={onClose} />}
       {dialog === 'stopLab' && <StopLabDialog onClose={onClose} />}

@@ -6,6 +6,7 @@ import type { HostView } from '../../../electron/contract/model.ts';
 import { HostAnswer } from '../../actions/hosts/host-answer.tsx';
 import { useHosts } from '../../live/fleet.ts';
 import { useHostHealth, useHostHealths } from '../../live/host-health.ts';
+import { MaintenanceMark } from '../../live/maintenance.tsx';
 import { type HostTab, hostTabs } from '../../route/route.ts';
 import { useLinkAtTime } from '../../route/router.ts';
 import { openTerminal } from '../../terminal/open-terminals.ts';
@@ -15,6 +16,7 @@ import { NotFound } from '../../ui/not-found.tsx';
 import { TabLink } from '../../ui/tab-link.tsx';
 import { HardwareTab } from './hardware/hardware-tab.tsx';
 import { HostJournal } from './host-journal.tsx';
+import { MaintenanceButtons } from './maintenance-buttons.tsx';
 import { OverviewTab } from './overview/overview-tab.tsx';
 import { SetupTab } from './setup/setup-tab.tsx';
 import { VerdictSentence } from './verdict-sentence.tsx';
@@ -46,17 +48,20 @@ function Screen({ host, health, tab }: { host: HostView; health: HostHealthSumma
               {host.user}@{host.address}:{host.port}
             </span>
             <HostReachability state={state} failure={failure} className="text-xs" />
+            <MaintenanceMark hostId={host.hostId} />
           </div>
           <VerdictSentence host={host} health={health} />
         </div>
-        <Button
-          needsEngine
-          className="ml-auto"
-          data-testid="host-terminal"
-          onClick={() => openTerminal({ hostId: host.hostId, host: host.name })}
-        >
-          <SquareTerminal aria-hidden className="size-4" /> Terminal
-        </Button>
+        <div className="ml-auto flex shrink-0 gap-2">
+          <MaintenanceButtons key={host.hostId} host={host} />
+          <Button
+            needsEngine
+            data-testid="host-terminal"
+            onClick={() => openTerminal({ hostId: host.hostId, host: host.name })}
+          >
+            <SquareTerminal aria-hidden className="size-4" /> Terminal
+          </Button>
+        </div>
       </header>
       <nav aria-label={`Screens of ${host.name}`} className="flex gap-5 border-b border-line">
         {hostTabs.map((each) => (

@@ -46,6 +46,7 @@ export function entriesOf(
     dialog({ name: 'addHost' }, 'Add host', 'fleet', 'new server machine ssh'),
     dialog({ name: 'importHosts' }, 'Import hosts from ~/.ssh/config or an Ansible inventory', 'fleet'),
     ...(hasHosts ? [dialog({ name: 'checkHosts' }, 'Check hosts', 'fleet', 'preflight verify test')] : []),
+    ...(hasHosts ? [dialog({ name: 'rebootHosts' }, 'Reboot hosts', 'fleet', 'patch maintenance')] : []),
     ...(hasHosts ? [dialog({ name: 'createCluster' }, 'Create cluster', 'fleet', 'new provision deploy install')] : []),
     ...(hasHosts ? [dialog({ name: 'restore' }, 'Restore a backup into a new cluster', 'fleet')] : []),
     ...(hasHosts ? [dialog({ name: 'adopt' }, 'Take over a cluster found on hosts', 'fleet')] : []),

@@ -20,10 +20,11 @@ import { addHostHealthCommand } from './host-health.ts';
 import { addHostImportCommand } from './host-import.ts';
 import { addHostLabelCommand } from './host-label.ts';
 import { addLoginOptions, type LoginOptions } from './host-login.ts';
+import { addHostMaintenanceCommands } from './host-maintenance.ts';
 import { addNetworkOptions } from './host-network.ts';
 import { addHostWayCommand, transportOption } from './host-way.ts';
 
-/** `synod host add|import|list|trust|check|health|label|way|change|remove`. */
+/** `synod host add|import|list|trust|check|health|label|way|change|remove|maintenance|reboot`. */
 export function addHostCommands(program: Command): void {
   const host = program.command('host').description('manage the hosts of the fleet');
 
@@ -107,6 +108,7 @@ export function addHostCommands(program: Command): void {
   addHostLabelCommand(host, program);
   addHostWayCommand(host, program);
   addHostChangeCommand(host, program);
+  addHostMaintenanceCommands(host, program);
 }
 
 function describeReach(host: HostView): string {

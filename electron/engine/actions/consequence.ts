@@ -12,6 +12,7 @@ import { hangingDisks } from '../status/cluster-health.ts';
 import { type ClusterStatus, clusterStatusOf } from '../status/cluster-status.ts';
 import { availabilityAt, connectivityNow, quorumFigures } from '../status/connectivity.ts';
 import { CutLinks } from '../status/links.ts';
+import { maintenanceCautions } from '../status/maintenance.ts';
 import type { ObservedCluster } from '../status/observed-cluster.ts';
 import { risksIn, survivalNow } from '../status/survival.ts';
 import type { Draft } from './draft.ts';
@@ -54,6 +55,7 @@ function completed(status: ClusterStatus, draft: Draft): Omit<Consequence, 'word
   else if (after.writable && after.tolerates === 0 && before.tolerates > 0)
     warnings.push(`${draft.quorumBackMs === null ? 'Afterwards' : 'Until then'} no further failure is tolerated.`);
   else if (after.writable && after.tolerates > 0) warnings.push(...newRisks(status, draft));
+  if (after.working < before.working) warnings.push(...maintenanceCautions(status).map(({ cause }) => cause));
   warnings.push(...hangingDisks(status));
   if (unheard.length > 0)
     warnings.push(

@@ -6,6 +6,7 @@ import { healthOf, isCutByFault } from '../status/cluster-health.ts';
 import { type ClusterStatus, type MemberStatus, votes } from '../status/cluster-status.ts';
 import { availabilityAt, connectivityNow } from '../status/connectivity.ts';
 import { isInLeaderSite } from '../status/leader-site.ts';
+import { maintenanceOf } from '../status/maintenance.ts';
 import { waysBack } from '../status/ways-back.ts';
 import type { ActionKind, ActionOf } from './action-kind.ts';
 import { nobodyLeads, runFailover } from './hand-over.ts';
@@ -49,6 +50,10 @@ export const failover: ActionKind<ActionOf<'failover'>> = {
 
 function refusals(status: ClusterStatus, target: MemberStatus, leader: MemberStatus | undefined): Advice[] {
   if (!leader) return [nobodyLeads(status)];
+  if (maintenanceOf(status)?.nodeId === target.nodeId) {
+    const host = status.hosts.get(target.hostId)?.name;
+    return [advice(`${target.name} is in maintenance, so it does not lead.`, { kind: 'endMaintenance', host })];
+  }
   if (target.alive === null) return [`${target.name} is not reporting, so it is unknown whether it could lead.`];
   const candidates = availabilityAt(connectivityNow(status), status.quorumSize).candidates;
   if (!target.sample?.quorumConnected || !candidates.includes(target.memberSlot)) return [whyUnfit(status, target)];

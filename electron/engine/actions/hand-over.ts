@@ -12,6 +12,7 @@ import { type Advice, advice, remediesOf, textOf } from '../status/advice.ts';
 import { healthOf } from '../status/cluster-health.ts';
 import { type ClusterStatus, isServing, type MemberStatus } from '../status/cluster-status.ts';
 import { isInLeaderSite } from '../status/leader-site.ts';
+import { maintenanceOf } from '../status/maintenance.ts';
 import { waysBack } from '../status/ways-back.ts';
 import { follow, leaderChangeAfter, memberOf } from './follow.ts';
 import type { NodePort } from './node-port.ts';
@@ -59,8 +60,9 @@ export async function runFailover(
 
 /** The working node that should lead instead of this one: the most advanced of the preferred site, or else of all. */
 export function heirOf(status: ClusterStatus, memberSlot: number): MemberStatus | undefined {
+  const leaving = maintenanceOf(status)?.nodeId;
   const others = status.members.filter(
-    (one) => one.memberSlot !== memberSlot && status.working.includes(one.memberSlot),
+    (one) => one.memberSlot !== memberSlot && one.nodeId !== leaving && status.working.includes(one.memberSlot),
   );
   const ranked = others.toSorted((a, b) => (b.sample?.decidedUpTo ?? 0) - (a.sample?.decidedUpTo ?? 0));
   const isPreferred = (one: MemberStatus) => isInLeaderSite(status, one) && one.sample?.behind === null;

@@ -264,7 +264,10 @@ export function notConnected(host: string, call: AgentCall, state: AgentState | 
 }
 
 function timeoutOf(name: AgentCall, params: object): number {
-  if (['transferLeadership', 'reconfigure', 'prefixSizes', 'testAlerts'].includes(name) && 'timeoutMs' in params)
+  if (
+    ['transferLeadership', 'reconfigure', 'prefixSizes', 'testAlerts', 'takeTurn', 'releaseTurn'].includes(name) &&
+    'timeoutMs' in params
+  )
     return Number(params.timeoutMs) + TRANSFER_MARGIN_MS;
   return name === 'start' || name === 'stop' || name === 'restart' || name === 'remove'
     ? SERVICE_TIMEOUT_MS

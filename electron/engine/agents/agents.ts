@@ -84,6 +84,11 @@ export class Agents {
     this.#sessions.set(target.hostId, new AgentSession({ ...this.#options, target, listener: this.#fanOut }));
   }
 
+  /** For a host that is known to be back. */
+  retryNow(hostId: string): void {
+    this.#sessions.get(hostId)?.retryNow();
+  }
+
   async detach(hostId: string): Promise<void> {
     const session = this.#sessions.get(hostId);
     this.#sessions.delete(hostId);

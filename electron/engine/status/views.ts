@@ -24,6 +24,7 @@ import {
 import { diagnosesOf } from './diagnoses.ts';
 import { leaderSiteOf } from './leader-site.ts';
 import { hasLostMajority } from './lost-quorum.ts';
+import { maintenanceCautions, maintenanceOf } from './maintenance.ts';
 import { nextStepsOf } from './next-steps.ts';
 import { FRESH_MS, isObstacle, type ObservedCluster } from './observed-cluster.ts';
 import { sayDamagedKeys, underLaterAuthority } from './keys-state.ts';
@@ -110,7 +111,8 @@ export function clusterView(observed: ObservedCluster): ClusterView {
   const busiest = samples.toSorted((a, b) => b.commitLatency.count - a.commitLatency.count)[0];
   const health = healthOf(status);
   const alerts = alertsOf(status);
-  const cautions = [...cautionsOf(status), ...dutyCautions(status, alerts)];
+  const maintenance = maintenanceOf(status);
+  const cautions = [...maintenanceCautions(status), ...cautionsOf(status), ...dutyCautions(status, alerts)];
   const survival = survivalNow(status);
   const leaderSite = leaderSiteOf(status);
   const unfinished = [...unfinishedOf(status), ...sayUnmanaged(status), ...sayDamagedKeys(status)];
@@ -148,6 +150,7 @@ export function clusterView(observed: ObservedCluster): ClusterView {
     ...(cautions.length > 0 && { cautions }),
     ...(survival.length > 0 && { survival }),
     ...(leaderSite && { leaderSite }),
+    ...(maintenance && { maintenance }),
     unfinished: unfinished.map(textOf),
     ...remediesOf(unfinished),
     ...(hasUnrecordedMembers(status) && { hasUnrecordedMembers: true }),

@@ -5,6 +5,7 @@ import type { HostHealthSummary } from '../../../../electron/contract/host-healt
 import { showLabels } from '../../../../electron/contract/labels.ts';
 import type { HostView, NodeView } from '../../../../electron/contract/model.ts';
 import { isUnsampled, knownOfHost, knownOfNode } from '../../../live/last-known.ts';
+import { MaintenanceMark } from '../../../live/maintenance.tsx';
 import { formatRoute } from '../../../route/route.ts';
 import { useAtNow } from '../../../state/clock.ts';
 import { FindingIcon, FindingMark, HostReachability } from '../../../ui/condition.tsx';
@@ -54,6 +55,7 @@ export const HostRow = memo(
               {host.name}
             </a>
             {isHeard && isNear && <Age at={host.sampledAtUnixMs} />}
+            <MaintenanceMark hostId={host.hostId} />
             {host.labels && (
               <span className="block max-w-48 truncate text-2xs font-normal text-faint">
                 {showLabels(host).join(' ')}

@@ -85,6 +85,17 @@ describe('troubles', () => {
     expect(titles(cluster(1, { nodes: [node({ condition: 'stopped' })] }))).toEqual([]);
   });
 
+  it('reports nothing of a host in maintenance, but an outage and other hosts', () => {
+    const maintenance = { nodeId: 'n-1', hostId: 'h-1', untilUnixMs: 1 };
+    const nodes = [node({ condition: 'failed' })];
+    expect(titles(cluster(0, { nodes, maintenance }), { reasons })).toEqual([]);
+    expect(titles(cluster(-1, { nodes, maintenance }))).toEqual(['bad orders has no quorum']);
+    expect(titles(cluster(0, { nodes, maintenance: { ...maintenance, hostId: 'h-2' } }))).toEqual([
+      'warn orders tolerates no further failure',
+      'warn node-1 of orders is down',
+    ]);
+  });
+
   it('reports alarms of nodes and serious findings on hosts', () => {
     expect(titles(alarmed, { reasons })).toEqual([
       'bad node-1 of orders raises an alarm',
@@ -326,6 +337,13 @@ describe('recordings', () => {
     expect(found(recording(1, meanwhile({ commitP99Ms: 200 })), ...others)).toEqual(['orders commits slowly 41-60']);
     const apart = [1, 2, 3].map((slot) => recording(slot, meanwhile({ believedLeader: 0, hasQuorum: 0 })));
     expect(found(...apart)).toEqual(['orders has no quorum 41-60']);
+  });
+
+  it('show nothing of a node in maintenance', () => {
+    const beside = (inMaintenance: number) =>
+      found(recording(1, meanwhile({ inMaintenance })), recording(2), recording(3, meanwhile({ believedLeader: 0 })));
+    expect(beside(3)).toEqual([]);
+    expect(beside(2)).toHaveLength(2);
   });
 
   it('show a node that hears nobody, and a disk that hangs, although the leader hears both', () => {

@@ -33,6 +33,14 @@ export interface Circumstances {
   readonly clientAtUnixMs: number | null;
 }
 
+/**
+ * Maintenance covers the troubles of its host, and the margin that is lost with that host alone. It never covers what
+ * clients suffer. `missing`: the hosts of the voters that do not work.
+ */
+export function isOfMaintenance(trouble: Trouble, hostId: string, missing: readonly string[]): boolean {
+  return trouble.hostId === hostId || (trouble.kind === 'noMargin' && missing.every((one) => one === hostId));
+}
+
 export function isPlanned(trouble: Trouble, { atUnixMs, acts, nodes, clientAtUnixMs }: Circumstances): boolean {
   const { ifPlanned } = conditions[trouble.condition];
   if (ifPlanned === undefined) return false;

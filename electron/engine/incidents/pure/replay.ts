@@ -12,7 +12,7 @@ import type { ClusterJudge, Vitals } from '../../../../cluster-node/judgement/cl
 import type { KeptSymptom } from './kept-symptom.ts';
 import { type NodeMoment, playerOf, STEP_MS } from './node-player.ts';
 import { type NodeVitals, nodeTroubles } from '../../../../cluster-node/judgement/node-troubles.ts';
-import { isPlanned } from './planned.ts';
+import { isOfMaintenance, isPlanned } from './planned.ts';
 import { SymptomLog } from './symptom-log.ts';
 import { nodeSubject, type Trouble } from '../../../../cluster-node/judgement/trouble.ts';
 
@@ -45,6 +45,7 @@ export function replay(given: Replay): readonly KeptSymptom[] {
       ...moment.nodes.flatMap((one) => nodeTroubles(nodeSubject(one.node, cluster), moment.nodeVitals(one))),
     ];
     const isAccountedFor = (trouble: Trouble) => {
+      if (moment.isInMaintenance(trouble)) return true;
       const nodes = moment.nodes.map(({ node, absence }) => ({ ...node, isStopped: absence?.way === 'stopped' }));
       return isPlanned(trouble, { atUnixMs, acts: facts.acts, nodes, clientAtUnixMs: judge.clientAtUnixMs });
     };
@@ -118,6 +119,14 @@ class Moment {
       writePendingMs: absence === null ? this.#writePendingMs(node.memberSlot) : 0,
       isCutOff: isLed && sample !== null && !this.#follows(node.memberSlot),
     };
+  }
+
+  isInMaintenance(trouble: Trouble): boolean {
+    const missing = this.#voters
+      .filter(({ node }) => !this.#follows(node.memberSlot) || !this.#votes(node.memberSlot))
+      .map(({ node }) => node.hostId);
+    const holders = this.nodes.flatMap(({ sample }) => this.#at(sample?.inMaintenance ?? 0) ?? []);
+    return holders.some(({ node }) => isOfMaintenance(trouble, node.hostId, missing));
   }
 
   #clients(): Vitals['clients'] {

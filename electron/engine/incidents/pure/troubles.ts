@@ -13,7 +13,7 @@ import { type ToldReasons, tellOnce } from '../../../contract/one-computer.ts';
 import { isSilentPeer } from '../../status/cluster-status.ts';
 import type { ClusterJudge, Vitals } from '../../../../cluster-node/judgement/cluster-judge.ts';
 import { type NodeVitals, nodeTroubles } from '../../../../cluster-node/judgement/node-troubles.ts';
-import { type Circumstances, isPlanned } from './planned.ts';
+import { type Circumstances, isOfMaintenance, isPlanned } from './planned.ts';
 import type { Look } from './symptom-log.ts';
 import { clusterSubject, nodeSubject, quoted, type Trouble } from '../../../../cluster-node/judgement/trouble.ts';
 
@@ -54,6 +54,7 @@ export function lookAt(fleet: Fleet, health: readonly HostHealthSummary[], { jud
     ...hosts.flatMap((host) => troublesOfHost(host, told.get(host.hostId))),
   ];
   const isAccountedFor = (trouble: Trouble) => {
+    if (clusters.some((one) => isInMaintenance(trouble, one))) return true;
     const cluster = judged.find(({ clusterId }) => clusterId === trouble.clusterId);
     return cluster !== undefined && isPlanned(trouble, circumstancesOf(cluster, fleet, judgeOf(cluster)));
   };
@@ -67,6 +68,14 @@ export function judgedClusters({ clusters, hosts }: Pick<Fleet, 'clusters' | 'ho
     return observedAtUnixMs === null && host?.reachability.failure === null && !host.sample && !host.lastKnown;
   };
   return clusters.filter(({ lifecycle, nodes }) => lifecycle !== 'destroying' && !nodes.some(isAwaited));
+}
+
+function isInMaintenance(trouble: Trouble, { clusterId, maintenance, nodes }: ClusterView): boolean {
+  if (maintenance === undefined || (trouble.clusterId ?? clusterId) !== clusterId) return false;
+  const works = ({ condition, sample, isVouchedFor }: NodeView) =>
+    isVouchedFor || (sample?.votes && (condition === 'leader' || condition === 'follower'));
+  const missing = nodes.filter((node) => node.standing === 'voter' && !works(node)).map(({ hostId }) => hostId);
+  return isOfMaintenance(trouble, maintenance.hostId, missing);
 }
 
 function circumstancesOf(cluster: ClusterView, { operations, atUnixMs }: Fleet, judge: ClusterJudge): Circumstances {

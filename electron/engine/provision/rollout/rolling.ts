@@ -13,6 +13,7 @@ import type { OperationRun } from '../../operations/operations.ts';
 import { type Advice, advice, asNextStep, remediesOf, seeLog } from '../../status/advice.ts';
 import { isCutByFault, losses } from '../../status/cluster-health.ts';
 import type { ClusterStatus, MemberStatus } from '../../status/cluster-status.ts';
+import { maintenanceCautions } from '../../status/maintenance.ts';
 import { nextStepsOf } from '../../status/next-steps.ts';
 import type { StoredMember } from '../../store/records.ts';
 
@@ -109,6 +110,7 @@ async function makeWay(
   const ready = isReady(status);
   if (!ready && !at.isRepair && !isUnavoidable(status)) throw wouldLoseQuorum(status, turn);
   if (isKeptOut(status, turn)) throw cutByFault(status, turn);
+  if (ready && !at.isRepair) refuseBesideMaintenance(status, turn);
   if (status.leader?.memberSlot !== memberSlot) return true;
   const heir = heirOf(status, memberSlot);
   if (!heir || !ready) return true;
@@ -164,6 +166,24 @@ function wouldLoseQuorum(status: ClusterStatus, { member, host }: Turn): Failure
           { text: 'Bring back the nodes that do not work, then run this again.', ...remediesOf(nextStepsOf(status)) },
           ...waysWithout(status, out),
         )),
+  });
+}
+
+/** A node in maintenance may go down at any moment, so the quorum must not need it. */
+function refuseBesideMaintenance(status: ClusterStatus, { member, host }: Turn): void {
+  const [held] = maintenanceCautions(status);
+  if (held === undefined || !status.working.includes(member.memberSlot)) return;
+  const going = [member.nodeId, ...held.nodeIds];
+  const staying = status.members.filter(
+    (one) => status.working.includes(one.memberSlot) && !going.includes(one.nodeId),
+  );
+  if (staying.length >= status.quorumSize) return;
+  throw new FailureError({
+    kind: 'wouldLoseQuorum',
+    host: host.name,
+    message: `To restart ${member.name} now could stop writes. ${held.cause}`,
+    nextStep: 'End the maintenance, then run this again.',
+    remedies: held.remedies,
   });
 }
 

@@ -1,0 +1,71 @@
+import { type ReactNode, useState } from 'react';
+import { turnBounds } from '../../../cluster-node/contract/maintenance.ts';
+import { listed } from '../../../cluster-node/contract/wording.ts';
+import { rebootWaitBounds } from '../../../electron/contract/maintenance.ts';
+import type { HostView } from '../../../electron/contract/model.ts';
+import { engine } from '../../state/connection.ts';
+import { CheckField } from '../../ui/check-field.tsx';
+import { TextField } from '../../ui/field.tsx';
+import { plural } from '../../words/format.ts';
+import { WhyField } from '../why-field.tsx';
+import { WorkDialog } from '../work-dialog.tsx';
+import { useDuration } from './use-duration.ts';
+
+/** `children`: a choice of the hosts. */
+export function RebootDialog(props: { hosts: readonly HostView[]; onClose: () => void; children?: ReactNode }) {
+  const { hosts, children } = props;
+  const [command, setCommand] = useState('');
+  const [allowsDegraded, setAllowsDegraded] = useState(false);
+  const [why, setWhy] = useState('');
+  const turn = useDuration('1h', turnBounds);
+  const wait = useDuration('15m', rebootWaitBounds);
+  const names = listed(hosts.map(({ name }) => name));
+  const hasOwn = hosts.some(({ origin }) => origin === 'lab');
+  return (
+    <WorkDialog
+      onClose={props.onClose}
+      title={children ? 'Reboot hosts one after another' : `Reboot ${names}`}
+      run={`Reboot ${hosts.length === 1 ? names : plural(hosts.length, 'host')}`}
+      look="danger"
+      size={children ? 'lg' : 'md'}
+      mayRun={hosts.length > 0 && !hasOwn && turn.ms !== undefined && wait.ms !== undefined}
+      call={() =>
+        engine().maintenance.reboot({
+          hostIds: hosts.map(({ hostId }) => hostId),
+          command: command.trim() || null,
+          forMs: turn.ms,
+          waitMs: wait.ms,
+          allowsDegraded,
+          why: why.trim() || null,
+        })
+      }
+    >
+      <p>
+        Synod waits until it is safe, runs the command, reboots the host with everything on it, and waits until its
+        nodes have caught up. It stops at the first failure. To continue there, start it again with the same hosts and
+        command.
+      </p>
+      {children}
+      {hasOwn && (
+        <p className="text-bad">The hosts of the trial cluster are this computer. Synod does not reboot it.</p>
+      )}
+      <TextField
+        label="Command before the reboot (optional, runs as root)"
+        placeholder="apt-get update && apt-get -y upgrade"
+        value={command}
+        onChange={(event) => setCommand(event.target.value)}
+      />
+      <div className="grid grid-cols-2 gap-3">
+        <TextField label="Maintenance of a host" hint="also the limit of the command" {...turn.field} />
+        <TextField label="Longest wait" hint="for the turn, the boot and the nodes" {...wait.field} />
+      </div>
+      <CheckField
+        label="Allow a degraded cluster"
+        hint="Goes on while another node is down, if a quorum remains."
+        checked={allowsDegraded}
+        onChange={setAllowsDegraded}
+      />
+      <WhyField value={why} onChange={setWhy} />
+    </WorkDialog>
+  );
+}

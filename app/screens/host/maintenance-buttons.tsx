@@ -1,0 +1,89 @@
+import { useState } from 'react';
+import { turnBounds } from '../../../cluster-node/contract/maintenance.ts';
+import type { HostView } from '../../../electron/contract/model.ts';
+import { RebootDialog } from '../../actions/hosts/reboot-dialog.tsx';
+import { useDuration } from '../../actions/hosts/use-duration.ts';
+import { WhyField } from '../../actions/why-field.tsx';
+import { WorkDialog } from '../../actions/work-dialog.tsx';
+import { useMaintenanceLeft } from '../../live/maintenance.tsx';
+import { engine } from '../../state/connection.ts';
+import { Button } from '../../ui/button.tsx';
+import { CheckField } from '../../ui/check-field.tsx';
+import { TextField } from '../../ui/field.tsx';
+
+interface DialogProps {
+  readonly host: HostView;
+  readonly onClose: () => void;
+}
+
+export function MaintenanceButtons({ host }: { host: HostView }) {
+  const [dialog, setDialog] = useState<'enter' | 'exit' | 'reboot' | null>(null);
+  const isIn = useMaintenanceLeft(host.hostId) !== null;
+  const onClose = () => setDialog(null);
+  return (
+    <>
+      {isIn && (
+        <Button needsEngine look="primary" onClick={() => setDialog('exit')}>
+          End maintenance…
+        </Button>
+      )}
+      {host.nodeIds.length > 0 && (
+        <Button needsEngine onClick={() => setDialog('enter')}>
+          {isIn ? 'Extend…' : 'Maintenance…'}
+        </Button>
+      )}
+      {host.origin !== 'lab' && (
+        <Button needsEngine onClick={() => setDialog('reboot')}>
+          Reboot…
+        </Button>
+      )}
+      {dialog === 'enter' && <EnterDialog host={host} onClose={onClose} />}
+      {dialog === 'exit' && <ExitDialog host={host} onClose={onClose} />}
+      {dialog === 'reboot' && <RebootDialog hosts={[host]} onClose={onClose} />}
+    </>
+  );
+}
+
+function EnterDialog({ host: { hostId, name }, onClose }: DialogProps) {
+  const { ms: forMs, field } = useDuration('1h', turnBounds);
+  const [why, setWhy] = useState('');
+  return (
+    <WorkDialog
+      onClose={onClose}
+      title={`Put ${name} into maintenance`}
+      run="Enter maintenance"
+      mayRun={forMs !== undefined}
+      call={() => engine().maintenance.enter({ hostId, forMs, why: why.trim() || null })}
+    >
+      <p>
+        Its nodes hand leadership over and keep running. The host may then go down without an incident or alert. An
+        outage is still reported.
+      </p>
+      <p className="text-dim">
+        This is refused if a cluster would lose its quorum, or has another host in maintenance.
+      </p>
+      <TextField label="For" hint="such as 30m or 2h; then it ends by itself" className="max-w-md" {...field} />
+      <WhyField value={why} onChange={setWhy} />
+    </WorkDialog>
+  );
+}
+
+function ExitDialog({ host: { hostId, name }, onClose }: DialogProps) {
+  const [isForced, setIsForced] = useState(false);
+  return (
+    <WorkDialog
+      onClose={onClose}
+      title={`End the maintenance of ${name}`}
+      run="End maintenance"
+      call={() => engine().maintenance.exit({ hostId, isForced })}
+    >
+      <p>Synod waits up to a minute until its nodes have caught up. Then another host may take the turn.</p>
+      <CheckField
+        label="End it by force"
+        hint="Does not wait. A node that is not back is then reported."
+        checked={isForced}
+        onChange={setIsForced}
+      />
+    </WorkDialog>
+  );
+}

@@ -1,0 +1,53 @@
+/** Maintenance and reboots of hosts. A cluster's view says who is in maintenance. */
+import * as z from 'zod';
+import { DEFAULT_TURN_MS, turnBounds, turnWaitBounds } from '../../cluster-node/contract/maintenance.ts';
+import { call } from './call.ts';
+import { hostIdSchema, operationIdSchema } from './model.ts';
+
+export const REBOOT_WAIT_MS = 15 * 60_000;
+export const EXIT_WAIT_MS = 60_000;
+export const rebootWaitBounds = { ...turnWaitBounds, min: 10_000 };
+
+const within = ({ min, max }: typeof turnBounds) => z.number().int().min(min).max(max);
+const why = z.string().max(500).nullable().default(null);
+const forMs = within(turnBounds).default(DEFAULT_TURN_MS);
+const started = z.object({ operationId: operationIdSchema });
+
+const rebootSchema = z.object({
+  hostIds: z.array(hostIdSchema).min(1).max(1000),
+  /** For `/bin/sh`, as root, before each reboot. */
+  command: z
+    .string()
+    .trim()
+    .min(1)
+    .max(8000)
+    .refine((text) => !text.includes('\0'), 'a command cannot hold a NUL')
+    .nullable()
+    .default(null),
+  /** Each host's maintenance, and the limit of the command. */
+  forMs,
+  /** The limit of each wait: for the turn, for the boot, and for the nodes. */
+  waitMs: within(rebootWaitBounds).default(REBOOT_WAIT_MS),
+  allowsDegraded: z.boolean().default(false),
+  why,
+});
+export type RebootRequest = z.infer<typeof rebootSchema>;
+
+export const maintenanceCalls = {
+  enter: call
+    .input(z.object({ hostId: hostIdSchema, forMs, waitMs: within(turnWaitBounds).default(0), why }))
+    .output(started),
+  /** Waits until the host's nodes have caught up, unless `isForced`. */
+  exit: call
+    .input(
+      z.object({
+        hostId: hostIdSchema,
+        isForced: z.boolean().default(false),
+        waitMs: within(turnWaitBounds).default(EXIT_WAIT_MS),
+        why,
+      }),
+    )
+    .output(started),
+  /** Continues an unfinished reboot with the same hosts and command. */
+  reboot: call.input(rebootSchema).output(started),
+};

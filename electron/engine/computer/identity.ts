@@ -1,0 +1,30 @@
+import { readFileSync } from 'node:fs';
+import { hostname } from 'node:os';
+
+/** What tells a running system from others. null: unknown, as on macOS and Windows. */
+export interface Identity {
+  readonly bootId: string | null;
+  readonly machineId: string | null;
+  readonly hostname: string;
+}
+
+export function ownIdentity(): Identity {
+  return {
+    bootId: lineOf('/proc/sys/kernel/random/boot_id'),
+    machineId: lineOf('/etc/machine-id'),
+    hostname: hostname(),
+  };
+}
+
+/** Copies of one disk image share the machine id, so the name must match too. */
+export function isSameInstallation(one: Omit<Identity, 'bootId'>, other: Omit<Identity, 'bootId'>): boolean {
+  return one.machineId !== null && one.machineId === other.machineId && one.hostname === other.hostname;
+}
+
+function lineOf(path: string): string | null {
+  try {
+    return readFileSync(path, 'utf8').trim() || null;
+  } catch {
+    return null;
+  }
+}

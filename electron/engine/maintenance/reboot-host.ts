@@ -1,0 +1,163 @@
+/** What a reboot does on a real host, over SSH. */
+import { follow, memberOf } from '../actions/follow.ts';
+import type { Agents } from '../agents/agents.ts';
+import { type Identity, isSameInstallation } from '../computer/identity.ts';
+import { FailureError, failureOf } from '../failures/failure.ts';
+import type { Hosts } from '../hosts/hosts.ts';
+import type { Privileges } from '../hosts/privileges.ts';
+import { type ShellCommand, scriptFromStdin, sh } from '../ssh/basics/shell-command.ts';
+import { maintenanceOf } from '../status/maintenance.ts';
+import type { StoredMember } from '../store/records.ts';
+import type { FleetStore } from '../store/store.ts';
+import { HostTurns, type TurnParts } from './host-turns.ts';
+import type { RebootHost } from './reboot.ts';
+
+export interface RebootHostParts extends TurnParts {
+  readonly store: FleetStore;
+  readonly hosts: Hosts;
+  readonly privileges: Privileges;
+  readonly agents: Agents;
+}
+
+const AGENT_WITHIN_MS = 60_000;
+
+export class SshRebootHost implements RebootHost {
+  readonly hostId: string;
+  readonly name: string;
+  readonly isOfLab: boolean;
+  readonly #parts: RebootHostParts;
+  readonly #signal: AbortSignal;
+
+  constructor(parts: RebootHostParts, hostId: string, signal: AbortSignal) {
+    const { name, origin } = parts.hosts.get(hostId);
+    this.hostId = hostId;
+    this.name = name;
+    this.isOfLab = origin === 'lab';
+    this.#parts = parts;
+    this.#signal = signal;
+  }
+
+  get isInMaintenance(): boolean {
+    const { store, nodes } = this.#parts;
+    return store
+      .listMembersOnHost(this.hostId)
+      .some(({ clusterId }) => maintenanceOf(nodes.status(clusterId))?.hostId === this.hostId);
+  }
+
+  async identify(hostId = this.hostId): Promise<Identity> {
+    const { place, facts } = await this.#parts.hosts.gather(hostId, this.#signal, { again: true });
+    return { bootId: place.bootId, machineId: place.machineId, hostname: facts.hostname };
+  }
+
+  async check(): Promise<void> {
+    await this.#parts.privileges.root(this.hostId, this.#signal).catch((error: unknown) => {
+      const failure = failureOf(error);
+      if (failure.kind !== 'sudoRefused') throw error;
+      throw new FailureError({
+        ...failure,
+        nextStep: 'A reboot needs root. Allow sudo, or put the host into maintenance and have it rebooted.',
+      });
+    });
+    const members = await this.#members();
+    for (const { clusterId, nodeId, name: node } of members) {
+      const status = this.#parts.nodes.status(clusterId);
+      const cluster = status.cluster.name;
+      if (members.some((other) => other.clusterId === clusterId && other.nodeId !== nodeId))
+        throw new FailureError({
+          kind: 'refused',
+          message: `Several nodes of ${cluster} are on the machine of ${this.name}, and would go down together.`,
+          nextStep: 'Move all but one of them to other machines.',
+          remedies: [{ kind: 'moveNode', cluster, node }],
+        });
+      if (status.members.find((one) => one.nodeId === nodeId)?.service?.state === 'stopped')
+        throw new FailureError({
+          kind: 'nodeNotRunning',
+          message: `${node} of ${cluster} is stopped, so it could not be seen to work after a reboot of ${this.name}.`,
+          nextStep: 'Start it first.',
+          remedies: [{ kind: 'startNode', cluster, node }],
+        });
+    }
+  }
+
+  async turns(): Promise<HostTurns> {
+    return new HostTurns(this.#parts, await this.#members());
+  }
+
+  async run(command: string, timeoutMs: number): Promise<void> {
+    const root = await this.#parts.privileges.root(this.hostId, this.#signal);
+    await root
+      .exec(scriptFromStdin, { stdin: runScript(command), timeoutMs, signal: this.#signal })
+      .catch((error: unknown) => {
+        if (this.#signal.aborted) throw error;
+        const failure = failureOf(error);
+        const [what, nextStep] =
+          failure.exitCode === null
+            ? [
+                `The end of the command on ${this.name} was not seen. ${failure.message}`,
+                'Check whether it still runs there.',
+              ]
+            : [`The command ended with ${failure.exitCode} on ${this.name}.`, 'Mend the cause.'];
+        const message = `${what} The host was not rebooted, and stays in maintenance.`;
+        throw new FailureError({
+          ...failure,
+          command,
+          message,
+          nextStep,
+          remedies: [{ kind: 'endMaintenance', host: this.name }],
+        });
+      });
+  }
+
+  async reboot(bootId: string): Promise<void> {
+    const root = await this.#parts.privileges.root(this.hostId, this.#signal);
+    const command = sh`[ "$(cat /proc/sys/kernel/random/boot_id)" != ${bootId} ] || PATH=$PATH:/usr/sbin:/sbin reboot`;
+    await root.exec(command, { signal: this.#signal }).catch((error: unknown) => {
+      // The reboot may end the connection or signal the command. The boot id tells whether it happened.
+      const { kind, exitCode } = failureOf(error);
+      const isCutShort =
+        kind === 'outcomeUnknown' || (kind === 'commandFailed' && (exitCode === null || exitCode > 128));
+      if (!isCutShort) throw error;
+    });
+  }
+
+  async startNodes(): Promise<void> {
+    const { nodes, agents } = this.#parts;
+    const sinceUnixMs = nodes.clock();
+    for (const { clusterId, hostId, nodeId } of await this.#members()) {
+      if (!nodes.status(clusterId).members.some((member) => member.nodeId === nodeId)) continue;
+      agents.retryNow(hostId);
+      const service = await follow(nodes, { clusterId, timeoutMs: AGENT_WITHIN_MS, signal: this.#signal }, (now) => {
+        const { observation } = memberOf(now, nodeId);
+        return observation && observation.observedAtUnixMs > sinceUnixMs ? observation.service : null;
+      });
+      if (service?.state !== 'stopped' && service?.state !== 'failed') continue;
+      await agents.call(hostId, 'start', { nodeId }).catch((error: unknown) => {
+        // A long log takes its time. The wait for the node to catch up decides.
+        if (failureOf(error).kind !== 'timeout') throw error;
+      });
+    }
+  }
+
+  /** Includes the nodes of other logins on the same machine. */
+  async #members(): Promise<StoredMember[]> {
+    const { store, hosts } = this.#parts;
+    const { facts, place } = hosts.get(this.hostId);
+    const hostIds = [this.hostId];
+    for (const other of store.listHosts()) {
+      if (other.hostId === this.hostId || !facts || !other.facts || !isSameInstallation(facts, other.facts)) continue;
+      const seen = await this.identify(other.hostId).catch(() => null);
+      if (seen === null || seen.bootId === place?.bootId) hostIds.push(other.hostId);
+    }
+    return hostIds.flatMap((hostId) => store.listMembersOnHost(hostId));
+  }
+}
+
+/** The output goes to a file without a name, so that a lost connection does not break an upgrade with SIGPIPE. */
+function runScript(command: string): ShellCommand {
+  return sh`output=$(mktemp) && exec 3>"$output" 4<"$output" && rm "$output" || exit
+(eval ${command}) </dev/null >&3 2>&3 3>&- 4<&-
+status=$?
+tail -c 4000 <&4 >&2
+exit $status
+`;
+}
