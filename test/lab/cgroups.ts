@@ -97,6 +97,12 @@ export class HostCgroup {
     else await this.#write('unified', 'cpu.max', `${quotaUs ?? 'max'} ${PERIOD_US}`);
   }
 
+  /** On a busy machine, a whole lab gets the CPU time of one process. This gives it that of `processes`. */
+  async weighLabAs(processes: number): Promise<void> {
+    if (this.#at.byController.has('cpu')) await this.#write('cpu', '../cpu.shares', String(1024 * processes));
+    else await this.#write('unified', '../cpu.weight', String(100 * processes));
+  }
+
   async limitProcesses(count: number | null): Promise<void> {
     await this.#write(this.#at.byController.has('pids') ? 'pids' : 'unified', 'pids.max', String(count ?? 'max'));
   }
