@@ -20,7 +20,7 @@ import { createLoop } from './node-loop.ts';
 import type { NodeParts } from './node-parts.ts';
 import type { CoreEvent, Input } from './paxos/interface.ts';
 import { LinkFilter } from './peer/link-filter.ts';
-import { RecorderSampler } from './recorder/sampler.ts';
+import type { RecorderSampler } from './recorder/sampler.ts';
 import { adminHandlers } from './runtime/admin/admin-handlers.ts';
 import { createCore } from './runtime/birth/create-core.ts';
 import { ClientPort } from './runtime/clients/client-port.ts';
@@ -44,6 +44,7 @@ import { HealthWatch } from './runtime/telemetry/health-watch.ts';
 import { MemoryWatch } from './runtime/telemetry/memory-watch.ts';
 import { nodeGlance } from './runtime/telemetry/sample.ts';
 import { startBackups } from './start-backups.ts';
+import { startRecording } from './start-recording.ts';
 import { startTurns } from './start-turns.ts';
 
 const HANDOVER_ON_STOP_MS = 1000;
@@ -351,30 +352,16 @@ export class SynodNode {
   }
 
   #startRecording(): RecorderSampler {
-    const { recorder, eventLog, meters, storage, logger } = this.#parts;
-    eventLog.follow((event) => {
-      // The recorder stamps each line itself.
-      const { atUnixMs: _, ...told } = event;
-      recorder.event({ ...told, boot: this.#boot });
-    });
-    const look = () => ({
+    return startRecording(this.#parts, this.#boot, () => ({
       core: this.#loop.status(),
       pendingRequests: this.#pending.size,
       watchers: this.#port.watches.size,
-      dataBytes: storage.dataBytes,
+      dataBytes: this.#parts.storage.dataBytes,
       inMaintenance: this.#turns.holder,
       isDiskFull: this.#logDisk.isFull,
       isMemoryShort: this.#memory.isShort,
       serving: this.#serving.report(),
-    });
-    return new RecorderSampler({
-      recorder,
-      tally: meters.tally,
-      alarms: this.#parts.alarms,
-      logger,
-      look,
-      self: this.#self.memberSlot,
-    });
+    }));
   }
 
   #glance(): NodeGlance {

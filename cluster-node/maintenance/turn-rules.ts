@@ -3,7 +3,7 @@ import { type Configuration, type Member, majorityOf, quorumSizesOf } from '../c
 import type { Turn, TurnRefusal } from '../contract/maintenance.ts';
 import { formatDuration, listed, roughly } from '../contract/wording.ts';
 
-/** By member slot. */
+/** The keys are member slots. */
 export type Answers = ReadonlyMap<number, { readonly works: boolean; readonly turn: Turn | null }>;
 
 interface Request {

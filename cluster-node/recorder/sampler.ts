@@ -15,7 +15,7 @@ const CLOCK_STEP_MS = 500;
 /** A lasting problem gets one event in this time. The samples have the rest. */
 const REPEAT_MS = 10_000;
 
-interface SamplerParts {
+export interface SamplerParts {
   readonly recorder: Recorder;
   readonly tally: Tally;
   readonly logger: Logger;

@@ -23,7 +23,7 @@ it.each([
   ['ssh', 'Terminal on db-1'],
   ['logs', 'orders journal'],
   ['restart node-2', 'Restart node-2'],
-  ['reboot', 'Restart node-1'],
+  ['reboot', 'Reboot hosts'],
   ['termnial', 'Terminal on db-1'],
   ['charts', 'orders'],
 ])('"%s" leads to "%s"', (query, title) => {

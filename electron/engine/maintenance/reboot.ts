@@ -16,7 +16,7 @@ export interface RebootHost {
   identify(): Promise<Identity>;
   /** Throws unless Synod has root there and can bring the nodes back. */
   check(): Promise<void>;
-  /** Of all nodes that go down with it. */
+  /** The turns of all nodes that go down with it. */
   turns(): Promise<Pick<HostTurns, 'take' | 'release'>>;
   run(command: string, timeoutMs: number): Promise<void>;
   /** Does nothing unless the host still has this boot id. */
@@ -25,7 +25,7 @@ export interface RebootHost {
   startNodes(): Promise<void>;
 }
 
-/** By host id, from the moment its command has succeeded. `bootId` is that before the reboot. */
+/** A host's id is in it once its command has succeeded. `bootId` is that before the reboot. */
 export const progressSchema = z.record(z.string(), z.object({ bootId: z.string(), isDone: z.boolean() }));
 export type Progress = z.infer<typeof progressSchema>;
 

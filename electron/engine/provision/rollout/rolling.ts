@@ -173,10 +173,8 @@ function wouldLoseQuorum(status: ClusterStatus, { member, host }: Turn): Failure
 function refuseBesideMaintenance(status: ClusterStatus, { member, host }: Turn): void {
   const [held] = maintenanceCautions(status);
   if (held === undefined || !status.working.includes(member.memberSlot)) return;
-  const going = [member.nodeId, ...held.nodeIds];
-  const staying = status.members.filter(
-    (one) => status.working.includes(one.memberSlot) && !going.includes(one.nodeId),
-  );
+  const going = new Set([member.nodeId, ...held.nodeIds]);
+  const staying = status.members.filter((one) => status.working.includes(one.memberSlot) && !going.has(one.nodeId));
   if (staying.length >= status.quorumSize) return;
   throw new FailureError({
     kind: 'wouldLoseQuorum',
