@@ -5,10 +5,19 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import type { ClusterView } from '../../electron/contract/model.ts';
+import { ownIdentity } from '../../electron/engine/computer/identity.ts';
+import { factsScript, parseFacts } from '../../electron/engine/hosts/facts.ts';
 import { labRootFor } from '../../electron/engine/lab/lab-place.ts';
 import { labLayout } from '../../electron/engine/lab/lab-state.ts';
 import { until } from '../fixtures/until.ts';
 import { commandsIn } from './synod.ts';
+
+test('this computer, seen as a host, has the identity that a reboot refuses', () => {
+  const { stdout } = spawnSync('/bin/sh', { input: factsScript({ address: '127.0.0.1' }, null), encoding: 'utf8' });
+  const { place, facts } = parseFacts(stdout, { host: 'here', nowUnixMs: 0 });
+  expect(place.bootId).not.toBeNull();
+  expect(ownIdentity()).toEqual({ bootId: place.bootId, machineId: place.machineId, hostname: facts.hostname });
+});
 
 test('one host at a time is in maintenance, whoever asks', { timeout: 240_000 }, async () => {
   const place = mkdtempSync(join(tmpdir(), 'sy-mnt-'));

@@ -7,6 +7,7 @@ import { thresholdsSchema } from '../../../contract/incidents.ts';
 import type { ClusterView, HostView, NodeView, Operation } from '../../../contract/model.ts';
 import { ClusterJudge, type Vitals } from '../../../../cluster-node/judgement/cluster-judge.ts';
 import { replay } from './replay.ts';
+import { SymptomLog } from './symptom-log.ts';
 import { lookAt } from './troubles.ts';
 
 const thresholds = thresholdsSchema.parse({});
