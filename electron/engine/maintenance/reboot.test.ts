@@ -47,7 +47,7 @@ function fleet(second: Partial<Identity> & { isOfLab?: boolean; isInMaintenance?
     rebootInTurn(
       { hosts, own, progress, clock: () => state.nowMs, pause: async () => void (state.nowMs += 1000) },
       { command: 'upgrade', forMs: 60_000, waitMs: 60_000, allowsDegraded: false },
-      { signal: new AbortController().signal, step: (_, action) => action({ progress: () => {} }) },
+      { signal: new AbortController().signal, announce: () => {}, step: (_, action) => action({ progress: () => {} }) },
     );
   return { state, reboot };
 }

@@ -38,7 +38,7 @@ export interface RebootPort {
 }
 
 type Wish = Pick<RebootRequest, 'command' | 'forMs' | 'waitMs' | 'allowsDegraded'>;
-type Run = Pick<OperationRun, 'step' | 'signal'>;
+type Run = Pick<OperationRun, 'step' | 'signal' | 'announce'>;
 
 export async function rebootInTurn(port: RebootPort, wish: Wish, run: Run): Promise<string> {
   const before = port.progress.read();
@@ -48,6 +48,7 @@ export async function rebootInTurn(port: RebootPort, wish: Wish, run: Run): Prom
   const left = port.hosts.filter((host) => !done.includes(host)).sort((a, b) => rank(b) - rank(a));
   const rebootOf = (host: RebootHost) => new HostReboot(host, { port, wish, run });
   for (const host of left) if (!(host.hostId in before)) await rebootOf(host).check();
+  for (const host of left) rebootOf(host).announce();
   for (const [at, host] of left.entries())
     try {
       await rebootOf(host).carryOut();
@@ -82,6 +83,13 @@ class HostReboot {
       this.#bootIdOf(await this.#host.identify());
       await this.#host.check();
     });
+  }
+
+  announce(): void {
+    const { hostId, name: host } = this.#host;
+    const preparing = ['Enter maintenance', ...(this.#wish.command === null ? [] : ['Run the command'])];
+    const steps = [...(hostId in this.#port.progress.read() ? [] : preparing), 'Reboot', 'Catch up'];
+    this.#run.announce(steps.map((step) => ({ hostId, host, step })));
   }
 
   async carryOut(): Promise<void> {
