@@ -93,6 +93,7 @@ const nodeOrder = [
   'runtime/telemetry',
   'runtime/process',
   'backups',
+  'hardware',
   'recorder',
   'peer',
   'api',

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { readFile, statfs } from 'node:fs/promises';
 import { parentPort, workerData } from 'node:worker_threads';
 import { singleFlight } from '../agent/bounded.ts';
-import { readHardware } from '../agent/host/hardware.ts';
+import { readHardware } from '../hardware/hardware.ts';
 import { type Receiver, secretNameOf } from '../contract/alert-settings.ts';
 import { heatReasons, memoryErrorReasons, raidReasons, spaceReasons } from '../judgement/host-troubles.ts';
 import { writeFileDurably } from '../storage/files.ts';

@@ -86,3 +86,26 @@ export type Drive = z.infer<typeof driveSchema>;
 
 export const drivesSchema = section(driveSchema);
 export type Drives = z.infer<typeof drivesSchema>;
+
+/** A drive's values when they were first read or last accepted, by attribute key. */
+export const driveBaselineSchema = z.object({ atUnixMs: z.number(), values: z.record(z.string(), z.number()) });
+export type DriveBaseline = z.infer<typeof driveBaselineSchema>;
+
+export const driveHealthSchema = driveSchema.extend({
+  level: z.enum(['ok', 'warn', 'bad', 'unknown']),
+  /** null: never read. */
+  baseline: driveBaselineSchema.nullable(),
+  /** Significant changes since the baseline. */
+  changes: z.array(
+    z.object({
+      key: z.string(),
+      name: z.string(),
+      was: z.number(),
+      now: z.number(),
+      sinceUnixMs: z.number(),
+      meaning: z.string(),
+      level: z.enum(['ok', 'warn', 'bad']),
+    }),
+  ),
+});
+export type DriveHealth = z.infer<typeof driveHealthSchema>;

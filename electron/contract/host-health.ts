@@ -1,7 +1,7 @@
 /** Health of a host and its disks. Every level comes with its reasons, and everything unknown is listed. */
 import { eventIterator } from '@orpc/contract';
 import * as z from 'zod';
-import { driveSchema, hardwareSchema } from '../../cluster-node/contract/hardware.ts';
+import { driveHealthSchema, hardwareSchema } from '../../cluster-node/contract/hardware.ts';
 import { diskSampleSchema } from '../../cluster-node/contract/sample.ts';
 import { call } from './call.ts';
 import { changeSchema } from './changes.ts';
@@ -49,23 +49,6 @@ export const hostHealthSummarySchema = z.object({
 });
 export type HostHealthSummary = z.infer<typeof hostHealthSummarySchema>;
 
-export const driveHealthSchema = driveSchema.extend({
-  level: healthSchema.shape.level,
-  /** The drive's values when this console first read them, by attribute key. null: never read. */
-  baseline: z.object({ atUnixMs: z.number(), values: z.record(z.string(), z.number()) }).nullable(),
-  /** Significant changes since the baseline. */
-  changes: z.array(
-    z.object({
-      key: z.string(),
-      name: z.string(),
-      was: z.number(),
-      now: z.number(),
-      sinceUnixMs: z.number(),
-      meaning: z.string(),
-      level: z.enum(['ok', 'warn', 'bad']),
-    }),
-  ),
-});
 export type DriveHealth = z.infer<typeof driveHealthSchema>;
 
 export const hostHealthSchema = hostHealthSummarySchema.extend({

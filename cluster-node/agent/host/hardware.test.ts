@@ -4,11 +4,11 @@ import { dirname, join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { drivesSchema, hardwareSchema } from '../../contract/hardware.ts';
 import { parseDrive } from '../../formats/smartctl.ts';
-import { readHardware } from './hardware.ts';
-import { parseMdstat } from './mdstat.ts';
+import { readHardware } from '../../hardware/hardware.ts';
+import { parseMdstat } from '../../hardware/mdstat.ts';
 import { SlowReader } from './slow-reader.ts';
-import { controllersIn, typesBehind } from './controllers.ts';
-import { disksIn, readDrives, type SmartParts } from './smart-reader.ts';
+import { controllersIn, typesBehind } from '../../hardware/controllers.ts';
+import { disksIn, readDrives, type SmartParts } from '../../hardware/smart-reader.ts';
 
 /** See captures/README.md for where they come from. */
 const capture = (name: string) => readFileSync(new URL(`captures/${name}`, import.meta.url), 'utf8');

@@ -10,12 +10,12 @@ import { basename } from 'node:path';
 import type { Drives, Hardware } from '../../contract/hardware.ts';
 import type { DiskSample, HostSample } from '../../contract/sample.ts';
 import { singleFlight, within } from '../bounded.ts';
-import { readHardware } from './hardware.ts';
+import { readHardware } from '../../hardware/hardware.ts';
 import * as proc from '../../metrics/proc.ts';
 import * as rates from '../../metrics/rates.ts';
 import { readProc } from '../../metrics/read-proc.ts';
 import { SlowReader } from './slow-reader.ts';
-import { readDrives } from './smart-reader.ts';
+import { readDrives } from '../../hardware/smart-reader.ts';
 
 const DISK_TIMEOUT_MS = 300;
 const HARDWARE_EVERY_MS = 10_000;

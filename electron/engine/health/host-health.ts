@@ -2,8 +2,13 @@
  * The health of hosts. Only some samples contain sensor and drive readings. This class keeps the last ones and drops
  * them when they are too old. The first readings of each drive are stored in the fleet file, to detect changes.
  */
-import * as z from 'zod';
-import type { Drive, Drives, Hardware } from '../../../cluster-node/contract/hardware.ts';
+import {
+  type Drive,
+  type DriveBaseline,
+  driveBaselineSchema,
+  type Drives,
+  type Hardware,
+} from '../../../cluster-node/contract/hardware.ts';
 import type { Forecast, HostHealth, HostHealthSummary } from '../../contract/host-health.ts';
 import { diskSubject } from '../../contract/metrics.ts';
 import type { ReceivedSample } from '../agents/agent-session.ts';
@@ -14,7 +19,7 @@ import type { FleetStore } from '../store/store.ts';
 import type { History } from '../telemetry/history.ts';
 import type { Observations } from '../telemetry/observations.ts';
 import { queryHistory } from '../telemetry/query.ts';
-import { type DriveBaseline, judgeDrive } from './pure/drive-verdict.ts';
+import { baselineOf, identityOf, judgeDrive } from '../../../cluster-node/judgement/drive-verdict.ts';
 import { forecastFull } from './pure/forecast.ts';
 import { type HostFindings, judgeHost } from './pure/host-verdict.ts';
 import { judgeSync, notHeard } from './pure/sync-verdict.ts';
@@ -25,8 +30,6 @@ const DRIVES_FRESH_MS = 35 * 60_000;
 const BASELINES = 'driveBaseline';
 const WATCH_INTERVAL_MS = 2000;
 const FORECAST_WINDOWS_MS = [24 * 3_600_000, 14 * 24 * 3_600_000];
-
-const baselineSchema = z.object({ atUnixMs: z.number(), values: z.record(z.string(), z.number()) });
 
 interface Dated<T> {
   readonly atUnixMs: number;
@@ -199,8 +202,8 @@ export class HostHealths {
     if (drive.unknown === null && this.#baselineOf(hostId, drive) === null) this.#putBaseline(hostId, drive, atUnixMs);
   }
 
-  #putBaseline(hostId: string, { attributes, ...drive }: Drive, atUnixMs: number): void {
-    const baseline = { atUnixMs, values: Object.fromEntries(attributes.map(({ key, value }) => [key, value])) };
+  #putBaseline(hostId: string, drive: Drive, atUnixMs: number): void {
+    const baseline = baselineOf(drive, atUnixMs);
     const key = baselineKey(hostId, drive);
     this.#options.store.putDocument(BASELINES, key, baseline);
     this.#baselines.set(key, baseline);
@@ -208,13 +211,12 @@ export class HostHealths {
 
   #baselineOf(hostId: string, drive: Drive): DriveBaseline | null {
     const key = baselineKey(hostId, drive);
-    const known = this.#baselines.get(key) ?? this.#options.store.getDocument(BASELINES, key, baselineSchema);
+    const known = this.#baselines.get(key) ?? this.#options.store.getDocument(BASELINES, key, driveBaselineSchema);
     if (known) this.#baselines.set(key, known);
     return known;
   }
 }
 
-/** A drive is identified by its serial number, so it may be plugged in elsewhere on the host. */
-function baselineKey(hostId: string, { serial, device, type }: Pick<Drive, 'serial' | 'device' | 'type'>): string {
-  return `${hostId}/${serial ?? `${device} ${type}`}`;
+function baselineKey(hostId: string, drive: Drive): string {
+  return `${hostId}/${identityOf(drive)}`;
 }

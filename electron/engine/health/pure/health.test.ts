@@ -4,7 +4,7 @@ import { Random } from '../../../../cluster-node/basics/random.ts';
 import type { Drive } from '../../../../cluster-node/contract/hardware.ts';
 import type { DiskSample, HostSample } from '../../../../cluster-node/contract/sample.ts';
 import { parseDrive } from '../../../../cluster-node/formats/smartctl.ts';
-import { judgeDrive } from './drive-verdict.ts';
+import { judgeDrive } from '../../../../cluster-node/judgement/drive-verdict.ts';
 import { forecastFull } from './forecast.ts';
 import { type HostFindings, judgeHost } from './host-verdict.ts';
 import { judgeSync } from './sync-verdict.ts';

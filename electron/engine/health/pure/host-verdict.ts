@@ -13,7 +13,7 @@ import {
   spaceReasons,
 } from '../../../../cluster-node/judgement/host-troubles.ts';
 import type { Forecast, HealthReason, HostHealthSummary } from '../../../contract/host-health.ts';
-import type { DriveVerdict } from './drive-verdict.ts';
+import type { DriveVerdict } from '../../../../cluster-node/judgement/drive-verdict.ts';
 import type { SyncVerdict } from './sync-verdict.ts';
 
 export interface HostFindings {

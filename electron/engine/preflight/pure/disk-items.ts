@@ -1,7 +1,7 @@
 /** Checks the device that holds a node's data: its kind, speed and health. */
 import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
 import type { CheckItem } from '../../../contract/checks.ts';
-import { judgeDrive } from '../../health/pure/drive-verdict.ts';
+import { judgeDrive } from '../../../../cluster-node/judgement/drive-verdict.ts';
 import { fail, pass, unknown, warn } from '../../provision/plan/check-item.ts';
 import type { DiskSync } from '../probes/disk-sync.ts';
 import type { HostProbe } from '../probes/probe.ts';

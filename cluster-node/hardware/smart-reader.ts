@@ -4,8 +4,8 @@
  */
 import { execFile } from 'node:child_process';
 import { readdir, readFile } from 'node:fs/promises';
-import type { Drive, Drives } from '../../contract/hardware.ts';
-import { type DriveAddress, parseDrive, parseScan, smartctlQuestion } from '../../formats/smartctl.ts';
+import type { Drive, Drives } from '../contract/hardware.ts';
+import { type DriveAddress, parseDrive, parseScan, smartctlQuestion } from '../formats/smartctl.ts';
 import { type BehindController, controllersIn, isAskedElsewhere, typesBehind } from './controllers.ts';
 
 const QUESTION_MS = 10_000;

@@ -1,7 +1,7 @@
 /** Reads sensors, memory errors and RAID arrays from /sys and /proc. Anything missing is reported as missing. */
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Hardware } from '../../contract/hardware.ts';
+import type { Hardware } from '../contract/hardware.ts';
 import { parseMdstat } from './mdstat.ts';
 
 /** Paths of the kernel's folders; tests override them. */

@@ -5,7 +5,7 @@
  * Sources: Backblaze's drive statistics (5, 187, 188, 197, 198 precede failures), drivedb.h of smartmontools 7.3 for
  * the names, NVMe base specification 2.0 figure 208, SPC-5 for SAS.
  */
-import type { Drive } from '../../../../cluster-node/contract/hardware.ts';
+import type { Drive } from '../contract/hardware.ts';
 
 export interface Meaning {
   /** Plural noun, shown after a number. */

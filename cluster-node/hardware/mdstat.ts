@@ -1,5 +1,5 @@
 /** /proc/mdstat (md(4)): the kernel's software RAID. Pure. */
-import type { Hardware } from '../../contract/hardware.ts';
+import type { Hardware } from '../contract/hardware.ts';
 
 type Raid = Hardware['raids']['found'][number];
 

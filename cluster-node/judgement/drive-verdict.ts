@@ -1,14 +1,11 @@
 /** Judges a drive by its self-assessment, its attributes, and their changes since the baseline. */
-import type { Drive } from '../../../../cluster-node/contract/hardware.ts';
-import type { DriveHealth, HealthReason } from '../../../contract/host-health.ts';
+import type { Drive, DriveBaseline, DriveHealth } from '../contract/hardware.ts';
 import { type Cause, causeOf, criticalWarnings, lifeUsedKeys, meaningOf, TOO_HOT_EXCEPTION } from './drive-meaning.ts';
-
-/** The drive's readings when this console first saw it. */
-export type DriveBaseline = NonNullable<DriveHealth['baseline']>;
+import type { HostReason } from './host-troubles.ts';
 
 export interface DriveVerdict {
   readonly drive: DriveHealth;
-  readonly reasons: readonly HealthReason[];
+  readonly reasons: readonly HostReason[];
 }
 
 const LIFE_WARN_PERCENT = 80;
@@ -37,7 +34,7 @@ export function judgeDrive(drive: Drive, baseline: DriveBaseline | null): DriveV
   if (drive.unknown !== null) return { drive: { ...drive, level: 'unknown', baseline, changes: [] }, reasons: [] };
   const subject = nameOf(drive);
   const changes = changesOf(drive, baseline);
-  const found: Omit<HealthReason, 'subject'>[] = [
+  const found: Omit<HostReason, 'subject'>[] = [
     ...ownVerdict(drive),
     ...standingSigns(drive, changes),
     ...changes.flatMap(({ level, key, name, was, now, meaning }) =>
@@ -65,6 +62,15 @@ export function nameOf({ device, type, model }: Drive): string {
   return `drive ${device}${behind}${model === null ? '' : `, ${model}`}`;
 }
 
+/** A drive is identified by its serial number, so it may be plugged in elsewhere on the host. */
+export function identityOf({ serial, device, type }: Drive): string {
+  return serial ?? `${device} ${type}`;
+}
+
+export function baselineOf({ attributes }: Drive, atUnixMs: number): DriveBaseline {
+  return { atUnixMs, values: Object.fromEntries(attributes.map(({ key, value }) => [key, value])) };
+}
+
 function changesOf(drive: Drive, baseline: DriveBaseline | null): DriveHealth['changes'] {
   if (baseline === null) return [];
   return drive.attributes.flatMap(({ key, name, value }): DriveHealth['changes'] => {
@@ -80,7 +86,7 @@ function changesOf(drive: Drive, baseline: DriveBaseline | null): DriveHealth['c
   });
 }
 
-function ownVerdict(drive: Drive): Omit<HealthReason, 'subject'>[] {
+function ownVerdict(drive: Drive): Omit<HostReason, 'subject'>[] {
   const critical = drive.attributes.find(({ key }) => key === 'nvme-critical-warning')?.value ?? 0;
   const found = criticalWarnings(critical);
   const warnings = found.map(({ text, cause }) => ({
@@ -97,7 +103,7 @@ function ownVerdict(drive: Drive): Omit<HealthReason, 'subject'>[] {
 }
 
 /** Problems that were already in the baseline and have not increased. */
-function standingSigns(drive: Drive, changes: DriveHealth['changes']): Omit<HealthReason, 'subject'>[] {
+function standingSigns(drive: Drive, changes: DriveHealth['changes']): Omit<HostReason, 'subject'>[] {
   const risen = new Set(changes.filter(({ level }) => level !== 'ok').map(({ key }) => key));
   return drive.attributes.flatMap(({ key, name, value }) => {
     const meaning = meaningOf(drive, { key, name });
@@ -116,7 +122,7 @@ function standingSigns(drive: Drive, changes: DriveHealth['changes']): Omit<Heal
  * Attributes that have reached the manufacturer's threshold. 0 means no threshold. Only a pre-failure attribute means
  * that the drive is failing.
  */
-function thresholds({ attributes }: Drive): Omit<HealthReason, 'subject'>[] {
+function thresholds({ attributes }: Drive): Omit<HostReason, 'subject'>[] {
   return attributes.flatMap((attribute) => {
     const { name, normalised, threshold } = attribute;
     if (normalised === null || threshold === null || threshold === 0 || normalised > threshold) return [];
@@ -126,14 +132,14 @@ function thresholds({ attributes }: Drive): Omit<HealthReason, 'subject'>[] {
   });
 }
 
-function life({ attributes }: Drive): Omit<HealthReason, 'subject'>[] {
+function life({ attributes }: Drive): Omit<HostReason, 'subject'>[] {
   const used = attributes.find(({ key }) => lifeUsedKeys.includes(key))?.value;
   if (used === undefined || used < LIFE_WARN_PERCENT) return [];
   const level = used >= LIFE_BAD_PERCENT ? 'bad' : 'warn';
   return [{ level, text: `${used} % of its rated write endurance is used up.`, nextStep: replace }];
 }
 
-function heat({ celsius }: Drive): Omit<HealthReason, 'subject'>[] {
+function heat({ celsius }: Drive): Omit<HostReason, 'subject'>[] {
   if (celsius === null || celsius < HOT_CELSIUS) return [];
   const level = celsius >= TOO_HOT_CELSIUS ? 'bad' : 'warn';
   return [{ level, text: `It is at ${celsius} °C.`, nextStep: cool }];
