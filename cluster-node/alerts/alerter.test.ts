@@ -69,6 +69,17 @@ describe('one problem gives one message, and one when it ends', () => {
     expect(site.told()).toEqual(['beginning alarm', 'beginning nodeSilent']);
   });
 
+  test('a backup that fails is one problem, however many nodes say so', async () => {
+    const site = await calm(3);
+    const trouble = { condition: 'backupFailed', text: 'The store is down.', nextStep: 'Mend it.' } as const;
+    const backups = { lastAtUnixMs: null, lookedAtUnixMs: START_UNIX_MS, isSettled: false, trouble };
+    for (const slot of [1, 2, 3]) site.extras.set(slot, { backups });
+    await site.run(100);
+    site.extras.clear();
+    await site.run(60);
+    expect(site.told()).toEqual(['beginning backupFailed', 'end backupFailed']);
+  });
+
   test('certificates that expire are news again, and the warning does not end', async () => {
     const site = await calm(3);
     site.extras.set(2, { certificatesExpireAtUnixMs: START_UNIX_MS + 80_000 });

@@ -256,6 +256,7 @@ describe('what would happen', () => {
     const told = consequence({ voters: 3 }, { kind: 'clusterDestroy', clusterId, confirmName: 'orders' });
     expect(told).toMatchObject({ refusals: [], undo: null, after: { working: 0, writable: false } });
     expect(told.warnings).toContain('The data of orders is deleted on every node (12 keys).');
+    expect(told.warnings).toContainEqual(expect.stringContaining('any earlier ones on its hosts are deleted'));
     expect(told.runs.filter((one) => one.host === 'host-2').map((one) => one.what)).toEqual([
       `stop node-2 and delete ~/.synod/nodes/${nodeIdOf(2)}`,
       'remove the programs (runtime, release) in ~/.synod that no other node there uses',

@@ -12,10 +12,13 @@ export function backupsViewOf({ cluster, members }: ClusterStatus): NonNullable<
   return { settings, lastAtUnixMs, trouble: backupTroubleIn(reports) };
 }
 
-/** For a cluster that is about to be destroyed. Empty: it takes no backups by itself. */
+/** For a cluster that is about to be destroyed. */
 export function sayFateOfBackups({ settings, duties }: Pick<ClusterDesired, 'settings' | 'duties'>): string[] {
   const store = duties?.backups?.store;
-  if (settings?.backupEveryMs === undefined && store === undefined) return [];
+  if (settings?.backupEveryMs === undefined && store === undefined)
+    return [
+      'Scheduled backups are off; any earlier ones on its hosts are deleted too. Files that you saved yourself stay.',
+    ];
   const staying = store === undefined ? 'There is no copy off the hosts.' : `Those in ${locationOf(store)} stay.`;
   return [`The scheduled backups on its hosts are deleted too. ${staying} Files that you saved yourself stay.`];
 }
