@@ -2,6 +2,7 @@
  * `synod-node`: everything that runs on a host, in one program. `run` is the node; `agent` serves one SSH session; `supervise`
  * keeps a node running where no service manager does; `pause` stops a node for a while; `inspect` reads a data folder, and `salvage`
  * does so for a recovery; `backup` takes, copies or reads a scheduled backup; `maintenance` takes or releases the host's turn;
+ * `drives` reads SMART;
  * `version` prints the release. Each command loads only its own part, because a host runs several of these processes.
  */
 import { parseArgs } from 'node:util';
@@ -14,6 +15,7 @@ const USAGE = `usage: synod-node run --config FILE
        synod-node inspect --data DIR [--json] [--records FROM..TO]
        synod-node inspect --data DIR --recording [--json] [--from TIME] [--to TIME]
        synod-node maintenance enter|exit [--help]
+       synod-node drives [--to FILE]
        synod-node version`;
 
 async function main(argv: readonly string[]): Promise<number> {
@@ -35,6 +37,8 @@ async function main(argv: readonly string[]): Promise<number> {
       return (await import('./backups/jobs.ts')).runBackupJob();
     case 'maintenance':
       return (await import('./maintenance/command.ts')).runMaintenance(rest);
+    case 'drives':
+      return (await import('./hardware/drives-command.ts')).runDrives(rest);
     case 'inspect':
       return inspect(rest);
     case 'salvage':

@@ -19,6 +19,7 @@ import type { StateAudit } from './runtime/state/state-audit.ts';
 import type { NodeMeters } from './runtime/telemetry/sample.ts';
 import type { EntryDamagedError } from './storage/errors.ts';
 import type { Storage } from './storage/storage.ts';
+import type { HostWatch } from './hardware/host-watch.ts';
 
 export interface NodeParts {
   readonly loaded: LoadedConfig;
@@ -35,6 +36,7 @@ export interface NodeParts {
   readonly meters: NodeMeters;
   readonly eventLog: EventLog;
   readonly recorder: Recorder;
+  readonly host: HostWatch;
   readonly alarms: Alarms;
   /** The admin server, already listening. */
   readonly admin: AdminServer;

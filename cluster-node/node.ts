@@ -323,6 +323,7 @@ export class SynodNode {
     this.#descriptors.tick(nowMs);
     this.#parts.snapshots.retry(() => this.#stateNow(), nowMs);
     this.#parts.alarms.tick(nowMs);
+    void this.#parts.host.tick();
   }
 
   #stateNow(): InstalledState {
@@ -372,6 +373,7 @@ export class SynodNode {
       core: this.#loop.status(),
       machine: this.#state.machine,
       alerts: this.#alerts.status,
+      host: this.#parts.host.report,
       snapshotSlot: this.#parts.snapshots.newestSlot,
       alarms: this.#parts.alarms.list(),
       pendingCalls: this.#pending.size,

@@ -10,6 +10,8 @@ import type { Slot } from './contract/ballot.ts';
 import { firstConfiguration } from './contract/configuration.ts';
 import { generationIdOf } from './contract/generation.ts';
 import { SynodNode } from './node.ts';
+import { driveSource } from './hardware/drive-source.ts';
+import { HostWatch } from './hardware/host-watch.ts';
 import type { NodeParts } from './node-parts.ts';
 import { helloOf } from './peer/codec.ts';
 import { Recorder } from './recorder/recorder.ts';
@@ -105,7 +107,9 @@ async function start(loaded: LoadedConfig, hooks: ProcessHooks): Promise<SynodNo
   let node: SynodNode;
   try {
     await admin.listen();
-    node = new SynodNode(await prepare(first, hooks, progress));
+    const parts = await prepare(first, hooks, progress);
+    const drives = { source: driveSource(), keptPath: loaded.drivesPath, nowMs: () => performance.now() };
+    node = new SynodNode({ ...parts, host: new HostWatch({ ...drives, recorder, logger }) });
   } catch (error) {
     await Promise.all([storage.close(), admin.close()]);
     throw error;
@@ -148,7 +152,11 @@ type FirstParts = Pick<
 >;
 
 /** Reads the node's state and builds everything that the running node consists of. */
-async function prepare(first: FirstParts, hooks: ProcessHooks, progress: (doing: string) => void): Promise<NodeParts> {
+async function prepare(
+  first: FirstParts,
+  hooks: ProcessHooks,
+  progress: (doing: string) => void,
+): Promise<Omit<NodeParts, 'host'>> {
   const { loaded, storage, diskEvents, membership, alarms, logger } = first;
   const { config, self, dataDir } = loaded;
   const { onEntryDamaged, onTicked, downtime } = hooks;

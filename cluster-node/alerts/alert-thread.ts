@@ -1,19 +1,15 @@
 /** The thread that judges and sends a node's alerts. Whatever a receiver or a library does here, the node goes on. */
 import { once } from 'node:events';
-import { readFile, statfs } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { parentPort, workerData } from 'node:worker_threads';
 import { singleFlight } from '../agent/bounded.ts';
-import { readHardware } from '../hardware/hardware.ts';
 import { type Receiver, secretNameOf } from '../contract/alert-settings.ts';
-import { heatReasons, memoryErrorReasons, raidReasons, spaceReasons } from '../judgement/host-troubles.ts';
 import { writeFileDurably } from '../storage/files.ts';
 import { Alerter } from './alerter.ts';
 import { deliver } from './deliver.ts';
 import { type Item, itemOf, type Sender, subjectOf, testItem } from './message.ts';
-import { type OwnVitals, vitalsOf } from './report.ts';
+import { vitalsOf } from './report.ts';
 import type { Configured, FromThread, ThreadData, ToThread } from './thread-messages.ts';
-
-const READ_HOST_MS = 5000;
 
 export async function serveAlerts(): Promise<number> {
   const parent = parentPort;
@@ -31,14 +27,9 @@ class AlertThread {
   readonly #post: (message: FromThread) => void;
   readonly #alerter: Alerter;
   #configured: Omit<Configured, 'kind' | 'revision'> = { settings: { receivers: [], silences: [] }, secrets: {} };
-  #host: OwnVitals['host'] = [];
-  #hostReadAtMs = -Infinity;
   #keptVersion: string;
 
-  // A disk that hangs holds one of each.
-  readonly #readHost = singleFlight(async () => {
-    this.#host = await badOnHost(this.#data.dataDir);
-  });
+  // A disk that hangs holds one write.
   readonly #keep = singleFlight(async () => {
     const { version, text } = this.#alerter.kept;
     if (version === this.#keptVersion) return;
@@ -84,11 +75,7 @@ class AlertThread {
 
   #look({ glance, members }: Extract<ToThread, { kind: 'look' }>): void {
     const monotonicMs = performance.now();
-    if (monotonicMs - this.#hostReadAtMs >= READ_HOST_MS) {
-      this.#hostReadAtMs = monotonicMs;
-      this.#readHost().catch(() => undefined);
-    }
-    const vitals = vitalsOf(glance, { host: this.#host, electionTimeoutMs: this.#data.electionTimeoutMs });
+    const vitals = vitalsOf(glance, this.#data.electionTimeoutMs);
     const gossip = this.#alerter.look({ monotonicMs, unixMs: Date.now(), vitals, members });
     this.#post({ kind: 'looked', gossip, status: this.#alerter.status });
     // On a full disk alerts go on from memory, and the next look tries again.
@@ -116,15 +103,4 @@ class AlertThread {
       this.#post({ kind: 'sent', receiver: receiver.name, subject: subjectOf(items), failure });
     return failure;
   }
-}
-
-async function badOnHost(dataDir: string): Promise<OwnVitals['host']> {
-  const [hardware, { blocks, bavail, bsize, files, ffree }] = await Promise.all([readHardware(), statfs(dataDir)]);
-  const space = { totalBytes: blocks * bsize, freeBytes: bavail * bsize, inodesTotal: files, inodesFree: ffree };
-  return [
-    ...spaceReasons({ mountPoint: dataDir, ...space }),
-    ...raidReasons(hardware),
-    ...memoryErrorReasons(hardware),
-    ...heatReasons(hardware),
-  ].flatMap(({ level, ...reason }) => (level === 'bad' ? { level, ...reason } : []));
 }

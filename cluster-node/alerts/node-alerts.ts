@@ -101,12 +101,11 @@ export class NodeAlerts {
 
   /** The node is shipped as one file, so the thread runs this same program. */
   #start(configured: Configured): Worker {
-    const { config, self, dataDir, birthPath } = this.#parts.loaded;
+    const { config, self, birthPath } = this.#parts.loaded;
     const workerData: ThreadData = {
       cluster: { clusterId: config.clusterId, name: config.clusterName },
       self,
       electionTimeoutMs: config.electionTimeoutMs,
-      dataDir,
       keptPath: join(dirname(birthPath), nodeLayout.alerts),
     };
     const options = { argv: ['alert-thread'], name: 'synod-alerts', workerData, resourceLimits: THREAD_LIMITS };

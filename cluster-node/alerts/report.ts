@@ -40,10 +40,10 @@ export const LONGEST_TEXT = 600;
 /** Shorter pauses are normal. */
 const SHORTEST_SILENCE_MS = 1000;
 
-export function vitalsOf(
-  glance: NodeGlance,
-  { host, electionTimeoutMs }: { host: OwnVitals['host']; electionTimeoutMs: number },
-): OwnVitals {
+export function vitalsOf(glance: NodeGlance, electionTimeoutMs: number): OwnVitals {
+  const host = (glance.host?.findings ?? []).flatMap(({ level, ...rest }) =>
+    level === 'bad' ? { level, ...rest } : [],
+  );
   const silenceMs = Math.max(SHORTEST_SILENCE_MS, 2 * electionTimeoutMs);
   return {
     believedLeader: glance.believedLeader,

@@ -9,7 +9,6 @@ export interface ThreadData {
   readonly cluster: { readonly clusterId: string; readonly name: string };
   readonly self: Pick<NamedMember, 'memberSlot' | 'name'>;
   readonly electionTimeoutMs: number;
-  readonly dataDir: string;
   /** The file that keeps the alerts over a restart. */
   readonly keptPath: string;
 }

@@ -14,6 +14,8 @@ import { heldSlotsSchema, heldValueSchema, slotWindowSchema } from './held-slots
 import { releaseTurnSchema, takeTurnSchema, turnResultSchema } from './maintenance.ts';
 import { nodeGlanceSchema, nodeSampleSchema } from './sample.ts';
 import { prefixSizesSchema, trafficSchema } from './traffic.ts';
+import { driveBaselineSchema } from './hardware.ts';
+import { hostReportSchema } from './host-report.ts';
 
 const nothing = z.object({});
 export const nodeEventFields = z.object({
@@ -108,6 +110,8 @@ export const adminCalls = {
     params: z.object({ receiver: z.string().nullable(), timeoutMs: z.literal(SEND_WITHIN_MS) }),
     result: z.object({ results: z.array(alertTestSchema) }),
   },
+  /** Compares the drives with their present values from now on. `seen`: those that the console has read, by drive. */
+  acceptDrives: { params: z.object({ seen: z.record(z.string(), driveBaselineSchema) }), result: hostReportSchema },
   /** Takes a scheduled backup now. While it is `running` after `timeoutMs`, ask again with the same id. */
   testBackup: {
     params: z.object({ testId: z.string().max(100), timeoutMs: z.number().int().min(50).max(30_000) }),

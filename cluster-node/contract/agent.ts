@@ -49,6 +49,7 @@ export const nodeCalls = {
   testBackup: passedOn(adminCalls.testBackup),
   takeTurn: passedOn(adminCalls.takeTurn),
   releaseTurn: passedOn(adminCalls.releaseTurn),
+  acceptDrives: passedOn(adminCalls.acceptDrives),
   heldSlots: passedOnAs('window', adminCalls.heldSlots),
   heldValue: passedOn(adminCalls.heldValue),
   traffic: passedOn(adminCalls.traffic),

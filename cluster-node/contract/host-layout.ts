@@ -17,6 +17,8 @@
  *   /var/lib/synod/locks/<clusterId>.json              who operates on the cluster at the moment
  *   /run/synod/<nodeId>/{admin,api}.sock               made by the unit
  *   /etc/systemd/system/synod-<nodeId>.service
+ *   /etc/systemd/system/synod_drives-<nodeId>.{timer,service}
+ *   /run/synod_drives-<nodeId>/reading.json            SMART, as that timer has read it
  */
 export const HOST_ROOT = '.synod';
 
@@ -46,6 +48,8 @@ export const nodeLayout = {
   alerts: 'alerts.json',
   /** The turn for maintenance that the node has granted. It is next to `birth` in both places. */
   maintenance: 'maintenance.json',
+  /** The drives that the node knows, with their baselines. It is next to `birth` in both places. */
+  drives: 'drives.json',
   tlsDir: 'tls',
   dataDir: 'data',
   logFile: 'log/node.log',
@@ -135,6 +139,18 @@ export function birthOf({ birth, stateDir }: Pick<NodePlace, 'birth' | 'stateDir
 /** Path of the link that `systemctl enable` creates. */
 export function wantsOf({ scope, path, name }: NodeUnit): string {
   return `${path.slice(0, path.lastIndexOf('/'))}/${scope === 'system' ? 'multi-user' : 'default'}.target.wants/${name}`;
+}
+
+/**
+ * Root's timer that reads SMART for a node in `system`. `synod-*` does not match it, because scripts find nodes by that.
+ * The reading is in memory, so it needs no working disk, and in a folder that the node cannot write to.
+ */
+export function drivesTimerOf(nodeId: string) {
+  const name = `synod_drives-${nodeId}`;
+  const unit = (file: string): NodeUnit => ({ scope: 'system', name: file, path: `/etc/systemd/system/${file}` });
+  const folder = `/run/${name}`;
+  const reading = `${folder}/reading.json`;
+  return { name, timer: unit(`${name}.timer`), service: unit(`${name}.service`), folder, reading };
 }
 
 /** logind keeps this file while the user lingers. */

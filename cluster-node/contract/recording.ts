@@ -9,6 +9,7 @@ import { withEventFacts } from './earlier-releases.ts';
 import { trafficSchema } from './traffic.ts';
 import { exitReasonSchema } from './exit-codes.ts';
 import { formatBytes, formatPercent } from './wording.ts';
+import { hostFindingSchema } from './host-report.ts';
 
 /** How the values of several seconds become one. */
 export type Combination = 'last' | 'max' | 'mean' | 'sum';
@@ -238,6 +239,8 @@ export type RecorderEventKind =
   | 'linkFlawed'
   | 'alarmStands'
   | 'busyNeighbour'
+  | 'hostFinding'
+  | 'hostMended'
   | 'recordLost';
 
 export const recordedEventFields = z.object({
@@ -258,6 +261,8 @@ export const recordedEventFields = z.object({
   flaw: linkFlawSchema.optional().catch(undefined),
   /** Only `busyNeighbour` has this. */
   neighbour: neighbourSchema.optional().catch(undefined),
+  /** Only `hostFinding` and `hostMended` have this. */
+  finding: hostFindingSchema.optional().catch(undefined),
   /** Fields of a `NodeEvent`, as the admin socket gives them. */
   boot: z.number().optional(),
   ...nodeEventFields.omit({ atUnixMs: true, kind: true, text: true }).partial().shape,

@@ -12,6 +12,7 @@ import { drivesSchema, hardwareSchema } from './hardware.ts';
 import { siteReportSchema } from './leader-site.ts';
 import { turnSchema } from './maintenance.ts';
 import { servingReportSchema } from './serving.ts';
+import { hostReportSchema } from './host-report.ts';
 
 const ratio = z.number().min(0).max(1);
 const nullableCount = z.number().min(0).nullable();
@@ -121,6 +122,8 @@ const nodeClaimsSchema = z.object({
   alerts: alertStatusSchema.optional(),
   /** Missing: it takes no backups. */
   backups: backupReportSchema.optional(),
+  /** What it finds on its host. Missing for nodes of earlier releases. */
+  host: hostReportSchema.optional(),
   /** It knows of a write that earlier releases cannot read. Their nodes do not report this. */
   hasLargeWrites: z.boolean().optional(),
   /** Missing: the node knows of no preferred site. */

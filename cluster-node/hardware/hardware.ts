@@ -11,18 +11,28 @@ export interface KernelRoots {
 }
 
 const MOST_SENSORS = 64;
+const KERNEL: KernelRoots = { sys: '/sys', proc: '/proc' };
 
-export async function readHardware(roots: KernelRoots = { sys: '/sys', proc: '/proc' }): Promise<Hardware> {
-  const [temperatures, memory, mdstat] = await Promise.all([
-    readTemperatures(roots.sys),
-    readMemory(roots.sys),
-    text(join(roots.proc, 'mdstat')),
-  ]);
+export async function readHardware(roots = KERNEL): Promise<Hardware> {
+  const [sensors, counters] = await Promise.all([readSensors(roots), readCounters(roots)]);
+  return { ...sensors, ...counters };
+}
+
+/** Asks devices, which may be slow. It reads one file at a time, so a sensor that hangs holds one thread of the pool. */
+export async function readSensors(roots = KERNEL): Promise<Pick<Hardware, 'temperatures'>> {
+  const temperatures = await readTemperatures(roots.sys);
   return {
     temperatures: {
       found: temperatures,
       unknown: temperatures.length === 0 ? 'the kernel shows no temperature sensor (a virtual machine has none)' : null,
     },
+  };
+}
+
+/** Asks only the kernel. */
+export async function readCounters(roots = KERNEL): Promise<Pick<Hardware, 'memory' | 'raids'>> {
+  const [memory, mdstat] = await Promise.all([readMemory(roots.sys), text(join(roots.proc, 'mdstat'))]);
+  return {
     memory: {
       found: memory,
       unknown: memory.length === 0 ? 'the kernel counts no memory errors (no ECC memory, or no EDAC driver)' : null,
@@ -37,31 +47,27 @@ export async function readHardware(roots: KernelRoots = { sys: '/sys', proc: '/p
 /** Documentation/hwmon/sysfs-interface.rst: millidegrees; a sensor without a label is named after its file. */
 async function readTemperatures(sys: string): Promise<Hardware['temperatures']['found']> {
   const chips = await names(join(sys, 'class/hwmon'));
-  const ofChips = await Promise.all(chips.map((chip) => temperaturesOf(join(sys, 'class/hwmon', chip))));
+  const ofChips = await inTurn(chips, (chip) => temperaturesOf(join(sys, 'class/hwmon', chip)));
   const found = ofChips.flat();
   if (found.length > 0) return found.slice(0, MOST_SENSORS);
   // Boards without hwmon chips may have thermal zones.
   const zones = (await names(join(sys, 'class/thermal'))).filter((name) => name.startsWith('thermal_zone'));
-  const ofZones = await Promise.all(zones.map((zone) => temperatureOfZone(join(sys, 'class/thermal', zone))));
+  const ofZones = await inTurn(zones, (zone) => temperatureOfZone(join(sys, 'class/thermal', zone)));
   return ofZones.flat().slice(0, MOST_SENSORS);
 }
 
 async function temperaturesOf(chip: string): Promise<Hardware['temperatures']['found']> {
   const chipName = (await text(join(chip, 'name'))) ?? 'sensor';
   const inputs = (await names(chip)).filter((name) => /^temp\d+_input$/.test(name));
-  const read = await Promise.all(
-    inputs.map(async (input) => {
-      const prefix = input.slice(0, -'_input'.length);
-      const [celsius, critical, label] = await Promise.all([
-        milli(join(chip, input)),
-        milli(join(chip, `${prefix}_crit`)),
-        text(join(chip, `${prefix}_label`)),
-      ]);
-      return celsius === null
-        ? []
-        : [{ sensor: `${chipName} ${label ?? prefix}`, celsius, criticalCelsius: sane(critical) }];
-    }),
-  );
+  const read = await inTurn(inputs, async (input) => {
+    const prefix = input.slice(0, -'_input'.length);
+    const celsius = await milli(join(chip, input));
+    const critical = await milli(join(chip, `${prefix}_crit`));
+    const label = await text(join(chip, `${prefix}_label`));
+    return celsius === null
+      ? []
+      : [{ sensor: `${chipName} ${label ?? prefix}`, celsius, criticalCelsius: sane(critical) }];
+  });
   return read.flat();
 }
 
@@ -108,6 +114,12 @@ async function modulesOf(controller: string) {
     }),
   );
   return read.flat();
+}
+
+async function inTurn<T>(entries: readonly string[], read: (entry: string) => Promise<T>): Promise<T[]> {
+  const results: T[] = [];
+  for (const entry of entries) results.push(await read(entry));
+  return results;
 }
 
 function names(folder: string): Promise<string[]> {

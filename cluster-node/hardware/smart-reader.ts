@@ -3,7 +3,7 @@
  * types. Sleeping drives are not woken. Each query has a timeout, and so does the whole run.
  */
 import { execFile } from 'node:child_process';
-import { readdir, readFile } from 'node:fs/promises';
+import { access, readdir, readFile } from 'node:fs/promises';
 import type { Drive, Drives } from '../contract/hardware.ts';
 import { type DriveAddress, parseDrive, parseScan, smartctlQuestion } from '../formats/smartctl.ts';
 import { type BehindController, controllersIn, isAskedElsewhere, typesBehind } from './controllers.ts';
@@ -14,6 +14,8 @@ const MOST_DRIVES = 64;
 /** A controller's drive numbers may have gaps; stop after this many empty ones in a row. */
 const EMPTY_IN_A_ROW = 4;
 const OUTPUT_BYTES_AT_MOST = 1 << 20;
+
+export const NO_SMARTCTL = 'smartctl is not installed there (package smartmontools)';
 
 /** Standard output of smartctl with these arguments, whatever its exit code; null: there is no smartctl. */
 export type RunSmartctl = (args: readonly string[]) => Promise<string | null>;
@@ -42,7 +44,7 @@ export const realParts: SmartParts = {
 export async function readDrives(parts: SmartParts = realParts): Promise<Drives> {
   const endMs = parts.nowMs() + ALL_MS;
   const scan = await parts.run(['--json', '--scan-open']);
-  if (scan === null) return { found: [], unknown: 'smartctl is not installed there (package smartmontools)' };
+  if (scan === null) return { found: [], unknown: NO_SMARTCTL };
   const found: Drive[] = [];
   const isOver = () => found.length >= MOST_DRIVES || parts.nowMs() >= endMs;
   const [disks, controllers] = await Promise.all([parts.disks(), parts.controllers()]);
@@ -115,13 +117,19 @@ function isVolume({ vendor, model }: Disk): boolean {
   return typesBehind(vendor, model).some((type) => type.includes(','));
 }
 
+/** smartctl is not on the PATH of ordinary logins. */
+function searchPath(): string {
+  return [process.env['PATH'], '/usr/local/sbin:/usr/sbin:/sbin'].filter(Boolean).join(':');
+}
+
+export async function hasSmartctl(): Promise<boolean> {
+  const folders = searchPath().split(':');
+  const tries = await Promise.allSettled(folders.map((folder) => access(`${folder}/smartctl`)));
+  return tries.some(({ status }) => status === 'fulfilled');
+}
+
 function runSmartctl(args: readonly string[]): Promise<string | null> {
-  // smartctl is not on the PATH of ordinary logins.
-  const env = {
-    ...process.env,
-    LC_ALL: 'C.UTF-8',
-    PATH: `${process.env['PATH'] ?? ''}:/usr/local/sbin:/usr/sbin:/sbin`,
-  };
+  const env = { ...process.env, LC_ALL: 'C.UTF-8', PATH: searchPath() };
   const options = { timeout: QUESTION_MS, killSignal: 'SIGKILL', maxBuffer: OUTPUT_BYTES_AT_MOST, env } as const;
   return new Promise((resolve) => {
     execFile('smartctl', [...args], options, (error, stdout) => {

@@ -27,9 +27,9 @@ export function hostTroubles(host: Subject, reasons: readonly HostReason[]): Tro
   });
 }
 
-export function spaceReasons(
-  disk: Pick<DiskSample, 'mountPoint' | 'totalBytes' | 'freeBytes' | 'inodesTotal' | 'inodesFree'>,
-): HostReason[] {
+export type Space = Pick<DiskSample, 'mountPoint' | 'totalBytes' | 'freeBytes' | 'inodesTotal' | 'inodesFree'>;
+
+export function spaceReasons(disk: Space): HostReason[] {
   const subject = `disk ${disk.mountPoint}`;
   const found: HostReason[] = [];
   const say = (level: 'warn' | 'bad', text: string, nextStep: string) => found.push({ level, subject, text, nextStep });

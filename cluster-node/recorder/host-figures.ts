@@ -7,8 +7,11 @@ import { getHeapStatistics } from 'node:v8';
 import * as proc from '../metrics/proc.ts';
 import { cpuRatio, diskRates } from '../metrics/rates.ts';
 import { readProc } from '../metrics/read-proc.ts';
+import type { Space } from '../judgement/host-troubles.ts';
 
 export class HostFigures {
+  /** Of the file system with the data. null: not read yet. */
+  space: Space | null = null;
   readonly #dataDir: string;
   /** Finds the line of the data's device in /proc/diskstats. */
   #device: RegExp | null = null;
@@ -22,7 +25,9 @@ export class HostFigures {
   /** Reads the figures that may block on the disk, for the next `take`. Throws the system's error. */
   async lookAtDisk(): Promise<void> {
     this.#device ??= devicePattern((await stat(this.#dataDir)).dev);
-    const { bavail, blocks } = await statfs(this.#dataDir);
+    const { bavail, blocks, bsize, files, ffree } = await statfs(this.#dataDir);
+    const bytes = { totalBytes: blocks * bsize, freeBytes: bavail * bsize };
+    this.space = { mountPoint: this.#dataDir, ...bytes, inodesTotal: files, inodesFree: ffree };
     this.#diskUsedRatio = blocks > 0 ? 1 - bavail / blocks : null;
   }
 

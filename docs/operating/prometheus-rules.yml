@@ -115,3 +115,11 @@ groups:
         annotations:
           summary: 'The disk of {{ $labels.instance }} has lost slots that its peers have not repaired.'
           runbook: disk-or-host-dead
+
+      - alert: SynodHostBad
+        expr: synod_host_findings{level="bad"} > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: 'The host of {{ $labels.instance }} has a problem: {{ $labels.part }}. `synod host health` says more.'
+          runbook: disk-or-host-dead

@@ -36,7 +36,15 @@ export type Diagnosis = z.infer<typeof diagnosisSchema>;
 /** Nothing is wrong now, so the health does not count it. A kind of a later release is read as the milder one. */
 export const cautionSchema = diagnosisSchema.omit({ level: true }).extend({
   kind: z
-    .enum(['endsAtLogout', 'downAfterReboot', 'alertsFail', 'alertsSilenced', 'dutiesMissing', 'maintenance'])
+    .enum([
+      'endsAtLogout',
+      'downAfterReboot',
+      'alertsFail',
+      'alertsSilenced',
+      'dutiesMissing',
+      'maintenance',
+      'drivesUnread',
+    ])
     .catch('downAfterReboot'),
 });
 export type Caution = z.infer<typeof cautionSchema>;

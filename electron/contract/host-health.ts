@@ -3,6 +3,7 @@ import { eventIterator } from '@orpc/contract';
 import * as z from 'zod';
 import { driveHealthSchema, hardwareSchema } from '../../cluster-node/contract/hardware.ts';
 import { diskSampleSchema } from '../../cluster-node/contract/sample.ts';
+import { hostReportSchema } from '../../cluster-node/contract/host-report.ts';
 import { call } from './call.ts';
 import { changeSchema } from './changes.ts';
 import { healthSchema, hostIdSchema, nodeIdSchema } from './model.ts';
@@ -51,6 +52,30 @@ export type HostHealthSummary = z.infer<typeof hostHealthSummarySchema>;
 
 export type DriveHealth = z.infer<typeof driveHealthSchema>;
 
+/** What one node finds on the host by itself. */
+const nodeWatchSchema = z.object({
+  nodeId: nodeIdSchema,
+  node: z.string(),
+  cluster: z.string(),
+  /** Its cluster has a receiver that gets messages. */
+  sendsAlerts: z.boolean(),
+  /** null: it does not answer, or runs an earlier release. */
+  report: hostReportSchema.nullable(),
+});
+export type NodeWatch = z.infer<typeof nodeWatchSchema>;
+
+export function describeWatch({ node, cluster, sendsAlerts, report }: NodeWatch): string {
+  const who = `${node} of ${cluster}`;
+  if (report === null) return `What ${who} watches is unknown: it does not answer, or runs an earlier release.`;
+  const { drives, unknown } = report.smart;
+  const smart = drives === 0 ? '' : `, and SMART of ${drives === 1 ? 'one drive' : `${drives} drives`}`;
+  return [
+    `${who} watches its disk space, the arrays, memory errors and temperatures that the kernel shows${smart}.`,
+    ...(unknown === null ? [] : [`${drives === 0 ? 'No drive is' : 'Not all drives are'} watched: ${unknown}.`]),
+    sendsAlerts ? 'Critical findings are sent as alerts.' : `Nobody is told: ${cluster} has no receiver for alerts.`,
+  ].join(' ');
+}
+
 export const hostHealthSchema = hostHealthSummarySchema.extend({
   disks: z.array(diskSampleSchema.extend({ forecast: forecastSchema })),
   hardware: hardwareSchema.nullable(),
@@ -60,6 +85,8 @@ export const hostHealthSchema = hostHealthSummarySchema.extend({
   drivesAtUnixMs: z.number().nullable(),
   /** Why some or all drives could not be read. null: all were read, or nobody tried. */
   drivesUnknown: z.string().nullable(),
+  /** Missing for engines of earlier releases. */
+  watches: z.array(nodeWatchSchema).optional(),
   /** How long each node waits for a sync, compared with its device. */
   syncs: z.array(
     z.object({
@@ -84,6 +111,12 @@ export const healthCalls = {
   changes: call.output(eventIterator(changeSchema)),
   /** One host in detail, with its disks, forecasts and drives. */
   get: call.input(z.object({ hostId: hostIdSchema })).output(hostHealthSchema),
-  /** Makes the drives' present values the baseline for reported changes. Changes nothing on the host. */
-  acceptDrives: call.input(z.object({ hostId: hostIdSchema })).output(z.object({ drives: z.number().int() })),
+  /** Makes the drives' present values the baseline for reported changes, also for the host's nodes. */
+  acceptDrives: call.input(z.object({ hostId: hostIdSchema })).output(
+    z.object({
+      drives: z.number().int(),
+      /** One sentence for each node that may still compare with the earlier values. */
+      warnings: z.array(z.string()).optional(),
+    }),
+  ),
 };

@@ -14,6 +14,7 @@
  *   incidents  how many incidents on real hosts are explained with the right cause
  *   alerts     how soon real receivers hear that two hosts of three lost power
  *   patch-day  five hosts are rebooted under load, from the console and unattended
+ *   night      a drive fails and backups go to S3 on hosts of the lab, with no console; then the site is lost
  *   dead-ends  whether the remedies lead out of each interrupted change, in each bad state
  *   recorder   what the flight recorder costs a node
  *   counting   what counting its clients' calls costs a node
@@ -39,6 +40,7 @@ import { benchIncidents } from './incidents/suite.ts';
 import { benchLimits } from './limits.ts';
 import { benchLostMajority } from './lost-majority.ts';
 import { benchMemory } from './memory/suite.ts';
+import { benchNight } from './night.ts';
 import { benchNode } from './node/suite.ts';
 import { benchPatchDay } from './patch-day/suite.ts';
 import { benchRecorder } from './recorder.ts';
@@ -65,6 +67,7 @@ const suites: Readonly<Record<string, Suite>> = {
   incidents: { run: benchIncidents, file: 'incidents/suite.ts' },
   alerts: { run: benchAlerts, file: 'alerts.ts' },
   'patch-day': { run: benchPatchDay, file: 'patch-day/suite.ts' },
+  night: { run: benchNight, file: 'night.ts' },
   'dead-ends': { run: benchDeadEnds, file: '../dead-ends/suite.ts' },
   recorder: { run: benchRecorder, file: 'recorder.ts' },
   counting: { run: benchCounting, file: 'counting.ts' },

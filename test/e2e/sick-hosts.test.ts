@@ -56,6 +56,7 @@ describe.skipIf(!runs)('hosts that are not well', { timeout: 60_000 }, () => {
     await shown('host-answer', /Critical/);
     await link('Hardware').click();
     await shown('drive-/dev/sda', /Reallocated_Sector_Ct 0 → 24 since .*surface or its cells are wearing out/s);
+    await shown('node-watches', /SMART of one drive\. Nobody is told.*it is failing/s);
     expect(await axeFinds(opened.page)).toEqual([]);
     await opened.page.getByRole('button', { name: 'Accept these changes…' }).click();
     await at('accept-drives').click();

@@ -17,10 +17,12 @@ import {
   withAnswers,
 } from '../engine/engine-under-test.ts';
 import { killAfter } from '../engine/kill-engine.ts';
+import { until } from '../fixtures/until.ts';
 import { PASSWORD } from '../lab/host-options.ts';
 import { type Lab, startLab } from '../lab/lab.ts';
 import { labObstacle } from '../lab/obstacle.ts';
 import { buildLightResources } from './lab-fleet.ts';
+import { SMARTCTL, showDrive } from './made-up-drive.ts';
 
 const obstacle = labObstacle();
 const kills = Number(process.env['SYNOD_KILLS'] ?? 3);
@@ -181,6 +183,26 @@ describe.skipIf(obstacle !== null)(`the system place (skipped: ${obstacle})`, { 
     expect(now.map((pid, at) => pid === was[at])).toEqual([false, true, true]);
   });
 
+  it('has a timer that reads SMART for each node, and mends it without a restart', async () => {
+    const { client } = under;
+    const [host, hostId = ''] = [lab.host(1), hostIds[0]];
+    const health = () => client.health.get({ hostId });
+    const report = async () => (await health()).watches?.[0]?.report;
+    await until('the first reading', async () => (await report())?.smart.readAtUnixMs);
+    await showDrive(host, { mediaErrors: 0 });
+    await until('the drive', async () => (await report())?.smart.drives === 1);
+    await showDrive(host, { mediaErrors: 7 });
+    await host.root(`cd /etc/systemd/system; systemctl disable --now synod_drives-*.timer; rm ${SMARTCTL}`);
+    const plan = await client.clusters.plan({ clusterId: (await client.fleet.get()).clusters[0]?.clusterId ?? '' });
+    const steps = plan.hosts.flatMap((one) => one.steps.map(({ change, kind }) => `${change} ${kind}`));
+    expect(steps).toEqual(['create link', 'start timer']);
+    await until('its new errors', async () => (await health()).driveLevel === 'bad');
+    expect(await client.health.acceptDrives({ hostId })).toMatchObject({ warnings: [] });
+    expect((await health()).driveLevel).not.toBe('bad');
+    await succeeded(client, (await client.clusters.apply({ name: 'orders', plan: plan.hash, why: null })).operationId);
+    expect(await host.root("systemctl is-active 'synod_drives-*.timer'")).toBe('active\n');
+  });
+
   it('is taken off until the hosts are what they were, wherever the engine is killed, and put back likewise', async () => {
     const random = new Random(seed);
     // The password lives in the engine that is killed.
@@ -193,6 +215,8 @@ describe.skipIf(obstacle !== null)(`the system place (skipped: ${obstacle})`, { 
     const outcome = await destroyTheRest(under.client);
     expect(outcome).not.toMatch(/differs/);
     expect(await captures()).toEqual(before);
+    for (const host of lab.hosts)
+      expect(await host.root("ls /run; systemctl list-units --all --no-legend 'synod*'")).not.toContain('synod');
     await renew();
   });
 });

@@ -33,6 +33,7 @@ const healthy: Series = {
   'etcd_server_quota_backend_bytes{': [100, 0],
   'synod_disk_full{': [0, 0],
   'synod_faulty_slots{': [0, 0],
+  'synod_host_findings{part="drive",level="warn",': [1, 0],
 };
 const noneServed: Series = { [calls('ok')]: [9, 0], [calls('rejected')]: [9, 0] };
 
@@ -54,6 +55,7 @@ const days: readonly (readonly [Series, number, readonly string[]])[] = [
   [{ [calls('noSpace')]: [0, 1] }, 1, ['SynodPutsRefused']],
   [{ 'synod_disk_full{': [1, 0] }, 1, ['SynodDiskFull']],
   [{ 'synod_faulty_slots{': [3, 0] }, 1, ['SynodLogDamaged']],
+  [{ 'synod_host_findings{part="drive",level="bad",': [1, 0] }, 1, ['SynodHostBad']],
 ];
 
 const hasPromtool = spawnSync('promtool', ['--version']).status === 0;

@@ -16,10 +16,10 @@ import * as rates from '../../metrics/rates.ts';
 import { readProc } from '../../metrics/read-proc.ts';
 import { SlowReader } from './slow-reader.ts';
 import { readDrives } from '../../hardware/smart-reader.ts';
+import { DRIVES_EVERY_MS } from '../../contract/host-report.ts';
 
 const DISK_TIMEOUT_MS = 300;
 const HARDWARE_EVERY_MS = 10_000;
-const DRIVES_EVERY_MS = 600_000;
 const MOST_DISKS = 12;
 
 interface Reading {

@@ -15,6 +15,7 @@ import type { EventLog } from '../events/event-log.ts';
 import type { LoadedConfig } from '../birth/load-config.ts';
 import type { Reconfiguring } from '../members/reconfiguring.ts';
 import type { NodeMeters } from '../telemetry/sample.ts';
+import type { HostWatch } from '../../hardware/host-watch.ts';
 
 export interface AdminParts extends AcceptorSources {
   readonly loaded: Pick<LoadedConfig, 'config'>;
@@ -24,6 +25,7 @@ export interface AdminParts extends AcceptorSources {
     take(nodeId: string, wish: TurnWish): Promise<TurnResult>;
     release(nodeId: string, isForced: boolean): Promise<TurnResult>;
   };
+  readonly host: Pick<HostWatch, 'acceptDrives'>;
   readonly eventLog: EventLog;
   readonly faults: NodeFaults;
   readonly handover: Handover;
@@ -65,6 +67,7 @@ export function adminHandlers(parts: AdminParts): AdminHandlers {
     testBackup: (params) => parts.backups?.test(params) ?? { state: 'failed', reason: 'This node takes no backups.' },
     takeTurn: ({ forNodeId, ...wish }) => parts.turns.take(forNodeId, wish),
     releaseTurn: ({ forNodeId, isForced }) => parts.turns.release(forNodeId, isForced),
+    acceptDrives: ({ seen }) => parts.host.acceptDrives(seen),
     injectFault: (lease) => {
       const active = faults.inject(lease);
       const what = describeFault(lease.fault, (member) => membership.nameOf(member));

@@ -36,6 +36,7 @@ export interface LoadedConfig {
   /** The note that this node has run before. It is outside the data folder. */
   readonly birthPath: string;
   readonly dutiesPath: string;
+  readonly drivesPath: string;
   readonly adminSocket: string;
   readonly apiSocket: string;
   /** The snapshot that this node begins with; null: it begins empty, or joins others. */
@@ -67,6 +68,7 @@ export function loadConfig(path: string): LoadedConfig {
     dataDir: at(config.dataDir),
     birthPath: at(config.birthFile),
     dutiesPath: at(nodeLayout.duties),
+    drivesPath: join(dirname(at(config.birthFile)), nodeLayout.drives),
     adminSocket,
     apiSocket: resolve(dirname(adminSocket), API_SOCKET),
     seed: config.seed === undefined ? null : { ...config.seed, path: at(config.seed.file) },

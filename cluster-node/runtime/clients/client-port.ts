@@ -31,6 +31,7 @@ import { snapshotSource } from './snapshot-source.ts';
 import type { LargeWrites } from '../state/large-writes.ts';
 import type { StateAudit } from '../state/state-audit.ts';
 import type { StateKeeper } from '../state/state-keeper.ts';
+import type { HostWatch } from '../../hardware/host-watch.ts';
 
 /** Maximum number of client requests that may wait at this node; further ones are told to try later. */
 const MAX_PENDING_CALLS = 20_000;
@@ -61,6 +62,7 @@ export interface ClientPortParts {
   readonly largeWrites: Pick<LargeWrites, 'wereMade'>;
   readonly alarms: Alarms;
   readonly memberChanges: MemberChanges;
+  readonly host: HostWatch;
   readonly probes: () => readonly ProbedPath[];
 }
 
@@ -216,6 +218,7 @@ export class ClientPort implements NodePort {
       dataBytes: storage.dataBytes,
       quotaBytes: this.#parts.memory.quotaBytes,
       isDiskFull: logDisk.isFull,
+      host: this.#parts.host,
       probes: this.#parts.probes(),
       certificatesEndAtUnixMs: this.#parts.loaded.certificates.loaded.expireAtUnixMs,
     });

@@ -1,7 +1,7 @@
 /**
  * Prometheus metrics of the node. Names follow Prometheus' rules (base units, `_total` for counters). Metrics that
  * mean the same as in etcd have etcd's names, so that its dashboards and alerts work. The number of series depends
- * only on the number of members and of the API's methods.
+ * only on the number of members, of the API's methods, and of the host's drives and sensors.
  */
 import { memberIdOf } from '../../api/identity.ts';
 import type { MemberAddress } from '../../contract/node-config.ts';
@@ -12,6 +12,8 @@ import type { CoreStatus } from '../../paxos/interface.ts';
 import { putCalls, putProbes } from './client-metrics.ts';
 import type { NodeMeters } from './sample.ts';
 import { VERSION } from '../../basics/version.ts';
+import { putHost } from '../../hardware/host-metrics.ts';
+import type { HostWatch } from '../../hardware/host-watch.ts';
 
 export interface MetricSources {
   readonly clusterId: string;
@@ -24,6 +26,7 @@ export interface MetricSources {
   readonly dataBytes: number;
   readonly quotaBytes: number | null;
   readonly isDiskFull: boolean;
+  readonly host: HostWatch;
   readonly probes: readonly ProbedPath[];
   readonly certificatesEndAtUnixMs: number;
 }
@@ -40,6 +43,7 @@ export function nodeMetrics(sources: MetricSources): string {
   putStorage(text, sources);
   putMemory(text, sources);
   putProcess(text, sources);
+  putHost(text, sources.host);
   return text.toString();
 }
 

@@ -1,8 +1,8 @@
 /** `synod host health`: the health of hosts, disks and drives, with reasons. */
 import type { Command } from 'commander';
-import type { Forecast, HostHealth, HostHealthSummary } from '../../contract/host-health.ts';
+import { describeWatch, type Forecast, type HostHealth, type HostHealthSummary } from '../../contract/host-health.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { type GlobalOptions, printResult, UsageError, withEngine } from '../context.ts';
+import { type GlobalOptions, note, printResult, UsageError, withEngine } from '../context.ts';
 import { findHost } from '../find.ts';
 import { type Lines, labelled, paragraphs } from '../lines.ts';
 import { observedFleet } from '../observed.ts';
@@ -23,7 +23,8 @@ export function addHostHealthCommand(host: Command, program: Command): void {
         const fleet = await observedFleet(client);
         const hosts = new Map(fleet.hosts.map(({ hostId, name }) => [hostId, name]));
         const hostIds = names.map((name) => findHost(fleet, name).hostId);
-        if (given.acceptDrives === true) for (const hostId of hostIds) await client.health.acceptDrives({ hostId });
+        for (const hostId of given.acceptDrives ? hostIds : [])
+          for (const warning of (await client.health.acceptDrives({ hostId })).warnings ?? []) note(warning);
         const judged =
           hostIds.length === 0
             ? await printAll(client, options, hosts)
@@ -68,7 +69,7 @@ async function printEach(
 }
 
 function describe(host: HostHealth, name: string): Lines {
-  const { disks, drives, syncs, unknowns, reasons } = host;
+  const { disks, drives, syncs, unknowns, reasons, watches = [] } = host;
   return [
     `${name}: ${host.level}. ${host.headline}`,
     reasons.map(({ level, subject, text, nextStep }) => [
@@ -93,6 +94,7 @@ function describe(host: HostHealth, name: string): Lines {
           ]),
         ),
     syncs.map(({ node, text }) => `syncs of ${node}: ${text}`),
+    watches.map((watch) => `while no console runs: ${describeWatch(watch)}`),
     unknowns.map(({ subject, why }) => `unknown: ${subject}: ${why}`),
   ];
 }

@@ -37,6 +37,7 @@ function destruction(status: ClusterStatus, confirmName: string): Draft {
       const folders = configDir === stateDir ? configDir : `${configDir} and ${stateDir}`;
       return [
         { host, what: `stop ${member.name} and delete ${folders}` },
+        ...(cluster.place === 'system' ? [{ host, what: 'remove the timer that reads the drives for it' }] : []),
         { host, what: `remove the programs (runtime, release) in ${programs} that no other node there uses` },
         { host, what: 'check that nothing of it is left' },
       ];

@@ -11,8 +11,6 @@ export function healthHandlers({ health, hosts }: { readonly health: HostHealths
     list: os.list.handler(() => health.list()),
     changes: os.changes.handler(({ signal }) => changesOf(health.watch(signal))),
     get: os.get.handler(({ input }) => health.get(hosts.get(input.hostId).hostId)),
-    acceptDrives: os.acceptDrives.handler(({ input }) => ({
-      drives: health.acceptDrives(hosts.get(input.hostId).hostId),
-    })),
+    acceptDrives: os.acceptDrives.handler(({ input }) => health.acceptDrives(hosts.get(input.hostId).hostId)),
   });
 }

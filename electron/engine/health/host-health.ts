@@ -9,7 +9,7 @@ import {
   type Drives,
   type Hardware,
 } from '../../../cluster-node/contract/hardware.ts';
-import type { Forecast, HostHealth, HostHealthSummary } from '../../contract/host-health.ts';
+import type { Forecast, HostHealth, HostHealthSummary, NodeWatch } from '../../contract/host-health.ts';
 import { diskSubject } from '../../contract/metrics.ts';
 import type { ReceivedSample } from '../agents/agent-session.ts';
 import type { Agents } from '../agents/agents.ts';
@@ -20,13 +20,16 @@ import type { History } from '../telemetry/history.ts';
 import type { Observations } from '../telemetry/observations.ts';
 import { queryHistory } from '../telemetry/query.ts';
 import { baselineOf, identityOf, judgeDrive } from '../../../cluster-node/judgement/drive-verdict.ts';
+import { DRIVES_FRESH_MS, type HostReport } from '../../../cluster-node/contract/host-report.ts';
+import { failureOf } from '../failures/failure.ts';
 import { forecastFull } from './pure/forecast.ts';
 import { type HostFindings, judgeHost } from './pure/host-verdict.ts';
 import { judgeSync, notHeard } from './pure/sync-verdict.ts';
 
 /** Readings are dropped after this time. That allows for three missed ones. */
 const HARDWARE_FRESH_MS = 35_000;
-const DRIVES_FRESH_MS = 35 * 60_000;
+/** A sample that arrives so soon after an answer may have been taken before it. */
+const OVERTAKEN_MS = 2000;
 const BASELINES = 'driveBaseline';
 const WATCH_INTERVAL_MS = 2000;
 const FORECAST_WINDOWS_MS = [24 * 3_600_000, 14 * 24 * 3_600_000];
@@ -48,6 +51,8 @@ export class HostHealths {
   readonly #options: HostHealthOptions;
   readonly #hardware = new Map<string, Dated<Hardware>>();
   readonly #drives = new Map<string, Dated<Drives>>();
+  /** What each node has answered when its drives were accepted. */
+  readonly #accepted = new Map<string, Dated<HostReport>>();
   /** Cached from the fleet file. */
   readonly #baselines = new Map<string, DriveBaseline>();
 
@@ -99,15 +104,28 @@ export class HostHealths {
     });
   }
 
-  /**
-   * Takes the current drive readings as the new baseline for changes. Returns the number of drives. 0: no readings are
-   * known.
-   */
-  acceptDrives(hostId: string): number {
-    const drives = this.#freshDrives(hostId);
-    const known = (drives?.value.found ?? []).filter(({ unknown }) => unknown === null);
-    for (const drive of known) this.#putBaseline(hostId, drive, drives?.atUnixMs ?? 0);
-    return known.length;
+  /** Takes the current drive readings as the new baseline for changes, here and on the host's nodes. */
+  async acceptDrives(hostId: string): Promise<{ drives: number; warnings: string[] }> {
+    const { agents, clock } = this.#options;
+    const { value, atUnixMs = 0 } = this.#freshDrives(hostId) ?? {};
+    const known = (value?.found ?? []).filter(({ unknown }) => unknown === null);
+    for (const drive of known) this.#putBaseline(hostId, drive, atUnixMs);
+    const seen = Object.fromEntries(known.map((drive) => [identityOf(drive), baselineOf(drive, atUnixMs)]));
+    const tell = async ({ nodeId, node, cluster, report }: NodeWatch) => {
+      const isOfEarlierRelease = report === null && this.#sampleOf(nodeId) !== null;
+      if (isOfEarlierRelease) return [];
+      try {
+        this.#accepted.set(nodeId, {
+          value: await agents.call(hostId, 'acceptDrives', { nodeId, seen }),
+          atUnixMs: clock(),
+        });
+        return [];
+      } catch (error) {
+        const { message } = failureOf(error);
+        return `${node} of ${cluster} may still compare with the earlier values. Accept them again when it works. ${message}`;
+      }
+    };
+    return { drives: known.length, warnings: (await Promise.all(this.#watches(hostId).map(tell))).flat() };
   }
 
   async get(hostId: string): Promise<HostHealth> {
@@ -129,6 +147,7 @@ export class HostHealths {
       drivesAtUnixMs: this.#freshDrives(hostId)?.atUnixMs ?? null,
       drivesUnknown: findings.drives?.unknown ?? null,
       syncs: this.#syncs(hostId),
+      watches: this.#watches(hostId),
     };
   }
 
@@ -137,6 +156,7 @@ export class HostHealths {
     const seen = observations.host(hostId);
     const isFresh = seen !== null && clock() - seen.observedAtUnixMs <= FRESH_MS;
     const drives = this.#freshDrives(hostId)?.value ?? null;
+    const syncs = this.#syncs(hostId);
     return {
       hostId,
       nowUnixMs: clock(),
@@ -147,17 +167,35 @@ export class HostHealths {
       drives,
       verdicts: (drives?.found ?? []).map((drive) => judgeDrive(drive, this.#baselineOf(hostId, drive))),
       forecasts,
-      syncs: this.#syncs(hostId).map(({ node, level, text }) => ({ node, verdict: { level, text } })),
+      foundByNodes: syncs.flatMap(({ nodeId }) => this.#reportOf(nodeId)?.findings ?? []),
+      syncs: syncs.map(({ node, level, text }) => ({ node, verdict: { level, text } })),
     };
+  }
+
+  #sampleOf(nodeId: string) {
+    const seen = this.#options.observations.node(nodeId);
+    return seen !== null && this.#options.clock() - seen.observedAtUnixMs <= FRESH_MS ? seen.sample : null;
+  }
+
+  #reportOf(nodeId: string): HostReport | null {
+    return this.#fresh(this.#accepted.get(nodeId), OVERTAKEN_MS)?.value ?? this.#sampleOf(nodeId)?.host ?? null;
+  }
+
+  #watches(hostId: string): NodeWatch[] {
+    const { store } = this.#options;
+    return store.listMembersOnHost(hostId).map(({ nodeId, name: node, clusterId }) => {
+      const { name: cluster, duties } = store.cluster(clusterId);
+      const sendsAlerts = duties?.alerts?.receivers.some(({ kind }) => kind !== 'heartbeat') ?? false;
+      return { nodeId, node, cluster, sendsAlerts, report: this.#reportOf(nodeId) };
+    });
   }
 
   /** Compares each node's sync latency with that of its disk. */
   #syncs(hostId: string) {
-    const { store, observations, clock } = this.#options;
+    const { store, observations } = this.#options;
     const disk = observations.host(hostId)?.sample.disks.find(({ holdsData }) => holdsData) ?? null;
     return store.listMembersOnHost(hostId).map(({ nodeId, name }) => {
-      const seen = observations.node(nodeId);
-      const sample = seen !== null && clock() - seen.observedAtUnixMs <= FRESH_MS ? seen.sample : null;
+      const sample = this.#sampleOf(nodeId);
       const nodeP99Ms = sample?.fsyncLatency.p99Ms ?? null;
       return {
         nodeId,

@@ -1,6 +1,7 @@
-/** What will take nodes down later, although nothing is wrong with them now. Pure. */
+/** What will hurt later, although nothing is wrong with the nodes now. Pure. */
 import { listed } from '../../../cluster-node/contract/wording.ts';
 import type { Caution } from '../../contract/diagnoses.ts';
+import { drivesTimerOf } from '../../../cluster-node/contract/host-layout.ts';
 import { type Advice, advice, remediesOf, textOf } from './advice.ts';
 import type { ClusterStatus, MemberStatus } from './cluster-status.ts';
 
@@ -31,6 +32,18 @@ export function cautionsOf(status: ClusterStatus): Caution[] {
       };
     });
   });
+}
+
+export function driveCautions({ cluster, members, hosts }: ClusterStatus): Caution[] {
+  return members
+    .filter(({ sample }) => sample?.host?.smart.isOverdue)
+    .map(({ nodeId, hostId }) => ({
+      kind: 'drivesUnread',
+      nodeIds: [nodeId],
+      cause: `The timer on ${hosts.get(hostId)?.name ?? hostId} no longer reads the drives, so one that fails raises no alert.`,
+      nextStep: `Apply the plan. If it is empty, see \`journalctl -u ${drivesTimerOf(nodeId).name}\` there.`,
+      remedies: [{ kind: 'applyPlan', cluster: cluster.name }],
+    }));
 }
 
 function wayFor({ cluster, hosts }: ClusterStatus, { hostId }: MemberStatus, end: End): Advice {

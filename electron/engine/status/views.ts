@@ -8,7 +8,7 @@ import type { ClusterView, Failure, HostAddress, HostFacts, HostView, NodeView }
 import { remediesOf, textOf } from './advice.ts';
 import { alertsOf, dutyCautions } from './alerts.ts';
 import { backupsViewOf } from './backups-view.ts';
-import { cautionsOf } from './cautions.ts';
+import { cautionsOf, driveCautions } from './cautions.ts';
 import { clientsOf } from './clients-view.ts';
 import { healthOf } from './cluster-health.ts';
 import {
@@ -112,7 +112,12 @@ export function clusterView(observed: ObservedCluster): ClusterView {
   const health = healthOf(status);
   const alerts = alertsOf(status);
   const maintenance = maintenanceOf(status);
-  const cautions = [...maintenanceCautions(status), ...cautionsOf(status), ...dutyCautions(status, alerts)];
+  const cautions = [
+    ...maintenanceCautions(status),
+    ...cautionsOf(status),
+    ...driveCautions(status),
+    ...dutyCautions(status, alerts),
+  ];
   const survival = survivalNow(status);
   const leaderSite = leaderSiteOf(status);
   const unfinished = [...unfinishedOf(status), ...sayUnmanaged(status), ...sayDamagedKeys(status)];

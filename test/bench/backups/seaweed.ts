@@ -1,4 +1,4 @@
-/** SeaweedFS as S3 on loopback, with TLS under an authority of its own and one login. */
+/** SeaweedFS as S3 on loopback or in a lab, with TLS under an authority of its own and one login. */
 import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
@@ -10,14 +10,12 @@ import { clientApiLeaf, createAuthority, issue } from '../../../electron/engine/
 import { freePorts } from '../../fixtures/free-ports.ts';
 import { until } from '../../fixtures/until.ts';
 
-const ADDRESS = '127.0.0.1';
-
-export async function startSeaweed(program: string, folder: string) {
+export async function startSeaweed(program: string, folder: string, address = '127.0.0.1') {
   const at = (name: string) => join(folder, name);
   mkdirSync(folder);
   const login = { accessKey: 'synod', secretKey: randomBytes(20).toString('hex') };
   const authority = await createAuthority('c-seaweed1', Date.now());
-  const leaf = await issue(authority, clientApiLeaf('n-seaweed1', ADDRESS), Date.now());
+  const leaf = await issue(authority, clientApiLeaf('n-seaweed1', address), Date.now());
   const identities = [{ name: 'synod', credentials: [login], actions: ['Admin', 'Read', 'Write', 'List'] }];
   const files = {
     ca: authority.certificate,
@@ -34,8 +32,8 @@ export async function startSeaweed(program: string, folder: string) {
     'server',
     '-s3',
     `-dir=${folder}`,
-    `-ip=${ADDRESS}`,
-    `-ip.bind=${ADDRESS}`,
+    `-ip=${address}`,
+    `-ip.bind=${address}`,
     ...portOptions,
     '-master.telemetry=false',
     '-master.volumeSizeLimitMB=64',
@@ -49,7 +47,7 @@ export async function startSeaweed(program: string, folder: string) {
   ];
   const server = spawn(program, words, { cwd: folder, stdio: 'ignore' });
   await once(server, 'spawn');
-  const host = `${ADDRESS}:${ports[0]}`;
+  const host = `${address}:${ports[0]}`;
   const makeBucket = async () => {
     const credentials = { accessKeyId: login.accessKey, secretAccessKey: login.secretKey };
     const { headers } = aws4.sign({ service: 's3', host, method: 'PUT', path: '/backups' }, credentials);

@@ -16,6 +16,7 @@ import { addLabHost, buildLightResources } from '../../hosts/lab-fleet.ts';
 import { run } from '../../lab/command.ts';
 import type { LabHost } from '../../lab/host.ts';
 import { type Lab, startLab } from '../../lab/lab.ts';
+import type { ClusterSettings } from '../../../cluster-node/contract/cluster-settings.ts';
 import { Witness } from './witness.ts';
 
 export const PEER_PORT = 7380;
@@ -50,10 +51,10 @@ export class Testbed {
     this.lab = lab;
   }
 
-  static async start(): Promise<Testbed> {
+  static async start(settings: ClusterSettings = {}): Promise<Testbed> {
     const testbed = new Testbed(await startLab({ hosts: Array.from({ length: 3 }, () => ({ dataDiskMiB: 1024 })) }));
     try {
-      await testbed.#provision();
+      await testbed.#provision(settings);
       return testbed;
     } catch (error) {
       await testbed.down();
@@ -108,7 +109,7 @@ export class Testbed {
     this.#under = null;
   }
 
-  async #provision(): Promise<void> {
+  async #provision(settings: ClusterSettings): Promise<void> {
     const client = await this.console();
     const { hosts } = this.lab;
     const hostIds = await Promise.all(hosts.map((host) => addLabHost(client, host, { name: host.name, user: 'root' })));
@@ -120,7 +121,7 @@ export class Testbed {
       dataFolders,
       peerPort: PEER_PORT,
       clientPort: CLIENT_PORT,
-      settings: { quotaBytes: QUOTA_BYTES, autoCompaction: { mode: 'periodic', retentionMs: 60_000 } },
+      settings: { quotaBytes: QUOTA_BYTES, autoCompaction: { mode: 'periodic', retentionMs: 60_000 }, ...settings },
     });
     await succeeded(client, operationId);
     this.clusterId = clusterId;

@@ -7,18 +7,28 @@ import { Dialog } from '../../../ui/dialog.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 
 /** Accepts the drives' current SMART values as the new baseline for changes. */
-export function AcceptDrives({ host, onAccepted }: { host: HostView; onAccepted: () => void }) {
+export function AcceptDrives({
+  host,
+  isOffered,
+  onAccepted,
+}: {
+  host: HostView;
+  isOffered: boolean;
+  onAccepted: () => void;
+}) {
   const [open, setOpen] = useState(false);
-  const onSuccess = () => {
-    setOpen(false);
+  const onSuccess = ({ warnings = [] }: { warnings?: string[] | undefined }) => {
+    setOpen(warnings.length > 0);
     onAccepted();
   };
   const accept = useMutation(calls.health.acceptDrives.mutationOptions({ onSuccess }));
   return (
     <>
-      <Button size="sm" onClick={() => setOpen(true)}>
-        Accept these changes…
-      </Button>
+      {isOffered && (
+        <Button size="sm" onClick={() => setOpen(true)}>
+          Accept these changes…
+        </Button>
+      )}
       <Dialog
         open={open}
         onClose={() => setOpen(false)}
@@ -43,8 +53,14 @@ export function AcceptDrives({ host, onAccepted }: { host: HostView; onAccepted:
           <FailureNote failure={accept.error} />
           <p>
             From now on, changes are shown relative to today's values. The earlier baseline is deleted. Existing defects
-            remain listed as findings. Nothing is changed on the host.
+            remain listed as findings. The nodes on this host do the same and forget drives that are gone, so their
+            alerts about these changes end.
           </p>
+          {accept.data?.warnings?.map((warning) => (
+            <p key={warning} role="alert" className="text-warn">
+              {warning}
+            </p>
+          ))}
         </div>
       </Dialog>
     </>

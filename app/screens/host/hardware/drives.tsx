@@ -9,9 +9,12 @@ import { SectionCard } from './section-card.tsx';
 const severity = { bad: 0, warn: 1, unknown: 2, ok: 3 } as const;
 
 export function Drives(props: { host: HostView; details: HostHealth; onAccepted: () => void }) {
-  const { drives, drivesAtUnixMs: at, drivesUnknown } = props.details;
+  const { drives, drivesAtUnixMs: at, drivesUnknown, watches = [] } = props.details;
   const worstFirst = [...drives].sort((a, b) => severity[a.level] - severity[b.level]);
-  const changed = drives.some(({ changes }) => changes.length > 0);
+  const foundByNodes = watches.flatMap(({ report }) => report?.findings ?? []);
+  const changed =
+    drives.some(({ changes }) => changes.length > 0) ||
+    foundByNodes.some(({ part, level }) => part === 'drive' && level === 'bad');
   return (
     <SectionCard
       title="Drives"
@@ -21,7 +24,7 @@ export function Drives(props: { host: HostView; details: HostHealth; onAccepted:
       aside={
         at !== null && (
           <span className="flex items-baseline gap-2">
-            {changed && <AcceptDrives host={props.host} onAccepted={props.onAccepted} />}
+            <AcceptDrives host={props.host} isOffered={changed} onAccepted={props.onAccepted} />
             <span>
               read every ten minutes, last
               <Age at={at} always />

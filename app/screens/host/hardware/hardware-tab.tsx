@@ -6,6 +6,7 @@ import type { HostView } from '../../../../electron/contract/model.ts';
 import { isUnsampled } from '../../../live/last-known.ts';
 import { Drives } from './drives.tsx';
 import { MemoryErrors } from './memory-errors.tsx';
+import { NodeWatches } from './node-watches.tsx';
 import { Raids } from './raids.tsx';
 import { Temperatures } from './temperatures.tsx';
 
@@ -19,6 +20,7 @@ export function HardwareTab(props: { host: HostView; details: HostHealth | null;
   return (
     <>
       <Drives host={host} details={details} onAccepted={onAccepted} />
+      <NodeWatches details={details} />
       <div className="grid grid-cols-2 items-start gap-3.5">
         <Temperatures section={hardware?.temperatures ?? null} at={at} />
         <div className="grid gap-3.5">

@@ -14,6 +14,7 @@ import {
 } from '../../../../cluster-node/judgement/host-troubles.ts';
 import type { Forecast, HealthReason, HostHealthSummary } from '../../../contract/host-health.ts';
 import type { DriveVerdict } from '../../../../cluster-node/judgement/drive-verdict.ts';
+import type { HostFinding } from '../../../../cluster-node/contract/host-report.ts';
 import type { SyncVerdict } from './sync-verdict.ts';
 
 export interface HostFindings {
@@ -27,6 +28,7 @@ export interface HostFindings {
   readonly hardware: Hardware | null;
   readonly drives: Drives | null;
   readonly verdicts: readonly DriveVerdict[];
+  readonly foundByNodes?: readonly HostFinding[];
   /** Keyed by mount point. Empty if forecasts were not computed. */
   readonly forecasts: ReadonlyMap<string, Forecast>;
   readonly syncs: readonly { readonly node: string; readonly verdict: SyncVerdict }[];
@@ -38,15 +40,15 @@ const CLOCK_WARN_MS = 500;
 const FEW_MEMORY = 0.05;
 
 export function judgeHost(findings: HostFindings): HostHealthSummary {
-  const { hostId, sample, sampledAtUnixMs, hardware, verdicts } = findings;
-  const common = { hostId, sampledAtUnixMs, hottestCelsius: hottest(hardware), driveLevel: driveLevelOf(verdicts) };
+  const { hostId, sample, sampledAtUnixMs, hardware } = findings;
+  const common = { hostId, sampledAtUnixMs, hottestCelsius: hottest(hardware), driveLevel: driveLevelOf(findings) };
   if (sample === null) {
     const unknowns = [{ subject: 'host', why: 'it has not reported in the last few seconds' }];
     return { ...common, level: 'unknown', headline: 'The host is not reporting.', reasons: [], unknowns };
   }
   const reasons = [
     ...sample.disks.flatMap((disk) => diskReasons(disk, findings)),
-    ...verdicts.flatMap((verdict) => verdict.reasons),
+    ...driveReasons(findings),
     ...raidReasons(hardware),
     ...memoryReasons(sample, hardware),
     ...heatReasons(hardware),
@@ -62,6 +64,15 @@ export function judgeHost(findings: HostFindings): HostHealthSummary {
     reasons,
     unknowns: unknownsOf(findings),
   };
+}
+
+/** A node may know more of a drive: it may have an older baseline, or have seen the drive before it died. */
+function driveReasons({ verdicts, foundByNodes = [] }: HostFindings): HealthReason[] {
+  const reasons = verdicts.flatMap((verdict) => verdict.reasons);
+  const isSaid = ({ subject }: HealthReason) => reasons.some((one) => one.subject === subject && one.level === 'bad');
+  for (const { part, ...found } of foundByNodes)
+    if (part === 'drive' && found.level === 'bad' && !isSaid(found)) reasons.push(found);
+  return reasons;
 }
 
 function diskReasons(disk: DiskSample, { forecasts, nowUnixMs }: HostFindings): HealthReason[] {
@@ -173,8 +184,9 @@ function hottest(hardware: Hardware | null): number | null {
   return all.length === 0 ? null : Math.max(...all);
 }
 
-function driveLevelOf(verdicts: readonly DriveVerdict[]): HostHealthSummary['driveLevel'] {
-  const levels = new Set(verdicts.map(({ drive }) => drive.level));
+function driveLevelOf(findings: HostFindings): HostHealthSummary['driveLevel'] {
+  const judged = [...findings.verdicts.map(({ drive }) => drive), ...driveReasons(findings)];
+  const levels = new Set(judged.map(({ level }) => level));
   return (['bad', 'warn', 'ok'] as const).find((level) => levels.has(level)) ?? null;
 }
 

@@ -286,6 +286,15 @@ describe('recordings', () => {
     expect(beside(2)).toHaveLength(2);
   });
 
+  it('show what a node has found on its host, until it is mended or a new run does not repeat it', () => {
+    const finding = { part: 'array', level: 'bad', subject: 'array md0', text: '', nextStep: '' } as const;
+    const began = { atUnixMs: 20_000, kind: 'hostFinding', text: '', finding };
+    const endedBy = (last: NodeRecording['events'][number]) =>
+      found(recording(1), recording(2), { ...recording(3), hostName: 'db3', events: [began, last] });
+    expect(endedBy({ ...began, atUnixMs: 50_000, kind: 'hostMended' })).toEqual(['db3 has a problem: array md0 20-49']);
+    expect(endedBy({ atUnixMs: 30_000, kind: 'runBegan', text: '' })).toEqual(['db3 has a problem: array md0 20-89']);
+  });
+
   it('show a node that hears nobody, and a disk that hangs, although the leader hears both', () => {
     const third = (changes: ReturnType<Change>) =>
       found(recording(1), recording(2), recording(3, meanwhile(changes))).sort();

@@ -2,6 +2,7 @@
 import type { Alarm } from '../../../../cluster-node/contract/alarms.ts';
 import type { RecordedEvent, RecordedSample, RunEnd } from '../../../../cluster-node/contract/recording.ts';
 import type { NodeRecording } from '../../../contract/causes.ts';
+import { FINDING_AGAIN_MS, type HostFinding } from '../../../../cluster-node/contract/host-report.ts';
 
 export const STEP_MS = 1000;
 
@@ -35,6 +36,25 @@ export function playerOf(node: NodeRecording): (atUnixMs: number) => NodeMoment 
       return { ...without, absence: { way: 'paused', text: 'stood still' } };
     const isStill = node.samples[next - 1]?.decidedUpTo === sample.decidedUpTo;
     return { node, sample, isStill, absence: null, alarms: withFigures(alarmsAt(atUnixMs), sample) };
+  };
+}
+
+/** What the node found on its host. Takes moments in ascending order. */
+export function findingPlayerOf({ events }: NodeRecording): (atUnixMs: number) => HostFinding[] {
+  const standing = new Map<string, HostFinding & { untilUnixMs: number }>();
+  let next = 0;
+  return (atUnixMs) => {
+    for (let event = events[next]; event !== undefined && event.atUnixMs <= atUnixMs; event = events[++next]) {
+      const { kind, finding } = event;
+      // A new run repeats what still stands, and says nothing of what was mended while the node was down.
+      if (kind === 'runBegan')
+        for (const one of standing.values())
+          one.untilUnixMs = Math.min(one.untilUnixMs, event.atUnixMs + FINDING_AGAIN_MS.bad);
+      if (finding === undefined) continue;
+      if (kind === 'hostMended') standing.delete(finding.subject);
+      else standing.set(finding.subject, { ...finding, untilUnixMs: Infinity });
+    }
+    return [...standing.values()].filter(({ untilUnixMs }) => atUnixMs < untilUnixMs);
   };
 }
 

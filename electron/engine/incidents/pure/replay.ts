@@ -2,7 +2,7 @@
 import { stops } from '../../../../cluster-node/contract/alarms.ts';
 import { DISK_HANGS_AFTER_MS } from '../../../../cluster-node/contract/conditions.ts';
 import type { RecordedSample } from '../../../../cluster-node/contract/recording.ts';
-import type { Facts } from '../../../contract/causes.ts';
+import type { Facts, NodeRecording } from '../../../contract/causes.ts';
 import type { Thresholds } from '../../../contract/incidents.ts';
 import type { ClusterView } from '../../../contract/model.ts';
 import { recordedClientService } from '../../../../cluster-node/judgement/client-service.ts';
@@ -10,11 +10,12 @@ import { clientReason } from '../../../../cluster-node/judgement/client-words.ts
 import { quorumSize } from '../../status/links.ts';
 import type { ClusterJudge, Vitals } from '../../../../cluster-node/judgement/cluster-judge.ts';
 import type { KeptSymptom } from './kept-symptom.ts';
-import { type NodeMoment, playerOf, STEP_MS } from './node-player.ts';
+import { findingPlayerOf, type NodeMoment, playerOf, STEP_MS } from './node-player.ts';
 import { type NodeVitals, nodeTroubles } from '../../../../cluster-node/judgement/node-troubles.ts';
 import { isOfMaintenance, isPlanned } from './planned.ts';
 import { SymptomLog } from './symptom-log.ts';
 import { nodeSubject, type Trouble } from '../../../../cluster-node/judgement/trouble.ts';
+import { hostTroubles } from '../../../../cluster-node/judgement/host-troubles.ts';
 
 export interface Replay {
   readonly facts: Pick<Facts, 'nodes' | 'acts' | 'fromUnixMs' | 'toUnixMs' | 'electionTimeoutMs'>;
@@ -30,6 +31,7 @@ export function replay(given: Replay): readonly KeptSymptom[] {
   const { facts, cluster, judge, thresholds } = given;
   const log = new SymptomLog();
   const players = facts.nodes.map(playerOf);
+  const hosts = facts.nodes.map(hostPlayerOf);
   // The nodes of a new cluster start one after the other, which is not an incident.
   let hasBegun = facts.fromUnixMs > cluster.createdAtUnixMs;
   for (let atUnixMs = facts.fromUnixMs; atUnixMs <= facts.toUnixMs; atUnixMs += STEP_MS) {
@@ -43,6 +45,7 @@ export function replay(given: Replay): readonly KeptSymptom[] {
     const troubles = [
       ...(vitals ? judge.troubles(vitals, thresholds) : []),
       ...moment.nodes.flatMap((one) => nodeTroubles(nodeSubject(one.node, cluster), moment.nodeVitals(one))),
+      ...hosts.flatMap((play) => play(atUnixMs)),
     ];
     const isAccountedFor = (trouble: Trouble) => {
       if (moment.isInMaintenance(trouble)) return true;
@@ -55,6 +58,17 @@ export function replay(given: Replay): readonly KeptSymptom[] {
     );
   }
   return log.symptoms;
+}
+
+/** Leaves out space: a node does not know the mount point, by which a live look names the same trouble. */
+function hostPlayerOf(node: NodeRecording): (atUnixMs: number) => Trouble[] {
+  const host = { id: node.hostId, name: node.hostName, clusterId: null, hostId: node.hostId };
+  const findingsAt = findingPlayerOf(node);
+  return (atUnixMs) =>
+    hostTroubles(
+      host,
+      findingsAt(atUnixMs).filter(({ part }) => part !== 'space'),
+    );
 }
 
 /** The cluster at one moment. */

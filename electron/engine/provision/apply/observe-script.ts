@@ -82,6 +82,7 @@ for file in ${texts.map(shellQuote).join(' ')} ${shellQuote(place.nodesDir)}/*/l
 ${shipped.map((path) => `shipped ${shellQuote(path)} ${shellQuote(identityOf(path)?.identity ?? '')} ${shellQuote(identityOf(path)?.digest ?? '')}`).join('\n')}
 [ ! -d ${shellQuote(dataDir)} ] || [ -z "$(ls -A ${shellQuote(dataDir)})" ] || printf 'n\\t%s\\n' ${shellQuote(dataDir)}
 ${place.name === 'home' ? homeService(nodeId, { place, isRemoval }) : systemService(nodeId, unit.name)}
+${resources.flatMap(timerStates).join('\n')}
 if command -v firewall-cmd >/dev/null 2>&1 && firewall-cmd --state >/dev/null 2>&1; then printf 'w\\tfirewalld\\n'
 elif [ -r /etc/ufw/ufw.conf ] && grep -q '^ENABLED=yes' /etc/ufw/ufw.conf; then printf 'w\\tufw\\n'
 elif [ -O / ] && { nft list ruleset; iptables-save; } 2>/dev/null | grep -Eq 'hook input.*policy drop|^:INPUT DROP|^-A INPUT -j (DROP|REJECT)'; then
@@ -108,6 +109,14 @@ synod_main
 function withThose(paths: readonly string[], command: string): string {
   return `set --; for path in ${paths.map(shellQuote).join(' ')}; do [ ! -e "$path" ] && [ ! -L "$path" ] || set -- "$@" "$path"; done
 [ $# = 0 ] || { ${command}; } 2>/dev/null`;
+}
+
+function timerStates(resource: Resource): string[] {
+  if (resource.kind !== 'timer' && resource.kind !== 'noTimer') return [];
+  const units = resource.kind === 'timer' ? [resource.name] : [resource.name, resource.service];
+  return units.map(
+    (unit) => `printf 's\\t${unit}\\t%s\\n' "$(systemctl show -p ActiveState --value ${unit} 2>/dev/null)"`,
+  );
 }
 
 function systemService(nodeId: string, unit: string): string {

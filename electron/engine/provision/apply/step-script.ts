@@ -160,6 +160,13 @@ function commandOf({ resource, change, to }: HostStep, at: ScriptPlace): string 
       return `remove_empty ${words(resource.path)}`;
     case 'noUser':
       return `! id -u ${words(resource.name)} >/dev/null 2>&1 || userdel ${words(resource.name)}`;
+    case 'timer':
+      return `systemctl daemon-reload\nsystemctl start ${words(resource.name)}`;
+    case 'noTimer': {
+      const units = words(resource.name, resource.service);
+      return `systemctl stop ${units} || ! systemctl is-active --quiet ${units} || exit 1
+systemctl reset-failed ${units} 2>/dev/null || true`;
+    }
     case 'noService':
       return at.place === 'system'
         ? stopUnit(resource.unit.name)

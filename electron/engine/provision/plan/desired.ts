@@ -20,6 +20,7 @@ import {
 } from '../../../../cluster-node/contract/node-config.ts';
 import { TRUST_FILE } from '../../../../cluster-node/contract/trust.ts';
 import { type Labelled, labelOf } from '../../../contract/labels.ts';
+import { drivesTimer } from './drives-timer.ts';
 import { equivalentContacts } from './former-contacts.ts';
 import type { Access, FileResource, Phase, Resource } from './resources.ts';
 import { unitOf } from './unit.ts';
@@ -148,6 +149,7 @@ function systemResources(input: DesiredInput): Resource[] {
     file(input, { path: node.config, access: shared(0o640), content: configTextOf(input) }),
     folder('Configuration', parentOf(wantsOf(node.unit)), root(0o755)),
     ...unit(input, root(0o644)),
+    ...drivesTimer(member.nodeId, node, input.digest),
     ...service(input),
   ];
 }
@@ -210,7 +212,7 @@ export function certificateResources(input: Pick<DesiredInput, 'place' | 'member
     ...file(input, { path: `${tlsDir}/${name}`, access, content }),
     phase: 'Certificates',
     secret: true,
-    isFollowed: true,
+    needsNoRestart: true,
   });
   return [
     folder('Certificates', tlsDir, ofFolder),
@@ -228,7 +230,7 @@ export function dutiesResources(input: Pick<DesiredInput, 'place' | 'member' | '
   if (content === undefined) return [];
   const path = `${place.node(member.nodeId).configDir}/${nodeLayout.duties}`;
   const access = place.name === 'home' ? login(0o600) : shared(0o640);
-  return [{ ...file(input, { path, access, content }), secret: true, isFollowed: true }];
+  return [{ ...file(input, { path, access, content }), secret: true, needsNoRestart: true }];
 }
 
 /** Only needed until the node has run once. */

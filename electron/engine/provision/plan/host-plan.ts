@@ -66,6 +66,12 @@ function stepFor(
       const diff = `- loginctl enable-linger ${resource.user}`;
       return seen.entries.has(resource.path) ? { change: 'remove', diff, why } : null;
     }
+    case 'timer':
+      return seen.services.get(resource.name)?.isRunning
+        ? null
+        : { change: 'start', diff: null, why: 'it is not active' };
+    case 'noTimer':
+      return noServiceStep(seen.services.get(resource.name)) ?? noServiceStep(seen.services.get(resource.service));
     case 'noService':
       return noServiceStep(seen.services.get(resource.nodeId));
     case 'noUser':
@@ -145,7 +151,7 @@ function shippedStep(resource: Extract<Resource, { kind: 'shipped' }>, seen: Obs
 
 /** True if a node must be restarted when the resource changes. */
 function isReadAtStart(resource: Resource): boolean {
-  return resource.kind === 'file' ? !resource.isFollowed : resource.kind === 'link' || resource.kind === 'shipped';
+  return resource.kind === 'file' || resource.kind === 'link' ? !resource.needsNoRestart : resource.kind === 'shipped';
 }
 
 /** Difference that is allowed between the host's clock and times of its file system, in seconds. */

@@ -89,7 +89,8 @@ export class HostUnderTest implements ObservedHost {
         this.links.set(resource.path, resource.to);
         break;
       case 'service':
-        this.services.set(resource.nodeId, {
+      case 'timer':
+        this.services.set(resource.kind === 'timer' ? resource.name : resource.nodeId, {
           isRunning: true,
           hasProcess: true,
           hasFailed: false,
@@ -102,6 +103,9 @@ export class HostUnderTest implements ObservedHost {
         break;
       case 'noService':
         this.services.delete(resource.nodeId);
+        break;
+      case 'noTimer':
+        this.services.delete(resource.name);
         break;
       case 'noUser':
         this.users.delete(resource.name);

@@ -42,6 +42,7 @@ export interface ObservedHost {
   /** Folders that are not empty, among those that were checked. */
   readonly filled: ReadonlySet<string>;
   readonly users: ReadonlyMap<string, { readonly comment: string; readonly shell: string }>;
+  /** Nodes by their id, other units by their name. */
   readonly services: ReadonlyMap<string, ObservedService>;
   /** Active firewalls: `firewalld`, `ufw`, `nft`. Empty: none was found. */
   readonly firewalls: readonly string[];

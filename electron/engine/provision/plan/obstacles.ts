@@ -3,7 +3,7 @@
  * name them and say what to do.
  */
 import * as z from 'zod';
-import type { HostPlace } from '../../../../cluster-node/contract/host-layout.ts';
+import { drivesTimerOf, type HostPlace } from '../../../../cluster-node/contract/host-layout.ts';
 import type { ObservedHost } from './observed-host.ts';
 import type { Resource } from './resources.ts';
 import { generationIn, setAsideTo } from './set-aside.ts';
@@ -121,9 +121,10 @@ function identityIn(text: string): z.infer<typeof configIdentitySchema> | null {
 }
 
 function unitObstacle({ place, nodeId, observed, home }: ObstacleInput): Obstacle | null {
-  const { unit } = place.node(nodeId);
-  const text = observed.contents.get(unit.path);
-  return text === undefined || text.includes(nodeId) ? null : foreign([shownPath(unit.path, home)]);
+  const { timer, service } = drivesTimerOf(nodeId);
+  const units = [place.node(nodeId).unit, timer, service];
+  const other = units.find(({ path }) => observed.contents.get(path)?.includes(nodeId) === false);
+  return other ? foreign([shownPath(other.path, home)]) : null;
 }
 
 function userObstacle({ desired, observed }: ObstacleInput): Obstacle | null {

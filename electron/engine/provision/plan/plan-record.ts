@@ -91,6 +91,9 @@ function seenOf(resource: Resource, observed: ObservedHost): string {
     case 'service':
     case 'noService':
       return observed.services.get(resource.nodeId)?.isRunning ? 'running' : 'not running';
+    case 'timer':
+    case 'noTimer':
+      return observed.services.get(resource.name)?.isRunning ? 'active' : 'not active';
     default: {
       const entry = observed.entries.get(resource.path);
       if (!entry) return 'absent';

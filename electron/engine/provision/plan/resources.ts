@@ -37,8 +37,8 @@ export interface FileResource {
   readonly digest: string | null;
   /** The content is never shown. */
   readonly secret: boolean;
-  /** A running node loads it by itself. */
-  readonly isFollowed?: boolean;
+  /** A running node loads it by itself, or does not use it. */
+  readonly needsNoRestart?: boolean;
 }
 
 export interface ShippedResource {
@@ -76,10 +76,20 @@ export type Resource =
   | { readonly phase: Phase; readonly kind: 'user'; readonly name: string; readonly home: string }
   | { readonly phase: Phase; readonly kind: 'folder'; readonly path: string; readonly access: Access }
   | FileResource
-  | { readonly phase: Phase; readonly kind: 'link'; readonly path: string; readonly to: string }
+  | {
+      readonly phase: Phase;
+      readonly kind: 'link';
+      readonly path: string;
+      readonly to: string;
+      readonly needsNoRestart?: boolean;
+    }
   | ShippedResource
   | ServiceResource
   | SetAsideResource
+  /** An active timer of the host's systemd. */
+  | { readonly phase: Phase; readonly kind: 'timer'; readonly name: string }
+  /** A timer that is stopped, like the service that it starts. */
+  | { readonly phase: Phase; readonly kind: 'noTimer'; readonly name: string; readonly service: string }
   /** A login that lingers. `path`: logind's file. `note`: Synod's file, which says that it has turned this on. */
   | {
       readonly phase: Phase;
@@ -108,6 +118,8 @@ export function targetOf(resource: Resource): string {
     case 'noUser':
       return `user ${resource.name}`;
     case 'service':
+    case 'timer':
+    case 'noTimer':
       return resource.name;
     case 'noService':
       return resource.nodeId;

@@ -3,7 +3,13 @@
  * options and log that. Version 247 and later support all options used here.
  */
 import { restartIsFutile } from '../../../../cluster-node/contract/exit-codes.ts';
-import { type NodePlace, SYSTEM_USER, WATCHDOG_SECONDS } from '../../../../cluster-node/contract/host-layout.ts';
+import {
+  drivesTimerOf,
+  type NodePlace,
+  SYSTEM_USER,
+  WATCHDOG_SECONDS,
+} from '../../../../cluster-node/contract/host-layout.ts';
+import { DRIVES_FILE_VARIABLE } from '../../../../cluster-node/contract/host-report.ts';
 
 export interface UnitInput {
   readonly nodeId: string;
@@ -52,6 +58,7 @@ function systemUnit(node: UnitInput): string {
       ['ExecStart', `${programOf(place)} run --config ${inCommand(place.config)}`],
       // For the flight recorder. In a container, the node's own /proc shows the boot id of the machine around it.
       ['Environment', 'SYNOD_BOOT_ID=%b'],
+      ['Environment', `${DRIVES_FILE_VARIABLE}=${drivesTimerOf(node.nodeId).reading}`],
       ['User', SYSTEM_USER],
       ['Group', SYSTEM_USER],
       ['UMask', '0077'],
@@ -143,7 +150,7 @@ function heading(node: UnitInput): readonly Setting[] {
   return [['Description', `Synod node ${node.nodeName} (${node.nodeId}) of the cluster ${node.clusterName}`]];
 }
 
-function programOf({ versionLinks }: NodePlace): string {
+export function programOf({ versionLinks }: NodePlace): string {
   const runtime = `${versionLinks.runtime}/node`;
   // systemd does not support quotes and variables in the program's path. So `env` gets it as an argument.
   const program = /['"$\\]/.test(runtime) ? `/usr/bin/env ${inCommand(runtime)}` : inCommand(runtime);
@@ -152,7 +159,9 @@ function programOf({ versionLinks }: NodePlace): string {
 
 type Setting = readonly [name: string, value: string];
 
-function unitText(sections: Readonly<Record<'Unit' | 'Service' | 'Install', readonly Setting[]>>): string {
+export function unitText(
+  sections: Partial<Record<'Unit' | 'Service' | 'Timer' | 'Install', readonly Setting[]>>,
+): string {
   const texts = Object.entries(sections).map(
     ([name, settings]) => `[${name}]\n${settings.map(([key, value]) => `${key}=${value}\n`).join('')}`,
   );

@@ -1,0 +1,43 @@
+/** What a node finds on its own host, whether or not a console is connected. */
+import * as z from 'zod';
+import { drivesSchema } from './hardware.ts';
+
+export const DRIVES_EVERY_MS = 600_000;
+/** Allows for three missed readings. */
+export const DRIVES_FRESH_MS = 35 * 60_000;
+/** A finding that lasts is recorded this often. A warning may last for years. */
+export const FINDING_AGAIN_MS = { bad: 60_000, warn: 3_600_000 } as const;
+
+/** In a node's environment: the file in which root's timer leaves a `DriveReading`. */
+export const DRIVES_FILE_VARIABLE = 'SYNOD_DRIVES_FILE';
+
+export const driveReadingSchema = drivesSchema.extend({ atUnixMs: z.number() });
+export type DriveReading = z.infer<typeof driveReadingSchema>;
+
+export const hostParts = ['drive', 'array', 'memory', 'temperature', 'space'] as const;
+
+export const hostFindingSchema = z.object({
+  part: z.enum([...hostParts, 'unknown']).catch('unknown'),
+  level: z.enum(['warn', 'bad']),
+  /** Such as "array md0". */
+  subject: z.string(),
+  text: z.string(),
+  nextStep: z.string(),
+});
+export type HostFinding = z.infer<typeof hostFindingSchema>;
+
+export const hostReportSchema = z.object({
+  /** One for each subject, the worst first. */
+  findings: z.array(hostFindingSchema),
+  smart: z.object({
+    /** On the host's clock. null: there was no reading since the node started. */
+    readAtUnixMs: z.number().nullable(),
+    /** Drives that answered then. */
+    drives: z.number().int(),
+    /** Why some or all drives are not watched. */
+    unknown: z.string().nullable(),
+    /** The timer's readings have stopped. */
+    isOverdue: z.boolean(),
+  }),
+});
+export type HostReport = z.infer<typeof hostReportSchema>;

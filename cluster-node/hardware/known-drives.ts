@@ -1,0 +1,71 @@
+/**
+ * What a node remembers of its host's drives. A drive that was bad stays so while it does not answer, because that is
+ * how drives die. It is forgotten when a new one has its place, or when an operator accepts its absence. Pure.
+ */
+import * as z from 'zod';
+import { type Drive, type DriveBaseline, driveBaselineSchema, driveSchema } from '../contract/hardware.ts';
+import type { DriveReading } from '../contract/host-report.ts';
+import { baselineOf, identityOf, judgeDrive, nameOf } from '../judgement/drive-verdict.ts';
+import type { HostReason } from '../judgement/host-troubles.ts';
+
+const knownDriveSchema = z.object({
+  /** Its last answer. */
+  drive: driveSchema,
+  baseline: driveBaselineSchema,
+  /** It gave no answer at the last reading, and did not sleep. */
+  isSilent: z.boolean(),
+});
+export type KnownDrive = z.infer<typeof knownDriveSchema>;
+
+export const keptDrivesSchema = z.object({ formatVersion: z.literal(1), drives: z.array(knownDriveSchema) });
+
+const MOST_KNOWN = 128;
+
+export function afterReading(known: readonly KnownDrive[], { found, atUnixMs }: DriveReading): KnownDrive[] {
+  const before = new Map(known.map((one) => [identityOf(one.drive), one]));
+  const answering = found.filter(({ unknown }) => unknown === null);
+  const present = answering.map((drive) => ({
+    drive,
+    baseline: before.get(identityOf(drive))?.baseline ?? baselineOf(drive, atUnixMs),
+    isSilent: false,
+  }));
+  // After a boot, another known drive may have the name of a dead one.
+  const succeeds = (now: Drive, then: Drive) =>
+    identityOf(now) === identityOf(then) || (isAtSamePlace(now, then) && !before.has(identityOf(now)));
+  const sleeps = (drive: Drive) => found.some((now) => now.obstacle === 'asleep' && isAtSamePlace(now, drive));
+  const absent = known
+    .filter(({ drive }) => !answering.some((now) => succeeds(now, drive)))
+    .map((one) => ({ ...one, isSilent: !sleeps(one.drive) }));
+  return [...present, ...absent].slice(0, MOST_KNOWN);
+}
+
+/** `seen`: the values that the operator has seen, by `identityOf`. They may be newer or older than the node's. */
+export function afterAccepting(
+  known: readonly KnownDrive[],
+  seen: Readonly<Record<string, DriveBaseline>>,
+  atUnixMs: number,
+): KnownDrive[] {
+  return known
+    .filter(({ isSilent }) => !isSilent)
+    .map((one) => {
+      const theirs = seen[identityOf(one.drive)]?.values ?? {};
+      const values = one.drive.attributes.map(({ key, value }) => [key, Math.max(value, theirs[key] ?? 0)] as const);
+      return { ...one, baseline: { atUnixMs, values: Object.fromEntries(values) } };
+    });
+}
+
+export function driveReasons({ drive, baseline, isSilent }: KnownDrive): readonly HostReason[] {
+  const { reasons } = judgeDrive(drive, baseline);
+  if (!isSilent) return reasons;
+  const bad = reasons.find(({ level }) => level === 'bad');
+  if (bad === undefined) return [];
+  const text = `It no longer answers. The last report was: “${bad.text}”`;
+  const nextStep = "Replace the drive. If you have removed it, accept the changes of the host's drives.";
+  return [{ level: 'bad', subject: nameOf(drive), text, nextStep }];
+}
+
+/** Behind a controller, the number in the type tells drives apart. */
+function isAtSamePlace(one: Drive, other: Drive): boolean {
+  const numberOf = ({ type }: Drive) => type.split(',').slice(1).join();
+  return one.device === other.device && numberOf(one) === numberOf(other);
+}

@@ -1,0 +1,78 @@
+/** The timer that reads SMART as root for a node in the system place, which may not open any device itself. */
+import { drivesTimerOf, type NodePlace, SYSTEM_USER, wantsOf } from '../../../../cluster-node/contract/host-layout.ts';
+import { DRIVES_EVERY_MS } from '../../../../cluster-node/contract/host-report.ts';
+import type { Resource } from './resources.ts';
+import { programOf, unitText } from './unit.ts';
+
+export function drivesTimer(nodeId: string, node: NodePlace, digest: (text: string) => string): Resource[] {
+  const { timer, service } = drivesTimerOf(nodeId);
+  const common = { phase: 'Configuration', needsNoRestart: true } as const;
+  const access = { owner: 'root', group: 'root', mode: 0o644 };
+  const file = (path: string, content: string): Resource => {
+    return { ...common, kind: 'file', path, access, content, digest: digest(content), secret: false };
+  };
+  return [
+    file(service.path, serviceText(nodeId, node)),
+    file(timer.path, timerText(nodeId)),
+    { ...common, kind: 'link', path: wantsOf(timer), to: timer.path },
+    { phase: 'Configuration', kind: 'timer', name: timer.name },
+  ];
+}
+
+export function noDrivesTimer(nodeId: string): Resource[] {
+  const { timer, service, folder } = drivesTimerOf(nodeId);
+  const files = [wantsOf(timer), timer.path, service.path].flatMap((path) => [path, `${path}.synod-new`]);
+  return [
+    { phase: 'Stop node', kind: 'noTimer', name: timer.name, service: service.name },
+    ...files.map((path): Resource => ({ phase: 'Remove data', kind: 'noFile', path })),
+    // The host is examined again before this phase. Until the timer has stopped, it may create the folder.
+    { phase: 'Remove programs', kind: 'noTree', path: folder },
+  ];
+}
+
+function timerText(nodeId: string): string {
+  return unitText({
+    Unit: [['Description', `Regular reading of SMART for the Synod node ${nodeId}`]],
+    Timer: [
+      ['OnActiveSec', '5'],
+      ['OnUnitActiveSec', String(DRIVES_EVERY_MS / 1000)],
+      ['AccuracySec', '5'],
+    ],
+    Install: [['WantedBy', 'multi-user.target']],
+  });
+}
+
+/** PrivateDevices and ProtectClock cannot be used: both take the drives away. */
+function serviceText(nodeId: string, node: NodePlace): string {
+  const { name, reading } = drivesTimerOf(nodeId);
+  return unitText({
+    Unit: [
+      ['Description', `Reading of SMART for the Synod node ${nodeId}`],
+      // A console of an earlier release removes the node and leaves this unit.
+      ['ConditionPathExists', node.config],
+    ],
+    Service: [
+      ['Type', 'oneshot'],
+      ['ExecStart', `${programOf(node)} drives --to ${reading}`],
+      // After a rollback, the program may not know this command.
+      ['SuccessExitStatus', '2'],
+      ['TimeoutStartSec', '180'],
+      ['TimeoutStopSec', '5'],
+      ['Nice', '10'],
+      ['Group', SYSTEM_USER],
+      ['UMask', '0027'],
+      ['RuntimeDirectory', name],
+      ['RuntimeDirectoryMode', '0750'],
+      ['RuntimeDirectoryPreserve', 'yes'],
+      // For commands to ATA and SCSI, for those to NVMe, and for the device files of RAID controllers.
+      ['CapabilityBoundingSet', 'CAP_SYS_RAWIO CAP_SYS_ADMIN CAP_MKNOD'],
+      ['NoNewPrivileges', 'yes'],
+      ['ProtectSystem', 'strict'],
+      ['ProtectHome', 'yes'],
+      ['RestrictAddressFamilies', 'AF_UNIX'],
+      ['RestrictNamespaces', 'yes'],
+      ['SystemCallFilter', '@system-service'],
+      ['SystemCallErrorNumber', 'EPERM'],
+    ],
+  });
+}
