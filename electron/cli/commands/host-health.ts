@@ -1,4 +1,5 @@
 /** `synod host health`: the health of hosts, disks and drives, with reasons. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Command } from 'commander';
 import { describeWatch, type Forecast, type HostHealth, type HostHealthSummary } from '../../contract/host-health.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
@@ -23,8 +24,7 @@ export function addHostHealthCommand(host: Command, program: Command): void {
         const fleet = await observedFleet(client);
         const hosts = new Map(fleet.hosts.map(({ hostId, name }) => [hostId, name]));
         const hostIds = names.map((name) => findHost(fleet, name).hostId);
-        for (const hostId of given.acceptDrives ? hostIds : [])
-          for (const warning of (await client.health.acceptDrives({ hostId })).warnings ?? []) note(warning);
+        if (given.acceptDrives === true) for (const hostId of hostIds) await acceptDrives(client, hostId);
         const judged =
           hostIds.length === 0
             ? await printAll(client, options, hosts)
@@ -32,6 +32,18 @@ export function addHostHealthCommand(host: Command, program: Command): void {
         if (judged.some(({ level }) => level === 'bad')) process.exitCode = 1;
       });
     });
+}
+
+/** An agent asks all drives within this time. */
+const FIRST_READING_MS = 110_000;
+
+/** An engine that has just started has no values to accept yet. */
+async function acceptDrives(client: EngineClient, hostId: string): Promise<void> {
+  for (const endMs = performance.now() + FIRST_READING_MS; performance.now() < endMs; await sleep(500)) {
+    const { drivesAtUnixMs, sampledAtUnixMs } = await client.health.get({ hostId });
+    if (drivesAtUnixMs !== null || sampledAtUnixMs === null) break;
+  }
+  for (const warning of (await client.health.acceptDrives({ hostId })).warnings ?? []) note(warning);
 }
 
 type Names = ReadonlyMap<string, string>;
