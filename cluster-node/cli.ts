@@ -15,7 +15,7 @@ const USAGE = `usage: synod-node run --config FILE
        synod-node inspect --data DIR [--json] [--records FROM..TO]
        synod-node inspect --data DIR --recording [--json] [--from TIME] [--to TIME]
        synod-node maintenance enter|exit [--help]
-       synod-node drives [--to FILE]
+       synod-node drives [FILE]
        synod-node version`;
 
 async function main(argv: readonly string[]): Promise<number> {

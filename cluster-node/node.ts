@@ -373,7 +373,6 @@ export class SynodNode {
       core: this.#loop.status(),
       machine: this.#state.machine,
       alerts: this.#alerts.status,
-      host: this.#parts.host.report,
       snapshotSlot: this.#parts.snapshots.newestSlot,
       alarms: this.#parts.alarms.list(),
       pendingCalls: this.#pending.size,

@@ -1,11 +1,11 @@
-/** `synod-node drives [--to FILE]`: reads SMART once, which needs root. It uses nothing that a node can write. */
+/** `synod-node drives [FILE]`: reads SMART once, which needs root. It uses nothing that a node can write. */
 import { rename, writeFile } from 'node:fs/promises';
 import { parseArgs } from 'node:util';
 import type { DriveReading } from '../contract/host-report.ts';
 import { readDrives } from './smart-reader.ts';
 
 export async function runDrives(argv: readonly string[]): Promise<number> {
-  const { to } = parseArgs({ args: [...argv], options: { to: { type: 'string' } } }).values;
+  const [to] = parseArgs({ args: [...argv], allowPositionals: true }).positionals;
   const reading: DriveReading = { ...(await readDrives()), atUnixMs: Date.now() };
   const text = `${JSON.stringify(reading)}\n`;
   if (to === undefined) await new Promise((resolve) => process.stdout.write(text, resolve));

@@ -36,7 +36,7 @@ export class HostWatch {
   readonly hardware: Hardware = { temperatures: UNREAD, memory: UNREAD, raids: UNREAD };
   readonly #parts: HostWatchParts;
   readonly #jobs: { readonly everyMs: number; readonly run: () => Promise<unknown>; dueAtMs: number }[];
-  /** By subject. */
+  /** Keyed by subject. */
   readonly #recorded = new Map<string, { readonly finding: HostFinding; readonly atMs: number }>();
   #findings: HostFinding[] = [];
   #judgeAtMs = 0;

@@ -10,7 +10,7 @@ import { readProc } from '../metrics/read-proc.ts';
 import type { Space } from '../judgement/host-troubles.ts';
 
 export class HostFigures {
-  /** Of the file system with the data. null: not read yet. */
+  /** Space of the file system with the data. null: not read yet. */
   space: Space | null = null;
   readonly #dataDir: string;
   /** Finds the line of the data's device in /proc/diskstats. */

@@ -81,7 +81,7 @@ export interface SampleSources {
   readonly largeWrites: { readonly wereMade: boolean };
   readonly duties: { readonly revision: number };
   readonly alerts: NodeGlance['alerts'];
-  readonly host: NodeGlance['host'];
+  readonly host: { readonly report: NodeGlance['host'] };
   readonly backups?: NodeGlance['backups'];
   readonly snapshotSlot: number;
   readonly alarms: readonly Alarm[];
@@ -145,7 +145,7 @@ export function nodeGlance(sources: SampleSources): NodeGlance {
     store: { bytes: machine.held.totalBytes, quotaBytes: sources.quotaBytes },
     dutiesRevision: sources.duties.revision,
     alerts: sources.alerts,
-    host: sources.host,
+    host: sources.host.report,
     ...(sources.backups && { backups: sources.backups }),
     hasLargeWrites: sources.largeWrites.wereMade,
     certificates: sources.loaded.certificates.loaded,

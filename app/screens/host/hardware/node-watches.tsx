@@ -3,8 +3,8 @@ import { describeWatch, type HostHealth } from '../../../../electron/contract/ho
 import { Card } from '../../../ui/card.tsx';
 import { FindingIcon } from '../../../ui/condition.tsx';
 
-export function NodeWatches({ details: { watches = [] } }: { details: HostHealth }) {
-  if (watches.length === 0) return null;
+export function NodeWatches({ details: { watches } }: { details: HostHealth }) {
+  if (!watches?.length) return null;
   return (
     <Card title="While no console runs">
       <ul className="grid gap-2.5" data-testid="node-watches">

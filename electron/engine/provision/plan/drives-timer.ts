@@ -53,7 +53,7 @@ function serviceText(nodeId: string, node: NodePlace): string {
     ],
     Service: [
       ['Type', 'oneshot'],
-      ['ExecStart', `${programOf(node)} drives --to ${reading}`],
+      ['ExecStart', `${programOf(node)} drives ${reading}`],
       // After a rollback, the program may not know this command.
       ['SuccessExitStatus', '2'],
       ['TimeoutStartSec', '180'],
