@@ -68,7 +68,7 @@ const engineOrder = [
 
 /** Of the engine's folders, those that have more than one of their own. */
 const ordersWithin = {
-  drills: ['run', 'report', 'probe', 'file'],
+  drills: ['run', 'report', 'application', 'probe', 'file'],
   preflight: ['pure', 'probes'],
   provision: ['restoring', 'recovery', 'salvage', 'members', 'rollout', 'adoption', 'record', 'apply', 'plan'],
   ssh: ['openssh', 'ssh2', 'keys', 'config', 'basics'],

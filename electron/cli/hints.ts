@@ -101,6 +101,7 @@ const byRemedy: Readonly<Record<Remedy['kind'], (names: Names) => Hint>> = {
 const byFailure: Readonly<Partial<Record<Failure['kind'], Hint>>> = {
   authoritiesDiffer: ['Run', { '--authority': 'FINGERPRINT' }],
   degraded: ['To allow it', { '--allow-degraded': true }],
+  commandsNotAllowed: ['To allow them', { '--allow-commands': true }],
   drillExists: ['To replace it', { '--replace': true }],
   fileExists: ['To replace a regular file', { '--force': true }],
   identityNeeded: ['Run', { '--identity': 'FILE' }],

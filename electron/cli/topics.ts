@@ -22,7 +22,9 @@ In a script, use --yes to confirm. Without it, nothing is changed and the exit
 code is 2. Exception: node stop, failover and partitions also run without --yes,
 with a warning on stderr, because older scripts rely on it.
 
---confirm NAME works like --yes, but only if the name is correct.`,
+--confirm NAME works like --yes, but only if the name is correct.
+
+Commands in a drill's file need --allow-commands; --yes does not allow them.`,
 
   environment: `SYNOD_STATE      the state folder, if there is no --state option
 SYNOD_LOG        log level of the engine: debug, info, warn or error; logs are

@@ -43,6 +43,10 @@ const drillOrderSchema = givenDrillSchema.extend({
   /** Must be the cluster's name if a step deletes a node with its data. */
   confirmName: z.string().max(500).nullable().default(null),
   why: z.string().max(500).nullable().default(null),
+  /** Allows the commands of the drill's probes. */
+  allowCommands: z.boolean().optional(),
+  /** Where commands on this computer run. Default: the home folder. */
+  folder: z.string().max(4096).optional(),
 });
 export type DrillOrder = z.infer<typeof drillOrderSchema>;
 
@@ -80,6 +84,7 @@ const grammarSchema = z.object({
   file: z.array(entrySchema),
   expect: z.array(entrySchema),
   abort: z.array(entrySchema),
+  probes: z.array(entrySchema),
   steps: z.array(entrySchema.extend({ settings: z.array(entrySchema) })),
 });
 export type DrillGrammar = z.infer<typeof grammarSchema>;
@@ -101,6 +106,10 @@ const drillPreviewSchema = z.object({
   stopsWrites: z.string().nullable(),
   /** Says which step deletes a node, so that it needs `confirmName`. null: none does. */
   deletesData: z.string().nullable(),
+  /** What each probe of the application asks. */
+  probes: z.array(z.string()).optional(),
+  /** These need `allowCommands`. `host` null: this computer. */
+  commands: z.array(z.object({ probe: z.string(), host: z.string().nullable(), command: z.string() })).optional(),
 });
 export type DrillPreview = z.infer<typeof drillPreviewSchema>;
 
@@ -120,6 +129,25 @@ const shownCallSchema = z.object({
   text: z.string(),
 });
 export type ShownCall = z.infer<typeof shownCallSchema>;
+
+/** What is compared between runs of a probe of the application. `longestBadMs` null: it was not measured. */
+export const probeHeadSchema = z.object({ name: z.string(), longestBadMs: z.number().nullable() });
+
+const probeFiguresSchema = probeHeadSchema.extend({
+  /** The longest time in which it was bad or could not be asked. */
+  longestNotGoodMs: z.number(),
+  totalBadMs: z.number(),
+  attempts: z.number().int(),
+  /** null: the drill still runs. */
+  afterHealing: z.enum(['good', 'bad', 'unknown']).nullable(),
+  /** The longest ones, in the order of time. `detail`: what the first attempt found. */
+  outages: z.array(
+    z.object({ state: z.enum(['bad', 'unknown']), fromMs: z.number(), toMs: z.number(), detail: z.string() }),
+  ),
+  /** The slowest good answer in each second. 0: there was none. */
+  slowestMs: z.array(z.number()),
+});
+export type ProbeFigures = z.infer<typeof probeFiguresSchema>;
 
 const drillFiguresSchema = z.object({
   operations: z.number().int(),
@@ -141,6 +169,8 @@ const drillFiguresSchema = z.object({
   /** The fewest calls that show a violation. Empty: there is none. */
   counterexample: z.array(shownCallSchema),
   seconds: z.array(secondSchema),
+  /** Missing in predictions, and in reports of earlier releases. */
+  probes: z.array(probeFiguresSchema).optional(),
 });
 export type DrillFigures = z.infer<typeof drillFiguresSchema>;
 
@@ -181,7 +211,10 @@ export const drillRunSchema = drillOutcomeSchema.pick({ verdict: true, summary: 
 });
 
 /** What a list shows of a report. Engines of earlier releases list no figures. */
-const listedRunSchema = drillRunSchema.extend({ writeGapMs: z.number().optional() });
+const listedRunSchema = drillRunSchema.extend({
+  writeGapMs: z.number().optional(),
+  probes: z.array(probeHeadSchema).optional(),
+});
 export type DrillRun = z.infer<typeof listedRunSchema>;
 
 export const drillReportSchema = drillRunSchema.extend({
@@ -202,7 +235,12 @@ export const drillReportSchema = drillRunSchema.extend({
   prediction: z.union([predictionSchema, z.string()]),
   /** The last run of a drill with this name on this cluster. */
   previous: drillRunSchema
-    .extend({ isSameFile: z.boolean(), figures: drillFiguresSchema.omit({ seconds: true, counterexample: true }) })
+    .extend({
+      isSameFile: z.boolean(),
+      figures: drillFiguresSchema
+        .omit({ seconds: true, counterexample: true })
+        .extend({ probes: z.array(probeHeadSchema).optional() }),
+    })
     .nullable(),
 });
 export type DrillReport = z.infer<typeof drillReportSchema>;
@@ -220,6 +258,8 @@ const drillPageSchema = z.object({
   pictures: z.array(drillPictureSchema),
   /** This run beside the prediction and the last run. */
   comparison: z.object({ head: z.array(z.string()), rows: z.array(z.array(z.string())), notes: z.array(z.string()) }),
+  /** When the probes of the application were not good, and why. */
+  outages: z.object({ head: z.array(z.string()), rows: z.array(z.array(z.string())) }).optional(),
   /** The command that repeats the run. */
   again: z.string(),
 });
@@ -231,6 +271,7 @@ const liveDrillSchema = drillFiguresSchema.pick({ writes: true, errors: true, wr
   /** Those that can be judged before the end, by the figures so far. */
   expectations: z.array(expectationSchema),
   chart: drillPictureSchema,
+  probeCharts: z.array(drillPictureSchema).optional(),
 });
 export type LiveDrill = z.infer<typeof liveDrillSchema>;
 

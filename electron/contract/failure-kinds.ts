@@ -34,7 +34,7 @@ interface KindsByArea {
   certificates: 'wrongClock' | 'badCa' | 'caCannotSign';
   key: 'noAnswer' | 'changeUnknown' | 'changedSince' | 'noSuchRevision' | 'nodeTooOld' | 'badKeysFile';
   fault: 'notInjected' | 'stillHeld' | 'cutByFault';
-  drill: 'drillInvalid' | 'drillExists' | 'drillEnded' | 'notSimulated' | 'membersNotChanged';
+  drill: 'drillInvalid' | 'drillExists' | 'drillEnded' | 'notSimulated' | 'membersNotChanged' | 'commandsNotAllowed';
   verdict: 'drillFailed' | 'drillAborted' | 'drillNotInjected';
 }
 export type FailureKind = KindsByArea[keyof KindsByArea];

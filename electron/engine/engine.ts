@@ -255,7 +255,7 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
     disarm: async (clusterId) => disarmAlarms(await data.nodesFor({ clusterId })),
     destroyCluster: ({ clusterId, confirmName }) => clusters.destroy(clusterId, confirmName),
   });
-  const drills = new Drills({ store, operations, audit, clusters, nodes, faults, resources });
+  const drills = new Drills({ store, operations, audit, clusters, nodes, faults, resources, hosts, answers });
   const hostView = (hostId: string) => fleet.hostView(hostId);
   const hostParts = { store, hosts, privileges, operations, audit, hostView };
   const watch = new IncidentWatch({ store, incidents, fleet, health, causes, log, clock });

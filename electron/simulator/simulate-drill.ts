@@ -28,7 +28,10 @@ export function simulateDrill({ text, seed, model }: SimulatorRequest): Predicti
       fromMs: fromMs - log.startedAtMs,
       toMs: toMs - log.startedAtMs,
     })),
-    limits: limitsOf(model, skipped),
+    limits: limitsOf(
+      { ...model, leftOut: [...drill.probes.map(({ name }) => `probe ${name}`), ...model.leftOut] },
+      skipped,
+    ),
   });
   try {
     const ended = playSteps(player, { drill, seed }, { done: steps, skipped });

@@ -20,6 +20,7 @@
  *   counting   what counting its clients' calls costs a node
  *   console    the whole console with 100 hosts and 50 nodes, from the hosts to the screen; the tab Data with 500,000 keys
  *   drill      what a long drill costs the engine
+ *   patroni    the manual's drill with a probe that writes to PostgreSQL under Patroni
  *   telemetry  what watching 100 hosts and 50 nodes costs the engine
  *
  * `npm run bench -- SUITE --help` tells what else a suite takes.
@@ -43,6 +44,7 @@ import { benchMemory } from './memory/suite.ts';
 import { benchNight } from './night.ts';
 import { benchNode } from './node/suite.ts';
 import { benchPatchDay } from './patch-day/suite.ts';
+import { benchPatroni } from './patroni.ts';
 import { benchRecorder } from './recorder.ts';
 import { benchRecovery } from './recovery/suite.ts';
 import { benchTelemetry } from './telemetry/suite.ts';
@@ -73,6 +75,7 @@ const suites: Readonly<Record<string, Suite>> = {
   counting: { run: benchCounting, file: 'counting.ts' },
   console: { run: benchConsole, file: 'console/suite.ts' },
   drill: { run: benchDrill, file: 'drill.ts' },
+  patroni: { run: benchPatroni, file: 'patroni.ts' },
   telemetry: { run: benchTelemetry, file: 'telemetry/suite.ts' },
 };
 

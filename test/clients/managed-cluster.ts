@@ -49,6 +49,8 @@ export async function createManagedCluster(settings: SettingsChange = {}) {
   const leader = () => until('a leader', async () => (await nodes()).find(({ condition }) => condition === 'leader'));
   return {
     close,
+    client,
+    clusterId,
     /** What clients are given once, by the names of docs/clients/clients.md. */
     files: { 'ca.pem': read(tls?.ca), 'client.pem': read(tls?.cert), 'client.key': read(tls?.key) },
     /** "address:port". The leader is first, so clients that use one node at a time lose theirs with it. */

@@ -3,46 +3,20 @@
  * leader while Synod's own is killed, and switches over. It goes on with the same files after a restore in place,
  * a renewal after expiry, and a recovery.
  */
-import { type ChildProcess, execFile, execFileSync, spawn, spawnSync } from 'node:child_process';
-import { once } from 'node:events';
-import {
-  chmodSync,
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  openSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
+import { execFile } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { freePorts } from '../fixtures/free-ports.ts';
 import { until } from '../fixtures/until.ts';
 import { documented } from './client-site.ts';
 import { createManagedCluster, type ManagedCluster } from './managed-cluster.ts';
+import { missing, startPatroni } from './patroni.ts';
 
 const run = promisify(execFile);
-const POSTGRES = '/usr/lib/postgresql';
-const missing = whyNot();
-
-/** PostgreSQL refuses to run as root. */
-const asUser =
-  process.getuid?.() === 0 ? ['setpriv', '--reuid', 'postgres', '--regid', 'postgres', '--clear-groups'] : [];
-
-function whyNot(): string | null {
-  if (spawnSync('patroni', ['--version']).status !== 0) return 'patroni is not installed (Debian: patroni)';
-  if (spawnSync('/usr/bin/python3', ['-c', 'import etcd, idna, psycopg2']).status !== 0)
-    return 'Patroni lacks modules (Debian: python3-etcd, python3-idna, python3-psycopg2)';
-  if (!existsSync(POSTGRES)) return 'PostgreSQL is not installed (Debian: postgresql)';
-  if (process.getuid?.() === 0 && spawnSync('id', ['postgres']).status !== 0) return 'there is no user "postgres"';
-  return null;
-}
 
 interface Shown {
   readonly Member: string;
@@ -52,68 +26,24 @@ interface Shown {
 
 describe.runIf(missing === null)('Patroni', { timeout: 400_000 }, () => {
   const dir = mkdtempSync(join(tmpdir(), 'synod-patroni-'));
-  const processes: ChildProcess[] = [];
+  let stop: (() => Promise<unknown>) | undefined;
   let cluster: ManagedCluster;
   let endpoints: string[];
 
   beforeAll(async () => {
-    chmodSync(dir, 0o755);
     cluster = await createManagedCluster();
     endpoints = await cluster.endpoints();
-    const ports = await freePorts(4);
-    for (const [name, text] of Object.entries(cluster.files)) writeFileSync(join(dir, name), text, { mode: 0o644 });
-    for (const at of [0, 1]) {
-      const name = `pg${at + 1}`;
-      mkdirSync(join(dir, name));
-      writeFileSync(
-        join(dir, `${name}.json`),
-        JSON.stringify(configurationOf(name, { rest: ports[at], sql: ports[at + 2] })),
-      );
-    }
-    if (asUser.length > 0) execFileSync('chown', ['-R', 'postgres', dir]);
-    for (const name of ['pg1', 'pg2']) {
-      const words = [...asUser, 'env', `HOME=${dir}`, 'patroni', join(dir, `${name}.json`)];
-      const log = openSync(join(dir, `${name}.log`), 'w');
-      processes.push(spawn('env', words, { cwd: dir, stdio: ['ignore', log, log] }));
-    }
+    ({ stop } = await startPatroni(dir, {
+      files: cluster.files,
+      storeOf: () => parse(documented('Patroni', endpoints)) as object,
+    }));
   }, 120_000);
 
   afterAll(async () => {
-    await Promise.all(processes.map(end));
+    await stop?.();
     await cluster?.close();
     rmSync(dir, { recursive: true, force: true });
   }, 60_000);
-
-  /** JSON is YAML. */
-  function configurationOf(name: string, ports: { rest: number | undefined; sql: number | undefined }): object {
-    const [version = ''] = readdirSync(POSTGRES).toSorted().toReversed();
-    const rest = `127.0.0.1:${ports.rest}`;
-    const sql = `127.0.0.1:${ports.sql}`;
-    const password = 'only-here';
-    return {
-      scope: 'orders',
-      name,
-      restapi: { listen: rest, connect_address: rest },
-      ...(parse(documented('Patroni', endpoints)) as object),
-      bootstrap: {
-        dcs: { ttl: 20, loop_wait: 1, retry_timeout: 9 },
-        initdb: ['no-sync'],
-        pg_hba: ['host replication replicator 127.0.0.1/32 md5', 'host all all 127.0.0.1/32 md5'],
-      },
-      postgresql: {
-        listen: sql,
-        connect_address: sql,
-        data_dir: join(dir, name, 'data'),
-        bin_dir: join(POSTGRES, version, 'bin'),
-        pgpass: join(dir, name, 'pgpass'),
-        authentication: {
-          replication: { username: 'replicator', password },
-          superuser: { username: 'postgres', password },
-        },
-        parameters: { unix_socket_directories: join(dir, name) },
-      },
-    };
-  }
 
   const ctl = async (...args: string[]) =>
     (await run('patronictl', ['-c', join(dir, 'pg1.json'), ...args], { cwd: dir })).stdout;
@@ -193,15 +123,5 @@ describe.runIf(missing === null)('Patroni', { timeout: 400_000 }, () => {
     await isTagged('recovered');
   });
 });
-
-/** PostgreSQL stops with it. */
-async function end(patroni: ChildProcess): Promise<void> {
-  if (patroni.exitCode !== null || patroni.signalCode !== null) return;
-  const ended = once(patroni, 'exit');
-  patroni.kill('SIGTERM');
-  const killing = setTimeout(() => patroni.kill('SIGKILL'), 20_000);
-  await ended;
-  clearTimeout(killing);
-}
 
 if (missing !== null) it(`skipped: ${missing}`, ({ skip }) => skip(missing));

@@ -20,6 +20,7 @@ import { MAX_DRILL_CHARACTERS, MAX_SEED, MAX_SIMULATED_NODES } from '../../elect
 import { keySchema } from '../../electron/contract/kv.ts';
 import { MOST_LABELS } from '../../electron/contract/labels.ts';
 import { folderSchema } from '../../electron/contract/model.ts';
+import { MAX_PROBES } from '../../electron/engine/drills/file/app-probes.ts';
 import { MAX_LEADER_CHANGES } from '../../electron/engine/drills/file/expectations.ts';
 import { MAX_VALUES } from '../../electron/engine/yaml/written.ts';
 import { MAX_FILES, MAX_FOLDER_DEPTH, MAX_INVENTORY_BYTES } from '../../electron/engine/inventory/files.ts';
@@ -81,6 +82,7 @@ it.for([
   ['drills', 'lists', MAX_NESTING],
   ['drills', 'values', MAX_VALUES],
   ['drills', '`leader changes`', MAX_LEADER_CHANGES],
+  ['drills', 'probes', MAX_PROBES],
   ['drills', 'a seed', MAX_SEED],
   ['bundles', 'the period', LONGEST_BUNDLE_MS],
   ['bundles', 'the file', MAX_PACKED_BYTES],

@@ -107,6 +107,39 @@ describe('a drill', { timeout: 240_000 }, () => {
     expect(readFileSync(file('out/drills.xml'), 'utf8')).toMatch(/<testsuites .* failures="1" errors="2"/);
   });
 
+  it('runs commands only with consent, and is aborted by a probe on a host', async () => {
+    const gated = `if rm ${file('gate')} 2> /dev/null; then echo 'it is down' >&2; exit 7; fi`;
+    const probes = `probes: [{name: db, on: host-2, every: 100 ms, timeout: 1 min, abort after: 0 s, run: "${gated}"}]`;
+    await isRefused(LONG + probes, 'run commands');
+    await isRefused(LONG + probes.replace('host-2', 'nowhere'), 'Probe db: there is no host "nowhere"');
+    expect(await command([LONG + probes], '--yes')).toMatchObject({
+      code: 2,
+      said: expect.stringContaining(`on host-2: ${gated}`),
+    });
+    const running = command([LONG + probes], '--yes', '--allow-commands', '--junit', file('probe.xml'));
+    await faultHolds();
+    writeFileSync(file('gate'), '');
+    const figures = {
+      probes: [{ afterHealing: 'good', outages: [{ state: 'bad', detail: 'exit code 7: it is down' }] }],
+    };
+    expect((await running).result).toMatchObject({
+      report: { summary: expect.stringMatching(/^Aborted: probe db/), figures },
+    });
+    expect(readFileSync(file('probe.xml'), 'utf8')).toContain('name="probe db"><failure message="bad for ');
+    expect(await cluster.heldFaults()).toEqual([]);
+  });
+
+  it('injects nothing into an application that is bad already', async () => {
+    const drill = drillOf(
+      ['isolate: leader, for: 1 s'],
+      'probes: [{name: db, run: exit 4, every: 100 ms, timeout: 1 min}]',
+    );
+    expect(await cluster.run(drill, { allowCommands: true })).toMatchObject({
+      summary: expect.stringContaining('Aborted: probe db is not good before the first fault (exit code 4)'),
+      faults: [],
+    });
+  });
+
   it('is not overwritten by a --junit that lacks its file', async () => {
     expect(await command([LONG], '--junit', file('0.yaml'))).toMatchObject({
       result: { error: { kind: 'cannotWrite' } },

@@ -1,19 +1,28 @@
 /** `synod drill run`: checks all drills and gets consent for them, then runs one after the other. */
-import { type DrillOrder, type DrillReport, type GivenDrill, seedAfter } from '../../contract/drills.ts';
+import {
+  type DrillOrder,
+  type DrillPreview,
+  type DrillReport,
+  type GivenDrill,
+  seedAfter,
+} from '../../contract/drills.ts';
 import type { Failure } from '../../contract/model.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { again } from '../again.ts';
 import { agree, type Consent, refuseOtherName } from '../consent.ts';
-import { CommandFailure, failureIn, type GlobalOptions, note, printResult, UsageError } from '../context.ts';
+import { CommandFailure, Declined, failureIn, type GlobalOptions, note, printResult, UsageError } from '../context.ts';
 import { follow } from '../follow.ts';
 import { hintsFor } from '../hints.ts';
 import { paragraphs } from '../lines.ts';
+import { localPath } from '../local-path.ts';
 import { observedCluster } from '../observed.ts';
+import { print } from '../output.ts';
 import { interrupt, onFirstInterrupt, wasInterrupted } from '../signals.ts';
 import { table } from '../table.ts';
+import { confirm, isAtTerminal } from '../terminal.ts';
 import { writeJunit, writePage } from './drill-files.ts';
 import { seeded } from './drill-input.ts';
-import { describeReport } from './drill-text.ts';
+import { describeCommands, describeReport } from './drill-text.ts';
 
 export interface RunOptions extends GlobalOptions, Consent {
   readonly cluster?: string;
@@ -21,6 +30,7 @@ export interface RunOptions extends GlobalOptions, Consent {
   readonly repeat?: number;
   readonly report?: string;
   readonly junit?: string;
+  readonly allowCommands?: boolean;
   readonly why?: string;
 }
 
@@ -96,16 +106,31 @@ async function agreedOrder(
   for (const warning of warnings) note(`warning: ${warning}`);
   // A refusal comes back from the engine with its hints, unless an earlier drill removes its cause.
   if (refusals.length === 0) for (const hint of hintsFor(preview)) note(hint);
+  const allowCommands = await agreeToCommands(preview, options);
   const what = [stopsWrites, deletesData].filter(Boolean).join(' ');
   const asks = refusals.length === 0 && what !== '';
   if (asks) await agree(options, { what, name, isTyped: deletesData !== null });
   const isAgreed = options.yes === true || options.confirm !== undefined;
   return {
     ...drill,
+    allowCommands,
+    folder: localPath('.'),
     mayStopWrites: isAgreed || (asks && stopsWrites !== null),
     confirmName: isAgreed || asks ? name : null,
     why: options.why ?? null,
   };
+}
+
+/** Shows the commands, and returns whether there are any. Throws UsageError unless they are allowed. */
+async function agreeToCommands(preview: DrillPreview, { allowCommands }: RunOptions): Promise<boolean> {
+  if (!preview.commands?.length) return false;
+  // `note` would rewrite a command that calls synod.
+  print(describeCommands(preview), 'stderr');
+  if (allowCommands === true) return true;
+  if (!isAtTerminal())
+    throw new UsageError(`${preview.name} runs commands. To allow them: ${again({ '--allow-commands': true })}`);
+  if (await confirm('Allow these commands?')) return true;
+  throw new Declined();
 }
 
 /** Runs a drill with each of its seeds, until a run does not pass. */

@@ -20,14 +20,24 @@ export function describePreview(preview: DrillPreview): Lines {
   return [
     preview.about ? labelled(`${preview.name}: `, preview.about) : preview.name,
     ...indented(preview.steps),
+    preview.probes?.length ? ['Probes:', ...indented(preview.probes)] : [],
     'Expected:',
     ...indented(preview.expects),
     'Aborted if:',
     ...indented(preview.aborts),
+    describeCommands(preview),
     ...preview.warnings.map((one) => `Note: ${one}`),
     ...[preview.stopsWrites, preview.deletesData].flatMap((one) => (one ? `It needs confirmation. ${one}` : [])),
     ...preview.refusals.map((one) => `It cannot run now. ${one}`),
     ...hintsFor(preview),
+  ];
+}
+
+export function describeCommands({ name, commands = [] }: DrillPreview): string[] {
+  if (commands.length === 0) return [];
+  return [
+    `The probes of ${name} run these commands again and again:`,
+    ...commands.flatMap(({ host, command }) => labelled(`  on ${host ?? 'this computer'}: `, command)),
   ];
 }
 
@@ -41,7 +51,7 @@ export function describePrediction(prediction: Prediction, seed: number): Lines 
   ]);
 }
 
-export function describeReport(report: DrillReport, { comparison, again }: DrillPage): Lines {
+export function describeReport(report: DrillReport, { comparison, outages, again }: DrillPage): Lines {
   const calls = report.figures.counterexample.map((call) => [
     call.client,
     seconds(call.calledAtMs),
@@ -50,6 +60,7 @@ export function describeReport(report: DrillReport, { comparison, again }: Drill
   ]);
   return paragraphs([
     expectationsOf(report),
+    ...(outages ? [table(outages.head, outages.rows)] : []),
     ...(calls.length > 0 ? [['Counterexample:', table(['client', 'asked', 'answered', 'call'], calls)]] : []),
     [table(comparison.head, comparison.rows), ...comparison.notes],
     report.healing.map(({ text }) => text),

@@ -1,4 +1,5 @@
 /** The drills of a console: checks, runs and simulates them. Methods throw FailureError `drillInvalid` and `notFound`. */
+import { homedir } from 'node:os';
 import type {
   DrillOrder,
   DrillPreview,
@@ -15,14 +16,19 @@ import type { Audit } from '../audit/audit.ts';
 import { holderOf, loginHere } from '../audit/this-console.ts';
 import type { EngineResources } from '../computer/resources.ts';
 import { FailureError, failureOf } from '../failures/failure.ts';
+import type { Hosts } from '../hosts/hosts.ts';
 import type { OperationRun } from '../operations/operations.ts';
 import type { Clusters } from '../provision/clusters.ts';
+import type { HistoryAnswers } from '../telemetry/history-answers.ts';
+import { Application } from './application/application.ts';
+import { type AskParts, ask } from './application/ask.ts';
 import { DrillLibrary } from './drill-library.ts';
+import type { Question } from './file/app-probes.ts';
 import { parseDrill } from './file/drill-file.ts';
 import { judgeAll } from './file/expectations.ts';
 import { previewOf } from './preview.ts';
 import { Probe, type ProbedNode } from './probe/probe.ts';
-import { writesChart } from './report/charts.ts';
+import { probeCharts, writesChart } from './report/charts.ts';
 import { Reports } from './report/reports.ts';
 import { changeOf } from './run/change-members.ts';
 import { ClusterWatch } from './run/cluster-watch.ts';
@@ -42,6 +48,8 @@ interface DrillsOptions extends Pick<DrillPort, 'nodes' | 'faults' | 'store' | '
   readonly audit: Audit;
   readonly clusters: Clusters;
   readonly resources: EngineResources;
+  readonly hosts: Hosts;
+  readonly answers: Pick<HistoryAnswers, 'prometheusUrl'>;
 }
 
 export class Drills {
@@ -84,6 +92,7 @@ export class Drills {
     const preview = previewOf(parseDrill(text, source), {
       status: nodes.status(clusterId),
       seed,
+      flawOfProbe: (question) => this.#flawOf(question),
       flawOf: (move) => {
         const change = changeOf(store, clusterId, move);
         return typeof change === 'string' ? change : null;
@@ -105,7 +114,7 @@ export class Drills {
     );
   }
 
-  /** Also throws FailureError `refused`, `notAgreed`, `notConfirmed`, `noAuthorityKey`. */
+  /** Also throws FailureError `refused`, `notAgreed`, `notConfirmed`, `commandsNotAllowed`, `noAuthorityKey`. */
   async run(order: DrillOrder): Promise<Operation> {
     const { operations, audit, clusters } = this.#options;
     const { clusterId } = order;
@@ -119,6 +128,7 @@ export class Drills {
       this.#running.set(run.operationId, running);
       return this.#carryOut(running, run).finally(() => {
         running.probe.close();
+        running.application.close();
         this.#running.delete(run.operationId);
       });
     });
@@ -130,14 +140,19 @@ export class Drills {
     const running = this.#running.get(operationId);
     if (running === undefined) return null;
     const { drill, probe, watch } = running;
-    const figures = { ...probe.log.figures(), leaderChanges: watch.leaderChanges };
+    const figures = {
+      ...probe.log.figures(),
+      leaderChanges: watch.leaderChanges,
+      probes: running.application.figures(),
+    };
     const { writes, errors, writeGapMs } = figures;
     const expectations = judgeAll(
       drill.expect.filter(({ isGuarantee }) => !isGuarantee),
       figures,
     );
-    const chart = writesChart({ figures, faults: [...watch.periods, ...probe.lock.periods] });
-    return { writes, errors, writeGapMs, gapMs: probe.log.gapMs, expectations, chart };
+    const run = { figures, faults: [...watch.periods, ...probe.lock.periods] };
+    const charts = { chart: writesChart(run), probeCharts: probeCharts(run) };
+    return { writes, errors, writeGapMs, gapMs: probe.log.gapMs, expectations, ...charts };
   }
 
   #start(operationId: string, order: DrillOrder, nodes: readonly ProbedNode[]): Running {
@@ -147,7 +162,38 @@ export class Drills {
     const prefix = `synod-drill/${holderOf(port.store)}/`;
     const probe = new Probe({ ...drill, nodes, prefix, runId: operationId, seed: order.seed });
     const foreignHeals = new ForeignHeals(port.faults, () => watch.status);
-    return { port, operationId, order, drill, watch, probe, foreignHeals, doubts: new Doubts(port.faults) };
+    const parts: AskParts = {
+      folder: order.folder ?? homedir(),
+      prometheusUrl: this.#options.answers.prometheusUrl(),
+      connectTo: (host, signal) => this.#options.hosts.connection(this.#idOfHost(host) ?? host, signal),
+    };
+    const application = new Application(drill.probes, {
+      ask: (one, stopped) => ask(one, parts, stopped),
+      nowMs: () => probe.log.elapsedMs,
+    });
+    return {
+      port,
+      operationId,
+      order,
+      drill,
+      watch,
+      probe,
+      application,
+      foreignHeals,
+      doubts: new Doubts(port.faults),
+    };
+  }
+
+  #idOfHost(given: string): string | undefined {
+    return this.#options.store.listHosts().find(({ name, hostId }) => given === name || given === hostId)?.hostId;
+  }
+
+  #flawOf(question: Question): string | null {
+    if (question.kind === 'run' && question.host !== null && this.#idOfHost(question.host) === undefined)
+      return `there is no host "${question.host}"; add it to the fleet first`;
+    if (question.kind === 'promql' && (question.server ?? this.#options.answers.prometheusUrl()) === null)
+      return 'this console has no Prometheus server; give its URL as "server"';
+    return null;
   }
 
   async #carryOut(running: Running, run: OperationRun): Promise<Outcome> {
@@ -210,13 +256,15 @@ export class Drills {
 }
 
 function refuseUnlessAllowed(
-  { refusals, remedies, stopsWrites, deletesData }: DrillPreview,
+  { refusals, remedies, stopsWrites, deletesData, commands = [] }: DrillPreview,
   order: DrillOrder,
   cluster: string,
 ): void {
   const refusal = (kind: FailureKind, message: string, next: string) =>
     new FailureError({ kind, message, nextStep: `Nothing was done. ${next}`, remedies });
   if (refusals.length > 0) throw refusal('refused', refusals.join(' '), 'Fix that, then run the drill again.');
+  if (commands.length > 0 && order.allowCommands !== true)
+    throw refusal('commandsNotAllowed', 'The probes of this drill run commands.', 'Read them, then allow them.');
   if (stopsWrites !== null && !order.mayStopWrites)
     throw refusal('notAgreed', stopsWrites, 'Accept that writes stop, or change the drill.');
   if (deletesData !== null && order.confirmName !== cluster)

@@ -9,6 +9,7 @@ import type { ClusterStatus } from '../status/cluster-status.ts';
 import { availabilityAt, type Connectivity, connectivityNow, quorumFigures } from '../status/connectivity.ts';
 import { holdingFaults } from '../status/observed-cluster.ts';
 import { waysBack } from '../status/ways-back.ts';
+import type { Question } from './file/app-probes.ts';
 import type { Drill } from './file/drill-file.ts';
 import { type DrilledCluster, type MoveOf, Moves } from './file/moves.ts';
 import { drilledOf } from './run/running.ts';
@@ -18,6 +19,8 @@ interface Setting {
   readonly seed: number;
   /** Why this change of members is impossible. null: no reason is known. */
   readonly flawOf: (move: MoveOf<'members'>) => string | null;
+  /** The same for a probe of the application. */
+  readonly flawOfProbe?: (question: Question) => string | null;
 }
 
 export function previewOf(drill: Drill, setting: Setting): DrillPreview {
@@ -40,13 +43,17 @@ export function previewOf(drill: Drill, setting: Setting): DrillPreview {
       ...warnings,
     ]),
     refusedLines,
+    probes: drill.probes.map(({ name, text }) => `${name}: ${text}`),
+    commands: drill.probes.flatMap(({ name, question }) =>
+      question.kind === 'run' ? { probe: name, host: question.host, command: question.command } : [],
+    ),
     stopsWrites: hasQuorum ? quorumLoss(drill, setting) : null,
     deletesData: deleting ? `Step "${deleting.name}" deletes a node with its data.` : null,
   };
 }
 
 /** Tries each step by itself on the present cluster. */
-function checkSteps({ steps, budgetMs }: Drill, { status, seed, flawOf }: Setting) {
+function checkSteps({ steps, probes, budgetMs }: Drill, { status, seed, flawOf, flawOfProbe }: Setting) {
   const moves = new Moves(steps, seed);
   const refusals: Advice[] = [];
   const warnings: Advice[] = [];
@@ -67,6 +74,13 @@ function checkSteps({ steps, budgetMs }: Drill, { status, seed, flawOf }: Settin
     }
     for (const message of objections(refusals.slice(before), []).refusals)
       refusedLines.push({ line: step.line, message });
+  }
+  for (const { name, line, question } of probes) {
+    const flaw = flawOfProbe?.(question);
+    if (!flaw) continue;
+    const message = `Probe ${name}: ${flaw}.`;
+    refusals.push(message);
+    refusedLines.push({ line, message });
   }
   if (waitedMs > budgetMs)
     refusals.push(

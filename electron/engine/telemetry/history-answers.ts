@@ -65,12 +65,12 @@ export class HistoryAnswers {
     return { version };
   }
 
-  #prometheusUrl(): string | null {
+  prometheusUrl(): string | null {
     return this.#options.fleet.getDocument(SETTINGS, PROMETHEUS, prometheusSettingSchema)?.url ?? null;
   }
 
   #askPrometheus(question: HistoryQuestion): Promise<HistoryBatch> {
-    const url = this.#prometheusUrl();
+    const url = this.prometheusUrl();
     if (url === null)
       throw new FailureError({
         kind: 'noPrometheus',
@@ -107,7 +107,7 @@ export class HistoryAnswers {
       lateBatches: history.lateBatches,
       memoryBytes: history.rings.bytes,
       file: facts ? { path, bytes: facts.bytes, oldestUnixMs: facts.oldestUnixMs } : null,
-      prometheusUrl: this.#prometheusUrl(),
+      prometheusUrl: this.prometheusUrl(),
       tiers: [SECONDS, ...ROLLED_UP].map(({ stepSeconds, keptSeconds }) => ({ stepSeconds, keptSeconds })),
     };
   }

@@ -7,6 +7,7 @@ const grammar: DrillGrammar = {
   file: [entry('name'), entry('steps')],
   expect: [entry('write gap', '5 s')],
   abort: [entry('nodes down', '1')],
+  probes: [entry('every', '1 s')],
   steps: [
     {
       ...entry('slow links', 'leader'),
@@ -26,6 +27,8 @@ it.each([
   ['steps:\n  - slow links: leader\n    for: ', 0, ['60 s']],
   ['steps:\n  - repeat: 2\n    steps:\n      - slow links: any\n      r', 1, ['slow links', 'repeat']],
   ['steps:\n  - repeat: 2\nexpect:\n  # note\n  w', 1, ['write gap']],
+  ['probes:\n  - ', 0, ['every']],
+  ['probes:\n- name: a\n  every: ', 0, ['1 s']],
   ['abort:\n  ', 0, ['nodes down']],
   ['steps:\n  - slow links: leader # al', 0, []],
 ])('completes %j', (before, typed, labels) => {

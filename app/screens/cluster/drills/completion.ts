@@ -34,6 +34,7 @@ export function offersAt(before: string, vocabulary: Vocabulary): Offers {
   }
   const written = (entry: DrillEntry, indent: string) => {
     if (entry.name === 'steps') return `steps:\n${indent}\t- #{}`;
+    if (entry.name === 'probes') return 'probes:\n\t- name: #{}';
     return ['expect', 'abort'].includes(entry.name)
       ? `${entry.name}:\n\t#{}`
       : `${entry.name}: #{${valuesOf(entry)[0] ?? ''}}`;
@@ -56,6 +57,11 @@ function placeOf(
   above: readonly Line[],
   grammar: DrillGrammar,
 ): { entries: readonly Entry[]; needsDash?: boolean } {
+  const sectionAt = above.findLastIndex(({ key, column }) => key !== '' && column === 0);
+  if (line.column > 0 && isSame(above[sectionAt]?.key ?? '', 'probes')) {
+    const item = above.slice(sectionAt).findLast(({ isStep }) => isStep);
+    return { entries: grammar.probes, needsDash: !line.isStep && line.column !== item?.column };
+  }
   if (line.isStep) return { entries: grammar.steps };
   if (line.column === 0) return { entries: grammar.file };
   const owner = above.findLast(

@@ -39,22 +39,45 @@ export function DrillForm(props: {
   const { preview, isCurrent } = props.check;
   const [why, setWhy] = useState('');
   // Consent counts only for the text for which it was given.
-  const noConsent = { text: given.text, mayStopWrites: false, confirmName: '' };
+  const noConsent = { text: given.text, mayStopWrites: false, allowCommands: false, confirmName: '' };
   const [agreed, setAgreed] = useState(noConsent);
   const consent = agreed.text === given.text ? agreed : noConsent;
   const { seed, runs } = readSeeds(seeds, given.seed);
   const start = useMutation({
     mutationFn: () => startSeries({ ...given, ...consent, why: why.trim() || null }, runs ?? 1),
   });
+  const commands = preview?.commands ?? [];
   const mayRun =
     isCurrent &&
     seed !== null &&
     runs !== null &&
     preview?.refusals.length === 0 &&
+    (commands.length === 0 || consent.allowCommands) &&
     (preview.stopsWrites === null || consent.mayStopWrites) &&
     (preview.deletesData === null || consent.confirmName === cluster.name);
   return (
     <div className="grid content-start gap-3">
+      {commands.length > 0 && (
+        <div className="grid gap-2" data-testid="drill-commands">
+          {commands.map(({ probe, host, command }) => (
+            <div key={probe} className="text-xs">
+              <p className="text-dim">
+                Probe {probe} runs on {host ?? "the console's computer"}:
+              </p>
+              <pre className="mt-1 rounded-md border border-line bg-bg px-2 py-1 font-mono whitespace-pre-wrap [overflow-wrap:anywhere]">
+                {command}
+              </pre>
+            </div>
+          ))}
+          <CheckField
+            label="Allow these commands"
+            hint="They run again and again, with the rights of your login."
+            checked={consent.allowCommands}
+            disabled={!isCurrent}
+            onChange={(allowCommands) => setAgreed({ ...consent, allowCommands })}
+          />
+        </div>
+      )}
       {preview?.stopsWrites && (
         <CheckField
           label="Accept that writes stop"

@@ -5,6 +5,11 @@ import { hintsFor } from '../../../words/next-step.ts';
 export function DrillPreviewView({ preview }: { preview: DrillPreview }) {
   return (
     <div className="grid gap-2" data-testid="drill-preview">
+      {preview.probes?.map((probe) => (
+        <p key={probe} className="text-xs text-faint [overflow-wrap:anywhere]">
+          Probe {probe}
+        </p>
+      ))}
       <p className="text-xs text-faint">Expected: {preview.expects.join(' · ')}</p>
       <p className="text-xs text-faint">Aborted if {preview.aborts.join(', or ')}.</p>
       {preview.warnings.length > 0 && <p className="text-xs text-warn">{preview.warnings.join(' ')}</p>}

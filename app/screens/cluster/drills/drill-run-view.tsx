@@ -73,9 +73,11 @@ function LiveFigures({ operationId }: { operationId: string }) {
         </KeyFigure>
       </KeyFigureRow>
       {/* A fixed height keeps the Stop button in place while the next picture loads. */}
-      <div className="h-36">
-        <Picture {...live.chart} />
-      </div>
+      {[live.chart, ...(live.probeCharts ?? [])].map((chart) => (
+        <div key={chart.title} className="h-36">
+          <Picture {...chart} />
+        </div>
+      ))}
     </div>
   );
 }

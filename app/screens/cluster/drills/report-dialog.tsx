@@ -64,6 +64,7 @@ function Report({ report, page }: { report: DrillReport; page: DrillPage }) {
         <Expectations {...report} />
         <TextTable {...page.comparison} />
       </div>
+      {page.outages && <TextTable {...page.outages} />}
       {page.pictures.map((picture) => (
         <Picture key={picture.title} {...picture} />
       ))}

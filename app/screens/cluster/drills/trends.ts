@@ -29,6 +29,9 @@ export function trendsOf(all: readonly DrillRun[]): Trend[] {
       return { drill, figure, points, latestMs: points.at(-1)?.ms ?? null, medianMs, worstMs: sorted.at(-1) ?? null };
     };
     if (runs.length < 2) return [];
-    return [trend('write gap', (run) => run.writeGapMs)];
+    const probes = (runs.at(-1)?.probes ?? []).map(({ name }) =>
+      trend(`probe ${name}, bad for`, (run) => run.probes?.find((one) => one.name === name)?.longestBadMs),
+    );
+    return [trend('write gap', (run) => run.writeGapMs)].concat(probes);
   });
 }

@@ -1,6 +1,7 @@
 /** Conditions that end a drill early. They are checked for as long as its steps run. */
 
 import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
+import type { AppProbe } from './app-probes.ts';
 import type { Entries } from './entries.ts';
 import { MAX_LEADER_CHANGES } from './expectations.ts';
 
@@ -16,6 +17,8 @@ export interface Vitals {
   readonly leaderChanges: number;
   /** Nodes that do not answer, for whatever reason. */
   readonly nodesDown: number;
+  /** By the name of a probe of the application: the longest time in which it was not good. */
+  readonly notGoodMs?: ReadonlyMap<string, number>;
 }
 
 export interface AbortCondition {
@@ -24,7 +27,7 @@ export interface AbortCondition {
   isMet(vitals: Vitals): boolean;
 }
 
-const above = (figure: keyof Vitals, limit: number, text: string): AbortCondition => ({
+const above = (figure: Exclude<keyof Vitals, 'notGoodMs'>, limit: number, text: string): AbortCondition => ({
   text,
   isMet: (vitals) => vitals[figure] > limit,
 });
@@ -52,4 +55,10 @@ export function readAborts(file: Entries, budgetMs: number): AbortCondition[] {
     ...Object.entries(abortKinds).flatMap(([key, read]) => (given?.has(key) ? [read(given, key)] : [])),
     above('elapsedMs', budgetMs, `the steps took longer than the budget of ${formatDuration(budgetMs)}`),
   ];
+}
+
+export function abortsOf({ name, abortAfterMs }: AppProbe): AbortCondition[] {
+  if (abortAfterMs === null) return [];
+  const text = `probe ${name} was not good for ${formatDuration(abortAfterMs)}`;
+  return [{ text, isMet: ({ notGoodMs }) => (notGoodMs?.get(name) ?? 0) > abortAfterMs }];
 }

@@ -1,7 +1,8 @@
 /** The file of a drill (docs/operating/drills.md). It is YAML, because people write it by hand and put comments into it. */
 
 import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
-import { type AbortCondition, readAborts } from './aborts.ts';
+import { type AbortCondition, abortsOf, readAborts } from './aborts.ts';
+import { type AppProbe, expectedOf, readProbes } from './app-probes.ts';
 import { Entries } from './entries.ts';
 import { type Expected, readExpectations } from './expectations.ts';
 import type { DrillStep } from './moves.ts';
@@ -12,6 +13,7 @@ export interface Drill {
   readonly about: string;
   /** Repetitions are expanded. */
   readonly steps: readonly DrillStep[];
+  readonly probes: readonly AppProbe[];
   readonly expect: readonly Expected[];
   /** Includes the time budget. */
   readonly aborts: readonly AbortCondition[];
@@ -20,7 +22,7 @@ export interface Drill {
   readonly usesLock: boolean;
 }
 
-export const fileEntries = ['name', 'about', 'steps', 'expect', 'abort', 'budget'] as const;
+export const fileEntries = ['name', 'about', 'steps', 'probes', 'expect', 'abort', 'budget'] as const;
 
 const NAME = /^[a-z0-9][a-z0-9-]{0,62}$/;
 const MAX_STEPS = 300;
@@ -39,8 +41,10 @@ export function parseDrill(text: string, source: string): Drill {
     .map((step, at) => Object.assign({}, step, { name: `${at + 1}. ${step.name}` }));
   const budgetMs = file.has('budget') ? file.time('budget', 1000).toMs : DEFAULT_BUDGET_MS;
   const usesLock = steps.some(({ verb }) => verb === 'pause client');
-  const expect = readExpectations(file, usesLock);
-  return { name, about: file.text('about'), steps, expect, aborts: readAborts(file, budgetMs), budgetMs, usesLock };
+  const probes = readProbes(file);
+  const expect = [...readExpectations(file, usesLock), ...probes.map(expectedOf)];
+  const aborts = [...probes.flatMap(abortsOf), ...readAborts(file, budgetMs)];
+  return { name, about: file.text('about'), steps, probes, expect, aborts, budgetMs, usesLock };
 }
 
 interface WrittenStep extends DrillStep {

@@ -81,6 +81,17 @@ export class Entries {
     return problem === null ? text : this.refuse(key, `${problem}.`);
   }
 
+  /** A text that must be there, and is taken as it is written. */
+  literal(key: string): string {
+    if (!isScalar(this.#value(key))) this.#wrong(key, 'one text; put it in quotes');
+    return this.text(key) || this.#wrong(key, 'a text, which is not empty');
+  }
+
+  number(key: string): number {
+    const number = Number(this.text(key) || Number.NaN);
+    return Number.isFinite(number) ? number : this.#wrong(key, 'a number, such as 0.5');
+  }
+
   oneOf<T extends string>(key: string, known: readonly T[]): T {
     const text = this.text(key);
     return spelledAs(text, known) ?? this.refuse(key, notKnown(text, known));

@@ -1,6 +1,7 @@
 /** What a drill's file may contain. The entries come from the tables that the parser reads; this file adds examples. */
 import type { DrillEntry, DrillGrammar } from '../../../contract/drills.ts';
 import type { abortKinds } from './aborts.ts';
+import type { ProbeEntry } from './app-probes.ts';
 import type { fileEntries } from './drill-file.ts';
 import type { limitKinds } from './expectations.ts';
 import { stepKinds } from './steps.ts';
@@ -21,6 +22,7 @@ export const drillGrammar: DrillGrammar = {
     name: ['lower-case letters, digits and "-"'],
     about: ['one sentence for the library'],
     steps: ['what happens, in order'],
+    probes: ['questions to your application'],
     expect: ['limits that decide whether it passes'],
     abort: ['conditions that end it early'],
     budget: ['the longest time for the steps', '5 min'],
@@ -37,6 +39,24 @@ export const drillGrammar: DrillGrammar = {
     'leader changes': ['if there are more', '10'],
     'nodes down': ['if more nodes do not answer', '1'],
   }),
+  probes: entries<ProbeEntry>({
+    name: ['what the report calls it'],
+    http: ['gets a URL'],
+    tcp: ['connects to ADDRESS:PORT'],
+    run: ['runs a command'],
+    promql: ['asks Prometheus'],
+    every: ['time between attempts', '1 s'],
+    timeout: ['the longest time for an attempt', '2 s'],
+    'may fail for': ['how long it may be bad at a stretch', '5 s'],
+    'abort after': ['ends the drill if it is not good for longer', '30 s'],
+    status: ['http: the good status', '200'],
+    contains: ['http, run: text in a good answer'],
+    on: ['run: a host instead of this computer'],
+    'exit code': ['run: the good exit code', '0'],
+    'at least': ['promql: the lowest good value', '1'],
+    'at most': ['promql: the highest good value', '0'],
+    server: ["promql: a URL instead of the console's Prometheus"],
+  }).map((entry) => (entry.name === 'on' ? Object.assign(entry, { names: 'hosts' as const }) : entry)),
   steps: [
     ...Object.entries(stepKinds).map(([name, { about, takes, settings }]) => ({
       name,

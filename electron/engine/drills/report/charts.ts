@@ -22,21 +22,53 @@ export function writesChart(run: Charted, title = 'Acknowledged writes per secon
 export function chartsOf(run: Charted): DrillPicture[] {
   return [
     ...(run.faults.length > 0 ? [faultLanes(run)] : []),
+    ...probeCharts(run),
     writesChart(run),
     barChart(run, 'Slowest answer in each second, ms', 'slowestMs'),
     ...(run.figures.errors > 0 ? [barChart(run, 'Failed calls per second', 'errors')] : []),
   ];
 }
 
+export function probeCharts(run: Charted): DrillPicture[] {
+  const x = scaleOf(run);
+  return (run.figures.probes ?? []).map(({ name, slowestMs, outages }) => {
+    const marks = outages.map(({ state, fromMs, toMs }) =>
+      element('rect', {
+        class: state,
+        x: x(fromMs),
+        y: TOP,
+        width: Math.max(2, x(toMs) - x(fromMs)),
+        height: BOTTOM - TOP,
+      }),
+    );
+    return drawBars(run, `Probe ${name}: time of good answers, ms; red while bad, grey while unknown`, {
+      values: slowestMs,
+      marks,
+    });
+  });
+}
+
 function barChart(run: Charted, title: string, figure: keyof DrillFigures['seconds'][number]): DrillPicture {
   const values = run.figures.seconds.map((second) => second[figure] ?? 0);
+  return drawBars(run, title, { values, isBad: figure === 'errors' });
+}
+
+interface Bars {
+  /** One for each second. */
+  readonly values: readonly number[];
+  readonly isBad?: boolean;
+  /** Shapes in front of the bars. */
+  readonly marks?: readonly string[];
+}
+
+function drawBars(run: Charted, title: string, { values, isBad, marks = [] }: Bars): DrillPicture {
   const most = Math.ceil(Math.max(1, ...values));
   const x = scaleOf(run);
   const slot = x(1000) - x(0);
   const bars = values.flatMap((value, second) => {
     const height = Math.max(1, (value / most) * (BOTTOM - TOP));
     const place = { x: x(second * 1000), y: BOTTOM - height, width: slot > 6 ? slot - 2 : slot, height };
-    return value === 0 ? [] : [element('rect', figure === 'errors' ? { ...place, class: 'bad' } : place)];
+    return value === 0 ? [] : [element('rect', isBad ? { ...place, class: 'bad' } : place)];
   });
   const shades = run.faults.flatMap(({ fromMs, toMs }) => {
     const place = { x: x(fromMs), y: 0, width: Math.max(2, x(toMs) - x(fromMs)) };
@@ -50,6 +82,7 @@ function barChart(run: Charted, title: string, figure: keyof DrillFigures['secon
     ...timeAxis(run, BOTTOM),
     ...shades,
     ...bars,
+    ...marks,
     label(most, TOP + 6),
     label(0, BOTTOM),
   ]);

@@ -22,9 +22,13 @@ export function comparisonOf(report: DrillReport): DrillPage['comparison'] {
   const columns = new Map<string, Compared>([['this run', report]]);
   if (typeof prediction !== 'string') columns.set('simulated', prediction);
   if (previous !== null) columns.set('last run', previous);
+  const cells = { ...rows };
+  for (const { name } of report.figures.probes ?? [])
+    cells[`probe ${name}, bad for`] = ({ figures }) =>
+      time(figures.probes?.find((one) => one.name === name)?.longestBadMs ?? null);
   return {
     head: ['figure', ...columns.keys()],
-    rows: Object.entries(rows).map(([name, cellOf]) => [name].concat([...columns.values()].map(cellOf))),
+    rows: Object.entries(cells).map(([name, cellOf]) => [name].concat([...columns.values()].map(cellOf))),
     notes: [
       ...sayWays(report),
       previous === null

@@ -1,10 +1,15 @@
 /** A drill's report as one HTML page that needs nothing else: no script, no network. */
+import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
 import { type DrillPage, type DrillReport, holdsWord, verdictWords } from '../../../contract/drills.ts';
+import { longest } from '../application/answer-log.ts';
 import { chartsOf, writesChart } from './charts.ts';
 import { comparisonOf, moment } from './comparison.ts';
 import { counterexamplePicture } from './counterexample.ts';
 import { junitOf } from './junit.ts';
 import { COLOURS, safe, WIDTH } from './markup.ts';
+
+/** For each probe. */
+const LISTED_OUTAGES = 5;
 
 const STYLE = `${COLOURS}
 body { font: 15px/1.5 system-ui, sans-serif; color: var(--text); background: var(--back); max-width: ${WIDTH}px; margin: 2rem auto; padding: 0 1rem; overflow-wrap: break-word }
@@ -23,12 +28,24 @@ export function reportPage(report: DrillReport): DrillPage {
         : [writesChart(prediction, 'In the simulator: acknowledged writes a second')]),
     ],
     comparison: comparisonOf(report),
+    outages: outagesOf(report),
     again: `synod drill run ${report.operationId} --cluster ${report.cluster} --seed ${report.seed}`,
   };
   return { ...parts, html: htmlOf(report, parts), junit: junitOf([report]) };
 }
 
-function htmlOf(report: DrillReport, { pictures, comparison, again }: Omit<DrillPage, 'html'>): string {
+function outagesOf({ figures: { probes = [] } }: DrillReport): DrillPage['outages'] {
+  const rows = probes.flatMap(({ name, outages }) =>
+    longest(outages, LISTED_OUTAGES).map(({ state, fromMs, toMs, detail }) => [
+      `${name} at ${(fromMs / 1000).toFixed(1)} s`,
+      `${state} for ${formatDuration(Math.ceil(toMs - fromMs))}`,
+      detail,
+    ]),
+  );
+  return rows.length === 0 ? undefined : { head: ['probe', 'longest outages', 'first answer'], rows };
+}
+
+function htmlOf(report: DrillReport, { pictures, comparison, outages, again }: Omit<DrillPage, 'html'>): string {
   const title = safe(`${report.drill} on ${report.cluster}`);
   const verdict = verdictWords[report.verdict];
   const expectations = report.expectations.map(({ name, wanted, seen, holds }) => [
@@ -51,6 +68,7 @@ function htmlOf(report: DrillReport, { pictures, comparison, again }: Omit<Drill
 <p class="soft">Run by ${safe(report.who)} from ${moment(report.startedAtUnixMs)} to ${moment(report.endedAtUnixMs)}. Reason: ${safe(report.why ?? 'none given')}</p>
 <h2>Expectations</h2>
 ${table(['expectation', 'wanted', 'seen', 'holds'], expectations)}
+${outages ? `<h2>Outages of the application</h2>${table(outages.head, outages.rows)}` : ''}
 <h2>What the clients saw</h2>
 ${pictures.map((one) => `<figure><figcaption>${safe(one.title)}</figcaption>${one.svg}</figure>`).join('\n')}
 ${errors.length === 0 ? '' : table(['calls', 'error'], errors)}

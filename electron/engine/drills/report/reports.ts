@@ -1,13 +1,21 @@
 /** Keeps the reports of the last drills. */
 import * as z from 'zod';
-import { type DrillReport, type DrillRun, drillReportSchema, drillRunSchema } from '../../../contract/drills.ts';
+import {
+  type DrillReport,
+  type DrillRun,
+  drillReportSchema,
+  drillRunSchema,
+  probeHeadSchema,
+} from '../../../contract/drills.ts';
 import { FailureError } from '../../failures/failure.ts';
 import type { FleetStore } from '../../store/store.ts';
 
 const KIND = 'drillRun';
 const MAX_REPORTS = 100;
 /** The part of a stored report that a list needs. */
-const headSchema = drillRunSchema.extend({ figures: z.object({ writeGapMs: z.number() }) });
+const headSchema = drillRunSchema.extend({
+  figures: z.object({ writeGapMs: z.number(), probes: z.array(probeHeadSchema).optional() }),
+});
 
 export class Reports {
   readonly #store: FleetStore;

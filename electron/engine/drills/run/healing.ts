@@ -6,6 +6,9 @@ import { healEverything } from '../../actions/healing.ts';
 import { failureOf } from '../../failures/failure.ts';
 import { innerRun, type Running, waitUntil } from './running.ts';
 
+/** A job runner kills a cancelled job after about ten seconds, and the report must be written before. */
+const AFTER_STOP_MS = 2000;
+
 type Proof = DrillReport['healing'][number];
 
 export function proof(holds: boolean, yes: string, no: string): Proof {
@@ -74,4 +77,16 @@ export async function healAndCheck(running: Running, signal: AbortSignal): Promi
     if (!signal.aborted) throw error;
   });
   return proofs;
+}
+
+/** Waits until the application's probes are good, or `limit` aborts. A drill that was `stopped` waits only briefly. */
+export async function checkApplication(
+  { application, probe: { log } }: Running,
+  { limit, stopped }: { limit: AbortSignal; stopped: AbortSignal },
+): Promise<Proof[]> {
+  const healedAtMs = log.elapsedMs;
+  const isOver = () =>
+    application.isGoodSince(healedAtMs) || (stopped.aborted && log.elapsedMs > healedAtMs + AFTER_STOP_MS);
+  await waitUntil(isOver, limit).catch(() => undefined);
+  return application.finish({ healedAtMs, hasWaited: !stopped.aborted });
 }

@@ -11,7 +11,7 @@ import { FailureError, failureOf } from '../../failures/failure.ts';
 import type { OperationRun, StepReport, StepResult } from '../../operations/operations.ts';
 import { Moves, RECOVERY_MS } from '../file/moves.ts';
 import { Ended, verdictOf } from '../file/verdict.ts';
-import { healAndCheck, proof } from './healing.ts';
+import { checkApplication, healAndCheck, proof } from './healing.ts';
 import { runStep } from './run-step.ts';
 import { type Running, waitUntil } from './running.ts';
 
@@ -22,6 +22,7 @@ const FINAL_READ_MS = 30_000;
 const RENEWING = new Set<Operation['kind']>(['nodeStart', 'nodeStop', 'nodeRestart', 'nodeKill', 'clusterRestart']);
 const BEGIN = 'Start the clients';
 const HEAL = 'Heal, and check the recovery';
+const RECHECK = 'Check the application';
 const JUDGE = 'Judge what the clients saw';
 
 /** A stopped operation is still healed and judged. Only `closed` cuts that short. */
@@ -30,8 +31,11 @@ export async function runDrill(
   run: OperationRun,
   closed: AbortSignal,
 ): Promise<DrillOutcome & Pick<DrillReport, 'healing' | 'wasAborted'>> {
-  const { drill, probe, watch } = running;
-  run.announce([BEGIN, ...drill.steps.map(({ name }) => name), HEAL, JUDGE].map(whole));
+  const { drill, probe, watch, application } = running;
+  const hasProbes = drill.probes.length > 0;
+  run.announce(
+    [BEGIN, ...drill.steps.map(({ name }) => name), HEAL, ...(hasProbes ? [RECHECK] : []), JUDGE].map(whole),
+  );
   const always = <R extends StepResult>(name: string, limitMs: number, work: (signal: AbortSignal) => Promise<R>) => {
     const limit = new AbortController();
     // If the clients never reached the cluster, no step was done and waiting would not help.
@@ -40,11 +44,11 @@ export async function runDrill(
     return run.step({ ...whole(name), runsAfterStop: true }, limited);
   };
   const { steps, ended } = await runSteps(running, run);
-  const { proofs } = await always(HEAL, RECOVERY_MS, async (signal) => {
-    const proofs = await healAndCheck(running, signal);
-    const state = proofs.every(({ holds }) => holds) ? 'succeeded' : 'unknown';
-    return { state, detail: proofs.map(({ text }) => text).join(' '), proofs };
-  });
+  const { proofs } = await always(HEAL, RECOVERY_MS, (signal) => healAndCheck(running, signal).then(resultOf));
+  if (hasProbes) {
+    const recheck = (limit: AbortSignal) => checkApplication(running, { limit, stopped: run.signal }).then(resultOf);
+    proofs.push(...(await always(RECHECK, application.patienceMs, recheck)).proofs);
+  }
   const { leaderChanges } = watch;
   const unproven = running.doubts.unproven(watch.status);
   const faults = [...watch.periods, ...probe.lock.periods];
@@ -53,7 +57,7 @@ export async function runDrill(
     detail: null,
     ...(await probe.finish(signal)),
   }));
-  const figures = { ...judged.figures, leaderChanges };
+  const figures = { ...judged.figures, leaderChanges, probes: application.figures() };
   const healing = [
     ...proofs,
     proof(
@@ -109,7 +113,7 @@ async function runSteps(running: Running, run: OperationRun) {
       return { state: 'succeeded', detail: outcome };
     });
   try {
-    await record(BEGIN, () => waitUntil(() => log.hasWrittenSince(0), signal).then(() => 'writes are acknowledged'));
+    await record(BEGIN, () => begin(running, signal));
     for (const step of drill.steps) {
       guard.check();
       signal.throwIfAborted();
@@ -126,6 +130,19 @@ async function runSteps(running: Running, run: OperationRun) {
   }
 }
 
+/** The outcome names what the probes do, so that the audit has their commands. */
+async function begin({ drill, probe, application }: Running, signal: AbortSignal): Promise<string> {
+  await waitUntil(() => probe.log.hasWrittenSince(0) && application.tryToBegin(), signal);
+  return ['writes are acknowledged', ...drill.probes.map(({ name, text }) => `probe ${name} is good (${text})`)].join(
+    '; ',
+  );
+}
+
+function resultOf(proofs: DrillReport['healing']) {
+  const state = proofs.length > 0 && proofs.every(({ holds }) => holds) ? 'succeeded' : 'unknown';
+  return { state, detail: proofs.map(({ text }) => text).join(' ') || null, proofs } as const;
+}
+
 const healedElsewhere = (title: string) => new Ended('aborted', `another console healed ${title} meanwhile`);
 
 function rootOf(error: unknown): unknown {
@@ -140,12 +157,17 @@ function tell({ drill, probe: { log } }: Running, report: StepReport, doneSteps:
 }
 
 /** Checks the abort conditions until it is stopped. The signal's reason says which one was met. */
-function startGuard({ port, order, drill, probe, watch, doubts, foreignHeals }: Running) {
+function startGuard({ port, order, drill, probe, watch, doubts, foreignHeals, application }: Running) {
   const abort = new AbortController();
   const check = () => {
     try {
       const nodesDown = watch.status.members.filter(({ alive }) => alive !== true).length;
-      const vitals = { ...probe.log.vitals, leaderChanges: watch.leaderChanges, nodesDown };
+      const vitals = {
+        ...probe.log.vitals,
+        leaderChanges: watch.leaderChanges,
+        nodesDown,
+        notGoodMs: application.notGoodMs,
+      };
       const met = drill.aborts.find((condition) => condition.isMet(vitals));
       if (met) abort.abort(new Ended('aborted', met.text));
       if (foreignHeals.found !== null) abort.abort(healedElsewhere(foreignHeals.found));

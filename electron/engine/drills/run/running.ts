@@ -7,6 +7,7 @@ import type { OperationRun, Operations, StepName } from '../../operations/operat
 import type { Members } from '../../provision/members/members.ts';
 import type { ClusterStatus } from '../../status/cluster-status.ts';
 import type { FleetStore } from '../../store/store.ts';
+import type { Application } from '../application/application.ts';
 import type { Drill } from '../file/drill-file.ts';
 import type { DrilledCluster } from '../file/moves.ts';
 import type { Probe, ProbedNode } from '../probe/probe.ts';
@@ -29,6 +30,7 @@ export interface Running {
   readonly order: DrillOrder;
   readonly drill: Drill;
   readonly probe: Probe;
+  readonly application: Application;
   readonly watch: ClusterWatch;
   readonly doubts: Doubts;
   readonly foreignHeals: ForeignHeals;

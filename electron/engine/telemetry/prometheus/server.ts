@@ -12,6 +12,13 @@ const rangeSchema = z.object({
   status: z.literal('success'),
   data: z.object({ resultType: z.literal('matrix'), result: z.array(z.object({ values: z.array(pairSchema) })) }),
 });
+const instantSchema = z.object({
+  status: z.literal('success'),
+  data: z.discriminatedUnion('resultType', [
+    z.object({ resultType: z.literal('vector'), result: z.array(z.object({ value: pairSchema })) }),
+    z.object({ resultType: z.literal('scalar'), result: pairSchema }),
+  ]),
+});
 const errorSchema = z.object({ status: z.literal('error'), error: z.string() });
 
 export interface RangeQuestion {
@@ -24,8 +31,11 @@ export interface RangeQuestion {
 
 export class PrometheusServer {
   readonly #url: string;
+  readonly #signal: AbortSignal | undefined;
 
-  constructor(url: string) {
+  /** `signal` takes the place of the usual timeout. */
+  constructor(url: string, signal?: AbortSignal) {
+    this.#signal = signal;
     this.#url = url.replace(/\/+$/, '');
   }
 
@@ -44,10 +54,17 @@ export class PrometheusServer {
     return new Map((data.result[0]?.values ?? []).map(([at, text]) => [at, Number(text)]));
   }
 
+  /** The present value of each series. Throws FailureError `prometheusFailed`. */
+  async now(expression: string): Promise<number[]> {
+    const { data } = await this.#get('/api/v1/query', { query: expression }, instantSchema);
+    const pairs = data.resultType === 'scalar' ? [data.result] : data.result.map(({ value }) => value);
+    return pairs.map(([, value]) => Number(value.replace('Inf', 'Infinity')));
+  }
+
   async #get<T>(path: string, words: Record<string, string>, schema: z.ZodType<T>): Promise<T> {
     try {
       const response = await fetch(`${this.#url}${path}?${new URLSearchParams(words).toString()}`, {
-        signal: AbortSignal.timeout(TIMEOUT_MS),
+        signal: this.#signal ?? AbortSignal.timeout(TIMEOUT_MS),
         redirect: 'error',
       });
       const answer: unknown = JSON.parse(await textOf(response));

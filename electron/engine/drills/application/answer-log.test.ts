@@ -1,0 +1,67 @@
+import { expect, it } from 'vitest';
+import { parseDrill } from '../file/drill-file.ts';
+import { shippedDrills } from '../file/library.ts';
+import { verdictOf } from '../file/verdict.ts';
+import { ProbeLog } from '../probe/probe-log.ts';
+import { type Answer, AnswerLog } from './answer-log.ts';
+
+const drillWith = (...probes: string[]) =>
+  parseDrill(`name: a\nsteps: [{wait: 1 s}]\nprobes: [{${probes.join('}, {')}}]`, 'a');
+const STATES: Record<string, Answer['state']> = { '.': 'good', x: 'bad', '?': 'unknown' };
+
+// One attempt a second, which takes 100 ms. The steps begin at "|".
+it.each([
+  ['xxx.|...', 'always good', true, false],
+  ['.|xx.xx.', 'bad for 2.1 s (4.2 s in all)', true, false],
+  ['.|xxx.', 'bad for 3.1 s', false, false],
+  ['.|xxxx.', 'bad for 4.1 s', false, true],
+  ['.|.x', 'bad for 100 ms and still after the healing', false, false],
+  ['.|x??x.', 'not seen good for 4.1 s', null, true],
+  ['.|?.', 'not seen good for 1.1 s', true, false],
+  ['.|.?', 'not seen good after the healing', null, false],
+  ['xxx', 'unknown', null, false],
+])('judges %s as %s', (story, seen, holds, aborts) => {
+  const drill = drillWith('name: db, tcp: "db:1", may fail for: 3 s, abort after: 4 s');
+  const log = new AnswerLog();
+  for (const [at, sign] of [...story].entries()) {
+    const state = STATES[sign];
+    if (state) log.add({ state, detail: '', fromMs: at * 1000, toMs: at * 1000 + 100 });
+    else log.begin();
+  }
+  const clients = new ProbeLog(() => 0);
+  const probes = [{ name: 'db', afterHealing: log.last?.state ?? null, ...log.figures() }];
+  const figures = { ...clients.figures(), leaderChanges: 0, probes };
+  const { expectations, verdict } = verdictOf(drill.expect, { figures, ended: null, unhealed: [] });
+  expect(expectations.at(-1)).toMatchObject({ name: 'probe db', seen, holds });
+  expect(verdict === 'fail').toBe(holds === false);
+  const vitals = {
+    ...clients.vitals,
+    leaderChanges: 0,
+    nodesDown: 0,
+    notGoodMs: new Map([['db', log.longestNotGoodMs]]),
+  };
+  expect(drill.aborts.some((one) => one.isMet(vitals))).toBe(aborts);
+});
+
+it.each([
+  ['run: x', 'needs a "name"'],
+  ['name: first, run: x', 'two probes are called'],
+  ['name: b', 'exactly one of'],
+  ['name: b, run: x, tcp: "a:1"', 'exactly one of'],
+  ['name: b, tcp: "a:65536"', 'with its port'],
+  ['name: b, tcp: "a:1", on: db1', '"on" is not known'],
+  ['name: b, http: "ftp://a"', 'begins with http'],
+  ['name: b, http: "http://me:secret@a"', 'cannot hold a login'],
+  ['name: b, run: [ -f x ]', 'in quotes'],
+  ['name: b, run: "a\\rb"', 'invisible'],
+  ['name: b, run: x, on: ""', 'not empty'],
+  ['name: b, run: x, every: 1 ms', '100 ms at least'],
+  ['name: b, promql: up', 'which values are good'],
+  ['name: b, promql: up, at most: few', 'a number'],
+])('refuses the probe %s', (probe, reason) => {
+  expect(() => drillWith('name: first, run: x', probe)).toThrow(reason);
+});
+
+it('ships no drill with a probe, so none with a command', () => {
+  expect(shippedDrills.flatMap((text) => parseDrill(text, 'shipped').probes)).toEqual([]);
+});

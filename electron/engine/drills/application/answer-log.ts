@@ -1,0 +1,75 @@
+/** Turns the answers to one probe into outages. One lasts from the start of a failed attempt to the next good answer. */
+import type { ProbeFigures } from '../../../contract/drills.ts';
+
+const MAX_OUTAGES = 100;
+const MAX_DETAIL = 200;
+
+export interface Answer {
+  readonly state: 'good' | 'bad' | 'unknown';
+  readonly detail: string;
+}
+
+export interface TimedAnswer extends Answer {
+  readonly fromMs: number;
+  readonly toMs: number;
+}
+
+type Outage = ProbeFigures['outages'][number];
+
+const lengthOf = ({ fromMs, toMs }: Pick<Outage, 'fromMs' | 'toMs'>) => Math.ceil(toMs - fromMs);
+
+export function longest(outages: readonly Outage[], count: number): Outage[] {
+  const kept = new Set(outages.toSorted((a, b) => lengthOf(b) - lengthOf(a)).slice(0, count));
+  return outages.filter((outage) => kept.has(outage));
+}
+
+export class AnswerLog {
+  last: TimedAnswer | null = null;
+  /** Attempts that were not good before `begin`. */
+  falseStarts = 0;
+  longestNotGoodMs = 0;
+  readonly #outages: Outage[] = [];
+  readonly #slowestMs: number[] = [];
+  #notGoodSinceMs: number | null = null;
+  #attempts = 0;
+  #hasBegun = false;
+
+  /** The steps begin. Failures before that are not theirs. */
+  begin(): void {
+    this.#hasBegun = true;
+  }
+
+  add(answer: TimedAnswer): void {
+    const { state, fromMs, toMs } = answer;
+    const detail = answer.detail.slice(0, MAX_DETAIL).toWellFormed();
+    this.last = { ...answer, detail };
+    this.#attempts += 1;
+    if (state === 'good') {
+      const second = Math.floor(toMs / 1000);
+      this.#slowestMs[second] = Math.max(this.#slowestMs[second] ?? 1, lengthOf(answer));
+    }
+    if (!this.#hasBegun) {
+      if (state !== 'good') this.falseStarts += 1;
+      return;
+    }
+    const open = this.#notGoodSinceMs === null ? undefined : this.#outages.at(-1);
+    if (state !== 'good' && state !== open?.state) {
+      this.#outages.push({ state, fromMs, toMs, detail });
+      this.#notGoodSinceMs ??= fromMs;
+    } else if (open) open.toMs = toMs;
+    this.longestNotGoodMs = Math.max(this.longestNotGoodMs, lengthOf({ fromMs: this.#notGoodSinceMs ?? toMs, toMs }));
+    if (state === 'good') this.#notGoodSinceMs = null;
+  }
+
+  figures(): Omit<ProbeFigures, 'name' | 'afterHealing'> {
+    const badMs = this.#outages.filter(({ state }) => state === 'bad').map(lengthOf);
+    return {
+      longestBadMs: this.#hasBegun ? Math.max(0, ...badMs) : null,
+      longestNotGoodMs: this.longestNotGoodMs,
+      totalBadMs: badMs.reduce((sum, ms) => sum + ms, 0),
+      attempts: this.#attempts,
+      outages: longest(this.#outages, MAX_OUTAGES),
+      slowestMs: Array.from(this.#slowestMs, (ms: number | undefined) => ms ?? 0),
+    };
+  }
+}

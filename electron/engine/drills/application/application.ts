@@ -1,0 +1,101 @@
+/** Asks each probe of the operator's application again and again, one attempt at a time, while a drill runs. */
+import { setTimeout as delay } from 'node:timers/promises';
+import type { DrillReport, ProbeFigures } from '../../../contract/drills.ts';
+import type { AppProbe } from '../file/app-probes.ts';
+import { RECOVERY_MS } from '../file/moves.ts';
+import { Ended } from '../file/verdict.ts';
+import { type Answer, AnswerLog } from './answer-log.ts';
+
+/** A first attempt may fail because something is cold. */
+const FIRST_ATTEMPTS = 3;
+
+interface ApplicationParts {
+  readonly ask: (probe: AppProbe, stopped: AbortSignal) => Promise<Answer>;
+  readonly nowMs: () => number;
+}
+
+interface Asked {
+  readonly probe: AppProbe;
+  readonly log: AnswerLog;
+  afterHealing: ProbeFigures['afterHealing'];
+}
+
+export class Application {
+  readonly #asked: readonly Asked[];
+  readonly #stopped = new AbortController();
+  #hasBegun = false;
+
+  /** Starts asking. */
+  constructor(probes: readonly AppProbe[], parts: ApplicationParts) {
+    this.#asked = probes.map((probe) => ({ probe, log: new AnswerLog(), afterHealing: null }));
+    for (const asked of this.#asked) void this.#keepAsking(asked, parts);
+  }
+
+  get notGoodMs(): Map<string, number> {
+    return new Map(this.#asked.map(({ probe, log }) => [probe.name, log.longestNotGoodMs]));
+  }
+
+  /** How long to wait for good answers after the healing. */
+  get patienceMs(): number {
+    const each = this.#asked.map(
+      ({ probe }) => Math.max(RECOVERY_MS, probe.mayFailMs) + probe.everyMs + probe.timeoutMs,
+    );
+    return this.#hasBegun ? Math.max(0, ...each) : 0;
+  }
+
+  /** Begins to count outages if all probes are good now, and says so. Throws Ended if one keeps failing. */
+  tryToBegin(): boolean {
+    for (const { probe, log } of this.#asked)
+      if (log.falseStarts >= FIRST_ATTEMPTS && log.last?.state !== 'good')
+        throw new Ended(
+          'aborted',
+          `probe ${probe.name} is not good before the first fault (${log.last?.detail}). No step was done. Check the application, and the probe in line ${probe.line}`,
+        );
+    this.#hasBegun = this.isGoodSince(0);
+    if (this.#hasBegun) for (const { log } of this.#asked) log.begin();
+    return this.#hasBegun;
+  }
+
+  isGoodSince(ms: number): boolean {
+    return this.#asked.every(({ log: { last } }) => last?.state === 'good' && last.fromMs >= ms);
+  }
+
+  /** Stops asking, and says how the application is. `hasWaited` false: it did not get its time to recover. */
+  finish({ healedAtMs, hasWaited }: { healedAtMs: number; hasWaited: boolean }): DrillReport['healing'] {
+    this.close();
+    if (!this.#hasBegun) return [];
+    return this.#asked.map((asked) => {
+      const { probe, log } = asked;
+      const last = log.last !== null && log.last.fromMs >= healedAtMs ? log.last : null;
+      asked.afterHealing = last !== null && (hasWaited || last.state === 'good') ? last.state : 'unknown';
+      return asked.afterHealing === 'good'
+        ? { holds: true, text: `Probe ${probe.name} is good after the healing.` }
+        : {
+            holds: false,
+            text: `Probe ${probe.name} was not seen good after the healing${last ? ` (${last.detail})` : ''}.`,
+          };
+    });
+  }
+
+  figures(): ProbeFigures[] {
+    return this.#asked.map(({ probe: { name }, log, afterHealing }) =>
+      Object.assign({ name, afterHealing }, log.figures()),
+    );
+  }
+
+  close(): void {
+    this.#stopped.abort();
+  }
+
+  async #keepAsking({ probe, log }: Asked, { ask, nowMs }: ApplicationParts): Promise<void> {
+    // A signal of its own, because Node warns of more than ten listeners.
+    const signal = AbortSignal.any([this.#stopped.signal]);
+    while (!signal.aborted) {
+      const fromMs = nowMs();
+      const answer = await ask(probe, signal);
+      if (signal.aborted) return;
+      log.add({ ...answer, fromMs, toMs: nowMs() });
+      await delay(Math.max(0, fromMs + probe.everyMs - nowMs()), undefined, { signal }).catch(() => undefined);
+    }
+  }
+}

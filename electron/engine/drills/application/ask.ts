@@ -1,0 +1,130 @@
+/** One attempt of a probe. It is `unknown` if the way to the application fails: SSH, or Prometheus. */
+import { once } from 'node:events';
+import http from 'node:http';
+import https from 'node:https';
+import { connect } from 'node:net';
+import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
+import { runScript, type ScriptResult } from '../../computer/run-script.ts';
+import { sh } from '../../ssh/basics/shell-command.ts';
+import type { Executor } from '../../ssh/elevation.ts';
+import { PrometheusServer } from '../../telemetry/prometheus/server.ts';
+import type { AppProbe, QuestionOf } from '../file/app-probes.ts';
+import type { Answer } from './answer-log.ts';
+
+const MAX_ANSWER_LENGTH = 1 << 20;
+/** Time for SSH, beyond the command's own. */
+const SSH_MS = 5000;
+/** The exit code of `timeout`. */
+const TIMED_OUT = 124;
+
+export interface AskParts {
+  readonly folder: string;
+  readonly prometheusUrl: string | null;
+  readonly connectTo: (host: string, signal: AbortSignal) => Promise<Executor>;
+}
+
+interface Attempt extends AskParts {
+  readonly timeoutMs: number;
+  readonly signal: AbortSignal;
+}
+
+const GOOD: Answer = { state: 'good', detail: '' };
+const bad = (detail: string): Answer => ({ state: 'bad', detail });
+const tooLate = (ms: number) => `no answer within ${formatDuration(ms)}`;
+
+/** Never rejects. */
+export async function ask({ question, timeoutMs }: AppProbe, parts: AskParts, stopped: AbortSignal): Promise<Answer> {
+  const host = question.kind === 'run' ? question.host : null;
+  const limitMs = host === null ? timeoutMs : timeoutMs + SSH_MS;
+  const timeout = AbortSignal.timeout(Math.ceil(limitMs));
+  const attempt = { ...parts, timeoutMs, signal: AbortSignal.any([stopped, timeout]) };
+  try {
+    switch (question.kind) {
+      case 'http':
+        return await askHttp(question, attempt);
+      case 'tcp':
+        return await askTcp(question, attempt);
+      case 'run':
+        return await askCommand(question, attempt);
+      case 'promql':
+        return await askPrometheus(question, attempt);
+    }
+  } catch (error) {
+    const why = timeout.aborted ? tooLate(limitMs) : reasonOf(error);
+    if (host !== null) return { state: 'unknown', detail: `SSH to ${host}: ${why}` };
+    const isOfWay = question.kind === 'promql' || (question.kind === 'run' && !timeout.aborted);
+    return { state: isOfWay ? 'unknown' : 'bad', detail: why };
+  }
+}
+
+/** A name with several addresses fails with one error for each. */
+function reasonOf(error: unknown): string {
+  if (error instanceof AggregateError) return error.errors.map(reasonOf).join('; ');
+  return error instanceof Error ? error.message : String(error);
+}
+
+/** Each attempt connects anew, because an old connection may outlive a listener that is gone. */
+async function askHttp({ url, status, contains }: QuestionOf<'http'>, { signal }: Attempt): Promise<Answer> {
+  const response = await new Promise<http.IncomingMessage>((resolve, reject) => {
+    (url.startsWith('https:') ? https : http).get(url, { agent: false, signal }, resolve).on('error', reject);
+  });
+  try {
+    const { statusCode = 0 } = response;
+    if (status === null ? Math.floor(statusCode / 100) !== 2 : statusCode !== status)
+      return bad(`status ${statusCode}`);
+    let body = '';
+    for await (const part of response.setEncoding('utf8')) {
+      body += part;
+      if (body.length >= MAX_ANSWER_LENGTH) break;
+    }
+    return judgeContent(body, contains);
+  } finally {
+    response.destroy();
+  }
+}
+
+async function askTcp({ address, port }: QuestionOf<'tcp'>, { signal }: Attempt): Promise<Answer> {
+  const socket = connect({ host: address, port });
+  await once(socket, 'connect', { signal }).finally(() => socket.destroy());
+  return GOOD;
+}
+
+async function askCommand(question: QuestionOf<'run'>, attempt: Attempt): Promise<Answer> {
+  const { command, host } = question;
+  const { exitCode, stdout, stderr } = await (host === null
+    ? runScript(command, { ...attempt, maxLength: MAX_ANSWER_LENGTH })
+    : runOn(host, command, attempt));
+  if (exitCode === question.exitCode) return judgeContent(stdout, question.contains);
+  if (host !== null && exitCode === TIMED_OUT) return bad(tooLate(attempt.timeoutMs));
+  const [said] = stderr.trim().split(/\r?\n/);
+  return bad(`${exitCode === null ? 'ended by a signal' : `exit code ${exitCode}`}${said ? `: ${said}` : ''}`);
+}
+
+/** The host enforces the timeout, whatever happens to the console. The exit code is printed, to tell it from that of SSH. */
+async function runOn(host: string, command: string, { connectTo, timeoutMs, signal }: Attempt): Promise<ScriptResult> {
+  const script = sh`timeout -k 1 ${timeoutMs / 1000} /bin/sh -c ${command}; printf ' %s' $?`;
+  const { stdout, stderr } = await (await connectTo(host, signal)).exec(script, {
+    signal,
+    timeoutMs: timeoutMs + SSH_MS,
+  });
+  const end = stdout.lastIndexOf(' ');
+  return { exitCode: Number.parseInt(stdout.slice(end), 10), stdout: stdout.slice(0, end), stderr };
+}
+
+async function askPrometheus(
+  { expression, server, atLeast, atMost }: QuestionOf<'promql'>,
+  { prometheusUrl, signal }: Attempt,
+): Promise<Answer> {
+  const url = server ?? prometheusUrl;
+  if (url === null) throw new Error('no Prometheus server is set');
+  const values = await new PrometheusServer(url, signal).now(expression);
+  const outside = values.find((value) => value < atLeast || value > atMost);
+  if (outside !== undefined) return bad(`the value is ${outside}`);
+  return values.length === 0 || values.some(Number.isNaN)
+    ? { state: 'unknown', detail: 'the query has no value' }
+    : GOOD;
+}
+
+function judgeContent(content: string, wanted: string | null): Answer {
+  return wanted === null || content.includes(wanted) ? GOOD : bad(`the answer lacks "${wanted}"`);
+}

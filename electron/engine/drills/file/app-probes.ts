@@ -1,0 +1,139 @@
+/** The `probes` of a drill's file: questions to the operator's application, and how long their answers may be bad. */
+import { formatDuration, listed } from '../../../../cluster-node/contract/wording.ts';
+import type { Entries } from './entries.ts';
+import type { Expected } from './expectations.ts';
+
+export const MAX_PROBES = 20;
+const MAX_NAME = 63;
+const MIN_MS = 100;
+const MAX_MS = 60_000;
+
+/** null: the file does not say. */
+export type Question =
+  | { kind: 'http'; url: string; status: number | null; contains: string | null }
+  | { kind: 'tcp'; address: string; port: number }
+  | { kind: 'run'; command: string; host: string | null; exitCode: number; contains: string | null }
+  | { kind: 'promql'; expression: string; server: string | null; atLeast: number; atMost: number };
+export type QuestionOf<K extends Question['kind']> = Extract<Question, { kind: K }>;
+
+export interface AppProbe {
+  readonly name: string;
+  readonly line: number;
+  /** "tcp db1:5432, every 1 s". */
+  readonly text: string;
+  readonly question: Question;
+  readonly everyMs: number;
+  readonly timeoutMs: number;
+  readonly mayFailMs: number;
+  readonly abortAfterMs: number | null;
+}
+
+const common = ['name', 'every', 'timeout', 'may fail for', 'abort after'] as const;
+const settingsOf = {
+  http: ['status', 'contains'],
+  tcp: [],
+  run: ['on', 'exit code', 'contains'],
+  promql: ['at least', 'at most', 'server'],
+} as const;
+const kinds = Object.keys(settingsOf) as Question['kind'][];
+export type ProbeEntry = (typeof common)[number] | Question['kind'] | (typeof settingsOf)[Question['kind']][number];
+
+const optional = (given: Entries, key: string) => (given.has(key) ? given.literal(key) : null);
+
+const readers: { [K in Question['kind']]: (given: Entries) => QuestionOf<K> } = {
+  http: (given) => ({
+    kind: 'http',
+    url: urlIn(given, 'http'),
+    status: given.has('status') ? given.count('status', 200, 599) : null,
+    contains: optional(given, 'contains'),
+  }),
+  tcp: (given) => {
+    const [, ipv6, address = ipv6, digits] = /^(?:\[([\da-f:.]+)\]|([\w.-]+)):(\d+)$/i.exec(given.literal('tcp')) ?? [];
+    const port = Number(digits);
+    if (address !== undefined && port >= 1 && port <= 65_535) return { kind: 'tcp', address, port };
+    return given.refuse('tcp', '"tcp" is an address with its port, such as db1:5432 or "[fd00::1]:5432".');
+  },
+  run: (given) => {
+    const command = given.literal('run');
+    // People consent to what they see.
+    if (/[^\P{Cc}\n\t]|[\p{Cf}\p{Zl}\p{Zp}]/u.test(command))
+      given.refuse('run', 'the command has an invisible character.');
+    const exitCode = given.has('exit code') ? given.count('exit code', 0, 123) : 0;
+    return { kind: 'run', command, host: optional(given, 'on'), exitCode, contains: optional(given, 'contains') };
+  },
+  promql: (given) => {
+    if (!given.has('at least') && !given.has('at most'))
+      given.refuse('promql', 'say which values are good, with "at least" or "at most".');
+    const atLeast = given.has('at least') ? given.number('at least') : Number.NEGATIVE_INFINITY;
+    const atMost = given.has('at most') ? given.number('at most') : Number.POSITIVE_INFINITY;
+    if (atLeast > atMost) given.refuse('at most', '"at most" is below "at least".');
+    const server = given.has('server') ? urlIn(given, 'server') : null;
+    return { kind: 'promql', expression: given.literal('promql'), server, atLeast, atMost };
+  },
+};
+
+function urlIn(given: Entries, key: string): string {
+  const url = URL.parse(given.literal(key));
+  if (url === null || !['http:', 'https:'].includes(url.protocol))
+    return given.refuse(key, `"${key}" is a URL that begins with http:// or https://.`);
+  if (url.username || url.password)
+    given.refuse(key, 'reports show this URL, so it cannot hold a login. Use "run" with a program that has its own.');
+  return url.href;
+}
+
+export function readProbes(file: Entries): AppProbe[] {
+  if (!file.has('probes')) return [];
+  const probes: AppProbe[] = [];
+  for (const given of file.list('probes', 'a probe has entries such as "name: shop" and "tcp: db1:5432".')) {
+    const probe = readProbe(given);
+    if (probes.some(({ name }) => name === probe.name)) given.refuse('name', `two probes are called "${probe.name}".`);
+    if (probes.push(probe) > MAX_PROBES) given.refuse('name', `a drill has ${MAX_PROBES} probes at most.`);
+  }
+  return probes;
+}
+
+function readProbe(given: Entries): AppProbe {
+  const [kind, second] = kinds.filter((one) => given.has(one));
+  if (kind === undefined || second) return given.refuse(second ?? '', `a probe has exactly one of ${listed(kinds)}.`);
+  given.allowOnly([kind, ...common, ...settingsOf[kind]]);
+  const name = given.text('name');
+  if (name === '' || name.length > MAX_NAME || /\p{C}/u.test(name))
+    given.refuse('name', `a probe needs a "name" of one line, with ${MAX_NAME} characters at most.`);
+  const ms = (key: string, fromMs?: number, upToMs?: number) =>
+    given.has(key) ? given.time(key, fromMs, upToMs).toMs : null;
+  const question = readers[kind](given);
+  const everyMs = ms('every', MIN_MS, MAX_MS) ?? 1000;
+  const written = [kind, ...settingsOf[kind]].filter((key) => given.has(key)).map((key) => `${key} ${given.text(key)}`);
+  return {
+    name,
+    line: given.line,
+    text: [...written, `every ${formatDuration(everyMs)}`].join(', '),
+    question,
+    everyMs,
+    timeoutMs: ms('timeout', MIN_MS, MAX_MS) ?? 2000,
+    mayFailMs: ms('may fail for') ?? 0,
+    abortAfterMs: ms('abort after'),
+  };
+}
+
+export function expectedOf({ name, mayFailMs }: AppProbe): Expected {
+  return {
+    name: `probe ${name}`,
+    wanted: mayFailMs === 0 ? 'always good' : `bad for ${formatDuration(mayFailMs)} at most`,
+    isGuarantee: false,
+    judge: ({ probes }) => {
+      const found = probes?.find((one) => one.name === name);
+      if (found === undefined || found.longestBadMs === null) return { seen: 'unknown', holds: null };
+      const { longestBadMs, longestNotGoodMs, totalBadMs, afterHealing } = found;
+      const total = totalBadMs > longestBadMs ? ` (${formatDuration(totalBadMs)} in all)` : '';
+      const bad = `bad for ${formatDuration(longestBadMs)}${total}`;
+      const doubtful = `not seen good for ${formatDuration(longestNotGoodMs)}`;
+      if (afterHealing === 'bad') return { seen: `${bad} and still after the healing`, holds: false };
+      if (longestBadMs > mayFailMs) return { seen: bad, holds: false };
+      if (longestNotGoodMs > mayFailMs) return { seen: doubtful, holds: null };
+      if (afterHealing === 'unknown') return { seen: 'not seen good after the healing', holds: null };
+      if (longestNotGoodMs === 0) return { seen: 'always good', holds: true };
+      return { seen: longestNotGoodMs > longestBadMs ? doubtful : bad, holds: true };
+    },
+  };
+}
