@@ -84,6 +84,7 @@ const grammarSchema = z.object({
   file: z.array(entrySchema),
   expect: z.array(entrySchema),
   abort: z.array(entrySchema),
+  load: z.array(entrySchema),
   probes: z.array(entrySchema),
   steps: z.array(entrySchema.extend({ settings: z.array(entrySchema) })),
 });
@@ -149,6 +150,14 @@ const probeFiguresSchema = probeHeadSchema.extend({
 });
 export type ProbeFigures = z.infer<typeof probeFiguresSchema>;
 
+/** `violations` null: unknown. `first` describes one of them. */
+const checkedSchema = z.object({
+  checks: z.number().int(),
+  violations: z.number().int().nullable(),
+  first: z.string().nullable(),
+});
+export type Checked = z.infer<typeof checkedSchema>;
+
 const drillFiguresSchema = z.object({
   operations: z.number().int(),
   writes: z.number().int(),
@@ -166,6 +175,10 @@ const drillFiguresSchema = z.object({
   linearizable: z.boolean().nullable(),
   /** Writes of a lock holder that took effect after another client had the lock. null: not measured. */
   staleLockWrites: z.number().int().nullable(),
+  /** Events that were missing, repeated, out of order or made up. Missing: watches were not checked. */
+  watches: checkedSchema.optional(),
+  /** Leases that ended early. Missing: they were not checked. */
+  leases: checkedSchema.optional(),
   /** The fewest calls that show a violation. Empty: there is none. */
   counterexample: z.array(shownCallSchema),
   seconds: z.array(secondSchema),

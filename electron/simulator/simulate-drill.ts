@@ -28,10 +28,7 @@ export function simulateDrill({ text, seed, model }: SimulatorRequest): Predicti
       fromMs: fromMs - log.startedAtMs,
       toMs: toMs - log.startedAtMs,
     })),
-    limits: limitsOf(
-      { ...model, leftOut: [...drill.probes.map(({ name }) => `probe ${name}`), ...model.leftOut] },
-      skipped,
-    ),
+    limits: limitsOf({ ...model, leftOut: [...leftOutOf(drill), ...model.leftOut] }, skipped),
   });
   try {
     const ended = playSteps(player, { drill, seed }, { done: steps, skipped });
@@ -90,7 +87,16 @@ function playSteps(
     if (error instanceof Ended) return error;
     throw error;
   }
+  if (drill.load) return new Ended('unknown', 'the simulator cannot make the load');
   return skipped.length === 0 ? null : new Ended('unknown', 'the simulator cannot do all steps');
+}
+
+function leftOutOf({ load, expect, probes }: Drill): string[] {
+  return [
+    ...(load ? ['the load'] : []),
+    ...expect.flatMap(({ needs }) => needs ?? []),
+    ...probes.map(({ name }) => `probe ${name}`),
+  ];
 }
 
 function limitsOf(model: ClusterModel, skipped: readonly string[]): string[] {

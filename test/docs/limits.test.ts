@@ -22,6 +22,7 @@ import { MOST_LABELS } from '../../electron/contract/labels.ts';
 import { folderSchema } from '../../electron/contract/model.ts';
 import { MAX_PROBES } from '../../electron/engine/drills/file/app-probes.ts';
 import { MAX_LEADER_CHANGES } from '../../electron/engine/drills/file/expectations.ts';
+import { MAX_RATE } from '../../electron/engine/drills/file/load.ts';
 import { MAX_VALUES } from '../../electron/engine/yaml/written.ts';
 import { MAX_FILES, MAX_FOLDER_DEPTH, MAX_INVENTORY_BYTES } from '../../electron/engine/inventory/files.ts';
 import { MAX_ENTRIES, MAX_HOSTS } from '../../electron/engine/inventory/inventory.ts';
@@ -83,6 +84,7 @@ it.for([
   ['drills', 'values', MAX_VALUES],
   ['drills', '`leader changes`', MAX_LEADER_CHANGES],
   ['drills', 'probes', MAX_PROBES],
+  ['drills', '`rate`', MAX_RATE],
   ['drills', 'a seed', MAX_SEED],
   ['bundles', 'the period', LONGEST_BUNDLE_MS],
   ['bundles', 'the file', MAX_PACKED_BYTES],

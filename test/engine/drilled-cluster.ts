@@ -27,7 +27,7 @@ export class DrilledCluster {
   readonly stateDir = makeStateDir();
   #started: (EngineUnderTest & { resources: EngineResources }) | null = null;
 
-  async begin(nodes: number, sabotage?: Sabotage): Promise<void> {
+  async begin(nodes: number, sabotage?: Sabotage | Sabotage[]): Promise<void> {
     const build = join(this.stateDir, 'build');
     const resources = withSmallRuntime(await buildResources(build), build);
     if (sabotage) await buildNodeBundle(build, { sabotage });

@@ -69,6 +69,22 @@ describe('a drill', { timeout: 240_000 }, () => {
     expect(outcome).toMatch(/^Aborted: an operator ran "Heal everything" meanwhile\./);
   });
 
+  it('finds watches and leases intact when the leader is killed under a load', async () => {
+    const rest = 'load: {rate: 100, value size: 1 KiB}\nexpect: {watch errors: 0, early lease ends: 0}';
+    // The kill also ends the first fault, which must not look like a heal from another console.
+    const steps = [
+      'slow disk: leader, delay: 10 ms, for: 1 min',
+      'until: writes',
+      'kill: same, for: 1 min',
+      'until: writes',
+    ];
+    const { verdict, summary, figures } = await cluster.run(drillOf(steps, rest), { mayStopWrites: true });
+    // On a busy machine, no renewal may have been in time.
+    expect(verdict, summary).toBe(figures.leases?.checks === 0 ? 'unknown' : 'pass');
+    expect(figures.watches).toMatchObject({ violations: 0 });
+    expect(figures.operations).toBeGreaterThan(0);
+  });
+
   const file = (name: string) => join(cluster.stateDir, name);
 
   /** Runs `synod drill run` on the test's engine. */

@@ -4,7 +4,7 @@ import { parseDrill } from '../../electron/engine/drills/file/drill-file.ts';
 import { shippedDrills } from '../../electron/engine/drills/file/library.ts';
 import type { Sabotage } from '../fixtures/node-bundle.ts';
 import { until } from '../fixtures/until.ts';
-import { DrilledCluster } from './drilled-cluster.ts';
+import { DrilledCluster, drillOf } from './drilled-cluster.ts';
 
 const STOP_WRITES = new Set(['full-disks', 'power-cut']);
 
@@ -19,6 +19,17 @@ const LEADER_TRUSTS_ITSELF: Sabotage = {
   file: 'cluster-node/runtime/clients/client-port.ts',
   instead: 'this.#parts.pending.read(timeoutMs)',
   put: "this.#parts.loop.status().role === 'leader' ? Promise.resolve() : this.#parts.pending.read(timeoutMs)",
+};
+
+const WATCH_RESUMES_LATE: Sabotage = {
+  file: 'cluster-node/api/watch-service.ts',
+  instead: 'Number(request.startRevision)',
+  put: 'Number(request.startRevision) + 1',
+};
+const LEASES_END_EARLY: Sabotage = {
+  file: 'cluster-node/runtime/clients/lease-clock.ts',
+  instead: 'ttl * 1000',
+  put: 'ttl * 200',
 };
 
 describe('on five hosts', { timeout: 300_000 }, () => {
@@ -70,6 +81,17 @@ describe('a seeded bug', { timeout: 400_000 }, () => {
 
   it('fails power-cut, if nodes answer before their sync', async () => {
     expect((await firstFailure('power-cut', ANSWERS_BEFORE_SYNC)).lostWrites).toBeGreaterThan(0);
+  });
+
+  it('fails a drill that checks watches and leases, if a watch skips an event and leases end early', async () => {
+    const cluster = new DrilledCluster();
+    onTestFinished(() => cluster.close(), 60_000);
+    await cluster.begin(3, [WATCH_RESUMES_LATE, LEASES_END_EARLY]);
+    const drill = drillOf(['wait: 1 s'], 'expect: {watch errors: 0, early lease ends: 0}');
+    // A late answer proves nothing about a lease, so a busy machine may need another run.
+    await expect
+      .poll(async () => (await cluster.run(drill)).summary, { timeout: 120_000 })
+      .toMatch(/^Failed: watch errors .* left out revision .*; early lease ends .* was gone after/);
   });
 
   it('fails paused-leader, if a leader reads from its memory after a pause', async () => {

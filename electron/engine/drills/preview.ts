@@ -11,6 +11,7 @@ import { holdingFaults } from '../status/observed-cluster.ts';
 import { waysBack } from '../status/ways-back.ts';
 import type { Question } from './file/app-probes.ts';
 import type { Drill } from './file/drill-file.ts';
+import { lackOfRoom } from './file/load.ts';
 import { type DrilledCluster, type MoveOf, Moves } from './file/moves.ts';
 import { drilledOf } from './run/running.ts';
 
@@ -53,7 +54,7 @@ export function previewOf(drill: Drill, setting: Setting): DrillPreview {
 }
 
 /** Tries each step by itself on the present cluster. */
-function checkSteps({ steps, probes, budgetMs }: Drill, { status, seed, flawOf, flawOfProbe }: Setting) {
+function checkSteps({ steps, probes, load, budgetMs }: Drill, { status, seed, flawOf, flawOfProbe }: Setting) {
   const moves = new Moves(steps, seed);
   const refusals: Advice[] = [];
   const warnings: Advice[] = [];
@@ -82,6 +83,13 @@ function checkSteps({ steps, probes, budgetMs }: Drill, { status, seed, flawOf, 
     refusals.push(message);
     refusedLines.push({ line, message });
   }
+  const lack =
+    load &&
+    lackOfRoom(
+      load,
+      status.members.flatMap(({ sample }) => sample?.store ?? []),
+    );
+  if (lack) refusals.push(lack);
   if (waitedMs > budgetMs)
     refusals.push(
       `The steps wait for ${formatDuration(waitedMs)}, but the budget is ${formatDuration(budgetMs)}: set a longer "budget".`,

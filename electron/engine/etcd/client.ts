@@ -115,8 +115,19 @@ export class EtcdClient {
     return (await this.#call(methods.leaseGrant, { ID: 0n, TTL: BigInt(seconds) })).ID;
   }
 
-  async renewLease(id: bigint): Promise<void> {
-    await this.#call(methods.leaseKeepAlive, { ID: id });
+  /** Returns false if the lease has ended. */
+  async renewLease(id: bigint): Promise<boolean> {
+    return (await this.#call(methods.leaseKeepAlive, { ID: id })).TTL > 0n;
+  }
+
+  /** The changes below a prefix from a revision on, until the client is closed. */
+  async *watch(prefix: string, fromRevision: number): AsyncGenerator<pb.WatchResponse, void, void> {
+    const value = { ...rangeOfPrefix(bytesOf(prefix)), startRevision: BigInt(fromRevision) };
+    const request = pb.WatchRequest.encode(
+      pb.WatchRequest.fromPartial({ requestUnion: { $case: 'createRequest', value } }),
+    );
+    for await (const bytes of this.#channel.stream('/etcdserverpb.Watch/Watch', request.finish()))
+      yield pb.WatchResponse.decode(bytes);
   }
 
   alarm(request: pb.AlarmRequest): Promise<pb.AlarmResponse> {

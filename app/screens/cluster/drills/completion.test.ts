@@ -8,6 +8,7 @@ const grammar: DrillGrammar = {
   expect: [entry('write gap', '5 s')],
   abort: [entry('nodes down', '1')],
   probes: [entry('every', '1 s')],
+  load: [],
   steps: [
     {
       ...entry('slow links', 'leader'),

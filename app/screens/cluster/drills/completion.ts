@@ -35,7 +35,7 @@ export function offersAt(before: string, vocabulary: Vocabulary): Offers {
   const written = (entry: DrillEntry, indent: string) => {
     if (entry.name === 'steps') return `steps:\n${indent}\t- #{}`;
     if (entry.name === 'probes') return 'probes:\n\t- name: #{}';
-    return ['expect', 'abort'].includes(entry.name)
+    return ['expect', 'abort', 'load'].includes(entry.name)
       ? `${entry.name}:\n\t#{}`
       : `${entry.name}: #{${valuesOf(entry)[0] ?? ''}}`;
   };
@@ -70,7 +70,7 @@ function placeOf(
   if (owner === undefined) return { entries: [] };
   if (owner.isStep) return { entries: grammar.steps.find(({ name }) => isSame(name, owner.key))?.settings ?? [] };
   if (isSame(owner.key, 'steps')) return { entries: grammar.steps, needsDash: true };
-  const place = (['expect', 'abort'] as const).find((name) => isSame(name, owner.key));
+  const place = (['expect', 'abort', 'load'] as const).find((name) => isSame(name, owner.key));
   return { entries: place ? grammar[place] : [] };
 }
 

@@ -5,6 +5,7 @@ import { type AbortCondition, abortsOf, readAborts } from './aborts.ts';
 import { type AppProbe, expectedOf, readProbes } from './app-probes.ts';
 import { Entries } from './entries.ts';
 import { type Expected, readExpectations } from './expectations.ts';
+import { type Load, readLoad } from './load.ts';
 import type { DrillStep } from './moves.ts';
 import { stepKinds } from './steps.ts';
 
@@ -14,6 +15,7 @@ export interface Drill {
   /** Repetitions are expanded. */
   readonly steps: readonly DrillStep[];
   readonly probes: readonly AppProbe[];
+  readonly load: Load | null;
   readonly expect: readonly Expected[];
   /** Includes the time budget. */
   readonly aborts: readonly AbortCondition[];
@@ -22,7 +24,7 @@ export interface Drill {
   readonly usesLock: boolean;
 }
 
-export const fileEntries = ['name', 'about', 'steps', 'probes', 'expect', 'abort', 'budget'] as const;
+export const fileEntries = ['name', 'about', 'steps', 'load', 'probes', 'expect', 'abort', 'budget'] as const;
 
 const NAME = /^[a-z0-9][a-z0-9-]{0,62}$/;
 const MAX_STEPS = 300;
@@ -44,7 +46,17 @@ export function parseDrill(text: string, source: string): Drill {
   const probes = readProbes(file);
   const expect = [...readExpectations(file, usesLock), ...probes.map(expectedOf)];
   const aborts = [...probes.flatMap(abortsOf), ...readAborts(file, budgetMs)];
-  return { name, about: file.text('about'), steps, probes, expect, aborts, budgetMs, usesLock };
+  return {
+    name,
+    about: file.text('about'),
+    steps,
+    load: readLoad(file, budgetMs),
+    probes,
+    expect,
+    aborts,
+    budgetMs,
+    usesLock,
+  };
 }
 
 interface WrittenStep extends DrillStep {

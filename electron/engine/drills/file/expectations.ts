@@ -1,7 +1,7 @@
 /** The expectations of a drill. Limits are set by its file; guarantees are checked in every drill. */
 
 import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
-import type { DrillFigures, Expectation } from '../../../contract/drills.ts';
+import type { Checked, DrillFigures, Expectation } from '../../../contract/drills.ts';
 import type { Entries } from './entries.ts';
 
 /** The engine remembers 200 changes of leader, so it could not see a higher limit exceeded. */
@@ -15,6 +15,8 @@ export interface Expected extends Pick<Expectation, 'name' | 'wanted'> {
   /** It is judged only at the end, and fails even a drill that ended early. */
   readonly isGuarantee: boolean;
   readonly judge: Judge;
+  /** The further client that measures it. */
+  readonly needs?: 'watches' | 'leases';
 }
 
 export const limitKinds = {
@@ -50,6 +52,15 @@ const lockGuarantee = guarantee(
   atMost(0, ({ staleLockWrites }) => staleLockWrites),
 );
 
+/** Their clients run only if the file names them. */
+export const optionalGuarantees = { 'watch errors': 'watches', 'early lease ends': 'leases' } as const;
+
+function judgeChecked(checked: Checked | undefined): ReturnType<Judge> {
+  if (checked === undefined || checked.violations === null) return { seen: 'unknown', holds: null };
+  const { violations, checks, first } = checked;
+  return { seen: `${violations} in ${checks} checked${first === null ? '' : ` (${first})`}`, holds: violations === 0 };
+}
+
 function atMost(
   limit: number,
   figureOf: (figures: DrillFigures) => number | null,
@@ -62,9 +73,16 @@ function atMost(
 }
 
 export function readExpectations(file: Entries, usesLock: boolean): Expected[] {
-  const guarantees = usesLock ? [...storeGuarantees, lockGuarantee] : storeGuarantees;
-  const given = file.map('expect', [...Object.keys(limitKinds), ...guarantees.map(({ name }) => name)]);
+  const guarantees = usesLock ? [...storeGuarantees, lockGuarantee] : [...storeGuarantees];
+  const given = file.map('expect', [
+    ...Object.keys(limitKinds),
+    ...guarantees.map(({ name }) => name),
+    ...Object.keys(optionalGuarantees),
+  ]);
   if (given === null) return guarantees;
+  for (const [name, figure] of Object.entries(optionalGuarantees))
+    if (given.has(name))
+      guarantees.push({ ...guarantee(name, '0', (figures) => judgeChecked(figures[figure])), needs: figure });
   for (const { name, wanted } of guarantees)
     if (given.has(name) && given.text(name).toLowerCase() !== wanted)
       given.refuse(name, `"${name}" can only be ${wanted}.`);

@@ -3,7 +3,8 @@ import type { DrillEntry, DrillGrammar } from '../../../contract/drills.ts';
 import type { abortKinds } from './aborts.ts';
 import type { ProbeEntry } from './app-probes.ts';
 import type { fileEntries } from './drill-file.ts';
-import type { limitKinds } from './expectations.ts';
+import type { limitKinds, optionalGuarantees } from './expectations.ts';
+import type { loadEntries } from './load.ts';
 import { stepKinds } from './steps.ts';
 
 /** The type checker demands exactly the parser's entries. */
@@ -22,22 +23,29 @@ export const drillGrammar: DrillGrammar = {
     name: ['lower-case letters, digits and "-"'],
     about: ['one sentence for the library'],
     steps: ['what happens, in order'],
+    load: ['calls that are due by the clock'],
     probes: ['questions to your application'],
     expect: ['limits that decide whether it passes'],
     abort: ['conditions that end it early'],
     budget: ['the longest time for the steps', '5 min'],
   }),
-  expect: entries<keyof typeof limitKinds>({
+  expect: entries<keyof typeof limitKinds | keyof typeof optionalGuarantees>({
     'write gap': ['longest time without a write, at most', '5 s'],
     'p99 latency': ['of the calls, at most', '50 ms'],
     errors: ['share of failed calls, at most', '5 %'],
     'leader changes': ['elections and handovers, at most', '2'],
+    'watch errors': ['also check that a watch gets each event once', '0'],
+    'early lease ends': ['also check that leases last their time', '0'],
   }),
   abort: entries<keyof typeof abortKinds>({
     'write gap': ['if nothing is written for longer', '30 s'],
     errors: ['if more of the recent calls fail', '50 %'],
     'leader changes': ['if there are more', '10'],
     'nodes down': ['if more nodes do not answer', '1'],
+  }),
+  load: entries<(typeof loadEntries)[number]>({
+    rate: ['calls a second', '500'],
+    'value size': ['of each write', '1 KiB'],
   }),
   probes: entries<ProbeEntry>({
     name: ['what the report calls it'],

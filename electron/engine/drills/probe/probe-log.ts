@@ -16,7 +16,8 @@ export class ProbeLog {
   readonly startedAtMs: number;
   readonly #clock: () => number;
   readonly #seconds: Second[] = [];
-  readonly #latenciesMs: number[] = [];
+  /** Calls by their latency, rounded. A load makes millions. */
+  readonly #latencies = new Map<number, number>();
   readonly #errors = new Map<string, number>();
   /** For each of the last calls, whether it failed. */
   readonly #recent: boolean[] = [];
@@ -59,14 +60,18 @@ export class ProbeLog {
 
   answered({ calledAt, returnedAt, isWrite }: { calledAt: number; returnedAt: number; isWrite: boolean }): void {
     const latencyMs = returnedAt - calledAt;
-    this.#latenciesMs.push(latencyMs);
+    this.#took(latencyMs);
     this.#answers += 1;
     const second = this.#second(returnedAt);
     second.slowestMs = Math.max(second.slowestMs ?? 0, latencyMs);
     this.#remember(false);
-    if (!isWrite) return;
+    if (isWrite) this.wrote(calledAt, returnedAt);
+  }
+
+  /** An acknowledged write, which by itself does not count for errors and latency. */
+  wrote(calledAt: number, returnedAt: number): void {
     this.#lastWriteCalledMs = Math.max(this.#lastWriteCalledMs, calledAt);
-    second.writes += 1;
+    this.#second(returnedAt).writes += 1;
     this.#writes += 1;
     this.#longestGapMs = Math.max(this.#longestGapMs, returnedAt - this.#lastWriteMs);
     this.#lastWriteMs = returnedAt;
@@ -74,7 +79,7 @@ export class ProbeLog {
 
   failed({ kind, message }: Pick<EtcdCallError, 'kind' | 'message'>, calledAt: number): void {
     // If abandoned calls were left out, the latency would look better the slower the cluster gets.
-    if (kind === 'timeout') this.#latenciesMs.push(this.#clock() - calledAt);
+    if (kind === 'timeout') this.#took(this.#clock() - calledAt);
     this.#second(this.#clock()).errors += 1;
     this.#remember(true);
     const text = `${kind}: ${message}`;
@@ -92,8 +97,9 @@ export class ProbeLog {
   figures(): Omit<DrillFigures, 'leaderChanges'> {
     if (this.gapMs > 0) this.#second(this.#clock());
     const errors = [...this.#errors.values()].reduce((sum, count) => sum + count, 0);
-    const sorted = this.#latenciesMs.toSorted((a, b) => a - b);
-    const at = (share: number) => (sorted.length === 0 ? null : rounded(sorted[Math.floor(sorted.length * share)]));
+    let calls = 0;
+    const ranks = [...this.#latencies].sort(([a], [b]) => a - b).map(([ms, count]) => ({ ms, upTo: (calls += count) }));
+    const at = (share: number) => ranks.find(({ upTo }) => upTo > calls * share)?.ms ?? null;
     return {
       operations: this.#answers + errors,
       writes: this.#writes,
@@ -111,6 +117,11 @@ export class ProbeLog {
       counterexample: [],
       seconds: this.#seconds.map((one, second) => ({ second, ...one, slowestMs: rounded(one.slowestMs) })),
     };
+  }
+
+  #took(ms: number): void {
+    const key = rounded(ms) ?? 0;
+    this.#latencies.set(key, (this.#latencies.get(key) ?? 0) + 1);
   }
 
   #remember(hasFailed: boolean): void {

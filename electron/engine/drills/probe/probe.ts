@@ -6,16 +6,20 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { Random } from '../../../../cluster-node/basics/random.ts';
-import type { DrillFigures, DrillReport } from '../../../contract/drills.ts';
+import type { Checked, DrillFigures, DrillReport } from '../../../contract/drills.ts';
 import type { KeyState, KeyValueOutput } from '../../checker/key-value.ts';
 import { EtcdCallError } from '../../etcd/call-error.ts';
 import { EtcdClient, rangeOfPrefix } from '../../etcd/client.ts';
 import type { EtcdEndpoint, Route } from '../../etcd/open-session.ts';
+import type { Drill } from '../file/drill-file.ts';
 import { askKey, callErrorOf, type ProbeInput, stateOf } from './ask-key.ts';
 import { CallHistory, type FinalRead, isWrite } from './call-history.ts';
+import { makeLoad } from './clocked-load.ts';
+import { checkLeases } from './lease-client.ts';
 import { CALL_TIMEOUT_MS, thinkMs, WRITER_CALLS, WRITERS } from './load.ts';
 import { LockClients } from './lock-clients.ts';
 import { ProbeLog } from './probe-log.ts';
+import { WatchClient } from './watch-client.ts';
 
 const WRITER_TIMEOUTS = { callMs: CALL_TIMEOUT_MS, connectMs: CALL_TIMEOUT_MS };
 const READER_TIMEOUTS = { callMs: 30_000, connectMs: 5000 };
@@ -27,7 +31,7 @@ export interface ProbedNode extends EtcdEndpoint {
   readonly routeTaken: () => Route | null;
 }
 
-interface ProbeOptions {
+interface ProbeOptions extends Pick<Drill, 'load' | 'expect'> {
   readonly nodes: readonly ProbedNode[];
   /** All keys with this prefix are deleted at the end, including those left by an interrupted run. */
   readonly prefix: string;
@@ -41,6 +45,8 @@ interface Connections {
   readonly node: ProbedNode;
   readonly writing: EtcdClient;
   readonly reading: EtcdClient;
+  /** Its queue must not hold up the writers. */
+  readonly loading: EtcdClient;
   /** The number of this node's reader in the history. */
   readonly reader: number;
 }
@@ -53,6 +59,9 @@ export class Probe {
   readonly #history = new CallHistory();
   readonly #opened = new Map<string, Connections>();
   readonly #workers: readonly Promise<void>[];
+  readonly #watch: WatchClient | null;
+  readonly #leases: Promise<Checked> | null;
+  readonly #load: Promise<void>;
   #nodes: readonly Connections[] = [];
   #isStopped = false;
 
@@ -67,6 +76,12 @@ export class Probe {
       nowMs: () => this.log.elapsedMs,
       isStopped: () => this.#isStopped,
     });
+    const needed = new Set(options.expect.map(({ needs }) => needs));
+    this.#watch = needed.has('watches') ? new WatchClient(this.#keyPrefix, (turn) => this.#nodeAt(turn).node) : null;
+    this.#leases = needed.has('leases')
+      ? checkLeases({ clientAt: (turn) => this.#nodeAt(turn).writing, isStopped: () => this.#isStopped })
+      : null;
+    this.#load = this.#makeLoad();
     const random = new Random(options.seed);
     this.#workers = [
       ...Array.from({ length: WRITERS }, (_, at) => this.#write(at + 1, random.fork())),
@@ -82,6 +97,7 @@ export class Probe {
         node,
         writing: new EtcdClient(node, WRITER_TIMEOUTS),
         reading: new EtcdClient(node, READER_TIMEOUTS),
+        loading: new EtcdClient(node, WRITER_TIMEOUTS),
         reader: this.#history.addClient(`reader at ${node.name}`),
       };
       this.#opened.set(node.name, connections);
@@ -102,8 +118,10 @@ export class Probe {
     this.#isStopped = true;
     await Promise.all(this.#workers);
     this.log.end();
+    const [leases] = await Promise.all([this.#leases, this.#load]);
     const range = rangeOfPrefix(Buffer.from(this.#options.prefix));
     const final = await this.#atAnyNode((client) => this.#readAll(client), signal);
+    const watches = await this.#watch?.finish(final, signal);
     // A read that is still under way must not see the deletion.
     for (const { reading } of this.#opened.values()) reading.close();
     const isDeleted = (await this.#atAnyNode((client) => client.deleteRange(range), signal)) !== null;
@@ -111,27 +129,55 @@ export class Probe {
     const judged = await this.#history.judge(final);
     const { staleLockWrites, counterexample } = this.lock.judge();
     if (judged.counterexample.length === 0) judged.counterexample = counterexample;
-    return { figures: { ...this.log.figures(), ...judged, staleLockWrites }, isDeleted };
+    return {
+      figures: {
+        ...this.log.figures(),
+        ...judged,
+        staleLockWrites,
+        ...(watches && { watches }),
+        ...(leases && { leases }),
+      },
+      isDeleted,
+    };
   }
 
   close(): void {
+    this.#watch?.close();
     this.#isStopped = true;
-    for (const { writing, reading } of this.#opened.values()) {
+    for (const { writing, reading, loading } of this.#opened.values()) {
+      loading.close();
       writing.close();
       reading.close();
     }
   }
 
+  async #makeLoad(): Promise<void> {
+    const { load, prefix } = this.#options;
+    if (load === null) return;
+    // The time to connect is not the cluster's.
+    await Promise.allSettled(this.#nodes.map(({ loading }) => loading.status()));
+    await makeLoad(load, {
+      prefix: `${prefix}load/`,
+      log: this.log,
+      clientAt: (turn) => this.#nodeAt(turn).loading,
+      isStopped: () => this.#isStopped,
+    });
+  }
+
   async #write(writer: number, random: Random): Promise<void> {
     const client = this.#history.addClient(`writer ${writer}`);
     let turn = writer;
+    // With a load, errors and latency are those of its calls.
+    const isCounted = this.#options.load === null;
     const ask = async (input: ProbeInput) => {
       const calledAt = performance.now();
       const output = await this.#ask(this.#nodeAt(turn).writing, client, input);
       if (output instanceof EtcdCallError) {
-        this.log.failed(output, calledAt);
+        if (isCounted) this.log.failed(output, calledAt);
         turn += 1;
-      } else this.log.answered({ calledAt, returnedAt: performance.now(), isWrite: isWrite(output) });
+      } else if (isCounted) this.log.answered({ calledAt, returnedAt: performance.now(), isWrite: isWrite(output) });
+      else if (isWrite(output)) this.log.wrote(calledAt, performance.now());
+      if ('revision' in output) this.#watch?.beginAt(output.revision);
       return output;
     };
     for (let round = 1; !this.#isStopped; round++) {

@@ -1,0 +1,48 @@
+/** The `load` of a drill's file: calls that are due by the clock. Every second one is a write. */
+import { formatBytes } from '../../../../cluster-node/contract/wording.ts';
+import { readSize } from '../../../contract/quantities.ts';
+import type { Entries } from './entries.ts';
+import { RECOVERY_MS } from './moves.ts';
+
+export const MAX_RATE = 5000;
+const MAX_VALUE_BYTES = 1 << 20;
+/** During a stall, the console holds the values of all calls that wait. */
+const MAX_BYTES_A_SECOND = 32 << 20;
+/** What a version takes beside its value, generously. */
+const VERSION_BYTES = 256;
+/** Taken as the room of a node that reports no quota. */
+const ASSUMED_ROOM_BYTES = 512 << 20;
+
+export const loadEntries = ['rate', 'value size'] as const;
+
+export interface Load {
+  /** Calls a second. */
+  readonly rate: number;
+  readonly valueBytes: number;
+  /** It ends after this time, even if the drill still waits for something. */
+  readonly lastsMs: number;
+}
+
+export function readLoad(file: Entries, budgetMs: number): Load | null {
+  const given = file.map('load', loadEntries);
+  if (given === null) return null;
+  const rate = given.count('rate', 1, MAX_RATE);
+  const valueBytes = given.has('value size') ? readSize(given.text('value size'), { max: MAX_VALUE_BYTES }) : 100;
+  if (typeof valueBytes !== 'number')
+    return given.refuse('value size', `"value size" is a size; ${valueBytes.message}.`);
+  if (rate * valueBytes > MAX_BYTES_A_SECOND)
+    given.refuse('rate', `"rate" times "value size" is ${formatBytes(MAX_BYTES_A_SECOND)} at most.`);
+  return { rate, valueBytes, lastsMs: budgetMs + RECOVERY_MS };
+}
+
+/** The history keeps each write, and a full quota would stop the operator's clients too. null: there is room. */
+export function lackOfRoom(
+  { rate, valueBytes, lastsMs }: Load,
+  stores: readonly { bytes: number; quotaBytes: number | null }[],
+): string | null {
+  const rooms = stores.flatMap(({ bytes, quotaBytes }) => (quotaBytes ? Math.max(0, quotaBytes - bytes) : []));
+  const allowedBytes = (rooms.length === 0 ? ASSUMED_ROOM_BYTES : Math.min(...rooms)) / 2;
+  const bytes = (rate / 2) * (valueBytes + VERSION_BYTES) * (lastsMs / 1000);
+  if (bytes <= allowedBytes) return null;
+  return `The load could add ${formatBytes(bytes)} to the history, and a drill may use ${formatBytes(allowedBytes)} here: lower "rate", "value size" or "budget".`;
+}

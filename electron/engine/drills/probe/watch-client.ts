@@ -1,0 +1,122 @@
+/**
+ * Watches the writers' receipts, and keeps resuming on the next node. Each receipt is written once, in a revision of its own,
+ * so the final read says exactly which events there were.
+ */
+import { setTimeout as delay } from 'node:timers/promises';
+import type { Checked } from '../../../contract/drills.ts';
+import { EtcdClient } from '../../etcd/client.ts';
+import type { EtcdEndpoint } from '../../etcd/open-session.ts';
+import { receiptOf } from './ask-key.ts';
+import type { FinalRead } from './call-history.ts';
+
+const STAY_MS = 1000;
+const FIRST_ANSWER_MS = 5000;
+/** Meanwhile there are writes, which the next node must take from its history. */
+const AWAY_MS = 200;
+
+export interface Watched {
+  readonly events: { readonly key: string; readonly revision: number; readonly node: string }[];
+  /** Revisions that the watch could not get: those before its start, and compacted ones. `to` is exclusive. */
+  readonly excused: { readonly from: number; readonly to: number }[];
+}
+
+type NodeAt = (turn: number) => EtcdEndpoint & { readonly name: string };
+
+export class WatchClient {
+  readonly #prefix: string;
+  readonly #nodeAt: NodeAt;
+  readonly #watched: Watched = { events: [], excused: [] };
+  #client: EtcdClient | null = null;
+  #nextRevision = 0;
+  #isClosed = false;
+
+  constructor(prefix: string, nodeAt: NodeAt) {
+    this.#prefix = prefix;
+    this.#nodeAt = nodeAt;
+  }
+
+  /** Only the first call counts. */
+  beginAt(revision: number): void {
+    if (this.#nextRevision > 0) return;
+    this.#skipTo(revision);
+    void this.#keepWatching();
+  }
+
+  /** Waits for the last events until `signal` aborts. `final` null: the cluster could not be read. */
+  async finish(final: FinalRead | null, signal: AbortSignal): Promise<Checked> {
+    const written = new Map<number, string>();
+    for (const [key, state] of final?.keys ?? [])
+      if (state && key.startsWith(receiptOf(''))) written.set(state.modRevision, key);
+    const last = Math.max(0, ...written.keys());
+    while (this.#nextRevision <= last && !signal.aborted) await delay(AWAY_MS);
+    this.close();
+    return judgeWatch(this.#watched, written);
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#client?.close();
+  }
+
+  async #keepWatching(): Promise<void> {
+    for (let turn = 0; !this.#isClosed; turn++) {
+      await this.#watchAt(this.#nodeAt(turn)).catch(() => undefined);
+      await delay(AWAY_MS);
+    }
+  }
+
+  async #watchAt(node: ReturnType<NodeAt>): Promise<void> {
+    const client = new EtcdClient(node);
+    this.#client = client;
+    const leaveAfter = (ms: number) => setTimeout(() => client.close(), ms).unref();
+    leaveAfter(FIRST_ANSWER_MS);
+    for await (const { created, compactRevision, events } of client.watch(
+      this.#prefix + receiptOf(''),
+      this.#nextRevision,
+    )) {
+      if (created) leaveAfter(STAY_MS);
+      this.#skipTo(Number(compactRevision));
+      for (const { key, modRevision } of events.flatMap(({ kv }) => kv ?? [])) {
+        const revision = Number(modRevision);
+        this.#watched.events.push({
+          key: Buffer.from(key).toString().slice(this.#prefix.length),
+          revision,
+          node: node.name,
+        });
+        this.#nextRevision = Math.max(this.#nextRevision, revision + 1);
+      }
+    }
+  }
+
+  #skipTo(revision: number): void {
+    if (revision <= this.#nextRevision) return;
+    this.#watched.excused.push({ from: this.#nextRevision, to: revision });
+    this.#nextRevision = revision;
+  }
+}
+
+/** `written`: the key of each revision. A watch that is only late is unknown. */
+export function judgeWatch({ events, excused }: Watched, written: ReadonlyMap<number, string>): Checked {
+  const lastWritten = Math.max(0, ...written.keys());
+  const wrong: string[] = [];
+  const seen = new Set<number>();
+  let highest = 0;
+  for (const { key, revision, node } of events) {
+    if (seen.has(revision)) wrong.push(`${node} repeated revision ${revision}`);
+    else if (revision < highest) wrong.push(`${node} sent revision ${revision} after ${highest}`);
+    // A write that timed out may take effect after the final read.
+    else if (revision <= lastWritten && written.get(revision) !== key)
+      wrong.push(`${node} sent a change at revision ${revision} that the cluster does not hold`);
+    seen.add(revision);
+    highest = Math.max(highest, revision);
+  }
+  const owed = [...written.keys()].filter(
+    (revision) => !seen.has(revision) && !excused.some(({ from, to }) => revision >= from && revision < to),
+  );
+  for (const revision of owed) {
+    const later = events.find((event) => event.revision > revision);
+    if (later) wrong.push(`${later.node} left out revision ${revision}`);
+  }
+  const isKnown = wrong.length > 0 || (owed.length === 0 && written.size > 0 && events.length > 0);
+  return { checks: events.length, violations: isKnown ? wrong.length : null, first: wrong[0] ?? null };
+}
