@@ -107,6 +107,8 @@ const drillPreviewSchema = z.object({
   stopsWrites: z.string().nullable(),
   /** Says which step deletes a node, so that it needs `confirmName`. null: none does. */
   deletesData: z.string().nullable(),
+  /** Its rate and value size, if the file sets a load. */
+  load: z.string().optional(),
   /** What each probe of the application asks. */
   probes: z.array(z.string()).optional(),
   /** These need `allowCommands`. `host` null: this computer. */

@@ -1,6 +1,6 @@
 /** What a drill would do to a cluster as it is now. Each step is checked again when its turn comes. */
 
-import { formatDuration } from '../../../cluster-node/contract/wording.ts';
+import { formatBytes, formatDuration } from '../../../cluster-node/contract/wording.ts';
 import type { DrillPreview } from '../../contract/drills.ts';
 import { kindOf } from '../actions/registry.ts';
 import { type Advice, advice, joined, objections } from '../status/advice.ts';
@@ -44,6 +44,9 @@ export function previewOf(drill: Drill, setting: Setting): DrillPreview {
       ...warnings,
     ]),
     refusedLines,
+    ...(drill.load && {
+      load: `${drill.load.rate} calls a second, with values of ${formatBytes(drill.load.valueBytes)}`,
+    }),
     probes: drill.probes.map(({ name, text }) => `${name}: ${text}`),
     commands: drill.probes.flatMap(({ name, question }) =>
       question.kind === 'run' ? { probe: name, host: question.host, command: question.command } : [],

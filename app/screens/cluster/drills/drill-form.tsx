@@ -64,7 +64,7 @@ export function DrillForm(props: {
               <p className="text-dim">
                 Probe {probe} runs on {host ?? "the console's computer"}:
               </p>
-              <pre className="mt-1 rounded-md border border-line bg-bg px-2 py-1 font-mono whitespace-pre-wrap [overflow-wrap:anywhere]">
+              <pre className="mt-1 rounded-md border border-line bg-bg px-2 py-1 font-mono whitespace-pre-wrap [font-variant-ligatures:none] [overflow-wrap:anywhere]">
                 {command}
               </pre>
             </div>

@@ -8,6 +8,7 @@ import { calls } from '../../../state/calls.ts';
 import { engineTime, useSecond } from '../../../state/clock.ts';
 import { Button } from '../../../ui/button.tsx';
 import { KeyFigure, KeyFigureRow } from '../../../ui/key-figure.tsx';
+import { ScrollRegion } from '../../../ui/scroll-region.tsx';
 import { formatCount } from '../../../words/format.ts';
 import { Expectations, Picture, Verdict } from './parts.tsx';
 
@@ -73,11 +74,13 @@ function LiveFigures({ operationId }: { operationId: string }) {
         </KeyFigure>
       </KeyFigureRow>
       {/* A fixed height keeps the Stop button in place while the next picture loads. */}
-      {[live.chart, ...(live.probeCharts ?? [])].map((chart) => (
-        <div key={chart.title} className="h-36">
-          <Picture {...chart} />
-        </div>
-      ))}
+      <ScrollRegion label="Charts of the drill" className="grid max-h-84 gap-3 overflow-y-auto">
+        {[live.chart, ...(live.probeCharts ?? [])].map((chart) => (
+          <div key={chart.title} className="h-36">
+            <Picture {...chart} />
+          </div>
+        ))}
+      </ScrollRegion>
     </div>
   );
 }

@@ -59,6 +59,6 @@ export function readAborts(file: Entries, budgetMs: number): AbortCondition[] {
 
 export function abortsOf({ name, abortAfterMs }: AppProbe): AbortCondition[] {
   if (abortAfterMs === null) return [];
-  const text = `probe ${name} was not good for ${formatDuration(abortAfterMs)}`;
+  const text = `probe ${name} was not good${abortAfterMs === 0 ? '' : ` for ${formatDuration(abortAfterMs)}`}`;
   return [{ text, isMet: ({ notGoodMs }) => (notGoodMs?.get(name) ?? 0) > abortAfterMs }];
 }

@@ -1,7 +1,12 @@
-import { expect, it } from 'vitest';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
 import type { DrillReport } from '../../../contract/drills.ts';
+import { FleetStore } from '../../store/store.ts';
 import { ProbeLog } from '../probe/probe-log.ts';
 import { reportPage } from './report-page.ts';
+import { Reports } from './reports.ts';
 
 const figures = {
   ...new ProbeLog(() => 0).figures(),
@@ -81,4 +86,23 @@ it.each([
   expect(junit).toContain(`<testsuite name="mine" ${counts} time="9.000"`);
   expect(junit).toContain('<testcase classname="mine" name="&#34;&#60;">');
   expect(junit).not.toContain('<script');
+});
+
+it('lists a report from before there were probes, and compares a later run with it', () => {
+  const dir = mkdtempSync(join(tmpdir(), 'sy-'));
+  const store = new FleetStore({ path: join(dir, 'fleet.db'), clock: () => 0 });
+  onTestFinished(() => {
+    store.close();
+    rmSync(dir, { recursive: true });
+  });
+  store.putDocument('drillRun', report.operationId, report);
+  const reports = new Reports(store);
+  const outages = [{ state: 'bad' as const, fromMs: 0, toMs: 900, detail: '<script>' }];
+  const times = { longestBadMs: 900, longestNotGoodMs: 900, totalBadMs: 900, slowestMs: [] };
+  const probes = [{ name: 'db', ...times, attempts: 2, afterHealing: 'good' as const, outages }];
+  reports.keep({ ...report, operationId: 'o-00000002', figures: { ...figures, probes } });
+  expect(reports.list(null)).toMatchObject([{ probes: [{ longestBadMs: 900 }] }, { writeGapMs: 400 }]);
+  const { html } = reportPage(reports.get('o-00000002'));
+  expect(html).toContain('<td>probe db, bad for<td>900 ms<td>unknown');
+  expect(html).toContain('<td>bad for 900 ms<td>&#60;script&#62;');
 });
