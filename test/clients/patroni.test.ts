@@ -124,4 +124,4 @@ describe.runIf(missing === null)('Patroni', { timeout: 400_000 }, () => {
   });
 });
 
-if (missing !== null) it(`skipped: ${missing}`, ({ skip }) => skip(missing));
+if (missing !== null) it(`skipped: ${missing}`, ({ skip }) => skip(missing ?? ''));

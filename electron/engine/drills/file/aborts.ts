@@ -17,7 +17,7 @@ export interface Vitals {
   readonly leaderChanges: number;
   /** Nodes that do not answer, for whatever reason. */
   readonly nodesDown: number;
-  /** By the name of a probe of the application: the longest time in which it was not good. */
+  /** The longest time in which each probe of the application was not good, by its name. */
   readonly notGoodMs?: ReadonlyMap<string, number>;
 }
 
