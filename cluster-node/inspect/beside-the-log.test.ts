@@ -78,7 +78,7 @@ test.each([
 test('a snapshot on its way is listed and harms nothing', async () => {
   const store = await openSnapshotStore({ dataDir, clusterId });
   const incoming = await store.receive({ slot: 4096, sha256: 'a'.repeat(64), fileBytes: 100 });
-  await incoming.append(0, new Uint8Array(60));
+  await incoming.append(0, [new Uint8Array(60)]);
   await incoming.close();
   expect(await inspect()).toMatchObject({ verdict: 'sound', incoming: [{ sizeBytes: 60 }] });
 });

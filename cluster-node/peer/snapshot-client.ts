@@ -1,11 +1,10 @@
 /** Gets a snapshot file from a peer, over a connection of its own, resuming where an earlier attempt was cut off. */
 import { formatDuration } from '../contract/wording.ts';
-import type tls from 'node:tls';
 import type { Slot } from '../contract/ballot.ts';
 import type { MemberAddress } from '../contract/node-config.ts';
 import { connectTls } from '../net/current-tls.ts';
+import { ArrivingFrames } from './arriving-frames.ts';
 import { decodeFrame, encodeFrame, type Hello } from './codec.ts';
-import { FrameSplitter } from './frame-splitter.ts';
 import { checkNodeIdentity, type PeerTls } from './identity.ts';
 import { releaseOffer } from './release.ts';
 import { helloMismatch } from './outbound-link.ts';
@@ -21,7 +20,7 @@ const PATIENCE_MS = 15_000;
 export interface SnapshotSink {
   /** Prepares for this file; returns how many of its bytes are already here. */
   begin(offer: Pick<SnapshotOffer, 'slot' | 'sha256' | 'fileBytes'>): Promise<number>;
-  append(bytes: Uint8Array): Promise<void>;
+  append(parts: readonly Uint8Array[]): Promise<void>;
   /** All bytes have arrived: verifies and keeps the snapshot. If it is damaged, discards it and throws. */
   finish(): Promise<void>;
   /** The attempt ended early; the received part is kept for the next one. */
@@ -55,11 +54,11 @@ export async function fetchSnapshot(options: {
   signal.addEventListener('abort', giveUp, { once: true });
   socket.setTimeout(SILENCE_MS, () => socket.destroy(new Error(`silent for ${formatDuration(SILENCE_MS)}`)));
   socket.once('secureConnect', () => socket.write(encodeFrame({ ...hello, purpose: 'snapshot' })));
-  const bodies = frames(socket);
+  const bodies = new ArrivingFrames(socket);
   try {
-    greet(await next(bodies), options);
+    greet(await bodies.next(), options);
     socket.write(encodeSnapshotFrame({ kind: 'request', minSlot, maxSlot }));
-    const offer = decodeSnapshotFrame(await next(bodies));
+    const offer = decodeSnapshotFrame(await bodies.next());
     if (offer.kind === 'none') throw new Error(offer.reason);
     if (offer.kind !== 'offer' || offer.slot < minSlot || offer.slot > (maxSlot ?? offer.slot))
       throw new Error(`an unexpected ${offer.kind} came`);
@@ -83,10 +82,15 @@ export async function fetchSnapshot(options: {
         const tookMs = performance.now() - beganMs;
         if (tookMs > PATIENCE_MS && received - offset < tookMs * LEAST_BYTES_PER_MS)
           throw new Error(`only ${received - offset} bytes came in ${Math.round(tookMs / 1000)} s`);
-        const chunk = decodeSnapshotFrame(await next(bodies));
-        if (chunk.kind !== 'chunk' || chunk.offset !== received) throw new Error('the chunks are out of order');
-        await sink.append(chunk.bytes);
-        received += chunk.bytes.length;
+        // Each write costs a turn of the event loop, so it takes all that has arrived.
+        const parts: Uint8Array[] = [];
+        do {
+          const chunk = decodeSnapshotFrame(await bodies.next());
+          if (chunk.kind !== 'chunk' || chunk.offset !== received) throw new Error('the chunks are out of order');
+          parts.push(chunk.bytes);
+          received += chunk.bytes.length;
+        } while (bodies.hasNext && received < offer.fileBytes);
+        await sink.append(parts);
       }
     } catch (error) {
       await sink.leave();
@@ -102,16 +106,4 @@ function greet(body: Buffer, { peer, hello }: { readonly peer: MemberAddress; re
   if (frame.kind !== 'hello') throw new Error(`an unexpected ${frame.kind} came`);
   const mismatch = helloMismatch(frame, { ...hello, nodeId: peer.nodeId, memberSlot: peer.memberSlot });
   if (mismatch !== null) throw new Error(mismatch);
-}
-
-async function next(bodies: AsyncGenerator<Buffer>): Promise<Buffer> {
-  const { value, done } = await bodies.next();
-  if (done) throw new Error('the connection ended too early');
-  return value;
-}
-
-/** The socket is read only as fast as frames are asked for. */
-async function* frames(socket: tls.TLSSocket): AsyncGenerator<Buffer> {
-  const splitter = new FrameSplitter();
-  for await (const chunk of socket) yield* splitter.push(chunk as Buffer);
 }

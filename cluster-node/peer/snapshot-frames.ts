@@ -72,6 +72,13 @@ export function encodeSnapshotFrame(frame: SnapshotFrame): Buffer {
   return bytes;
 }
 
+/** What precedes the bytes in the frame of a chunk, so that they can be sent without a copy. */
+export function encodeChunkHead(offset: number, chunkBytes: number): Buffer {
+  const head = new ByteWriter(FRAME_LENGTH_BYTES).u8(types.indexOf('chunk')).integer(offset).u32(chunkBytes).finish();
+  head.writeUInt32LE(head.length - FRAME_LENGTH_BYTES + chunkBytes, 0);
+  return head;
+}
+
 /** Inverse of `encodeSnapshotFrame`, given the frame without its length. Throws FrameError, whatever the bytes. */
 export function decodeSnapshotFrame(body: Buffer): SnapshotFrame {
   const reader = new ByteReader(body);

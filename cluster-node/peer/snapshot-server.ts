@@ -1,16 +1,17 @@
 /**
  * Gives a snapshot file to a peer that is far behind, over a connection of its own, so that no
- * heartbeat waits behind megabytes. It is paced: a chunk is read when the kernel has accepted the previous one, at no
+ * heartbeat waits behind megabytes. It is paced: a piece is read when the kernel has accepted the previous one, at no
  * more than BYTES_PER_SECOND, because the running cluster needs the disk and the event loop too.
  */
-import { once } from 'node:events';
 import type { Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Slot } from '../contract/ballot.ts';
 import { FrameSplitter } from './frame-splitter.ts';
-import { decodeSnapshotFrame, encodeSnapshotFrame, type SnapshotFrame } from './snapshot-frames.ts';
+import { decodeSnapshotFrame, encodeChunkHead, encodeSnapshotFrame, type SnapshotFrame } from './snapshot-frames.ts';
 
 const CHUNK_BYTES = 128 * 1024;
+/** Each read waits for a turn of a busy event loop, so it serves several chunks. */
+const PIECE_BYTES = 8 * CHUNK_BYTES;
 const BYTES_PER_SECOND = 128 * 1024 * 1024;
 /** So much is sent before pacing begins. A small state then arrives at the speed of the link. */
 const UNPACED_BYTES = 64 * 1024 * 1024;
@@ -22,7 +23,7 @@ export interface SnapshotFile {
   /** Digest of the machine's bytes in the snapshot, lower-case hex. */
   readonly sha256: string;
   readonly fileBytes: number;
-  /** Fewer bytes than asked for only at the end. */
+  /** Fewer bytes than asked for only at the end. They are valid until the next call. */
   read(offset: number, maxBytes: number): Promise<Uint8Array>;
   close(): Promise<void>;
 }
@@ -63,10 +64,10 @@ export async function serveSnapshot(socket: Socket, open: OpenNewest, onEnd: (ho
 async function send(socket: Socket, file: SnapshotFile, fromOffset: number): Promise<void> {
   const startedMs = performance.now();
   for (let offset = fromOffset; offset < file.fileBytes; ) {
-    const bytes = await file.read(offset, CHUNK_BYTES);
+    const bytes = await file.read(offset, PIECE_BYTES);
     if (bytes.length === 0) throw new Error(`the snapshot file ends at ${offset} of its ${file.fileBytes} bytes`);
     if (socket.destroyed) throw new Error('the receiver hung up');
-    if (!socket.write(encodeSnapshotFrame({ kind: 'chunk', offset, bytes }))) await drained(socket);
+    await sendPiece(socket, bytes, offset);
     offset += bytes.length;
     const aheadMs = ((offset - fromOffset - UNPACED_BYTES) / BYTES_PER_SECOND) * 1000 - (performance.now() - startedMs);
     if (aheadMs > 1) await sleep(aheadMs);
@@ -74,15 +75,24 @@ async function send(socket: Socket, file: SnapshotFile, fromOffset: number): Pro
   socket.end();
 }
 
-async function drained(socket: Socket): Promise<void> {
-  const gone = new AbortController();
-  const onClose = () => gone.abort(new Error('the receiver hung up'));
-  socket.once('close', onClose);
-  try {
-    await once(socket, 'drain', { signal: gone.signal });
-  } finally {
-    socket.off('close', onClose);
-  }
+/** Resolves when the socket no longer needs the bytes. */
+function sendPiece(socket: Socket, bytes: Uint8Array, offset: number): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const onClose = () => reject(new Error('the receiver hung up'));
+    const onWritten = (error?: Error | null) => {
+      socket.off('close', onClose);
+      if (error) onClose();
+      else resolve();
+    };
+    socket.once('close', onClose);
+    socket.cork();
+    for (let at = 0; at < bytes.length; at += CHUNK_BYTES) {
+      const chunk = bytes.subarray(at, at + CHUNK_BYTES);
+      socket.write(encodeChunkHead(offset + at, chunk.length));
+      socket.write(chunk, at + CHUNK_BYTES >= bytes.length ? onWritten : undefined);
+    }
+    socket.uncork();
+  });
 }
 
 async function next<K extends SnapshotFrame['kind']>(

@@ -131,14 +131,17 @@ export class SnapshotEncoder {
 
 /**
  * Yields the machine's stream and returns the file's description. Throws DataDamagedError at the first failed check.
- * The data is not verified until the end is reached.
+ * The data is not verified until the end is reached. With `reusesMemory`, a chunk is valid until the next is requested.
  */
-export async function* readSnapshotFile(path: string): AsyncGenerator<Uint8Array, SnapshotInfo, void> {
+export async function* readSnapshotFile(
+  path: string,
+  { reusesMemory = false } = {},
+): AsyncGenerator<Uint8Array, SnapshotInfo, void> {
   const handle = await open(path, 'r');
   try {
     const { header, bytes: headerBytes } = await readHeader(handle, path);
     const hash = createHash('sha256');
-    const ahead = new ReadAhead(handle, headerBytes);
+    const ahead = new ReadAhead(handle, headerBytes, reusesMemory);
     let offset = headerBytes;
     let machineBytes = 0;
     for (let index = 0; ; index++) {
@@ -166,10 +169,12 @@ export async function* readSnapshotFile(path: string): AsyncGenerator<Uint8Array
 /** Reads the file in large pieces, the next one while the last is worked on. */
 class ReadAhead {
   readonly #handle: FileHandle;
+  readonly #reusesMemory: boolean;
   #piece: { start: number; bytes: Buffer; isLast: boolean } = { start: 0, bytes: Buffer.alloc(0), isLast: false };
   #next: { readonly start: number; readonly bytes: Promise<Buffer> };
 
-  constructor(handle: FileHandle, start: number) {
+  constructor(handle: FileHandle, start: number, reusesMemory: boolean) {
+    this.#reusesMemory = reusesMemory;
     this.#handle = handle;
     this.#next = this.#read(start);
   }
@@ -182,14 +187,17 @@ class ReadAhead {
       if (this.#next.start !== offset) this.#next = this.#read(offset);
       const fresh = await this.#next.bytes;
       this.#piece = { start: offset, bytes: fresh, isLast: fresh.length < PIECE_BYTES };
-      if (!this.#piece.isLast) this.#next = this.#read(offset + PIECE_BYTES);
+      const spare = this.#reusesMemory && bytes.length === PIECE_BYTES ? bytes : undefined;
+      if (!this.#piece.isLast) this.#next = this.#read(offset + PIECE_BYTES, spare);
     }
     const from = offset - this.#piece.start;
     return this.#piece.bytes.subarray(from, from + CHUNK_ROOM);
   }
 
-  #read(start: number): { readonly start: number; readonly bytes: Promise<Buffer> } {
-    const piece = Buffer.allocUnsafeSlow(PIECE_BYTES);
+  #read(
+    start: number,
+    piece: Buffer = Buffer.allocUnsafeSlow(PIECE_BYTES),
+  ): { readonly start: number; readonly bytes: Promise<Buffer> } {
     const bytes = readFully(this.#handle, piece, start).then((length) => piece.subarray(0, length));
     // A failure surfaces only if somebody awaits these bytes.
     bytes.catch(() => undefined);
@@ -199,10 +207,41 @@ class ReadAhead {
 
 /** Reads all of it. Throws DataDamagedError. */
 export async function verifySnapshotFile(path: string): Promise<SnapshotInfo> {
-  const stream = readSnapshotFile(path);
+  const stream = readSnapshotFile(path, { reusesMemory: true });
   for (;;) {
     const { done, value } = await stream.next();
     if (done) return value;
+  }
+}
+
+/**
+ * Builds a value from a machine's stream, and copies what it keeps. `whole` describes the snapshot once the stream has
+ * been read to its end.
+ */
+export type BuildFromSnapshot<T> = (stream: AsyncIterable<Uint8Array>, whole: () => SnapshotInfo) => Promise<T>;
+
+export interface BuiltSnapshot<T> {
+  readonly info: SnapshotInfo;
+  readonly built: T;
+}
+
+/** Verifies the file and runs `build` in one pass. Throws DataDamagedError, and the system's errors. */
+export async function buildFromSnapshotFile<T>(path: string, build: BuildFromSnapshot<T>): Promise<BuiltSnapshot<T>> {
+  let found: SnapshotInfo | null = null;
+  async function* read(): AsyncGenerator<Uint8Array, void, void> {
+    found = yield* readSnapshotFile(path, { reusesMemory: true });
+  }
+  const whole = () => {
+    if (found === null) throw new Error('it was not read to its end');
+    return found;
+  };
+  try {
+    const built = await build(read(), whole);
+    return { info: whole(), built };
+  } catch (cause) {
+    if (cause instanceof DataDamagedError || (cause as NodeJS.ErrnoException).syscall !== undefined) throw cause;
+    // The file is intact, but this program cannot read it. Fall back to an older snapshot or a peer's.
+    throw new DataDamagedError(`${path} cannot be used: ${(cause as Error).message}`, { cause });
   }
 }
 

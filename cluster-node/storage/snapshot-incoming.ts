@@ -4,7 +4,7 @@ import { dirname } from 'node:path';
 import type { Slot } from '../contract/ballot.ts';
 import { DataDamagedError, isNoSpace, SnapshotFailedError } from './errors.ts';
 import { syncFolder, writeFully } from './files.ts';
-import { type SnapshotInfo, verifySnapshotFile } from './snapshot-file.ts';
+import { type BuildFromSnapshot, type BuiltSnapshot, buildFromSnapshotFile } from './snapshot-file.ts';
 
 /** The snapshot that a peer offers. */
 export interface OfferedSnapshot {
@@ -27,6 +27,8 @@ export class IncomingSnapshot {
   readonly #handle: FileHandle;
   #offset: number;
   #unsyncedBytes = 0;
+  /** The latest sync, which runs while the next bytes arrive. */
+  #syncing: Promise<void> = Promise.resolve();
   #givenUpBecause: string | null = null;
 
   private constructor(parts: {
@@ -72,13 +74,19 @@ export class IncomingSnapshot {
    * at a time. Throws SnapshotFailedError if the write fails. The partial file is then kept, unless the disk is full:
    * the log needs the space.
    */
-  async append(offset: number, bytes: Uint8Array): Promise<boolean> {
-    if (offset !== this.#offset || offset + bytes.length > this.offered.fileBytes) return false;
+  async append(offset: number, parts: readonly Uint8Array[]): Promise<boolean> {
+    const bytes = parts.reduce((sum, part) => sum + part.length, 0);
+    if (offset !== this.#offset || offset + bytes > this.offered.fileBytes) return false;
     try {
-      await writeFully(this.#handle, Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength), offset);
-      this.#unsyncedBytes += bytes.length;
+      const { bytesWritten } = await this.#handle.writev(parts, offset);
+      if (bytesWritten < bytes)
+        await writeFully(this.#handle, Buffer.concat(parts).subarray(bytesWritten), offset + bytesWritten);
+      this.#unsyncedBytes += bytes;
       if (this.#unsyncedBytes >= SYNC_EVERY_BYTES) {
-        await this.#handle.datasync();
+        await this.#syncing;
+        this.#syncing = this.#handle.datasync();
+        // A failure surfaces at the next sync.
+        this.#syncing.catch(() => undefined);
         this.#unsyncedBytes = 0;
       }
     } catch (cause) {
@@ -88,19 +96,21 @@ export class IncomingSnapshot {
       const text = `a snapshot from a peer cannot be written to ${this.#partial}, ${this.#availability()}`;
       throw new SnapshotFailedError(text, { cause });
     }
-    this.#offset += bytes.length;
+    this.#offset += bytes;
     return true;
   }
 
   /**
-   * Durably makes the file a snapshot of this node. Throws DataDamagedError and removes the file if it is not what was
-   * offered; throws SnapshotFailedError on a disk error. Either way this object cannot be used again.
+   * Verifies the file while `build` reads it, and durably makes it a snapshot of this node. Throws DataDamagedError and
+   * removes the file if it is not what was offered or cannot be built; throws SnapshotFailedError on a disk error. Either
+   * way this object cannot be used again.
    */
-  async finish(): Promise<SnapshotInfo> {
+  async finish<T>(build: BuildFromSnapshot<T>): Promise<BuiltSnapshot<T>> {
     try {
+      await this.#syncing;
       await this.#handle.sync();
       await this.#handle.close();
-      const info = await verifySnapshotFile(this.#partial);
+      const { info, built } = await buildFromSnapshotFile(this.#partial, build);
       const { slot, sha256, fileBytes } = this.offered;
       if (info.slot !== slot || info.sha256 !== sha256 || info.fileBytes !== fileBytes)
         throw new DataDamagedError(
@@ -112,7 +122,7 @@ export class IncomingSnapshot {
         );
       await rename(this.#partial, this.#final);
       await syncFolder(dirname(this.#final));
-      return info;
+      return { info, built };
     } catch (cause) {
       await this.#handle.close().catch(() => undefined);
       const isGivenUp = this.#givenUpBecause !== null;
@@ -135,8 +145,9 @@ export class IncomingSnapshot {
     return this.#givenUpBecause === null ? 'and is fetched again later' : `because ${this.#givenUpBecause}`;
   }
 
-  /** Closes the partial file and keeps it for the next attempt. */
+  /** Closes the partial file and keeps it for the next attempt, unless a sync has failed: the system tells that only once. */
   async close(): Promise<void> {
     await this.#handle.close();
+    await this.#syncing.catch(() => rm(this.#partial, { force: true }));
   }
 }

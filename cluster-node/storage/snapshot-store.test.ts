@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { createHash } from 'node:crypto';
+import { createHash, randomBytes } from 'node:crypto';
 import { appendFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -29,7 +29,7 @@ const writeAt = (store: SnapshotStore, slot: number, size = 10_000) =>
   store.write({ slot, configuration, chunks: pieces(machineAt(slot), size) });
 async function readAll(chunks: AsyncIterable<Uint8Array>): Promise<Buffer> {
   const parts: Uint8Array[] = [];
-  for await (const chunk of chunks) parts.push(chunk);
+  for await (const chunk of chunks) parts.push(Buffer.from(chunk));
   return Buffer.concat(parts);
 }
 
@@ -135,7 +135,7 @@ async function send(from: SnapshotStore, to: SnapshotStore, maxBytes = Number.PO
   const incoming = await to.receive(reader);
   const startedAt = incoming.offset;
   while (!incoming.isComplete && incoming.offset - startedAt < maxBytes)
-    expect(await incoming.append(incoming.offset, await reader.read(incoming.offset, 50_000))).toBe(true);
+    expect(await incoming.append(incoming.offset, [await reader.read(incoming.offset, 50_000)])).toBe(true);
   await reader.close();
   return { incoming, startedAt };
 }
@@ -147,16 +147,31 @@ test('a snapshot goes from one node to another, over a restart of the receiver',
   const openOther = () => openSnapshotStore({ dataDir: other, clusterId });
   const begun = await send(sender, await openOther(), 100_000);
   expect(begun.startedAt).toBe(0);
-  expect(await begun.incoming.append(5, new Uint8Array(5))).toBe(false);
-  expect(await begun.incoming.append(begun.incoming.offset, new Uint8Array(300_000))).toBe(false);
+  expect(await begun.incoming.append(5, [new Uint8Array(5)])).toBe(false);
+  expect(await begun.incoming.append(begun.incoming.offset, [new Uint8Array(300_000)])).toBe(false);
   await begun.incoming.close();
   const receiver = await openOther();
   const { incoming, startedAt } = await send(sender, receiver);
   expect(startedAt).toBe(100_000);
-  const info = await receiver.accept(incoming);
+  const { info } = await receiver.accept(incoming, readAll);
   expect((await receiver.latest()).snapshot).toEqual(info);
   expect(info).toEqual((await sender.latest()).snapshot);
   expect((await readAll((await openOther()).read(4096))).equals(machineAt(4096))).toBe(true);
+});
+
+test('a fetched snapshot is built while it is verified, and discarded if that fails', async () => {
+  const sender = await open();
+  // Enough for a sync on the way, and for memory to be used again.
+  const machine = randomBytes(5_000_000);
+  await sender.write({ slot: 4096, configuration, chunks: [machine] });
+  const receiver = await openSnapshotStore({ dataDir: mkdtempSync(join(dataDir, 'other-')), clusterId });
+  for (const build of [() => Promise.reject(new Error('unknown format')), () => Promise.resolve('read nothing')]) {
+    await expect(receiver.accept((await send(sender, receiver)).incoming, build)).rejects.toThrow(DataDamagedError);
+    expect([await receiver.slots(), await receiver.begunSlot()]).toEqual([[], 0]);
+  }
+  const { built } = await receiver.accept((await send(sender, receiver)).incoming, readAll);
+  expect(built.equals(machine)).toBe(true);
+  expect(await receiver.slots()).toEqual([4096]);
 });
 
 test('a reader goes on while its snapshot is superseded', async () => {
@@ -184,13 +199,13 @@ test('what arrives damaged, or is not what was offered, is discarded', async () 
   bytes[70_000] = (bytes[70_000] as number) ^ 1;
   writeFileSync(path, bytes);
   const { incoming } = await send(sender, receiver);
-  await expect(receiver.accept(incoming)).rejects.toThrow(DataDamagedError);
+  await expect(receiver.accept(incoming, readAll)).rejects.toThrow(DataDamagedError);
   expect(partial()).toEqual([]);
   const whole = readFileSync(fileOf(4096));
   const lie = { slot: 4096, sha256: sha256Of(machineAt(1)), fileBytes: whole.length };
   const lying = await receiver.receive(lie);
-  await lying.append(0, whole);
-  await expect(receiver.accept(lying)).rejects.toThrow(/not the one that was offered/);
+  await lying.append(0, [whole]);
+  await expect(receiver.accept(lying, readAll)).rejects.toThrow(/not the one that was offered/);
   expect(partial()).toEqual([]);
   expect((await receiver.latest()).snapshot).toBeNull();
 });
@@ -202,7 +217,7 @@ test('only one snapshot is fetched at a time, and one that is too long starts an
   await (await store.receive(offered)).close();
   expect(await store.begunSlot()).toBe(1024);
   const second = await store.receive({ ...offered, slot: 2048 });
-  await second.append(0, new Uint8Array(50));
+  await second.append(0, [new Uint8Array(50)]);
   await second.close();
   expect(readdirSync(folder())).toHaveLength(1);
   truncateSync(join(folder(), readdirSync(folder())[0] as string), 200);
@@ -254,7 +269,7 @@ test('what is fetched gives way to the log on a full disk, and is fetched again 
     const offered = { slot: 8192, sha256: 'b'.repeat(64), fileBytes: 2_500_000 };
     const fetchHalf = async () => {
       const incoming = await store.receive(offered);
-      while (incoming.offset < 1_250_000) await incoming.append(incoming.offset, new Uint8Array(250_000));
+      while (incoming.offset < 1_250_000) await incoming.append(incoming.offset, [new Uint8Array(250_000)]);
       return incoming;
     };
     await (await fetchHalf()).close();
@@ -272,7 +287,7 @@ test('what is fetched gives way to the log on a full disk, and is fetched again 
     rmSync(other);
     const incoming = await fetchHalf();
     writeFileSync(other, Buffer.alloc(2_500_000));
-    const rest = incoming.append(incoming.offset, new Uint8Array(1_000_000));
+    const rest = incoming.append(incoming.offset, [new Uint8Array(1_000_000)]);
     await expect(rest).rejects.toThrow(/because the log needs the room/);
     expect(names()).toEqual([]);
 
@@ -281,7 +296,7 @@ test('what is fetched gives way to the log on a full disk, and is fetched again 
     const interrupted = await fetchHalf();
     await store.makeRoom();
     expect(names()).toEqual([]);
-    await expect(interrupted.append(interrupted.offset, new Uint8Array(10))).rejects.toThrow(SnapshotFailedError);
+    await expect(interrupted.append(interrupted.offset, [new Uint8Array(10)])).rejects.toThrow(SnapshotFailedError);
     await (await fetchHalf()).close();
     await store.makeRoom();
     expect(names()).toEqual([]);
@@ -306,9 +321,9 @@ test('what is being fetched ends with a snapshot that is as new, and says so', a
   const bytes = new Uint8Array(10);
   const fetching = await store.receive({ slot: 4096, sha256: 'b'.repeat(64), fileBytes: 100 });
   await writeAt(store, 2048);
-  expect(await fetching.append(0, bytes)).toBe(true);
+  expect(await fetching.append(0, [bytes])).toBe(true);
   await writeAt(store, 4096);
   const reason = /because a snapshot of slot 4096 is here/;
-  await expect(fetching.append(10, bytes)).rejects.toThrow(reason);
-  await expect(store.accept(fetching)).rejects.toThrow(reason);
+  await expect(fetching.append(10, [bytes])).rejects.toThrow(reason);
+  await expect(store.accept(fetching, readAll)).rejects.toThrow(reason);
 });

@@ -15,6 +15,9 @@ import type { Slot } from '../contract/ballot.ts';
 import { DataDamagedError, SnapshotFailedError } from './errors.ts';
 import { readFully, syncFolder, writeFully } from './files.ts';
 import {
+  type BuildFromSnapshot,
+  type BuiltSnapshot,
+  buildFromSnapshotFile,
   readSnapshotFile,
   SnapshotEncoder,
   type SnapshotHeader,
@@ -32,7 +35,7 @@ const DEFAULT_BYTES_PER_SECOND = 64 * 1024 * 1024;
 /** At most this many unsynced bytes stay in the page cache. */
 const SYNC_EVERY_BYTES = 4 * 1024 * 1024;
 /** Size limit of one read for a peer. */
-export const MAX_READ_BYTES = 256 * 1024;
+export const MAX_READ_BYTES = 1024 * 1024;
 
 export interface SnapshotStoreOptions {
   readonly dataDir: string;
@@ -63,12 +66,9 @@ export interface LatestSnapshot {
   readonly damaged: readonly DataDamagedError[];
 }
 
-/** Builds a value from a machine's stream. `whole` describes the snapshot once the stream has been read to its end. */
-type BuildFromSnapshot<T> = (stream: AsyncIterable<Uint8Array>, whole: () => SnapshotInfo) => Promise<T>;
-
 /** Reads a file by offset. It keeps working if the snapshot is superseded meanwhile. */
 export interface SnapshotReader extends OfferedSnapshot {
-  /** At most 256 KiB; fewer than asked for at the end of the file. */
+  /** At most 1 MiB; fewer than asked for at the end of the file. The bytes are valid until the next call. */
   read(offset: number, maxBytes: number): Promise<Uint8Array>;
   close(): Promise<void>;
 }
@@ -188,21 +188,15 @@ export class SnapshotStore {
 
   async #build<T>(slot: Slot, build: BuildFromSnapshot<T>): Promise<T | DataDamagedError> {
     const path = this.pathOf(slot);
-    let found: SnapshotInfo | null = null;
-    const read = async function* (this: SnapshotStore): AsyncGenerator<Uint8Array, void, void> {
-      found = this.#own(path, slot, yield* readSnapshotFile(path));
-      this.#checked.set(slot, found);
-    };
     try {
-      return await build(read.call(this), () => {
-        if (found === null) throw new Error('it was not read to its end');
-        return found;
-      });
-    } catch (cause) {
-      if (cause instanceof DataDamagedError) return cause;
-      if ((cause as NodeJS.ErrnoException).syscall !== undefined) throw cause;
-      // The file is intact, but this program cannot read it. Fall back to an older snapshot or a peer's.
-      return new DataDamagedError(`${path} cannot be used: ${(cause as Error).message}`, { cause });
+      const { info, built } = await buildFromSnapshotFile(path, (stream, whole) =>
+        build(stream, () => this.#own(path, slot, whole())),
+      );
+      this.#checked.set(slot, this.#own(path, slot, info));
+      return built;
+    } catch (error) {
+      if (error instanceof DataDamagedError) return error;
+      throw error;
     }
   }
 
@@ -213,12 +207,13 @@ export class SnapshotStore {
     if (checked === null || checked instanceof DataDamagedError) return null;
     const handle = await open(this.pathOf(slot), 'r');
     const { sha256, fileBytes } = checked;
+    const memory = Buffer.allocUnsafeSlow(MAX_READ_BYTES);
     return {
       slot,
       sha256,
       fileBytes,
       read: async (offset, maxBytes) => {
-        const bytes = Buffer.alloc(Math.min(maxBytes, MAX_READ_BYTES));
+        const bytes = memory.subarray(0, maxBytes);
         return bytes.subarray(0, await readFully(handle, bytes, offset));
       },
       close: () => handle.close(),
@@ -262,12 +257,12 @@ export class SnapshotStore {
   }
 
   /** Makes a fetched snapshot one of this node's; see IncomingSnapshot.finish. */
-  async accept(incoming: IncomingSnapshot): Promise<SnapshotInfo> {
-    const info = await incoming.finish().finally(() => {
+  async accept<T>(incoming: IncomingSnapshot, build: BuildFromSnapshot<T>): Promise<BuiltSnapshot<T>> {
+    const finished = await incoming.finish(build).finally(() => {
       if (this.#incoming === incoming) this.#incoming = null;
     });
-    await this.#keep(info);
-    return info;
+    await this.#keep(finished.info);
+    return finished;
   }
 
   async #freeBytes(): Promise<number> {

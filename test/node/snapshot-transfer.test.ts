@@ -90,8 +90,8 @@ class MemorySink implements SnapshotSink {
     return offset;
   }
 
-  async append(bytes: Uint8Array): Promise<void> {
-    this.kept.push(Buffer.from(bytes));
+  async append(parts: readonly Uint8Array[]): Promise<void> {
+    this.kept.push(Buffer.concat(parts));
   }
 
   async finish(): Promise<void> {
@@ -115,7 +115,11 @@ test('a snapshot arrives whole', async () => {
 test('a transfer that is cut off goes on where it stopped', async () => {
   const bytes = randomBytes(4_000_000);
   const cut: Socket[] = [];
-  const { fetch } = await open(bytes, (socket) => cut.push(socket));
+  const { file, fetch } = await open(bytes, (socket) => cut.push(socket));
+  const read = file.read.bind(file);
+  // Otherwise all of it could be on its way before the cut.
+  file.read = (offset, length) =>
+    cut.length === 1 && offset > 2_000_000 ? new Promise(() => {}) : read(offset, length);
   const sink = new MemorySink();
   const append = sink.append.bind(sink);
   sink.append = async (chunk) => {

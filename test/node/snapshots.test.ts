@@ -3,6 +3,7 @@
  * that the disk damaged.
  */
 import { readdirSync, rmSync, statSync } from 'node:fs';
+import { watch } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { nodeExitCodes } from '../../cluster-node/contract/exit-codes.ts';
@@ -82,11 +83,10 @@ test('a node for which no log reaches back gets a snapshot, though the transfer 
   );
   absent.log = '';
   absent.start();
-  await until('a part of a snapshot', () =>
-    readdirSync(join(absent.dir, 'data/snapshots')).some(
-      (name) => name.endsWith('.incoming') && statSync(join(absent.dir, 'data/snapshots', name)).size > 1_000_000,
-    ),
-  );
+  // The whole transfer may take less than the pause between two looks of `until`.
+  const folder = join(absent.dir, 'data/snapshots');
+  for await (const { filename } of watch(folder))
+    if (filename?.endsWith('.incoming') && statSync(join(folder, filename)).size > 1_000_000) break;
   await absent.kill();
   expect(snapshotsOf(absent)).toEqual([]);
   absent.start();

@@ -242,14 +242,20 @@ export class Snapshots {
       .sort((left, right) => Number(right.memberSlot === first) - Number(left.memberSlot === first));
     for (const peer of inOrder) {
       if (this.#stop.signal.aborted) return null;
-      const sink = sinkOf(store, ({ slot, fileBytes }, fromByte) =>
-        logger.info({ slot, fileBytes, fromByte, peer: peer.name }, 'fetching a snapshot'),
-      );
+      let state: InstalledState | null = null;
+      const sink = sinkOf(store, {
+        onBegin: ({ slot, fileBytes }, fromByte) =>
+          logger.info({ slot, fileBytes, fromByte, peer: peer.name }, 'fetching a snapshot'),
+        onComplete: async (incoming) => {
+          const { info, built } = await store.accept(incoming, (stream, whole) => this.#build(stream, whole));
+          this.#found(info);
+          state = built;
+        },
+      });
       const startedMs = performance.now();
       try {
         const slot = await fetchSnapshot({ peer, hello, tls, ...range, sink, signal: this.#stop.signal });
         logger.info({ slot, peer: peer.name }, 'got a snapshot');
-        const state = await this.loadNewest();
         const text = `fetched the snapshot of slot ${slot} from ${peer.name}`;
         this.#parts.recorder.event({ kind: 'snapshotFetched', ms: Math.round(performance.now() - startedMs), text });
         alarms.clear({ kind: 'fetchFailed', text: 'a snapshot came from a peer' });
@@ -264,17 +270,21 @@ export class Snapshots {
 
   /** The state of the newest snapshot that can be read; null when there is none. */
   async loadNewest(): Promise<InstalledState | null> {
-    const { store, rule, logger } = this.#parts;
+    const { store, logger } = this.#parts;
     const onDamaged = (error: Error) =>
       logger.error({ err: error }, 'a snapshot is damaged; going on with an older one');
     return store.load(async (stream, whole) => {
-      const machine = await KeyValueMachine.restore(stream, rule);
-      const snapshot = whole();
-      if (machine.appliedUpTo !== snapshot.slot) throw new Error(`it holds slot ${machine.appliedUpTo}`);
-      const configuration = decodeConfiguration(snapshot.configuration);
-      this.#found(snapshot);
-      return { machine, configuration };
+      const state = await this.#build(stream, whole);
+      this.#found(whole());
+      return state;
     }, onDamaged);
+  }
+
+  async #build(stream: AsyncIterable<Uint8Array>, whole: () => SnapshotInfo): Promise<InstalledState> {
+    const machine = await KeyValueMachine.restore(stream, this.#parts.rule);
+    const { slot, configuration } = whole();
+    if (machine.appliedUpTo !== slot) throw new Error(`it holds slot ${machine.appliedUpTo}`);
+    return { machine, configuration: decodeConfiguration(configuration) };
   }
 
   #found(snapshot: SnapshotInfo): void {
@@ -282,8 +292,13 @@ export class Snapshots {
   }
 }
 
+interface SinkHooks {
+  readonly onBegin: (offer: OfferedSnapshot, fromByte: number) => void;
+  readonly onComplete: (incoming: IncomingSnapshot) => Promise<void>;
+}
+
 /** Writes a peer's snapshot to a file that is kept when the transfer is interrupted. */
-function sinkOf(store: SnapshotStore, onBegin: (offer: OfferedSnapshot, fromByte: number) => void): SnapshotSink {
+function sinkOf(store: SnapshotStore, { onBegin, onComplete }: SinkHooks): SnapshotSink {
   let incoming: IncomingSnapshot | null = null;
   return {
     begin: async (offer) => {
@@ -291,11 +306,11 @@ function sinkOf(store: SnapshotStore, onBegin: (offer: OfferedSnapshot, fromByte
       onBegin(offer, incoming.offset);
       return incoming.offset;
     },
-    append: async (bytes) => {
-      if (!(await incoming?.append(incoming.offset, bytes))) throw new Error('more bytes came than were offered');
+    append: async (parts) => {
+      if (!(await incoming?.append(incoming.offset, parts))) throw new Error('more bytes came than were offered');
     },
     finish: async () => {
-      if (incoming !== null) await store.accept(incoming);
+      if (incoming !== null) await onComplete(incoming);
     },
     leave: async () => incoming?.close(),
   };

@@ -1,0 +1,32 @@
+import { once } from 'node:events';
+import { PassThrough } from 'node:stream';
+import { expect, test } from 'vitest';
+import { ArrivingFrames } from './arriving-frames.ts';
+import { FrameError } from './byte-cursor.ts';
+import { encodeChunkHead, encodeSnapshotFrame } from './snapshot-frames.ts';
+
+const bytes = Buffer.alloc(128 * 1024, 'x');
+const frameAt = (offset: number) => encodeSnapshotFrame({ kind: 'chunk', offset, bytes });
+
+test('a head and its bytes are the frame that every release reads', () => {
+  expect(Buffer.concat([encodeChunkHead(2 ** 33, bytes.length), bytes]).equals(frameAt(2 ** 33))).toBe(true);
+});
+
+test('the socket waits for a busy reader, who then gets every whole frame before the end', async () => {
+  const socket = new PassThrough();
+  const frames = new ArrivingFrames(socket);
+  const paused = once(socket, 'pause');
+  for (let offset = 0; offset < 40; offset++) socket.write(frameAt(offset));
+  socket.end(frameAt(40).subarray(0, 100));
+  await paused;
+  for (let offset = 0; offset < 40; offset++)
+    expect((await frames.next()).equals(frameAt(offset).subarray(4))).toBe(true);
+  await expect(frames.next()).rejects.toThrow('the connection ended too early');
+});
+
+test('bytes that are no frame fail the reader, not the process', async () => {
+  const socket = new PassThrough();
+  const next = new ArrivingFrames(socket).next();
+  socket.write(Buffer.alloc(4));
+  await expect(next).rejects.toThrow(FrameError);
+});
