@@ -128,9 +128,10 @@ export class PaxosCore {
     });
   }
 
-  /** Takes one input at `nowMs` (monotonic) and returns the effects to carry out, in order. */
-  step(input: Input, nowMs: number): Effect[] {
+  /** Takes one input at `nowMs` (monotonic) and returns the effects to carry out, in order. `isGathering`: see Outbox. */
+  step(input: Input, nowMs: number, isGathering = false): Effect[] {
     this.#out.begin(nowMs);
+    this.#out.isGathering = isGathering;
     const recordBefore = this.#out.lastRecord;
     this.#take(input);
     this.#settle();
@@ -201,7 +202,7 @@ export class PaxosCore {
       case 'reconfigure':
         return this.#proposer.onReconfigureAsked(input.change);
       case 'snapshotInstalled':
-        return this.#onSnapshotInstalled(input.slot, input.configuration);
+        return this.#onSnapshotInstalled(input);
       case 'snapshotFailed':
         return this.#learner.onSnapshotFailed();
     }
@@ -247,13 +248,14 @@ export class PaxosCore {
     if (peer !== undefined && !up) this.#election.onLinkDown(peer);
   }
 
-  #onSnapshotInstalled(slot: Slot, configuration: Configuration): void {
+  #onSnapshotInstalled({ slot, configuration, restFrom }: Extract<Input, { kind: 'snapshotInstalled' }>): void {
     if (!this.#learner.onSnapshotInstalled(slot)) return;
     if (configuration.configId > this.#membership.configId) this.#enter(configuration, slot);
     this.#proposer.endBySnapshot();
     this.#requests.onSkipped();
     // Advance only now: a stop entry is recognized by comparing it with the configuration in force.
     this.#learner.advance();
+    if (restFrom !== undefined) this.#learner.askIfStuck(restFrom);
   }
 
   #onTick(): void {

@@ -99,9 +99,14 @@ export type Input =
   | { readonly kind: 'reconfigure'; readonly change: ConfigurationChange }
   /**
    * A `fetchSnapshot` effect succeeded: the state machine is at `slot`, durably, and `configuration` governs what
-   * follows it.
+   * follows it. `restFrom` is asked for those entries at once; without it, the next accept or round asks.
    */
-  | { readonly kind: 'snapshotInstalled'; readonly slot: Slot; readonly configuration: Configuration }
+  | {
+      readonly kind: 'snapshotInstalled';
+      readonly slot: Slot;
+      readonly configuration: Configuration;
+      readonly restFrom?: MemberSlot;
+    }
   /** A `fetchSnapshot` effect failed; the core retries, possibly with another peer. */
   | { readonly kind: 'snapshotFailed'; readonly slot: Slot }
   /** This node's own health measurements; sent once a second or when they change significantly. */

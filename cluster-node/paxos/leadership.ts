@@ -148,9 +148,9 @@ export class Leadership {
     return rules.ownCount(acceptor.durableUpTo, acceptor.receivedUpTo);
   }
 
-  /** Proposes the next batch, unless the previous one is still on its way. Returns whether anything was sent. */
+  /** Proposes the next batch, unless the previous one is still on its way or more is about to come. Returns whether anything was sent. */
   flush(): boolean {
-    if (this.isPaused || this.#isBatchUnderWay()) return false;
+    if (this.isPaused || this.#parts.out.isGathering || this.#isBatchUnderWay()) return false;
     const entries = this.#recovered.length > 0 ? this.#takeRecovered() : this.#takeBatch();
     if (entries.length === 0) return false;
     this.#sendBatch(entries);

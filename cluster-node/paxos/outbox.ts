@@ -14,6 +14,8 @@ export class Outbox {
   durableUpTo = 0;
   /** The sequence of the newest record given to the disk; 0 before the first. */
   lastRecord = 0;
+  /** Another proposal follows this step at once, so no batch leaves yet. */
+  isGathering = false;
   #effects: Effect[] = [];
   #rules: PaxosRules;
 

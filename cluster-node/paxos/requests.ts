@@ -75,8 +75,16 @@ export class ClientRequests {
       return;
     }
     const digest = digestOf(value);
-    const unsent = { attempts: 0, retryAtMs: 0, obstacle: 'noLeader', parcel: null } as const;
-    const pending: Pending = { request, value, digest, stuckSinceMs: out.nowMs, ...unsent };
+    const pending: Pending = {
+      request,
+      value,
+      digest,
+      stuckSinceMs: out.nowMs,
+      attempts: 0,
+      retryAtMs: 0,
+      obstacle: 'noLeader',
+      parcel: null,
+    };
     this.#bySequence.set(request.sequence, pending);
     this.#bytes += value.length;
     const sameDigest = this.#byDigest.get(digest);
@@ -203,9 +211,13 @@ export class ClientRequests {
     if (!this.#bySequence.delete(pending.request.sequence)) return;
     if (pending.parcel !== null) this.#forwards.onAnswered(pending.parcel, this.#parts.out.nowMs);
     this.#bytes -= pending.value.length;
-    const rest = this.#byDigest.get(pending.digest)?.filter((other) => other !== pending) ?? [];
-    if (rest.length === 0) this.#byDigest.delete(pending.digest);
-    else this.#byDigest.set(pending.digest, rest);
+    const sameDigest = this.#byDigest.get(pending.digest) ?? [];
+    if (sameDigest.length <= 1) this.#byDigest.delete(pending.digest);
+    else
+      this.#byDigest.set(
+        pending.digest,
+        sameDigest.filter((other) => other !== pending),
+      );
   }
 }
 

@@ -38,6 +38,14 @@ describe('a node behind the start of every log', () => {
     expect(cluster.status(sleeper).behind).toBeNull();
   });
 
+  it('asks for the entries after the snapshot without waiting for a tick', () => {
+    const { cluster, sleeper, leader } = slept();
+    cluster.cut.clear();
+    cluster.run(1000);
+    cluster.give(sleeper, { kind: 'snapshotInstalled', slot: 25, configuration, restFrom: leader });
+    expect(cluster.delivered(sleeper)).toEqual(['v26', 'v27', 'v28', 'v29', 'v30']);
+  });
+
   it('accepts and is counted meanwhile', () => {
     const { cluster, sleeper, leader, other } = slept();
     cluster.cut.clear();

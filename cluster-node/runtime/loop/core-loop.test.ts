@@ -12,10 +12,12 @@ const log = { append: () => {}, flush: () => {}, attend: () => {}, readEntries: 
 /** A core that answers each input with the next of the given lists of effects. */
 function scripted(script: Effect[][], parts: Partial<CoreParts> = {}) {
   const inputs: Input[] = [];
+  const gathering: boolean[] = [];
   const done: string[] = [];
   const records: AppendedRecord[] = [];
   const core = {
-    step: (input: Input) => {
+    step: (input: Input, _nowMs: number, isGathering = false) => {
+      gathering.push(isGathering);
       inputs.push(input);
       return input.kind === 'applied' ? [] : (script.shift() ?? []);
     },
@@ -49,7 +51,7 @@ function scripted(script: Effect[][], parts: Partial<CoreParts> = {}) {
     onEntryDamaged: (error) => done.push(`damaged: slot ${error.slot}`),
     ...parts,
   });
-  return { loop, inputs, done, records };
+  return { loop, inputs, gathering, done, records };
 }
 
 const turn = () => new Promise((resolve) => setImmediate(() => setImmediate(resolve)));
@@ -76,6 +78,15 @@ test('a message that reports a vote leaves only when that is on disk', async () 
   loop.submit({ kind: 'durable', upTo: 2 });
   await turn();
   expect(done.at(-1)).toBe('send nack to 4');
+});
+
+test('the core gathers a proposal only if another one follows at once', async () => {
+  const { loop, gathering } = scripted([]);
+  const own = { kind: 'propose', request: { origin: 1, boot: 1, sequence: 1 }, value: Uint8Array.of(1) } as const;
+  const forwarded: Input = { kind: 'message', from: 2, message: { ...own, kind: 'forward', hops: 0 } };
+  for (const input of [own, forwarded, own, { kind: 'durable', upTo: 1 } as const, own]) loop.submit(input);
+  await turn();
+  expect(gathering).toEqual([true, true, false, false, false]);
 });
 
 test('what goes to others leaves before the disk is woken', async () => {

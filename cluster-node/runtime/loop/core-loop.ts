@@ -13,7 +13,7 @@ import { HeldMessages } from './held-messages.ts';
 
 /** The core as the loop needs it; PaxosCore is one. */
 export interface Core {
-  step(input: Input, nowMs: number): Effect[];
+  step(input: Input, nowMs: number, isGathering?: boolean): Effect[];
   status(nowMs: number): CoreStatus;
   readonly leaderBallot: Ballot;
 }
@@ -68,6 +68,10 @@ const LAZY_FLUSH_MS = 200;
 const APPLY_MS = 5;
 /** With this much decided and not applied, the node takes no more entries. */
 const BACKLOG = { slots: 65_536, bytes: 64 * 1024 * 1024 };
+
+function isProposal(input: Input | undefined): boolean {
+  return input?.kind === 'propose' || (input?.kind === 'message' && input.message.kind === 'forward');
+}
 
 export class CoreLoop {
   readonly #core: Core;
@@ -208,7 +212,9 @@ export class CoreLoop {
         if (this.#isStopped) return;
         this.#parts.onInstall(input.slot);
       }
-      this.#obeyAll(this.#core.step(input, this.#parts.nowMs()));
+      // Otherwise an idle leader would send the first proposal alone, and the others would wait for its sync.
+      const isGathering = isProposal(input) && isProposal(this.#inputs[at + 1]);
+      this.#obeyAll(this.#core.step(input, this.#parts.nowMs(), isGathering));
     }
     this.#inputs = [];
   }

@@ -24,7 +24,9 @@ async function outcomeOf(installSnapshot: () => Promise<void>): Promise<Input[]>
 }
 
 test('the core hears of a state once the log says that it is on disk', async () => {
-  expect(await outcomeOf(async () => undefined)).toEqual([{ kind: 'snapshotInstalled', slot: 0, configuration }]);
+  expect(await outcomeOf(async () => undefined)).toEqual([
+    { kind: 'snapshotInstalled', slot: 0, configuration, restFrom: 2 },
+  ]);
 });
 
 test('a node that stops meanwhile stops cleanly, and any other failure ends it', async () => {

@@ -35,5 +35,5 @@ export async function fetchState(
     throw error;
   }
   state.prepare(fetched);
-  submit({ kind: 'snapshotInstalled', slot, configuration: fetched.configuration });
+  submit({ kind: 'snapshotInstalled', slot, configuration: fetched.configuration, restFrom: from });
 }
