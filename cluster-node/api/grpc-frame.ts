@@ -85,7 +85,7 @@ export class FrameReader {
     const end = this.#endOfNext();
     if (end <= this.#unread.length) {
       const message = this.#unread.subarray(PREFIX_BYTES, end);
-      this.#unread = this.#unread.subarray(end);
+      this.#unread = end === this.#unread.length ? nothing : this.#unread.subarray(end);
       return message;
     }
     // An incomplete message must not keep alive the much larger chunk that it arrived in.

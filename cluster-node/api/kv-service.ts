@@ -8,6 +8,7 @@ import { checkOperation, checkRange, checkTxn, isLarge } from '../machine/check.
 import type { Operation } from '../machine/command.ts';
 import { etcdErrors } from '../machine/errors.ts';
 import type { OperationResult } from '../machine/machine.ts';
+import { decodePut } from '../machine/put-request.ts';
 import { type AnyResponse, isReadOnly, isSerializable, responseBytes } from '../machine/transaction.ts';
 import { prefixOfKey } from '../metrics/clients/prefix.ts';
 import { decodeRequest, explain, fail, Headers, unary } from './calls.ts';
@@ -99,7 +100,7 @@ export function kvMethods(port: NodePort, { maxTxnOps, maxRequestBytes }: Reques
     ['/etcdserverpb.KV/Range', range],
     [
       '/etcdserverpb.KV/Put',
-      unary({ request: pb.PutRequest, response: pb.PutResponse }, (request, call) =>
+      unary({ request: { decode: (bytes) => decodePut(bytes, 0) }, response: pb.PutResponse }, (request, call) =>
         change({ kind: 'put', request }, about(call, request.key), responseOf('put')),
       ),
     ],

@@ -5,10 +5,18 @@
  * A sorted list cut into blocks: finding the block and the place in it are two binary searches, inserting moves at most one
  * block, and nothing ever touches all keys at once, as a hash table does when it grows. A block that grows past its bound is
  * halved; at the end of the list a new one is begun instead, so that ascending keys fill their blocks.
+ *
+ * Nearly every step of such a search misses the processor's cache. So a table of fixed size remembers where keys were
+ * last found. A hint counts only if the key is still at that place, so nothing has to keep the table up to date.
  */
 export type KeyText = string;
 
 const MAX_BLOCK_KEYS = 512;
+/** A position is the index of a block, followed by this many bits for a place from 0 to MAX_BLOCK_KEYS. */
+const PLACE_BITS = 10;
+const HINT_BITS = 16;
+/** Only the end of a long key is hashed, because keys tend to begin alike. */
+const HASHED_BYTES = 32;
 
 interface Block<Value> {
   readonly keys: KeyText[];
@@ -30,6 +38,8 @@ export class OrderedMap<Value> {
   readonly #blocks: Block<Value>[] = [{ keys: [], values: [] }];
   /** For each block, a lower bound of its keys that is above every key of the earlier blocks. */
   readonly #lowest: KeyText[] = [''];
+  /** Positions by `hintOf` their key; null until there is a second block. */
+  #hints: Uint32Array | null = null;
   #size = 0;
   #keyBytes = 0;
 
@@ -42,16 +52,18 @@ export class OrderedMap<Value> {
   }
 
   get(key: KeyText): Value | undefined {
-    const { keys, values } = this.#block(this.#blockOf(key));
-    const place = lowerBound(keys, key);
+    const position = this.#find(key);
+    const { keys, values } = this.#block(blockAt(position));
+    const place = placeAt(position);
     return keys[place] === key ? values[place] : undefined;
   }
 
   /** Returns the previous value. */
   set(key: KeyText, value: Value): Value | undefined {
-    const at = this.#blockOf(key);
+    const position = this.#find(key);
+    const at = blockAt(position);
     const { keys, values } = this.#block(at);
-    const place = lowerBound(keys, key);
+    const place = placeAt(position);
     if (keys[place] === key) {
       const before = values[place];
       values[place] = value;
@@ -135,6 +147,19 @@ export class OrderedMap<Value> {
     };
   }
 
+  /** The position at which the key is, or would be inserted. */
+  #find(key: KeyText): number {
+    if (this.#blocks.length === 1) return lowerBound(this.#block(0).keys, key);
+    const hints = (this.#hints ??= new Uint32Array(2 ** HINT_BITS));
+    const hint = hintOf(key);
+    const hinted = hints[hint] as number;
+    if (this.#blocks[blockAt(hinted)]?.keys[placeAt(hinted)] === key) return hinted;
+    const at = this.#blockOf(key);
+    const position = at * (1 << PLACE_BITS) + lowerBound(this.#block(at).keys, key);
+    hints[hint] = position;
+    return position;
+  }
+
   #halve(at: number): void {
     const { keys, values } = this.#block(at);
     const upper = { keys: keys.splice(keys.length >>> 1), values: values.splice(values.length >>> 1) };
@@ -157,6 +182,21 @@ export class OrderedMap<Value> {
     }
     return low;
   }
+}
+
+function blockAt(position: number): number {
+  return Math.floor(position / (1 << PLACE_BITS));
+}
+
+function placeAt(position: number): number {
+  return position & ((1 << PLACE_BITS) - 1);
+}
+
+function hintOf(key: KeyText): number {
+  let hash = key.length;
+  for (let at = Math.max(0, key.length - HASHED_BYTES); at < key.length; at++)
+    hash = Math.imul(hash ^ key.charCodeAt(at), 0x9e3779b1);
+  return hash >>> (32 - HINT_BITS);
 }
 
 /** The place of the first key that is not below `key`. */

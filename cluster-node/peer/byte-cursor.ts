@@ -59,6 +59,12 @@ export class ByteWriter {
     return this.bytes(Buffer.from(value, 'utf8'));
   }
 
+  /** Makes room for this many further bytes at once, so that the buffer need not double again and again. */
+  reserve(bytes: number): this {
+    this.#room(bytes);
+    return this;
+  }
+
   finish(): Buffer {
     return this.#buffer.subarray(0, this.#length);
   }
@@ -112,9 +118,8 @@ export class ByteReader {
   bytes(allocate = (bytes: number): Uint8Array => Buffer.allocUnsafeSlow(bytes)): Uint8Array {
     const length = this.u32();
     const start = this.#take(length);
-    const { buffer, byteOffset } = this.#buffer;
-    if (length >= LARGE_BYTES && length >= buffer.byteLength * LARGE_SHARE)
-      return new Uint8Array(buffer, byteOffset + start, length);
+    if (length >= LARGE_BYTES && length >= this.#buffer.buffer.byteLength * LARGE_SHARE)
+      return new Uint8Array(this.#buffer.buffer, this.#buffer.byteOffset + start, length);
     const copy = allocate(length);
     this.#buffer.copy(copy, 0, start, start + length);
     return copy;

@@ -313,7 +313,9 @@ function skipUnused(reader: ByteReader, frame: Frame): Frame {
 }
 
 function writeEntries(writer: ByteWriter, entries: readonly Entry[]): void {
-  writer.u32(entries.length);
+  writer
+    .u32(entries.length)
+    .reserve(entries.reduce((bytes, { value }) => bytes + ENTRY_HEADER_BYTES + value.length, 0));
   for (const { slot, ballot, digest, value } of entries) writer.integer(slot).integer(ballot).u32(digest).bytes(value);
 }
 

@@ -6,7 +6,7 @@ export const SAFE_INTEGER_BYTES = 8;
 /** Throws RangeError when `value` is not a safe unsigned integer. */
 export function writeSafeInteger(buffer: Buffer, value: number, offset: number): void {
   if (!Number.isSafeInteger(value) || value < 0) throw new RangeError(`${value} is not a safe unsigned integer`);
-  buffer.writeUInt32LE(value % HALF, offset);
+  buffer.writeUInt32LE(value >>> 0, offset);
   buffer.writeUInt32LE(Math.floor(value / HALF), offset + 4);
 }
 

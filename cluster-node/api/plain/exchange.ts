@@ -247,8 +247,9 @@ class Http2Answer implements PlainAnswer {
   }
 }
 
-export function pathOf(url: string | undefined): string {
-  return url?.split('?')[0] ?? '';
+export function pathOf(url = ''): string {
+  const queryAt = url.indexOf('?');
+  return queryAt < 0 ? url : url.slice(0, queryAt);
 }
 
 export function targetOf(url = ''): Pick<PlainRequest, 'path' | 'query'> {
