@@ -36,7 +36,7 @@ export const alertSchema = z.object({
   missedSinceUnixMs: z.number().nullable(),
   /** It was no outage: the other nodes had a leader all the time. */
   wasCutOff: z.boolean(),
-  /** The receivers that should hear of it, because it was open while they existed and no silence covered it. */
+  /** The receivers that should hear of it, because it was seen while they existed and no silence covered it. */
   audience: z.array(z.string()),
   /** Keyed by receiver. */
   told: z.record(z.string(), toldSchema),

@@ -209,6 +209,24 @@ describe('a silence', () => {
     expect(site.told()).toEqual(['beginning nodeSilent, beginning noMargin']);
   });
 
+  test.each([0, 3])(
+    'of maintenance hides slow reboots whose turns end %i s after the node is back',
+    async (seconds) => {
+      const site = await calm(3);
+      for (const rebooted of [3, 2, 1, 3]) {
+        for (const slot of [1, 2, 3]) site.extras.set(slot, { inMaintenance: `n-${rebooted}` });
+        await site.run(2);
+        lose(site, rebooted);
+        await site.run(180);
+        bringBack(site, rebooted);
+        await site.run(seconds);
+      }
+      site.extras.clear();
+      await site.run(200);
+      expect(site.told()).toEqual([]);
+    },
+  );
+
   test('of the cluster hides for good what begins and ends in it', async () => {
     const site = await calm(3);
     site.configure({ silences: [{ untilUnixMs: START_UNIX_MS + 200_000 }] });

@@ -43,7 +43,8 @@ export class Alerter {
   readonly #heard = new Map<number, { readonly report: Report; readonly atMs: number }>();
   #settings: AlertSettings = { receivers: [], silences: [] };
   #revision = 0;
-  #inMaintenance: string | undefined;
+  /** When each node was last in maintenance. Its silence lasts until the reports from that time no longer count. */
+  readonly #inMaintenanceAtMs = new Map<string, number>();
   #couriers: readonly Courier[] = [];
   #now: Moment = { nowMs: 0, unixMs: 0 };
   #lookedAtMs: number | null = null;
@@ -81,7 +82,7 @@ export class Alerter {
     const nowMs = this.#now.nowMs + Math.min(monotonicMs - (this.#lookedAtMs ?? monotonicMs), LONGEST_STEP_MS);
     this.#lookedAtMs = monotonicMs;
     this.#now = { nowMs, unixMs };
-    this.#inMaintenance = vitals.inMaintenance;
+    if (vitals.inMaintenance !== undefined) this.#inMaintenanceAtMs.set(vitals.inMaintenance, nowMs);
     if (!members.some(({ memberSlot }) => memberSlot === self)) return null;
     const peers = [...this.#heard]
       .filter(([slot, { atMs }]) => nowMs - atMs <= FRESH_MS && vitals.hears.includes(slot))
@@ -147,7 +148,8 @@ export class Alerter {
 
   #silences() {
     const set = this.#settings.silences.filter(({ untilUnixMs }) => untilUnixMs > this.#now.unixMs);
-    return this.#inMaintenance === undefined ? set : [...set, { nodeId: this.#inMaintenance, untilUnixMs: Infinity }];
+    const maintained = [...this.#inMaintenanceAtMs].filter(([, atMs]) => this.#now.nowMs - atMs <= FRESH_MS);
+    return [...set, ...maintained.map(([nodeId]) => ({ nodeId, untilUnixMs: Infinity }))];
   }
 
   /** A time without a leader that is too short for an alert does not count. */

@@ -67,7 +67,8 @@ export class Board {
     for (const [key, finding] of inOrder) this.#see(key, finding, look);
     for (const alert of this.#alerts.values()) {
       if (alert.endedAtUnixMs !== null) continue;
-      const audience = isSilenced(alert, look.silences) ? alert.audience : look.receivers;
+      // An alert stays open for a while after its problem. A silence that ends in that time has still covered it.
+      const audience = found.has(alert.key) && !isSilenced(alert, look.silences) ? look.receivers : alert.audience;
       const endedAtUnixMs = found.has(alert.key) ? null : this.#endOf(alert, look);
       this.#alerts.set(alert.key, { ...alert, audience: [...audience], endedAtUnixMs });
     }
