@@ -6,6 +6,7 @@ import { singleFlight } from '../agent/bounded.ts';
 import { type Receiver, secretNameOf } from '../contract/alert-settings.ts';
 import { writeFileDurably } from '../storage/files.ts';
 import { Alerter } from './alerter.ts';
+import type { SendFailure } from './courier.ts';
 import { deliver } from './deliver.ts';
 import { type Item, itemOf, type Sender, subjectOf, testItem } from './message.ts';
 import { vitalsOf } from './report.ts';
@@ -88,7 +89,7 @@ class AlertThread {
       receivers.map(async (receiver) => {
         if (receiver.kind === 'heartbeat' && !this.#alerter.isServed)
           return { receiver: receiver.name, failure: 'it is not called while clients are not served' };
-        const failure = await this.#send(receiver, [testItem(this.#sender, Date.now())]);
+        const failure = (await this.#send(receiver, [testItem(this.#sender, Date.now())]))?.reason ?? null;
         this.#alerter.noteTest(receiver.name, failure);
         return { receiver: receiver.name, failure };
       }),
@@ -96,11 +97,16 @@ class AlertThread {
     this.#post({ kind: 'tested', id, results });
   }
 
-  async #send(receiver: Receiver, items: readonly Item[]): Promise<string | null> {
+  async #send(receiver: Receiver, items: readonly Item[]): Promise<SendFailure | null> {
     const secret = this.#configured.secrets[secretNameOf(receiver)];
     const failure = await deliver({ receiver, secret, items, sender: this.#sender });
     if (failure !== null || items.length > 0)
-      this.#post({ kind: 'sent', receiver: receiver.name, subject: subjectOf(items), failure });
+      this.#post({
+        kind: 'sent',
+        receiver: receiver.name,
+        subject: subjectOf(items),
+        failure: failure?.reason ?? null,
+      });
     return failure;
   }
 }

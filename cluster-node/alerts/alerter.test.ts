@@ -150,6 +150,15 @@ describe('a receiver that fails', () => {
     expect([1, 2, 3].flatMap((slot) => site.alerter(slot).status.failures)).toEqual([]);
   });
 
+  test('for one recipient shows as failing, and the other recipients are told once', async () => {
+    const site = await calm(3);
+    site.refusesOneRecipient = true;
+    lose(site, 2, 3);
+    await site.run(200);
+    expect(site.told()).toEqual(['beginning noQuorum']);
+    expect(site.alerter(1).status.failures).toMatchObject([{ reason: 'refused one' }]);
+  });
+
   test('and is Alertmanager sees what it has missed fire for a minute', async () => {
     const site = await calm(3, ['alertmanager']);
     site.takes = () => false;

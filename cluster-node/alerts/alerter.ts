@@ -143,7 +143,7 @@ export class Alerter {
   }
 
   noteTest(receiver: string, failure: string | null): void {
-    this.#couriers.find((one) => one.receiver.name === receiver)?.noteTest(failure, this.#now.unixMs);
+    this.#couriers.find((one) => one.receiver.name === receiver)?.noteOutcome(failure, this.#now.unixMs);
   }
 
   #silences() {

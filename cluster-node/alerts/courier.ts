@@ -13,8 +13,14 @@ export interface Notice {
   readonly of: 'beginning' | 'end' | 'missed';
 }
 
+export interface SendFailure {
+  /** `partial`: some recipients of a mail have got it. Another attempt would send it to them again. */
+  readonly kind: 'undelivered' | 'partial';
+  readonly reason: string;
+}
+
 /** Resolves with why it failed, or null. Never rejects, and ends within `SEND_WITHIN_MS`. A heartbeat has no notices. */
-export type Send = (receiver: Receiver, notices: readonly Notice[]) => Promise<string | null>;
+export type Send = (receiver: Receiver, notices: readonly Notice[]) => Promise<SendFailure | null>;
 
 export interface Turn extends Moment {
   /** How many nodes go before this one. */
@@ -46,7 +52,7 @@ export class Courier {
   #retry = { atMs: 0, afterMs: 0 };
   #repeatAtMs = 0;
   #isSending = false;
-  #hasFailedTest = false;
+  #keepsFailure = false;
   #now: Moment = { nowMs: 0, unixMs: 0 };
 
   constructor(receiver: Receiver, board: Board, send: Send) {
@@ -64,16 +70,16 @@ export class Courier {
     const repeats = repeated.length > 0 || (kind === 'heartbeat' && turn.isServed && turn.isFirst);
     if (this.#owedSinceMs.size === 0 && !repeats) {
       this.#retry = { atMs: 0, afterMs: 0 };
-      if (!this.#hasFailedTest) this.failure = null;
+      if (!this.#keepsFailure) this.failure = null;
     }
     if (due.length === 0 && !(repeats && turn.nowMs >= this.#repeatAtMs)) return;
     const isNews = due.some((notice) => !this.#tried.has(nameOf(notice)));
     if (isNews || turn.nowMs >= this.#retry.atMs) void this.#attempt(due, repeated);
   }
 
-  /** A test that failed stays on show until something gets through. */
-  noteTest(reason: string | null, unixMs: number): void {
-    this.#hasFailedTest = reason !== null;
+  /** For a message that is not tried again, such as a test. Its failure stays on show until one gets through. */
+  noteOutcome(reason: string | null, unixMs: number): void {
+    this.#keepsFailure = reason !== null;
     this.failure = reason === null ? null : { sinceUnixMs: this.failure?.sinceUnixMs ?? unixMs, reason };
     if (reason === null) this.#retry = { atMs: 0, afterMs: 0 };
   }
@@ -114,17 +120,17 @@ export class Courier {
     const others = repeated.filter(({ alert }) => !due.some((notice) => notice.alert.key === alert.key));
     this.#isSending = true;
     this.#tried = new Set(due.map(nameOf));
-    const reason = await this.#send(this.receiver, [...due, ...others]);
+    const failure = await this.#send(this.receiver, [...due, ...others]);
     const { nowMs, unixMs } = this.#now;
     this.#isSending = false;
-    if (reason !== null) {
+    if (failure?.kind === 'undelivered') {
       const longestMs = due.length === 0 ? REPEAT_MS : LONGEST_RETRY_MS;
       const afterMs = Math.min(Math.max(FIRST_RETRY_MS, 2 * this.#retry.afterMs), longestMs);
       this.#retry = { atMs: nowMs + afterMs, afterMs };
-      this.failure = { sinceUnixMs: this.failure?.sinceUnixMs ?? unixMs, reason };
+      this.failure = { sinceUnixMs: this.failure?.sinceUnixMs ?? unixMs, reason: failure.reason };
       return;
     }
-    this.noteTest(null, unixMs);
+    this.noteOutcome(failure?.reason ?? null, unixMs);
     this.#repeatAtMs = nowMs + REPEAT_MS;
     for (const { alert, of } of due) {
       const isOpenThere = of === 'beginning' || (of === 'missed' && kind === 'alertmanager');

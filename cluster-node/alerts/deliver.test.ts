@@ -1,8 +1,10 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
+import { createInterface } from 'node:readline';
 import { expect, onTestFinished, test } from 'vitest';
 import { runbookSchema } from '../../electron/contract/runbooks.ts';
 import type { Receiver } from '../contract/alert-settings.ts';
+import type { SendFailure } from './courier.ts';
 import { deliver } from './deliver.ts';
 import { advice, testItem } from './message.ts';
 
@@ -18,6 +20,8 @@ async function serve(onSocket: (socket: Socket) => void): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 
+const reasonOf = (failure: SendFailure | null) => failure?.reason ?? null;
+
 const post = (port: number, withinMs = PATIENT_MS) =>
   deliver(
     {
@@ -27,7 +31,7 @@ const post = (port: number, withinMs = PATIENT_MS) =>
       sender,
     },
     withinMs,
-  );
+  ).then(reasonOf);
 
 function mail(port: number, withinMs = PATIENT_MS) {
   const receiver: Receiver = {
@@ -40,7 +44,7 @@ function mail(port: number, withinMs = PATIENT_MS) {
     tls: 'starttls',
     user: 'a',
   };
-  return deliver({ receiver, secret: SECRET, items, sender }, withinMs);
+  return deliver({ receiver, secret: SECRET, items, sender }, withinMs).then(reasonOf);
 }
 
 const answering = (text: string) => serve((socket) => socket.once('data', () => socket.write(text)));
@@ -74,6 +78,25 @@ test('a mail server without STARTTLS never gets the password', async () => {
   });
   expect(await mail(port)).toBe('it does not offer STARTTLS (SMTP 502)');
   expect(heard).not.toContain('AUTH');
+});
+
+test('a mail that some recipients get is told apart from one that nobody gets', async () => {
+  const port = await serve((socket) => {
+    socket.write('220 ready\r\n');
+    createInterface({ input: socket })
+      .on('error', () => undefined)
+      .on('line', (line) => {
+        if (line === 'RCPT TO:<gone@b>') socket.write('550 unknown\r\n');
+        else if (line === 'DATA') socket.write('354 go on\r\n');
+        else if (/^(EHLO |MAIL |RCPT |QUIT$|\.$)/.test(line)) socket.write('250 ok\r\n');
+      });
+  });
+  const server = { name: 'mail', kind: 'mail', from: 'a@b', host: '127.0.0.1', port, tls: 'none' } as const;
+  const mailTo = (...to: string[]) =>
+    deliver({ receiver: { ...server, to }, secret: undefined, items, sender }, PATIENT_MS);
+  expect(await mailTo('a@b')).toBeNull();
+  expect(await mailTo('a@b', 'gone@b')).toEqual({ kind: 'partial', reason: 'it refused gone@b' });
+  expect(await mailTo('gone@b')).toMatchObject({ kind: 'undelivered' });
 });
 
 test('every runbook that a message names exists', () => {

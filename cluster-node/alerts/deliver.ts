@@ -7,6 +7,7 @@ import { request as secureRequest } from 'node:https';
 import type { Receiver } from '../contract/alert-settings.ts';
 import { SEND_WITHIN_MS } from '../contract/alerts.ts';
 import { formatDuration } from '../contract/wording.ts';
+import type { SendFailure } from './courier.ts';
 import { alertmanagerBody, type Item, type Sender, subjectOf, textOf, webhookBody } from './message.ts';
 
 export interface Delivery {
@@ -20,19 +21,24 @@ export interface Delivery {
 const LONGEST_REASON = 160;
 
 /** Resolves with why it failed, or null. */
-export async function deliver(delivery: Delivery, withinMs = SEND_WITHIN_MS): Promise<string | null> {
+export async function deliver(delivery: Delivery, withinMs = SEND_WITHIN_MS): Promise<SendFailure | null> {
   const signal = AbortSignal.timeout(withinMs);
   try {
-    await send(delivery, signal);
-    return null;
+    const refused = await send(delivery, signal);
+    return refused.length === 0 ? null : failure('partial', `it refused ${refused.join(', ')}`);
   } catch (error) {
-    if (signal.aborted) return `no answer within ${formatDuration(withinMs)}`;
+    if (signal.aborted) return failure('undelivered', `no answer within ${formatDuration(withinMs)}`);
     const { message, code } = error as NodeJS.ErrnoException;
-    return (message || code || 'unknown error').replaceAll(/\s+/g, ' ').trim().slice(0, LONGEST_REASON);
+    return failure('undelivered', message || code || 'unknown error');
   }
 }
 
-async function send({ receiver, secret, items, sender }: Delivery, signal: AbortSignal): Promise<void> {
+function failure(kind: SendFailure['kind'], text: string): SendFailure {
+  return { kind, reason: text.replaceAll(/\s+/g, ' ').trim().slice(0, LONGEST_REASON) };
+}
+
+/** Resolves with the recipients of a mail that were refused. */
+async function send({ receiver, secret, items, sender }: Delivery, signal: AbortSignal): Promise<string[]> {
   if (receiver.kind === 'mail') {
     const { sendMail } = await import('./mail.ts');
     return sendMail(receiver, { password: secret, subject: subjectOf(items), text: textOf(items, sender) }, signal);
@@ -40,10 +46,13 @@ async function send({ receiver, secret, items, sender }: Delivery, signal: Abort
   const url = URL.parse(secret ?? '');
   if (url === null) throw new Error('its URL is missing');
   const options = { ca: receiver.ca, signal };
-  if (receiver.kind === 'heartbeat') return call(url, null, options);
-  if (receiver.kind === 'webhook') return call(url, webhookBody(items, sender, receiver.name), options);
-  url.pathname = `${url.pathname.replace(/(\/api\/v2\/alerts)?\/*$/, '')}/api/v2/alerts`;
-  return call(url, alertmanagerBody(items, sender, Date.now()), options);
+  if (receiver.kind === 'heartbeat') await call(url, null, options);
+  else if (receiver.kind === 'webhook') await call(url, webhookBody(items, sender, receiver.name), options);
+  else {
+    url.pathname = `${url.pathname.replace(/(\/api\/v2\/alerts)?\/*$/, '')}/api/v2/alerts`;
+    await call(url, alertmanagerBody(items, sender, Date.now()), options);
+  }
+  return [];
 }
 
 function call(url: URL, body: object | null, options: { ca: string | undefined; signal: AbortSignal }): Promise<void> {

@@ -25,7 +25,8 @@ const refusals: Readonly<Record<string, string>> = {
   ETLS: 'it does not offer STARTTLS',
 };
 
-export async function sendMail(receiver: MailReceiver, mail: Mail, signal: AbortSignal): Promise<void> {
+/** Resolves with the recipients that the server has refused. Rejects if nobody gets the mail. */
+export async function sendMail(receiver: MailReceiver, mail: Mail, signal: AbortSignal): Promise<string[]> {
   const { host, port, tls, ca, user, from, to } = receiver;
   // The library would ask name servers by itself, and its timeouts restart with each byte.
   const socket = connect({ host, port, signal });
@@ -39,14 +40,12 @@ export async function sendMail(receiver: MailReceiver, mail: Mail, signal: Abort
     ignoreTLS: tls === 'none',
     tls: { ca, host },
   });
-  const { promise, resolve, reject } = Promise.withResolvers<void>();
+  const { promise, resolve, reject } = Promise.withResolvers<string[]>();
   const fail = (error: MailError) => reject(withoutAnswer(error));
   const send = () =>
-    smtp.send({ from, to }, composed(receiver, mail), (error, sent) => {
-      if (error) return fail(error);
-      const refused = sent?.rejected ?? [];
-      return refused.length === 0 ? resolve() : reject(new Error(`it refused ${refused.join(', ')}`));
-    });
+    smtp.send({ from, to }, composed(receiver, mail), (error, sent) =>
+      error ? fail(error) : resolve(sent?.rejected ?? []),
+    );
   signal.addEventListener('abort', () => reject(signal.reason));
   socket.on('error', fail);
   smtp.on('error', fail).on('end', () => reject(new Error('it closed the connection')));
@@ -56,8 +55,9 @@ export async function sendMail(receiver: MailReceiver, mail: Mail, signal: Abort
     else smtp.login({ user, pass: mail.password }, (refusal) => (refusal ? fail(refusal) : send()));
   });
   try {
-    await promise;
+    const refused = await promise;
     smtp.quit();
+    return refused;
   } catch (error) {
     smtp.close();
     socket.destroy();

@@ -25,6 +25,7 @@ export class Site {
   readonly extras = new Map<number, Partial<OwnVitals>>();
   /** Whether a message of this node gets through. */
   takes: (from: number, receiver: string) => boolean = () => true;
+  refusesOneRecipient = false;
   leader = 0;
   readonly #alerters = new Map<number, Alerter>();
   #settings: AlertSettings;
@@ -51,9 +52,9 @@ export class Site {
       kept: this.#alerters.get(self)?.kept.text() ?? null,
       send: ({ name: receiver }, notices) => {
         this.attempts += 1;
-        if (!this.takes(self, receiver)) return Promise.resolve('refused');
+        if (!this.takes(self, receiver)) return Promise.resolve({ kind: 'undelivered', reason: 'refused' });
         this.messages.push({ atMs: this.nowMs, from: self, receiver, notices });
-        return Promise.resolve(null);
+        return Promise.resolve(this.refusesOneRecipient ? { kind: 'partial', reason: 'refused one' } : null);
       },
     });
     alerter.configure(this.#settings, this.#revision);
