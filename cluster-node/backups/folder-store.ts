@@ -4,7 +4,7 @@ import { createReadStream } from 'node:fs';
 import { open, readdir, rename, rm, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { readBackupName } from '../contract/backups.ts';
+import { type NamedBackup, NOTE_ENDING, readBackupName } from '../contract/backups.ts';
 import { syncFolder } from '../storage/files.ts';
 import type { Bytes, Store } from './store.ts';
 
@@ -15,6 +15,18 @@ const UNFINISHED = /(\.json)?\.[0-9a-f]{8}\.part$/;
 /** The backup that an unfinished file belongs to. null: the name is of another kind. */
 export function unfinishedOf(name: string): ReturnType<typeof readBackupName> {
   return UNFINISHED.test(name) ? readBackupName(name.replace(UNFINISHED, '')) : null;
+}
+
+/**
+ * The files in a node's own folder that are of no use. A backup whose note is damaged, or of a later release, was read
+ * back once and may be the last good one. It stays until a newer one is there.
+ */
+export function leftoversIn(names: readonly string[], clusterId: string, good: readonly NamedBackup[]): string[] {
+  return names.filter((name) => {
+    const backup = unfinishedOf(name) ?? readBackupName(name);
+    if (backup?.clusterId !== clusterId || good.some((one) => one.name === name)) return false;
+    return !names.includes(name + NOTE_ENDING) || good.some((one) => one.createdAtUnixMs > backup.createdAtUnixMs);
+  });
 }
 
 export class FolderStore implements Store {

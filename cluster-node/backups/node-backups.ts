@@ -15,7 +15,6 @@ import {
   backupName,
   backupNoteSchema,
   DEFAULT_KEEP,
-  readBackupName,
   S3_SECRET,
 } from '../contract/backups.ts';
 import type { DutiesFile } from '../contract/duties.ts';
@@ -23,7 +22,7 @@ import type { MemberAddress, NodeConfig } from '../contract/node-config.ts';
 import type { TlsTexts } from '../net/current-tls.ts';
 import { peerNodeIds } from '../peer/identity.ts';
 import { answer, holdingOf } from './exchange.ts';
-import { FolderStore, unfinishedOf } from './folder-store.ts';
+import { FolderStore, leftoversIn } from './folder-store.ts';
 import { BackupKeeper, type KeeperPort } from './keeper.ts';
 import type { Policy } from './needs.ts';
 import { runJob } from './run-job.ts';
@@ -163,10 +162,7 @@ export class NodeBackups {
     this.#notes = [];
     for (const note of noted)
       if ((await stat(join(own.location, note.name))).size === note.fileBytes) this.#notes.push(note);
-    for (const name of names) {
-      const isLeft = (unfinishedOf(name) ?? readBackupName(name))?.clusterId === clusterId;
-      if (isLeft && !this.#notes.some((note) => note.name === name)) await removeBackup(own, name);
-    }
+    for (const name of leftoversIn(names, clusterId, this.#notes)) await removeBackup(own, name);
     return [...this.#notes];
   }
 
