@@ -4,7 +4,7 @@ import type { TurnRefusal, TurnResult, TurnWish } from './maintenance.ts';
 /** The turn of one node's cluster. */
 export interface NodeTurn {
   take(wish: TurnWish): Promise<TurnResult>;
-  release(isForced: boolean): Promise<TurnResult>;
+  release(isForced: boolean, turnId?: string): Promise<TurnResult>;
 }
 
 export interface Patience {
@@ -14,16 +14,19 @@ export interface Patience {
   readonly pause: (refusal: TurnRefusal) => Promise<void>;
 }
 
-/** Takes all turns or none, so that two hosts never wait for each other. A turn that was held before stays. */
+/**
+ * Takes all turns or none, so that two hosts never wait for each other. A turn stays if it was held before, or if
+ * another command has extended it meanwhile.
+ */
 export async function takeTurns(turns: readonly NodeTurn[], wish: TurnWish): Promise<TurnResult> {
-  const taken: NodeTurn[] = [];
+  const taken: { turn: NodeTurn; turnId: string | undefined }[] = [];
   for (const turn of turns) {
     const result = await turn.take(wish);
     if (result.kind !== 'done') {
-      await releaseTurns(taken, true);
+      await Promise.all(taken.map((one) => one.turn.release(true, one.turnId)));
       return result;
     }
-    if (result.isChanged) taken.push(turn);
+    if (result.isChanged) taken.push({ turn, turnId: result.turnId });
   }
   return { kind: 'done', isChanged: taken.length > 0 };
 }

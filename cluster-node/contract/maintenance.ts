@@ -22,9 +22,9 @@ const turnRefusalSchema = z.object({
 });
 export type TurnRefusal = z.infer<typeof turnRefusalSchema>;
 
-/** `isChanged` false: the turn was already held, or already free. */
+/** `isChanged` false: the turn was already held, or already free. `turnId`: what the call has taken. */
 export const turnResultSchema = z.union([
-  z.object({ kind: z.literal('done'), isChanged: z.boolean() }),
+  z.object({ kind: z.literal('done'), isChanged: z.boolean(), turnId: z.string().optional() }),
   turnRefusalSchema,
 ]);
 export type TurnResult = z.infer<typeof turnResultSchema>;
@@ -37,12 +37,23 @@ export const takeTurnSchema = turnRequestSchema.extend({
   allowsDegraded: z.boolean(),
 });
 export type TurnWish = Pick<z.infer<typeof takeTurnSchema>, 'forMs' | 'allowsDegraded'>;
-/** `isForced`: also if the node has not caught up. */
-export const releaseTurnSchema = turnRequestSchema.extend({ isForced: z.boolean() });
+export const releaseTurnSchema = turnRequestSchema.extend({
+  /** Also if the node has not caught up. */
+  isForced: z.boolean(),
+  /** Ends only this turn, and none that has extended it since. */
+  turnId: z.string().optional(),
+});
 
 /** Between nodes. Those of earlier releases ignore it. */
 export const turnMessageSchema = z.discriminatedUnion('kind', [
-  z.object({ kind: z.literal('ask'), askId: z.string(), grant: turnSchema.optional(), end: z.string().optional() }),
+  z.object({
+    kind: z.literal('ask'),
+    askId: z.string(),
+    grant: turnSchema.optional(),
+    /** Ids of turns of the same node that `grant` takes the place of. */
+    replaces: z.array(z.string()).optional(),
+    end: z.string().optional(),
+  }),
   z.object({ kind: z.literal('answer'), askId: z.string(), works: z.boolean(), turn: turnSchema.nullable() }),
   z.object({ kind: z.literal('holds'), turn: turnSchema }),
   z.object({ kind: z.literal('ended'), turnId: z.string() }),

@@ -117,7 +117,10 @@ function turnOf(found: FoundFolder): NodeTurn {
       return { kind: 'noAnswer', reason: `${nodeId} cannot be asked: ${error.message}.` };
     }
   };
-  return { take: (wish) => ask('takeTurn', wish), release: (isForced) => ask('releaseTurn', { isForced }) };
+  return {
+    take: (wish) => ask('takeTurn', wish),
+    release: (isForced, turnId) => ask('releaseTurn', { isForced, turnId }),
+  };
 }
 
 function end(kind: keyof typeof exitCodes, text: string): number {

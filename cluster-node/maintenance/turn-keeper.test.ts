@@ -16,6 +16,8 @@ class Site {
   readonly down = new Set<number>();
   readonly behind = new Set<number>();
   readonly fullDisks = new Set<number>();
+  /** Answers to these nodes are lost once they know of a turn. */
+  readonly unanswered = new Set<number>();
   readonly slots: number[];
   leader = 1;
   handsOver = true;
@@ -60,6 +62,7 @@ class Site {
       isConnected: () => true,
       send: (to, message) => {
         if (this.down.has(self) || this.down.has(to) || this.#random.chance(this.lossRatio)) return;
+        if (message.kind === 'answer' && this.unanswered.has(to) && this.node(to).turn) return;
         setTimeout(() => this.node(to).hear(self, message), this.#random.integer(1, 50));
       },
       works: async () => !this.behind.has(self),
@@ -81,7 +84,7 @@ class Site {
     const keeper = this.node(through);
     return {
       take: (wish) => keeper.take(`n-${slot}`, wish),
-      release: (isForced) => keeper.release(`n-${slot}`, isForced),
+      release: (isForced, turnId) => keeper.release(`n-${slot}`, isForced, turnId),
     };
   }
 
@@ -154,6 +157,45 @@ test('asking again checks again, and a refusal then keeps the turn', async () =>
   expect([await site.take(2), site.holders]).toEqual(['wouldLoseQuorum', [2, 2, 2]]);
 });
 
+test('a call that fails does not end the turn that another node has confirmed meanwhile', async () => {
+  const site = new Site(3);
+  site.unanswered.add(2);
+  const failing = site.turn(2).take(WISH);
+  await vi.advanceTimersByTimeAsync(500);
+  expect([await kindOf(site.turn(2, 1).take(WISH)), (await failing).kind]).toEqual(['done', 'wouldLoseQuorum']);
+  expect(await site.take(3)).toBe('held');
+});
+
+test('two hosts that each ask through all nodes never both get the turn', async () => {
+  let wins = 0;
+  for (let seed = 1; seed <= 60; seed += 1) {
+    const [site, random] = [new Site(5, seed), new Random(seed)];
+    site.lossRatio = (seed % 4) / 10;
+    const winners = new Set<number>();
+    for (let calls = 0; calls < 20; calls += 1) {
+      const slot = random.integer(1, 2);
+      const result = site.turn(slot, random.pick(site.slots)).take(WISH);
+      void result.then(({ kind }) => kind === 'done' && winners.add(slot));
+      await vi.advanceTimersByTimeAsync(random.pick([10, 100, 3000]));
+    }
+    await vi.advanceTimersByTimeAsync(TURN_CALL_MS);
+    expect(winners.size, `seed ${seed}`).toBeLessThan(2);
+    wins += winners.size;
+    vi.clearAllTimers();
+  }
+  expect(wins).toBeGreaterThan(40);
+});
+
+test('a node that has missed the extension and the end of a turn does not bring it back', async () => {
+  const site = new Site(5);
+  await site.take(2);
+  site.down.add(5);
+  expect([await site.take(2), await kindOf(site.turn(2).release(false))]).toEqual(['done', 'done']);
+  site.start(5);
+  await vi.advanceTimersByTimeAsync(2000);
+  expect(site.holders).toEqual([0, 0, 0, 0, 0]);
+});
+
 test('another node acts for a dead host, which learns of it when it is back', async () => {
   const site = new Site(3);
   site.down.add(3);
@@ -174,4 +216,14 @@ test('a host of two clusters keeps no turn if one of them refuses', async () => 
   await taken.take(3);
   expect(await kindOf(takeTurns([free.turn(2), taken.turn(2)], WISH))).toBe('held');
   expect(free.holders).toEqual([0, 0, 0]);
+});
+
+test('a command that gives up leaves the turn that another command for the same host relies on', async () => {
+  const site = new Site(3);
+  const second = Promise.withResolvers<TurnResult>();
+  const givingUp = takeTurns([site.turn(2), { take: () => second.promise, release: () => second.promise }], WISH);
+  await vi.advanceTimersByTimeAsync(1000);
+  expect(await site.take(2)).toBe('done');
+  second.resolve({ kind: 'held', reason: '' });
+  expect([await kindOf(givingUp), await site.take(3)]).toEqual(['held', 'held']);
 });

@@ -59,7 +59,7 @@ export class TurnKeeper {
 
   /** For a node that has the turn, this checks again that it may go down, and extends the turn. */
   take(nodeId: string, { forMs, allowsDegraded }: TurnWish): Promise<TurnResult> {
-    const { cluster, configuration, newId, leader } = this.#parts;
+    const { cluster, configuration, newId, leader, note } = this.#parts;
     return this.#alone(nodeId, async (member) => {
       const judge = (answers: Answers) =>
         refusalOf({ cluster, configuration: configuration(), member, allowsDegraded }, answers);
@@ -67,27 +67,33 @@ export class TurnKeeper {
       const before = await this.#ask({});
       const obstacle = judge(before);
       if (obstacle) return obstacle;
-      const [held] = turnsIn(before);
-      const grant = { turnId: held?.turnId ?? newId(), nodeId, remainingMs: forMs };
+      const held = turnsIn(before).filter(({ turnId }) => !note.hasEnded(turnId));
+      const replaces = turnsIn(before).map(({ turnId }) => turnId);
+      const remainingMs = Math.max(forMs, ...held.map((turn) => turn.remainingMs));
+      // An extension gets a new id: the call that began the turn may still fail on another node, and then ends its id.
+      const grant = { turnId: newId(), nodeId, remainingMs };
       const led = leader() === member.memberSlot;
       // After a hand-over, the others must also work under the new leader.
       const refusal =
-        judge(await this.#ask({ grant })) ??
+        judge(await this.#ask({ grant, replaces })) ??
         (await this.#awaitOtherLeader(member)) ??
         (led ? judge(await this.#ask({})) : null);
-      if (refusal && !held) await this.#ask({ end: grant.turnId });
-      return refusal ?? { kind: 'done', isChanged: !held };
+      if (refusal === null) await this.#end(replaces);
+      else if (held.length === 0) await this.#end([grant.turnId]);
+      return refusal ?? { kind: 'done', isChanged: held.length === 0, turnId: grant.turnId };
     });
   }
 
-  release(nodeId: string, isForced: boolean): Promise<TurnResult> {
+  release(nodeId: string, isForced: boolean, onlyTurnId?: string): Promise<TurnResult> {
     return this.#alone(nodeId, async (member) => {
       const answers = await this.#ask({});
       if (!isForced && !answers.get(member.memberSlot)?.works)
         return { kind: 'notLevel', reason: `In ${this.#parts.cluster}, ${sayMissing(member, answers)}.` };
-      const turnIds = new Set(turnsIn(answers).flatMap((turn) => (turn.nodeId === nodeId ? turn.turnId : [])));
-      await Promise.all([...turnIds].map((end) => this.#ask({ end })));
-      return { kind: 'done', isChanged: turnIds.size > 0 };
+      const turnIds = turnsIn(answers)
+        .flatMap((turn) => (turn.nodeId === nodeId ? turn.turnId : []))
+        .filter((turnId) => onlyTurnId === undefined || turnId === onlyTurnId);
+      await this.#end(turnIds);
+      return { kind: 'done', isChanged: turnIds.length > 0 };
     });
   }
 
@@ -124,7 +130,7 @@ export class TurnKeeper {
     for (const member of this.#reached()) this.#send(member, { kind: 'holds', turn });
   }
 
-  /** One call at a time: a call that fails must not end the turn that another has just confirmed. */
+  /** One call at a time, so that calls do not split the grants between them. */
   async #alone(nodeId: string, work: (member: Member) => Promise<TurnResult>): Promise<TurnResult> {
     const member = this.#member(nodeId);
     if (member === undefined)
@@ -150,7 +156,11 @@ export class TurnKeeper {
     return { kind: 'stillLeads', reason: `No other node of ${this.#parts.cluster} has taken leadership from ${name}.` };
   }
 
-  async #ask(question: Pick<Ask, 'grant' | 'end'>): Promise<Answers> {
+  async #end(turnIds: readonly string[]): Promise<void> {
+    await Promise.all([...new Set(turnIds)].map((end) => this.#ask({ end })));
+  }
+
+  async #ask(question: Pick<Ask, 'grant' | 'replaces' | 'end'>): Promise<Answers> {
     const askId = this.#parts.newId();
     const members = this.#reached();
     const answers = new Map<number, Answer>();
@@ -166,10 +176,10 @@ export class TurnKeeper {
     return answers;
   }
 
-  async #answer(to: number, { askId, grant, end }: Ask): Promise<void> {
+  async #answer(to: number, { askId, grant, replaces, end }: Ask): Promise<void> {
     const { note, works } = this.#parts;
     if (end !== undefined) await note.end(end);
-    const isGranted = grant === undefined || (await note.grant(grant));
+    const isGranted = grant === undefined || (await note.grant(grant, replaces));
     this.#send(to, { kind: 'answer', askId, works: isGranted && (await works()), turn: note.turn });
   }
 

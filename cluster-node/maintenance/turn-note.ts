@@ -39,10 +39,10 @@ export class TurnNote {
     return this.#ended.includes(turnId);
   }
 
-  /** True once the grant is on disk. Granting a turn again never shortens it. */
-  async grant(wanted: Turn): Promise<boolean> {
+  /** True once the grant is on disk. It lasts at least as long as a turn that it replaces. */
+  async grant(wanted: Turn, replaces: readonly string[] = []): Promise<boolean> {
     const held = this.turn ?? wanted;
-    if (held.turnId !== wanted.turnId || this.hasEnded(wanted.turnId)) return false;
+    if (![wanted.turnId, ...replaces].includes(held.turnId) || this.hasEnded(wanted.turnId)) return false;
     this.#hold(wanted, Math.max(wanted.remainingMs, held.remainingMs));
     return this.#write();
   }

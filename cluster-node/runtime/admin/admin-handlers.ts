@@ -23,7 +23,7 @@ export interface AdminParts extends AcceptorSources {
   readonly alerts: { test(receiver: string | null): Promise<AlertTest[]> };
   readonly turns: {
     take(nodeId: string, wish: TurnWish): Promise<TurnResult>;
-    release(nodeId: string, isForced: boolean): Promise<TurnResult>;
+    release(nodeId: string, isForced: boolean, turnId?: string): Promise<TurnResult>;
   };
   readonly host: Pick<HostWatch, 'acceptDrives'>;
   readonly eventLog: EventLog;
@@ -66,7 +66,7 @@ export function adminHandlers(parts: AdminParts): AdminHandlers {
     testAlerts: async ({ receiver }) => ({ results: await parts.alerts.test(receiver) }),
     testBackup: (params) => parts.backups?.test(params) ?? { state: 'failed', reason: 'This node takes no backups.' },
     takeTurn: ({ forNodeId, ...wish }) => parts.turns.take(forNodeId, wish),
-    releaseTurn: ({ forNodeId, isForced }) => parts.turns.release(forNodeId, isForced),
+    releaseTurn: ({ forNodeId, isForced, turnId }) => parts.turns.release(forNodeId, isForced, turnId),
     acceptDrives: ({ seen }) => parts.host.acceptDrives(seen),
     injectFault: (lease) => {
       const active = faults.inject(lease);

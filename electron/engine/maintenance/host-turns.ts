@@ -113,10 +113,10 @@ export class HostTurns {
               agents.call(hostId, 'takeTurn', { nodeId, ...about, ...wish }),
             )),
         ),
-      release: async (isForced) =>
+      release: async (isForced, turnId) =>
         noted(
           await this.#ask(member, ({ hostId, nodeId }) =>
-            agents.call(hostId, 'releaseTurn', { nodeId, ...about, isForced }),
+            agents.call(hostId, 'releaseTurn', { nodeId, ...about, isForced, turnId }),
           ),
         ),
     };
