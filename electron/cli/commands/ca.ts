@@ -45,6 +45,7 @@ export function addCaCommands(program: Command): void {
         printResult(program.opts(), { ok: true, ca: kept }, () => [
           describe([kept]),
           `To create a cluster under it: ${commandLine(['cluster', 'create', 'NAME', '--hosts', 'HOSTS', '--ca', kept.name])}`,
+          `For a cluster that exists: ${commandLine(['cluster', 'rotate-certificates', 'NAME', '--ca', kept.name])}`,
         ]);
       });
     });

@@ -55,7 +55,11 @@ export async function caSteps(
 ): Promise<{ steps: Step[] } & Objections> {
   const wanted = (await calls.cas.list()).find(({ name }) => name === file.ca)?.signed ?? null;
   if (file.ca !== undefined && wanted === null)
-    return { steps: [], refusals: [`"ca": this console keeps no signed intermediate ${file.ca}. Import it first.`] };
+    return {
+      steps: [],
+      refusals: [`"ca": this console keeps no signed intermediate ${file.ca}. Import it first.`],
+      remedies: [{ kind: 'importCa', ca: file.ca }],
+    };
   if (cluster === null) return { steps: [] };
   const { clusterId, name } = cluster;
   const present = await calls.cas.ofCluster({ clusterId });

@@ -119,7 +119,7 @@ function refusalsOf(facts: RecoveryFacts, survivors: readonly RecoveredNode[]): 
   if (isServing(status) === true) {
     const replace = advice('Replace the nodes that are lost.', { kind: 'replaceNode', cluster: name });
     const isWhole = status.working.length === status.voters.length;
-    return [joined([`${name} has a quorum, so nothing is to recover.`, ...(isWhole ? [] : [replace])])];
+    return [joined([`${name} has a quorum, so there is nothing to recover.`, ...(isWhole ? [] : [replace])])];
   }
   const following = status.members.filter(({ sample }) => isServing(status) === null && sample?.believedLeader);
   const signs = [

@@ -193,7 +193,7 @@ function outcomeOf({ parts: { store }, cluster: { name, clusterId }, hosts, run 
   const former =
     unreached.length === 0
       ? ''
-      : ` ${listed(unreached.map((member) => member.name))} could not be stopped: keep clients away from there until the status says so.`;
+      : ` ${listed(unreached.map((member) => member.name))} could not be stopped: keep clients away from there until the status says "stopped for good".`;
   if (hosts.length < 3) run.recommend([{ kind: 'addNode', cluster: name }]);
   const margin = hosts.length < 3 ? ' It tolerates no failure until you add nodes.' : '';
   const nodes = listed(hosts.map(({ wish }) => wish.member.name));
