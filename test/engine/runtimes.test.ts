@@ -1,7 +1,16 @@
 /** The hosts' runtime: only the pinned file is used, wherever it comes from. The registry is a server of the test. */
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
-import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  copyFileSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -90,6 +99,38 @@ it('names a changed installation, and takes the file that its advice asks for', 
   expect(JSON.stringify(failure)).not.toContain('secret');
   copyFileSync(packageOf(PROGRAM), /save it here as (\S+),/.exec(failure.nextStep)?.[1] ?? '');
   expect(await shipped(runtimes)).toBe(PROGRAM);
+});
+
+it('deletes what an interrupted download has left, but not one that still runs', async () => {
+  served = readFileSync(packageOf(PROGRAM));
+  const bin = join(folder, 'cache/node-test-1.2.3/bin');
+  for (const name of ['.fetching-dead', '.fetching-slow']) {
+    mkdirSync(join(bin, name), { recursive: true });
+    writeFileSync(join(bin, name, 'node'), 'the re');
+    utimesSync(join(bin, name), 1, 1);
+  }
+  utimesSync(join(bin, '.fetching-dead/node'), 1, 1);
+  await shipped(runtimesWith());
+  expect(readdirSync(bin).sort()).toEqual(['.fetching-slow', 'node']);
+});
+
+it('passes over a file that cannot be read', async () => {
+  served = readFileSync(packageOf(PROGRAM));
+  expect(await shipped(runtimesWith({ arm64: folder }))).toBe(PROGRAM);
+});
+
+it('does not blame the network for a cache that cannot be written', async () => {
+  writeFileSync(join(folder, 'cache'), '');
+  const { failure } = await shipped(runtimesWith()).catch((error) => error);
+  expect(failure.message).toContain('cannot be stored');
+  expect(failure.nextStep).toContain(`Make ${join(folder, 'cache')} a folder`);
+});
+
+it('names a registry that is no URL, and needs none for a file that was brought', async () => {
+  vi.stubEnv('npm_config_registry', 'no url');
+  await expect(shipped(runtimesWith())).rejects.toThrow('registry is no URL');
+  copyFileSync(packageOf(PROGRAM), join(folder, 'cache/node-test-1.2.3.tgz'));
+  expect(await shipped(runtimesWith())).toBe(PROGRAM);
 });
 
 it('is pinned to what npm installs', async () => {

@@ -13,12 +13,14 @@ import type { RuntimePackage } from '../../computer/host-runtime.ts';
 const SILENT_MS = 60_000;
 const MOST_REDIRECTS = 5;
 
-export function downloadUrl({ name, version }: RuntimePackage): URL {
-  return new URL(`${name}/-/${name}-${version}.tgz`, registryUrl());
+/** null: npm's registry is no URL. */
+export function downloadUrl({ name, version }: RuntimePackage): URL | null {
+  return URL.parse(`${name}/-/${name}-${version}.tgz`, registryUrl());
 }
 
 /** Writes the executable to `to`. The caller checks its digest. */
-export async function unpackRuntime(from: URL | string, wanted: RuntimePackage, to: string): Promise<void> {
+export async function unpackRuntime(from: URL | string | null, wanted: RuntimePackage, to: string): Promise<void> {
+  if (from === null) throw new Error("npm's registry is no URL");
   const archive = from instanceof URL ? await download(from) : createReadStream(from);
   try {
     await new Promise<void>((resolve, reject) => {

@@ -3,7 +3,7 @@
  * it is part of this installation, was downloaded before, or is downloaded now. It must have the pinned digest.
  */
 import { existsSync } from 'node:fs';
-import { mkdir, mkdtemp, rename, rm, stat } from 'node:fs/promises';
+import { mkdir, mkdtemp, readdir, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { listed } from '../../../../cluster-node/contract/wording.ts';
 import type { RuntimePackage } from '../../computer/host-runtime.ts';
@@ -18,6 +18,10 @@ export interface FileFacts {
   readonly digest: string;
   readonly bytes: number;
 }
+
+const ASIDE = '.fetching-';
+/** A download that still runs, perhaps in another console, is never silent for so long. */
+const ABANDONED_MS = 600_000;
 
 export class Runtimes {
   readonly #resources: Resources;
@@ -39,11 +43,13 @@ export class Runtimes {
     const { pinned, installed } = this.#sourcesOf(machine, host);
     if (pinned === undefined) return installed ?? '';
     const cached = join(this.#resources.runtimeCacheDir, `${pinned.name}-${pinned.version}`, 'bin/node');
-    const changed: string[] = [];
+    await removeAbandoned(dirname(cached));
+    const damage: string[] = [];
     for (const path of [installed, cached]) {
       if (path === undefined || !existsSync(path)) continue;
-      if ((await this.factsOf(path)).digest === pinned.sha256) return path;
-      changed.push(path);
+      const facts = await this.factsOf(path).catch(() => null);
+      if (facts?.digest === pinned.sha256) return path;
+      damage.push(` ${path} ${facts === null ? 'cannot be read' : 'has another digest, and is not used'}.`);
     }
     const { downloadUrl, unpackRuntime } = await import('./runtime-download.ts');
     const url = downloadUrl(pinned);
@@ -55,16 +61,13 @@ export class Runtimes {
       await fetching;
       return cached;
     } catch (cause) {
-      // Without a login that the registry's address may hold.
-      const address = `${url.origin}${url.pathname}`;
-      const why = `${from === url ? 'The download failed' : `${brought} cannot be used`}: ${(cause as Error).message}.`;
-      const damage = changed.length === 0 ? '' : ` ${listed(changed)} has another digest, and is not used.`;
+      const { why, nextStep } = explained(cause as Error, { url, brought, isBrought: from === brought });
       throw new FailureError(
         {
           kind: 'noRuntime',
           host,
-          message: `${host} is ${machine}, and the Node runtime for it is not available.${damage} ${why}`,
-          nextStep: `Download ${address} on a computer with network access, save it here as ${brought}, then run this again.`,
+          message: `${host} is ${machine}, and the Node runtime for it is not available.${damage.join('')} ${why}`,
+          nextStep: `${nextStep}, then run this again.`,
         },
         { cause },
       );
@@ -99,10 +102,36 @@ export class Runtimes {
   }
 }
 
+function explained(
+  { message, code, path }: NodeJS.ErrnoException,
+  { url, brought, isBrought }: { url: URL | null; brought: string; isBrought: boolean },
+): { why: string; nextStep: string } {
+  if (code === 'ENOSPC' || code === 'EDQUOT' || (path !== undefined && path !== brought))
+    return {
+      why: `It cannot be stored: ${message}.`,
+      nextStep: `Make ${dirname(brought)} a folder that you may write to, with free space and nothing in the way`,
+    };
+  const why = `${isBrought ? `${brought} cannot be used` : 'The download failed'}: ${message}.`;
+  if (url === null) return { why, nextStep: `Correct npm's setting "registry", or save the package as ${brought}` };
+  // Without a login that the registry's address may hold.
+  const address = `${url.origin}${url.pathname}`;
+  return { why, nextStep: `Download ${address} on a computer with network access, save it here as ${brought}` };
+}
+
+/** Deletes what interrupted downloads have left. Never rejects. */
+async function removeAbandoned(folder: string): Promise<void> {
+  const names = await readdir(folder).catch(() => []);
+  const remove = async (aside: string) => {
+    const { mtimeMs } = await stat(join(aside, 'node')).catch(() => stat(aside));
+    if (Date.now() - mtimeMs > ABANDONED_MS) await rm(aside, { recursive: true });
+  };
+  await Promise.allSettled(names.filter((name) => name.startsWith(ASIDE)).map((name) => remove(join(folder, name))));
+}
+
 /** The file gets its name only when it is whole and has the digest. */
 async function install(pinned: RuntimePackage, path: string, write: (to: string) => Promise<void>): Promise<void> {
   await mkdir(dirname(path), { recursive: true });
-  const aside = await mkdtemp(join(dirname(path), '.fetching-'));
+  const aside = await mkdtemp(join(dirname(path), ASIDE));
   try {
     const file = join(aside, 'node');
     await write(file);
