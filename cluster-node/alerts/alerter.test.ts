@@ -49,6 +49,17 @@ describe('one problem gives one message, and one when it ends', () => {
     expect(site.told()).toEqual(['beginning quotaNearlyFull', 'end quotaNearlyFull']);
   });
 
+  test('an outage that a restart of all nodes ends has lasted until then', async () => {
+    const site = await calm(3);
+    lose(site, 2, 3);
+    await site.run(300);
+    bringBack(site, 1, 2, 3);
+    await site.run(60);
+    expect(site.told()).toEqual(['beginning noQuorum', 'end noQuorum']);
+    const { sinceUnixMs, endedAtUnixMs } = site.messages[1]!.notices[0]!.alert;
+    expect(endedAtUnixMs! - sinceUnixMs).toBeCloseTo(300_000, -4);
+  });
+
   test('nodes that see different things through a third do not undo each other', async () => {
     const site = await calm(3);
     site.leader = 2;

@@ -39,7 +39,7 @@ export class Alerter {
   /** This node has a leader, and clients can write. */
   isServed = false;
   readonly #options: AlerterOptions;
-  readonly #board = new Board();
+  readonly #board: Board;
   readonly #heard = new Map<number, { readonly report: Report; readonly atMs: number }>();
   #settings: AlertSettings = { receivers: [], silences: [] };
   #revision = 0;
@@ -52,7 +52,7 @@ export class Alerter {
 
   constructor(options: AlerterOptions) {
     this.#options = options;
-    this.#board.merge(parsed(alertsSchema, options.kept ?? '[]') ?? [], this.#now);
+    this.#board = new Board(parsed(alertsSchema, options.kept ?? '[]') ?? []);
   }
 
   configure(settings: AlertSettings, revision: number): void {

@@ -37,6 +37,11 @@ export class Board {
   readonly #suspected = new Map<string, { readonly since: Moment; lead: number }>();
   #seen: ReadonlySet<string> = new Set();
 
+  /** `kept`: from an earlier run. Those that are open count as seen until the first look. */
+  constructor(kept: readonly Alert[]) {
+    for (const alert of kept) this.#alerts.set(alert.key, alert);
+  }
+
   get alerts(): Alert[] {
     return [...this.#alerts.values()].sort(byUrgency);
   }

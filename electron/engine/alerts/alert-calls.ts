@@ -28,6 +28,7 @@ export function alertHandlers(parts: AlertParts) {
         cluster: store.cluster(clusterId).name,
         nowUnixMs: clock(),
         members: store.listMembers(clusterId),
+        silences: store.cluster(clusterId).duties?.alerts?.silences ?? [],
         hostName: (hostId) => store.getHost(hostId)?.name ?? hostId,
       };
       const words = changes.map((change) => wordsFor(change, context));

@@ -1,6 +1,11 @@
 /** What each change does to a cluster's alerts, and how it is told. No text here holds a URL or a password. */
 import { X509Certificate } from 'node:crypto';
-import { MOST_RECEIVERS, type Receiver, secretNameOf } from '../../../cluster-node/contract/alert-settings.ts';
+import {
+  MOST_RECEIVERS,
+  type Receiver,
+  type Silence,
+  secretNameOf,
+} from '../../../cluster-node/contract/alert-settings.ts';
 import { formatDuration, listed } from '../../../cluster-node/contract/wording.ts';
 import { type AlertChange, mailServerIn, type NewReceiver } from '../../contract/alerts.ts';
 import { certificatesIn } from '../certificates/certificates.ts';
@@ -11,6 +16,8 @@ export interface ChangeContext {
   readonly cluster: string;
   readonly nowUnixMs: number;
   readonly members: readonly { readonly nodeId: string; readonly hostId: string }[];
+  /** Before the change. */
+  readonly silences: readonly Silence[];
   readonly hostName: (hostId: string) => string;
 }
 
@@ -48,10 +55,8 @@ export function changed({ duties, secrets }: WantedDuties, change: AlertChange, 
   }
 }
 
-export function wordsFor(
-  change: AlertChange,
-  { cluster, hostName }: ChangeContext,
-): { title: string; outcome: string } {
+export function wordsFor(change: AlertChange, context: ChangeContext): { title: string; outcome: string } {
+  const { cluster, hostName } = context;
   switch (change.kind) {
     case 'add': {
       const { kind, name = kind } = change.receiver;
@@ -64,13 +69,31 @@ export function wordsFor(
     case 'silence': {
       const which = `alerts of ${cluster}${change.hostId === null ? '' : ` about ${hostName(change.hostId)}`}`;
       if (change.forMs === null)
-        return { title: `End the silence for ${which}`, outcome: `The silence for ${which} has ended.` };
+        return { title: `End the silence for ${which}`, outcome: sayEnd(which, change.hostId, context) };
       const time = formatDuration(change.forMs);
       return { title: `Silence ${which} for ${time}`, outcome: `New ${which} are held back for ${time}.` };
     }
     case 'configure':
       return { title: `Change the settings for alerts of ${cluster}`, outcome: 'The settings for alerts are changed.' };
   }
+}
+
+/** The cluster's silence and those of hosts end separately. `hostId` null: the cluster's. */
+function sayEnd(
+  which: string,
+  hostId: string | null,
+  { silences, members, nowUnixMs, hostName }: ChangeContext,
+): string {
+  const silenced = silences
+    .filter(({ untilUnixMs }) => untilUnixMs > nowUnixMs)
+    .flatMap(({ nodeId }) =>
+      nodeId === undefined ? null : (members.find((one) => one.nodeId === nodeId)?.hostId ?? []),
+    );
+  const left = silenced
+    .filter((one) => one !== hostId)
+    .map((one) => (one === null ? 'the whole cluster' : hostName(one)));
+  const ended = silenced.includes(hostId) ? `The silence for ${which} has ended.` : 'There was no such silence.';
+  return left.length === 0 ? ended : `${ended} Still silenced: ${listed(left)}.`;
 }
 
 /** Throws FailureError `notFound`. */
