@@ -183,6 +183,17 @@ it('encrypts as soon as that is wanted, and leaves out a node with earlier setti
   ]);
 });
 
+it('lets nothing expire on a node that is alone, because its settings may be outdated', async () => {
+  const site = await new Site(HOUR).start(1, 2, 3);
+  await site.pass(6.5 * HOUR);
+  site.host(1).keeper = site.host(3).keeper = null;
+  site.policy.keep = { hours: 1, days: 0, weeks: 0 };
+  await site.pass(10 * MINUTE);
+  expect(site.host(2).files).toHaveLength(7);
+  await (await site.start(1)).pass(10 * MINUTE);
+  expect(site.host(2).files).toHaveLength(3);
+});
+
 it('gives older backups a second host again after a node was replaced', async () => {
   const site = await new Site(HOUR).start(1, 2, 3);
   await site.pass(3.5 * HOUR);

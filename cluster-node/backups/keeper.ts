@@ -153,7 +153,9 @@ export class BackupKeeper {
       await this.#attempt(task, () => this.#do(task, { need, survey, policy })).catch(() => undefined);
       survey = await this.#survey(policy);
     }
-    const all = survey.holdings.flatMap(({ backups }) => backups);
+    // A minority may have missed that more is to be kept.
+    const isMajority = 2 * survey.holdings.length > survey.voters;
+    const all = isMajority ? survey.holdings.flatMap(({ backups }) => backups) : [];
     const expired = expiredOf(all, policy.keep ?? DEFAULT_KEEP, survey.nowUnixMs);
     for (const backup of this.#backups.filter(({ name }) => expired.has(name))) await this.#remove(backup, 'expired');
     if (this.#neededSinceMs.size > 0) return this.#lookMs;

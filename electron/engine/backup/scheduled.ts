@@ -22,15 +22,16 @@ export interface ScheduledParts extends PlacesParts {
 /** Its hosts come first. */
 export async function placesOf(parts: ScheduledParts, cluster: StoredCluster): Promise<Place[]> {
   const { clusterId, place } = cluster;
-  const members = parts.store
-    .listMembers(clusterId)
-    .map((member) => ({ ...member, host: parts.hosts.get(member.hostId) }));
-  const own = members.map(({ nodeId, dataFolder, host }) => {
+  const members = parts.store.listMembers(clusterId);
+  // After a recovery, they may have the only copies of the last backups before it.
+  const formers = parts.store.listLeaving(clusterId).filter(({ former }) => former);
+  const own = [...members, ...formers].map(({ nodeId, dataFolder, hostId }) => {
+    const host = parts.hosts.get(hostId);
     const usual = hostPlace(place, host.facts?.home ?? '').node(nodeId).dataDir;
     const path = `${dataFolder === null ? usual : dataDirOn(dataFolder, nodeId)}/${BACKUP_FOLDER}`;
     return folderOnHost(parts, { kind: 'host', host, path, place });
   });
-  const hosts = members.map(({ host }) => host);
+  const hosts = members.map(({ hostId }) => parts.hosts.get(hostId));
   const store = cluster.duties?.backups?.store;
   if (store === undefined) return own;
   // The hosts need not share the folder.

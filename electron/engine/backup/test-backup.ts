@@ -5,6 +5,7 @@ import type { Operation } from '../../contract/model.ts';
 import type { NodePort } from '../actions/node-port.ts';
 import { FailureError } from '../failures/failure.ts';
 import type { Operations } from '../operations/operations.ts';
+import type { ClusterStatus, MemberStatus } from '../status/cluster-status.ts';
 import type { FleetStore } from '../store/store.ts';
 
 export interface TestParts {
@@ -15,15 +16,14 @@ export interface TestParts {
 
 const ASK_AGAIN_MS = 3000;
 
-/** Throws FailureError `notFound`, `backupFailed`. */
-export function testBackup({ store, operations, nodes }: TestParts, clusterId: string): Operation {
-  const { name, settings, duties } = store.cluster(clusterId);
-  const { members, working, leader } = nodes.status(clusterId);
+/** A follower, if one can. Throws FailureError `backupFailed`. */
+export function testerIn({ cluster, members, working, leader, quorumSize }: ClusterStatus): MemberStatus {
+  const { name, settings, duties } = cluster;
   const leads = (memberSlot: number) => Number(memberSlot === leader?.memberSlot);
-  const [member] = members
+  const able = members
     .filter(({ memberSlot, sample }) => working.includes(memberSlot) && sample?.backups !== undefined)
     .sort((a, b) => leads(a.memberSlot) - leads(b.memberSlot));
-  if (member === undefined)
+  if (able.length === 0)
     throw new FailureError({
       kind: 'backupFailed',
       message: `No working node of ${name} takes backups.`,
@@ -40,7 +40,29 @@ export function testBackup({ store, operations, nodes }: TestParts, clusterId: s
             ],
           }),
     });
-  const { hostId, nodeId } = member;
+  // Nodes that this console does not hear may still be part of a quorum.
+  if (working.length + members.filter(({ alive }) => alive === null).length < quorumSize)
+    throw new FailureError({
+      kind: 'backupFailed',
+      message: `${name} has no quorum, and a backup needs one.`,
+      nextStep: 'Bring back the nodes that do not work.',
+      remedies: [{ kind: 'showStatus', cluster: name }],
+    });
+  // A node with earlier settings might not encrypt, or not send to the store.
+  const member = able.find(({ sample }) => (sample?.dutiesRevision ?? 0) >= (duties?.revision ?? 0));
+  if (member !== undefined) return member;
+  throw new FailureError({
+    kind: 'backupFailed',
+    message: `No working node of ${name} has the present settings for backups.`,
+    nextStep: 'Apply the plan, then test again.',
+    remedies: [{ kind: 'applyPlan', cluster: name }],
+  });
+}
+
+/** Throws FailureError `notFound`, `backupFailed`. */
+export function testBackup({ store, operations, nodes }: TestParts, clusterId: string): Operation {
+  const { name, duties } = store.cluster(clusterId);
+  const { hostId, nodeId } = testerIn(nodes.status(clusterId));
   const host = store.getHost(hostId)?.name ?? null;
   // Has no cluster id, because that would block other operations on the cluster.
   return operations.begin({ kind: 'clusterBackup', title: `Test the backups of ${name}` }, async (run) => {
