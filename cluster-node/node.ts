@@ -391,9 +391,10 @@ export class SynodNode {
   async #handOverToBest(timeoutMs: number): Promise<void> {
     if (this.#handover.underWay) await Promise.race([this.#handover.underWay, sleep(timeoutMs)]);
     const status = this.#loop.status();
-    const target = bestSuccessor(status, this.#parts.loaded.config.electionTimeoutMs, (member) =>
-      this.#placement.isInSite(member),
-    );
+    const target = bestSuccessor(status, this.#parts.loaded.config.electionTimeoutMs, {
+      isPreferred: (member) => this.#placement.isInSite(member),
+      inMaintenance: this.#turns.holder,
+    });
     if (status.role === 'leader' && target !== undefined) await this.#handover.to(target, timeoutMs);
   }
 }

@@ -227,3 +227,13 @@ test('a command that gives up leaves the turn that another command for the same 
   second.resolve({ kind: 'held', reason: '' });
   expect([await kindOf(givingUp), await site.take(3)]).toEqual(['held', 'held']);
 });
+
+test('without a quorum, a release names the nodes that are missing', async () => {
+  const site = new Site(3);
+  await site.take(2);
+  site.down.add(1).add(3);
+  site.behind.add(2);
+  const result = site.turn(2).release(false);
+  expect(await kindOf(result)).toBe('notLevel');
+  expect(await result).toMatchObject({ reason: expect.stringContaining('quorum: node-1 does not answer and node-3') });
+});

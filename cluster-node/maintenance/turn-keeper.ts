@@ -8,7 +8,7 @@
 import type { Configuration, Member } from '../contract/configuration.ts';
 import type { Turn, TurnMessage, TurnRefusal, TurnResult, TurnWish } from '../contract/maintenance.ts';
 import type { TurnNote } from './turn-note.ts';
-import { type Answers, refusalOf, sayMissing, turnsIn } from './turn-rules.ts';
+import { type Answers, refusalOf, sayNotLevel, turnsIn } from './turn-rules.ts';
 
 type Ask = Extract<TurnMessage, { kind: 'ask' }>;
 type Answer = Extract<TurnMessage, { kind: 'answer' }>;
@@ -88,7 +88,10 @@ export class TurnKeeper {
     return this.#alone(nodeId, async (member) => {
       const answers = await this.#ask({});
       if (!isForced && !answers.get(member.memberSlot)?.works)
-        return { kind: 'notLevel', reason: `In ${this.#parts.cluster}, ${sayMissing(member, answers)}.` };
+        return {
+          kind: 'notLevel',
+          reason: `In ${this.#parts.cluster}, ${sayNotLevel(member, this.#parts.configuration(), answers)}.`,
+        };
       const turnIds = turnsIn(answers)
         .flatMap((turn) => (turn.nodeId === nodeId ? turn.turnId : []))
         .filter((turnId) => onlyTurnId === undefined || turnId === onlyTurnId);

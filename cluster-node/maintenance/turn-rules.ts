@@ -44,6 +44,14 @@ export function turnsIn(answers: Answers): Turn[] {
   return [...answers.values()].flatMap(({ turn }) => turn ?? []);
 }
 
-export function sayMissing({ name, memberSlot }: Member, answers: Answers): string {
+/** Without a quorum, even a sound node cannot show that it has caught up. */
+export function sayNotLevel(member: Member, { members }: Configuration, answers: Answers): string {
+  const voters = members.filter(({ role }) => role === 'voter');
+  const silent = voters.filter(({ memberSlot }) => !answers.has(memberSlot));
+  if (voters.length - silent.length >= majorityOf(voters.length)) return sayMissing(member, answers);
+  return `${member.name} cannot catch up without a quorum: ${listed(silent.map((one) => sayMissing(one, answers)))}`;
+}
+
+function sayMissing({ name, memberSlot }: Member, answers: Answers): string {
   return `${name} ${answers.has(memberSlot) ? 'is behind or unwell' : 'does not answer'}`;
 }

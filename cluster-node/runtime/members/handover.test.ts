@@ -69,5 +69,7 @@ test('the best successor is the voter with the most of the log among those heard
   const status = (...peers: CoreStatus['peers']) =>
     ({ peers, configuration: { ...rest, members: learner } }) as CoreStatus;
   expect(bestSuccessor(status(peer(2, 10, 5), peer(3, 10, 7), peer(4, 10, 9)), 100)).toBe(3);
+  expect(bestSuccessor(status(peer(2, 10, 5), peer(3, 10, 7)), 100, { inMaintenance: 3 })).toBe(2);
+  expect(bestSuccessor(status(peer(2, null, 5), peer(3, 10, 7)), 100, { inMaintenance: 3 })).toBe(3);
   expect(bestSuccessor(status(peer(2, null, 5), peer(3, 200, 7), peer(4, 10, 9)), 100)).toBeUndefined();
 });

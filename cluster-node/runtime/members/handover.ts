@@ -80,12 +80,15 @@ export class Handover {
 
 /**
  * The voter that could take over fastest: recently heard from, with free disk space, and with the most decided slots. Among
- * equals, a preferred one. undefined: there is none.
+ * equals, a preferred one. The one in maintenance comes last. undefined: there is none.
  */
 export function bestSuccessor(
   { peers, configuration }: CoreStatus,
   heardWithinMs: number,
-  isPreferred: (member: MemberSlot) => boolean = () => false,
+  {
+    isPreferred = () => false,
+    inMaintenance,
+  }: { isPreferred?: (member: MemberSlot) => boolean; inMaintenance?: MemberSlot } = {},
 ): MemberSlot | undefined {
   const voters = votersOf(configuration);
   const candidates = peers.filter(
@@ -96,5 +99,5 @@ export function bestSuccessor(
     (left, right) =>
       right.decidedUpTo - left.decidedUpTo || Number(isPreferred(right.member)) - Number(isPreferred(left.member)),
   );
-  return candidates[0]?.member;
+  return (candidates.find(({ member }) => member !== inMaintenance) ?? candidates[0])?.member;
 }

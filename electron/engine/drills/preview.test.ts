@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { clusterStatusOf } from '../status/cluster-status.ts';
-import { type Example, observedExample } from '../status/observed-example.ts';
+import { type Example, nodeIdOf, observedExample } from '../status/observed-example.ts';
 import { parseDrill } from './file/drill-file.ts';
 import { shippedDrills } from './file/library.ts';
 import { previewOf } from './preview.ts';
@@ -28,6 +28,12 @@ it('counts the outages that exist', () => {
   expect(preview(drill(KILL), { voters: 3, change: { 3: { sample: false } } }).stopsWrites).toContain('stops writes');
   expect(preview(drill(KILL), { voters: 3, change: { 3: { never: true } } }).stopsWrites).toContain('may stop writes');
   expect(preview(drill(KILL), { voters: 3, partition: [[1, 2], [3]] }).stopsWrites).toContain('stops writes');
+});
+
+it('warns of a host in maintenance', () => {
+  const maintenance = { turnId: 't', nodeId: nodeIdOf(2), remainingMs: 600_000 };
+  const { warnings } = preview(drill(KILL), { voters: 3, change: { 1: { sample: { maintenance } } } });
+  expect(warnings.join()).toContain('is in maintenance');
 });
 
 it('refuses what cannot be done', () => {

@@ -7,6 +7,7 @@ import { type Advice, advice, joined, objections } from '../status/advice.ts';
 import { healthOf } from '../status/cluster-health.ts';
 import type { ClusterStatus } from '../status/cluster-status.ts';
 import { availabilityAt, type Connectivity, connectivityNow, quorumFigures } from '../status/connectivity.ts';
+import { maintenanceCautions } from '../status/maintenance.ts';
 import { holdingFaults } from '../status/observed-cluster.ts';
 import { waysBack } from '../status/ways-back.ts';
 import type { Question } from './file/app-probes.ts';
@@ -41,6 +42,7 @@ export function previewOf(drill: Drill, setting: Setting): DrillPreview {
     ...objections(refusals, [
       ...(hasQuorum && status.working.length < status.voters.length ? [detail] : []),
       ...holdingFaults(status.faults).map(({ title }) => `The drill's healing also ends ${title}.`),
+      ...maintenanceCautions(status).map(({ cause }) => cause),
       ...warnings,
     ]),
     refusedLines,

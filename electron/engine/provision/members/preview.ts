@@ -3,11 +3,12 @@ import { majorityOf } from '../../../../cluster-node/contract/configuration.ts';
 import { listed } from '../../../../cluster-node/contract/wording.ts';
 import type { Labels } from '../../../contract/labels.ts';
 import type { MembersChange, MembersPreview, QuorumAt } from '../../../contract/members.ts';
-import { type Advice, objections, remediesOf } from '../../status/advice.ts';
+import { type Advice, advice, objections, remediesOf } from '../../status/advice.ts';
 import { hangingDisks } from '../../status/cluster-health.ts';
 import type { ClusterStatus } from '../../status/cluster-status.ts';
 import { emptySite } from '../../status/leader-site.ts';
 import { wayWithoutQuorum } from '../../status/lost-quorum.ts';
+import { maintenanceCautions } from '../../status/maintenance.ts';
 import { nextStepsOf } from '../../status/next-steps.ts';
 import { type PlacedVoter, placedVoters, risksIn, survivalOf } from '../../status/survival.ts';
 import type { StoredMember } from '../../store/records.ts';
@@ -42,7 +43,7 @@ export function previewOf(input: PreviewInput): MembersPreview {
   return {
     title: titleOf(input),
     ...objections(
-      [...input.unfit, ...lateOptions(input), ...refusalsOf(input, quorums)],
+      [...input.unfit, ...lateOptions(input), ...refusalsOf(input, quorums), ...besideMaintenance(input, quorums)],
       [...warningsOf(input, quorums), ...(input.isOneOfSeveral ? [] : placing)],
     ),
     ...(survival.length > 0 && { survival }),
@@ -146,6 +147,16 @@ function refusalsOf({ change, status, member }: PreviewInput, quorums: readonly 
       ...remediesOf(nextStepsOf(status)),
     },
   ];
+}
+
+/** A node in maintenance may go down at any moment, so a change must not make the quorum need it. */
+function besideMaintenance({ status, member }: PreviewInput, [now, ...later]: readonly QuorumAt[]): Advice[] {
+  const [held] = maintenanceCautions(status);
+  const holder = status.members.find(({ nodeId }) => held?.nodeIds.includes(nodeId) && nodeId !== member?.nodeId);
+  if (!held || !holder || !status.working.includes(holder.memberSlot)) return [];
+  if (!now || now.tolerates <= 0 || later.every(({ tolerates }) => tolerates > 0)) return [];
+  const text = `Writes would depend on ${holder.name}. ${held.cause} End the maintenance first.`;
+  return [advice(text, ...(held.remedies ?? []))];
 }
 
 function warningsOf(input: PreviewInput, quorums: readonly QuorumAt[]): string[] {
