@@ -75,6 +75,7 @@ export async function runMaintenance(argv: readonly string[]): Promise<number> {
 
 /** A string says what is wrong. */
 function orderIn([command, ...args]: readonly string[]): Order | string {
+  if (command !== 'enter' && command !== 'exit') return 'Give enter or exit.';
   const [text, flag] = [{ type: 'string' }, { type: 'boolean' }] as const;
   try {
     const { values } = parseArgs({
@@ -83,7 +84,12 @@ function orderIn([command, ...args]: readonly string[]): Order | string {
     });
     return orderSchema.parse({ command, ...values });
   } catch (error) {
-    return error instanceof z.ZodError ? z.prettifyError(error) : (error as Error).message;
+    if (!(error instanceof z.ZodError)) return (error as Error).message;
+    const say = (issue: z.core.$ZodIssue) =>
+      issue.code === 'unrecognized_keys'
+        ? `${command} does not take --${issue.keys.join(', --')}.`
+        : `--${String(issue.path[0])}: ${issue.message}.`;
+    return error.issues.map(say).join('\n');
   }
 }
 
