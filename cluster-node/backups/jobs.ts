@@ -120,7 +120,12 @@ async function storeOf(store: ReachedStore, keepFreeBytes = 0): Promise<Store> {
 
 /** For example because its mount is missing. */
 async function isOnLogDisk({ store, folder }: JobOf<'send'>): Promise<boolean> {
-  return store.kind === 'folder' && (await stat(store.path)).dev === (await stat(folder)).dev;
+  if (store.kind !== 'folder') return false;
+  const { dev } = await stat(store.path).catch((error: NodeJS.ErrnoException) => {
+    if (error.code !== 'ENOENT') throw error;
+    throw new Error(`the folder ${store.path} does not exist; check its mount, or create it`, { cause: error });
+  });
+  return dev === (await stat(folder)).dev;
 }
 
 async function take(job: JobOf<'take'>, snapshot: Bytes, own: FolderStore): Promise<BackupNote> {

@@ -13,7 +13,7 @@ import {
   s3StoreSchema,
 } from '../../cluster-node/contract/backups.ts';
 
-/** A cluster's scheduled backups. `lastAtUnixMs` is on a host's clock, and missing while no node that takes backups reports. */
+/** A cluster's scheduled backups. `lastAtUnixMs` is on a host's clock, and missing while it is unknown. */
 export const backupsViewSchema = backupReportSchema
   .pick({ lastAtUnixMs: true, trouble: true })
   .partial()
@@ -81,4 +81,9 @@ export function describeBackupSettings({ keep, recipients, store }: BackupSettin
 export function describeCopies({ copies }: Pick<ScheduledBackup, 'copies'>): string {
   const names = copies.map(({ kind, host }) => (kind === 'host' ? host : kind === 's3' ? 'S3' : 'folder'));
   return [...new Set(names)].join(', ');
+}
+
+/** Follows a sentence which says that the backups on the hosts are deleted. */
+export function sayWhatOutlivesHosts(store: BackupSettings['store']): string {
+  return store === undefined ? 'There is no copy off the hosts.' : `Those in ${locationOf(store)} stay.`;
 }

@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
 import { etcdctlCall } from '../../contract/client-call.ts';
 import type { ClusterRequest } from '../../contract/clusters.ts';
+import { sayWhatOutlivesHosts } from '../../contract/scheduled-backups.ts';
 import { survived } from '../../contract/survival.ts';
 import { act } from '../act.ts';
 import {
@@ -146,9 +147,10 @@ export function addClusterCommands(program: Command): void {
     .action(async (name: string, given: Consent) => {
       const options = program.opts<GlobalOptions>();
       await withEngine(stateDir(), async (client) => {
-        const { clusterId } = findCluster(await client.fleet.get(), name);
+        const { clusterId, backups } = findCluster(await client.fleet.get(), name);
+        const staying = backups === undefined ? '' : ` ${sayWhatOutlivesHosts(backups.settings.store)}`;
         await agree(given, {
-          what: `This deletes the nodes of ${name} with all their data, and the scheduled backups on their hosts.`,
+          what: `This deletes the nodes of ${name} with all their data, and the scheduled backups on their hosts.${staying}`,
           name,
           isTyped: true,
         });

@@ -1,6 +1,7 @@
 /** What the nodes report of a cluster's scheduled backups, and what becomes of those. Pure. */
-import { backupTroubleIn, locationOf } from '../../../cluster-node/contract/backups.ts';
+import { backupTroubleIn } from '../../../cluster-node/contract/backups.ts';
 import type { ClusterView } from '../../contract/model.ts';
+import { sayWhatOutlivesHosts } from '../../contract/scheduled-backups.ts';
 import type { ClusterStatus } from './cluster-status.ts';
 import type { ClusterDesired } from './observed-cluster.ts';
 
@@ -9,7 +10,10 @@ export function backupsViewOf({ cluster, members }: ClusterStatus): NonNullable<
   const reports = members.flatMap(({ sample }) => sample?.backups ?? []);
   if (reports.length === 0) return { settings };
   const lastAtUnixMs = Math.max(...reports.map((report) => report.lastAtUnixMs ?? 0)) || null;
-  return { settings, lastAtUnixMs, trouble: backupTroubleIn(reports) };
+  const trouble = backupTroubleIn(reports);
+  // The nodes that are away may hold all copies.
+  if (lastAtUnixMs === null && members.some(({ sample }) => !sample)) return { settings, trouble };
+  return { settings, lastAtUnixMs, trouble };
 }
 
 /** For a cluster that is about to be destroyed. */
@@ -19,6 +23,7 @@ export function sayFateOfBackups({ settings, duties }: Pick<ClusterDesired, 'set
     return [
       'Scheduled backups are off; any earlier ones on its hosts are deleted too. Files that you saved yourself stay.',
     ];
-  const staying = store === undefined ? 'There is no copy off the hosts.' : `Those in ${locationOf(store)} stay.`;
-  return [`The scheduled backups on its hosts are deleted too. ${staying} Files that you saved yourself stay.`];
+  return [
+    `The scheduled backups on its hosts are deleted too. ${sayWhatOutlivesHosts(store)} Files that you saved yourself stay.`,
+  ];
 }
