@@ -52,7 +52,10 @@ function hostLine(line: string, origin: Origin): { pattern: string; variables: V
 function variableOf(text: string, origin: Origin): Variable {
   const at = text.indexOf('=');
   if (at === -1) refuse(origin, 'in a section of variables, write name=value.');
-  return { name: text.slice(0, at).trim(), value: iniValue(text.slice(at + 1).trim()), origin };
+  const written = text.slice(at + 1).trim();
+  const value = iniValue(written);
+  const digits = typeof value === 'number' ? written.split(/[\s#]/, 1)[0] : undefined;
+  return { name: text.slice(0, at).trim(), value, digits, origin };
 }
 
 function childLine(line: string, origin: Origin): string {

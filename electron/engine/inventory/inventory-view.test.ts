@@ -149,3 +149,20 @@ it('takes labels from variables, and warns of those that it cannot read without 
   expect(warnings).toEqual(['No host has the variable room, so none gets the label room.']);
   expect(inventoryRequestSchema.safeParse({ path: '/a', labelFrom: 'x=ansible_password' }).success).toBe(false);
 });
+
+it.each([
+  'a rack=1.1\nb rack=1.10\nc rack=010\nd\n[all:vars]\nrack=1E3 # east\n',
+  'all:\n  hosts: {a: {rack: 1.1}, b: {rack: 1.10}, c: {rack: 010}, d: {rack: 1E3}}\n',
+])('takes a label that looks like a number as it is written: %j', async (text) => {
+  expect((await view(text)).hosts.map(({ login }) => login.labels?.['rack'])).toEqual(['1.1', '1.10', '010', '1e3']);
+});
+
+it('says that a comment has become part of a value', async () => {
+  const { skipped } = await view('a\n[all:vars]\nansible_user=ops # ours\n');
+  expect(skipped[0]?.failure.message).toMatch(/line 3: ansible_user .* the comment as part of the value/);
+});
+
+it('tells the JSON of ansible-inventory from an inventory', async () => {
+  const listing = { _meta: { hostvars: {} }, all: { children: ['db'] }, db: { hosts: ['a'] } };
+  await expect(view(JSON.stringify(listing))).rejects.toThrow('the JSON that ansible-inventory or a script prints');
+});

@@ -14,6 +14,8 @@ export type Value = string | number | boolean | null | { readonly unread: 'vault
 export interface Variable {
   readonly name: string;
   readonly value: Value;
+  /** How a number is written, such as 1.10 for the value 1.1. */
+  readonly digits?: string | undefined;
   readonly origin: Origin;
 }
 export type Variables = ReadonlyMap<string, Variable>;

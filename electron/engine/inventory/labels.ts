@@ -12,7 +12,8 @@ export function inventoryLabels(host: ListedHost, labelFrom = ''): { labels: Lab
   for (const [key, name] of sourcesIn(labelFrom)) {
     const variable = host.variable(name);
     if (variable === undefined || variable.value === null || variable.value === '') continue;
-    const { data: value, error } = labelValueSchema.safeParse(textOf(variable).toLowerCase());
+    // As numbers, the racks 1.1 and 1.10 would be one.
+    const { data: value, error } = labelValueSchema.safeParse((variable.digits ?? textOf(variable)).toLowerCase());
     const problem = whyUnread(variable) ?? (error && `does not fit: ${error.issues[0]?.message}`);
     if (problem) warnings.push(located(variable.origin, `${name} ${problem}. So it gives no label ${key}.`));
     else if (value !== undefined) found.set(key, value);

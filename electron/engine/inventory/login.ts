@@ -146,7 +146,10 @@ export function textOf({ value }: Variable): string {
 
 function checked(found: Found | undefined, what: string, isValid: (text: string) => boolean): string | undefined {
   if (found === undefined || isValid(found.text)) return found?.text;
-  return refuse(found.variable.origin, `${found.variable.name} gives no ${what}.`);
+  const comment = /\s[#;]/.test(found.text)
+    ? ' Ansible takes the comment as part of the value: give it its own line.'
+    : '';
+  return refuse(found.variable.origin, `${found.variable.name} gives no ${what}.${comment}`);
 }
 
 function addressOf({ text, variable }: Found): string {

@@ -65,6 +65,12 @@ function addFile(inventory: Inventory, text: string, file: string): string | nul
   if (isYaml(text)) {
     const yaml = new YamlFile(inventory, text, file);
     if (yaml.isPlugin) return 'this file configures an inventory plugin, which Synod does not run.';
+    if (yaml.isListing)
+      refuse(
+        { file },
+        'this is the JSON that ansible-inventory or a script prints, not an inventory.',
+        'Import the inventory itself, or the output of ansible-inventory with --list -y.',
+      );
     yaml.addGroups();
   } else readIni(inventory, text, file);
   return null;

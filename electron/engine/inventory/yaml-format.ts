@@ -37,6 +37,11 @@ export class YamlFile {
     return this.#top('groups').some(({ name, node }) => name === 'plugin' && typeof valueOf(node) === 'string');
   }
 
+  /** It is what `ansible-inventory --list` prints without `-y`, which Ansible does not read as a file either. */
+  get isListing(): boolean {
+    return this.#top('groups').some(({ name, node }) => name === '_meta' && isMap(node) && node.has('hostvars'));
+  }
+
   addGroups(): void {
     for (const entry of this.#top('groups')) this.#addGroup(entry);
   }
@@ -102,7 +107,8 @@ export class YamlFile {
 }
 
 function variableOf({ name, node, origin }: Entry): Variable {
-  return { name, value: valueOf(node), origin };
+  const value = valueOf(node);
+  return { name, value, digits: typeof value === 'number' && isScalar(node) ? node.source : undefined, origin };
 }
 
 function valueOf(node: Node | null): Value {
