@@ -35,7 +35,9 @@ const MAX_HOSTS = 31;
 /** Editors see a number where the reader sees its digits. */
 const word = z.union([z.string(), z.number()]).transform(String);
 
-const words = z.union([z.string(), z.array(z.string())]).transform(String);
+const words = z
+  .union([z.string(), z.array(z.string())])
+  .transform((given) => (Array.isArray(given) && given.length === 0 ? 'none' : String(given)));
 
 function readBy<T>(read: (text: string) => T | Pick<Unreadable, 'message'>, form: z.ZodType<string> = word) {
   const isProblem = (value: unknown): value is Pick<Unreadable, 'message'> =>
@@ -93,6 +95,8 @@ const hostEntry = z
       .string()
       .min(1)
       .max(4096)
+      // Plans and failures show the path.
+      .refine((path) => !/\n|-----BEGIN/.test(path), 'give the path of the key, not the key itself')
       .optional()
       .describe('Path of the private key; a relative one starts at this file.'),
     login: z.enum(['default', 'agent', 'password']).optional().describe('How to log in without "key".'),

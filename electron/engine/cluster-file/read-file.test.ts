@@ -93,3 +93,12 @@ it('refuses a password without repeating it', () => {
   expect(message).toContain('line 4: "password" is not known here');
   expect(message).not.toContain('hunter2');
 });
+
+it.each(['|', '>-'])('refuses a private key in place of its path without repeating it: %s', (style) => {
+  const text = `name: a\nhosts:\n- name: a\n  key: ${style}\n    -----BEGIN OPENSSH PRIVATE KEY-----\n    hunter2`;
+  expect(refusal(text)).toBe('f.yaml, line 4: "key": give the path of the key, not the key itself.');
+});
+
+it('takes an empty list of further names as none', () => {
+  expect(read('name: a\nhosts: a\nsettings: {tls-san: []}')).toEqual(read('name: a\nhosts: a'));
+});
