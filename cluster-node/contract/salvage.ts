@@ -15,6 +15,9 @@ const range = { from: slot, upTo: slot };
 export const slotRangeSchema = z.object(range);
 export type SlotRange = z.infer<typeof slotRangeSchema>;
 
+/** Tells a node's disks apart, and a disk from its older copies. `syncedUpTo`: the number of its log's last record. */
+const diskMarkSchema = z.object({ incarnation: z.string(), syncedUpTo: z.number().int() });
+
 export const diskSurveySchema = z.object({
   /** As `generationIdOf` writes it. null: neither superblock nor snapshot says. */
   generationId: z.string().nullable(),
@@ -32,6 +35,10 @@ export const diskSurveySchema = z.object({
   damaged: z.array(z.object({ ...range, ballot: z.number().int().nullable() })),
   /** The log has everything that the node ever accepted above its snapshot. */
   isWhole: z.boolean(),
+  /** Missing: its superblock or log is lost. */
+  mark: diskMarkSchema.optional(),
+  /** What the node had noted of the other members' disks, by member slot. */
+  peerMarks: z.record(z.string(), diskMarkSchema).optional(),
   /** The newest chosen configuration on this disk, and accepted ones. Empty: it knows only the first. */
   configurations: z.array(z.object({ configuration: configurationSchema, isChosen: z.boolean() })),
   /** The first of `accepted`, decoded. */

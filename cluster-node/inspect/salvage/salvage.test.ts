@@ -9,6 +9,7 @@ import { encodeCommand } from '../../machine/command.ts';
 import { KeyValueMachine } from '../../machine/machine.ts';
 import type { DurableRecord } from '../../paxos/interface.ts';
 import { MARK_FILE } from '../../storage/log/commands.ts';
+import { encodeKnownDisks, KNOWN_DISKS_FILE } from '../../storage/notes.ts';
 import { readSnapshotFile } from '../../storage/snapshot-file.ts';
 import { openSnapshotStore } from '../../storage/snapshot-store.ts';
 import { open, segmentPaths } from '../../storage/storage-under-test.ts';
@@ -125,4 +126,13 @@ test('a snapshot and values from several streams become one state, and a missing
   await expect(buildSnapshot({ ...order, empty: [] })).rejects.toThrow('the value of slot 6 is missing');
   flip(entries[1] ?? '', 'value-7');
   await expect(buildSnapshot(order)).rejects.toThrow('the value of slot 7 is damaged');
+});
+
+test('a survey says which disk this is, and which ones the peers had', async () => {
+  const peerMarks = { 2: { incarnation: 'b', syncedUpTo: 9 } };
+  writeFileSync(join(source.dataDir, KNOWN_DISKS_FILE), encodeKnownDisks(peerMarks));
+  const survey = await surveyDisk(source);
+  expect(survey.peerMarks).toEqual(peerMarks);
+  expect(readFileSync(join(root, 'born.json'), 'utf8')).toContain(`"${survey.mark?.incarnation}"`);
+  expect(survey.mark?.syncedUpTo).toBeGreaterThanOrEqual(7);
 });

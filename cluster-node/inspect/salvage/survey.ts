@@ -1,4 +1,5 @@
 /** Says what a data folder can contribute to a recovery. Only reads, so the node may be running. */
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { decodeConfiguration, isConfigurationValue } from '../../contract/configuration.ts';
 import { addSlot, type DiskSurvey, type SalvageSource } from '../../contract/salvage.ts';
@@ -8,6 +9,7 @@ import { readLines, samplesIn } from '../../recorder/read.ts';
 import { shownValue } from '../../runtime/admin/shown-value.ts';
 import { readQuarantine } from '../../runtime/state/quarantine.ts';
 import { DataDamagedError } from '../../storage/errors.ts';
+import { KNOWN_DISKS_FILE, parseKnownDisks } from '../../storage/notes.ts';
 import { type SnapshotInfo, verifySnapshotFile } from '../../storage/snapshot-file.ts';
 import { snapshotSlotOf } from '../../storage/snapshot-store.ts';
 import { isLoss, namesIn, openSalvagedLog, type SalvagedLog } from './salvaged-log.ts';
@@ -33,6 +35,10 @@ export async function surveyDisk(source: SalvageSource): Promise<DiskSurvey> {
     ...valuesIn(salvaged, { snapshot, chosenUpTo }),
     damaged,
     isWhole: log !== null && log.amnesia === null && faulty.length === 0,
+    ...(identity && log && { mark: { incarnation: identity.incarnation, syncedUpTo: log.position.nextNumber - 1 } }),
+    peerMarks: await readFile(join(source.dataDir, KNOWN_DISKS_FILE), 'utf8')
+      .then(parseKnownDisks)
+      .catch(() => ({})),
     inTouch: await lastInTouch(source.dataDir),
     nowUnixMs: Date.now(),
     troubles,

@@ -74,3 +74,12 @@ describe('the log that a recovery makes of several disks', () => {
     expect(plan(knowing([1], false)).isComplete).toBe(false);
   });
 });
+
+it.each([
+  ['the disk that its peer knows', 'b', 20, true],
+  ['a disk that was set up again', 'c', 20, false],
+  ['an older copy', 'b', 19, false],
+])('judges whether anything can be missing with %s', (_, incarnation, syncedUpTo, isComplete) => {
+  const witness = disk(1, '1..5', { peerMarks: { 2: { incarnation: 'b', syncedUpTo: 20 } } });
+  expect(plan(witness, disk(2, '1..3', { mark: { incarnation, syncedUpTo } })).isComplete).toBe(isComplete);
+});

@@ -14,7 +14,7 @@ export interface SalvagedDisk {
   readonly memberSlot: number;
   readonly survey: Pick<
     DiskSurvey,
-    'snapshot' | 'chosenUpTo' | 'chosen' | 'accepted' | 'damaged' | 'isWhole' | 'configurations'
+    'snapshot' | 'chosenUpTo' | 'chosen' | 'accepted' | 'damaged' | 'isWhole' | 'configurations' | 'mark' | 'peerMarks'
   >;
 }
 
@@ -88,10 +88,20 @@ function isQuorum(disks: readonly SalvagedDisk[], first: Configuration): boolean
     1,
     ...seen.flatMap(({ configuration, isChosen }) => (isChosen ? configuration.configId : [])),
   );
-  const whole = new Set(disks.filter(({ survey }) => survey.isWhole).map(({ memberSlot }) => memberSlot));
+  const whole = new Set(
+    disks.filter((disk) => disk.survey.isWhole && !hasForgotten(disk, disks)).map(({ memberSlot }) => memberSlot),
+  );
   return [first, ...seen.map(({ configuration }) => configuration)]
     .filter(({ configId }) => configId >= newestId)
     .every((one) => votersOf(one).filter((voter) => whole.has(voter)).length >= quorumSizesOf(one).phase1);
+}
+
+/** A disk that was set up again, or reset to an older copy, looks whole. Only its peers know that it had more. */
+function hasForgotten({ memberSlot, survey: { mark } }: SalvagedDisk, disks: readonly SalvagedDisk[]): boolean {
+  if (mark === undefined) return false;
+  return disks
+    .flatMap(({ survey }) => survey.peerMarks?.[memberSlot] ?? [])
+    .some(({ incarnation, syncedUpTo }) => incarnation !== mark.incarnation || syncedUpTo > mark.syncedUpTo);
 }
 
 export function countSlots(ranges: readonly SlotRange[]): number {
