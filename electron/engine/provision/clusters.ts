@@ -329,7 +329,7 @@ export class Clusters {
         work: async (claim, log) => {
           const work = provisionHosts(
             this.#parts,
-            { cluster, agreed, follows, claim, leftovers: leftoversOf(log) },
+            { cluster, before, agreed, follows, claim, leftovers: leftoversOf(log) },
             log,
           );
           const { changes, state, note } = await work.finally(() => (isBegun ||= claim.isTaken));

@@ -21,6 +21,7 @@ import {
 import type { FleetStore } from '../../store/store.ts';
 import type { Finding } from '../plan/check-item.ts';
 import { type DesiredInput, dataDirOf, desiredOfHost } from '../plan/desired.ts';
+import type { Holding } from '../plan/emptied-hosts.ts';
 import { type GoneInput, goneFromHost } from '../plan/gone.ts';
 import { type HostStep, planHost } from '../plan/host-plan.ts';
 import { type ObservedHost, parseObserved } from '../plan/observed-host.ts';
@@ -48,6 +49,7 @@ export interface LookedHost {
   readonly findings: readonly Finding[];
   readonly obstacle: (FailureFacts & { host: string }) | null;
   readonly gone: GoneInput;
+  readonly holds: Holding;
 }
 
 const LOOK_TIMEOUT_MS = 60_000;
@@ -111,6 +113,7 @@ export async function lookAtHost(
     findings,
     obstacle: problem && { ...problem, host: wish.host.name },
     gone: { ...gone, observed },
+    holds: { config: observed.contents.has(place.node(at.nodeId).config), data: observed.filled.has(seen.dataDir) },
   };
 }
 

@@ -1,18 +1,21 @@
 /** The phases that operations on a whole cluster are made of. See `provisioning.ts` for their order. */
 import { follow, memberOf } from '../../actions/follow.ts';
 import { FailureError, failureOf } from '../../failures/failure.ts';
+import { objections } from '../../status/advice.ts';
 import { isServing } from '../../status/cluster-status.ts';
-import { dataFoldersOf, type StoredMember } from '../../store/records.ts';
+import { dataFoldersOf, type StoredCluster, type StoredMember } from '../../store/records.ts';
 import { takeCapture } from '../apply/capture.ts';
 import type { HostApply } from '../apply/host-apply.ts';
 import type { HostWish } from '../apply/host-wish.ts';
 import { executorOn } from '../apply/look.ts';
 import { verifyServing, waitForQuorum } from '../apply/serving.ts';
+import { emptiedMajority } from '../plan/emptied-hosts.ts';
 import type { HostStep } from '../plan/host-plan.ts';
 import { type PlanRecord, plannedOnHost, whatChanged } from '../plan/plan-record.ts';
 import { allHosts } from './all-hosts.ts';
 import { LOADED_WITHIN_MS, loadedDigestOf } from './certificate-hosts.ts';
 import { hostsLeft } from './hosts-away.ts';
+import { refusedBy } from './planning.ts';
 import { restartInTurn, type Turn } from './rolling.ts';
 import { type ProvisioningParts, type Rollout, type RolloutPhase, WHOLE } from './rollout.ts';
 import { isAboveQuota, isMajority, stoppedOnPurpose } from './some-hosts.ts';
@@ -35,6 +38,17 @@ export const refuseStalePlan = (agreed: PlanRecord | null): RolloutPhase => ({
       message: `The plan ${agreed.hash} is no longer what would be done: ${whatChanged(agreed.hosts, now)}. Nothing was changed.`,
       nextStep: 'Plan again, review the new plan, and apply it.',
     });
+  },
+});
+
+/** `before`: the cluster before this operation. */
+export const refuseEmptyMajority = (before: StoredCluster): RolloutPhase => ({
+  title: 'Refuse to start a majority without its data',
+  run({ hosts, away }) {
+    const named = ({ wish }: HostApply) => ({ ...wish.member, host: wish.host.name });
+    const seen = [...hosts.map((one) => ({ ...named(one), holds: one.looked.holds })), ...away.map(named)];
+    const refusal = emptiedMajority(before, seen);
+    if (refusal !== null) throw refusedBy(objections([refusal], []));
   },
 });
 

@@ -31,6 +31,8 @@ export interface Leftovers {
 /** `agreed`: apply exactly this plan. null: apply whatever is necessary. */
 export interface ProvisionRequest {
   readonly cluster: StoredCluster;
+  /** The cluster before this operation. */
+  readonly before: StoredCluster;
   readonly agreed: PlanRecord | null;
   /**
    * Updates the cluster after a host has moved. Nodes that were stopped on purpose stay stopped, and hosts that do
@@ -42,9 +44,10 @@ export interface ProvisionRequest {
   readonly leftovers: Leftovers;
 }
 
-const applyPhases = ({ agreed, follows, leftovers }: ProvisionRequest): RolloutPhase[] => [
+const applyPhases = ({ before, agreed, follows, leftovers }: ProvisionRequest): RolloutPhase[] => [
   phase.readRecord,
   checkHosts(follows ? 'majority' : 'allWhileServing'),
+  phase.refuseEmptyMajority(before),
   phase.refuseStalePlan(agreed),
   { ...phase.leaveStopped, applies: () => follows },
   phase.countChanges,
