@@ -3,13 +3,14 @@ import { listed } from '../../../cluster-node/contract/wording.ts';
 import type { ClusterFile } from '../../contract/cluster-file-format.ts';
 import type { ClusterRequest } from '../../contract/clusters.ts';
 import { settingsChangeTo } from '../../contract/settings.ts';
+import { type Advice, advice, objections } from '../status/advice.ts';
 import type { FileHost } from './file-hosts.ts';
 import { wantedNode } from './member-steps.ts';
 import type { FileParts, Steps } from './parts.ts';
 
 /** `isKnown`: the fleet has all hosts as the file describes them, so they can be examined. */
 export async function creation(
-  { calls, store, audit }: FileParts,
+  { calls, store, audit, hosts: known }: FileParts,
   {
     file,
     hosts,
@@ -47,9 +48,27 @@ export async function creation(
     return [operationId];
   };
   const title = `Create ${file.name} on ${listed(hosts.map(({ entry }) => entry.name))}`;
+  const seen = (onHosts?.refusals.length ? onHosts.members : []).map((member) => ({
+    ...member,
+    listeners:
+      store.listMembersOnHost(member.hostId).length > 0 ? [] : (known.gathered(member.hostId)?.listeners ?? []),
+  }));
   return {
     steps: [{ title, runs: isKnown ? [] : ['check the hosts, and change none unless all are fit'], begin }],
     onHosts,
-    objections: onHosts === null ? [] : [onHosts],
+    objections: onHosts === null ? [] : [objections(mayRunAlready(file.name, seen), []), onHosts],
   };
+}
+
+/** The usual advice for a port in use is to stop what listens there. On a new console, that may be the file's own cluster. */
+export function mayRunAlready(
+  cluster: string,
+  nodes: readonly { host: string; peerPort: number; clientPort: number; listeners: readonly { port: number }[] }[],
+): Advice[] {
+  const taken = nodes.find(({ peerPort, clientPort, listeners }) =>
+    [peerPort, clientPort].every((wanted) => listeners.some(({ port }) => port === wanted)),
+  );
+  if (taken === undefined) return [];
+  const text = `This console does not know ${cluster}. If it already runs on ${taken.host}, do not stop it: take it over.`;
+  return [advice(text, { kind: 'adoptCluster', host: taken.host })];
 }
