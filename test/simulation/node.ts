@@ -188,7 +188,7 @@ export class SeededNode extends SimulatedRuntime {
     if (input.kind === 'snapshotInstalled') this.#install(input.slot);
     // A planned crash may have happened meanwhile.
     if (!this.isUp) return;
-    const effects = core.step(input, this.localMs);
+    const effects = core.step(input, this.localMs, this.#world.hasHints && claimsMore(input));
     trace.step(this.member, nowMs, input, effects);
     for (const effect of effects) {
       if (this.#crashAfterEffects !== null && this.#crashAfterEffects-- <= 0) return this.crash();
@@ -311,4 +311,10 @@ export class SeededNode extends SimulatedRuntime {
     this.replica.install(decidedUpTo);
     this.clients.answerReads(this.machine);
   }
+}
+
+/** Two proposals of three claim that another follows. Often none does, which is harder than the real runtime. */
+function claimsMore(input: Input): boolean {
+  const given = input.kind === 'message' ? input.message : input;
+  return (given.kind === 'propose' || given.kind === 'forward') && given.request.sequence % 3 > 0;
 }

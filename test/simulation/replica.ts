@@ -123,7 +123,8 @@ export class Replica {
         world.count('fetchedSnapshot');
         this.#keep(snapshot);
         this.#fetched = snapshot;
-        give({ kind: 'snapshotInstalled', slot: snapshot.slot, configuration: snapshot.configuration });
+        const hint = world.hasHints ? { restFrom: from } : {};
+        give({ kind: 'snapshotInstalled', slot: snapshot.slot, configuration: snapshot.configuration, ...hint });
       });
     });
   }

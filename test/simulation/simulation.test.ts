@@ -27,7 +27,9 @@ const RARE: readonly ControlName[] = [
 /** Caught soon after this seed, and not before. */
 const BEGINS_AT: ReadonlyMap<string, number> = new Map([
   ['takes a misdirected record for good', 320],
-  ['proposes past a stop entry', 140],
+  ['never tells a follower to stop', 27],
+  ['leaves the leases out of a snapshot', 68],
+  ['writes again for a retried request', 47],
   ['leaves the sessions out of a snapshot', 90],
   ['forgets its promise when the log is trimmed', 685],
 ]);
@@ -74,7 +76,7 @@ describe('the simulator', () => {
     { seed: 40_981, only: [0, 1, 2, 59, 60, 69, 86, 87], about: 'reads that wait for a leader with a backlog' },
     { seed: 200_806, only: [0, 1, 4, 6, 13, 17, 18, 28, 29, 36, 58, 61], about: 'a full disk under a stop entry' },
   ])('sees the cluster come back after $about', { timeout: 60_000 }, ({ seed, only }) => {
-    expect(simulate(seed, { only }).violation).toBeNull();
+    expect(simulate(seed, { only, hasHints: false }).violation).toBeNull();
   });
 
   it('gives the same history for the same seed, in another thread too, and another for another seed', async () => {

@@ -48,6 +48,8 @@ export interface SimulationOptions {
   readonly only?: readonly number[] | null;
   /** Receives descriptions of protocol events and faults. */
   readonly listener?: ((line: string) => void) | null;
+  /** false keeps the history of a seed that was pinned without them: see SeededWorld. */
+  readonly hasHints?: boolean;
 }
 
 /** The faults that a seed draws, ascending in time. */
@@ -67,11 +69,12 @@ class Simulation {
   readonly #chance: Random;
   readonly #nodes: Map<MemberSlot, SeededNode>;
 
-  constructor(seed: number, { control = CORRECT, only = null, listener = null }: SimulationOptions) {
+  constructor(seed: number, { control = CORRECT, only = null, listener = null, hasHints = true }: SimulationOptions) {
     this.#seed = seed;
     this.#mix = drawMix(new Scheduler(seed).stream(SEED_STREAM));
     this.#world = new SeededWorld(seed, this.#mix, control);
     this.#world.trace.listener = listener;
+    this.#world.hasHints = hasHints;
     this.#chance = this.#world.stream(CLIENT_STREAM);
     const { members } = this.#world.firstConfiguration;
     this.#nodes = new Map(members.map(({ memberSlot }) => [memberSlot, new SeededNode(this.#world, memberSlot)]));

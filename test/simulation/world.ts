@@ -38,6 +38,8 @@ export class SeededWorld extends Scheduler {
   readonly history: ClientOperation[] = [];
   /** From this virtual time on no fault begins; what is broken stays broken. */
   calmSinceMs = Number.POSITIVE_INFINITY;
+  /** Runtimes give the core its optional hints: that more proposals follow, and who has the log after a snapshot. */
+  hasHints = true;
 
   constructor(seed: number, mix: Mix, control: Control) {
     super(seed);
