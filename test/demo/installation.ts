@@ -1,6 +1,6 @@
 /** Synod installed as a person does it: by npm, from a file, into a home that is empty but for npm's own cache. */
 import { execFile, execFileSync } from 'node:child_process';
-import { chmodSync, mkdirSync, rmSync } from 'node:fs';
+import { chmodSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { asOrdinaryUser, ownFolder } from '../desktop/ordinary-user.ts';
@@ -30,6 +30,10 @@ export const noNamespaces = (() => {
 
 const ONLY_LOOPBACK = ['unshare', '-n', 'sh', '-c', 'ip link set lo up && exec "$@"', 'sh'];
 
+/** npm has no setting for it. At its level 9, packing a git clone with the runtime takes half a minute. */
+const QUICK_GZIP = `const zlib = require('node:zlib'), { Gzip } = zlib;
+  Object.defineProperty(zlib, 'Gzip', { value: function (options) { return new Gzip({ ...options, level: 1 }); } });`;
+
 export function emptyHome(): Installation {
   const home = ownFolder('synod-home-');
   const prefix = join(home, 'npm');
@@ -41,7 +45,14 @@ export function emptyHome(): Installation {
     ([name]) => !/^(npm_|SYNOD_|XDG_|NODE_(COMPILE|OPTIONS|ENV|PATH))/i.test(name),
   );
   const env = { ...Object.fromEntries(inherited), HOME: home, PATH: `${prefix}/bin:${process.env['PATH']}` };
-  const forNpm = { ...env, npm_config_cache: cache, npm_config_prefix: prefix, npm_config_prefer_offline: 'true' };
+  writeFileSync(join(home, 'quick-gzip.cjs'), QUICK_GZIP);
+  const forNpm = {
+    ...env,
+    NODE_OPTIONS: `--require "${join(home, 'quick-gzip.cjs')}"`,
+    npm_config_cache: cache,
+    npm_config_prefix: prefix,
+    npm_config_prefer_offline: 'true',
+  };
   return {
     home,
     env,

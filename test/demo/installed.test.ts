@@ -101,6 +101,7 @@ describe.runIf(obstacle === '')('installed with npm', () => {
         env: { ...process.env, GIT_DIR: repository, GIT_WORK_TREE: root },
       });
     git('init');
+    git('config', 'core.compression', '0');
     git('add', '--all');
     git('commit', '--message', 'as it is');
     await timed(

@@ -4,14 +4,17 @@
  */
 import { execFile, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { listPackage } from '@electron/asar';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { addRuntimes } from '../../electron/build/after-pack.ts';
+import { runtimeResources } from '../../electron/cli/resources.ts';
 import { hostRuntimes } from '../../electron/engine/computer/host-runtime.ts';
 import { findProgram } from '../../electron/engine/computer/programs.ts';
+import { Runtimes } from '../../electron/engine/provision/apply/runtimes.ts';
 import { root } from '../demo/synod.ts';
 import { asOrdinaryUser, linkedInto } from '../desktop/ordinary-user.ts';
 import { type PackagedApp, startPackaged } from '../desktop/packaged-app.ts';
@@ -19,6 +22,7 @@ import { Desk, electronDist, electronVersion, whatIsMissing } from '../desktop/r
 import { StandInBrowser } from '../desktop/stand-in-browser.ts';
 import { ClusterOnScreen } from '../e2e/cluster-on-screen.ts';
 import { until } from '../fixtures/until.ts';
+import { pathWithQuick7zip } from './quick-7zip.ts';
 import { canThrowAway, ThrowAwayRoot } from './throw-away-root.ts';
 
 const obstacle = whatIsMissing();
@@ -34,10 +38,23 @@ describe.skipIf(obstacle !== '')('the packaged application', () => {
   beforeAll(async () => {
     const options = [`-c.electronDist=${electronDist}`, `-c.electronVersion=${electronVersion}`];
     const targets = canInstall ? ['deb', 'rpm', 'tar.gz'] : ['dir'];
+    const PATH = pathWithQuick7zip(join(output, 'tools'));
+    // Once the runtimes are here, the build needs no network.
+    const runtimes = new Runtimes(runtimeResources(join(root, 'dist')));
+    for (const machine of ['x86_64', 'aarch64']) await runtimes.pathFor(machine, 'A host');
+    const offline = canInstall ? ['unshare', '--net'] : [];
     await promisify(execFile)(
-      process.execPath,
-      ['electron/build/package.ts', ...options, `-c.directories.output=${output}`, '--linux', ...targets],
-      { cwd: root, env: { ...process.env, ELECTRON_BUILDER_COMPRESSION_LEVEL: '0' } },
+      'env',
+      [
+        ...offline,
+        process.execPath,
+        'electron/build/package.ts',
+        ...options,
+        `-c.directories.output=${output}`,
+        '--linux',
+        ...targets,
+      ],
+      { cwd: root, env: { ...process.env, PATH, ELECTRON_BUILDER_COMPRESSION_LEVEL: '0' } },
     ).catch((error: { stdout: string; stderr: string }) => {
       throw new Error(`the packages were not built:\n${error.stdout}${error.stderr}`);
     });
@@ -56,6 +73,17 @@ describe.skipIf(obstacle !== '')('the packaged application', () => {
     expect(files).toContain('/dist/app/index.html');
     expect(files.filter((file) => /node_modules|\.tsx?$/.test(file))).toEqual([]);
     expect(existsSync(join(installed, 'resources/synod/simulator/drill.js'))).toBe(true);
+  });
+
+  it('is not built without a runtime for hosts', async () => {
+    const cache = join(output, 'synod/runtimes');
+    mkdirSync(cache, { recursive: true });
+    for (const { name, version } of Object.values(hostRuntimes))
+      writeFileSync(join(cache, `${name}-${version}.tgz`), 'no archive');
+    vi.stubEnv('XDG_CACHE_HOME', output);
+    onTestFinished(() => void vi.unstubAllEnvs());
+    const built = addRuntimes(join(output, 'arm64'), { platform: 'linux', architecture: 'arm64' });
+    await expect(built).rejects.toThrow('the Node runtime for it is not available');
   });
 
   it('does the main job from another folder, for an ordinary user', async () => {
@@ -110,13 +138,16 @@ describe.skipIf(obstacle !== '')('the packaged application', () => {
       expect(await system.run('ls /usr/share/icons/hicolor/*/apps/synod.png')).not.toBe('');
       const wanted = await system.run('apt-cache depends --recurse --important --installed synod | grep -v "^ "');
       const needed = await system.run(`for file in $(ldd /opt/Synod/synod /opt/Synod/resources/synod/runtime/bin/node |
-        awk '$3 ~ /^\\/(usr|lib)/ {print $3}'); do echo "*\${file#/usr}"; done | sort -u | xargs dpkg -S | cut -d: -f1`);
+        awk '$3 ~ /^\\/(usr|lib)/ {print $3}'); do echo {,/usr}"\${file#/usr}"; done | sort -u | xargs dpkg -S | cut -d: -f1`);
+      expect(needed.split('\n')).toEqual(expect.arrayContaining(['libc6', 'libgbm1']));
       expect(wanted.split('\n')).toEqual(expect.arrayContaining(['libasound2', ...needed.split('\n')]));
     }, 120_000);
 
     it('an ordinary user starts the window and creates a cluster, which outlives an upgrade', async () => {
       await system.run('setsid Xvfb :1 -nolisten tcp >/dev/null 2>&1 &');
       await until('the display', () => system.run('test -S /tmp/.X11-unix/X1'));
+      // Saves the blank first start on this display, which test/desktop/graphics.test.ts covers.
+      await system.asUser(`mkdir -p ~/.cache/synod; printf ${electronVersion} >~/.cache/synod/draws-without-driver`);
       await system.asUser('setsid synod start >/tmp/home/window.log 2>&1 & echo $! >/tmp/home/window.pid');
       await until('the window', () => system.asUser('xdotool search --onlyvisible --name Synod'), 90_000);
       await until('its engine', () => system.asUser('test -S ~/.local/state/synod/engine.sock'));
