@@ -25,7 +25,7 @@ const here = fileURLToPath(new URL('.', import.meta.url));
 const stateDir = resolveStateDir(app.commandLine.getSwitchValue('synod-state') || undefined);
 const distDir = app.isPackaged ? join(process.resourcesPath, 'synod') : join(here, '..');
 
-function start(sealing: Sealing | null): void {
+function start(sealing: Sealing | null, firstLink: string | null): void {
   const appDir = join(here, '../app');
   registerAppProtocol(appDir);
   lockDownSession(appDir);
@@ -39,7 +39,7 @@ function start(sealing: Sealing | null): void {
       placePath: join(stateDir, 'window.json'),
       onReady: (opened) => engine.connect(opened),
     });
-  let window = open(screenLinkIn(process.argv));
+  let window = open(firstLink);
   const show = (link: string | null) => {
     if (window.isDestroyed()) window = open(link);
     else if (link !== null) void window.loadURL(link);
@@ -101,7 +101,13 @@ function main(): void {
   app.enableSandbox();
   chooseGraphics();
   useKeyring();
-  void app.whenReady().then(async () => start(await sealingOf(safeStorage, desktop)));
+  let link = screenLinkIn(process.argv);
+  // A Mac sends the link that starts the application as an event, before Electron is ready.
+  app.once('open-url', (_event, url) => (link = screenLinkIn([url])));
+  void app.whenReady().then(async () => {
+    const sealing = await sealingOf(safeStorage, desktop);
+    start(sealing, link);
+  });
 }
 
 // No await at the top level: Electron becomes ready only after this module has been evaluated.
