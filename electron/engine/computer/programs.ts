@@ -29,8 +29,11 @@ export function startInShell(
   return spawn(userShell(), ['-c', replacesShell ? `exec ${command}` : command], options);
 }
 
-/** The first of these programs in PATH. Relative folders in it are ignored. */
-export function findProgram(names: readonly string[], searchPath = callerEnvironment()['PATH'] ?? ''): string | null {
+/** Windows spells it `Path`. `process.env` ignores case there, but the copy that a command sends does not. */
+const callerPath = () => callerEnvironment()['PATH'] ?? callerEnvironment()['Path'] ?? '';
+
+/** The first of these programs in PATH. Ignores relative folders, and the current one, where Windows would look first. */
+export function findProgram(names: readonly string[], searchPath = callerPath()): string | null {
   const folders = searchPath.split(delimiter).filter(isAbsolute);
   return folders.flatMap((folder) => names.map((name) => join(folder, executable(name)))).find(isExecutable) ?? null;
 }

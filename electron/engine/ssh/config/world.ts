@@ -10,7 +10,7 @@ import { decodeText } from '../../../contract/text-file.ts';
 import { systemSshDir } from '../../computer/folders.ts';
 import { callerEnvironment } from '../../computer/caller.ts';
 import { ownUser } from '../../computer/own-user.ts';
-import { startInShell } from '../../computer/programs.ts';
+import { findProgram, startInShell } from '../../computer/programs.ts';
 
 export interface ConfigWorld {
   /** Configuration files in the order in which they are read. The first value counts. */
@@ -100,9 +100,11 @@ async function succeeds(command: string): Promise<boolean> {
   }
 }
 
-function sshVersion(): Promise<string> {
+async function sshVersion(): Promise<string> {
+  const ssh = findProgram(['ssh']);
+  if (ssh === null) return '';
   return new Promise((resolve) => {
-    execFile('ssh', ['-V'], { timeout: 10_000, windowsHide: true }, (_error, _stdout, stderr) =>
+    execFile(ssh, ['-V'], { timeout: 10_000, windowsHide: true }, (_error, _stdout, stderr) =>
       resolve(/^OpenSSH_[^\s,]+/.exec(stderr)?.[0] ?? ''),
     );
   });
