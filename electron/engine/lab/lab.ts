@@ -35,11 +35,10 @@ import { isAlive, signalProcess } from './process-identity.ts';
 import { type ListeningReport, type ServerReport, serverReportSchema } from './server-report.ts';
 
 export interface LabServerProgram {
-  /** Node 24, or Electron with ELECTRON_RUN_AS_NODE in `env`. */
+  /** Node 24. */
   execPath: string;
   /** `server-main.ts`, or its bundle. */
   script: string;
-  env?: Record<string, string> | undefined;
 }
 
 export interface LabUpOptions {
@@ -229,7 +228,7 @@ async function startServer(state: LabState, program: LabServerProgram): Promise<
     cwd: state.root,
     detached: true,
     stdio: ['ignore', log.fd, log.fd, 'ipc'],
-    env: { ...environment, ...program.env },
+    env: environment,
   });
   await log.close();
   const problem = await Promise.race([

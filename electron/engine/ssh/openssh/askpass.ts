@@ -56,7 +56,7 @@ export class Askpass {
     const socketPath = join(folder, 'ask');
     const path = join(folder, 'askpass');
     const run = `exec ${shellQuote(nodePath)} -e '${PROGRAM}' ${shellQuote(socketPath)} "$1"`;
-    await writeFile(path, `#!/bin/sh\nexport ELECTRON_RUN_AS_NODE=1\n${run}\n`, { mode: 0o700 });
+    await writeFile(path, `#!/bin/sh\n${run}\n`, { mode: 0o700 });
     // Sets the mode independently of the umask.
     await chmod(path, 0o700);
     this.#server.listen(socketPath);
