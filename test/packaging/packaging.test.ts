@@ -30,12 +30,13 @@ const canInstall = ['dpkg-deb', 'rpmbuild', '7zz'].every((name) => findProgram([
 const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { version: string };
 
 describe.skipIf(obstacle !== '')('the packaged application', () => {
-  const output = mkdtempSync(join(tmpdir(), 'synod-packaging-'));
+  let output = '';
   let desk: Desk;
   let installed = '';
   let running: PackagedApp | null = null;
 
   beforeAll(async () => {
+    output = mkdtempSync(join(tmpdir(), 'synod-packaging-'));
     const options = [`-c.electronDist=${electronDist}`, `-c.electronVersion=${electronVersion}`];
     const targets = canInstall ? ['deb', 'rpm', 'tar.gz'] : ['dir'];
     const PATH = pathWithQuick7zip(join(output, 'tools'));
@@ -190,3 +191,4 @@ function fusesOf(binary: Buffer): string {
 }
 
 if (obstacle !== '') it(`skipped: ${obstacle}`, ({ skip }) => skip());
+else if (!canInstall) it('skipped: installing packages needs root, dpkg-deb, rpmbuild and 7zz', ({ skip }) => skip());
