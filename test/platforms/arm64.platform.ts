@@ -50,7 +50,8 @@ it('gives each host the pinned runtime for its architecture', async () => {
   const file = join(folder, 'mixed.yaml');
   const cluster = { name: 'mixed', hosts: lab.hosts.map(({ name }) => name), settings: { 'election-timeout': '3s' } };
   writeFileSync(file, JSON.stringify({ ...cluster, 'peer-port': peerPort, 'client-port': clientPort }));
-  await synod(`cluster apply --file ${file} --yes`);
+  // The first request comes while qemu still translates the code for it, and may time out. Synod then asks for a repeat.
+  await until('the cluster', () => synod(`cluster apply --file ${file} --yes`).then(() => true), EMULATED_MS);
   ({ tls } = JSON.parse(await synod('--json cluster access mixed')));
   const runtimes = lab.hosts.flatMap(({ home }) => globSync(join(home, '.synod/runtime/*/node')));
   const { x64, arm64 } = hostRuntimes;
