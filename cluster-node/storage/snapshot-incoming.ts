@@ -106,9 +106,11 @@ export class IncomingSnapshot {
    * way this object cannot be used again.
    */
   async finish<T>(build: BuildFromSnapshot<T>): Promise<BuiltSnapshot<T>> {
+    let isSynced = false;
     try {
       await this.#syncing;
       await this.#handle.sync();
+      isSynced = true;
       await this.#handle.close();
       const { info, built } = await buildFromSnapshotFile(this.#partial, build);
       const { slot, sha256, fileBytes } = this.offered;
@@ -126,7 +128,8 @@ export class IncomingSnapshot {
     } catch (cause) {
       await this.#handle.close().catch(() => undefined);
       const isGivenUp = this.#givenUpBecause !== null;
-      if (!isGivenUp && (cause instanceof DataDamagedError || isNoSpace(cause)))
+      // After a failed sync the next one succeeds, and the page cache would pass the check for bytes that the disk lacks.
+      if (!isGivenUp && (!isSynced || cause instanceof DataDamagedError || isNoSpace(cause)))
         await rm(this.#partial, { force: true });
       if (!isGivenUp && cause instanceof DataDamagedError) throw cause;
       const text = `the snapshot in ${this.#partial} cannot be finished, ${this.#availability()}`;
