@@ -129,11 +129,13 @@ function observable(machine: KeyValueMachine) {
 const collect = (chunks: Iterable<Uint8Array>) => Buffer.concat(Array.from(chunks, (chunk) => Buffer.from(chunk)));
 const streamOf = (machine: KeyValueMachine) => collect(machine.snapshot().chunks());
 
-/** Splits the bytes again, at random. */
+/** Splits the bytes again, at random. Overwrites each chunk after its use, as the reader of a file does. */
 function* recut(bytes: Buffer, random: (below: number) => number): Generator<Uint8Array> {
   for (let at = 0; at < bytes.length; ) {
     const end = at + random(random(2) ? 20 : 40_000);
-    yield bytes.subarray(at, end);
+    const chunk = Buffer.from(bytes.subarray(at, end));
+    yield chunk;
+    chunk.fill(0xff);
     at = end;
   }
 }
