@@ -6,7 +6,7 @@ import { readClusterFile } from './read-file.ts';
 it('advises importing the intermediate that the file names and this console lacks', async () => {
   const { file } = readClusterFile('name: orders\nhosts: [db1]\nca: corp', 'f.yaml');
   const parts = { calls: { cas: { list: () => Promise.resolve([]) } } } as unknown as FileParts;
-  expect(await caSteps(parts, { file, cluster: null, clientCas: [] })).toEqual({
+  expect(await caSteps(parts, { file, cluster: null, clientCas: [], hosts: [] })).toEqual({
     steps: [],
     refusals: [expect.stringContaining('corp')],
     remedies: [{ kind: 'importCa', ca: 'corp' }],
