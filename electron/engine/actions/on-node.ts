@@ -87,7 +87,10 @@ export function unaskable(status: ClusterStatus, member: MemberStatus): Advice[]
   const host = status.hosts.get(member.hostId);
   if (host?.agentConnected) return [];
   const refusal = `${host?.name ?? member.hostId} cannot be reached now, so nothing can be done to ${member.name} on it.`;
-  return [host?.failure ? joined([refusal, failureAsAdvice(host.failure)]) : refusal];
+  if (!host?.failure) return [refusal];
+  // The connection to a host does not know its clusters.
+  const remedies = host.failure.remedies?.map((remedy) => ({ cluster: status.cluster.name, ...remedy }));
+  return [joined([refusal, failureAsAdvice({ ...host.failure, remedies })])];
 }
 
 /** The line that says what is run on a member's host. */

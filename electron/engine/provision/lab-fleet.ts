@@ -21,6 +21,7 @@ import type { FleetStore } from '../store/store.ts';
 import type { Clusters } from './clusters.ts';
 import { lightLoad } from './lab-load.ts';
 import { placesOf } from './lab-scope.ts';
+import { forgetLeftIn } from './members/returned-host.ts';
 
 const WHOLE = { hostId: null, host: null };
 const CLUSTER_NAME = 'demo';
@@ -179,6 +180,7 @@ export class LabFleet {
     await run.step({ ...WHOLE, step: 'Remove hosts' }, async () => {
       await Promise.all(labHosts.map((host) => this.#options.agents.detach(host.hostId)));
       const { processesEnded } = await labDown(root);
+      forgetLeftIn(store, before.state?.root ?? root);
       await this.#forget(labHosts);
       return {
         state: 'succeeded',

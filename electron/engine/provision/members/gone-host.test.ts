@@ -7,7 +7,7 @@ import { FailureError } from '../../failures/failure.ts';
 import { asFounder, type StoredCluster, type StoredHost } from '../../store/records.ts';
 import { FleetStore } from '../../store/store.ts';
 import { forgetNodesOn } from './gone-host.ts';
-import { recallLeft, rememberLeft } from './returned-host.ts';
+import { forgetLeftIn, recallLeft, rememberLeft } from './returned-host.ts';
 
 let dir: string;
 let store: FleetStore;
@@ -158,4 +158,15 @@ it('knows a cluster again that was destroyed without the host, under a name that
   expect(recallLeft(store, hostOf(2))).toEqual([cluster.clusterId]);
   expect(store.getCluster(cluster.clusterId)).toMatchObject({ name: cluster.clusterId, lifecycle: 'destroying' });
   expect(store.listMembers(cluster.clusterId)).toMatchObject([{ name: 'node-2' }]);
+});
+
+it.for([
+  ['/state/lab', []],
+  ['/state/la', [cluster.clusterId]],
+] as const)('recalls no cluster from a home that was deleted: %s', ([deleted, recalled]) => {
+  const host = { ...hostOf(2), facts: { home: '/state/lab/host-2' } as StoredHost['facts'] };
+  rememberLeft(store, host, store.listMembersOnHost(host.hostId));
+  store.removeCluster(cluster.clusterId);
+  forgetLeftIn(store, deleted);
+  expect(recallLeft(store, host)).toEqual(recalled);
 });

@@ -54,6 +54,14 @@ export function recallLeft(store: FleetStore, host: StoredHost): string[] {
     });
 }
 
+/** Forgets the nodes in homes inside a folder that was deleted. A new home at the same path is not their host. */
+export function forgetLeftIn(store: FleetStore, folder: string): void {
+  const search = { kind: LEFT, schema: leftSchema, limit: Number.POSITIVE_INFINITY };
+  const isInside = ({ home, cluster }: z.infer<typeof leftSchema>) =>
+    home?.startsWith(`${folder}/`) ?? cluster.origin === 'lab';
+  for (const { member } of store.findDocuments(search, isInside)) store.removeDocument(LEFT, member.nodeId);
+}
+
 /** A new cluster may have the same name by now. */
 function freeName(store: FleetStore, { name, clusterId }: { name: string; clusterId: string }): string {
   return store.listClusters().some((other) => other.name === name) ? clusterId : name;
