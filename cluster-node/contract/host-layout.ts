@@ -131,6 +131,9 @@ export function dataDirOn(folder: string, nodeId: string): string {
   return `${folder === '/' ? '' : folder}/synod/${nodeId}/data`;
 }
 
+/** In the data folder: the disks of the members that the node has met. */
+export const KNOWN_DISKS_FILE = 'peers.json';
+
 /** The node's note of birth in a generation of its cluster. */
 export function birthOf({ birth, stateDir }: Pick<NodePlace, 'birth' | 'stateDir'>, generation: number): string {
   return generation === 1 ? birth : `${stateDir}/born-${generation}.json`;

@@ -3,9 +3,9 @@ import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Slot } from '../contract/ballot.ts';
 import { DataDamagedError } from '../storage/errors.ts';
+import { KNOWN_DISKS_FILE } from '../contract/host-layout.ts';
 import {
   type DisksByMember,
-  KNOWN_DISKS_FILE,
   parseKnownDisks,
   parseQuarantine,
   QUARANTINE_FILE,

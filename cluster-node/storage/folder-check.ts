@@ -6,7 +6,8 @@ import { accessSync, constants, lstatSync, readdirSync, type Stats, statSync } f
 import { basename, join } from 'node:path';
 import { DataMismatchError, isReadOnly } from './errors.ts';
 import { LOG_FOLDER, MARK_FILE, segmentOf } from './log/commands.ts';
-import { KNOWN_DISKS_FILE, LARGE_WRITES_FILE, QUARANTINE_FILE, WATCHED_PORTS_FILE } from './notes.ts';
+import { KNOWN_DISKS_FILE } from '../contract/host-layout.ts';
+import { LARGE_WRITES_FILE, QUARANTINE_FILE, WATCHED_PORTS_FILE } from './notes.ts';
 
 const FOLDERS = new Set([LOG_FOLDER, 'snapshots']);
 const FILES = new Set([

@@ -2,7 +2,6 @@
 import { crc32 } from 'node:zlib';
 import * as z from 'zod';
 
-export const KNOWN_DISKS_FILE = 'peers.json';
 /** Names the client ports that this node has reached. */
 export const WATCHED_PORTS_FILE = 'watched.json';
 /** The revoked certificates, once a peer has told of one that the node's own files lacked. */

@@ -9,13 +9,8 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { MemberSlot } from '../../contract/ballot.ts';
 import { writeFileDurably } from '../../storage/files.ts';
-import {
-  type DisksByMember,
-  encodeKnownDisks,
-  KNOWN_DISKS_FILE,
-  type KnownDisk,
-  parseKnownDisks,
-} from '../../storage/notes.ts';
+import { KNOWN_DISKS_FILE } from '../../contract/host-layout.ts';
+import { type DisksByMember, encodeKnownDisks, type KnownDisk, parseKnownDisks } from '../../storage/notes.ts';
 
 /**
  * Minimum time between two writes of the note when only log lengths changed. Newer figures are in memory, and the other

@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
-import { type HostPlace, hostPlace } from '../../../../cluster-node/contract/host-layout.ts';
+import { type HostPlace, hostPlace, KNOWN_DISKS_FILE } from '../../../../cluster-node/contract/host-layout.ts';
 import { FailureError, type FailureFacts } from '../../failures/failure.ts';
 import type { GatheredFacts } from '../../hosts/facts.ts';
 import type { Hosts } from '../../hosts/hosts.ts';
@@ -21,7 +21,7 @@ import {
 import type { FleetStore } from '../../store/store.ts';
 import type { Finding } from '../plan/check-item.ts';
 import { type DesiredInput, dataDirOf, desiredOfHost } from '../plan/desired.ts';
-import type { Holding } from '../plan/emptied-hosts.ts';
+import { type Holding, membersMetIn } from '../plan/emptied-hosts.ts';
 import { type GoneInput, goneFromHost } from '../plan/gone.ts';
 import { type HostStep, planHost } from '../plan/host-plan.ts';
 import { type ObservedHost, parseObserved } from '../plan/observed-host.ts';
@@ -113,7 +113,11 @@ export async function lookAtHost(
     findings,
     obstacle: problem && { ...problem, host: wish.host.name },
     gone: { ...gone, observed },
-    holds: { config: observed.contents.has(place.node(at.nodeId).config), data: observed.filled.has(seen.dataDir) },
+    holds: {
+      config: observed.contents.has(place.node(at.nodeId).config),
+      data: observed.filled.has(seen.dataDir),
+      met: membersMetIn(observed.contents.get(`${seen.dataDir}/${KNOWN_DISKS_FILE}`)),
+    },
   };
 }
 

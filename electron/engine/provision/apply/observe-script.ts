@@ -4,7 +4,7 @@
  * the last line. So it does nothing if it arrives incomplete.
  */
 import { DIGEST_OF_FUNCTION, IDENTITY_FORMAT } from '../../ssh/upload.ts';
-import type { HostPlace } from '../../../../cluster-node/contract/host-layout.ts';
+import { type HostPlace, KNOWN_DISKS_FILE } from '../../../../cluster-node/contract/host-layout.ts';
 import { diskFunction } from '../../hosts/disk.ts';
 import { shellQuote } from '../../ssh/basics/shell-command.ts';
 import { recordedProcessFunctions } from '../plan/recorded-process.ts';
@@ -79,6 +79,7 @@ for link in ${resources.flatMap((one) => (one.kind === 'link' ? [shellQuote(one.
 done
 ${withThose(files, `sha256sum -- "$@" | sed 's/^\\(.\\{64\\}\\)  \\(.*\\)/d\t\\2\t\\1/'`)}
 for file in ${texts.map(shellQuote).join(' ')} ${shellQuote(place.nodesDir)}/*/launch.json ${shellQuote(`${configDir}/config.json`)}; do text "$file"; done
+${isRemoval ? '' : `text ${shellQuote(`${dataDir}/${KNOWN_DISKS_FILE}`)} 2>/dev/null`}
 ${shipped.map((path) => `shipped ${shellQuote(path)} ${shellQuote(identityOf(path)?.identity ?? '')} ${shellQuote(identityOf(path)?.digest ?? '')}`).join('\n')}
 [ ! -d ${shellQuote(dataDir)} ] || [ -z "$(ls -A ${shellQuote(dataDir)})" ] || printf 'n\\t%s\\n' ${shellQuote(dataDir)}
 ${place.name === 'home' ? homeService(nodeId, { place, isRemoval }) : systemService(nodeId, unit.name)}

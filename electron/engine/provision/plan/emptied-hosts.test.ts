@@ -1,14 +1,25 @@
 import { expect, it } from 'vitest';
 import { remediesOf } from '../../status/advice.ts';
-import { emptiedMajority } from './emptied-hosts.ts';
+import { emptiedMajority, membersMetIn } from './emptied-hosts.ts';
 
-/** A letter for each member. d: has data; i: only installed; e: emptied; ?: not examined; j: joined later, has data. */
+/**
+ * A letter for each member. d: has data; m: has also met member 3; i: only installed; e: emptied; ?: not examined;
+ * j: joined later, has data.
+ */
 function ways(letters: string, more: Partial<Parameters<typeof emptiedMajority>[0]> = {}) {
   const members = letters.split('').map((letter, at) => ({
     name: `node-${at}`,
+    memberSlot: at + 1,
     host: `db${at}`,
     joined: letter === 'j' ? { contacts: [] } : null,
-    holds: letter === '?' ? undefined : { config: letter !== 'e', data: 'dj'.includes(letter) },
+    holds:
+      letter === '?'
+        ? undefined
+        : {
+            config: letter !== 'e',
+            data: 'djm'.includes(letter),
+            met: membersMetIn(letter === 'm' ? '{"disks":{"3":{}},"crc":1}' : undefined),
+          },
   }));
   const refusal = emptiedMajority({ name: 'orders', lifecycle: 'provisioned', founders: [], ...more }, members);
   return refusal && remediesOf([refusal]).remedies?.map(({ kind }) => kind);
@@ -23,8 +34,14 @@ it('counts the founders, since an empty node knows no other members', () => {
   expect(ways('ejj', { founders: [1] })).toEqual(['replaceNode']);
 });
 
-it('allows a minority, an unfinished creation and an unfinished recovery', () => {
-  expect([ways('dde'), ways('d?e'), ways('de')]).toEqual([null, null, null]);
+it('refuses the first of the hosts that are emptied in turn', () => {
+  for (const letters of ['dde', 'd?e', 'die']) expect(ways(letters)).toEqual(['replaceNode']);
+  expect(ways('mde', { lifecycle: 'incomplete' })).toEqual(['replaceNode']);
+  expect(ways('de')).toEqual(['recoverCluster']);
+});
+
+it('allows an unfinished creation and an unfinished recovery', () => {
+  for (const letters of ['dde', 'med']) expect(ways(letters, { lifecycle: 'incomplete' })).toBeNull();
   expect(ways('iee', { lifecycle: 'incomplete' })).toBeNull();
   expect(ways('dee', { lifecycle: 'incomplete', beginnings: [{ hasServed: false }] })).toBeNull();
 });

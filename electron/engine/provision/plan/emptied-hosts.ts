@@ -1,7 +1,9 @@
 /**
  * On a host that was set up again, a node cannot know that it has run before. Its peers refuse it. But a majority of
- * such founders would elect a leader among themselves, and serve an empty store under the cluster's name. Pure.
+ * such founders would elect a leader among themselves, and serve an empty store under the cluster's name. Once installed,
+ * such a node looks like any other, so even the first is refused: hosts may be emptied in turn. Pure.
  */
+import * as z from 'zod';
 import { listed } from '../../../../cluster-node/contract/wording.ts';
 import { type Advice, advice } from '../../status/advice.ts';
 import type { StoredCluster, StoredMember } from '../../store/records.ts';
@@ -10,9 +12,22 @@ import type { StoredCluster, StoredMember } from '../../store/records.ts';
 export interface Holding {
   readonly config: boolean;
   readonly data: boolean;
+  /** Member slots of the peers that its node has met. */
+  readonly met: readonly number[];
 }
 
-interface SeenMember extends Pick<StoredMember, 'name' | 'joined'> {
+const knownDisksSchema = z.object({ disks: z.record(z.string(), z.unknown()) });
+
+/** The member slots in the text of `KNOWN_DISKS_FILE`. None if it is missing or damaged. */
+export function membersMetIn(text = ''): number[] {
+  try {
+    return Object.keys(knownDisksSchema.parse(JSON.parse(text)).disks).map(Number);
+  } catch {
+    return [];
+  }
+}
+
+interface SeenMember extends Pick<StoredMember, 'name' | 'joined' | 'memberSlot'> {
   readonly host: string;
   /** Missing: its host was not examined. */
   readonly holds?: Holding | undefined;
@@ -30,9 +45,14 @@ export function emptiedMajority(known: KnownCluster, members: readonly SeenMembe
   const hasRun = beginnings?.at(-1)?.hasServed ?? members.some(({ holds }) => holds?.data);
   if (lifecycle !== 'provisioned' && !hasRun) return null;
   const emptied = members.filter(({ holds }) => holds !== undefined && !holds.config && !holds.data);
-  if (emptied.filter(({ joined }) => joined === null).length <= (founders.length || members.length) / 2) return null;
+  const founding = emptied.filter(({ joined }) => joined === null);
+  const isMajority = founding.length > (founders.length || members.length) / 2;
+  // An unfinished creation may not have reached a host yet.
+  const wasInstalled = ({ memberSlot }: SeenMember) =>
+    lifecycle === 'provisioned' || members.some(({ holds }) => holds?.met.includes(memberSlot));
+  if (!isMajority && !founding.some(wasInstalled)) return null;
   const nodes = listed(emptied.map(({ name, host }) => `${name} on ${host}`));
-  const cause = `Nothing is left of ${nodes}. Installing that again would start ${cluster} without its data. If a disk is not mounted, mount it.`;
+  const cause = `Nothing is left of ${nodes}. Installing that again would start ${isMajority ? cluster : 'a voter'} without its data. If a disk is not mounted, mount it.`;
   if (emptied.length >= members.length / 2)
     return advice(`${cause} Otherwise recover the cluster.`, { kind: 'recoverCluster', cluster });
   const ways = emptied.map(({ name: node, host }) => ({ kind: 'replaceNode', cluster, node, host }) as const);
