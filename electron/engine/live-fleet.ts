@@ -219,7 +219,8 @@ export class LiveFleet {
         [...members, ...leaving].map(({ hostId }) => {
           const { name = hostId, facts = null, labels } = store.getHost(hostId) ?? {};
           const agentConnected = agents.stateOf(hostId)?.kind === 'ready';
-          return [hostId, { name, facts, labels, agentConnected, failure: this.#failureOf(hostId) }];
+          const foundNodeIds = observations.nodesFoundOn(hostId, clock());
+          return [hostId, { name, facts, labels, agentConnected, foundNodeIds, failure: this.#failureOf(hostId) }];
         }),
       ),
       observations: observations.nodes,

@@ -6,6 +6,7 @@ import { follow, isHeardSince } from '../actions/follow.ts';
 import { type Advice, advice, failureAsAdvice, objections } from '../status/advice.ts';
 import { type ClusterStatus, isServing, type MemberStatus } from '../status/cluster-status.ts';
 import { unfinishedGeneration } from '../status/generations.ts';
+import { lacksItsData } from '../status/lost-quorum.ts';
 import { hasUnrecordedMembers, sayUnmanaged } from '../status/unmanaged.ts';
 import { reconfigured, type StoredCluster } from '../store/records.ts';
 import { applyStep, settingDifferences } from './apply-step.ts';
@@ -40,7 +41,7 @@ export async function changes(parts: FileParts, wish: Wish): Promise<Steps> {
   });
   // Only a quorum changes members. An apply starts the nodes, and finishes a creation or a restore.
   const needsStart = isServing(status) !== true || unfinishedGeneration(cluster) !== null;
-  const started = placed.filter(({ standing, answers }) => standing === 'voter' && answers);
+  const started = placed.filter((one) => one.standing === 'voter' && one.answers && !lacksItsData(status, one));
   const working = needsStart ? started.map(({ memberSlot }) => memberSlot) : status.working;
   const members = await memberSteps(parts, { file, hosts, status, quorum: { voters: status.voters, working } });
   const looked = await lookAtHosts(parts, wish, { placed, needsStart });

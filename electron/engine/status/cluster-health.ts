@@ -22,6 +22,7 @@ import {
   writesPerSecondOf,
 } from './cluster-status.ts';
 import { quorumConnected } from './links.ts';
+import { hasLostMajority, isMissing } from './lost-quorum.ts';
 import { holdingFaults, isObstacle } from './observed-cluster.ts';
 
 type Health = ClusterView['health'];
@@ -85,6 +86,12 @@ function nothingHeard(status: ClusterStatus): Health {
     incomplete: 'Its setup was not finished.',
     destroying: 'Being removed.',
   }[cluster.lifecycle as string];
+  if (members.some((member) => isMissing(status, member)))
+    return {
+      level: 'unknown',
+      headline: 'The current state is unknown.',
+      detail: `${losses(status).join(' ')}${reads}`,
+    };
   const count = new Set(members.map((member) => member.hostId)).size;
   const obstacles = [...hosts.values()].flatMap(({ failure }) =>
     failure && isObstacle(failure) ? [` ${withoutLog(failure.message)}.`] : [],
@@ -213,6 +220,11 @@ export function reasonOf(member: MemberStatus, status: ClusterStatus): Reason {
   const [fault] = member.disabledBy;
   if (fault && member.fresh)
     return be(`disabled by an injected fault (${faultName(fault.kind)}) until ${timeOf(fault.healsAtUnixMs)}`);
+  if (isMissing(status, member))
+    return {
+      one: 'is not found on its host, which may have been emptied or lack a disk',
+      many: 'are not found on their hosts, which may have been emptied or lack a disk',
+    };
   if (isSilent(member)) return { one: 'runs but does not answer', many: 'run but do not answer' };
   if (member.isDiskHanging) return hangingDisk;
   if (member.sample !== null && !votes(member)) return { one: 'is not voting', many: 'are not voting' };
@@ -222,7 +234,7 @@ export function reasonOf(member: MemberStatus, status: ClusterStatus): Reason {
     case 'stopped':
       return be('stopped');
     case 'failed':
-      return failedFor(member.service);
+      return failedFor(member.service, status);
     case 'starting':
       return startingFor(member.service);
     case 'unknown':
@@ -250,11 +262,12 @@ function timeOf(unixMs: number): string {
   return `${new Date(unixMs + 500).toISOString().slice(11, 19)} UTC`;
 }
 
-function failedFor(service: MemberStatus['service']): Reason {
+function failedFor(service: MemberStatus['service'], status: ClusterStatus): Reason {
+  const way = (nodes: string) => (hasLostMajority(status) ? 'recover the cluster' : `replace the ${nodes}`);
   if (service?.exitReason === 'dataRefused')
     return {
-      one: 'refuses to start with its data; its log says why. If that cannot be repaired, replace the node',
-      many: 'refuse to start with their data; their logs say why. If that cannot be repaired, replace the nodes',
+      one: `refuses to start with its data; its log says why. If that cannot be repaired, ${way('node')}`,
+      many: `refuse to start with their data; their logs say why. If that cannot be repaired, ${way('nodes')}`,
     };
   if (service?.exitReason === 'superseded')
     return be('out of service: the cluster was recovered or restored meanwhile');

@@ -1,7 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { textOf } from './advice.ts';
+import { remediesOf, textOf } from './advice.ts';
+import { healthOf } from './cluster-health.ts';
 import { clusterStatusOf } from './cluster-status.ts';
-import { hasLostMajority } from './lost-quorum.ts';
+import { hasLostMajority, lacksItsData } from './lost-quorum.ts';
+import { nextStepsOf } from './next-steps.ts';
 import { type Change, observedExample } from './observed-example.ts';
 import { unfinishedOf } from './unfinished.ts';
 
@@ -51,4 +53,20 @@ it('ignores the claims of an earlier generation, and tells a console that is beh
   expect(unfinishedOf(status).map(textOf)).toEqual([
     'Another console has recovered or restored orders. Take it over again.',
   ]);
+});
+
+it.for<[string, Change[], string[], number]>([
+  ['node-3 is not found on its host', [{}, {}, unheard], ['replaceNode'], 1],
+  ['node-2 and node-3 are not found', [alone, unheard, unheard], ['recoverCluster'], 2],
+  ['node-1, node-2 and node-3 are not found', [unheard, unheard, unheard], ['recoverCluster'], 3],
+  ['recover the cluster', [alone, refusing, refusing], ['showLog', 'recoverCluster'], 2],
+  ['replace the node', [alone, stopped, refusing], ['startNode', 'showLog', 'replaceNode'], 1],
+])('offers a way on for nodes without their data: %s', ([said, changes, ways, lacking]) => {
+  const observed = observedExample({ voters: 3, change: Object.fromEntries(changes.map((one, at) => [at + 1, one])) });
+  const foundNodeIds = [...observed.observations.keys()];
+  const hosts = new Map([...observed.hosts].map(([id, host]) => [id, { ...host, foundNodeIds }]));
+  const status = clusterStatusOf({ ...observed, hosts });
+  expect(healthOf(status).detail).toContain(said);
+  expect([...new Set(remediesOf(nextStepsOf(status)).remedies?.map(({ kind }) => kind))]).toEqual(ways);
+  expect(status.members.filter((member) => lacksItsData(status, member))).toHaveLength(lacking);
 });

@@ -2,6 +2,22 @@
 
 import { type Advice, advice } from './advice.ts';
 import { type ClusterStatus, isServing, type MemberStatus } from './cluster-status.ts';
+import { unfinishedGeneration } from './generations.ts';
+
+/** True for a voter that was installed, and whose host reports without it. */
+export function isMissing({ cluster, hosts, vouchedFor }: ClusterStatus, member: MemberStatus): boolean {
+  const { fresh, standing, memberSlot, hostId, nodeId } = member;
+  if (fresh || standing !== 'voter' || cluster.lifecycle !== 'provisioned' || vouchedFor.includes(memberSlot))
+    return false;
+  return hosts.get(hostId)?.foundNodeIds?.includes(nodeId) === false;
+}
+
+/** True if an apply cannot start the node, because it brings the node no data. */
+export function lacksItsData(status: ClusterStatus, member: MemberStatus): boolean {
+  const { moving, sample, service } = member;
+  if (moving || unfinishedGeneration(status.cluster) !== null) return false;
+  return isMissing(status, member) || (sample === null && service?.exitReason === 'dataRefused');
+}
 
 /**
  * True if a host still reports, and starting nodes or healing faults cannot bring the quorum back. Only the operator
@@ -17,8 +33,10 @@ export function hasLostMajority(status: ClusterStatus): boolean {
     const isDown = service?.state === 'failed' || (sample === null && service?.exitReason !== undefined);
     return disabledBy.length === 0 && isDown;
   };
-  const lost = members.filter((member) => member.standing === 'voter' && isLost(member));
-  return members.some(({ fresh }) => fresh) && voters.length - lost.length < quorumSize;
+  const lost = members.filter((member) => member.standing === 'voter' && (isLost(member) || isMissing(status, member)));
+  return (
+    members.some((member) => member.fresh || isMissing(status, member)) && voters.length - lost.length < quorumSize
+  );
 }
 
 /** Advice to recover, or to save what the most advanced node knows. null: no node answers, or a quorum does. */

@@ -7,6 +7,7 @@ import type { Runbook } from '../../contract/runbooks.ts';
 import { type Advice, advice, textOf } from './advice.ts';
 import type { ClusterStatus, MemberStatus } from './cluster-status.ts';
 import { unfinishedGeneration } from './generations.ts';
+import { hasLostMajority, isMissing } from './lost-quorum.ts';
 import { type Refusing, wayOut } from './refused-data.ts';
 import { waysBack } from './ways-back.ts';
 
@@ -20,8 +21,22 @@ const raiseLimit = ({ node, host }: Refusing) =>
 const writeFiles = ({ cluster, node }: Refusing) =>
   advice(`Apply the plan, which writes the configuration and keys of ${node} again.`, { kind: 'applyPlan', cluster });
 
-const afterExit: Readonly<Partial<Record<ExitReason, (names: Refusing) => Advice>>> = {
-  dataRefused: wayOut,
+const recover = ({ cluster, node }: Refusing) =>
+  advice(
+    `The end of the log of ${node} says what is wrong with its data. Only a quorum can replace a node: if too few can be brought back, recover the cluster.`,
+    { kind: 'showLog', cluster, node },
+    { kind: 'recoverCluster', cluster },
+  );
+
+function whenMissing(names: Refusing, status: ClusterStatus): Advice {
+  const mount = `If a disk of ${names.host} is not mounted, mount it.`;
+  return hasLostMajority(status)
+    ? advice(`${mount} Otherwise recover the cluster.`, { kind: 'recoverCluster', cluster: names.cluster })
+    : advice(`${mount} Otherwise replace ${names.node}.`, replace(names));
+}
+
+const afterExit: Readonly<Partial<Record<ExitReason, (names: Refusing, status: ClusterStatus) => Advice>>> = {
+  dataRefused: (names, status) => (hasLostMajority(status) ? recover(names) : wayOut(names)),
   badConfig: writeFiles,
   keyUnreadable: writeFiles,
   diskFull: freeSpace,
@@ -82,7 +97,7 @@ export function adviceWhileDown(
       kind: 'applyPlan',
       cluster: names.cluster,
     });
-  const ofExit = (exit && afterExit[exit]?.(names)) ?? null;
+  const ofExit = (exit && afterExit[exit]?.(names, status)) ?? null;
   // The apply brings the node its data.
   return exit === 'dataRefused' || ofExit === null ? (unfinishedGeneration(status.cluster) ?? ofExit) : ofExit;
 }
@@ -111,6 +126,7 @@ export function nextStepsOf(status: ClusterStatus): Advice[] {
 
 function stepsFor(member: MemberStatus, status: ClusterStatus): Advice[] {
   const { service, sample } = member;
+  if (isMissing(status, member)) return [whenMissing(namesOf(status, member), status)];
   const exit =
     service === null || service.state === 'running' ? null : adviceWhileDown(status, member, service.exitReason);
   if (exit !== null) return [exit];

@@ -94,6 +94,8 @@ export interface HostConnection extends Labelled {
   readonly agentConnected: boolean;
   /** Why the agent is not connected, if known. */
   readonly failure?: Failure | null;
+  /** The nodes that the agent finds there. null or missing: unknown. */
+  readonly foundNodeIds?: readonly string[] | null;
   /** As last gathered. */
   readonly facts?: Pick<HostFacts, 'user' | 'serviceManager'> | null;
 }

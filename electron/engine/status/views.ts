@@ -131,7 +131,7 @@ export function clusterView(observed: ObservedCluster): ClusterView {
     heartbeatMs: cluster.heartbeatMs,
     electionTimeoutMs: cluster.electionTimeoutMs,
     settings: cluster.settings ?? {},
-    health: { ...health, ...remediesOf([...nextStepsOf(status), health]) },
+    health: { ...health, ...remediesOf([{ remedies: repairsOf(status) }, health]) },
     clients: clientsOf(status),
     diagnoses: diagnosesOf(status),
     quorum: quorumView(status),
@@ -214,4 +214,9 @@ function leaderView(status: ClusterStatus): ClusterView['leader'] {
 function largest(figures: readonly (number | null)[]): number | null {
   const known = figures.filter((figure) => figure !== null);
   return known.length === 0 ? null : Math.max(...known);
+}
+
+/** Without the recovery, which `hasLostMajority` offers. */
+function repairsOf(status: ClusterStatus) {
+  return remediesOf(nextStepsOf(status)).remedies?.filter(({ kind }) => kind !== 'recoverCluster');
 }

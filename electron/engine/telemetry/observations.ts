@@ -1,7 +1,7 @@
 /** The last observation of each host and node, and a way to wait for a certain one. */
 import type { NodeGlance, NodeSample, ServiceState } from '../../../cluster-node/contract/sample.ts';
 import type { ReceivedSample } from '../agents/agent-session.ts';
-import type { NodeObservation } from '../status/observed-cluster.ts';
+import { FRESH_MS, type NodeObservation } from '../status/observed-cluster.ts';
 import type { HostObservation } from '../status/views.ts';
 import { clientRatesOf } from './client-rates.ts';
 import { type DiskWait, diskWaitOf } from './disk-wait.ts';
@@ -14,11 +14,14 @@ export interface Wait {
   readonly signal: AbortSignal;
 }
 
+/** A busy host may list its nodes later than it reports itself. */
+const LISTED_WITHIN_MS = 3000;
 const NOTHING_MEASURED = { p50Ms: null, p99Ms: null, count: 0 };
 const NO_PERCENTILES = { commitLatency: NOTHING_MEASURED, fsyncLatency: NOTHING_MEASURED, eventLoopLagMs: null };
 
 export class Observations {
   readonly #hosts = new Map<string, HostObservation>();
+  readonly #listed = new Map<string, { nodeIds: string[]; sinceUnixMs: number }>();
   readonly #nodes = new Map<string, NodeObservation>();
   /** Keyed by node: when a call about its service was last answered. */
   readonly #answeredAtUnixMs = new Map<string, number>();
@@ -35,6 +38,9 @@ export class Observations {
 
   take(received: ReceivedSample): void {
     const { hostId, sample, atUnixMs } = received;
+    const nodeIds = sample.nodes.map(({ service }) => service.nodeId);
+    if (this.#listed.get(hostId)?.nodeIds.join() !== nodeIds.join())
+      this.#listed.set(hostId, { nodeIds, sinceUnixMs: atUnixMs });
     this.#hosts.set(hostId, { sample: sample.host, observedAtUnixMs: atUnixMs });
     for (const { service, node } of sample.nodes) {
       // The sample is older than the answer to a call.
@@ -116,6 +122,13 @@ export class Observations {
     return this.#hosts.get(hostId) ?? null;
   }
 
+  /** The nodes that the host has listed for some samples. null: unknown. */
+  nodesFoundOn(hostId: string, nowUnixMs: number): readonly string[] | null {
+    const [seen, listed] = [this.#hosts.get(hostId), this.#listed.get(hostId)];
+    if (!seen || !listed || nowUnixMs - seen.observedAtUnixMs > FRESH_MS) return null;
+    return seen.observedAtUnixMs - listed.sinceUnixMs >= LISTED_WITHIN_MS ? listed.nodeIds : null;
+  }
+
   node(nodeId: string): NodeObservation | null {
     return this.#nodes.get(nodeId) ?? null;
   }
@@ -163,6 +176,7 @@ export class Observations {
 
   forgetHost(hostId: string): void {
     this.#hosts.delete(hostId);
+    this.#listed.delete(hostId);
   }
 
   forgetNode(nodeId: string): void {
