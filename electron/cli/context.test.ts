@@ -1,7 +1,7 @@
 import { ORPCError } from '@orpc/client';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { FailureError } from '../engine/failures/failure.ts';
-import { failureIn } from './context.ts';
+import { failureIn, noteFailure } from './context.ts';
 
 it('keeps a failure and its known remedies if a later release adds a kind of remedy', () => {
   const { failure } = new FailureError({ kind: 'refused', message: 'No.', host: 'db1', nextStep: 'Remove it.' });
@@ -11,4 +11,11 @@ it('keeps a failure and its known remedies if a later release adds a kind of rem
     nextStep: expect.stringMatching(/^Remove it\.\nTo remove the lab: synod .*lab down$/),
     remedies: [{ kind: 'removeLab' }],
   });
+});
+
+it('indents the lines of a log in a message, and writes their control characters out', () => {
+  const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
+  onTestFinished(() => write.mockRestore());
+  noteFailure(new FailureError({ kind: 'refused', message: 'did not start\nno\x1b data', nextStep: 'Look.' }).failure);
+  expect(write.mock.calls.map(([text]) => text).join('')).toContain('synod: did not start\n       no\\x1b data\n');
 });

@@ -217,7 +217,7 @@ export function noteFailure({ message, host, step, command, exitCode, stderr, ne
     next: nextStep,
   });
   note(
-    `synod: ${message}`,
+    ...labelled('synod: ', message),
     ...details.flatMap(([name, text]) => (text == null ? [] : labelled(`  ${name}:`.padEnd(13), String(text)))),
   );
 }

@@ -3,6 +3,7 @@ import type { EngineClient } from '../serve/engine-socket.ts';
 import { again, commandLine } from './again.ts';
 import { CommandFailure, Interrupted, note, stopOf } from './context.ts';
 import { hintsFor } from './hints.ts';
+import { linesOf } from './lines.ts';
 import { clearLive, isTerminal, showLive } from './output.ts';
 import { interrupt, onFirstInterrupt, wasInterrupted } from './signals.ts';
 import { isAsking } from './terminal.ts';
@@ -140,7 +141,8 @@ function sayChange(said: Map<string, string>, step: OperationStep): void {
   const tookMs =
     step.startedAtUnixMs !== null && step.endedAtUnixMs !== null ? step.endedAtUnixMs - step.startedAtUnixMs : null;
   const took = tookMs === null ? '' : ` (${(tookMs / 1000).toFixed(1)} s)`;
-  note(`${nameOf(step)}: ${step.state}${step.detail === null ? '' : `, ${step.detail}`}${took}`);
+  const detail = step.detail === null ? '' : `, ${linesOf(step.detail).join(' · ')}`;
+  note(`${nameOf(step)}: ${step.state}${detail}${took}`);
 }
 
 const nameOf = ({ host, step }: OperationStep): string => `  ${(host ?? 'cluster').padEnd(10)} ${step}`;

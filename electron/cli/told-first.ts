@@ -26,6 +26,8 @@ interface Telling {
   readonly confirmed?: string;
   /** Options that make the printed command do what was shown. */
   readonly pinned?: OtherOptions;
+  /** Each refusal says itself what to do, if anything. */
+  readonly refusalsAdvise?: boolean;
 }
 
 /**
@@ -34,10 +36,10 @@ interface Telling {
  */
 export async function tellFirst(
   preview: Preview,
-  { options, isAgreed, more = [], ask, confirmed, pinned }: Telling,
+  { options, isAgreed, more = [], ask, confirmed, pinned, refusalsAdvise = false }: Telling,
 ): Promise<boolean> {
   const { title, runs, warnings, refusals } = preview;
-  if (refusals.length > 0) throw refused(preview);
+  if (refusals.length > 0) throw refused(preview, refusalsAdvise);
   if (isAgreed) {
     for (const warning of warnings) note(`  note: ${warning}`);
     for (const hint of hintsFor(preview)) note(`  ${hint}`);
@@ -58,7 +60,7 @@ export async function tellFirst(
   return false;
 }
 
-function refused({ title, refusals, remedies }: Preview): CommandFailure {
+function refused({ title, refusals, remedies }: Preview, hasAdvice: boolean): CommandFailure {
   return new CommandFailure({
     kind: 'refused',
     message: `${title}: ${refusals.join(' ')}`,
@@ -67,7 +69,7 @@ function refused({ title, refusals, remedies }: Preview): CommandFailure {
     command: null,
     exitCode: null,
     stderr: null,
-    nextStep: 'Nothing was changed. Fix the problem, then run the command again.',
+    nextStep: `Nothing was changed.${hasAdvice ? '' : ' Fix the problem, then run the command again.'}`,
     remedies,
   });
 }

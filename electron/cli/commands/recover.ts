@@ -55,7 +55,7 @@ export function addRecoverCommand(program: Command, cluster: Command): void {
         if (preview.refusals.length === 0 && (isAgreed || !options.json))
           print(describeLoss(preview), isAgreed ? 'stderr' : 'stdout');
         const ask = () => confirmName(`This gives up the other nodes of ${name}, and what only they have.`, name);
-        if (!(await tellFirst(preview, { options, isAgreed, ask, confirmed: name }))) return;
+        if (!(await tellFirst(preview, { options, isAgreed, ask, confirmed: name, refusalsAdvise: true }))) return;
         const { operationId } = await client.recoveries.run({
           ...wish,
           survivors: preview.nodes.filter(({ survives }) => survives).map(({ nodeId }) => nodeId),

@@ -28,6 +28,7 @@ import {
 } from '../rollout/rollout.ts';
 import { writeSalvaged } from '../salvage/salvage.ts';
 import { accountOf, inShort } from './account.ts';
+import { sayKeptAccess } from './kept-access.ts';
 import { findRemains, type Remains, rescuePath } from './remains.ts';
 import { standDown } from './stand-down.ts';
 
@@ -197,5 +198,5 @@ function outcomeOf({ parts: { store }, cluster: { name, clusterId }, hosts, run 
   if (hosts.length < 3) run.recommend([{ kind: 'addNode', cluster: name }]);
   const margin = hosts.length < 3 ? ' It tolerates no failure until you add nodes.' : '';
   const nodes = listed(hosts.map(({ wish }) => wish.member.name));
-  return `${name} serves again on ${nodes}, with the same endpoints and certificates.${kept}${margin}${former}`;
+  return `${name} serves again on ${nodes}, ${sayKeptAccess(hosts.map(({ wish }) => wish))}${kept}${margin}${former}`;
 }
