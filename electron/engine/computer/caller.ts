@@ -38,3 +38,8 @@ export function callerEnvironment(): Caller['environment'] {
   const all = [process.env, ...[...presentCallers].map(({ environment }) => environment)];
   return all.find((environment) => environment['SSH_AUTH_SOCK']) ?? process.env;
 }
+
+/** The environment of the caller who began this work, also after it has left. Its commands must not get another's. */
+export function starterEnvironment(): Caller['environment'] {
+  return current.getStore()?.environment ?? process.env;
+}

@@ -1,7 +1,7 @@
 /** Runs an operator's command line on this computer: with /bin/sh, on Windows with `cmd`. */
 import { execFile, spawn } from 'node:child_process';
 import type { Readable } from 'node:stream';
-import { callerEnvironment } from './caller.ts';
+import { starterEnvironment } from './caller.ts';
 import { system } from './system.ts';
 
 export interface ScriptResult {
@@ -22,7 +22,7 @@ export function runScript(
     const child = spawn(command, {
       shell: true,
       cwd: folder,
-      env: callerEnvironment(),
+      env: starterEnvironment(),
       stdio: ['ignore', 'pipe', 'pipe'],
       detached: hasGroup,
       windowsHide: true,
