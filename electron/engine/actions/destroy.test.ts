@@ -10,6 +10,7 @@ it('names the folders of the system place for a cluster that is installed there'
   );
   expect(runs.filter(({ host }) => host === 'host-2').map(({ what }) => what)).toEqual([
     `stop node-2 and delete /etc/synod/nodes/${nodeIdOf(2)} and /var/lib/synod/${nodeIdOf(2)}`,
+    'remove the timer that reads the drives for it',
     'remove the programs (runtime, release) in /opt/synod that no other node there uses',
     'check that nothing of it is left',
   ]);
