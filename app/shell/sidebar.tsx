@@ -50,7 +50,7 @@ export function Sidebar({ route }: { route: Route }) {
         <Search aria-hidden className="size-3.5" />
         Search
         <kbd aria-hidden className="ml-auto font-mono text-2xs">
-          Ctrl K
+          {navigator.userAgent.includes('Macintosh') ? '⌘ K' : 'Ctrl K'}
         </kbd>
       </button>
       <Entry href={formatRoute({ screen: 'fleet' })} current={route.screen === 'fleet'}>

@@ -15,6 +15,9 @@ import { lagInWords } from '../../../words/lag.ts';
 import { unmeasured } from '../../../words/unmeasured.ts';
 import { NodeName, NodeStateCell } from '../node-cells.tsx';
 
+/** Rows grow with the card beside them, but not out of the window. */
+const TALLEST_ROW_PX = 96;
+
 /** The bars cover at least this many slots, and at least two seconds of writes. */
 const LEAST_WINDOW = 200;
 const titles = ['node', 'state', 'decided in the log', 'fsync p99', 'writes'];
@@ -26,7 +29,10 @@ export function NodeSummary({ cluster }: { cluster: ClusterView }) {
   const windowSlots = Math.max(1, Math.min(wanted, head));
   return (
     <Card title="Nodes" aside={windowInWords(cluster.decidedUpTo, windowSlots)} className="flex flex-col pb-0">
-      <div className="-mx-3.5 flex-1 overflow-hidden rounded-b-lg">
+      <div
+        className="-mx-3.5 flex-1 overflow-hidden rounded-b-lg"
+        style={{ maxHeight: cluster.nodes.length * TALLEST_ROW_PX }}
+      >
         <table className="size-full border-collapse text-left whitespace-nowrap">
           <TableHead columns={titles} className="h-6 first:pl-3.5" />
           <tbody>
