@@ -1,5 +1,7 @@
 /** Closes a run with what was skipped and why, and one line that tools can read: `N passed, N failed, N skipped`. */
+import { dirname } from 'node:path/posix';
 import type { Reporter, TestCase, TestModule, TestSuite } from 'vitest/node';
+import { filesThatNeedLinux } from './groups.ts';
 
 export default class CountReporter implements Reporter {
   onTestRunEnd(modules: readonly TestModule[]): void {
@@ -8,6 +10,8 @@ export default class CountReporter implements Reporter {
     // A file that does not load, or a hook that fails, fails without a failed test.
     const brokenFiles = modules.filter((module) => module.state() === 'failed' && !hasFailedTest(module)).length;
     process.stdout.write(`\n${describeSkipped(modules)}`);
+    for (const [folder, files] of Map.groupBy(filesThatNeedLinux, (file) => dirname(file).split('/', 2).join('/')))
+      process.stdout.write(`skipped in ${folder}, for want of Linux: ${files.length} of its test files\n`);
     process.stdout.write(
       `${count('passed')} passed, ${count('failed') + brokenFiles} failed, ${count('skipped')} skipped\n`,
     );

@@ -22,9 +22,10 @@ function groupOf(file: string): Group {
 
 /** These compute only. All others may need Linux: its shell, /proc, unix sockets, or nodes. */
 const PORTABLE = '{app,electron/contract,electron/engine/{status,checker,*/pure},cluster-node/{paxos,machine,basics}}';
-const folders = process.platform === 'linux' ? '{app,electron,cluster-node,test}' : PORTABLE;
+const testsIn = (folders: string) =>
+  globSync(`${folders}/**/*.test.{ts,tsx}`, { cwd: root }).map((file) => file.replaceAll(sep, '/'));
+const all = testsIn('{app,electron,cluster-node,test}');
+const runnable = new Set(process.platform === 'linux' ? all : testsIn(PORTABLE));
 
-export const testFiles = Object.groupBy(
-  globSync(`${folders}/**/*.test.{ts,tsx}`, { cwd: root }).map((file) => file.replaceAll(sep, '/')),
-  groupOf,
-);
+export const testFiles = Object.groupBy(runnable, groupOf);
+export const filesThatNeedLinux = all.filter((file) => !runnable.has(file));
