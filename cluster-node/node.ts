@@ -102,6 +102,7 @@ export class SynodNode {
     const filter = new LinkFilter(self.memberSlot);
     this.#faults = new NodeFaults({
       filter,
+      clients: { add: (rule) => this.#clients.filter.add(rule) },
       gate: parts.storage.gate,
       downtime: parts.downtime,
       random: Math.random,

@@ -15,9 +15,11 @@ import type { HostPlace } from '../contract/host-layout.ts';
 import { CallFailedError, failCall } from '../supervisor/socket-call.ts';
 import { askNode } from './ask-node.ts';
 import { KeyedQueue, within } from './bounded.ts';
-import { endDowntime, healInNode, injectInNode, listFaults } from './faults.ts';
+import { endDowntime, healInNode, injectFault, listFaults } from './faults.ts';
 import { listNodeFolders, type NodeFolder, openNodeFolder } from './node-folders.ts';
 import type { NodeService } from './node-service.ts';
+import { sourceAddresses } from './packets/addresses.ts';
+import { endPacketFaults } from './packets/packet-faults.ts';
 import { endPause, pauseNode } from './pauses.ts';
 import { recordingPage } from './recording.ts';
 import { removeNode } from './remove-node.ts';
@@ -75,14 +77,14 @@ function parse<T>(schema: z.ZodType<T>, value: unknown, what: string): T {
 function agentActions(place: HostPlace): Actions {
   // Changes to one node are carried out in the order of their requests.
   const perNode = new KeyedQueue();
-  const change = <T>(nodeId: string, job: (service: NodeService) => Promise<T>) =>
+  const change = <T>(nodeId: string, job: (service: NodeService, folder: NodeFolder) => Promise<T>) =>
     perNode.run(nodeId, async () => {
       const folder = await openFolder(place, nodeId);
       // A paused node could neither shut down cleanly nor answer.
       await endPause(folder);
       // A disk that hangs must not keep an operator from stopping the node.
       await within(endDowntime(folder), DOWNTIME_TIMEOUT_MS, false);
-      return job(serviceOf(folder));
+      return job(serviceOf(folder), folder);
     });
   return {
     clock: async () => ({ unixMs: Date.now() }),
@@ -92,7 +94,12 @@ function agentActions(place: HostPlace): Actions {
     },
     start: ({ nodeId }) => change(nodeId, (service) => service.start()),
     stop: ({ nodeId }) => change(nodeId, (service) => service.stop()),
-    restart: ({ nodeId }) => change(nodeId, (service) => service.restart()),
+    restart: ({ nodeId }) =>
+      change(nodeId, async (service, folder) => {
+        // A fault that could not be ended stays listed.
+        await endPacketFaults(folder).catch(() => false);
+        return service.restart();
+      }),
     kill: ({ nodeId }) => change(nodeId, (service) => service.kill()),
     remove: (params) => perNode.run(params.nodeId, () => removeNode({ place, ...params })),
     logTail: async ({ nodeId, lines }) => {
@@ -105,12 +112,14 @@ function agentActions(place: HostPlace): Actions {
       const folder = await openFolder(place, nodeId);
       return onDisk(serviceOf(folder).logPage(request), `reading the log of ${nodeId}`);
     },
-    injectFault: async ({ nodeId, lease: { fault, ...lease } }) => {
+    injectFault: async ({ nodeId, aim, lease: { fault, ...lease } }) => {
       if (fault.kind === 'pause')
         return perNode.run(nodeId, async () => pauseNode(await openFolder(place, nodeId), { ...lease, fault }));
-      return injectInNode(await openFolder(place, nodeId), { ...lease, fault });
+      return injectFault(await openFolder(place, nodeId), { ...lease, fault }, aim);
     },
+    sourceAddresses: async ({ towards }) => ({ sources: await sourceAddresses(towards) }),
     healFault: async ({ nodeId, faultId }) => {
+      if (await endPacketFaults(await openFolder(place, nodeId), faultId)) return { healed: true };
       // Queued, because a pause requested earlier may not have begun yet.
       const endIt = async () => endPause(await openFolder(place, nodeId), faultId);
       if (await perNode.run(nodeId, endIt)) return { healed: true };

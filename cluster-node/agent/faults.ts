@@ -1,18 +1,31 @@
-/** Injects, lists and heals the faults of a node: in its process, in its downtime file, and its pause. */
+/** Injects, lists and heals the faults of a node: in its process, in its downtime file, in the kernel, and its pause. */
 import { rm } from 'node:fs/promises';
 import type { AgentResult } from '../contract/agent.ts';
-import { type ActiveFault, endsProcess, type NodeLease } from '../contract/fault.ts';
+import { type ActiveFault, asKernelFault, endsProcess, type FaultLease } from '../contract/fault.ts';
+import type { PacketAim } from '../contract/fault-traffic.ts';
 import { readDowntime, remainingMsOf } from '../supervisor/downtime-note.ts';
 import { identify } from '../supervisor/process-identity.ts';
 import { findRecorded } from '../supervisor/run-records.ts';
 import { CallFailedError, failCall } from '../supervisor/socket-call.ts';
 import { askNode } from './ask-node.ts';
 import type { NodeFolder } from './node-folders.ts';
+import { resolved } from './packets/addresses.ts';
+import { injectInKernel, listPacketFaults } from './packets/packet-faults.ts';
 import { pauseOf } from './pauses.ts';
 
 const timeoutMs = 5_000;
 
-export async function injectInNode(folder: NodeFolder, lease: NodeLease): Promise<ActiveFault> {
+/** Gives the fault to the kernel or to the node. */
+export async function injectFault(folder: NodeFolder, lease: FaultLease, aim?: PacketAim): Promise<ActiveFault> {
+  const given = lease.fault;
+  const fault = 'networks' in given ? { ...given, networks: await resolved(given.networks) } : given;
+  const inKernel = asKernelFault(fault);
+  return inKernel
+    ? injectInKernel(folder, { ...lease, fault: inKernel }, aim)
+    : injectInNode(folder, { ...lease, fault });
+}
+
+async function injectInNode(folder: NodeFolder, lease: FaultLease): Promise<ActiveFault> {
   const needsSupervisor = folder.keeper === 'supervisor' && endsProcess(lease.fault.kind);
   if (needsSupervisor && !(await findRecorded(folder.nodeDir, 'supervisor'))) {
     const message = `node ${folder.nodeId} has no supervisor, so nothing would start it after the fault`;
@@ -35,13 +48,14 @@ export async function healInNode(folder: NodeFolder, faultId: string): Promise<A
 }
 
 export async function listFaults(folder: NodeFolder): Promise<AgentResult<'listFaults'>> {
+  const inKernel = await listPacketFaults(folder);
   const pause = await pauseOf(folder);
-  if (pause) return { faults: [pause, ...(await downtimeOf(folder))], isComplete: false };
+  if (pause) return { faults: [pause, ...inKernel, ...(await downtimeOf(folder))], isComplete: false };
   try {
     const { faults } = await askNode(folder, { call: 'listFaults', params: {}, timeoutMs });
-    return { faults: [...faults, ...(await downtimeOf(folder))], isComplete: true };
+    return { faults: [...faults, ...inKernel, ...(await downtimeOf(folder))], isComplete: true };
   } catch (error) {
-    const faults = await downtimeOf(folder);
+    const faults = [...inKernel, ...(await downtimeOf(folder))];
     const kind = error instanceof CallFailedError ? error.callError.kind : null;
     if (faults.length === 0) throw error;
     return { faults, isComplete: kind === 'notRunning' || kind === 'starting' };

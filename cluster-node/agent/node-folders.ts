@@ -102,7 +102,7 @@ export async function openNodeFolder(place: HostPlace, nodeId: string): Promise<
   };
 }
 
-async function readConfig(path: string) {
+export async function readConfig(path: string) {
   try {
     return nodeConfigSchema.parse(JSON.parse(await readFile(path, 'utf8')));
   } catch (cause) {

@@ -10,6 +10,7 @@ import { dataDirOn, type HostPlace, type NodePlace, type NodeUnit } from '../con
 import { findNode, findRecorded } from '../supervisor/run-records.ts';
 import { CallFailedError, failCall } from '../supervisor/socket-call.ts';
 import { type NodeFolder, openNodeFolder } from './node-folders.ts';
+import { endPacketFaults } from './packets/packet-faults.ts';
 import { serviceOf } from './service.ts';
 import { runSystemctl } from './systemctl.ts';
 
@@ -33,6 +34,7 @@ export async function removeNode(request: RemoveRequest): Promise<{ removed: boo
   if (folder) {
     await assertOwnFolder(place, folder);
     await assertStopped(folder);
+    await endPacketFaults(folder);
     await removeUnit(node.unit);
     if (place.name === 'system') await removeOutside(node, folder.dataDir);
     await rename(folder.nodeDir, join(place.nodesDir, REMOVING_PREFIX + nodeId));

@@ -15,6 +15,7 @@ import { HostSampler } from './host/host-sampler.ts';
 import { Lifetimes } from './lifetime.ts';
 import { type FoundFolder, listNodeFolders, type NodeFolder } from './node-folders.ts';
 import type { Outbox } from './outbox.ts';
+import { notedPacketFaults, sweepPacketFaults } from './packets/packet-faults.ts';
 import { pauseOfProcess } from './pauses.ts';
 import { stateOfFound } from './service.ts';
 
@@ -42,6 +43,11 @@ export class Sampler {
   readonly #host: HostSampler;
   readonly #lifetimes: Lifetimes;
   readonly #listFolders: () => Promise<FoundFolder[]>;
+  readonly #sweep = singleFlight((folders: readonly NodeFolder[]) =>
+    Promise.all(folders.map(sweepPacketFaults)).catch((error) =>
+      this.#options.log(`the rules of an ended fault could not be removed: ${String(error)}`),
+    ),
+  );
   #folders: FoundFolder[] = [];
   readonly #cursors = new Map<string, EventCursor>();
   /** Service state by node. Each node has one query at a time, because queries that hang on a disk would use up the threads. */
@@ -79,6 +85,7 @@ export class Sampler {
     });
     const capturedAtUnixMs = Date.now();
     const usable = this.#folders.flatMap(({ folder }) => (folder ? [folder] : []));
+    void this.#sweep(usable);
     const [host, nodes] = await Promise.all([
       this.#host.sample(usable.map(({ dataDir }) => dataDir)),
       Promise.all(this.#folders.map((found) => this.#sampleNode(found))),
@@ -144,7 +151,9 @@ async function keptStateOf(found: FoundFolder, lifetimes: Lifetimes): Promise<Ke
   const state = await stateOfFound(found);
   const endsAt = found.folder ? await lifetimes.endOf(state) : undefined;
   const service = endsAt === undefined ? state : { ...state, endsAt };
-  const downtime = found.folder ? await downtimeOf(found.folder) : [];
+  const downtime = found.folder
+    ? [...(await downtimeOf(found.folder)), ...(await notedPacketFaults(found.folder))]
+    : [];
   const down = downtime.find(({ fault, hasBitten }) => hasBitten && fault.kind !== 'crashLoop');
   if (!down || !['running', 'restarting'].includes(service.state)) return { service, downtime };
   const reason = `fault ${down.faultId} (${faultName(down.fault.kind)}) keeps it down`;

@@ -13,6 +13,7 @@ import {
 } from '../contract/cluster-settings.ts';
 import { etcdErrors } from '../machine/errors.ts';
 import { addressOf } from '../net/address.ts';
+import { ClientFilter } from '../net/client-filter.ts';
 import { createTlsServer, type TlsTexts } from '../net/current-tls.ts';
 import { Newcomers } from '../net/newcomers.ts';
 import { admission } from './admission.ts';
@@ -49,6 +50,8 @@ export type ClientTls = TlsTexts;
 export interface ClientServer {
   /** For counting and limiting its connections. */
   readonly listener: Server;
+  /** For injected faults. The unix socket is not behind it. */
+  readonly filter: ClientFilter;
   /** Resolves with the port once it accepts connections; 0 asks for any. Rejects if the address is unavailable. */
   listen(address: { readonly host: string; readonly port: number }): Promise<number>;
   /** Also serves on this unix socket (local-socket.ts). Rejects with the system's error. */
@@ -177,7 +180,8 @@ export function createClientServer(
   };
   const onRefused: OnRefused = (address, reason) => meter.onHandshakeRefused(address, reason);
   const onHttp1 = (socket: Socket) => plain.serveSocket(socket);
-  const server = createSocketServer(tlsTexts, { onHttp1, onHttp2, onRefused });
+  const filter = new ClientFilter();
+  const server = createSocketServer(tlsTexts, { onHttp1, onHttp2, onRefused }, filter);
   const newcomers = new Newcomers(server, {
     atMost: bounds.newcomers,
     deadlineMs: bounds.newcomerMs,
@@ -200,6 +204,7 @@ export function createClientServer(
   }, bounds.stalledMs / STALL_ROUNDS).unref();
   return {
     listener: server,
+    filter,
     listen: (address) =>
       new Promise((resolve, reject) => {
         server.once('error', reject);
@@ -238,10 +243,15 @@ interface Spoken {
  * Hands over a socket once the client is authenticated and its protocol is known. Over TLS, that must be the negotiated
  * protocol.
  */
-function createSocketServer(tlsTexts: ClientTls | null, { onHttp1, onHttp2, onRefused }: Spoken): Server {
+function createSocketServer(
+  tlsTexts: ClientTls | null,
+  { onHttp1, onHttp2, onRefused }: Spoken,
+  filter: ClientFilter,
+): Server {
   const onSocket = (socket: Socket, agreed: 'h2' | 'http/1.1' | null): void => {
     // A lost connection needs no report, but without a listener the error would end the process.
     socket.on('error', () => {});
+    filter.watch(socket);
     const refuse = () => {
       onRefused(addressOf(socket), 'protocol');
       socket.destroy();

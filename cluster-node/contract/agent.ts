@@ -5,7 +5,9 @@
 import * as z from 'zod';
 import { adminCalls, callErrorSchema, nodeEventSchema } from './admin.ts';
 import { activeFaultSchema, faultLeaseSchema } from './fault.ts';
+import { packetAimSchema } from './fault-traffic.ts';
 import { logPageRequestSchema, logPageSchema } from './log-page.ts';
+import { hostAddressSchema } from './node-config.ts';
 import { recordingPageSchema, recordingRequestSchema } from './recording.ts';
 import { sampleSchema, serviceStateSchema } from './sample.ts';
 
@@ -85,7 +87,15 @@ export const agentCalls = {
    */
   recording: { params: recordingRequestSchema.extend({ nodeId }), result: recordingPageSchema },
   /** Holds a fault: in the node, or on its host where the node cannot hold it. Answers once the fault is in effect. */
-  injectFault: { params: z.object({ nodeId, lease: faultLeaseSchema }), result: activeFaultSchema },
+  injectFault: {
+    params: z.object({ nodeId, lease: faultLeaseSchema, aim: packetAimSchema.optional() }),
+    result: activeFaultSchema,
+  },
+  /** The addresses from which this host connects to another one. No packet is sent to it. */
+  sourceAddresses: {
+    params: z.object({ towards: hostAddressSchema }),
+    result: z.object({ sources: z.array(hostAddressSchema) }),
+  },
   /** Heals one fault; healing an unknown fault is not an error. */
   healFault: { params: z.object({ nodeId, faultId: z.string() }), result: z.object({ healed: z.boolean() }) },
   /** `isComplete` false: the node cannot answer, so these are only the faults that its host holds. */

@@ -5,17 +5,24 @@ export interface FaultSetting {
   /** The field of the fault that it fills. */
   readonly field: string;
   readonly label: string;
-  /** Milliseconds are whole numbers. People write a ratio in percent. */
-  readonly unit: 'ms' | 'ratio';
+  /** People write a ratio in percent. The others are whole numbers. */
+  readonly unit: 'ms' | 'ratio' | 'bytes' | 'bytesPerSecond';
   readonly min: number;
   readonly max: number;
   /** The default in forms and options. A drill may leave a setting out only if this is 0. */
   readonly usual: number;
 }
 
+/** Where a fault of the network acts: on packets, with nftables and root, or inside the node's process. */
+export const faultLayers = ['kernel', 'node'] as const;
+export type FaultLayer = (typeof faultLayers)[number];
+export const layerWords: Readonly<Record<FaultLayer, string>> = { kernel: 'in the kernel', node: 'inside the node' };
+
 export interface FaultDescription {
-  /** What a person aims it at. `node`: each action takes one node. */
-  readonly on: 'links' | 'node' | 'nodes' | 'cluster';
+  /** What a person aims it at. `node`: each action takes one node. `clients`: those of some nodes. */
+  readonly on: 'links' | 'node' | 'nodes' | 'cluster' | 'clients';
+  /** Where it can act, best first. Default: inside the node. */
+  readonly layers?: readonly FaultLayer[];
   /** For the help and the form. */
   readonly about: string;
   /** `votes`: the node runs, but cannot write its votes. `process`: a supervisor or systemd must start another one. */
@@ -62,4 +69,16 @@ export interface NodeFaultDescription<F = object> extends ActionDescription {
   readonly handsOverAfterHeartbeats?: number;
   /** `isInEveryQuorum`: the other nodes cannot decide without these. */
   warnings?(fault: F, at: { hitsLeader: boolean; isInEveryQuorum: boolean }): string[];
+}
+
+/** A fault of the packets between nodes, or of the connections between clients and nodes. */
+export interface TrafficFaultDescription<F = object> extends FaultDescription {
+  readonly on: 'links' | 'clients';
+  readonly layers: readonly FaultLayer[];
+  /** Start of the title, followed by the clients or the number of links. */
+  readonly verb: string;
+  /** Its settings, for its title. */
+  figures?(fault: F): string;
+  /** The share of the traffic that may be lost. `all`: nothing passes for certain. */
+  loses(fault: F): number | 'all';
 }

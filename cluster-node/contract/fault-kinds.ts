@@ -4,11 +4,14 @@
  */
 import type {
   FaultDescription,
+  FaultLayer,
   FaultSetting,
   LinkFaultDescription,
   NodeFaultDescription,
   Proof,
+  TrafficFaultDescription,
 } from './fault-description.ts';
+import { formatBytes } from './wording.ts';
 
 /** The key is the name of the option, and of the entry in a drill's step. */
 export const faultSettings = {
@@ -17,6 +20,15 @@ export const faultSettings = {
   loss: { field: 'lossRatio', label: 'Loss', unit: 'ratio', min: 0.01, max: 0.99, usual: 0.1 },
   cpu: { field: 'cpuRatio', label: 'CPU left', unit: 'ratio', min: 0.02, max: 0.9, usual: 0.1 },
   up: { field: 'upMs', label: 'Time up', unit: 'ms', min: 100, max: 60_000, usual: 1000 },
+  bandwidth: {
+    field: 'bytesPerSecond',
+    label: 'Bandwidth',
+    unit: 'bytesPerSecond',
+    min: 1 << 13,
+    max: 1 << 30,
+    usual: 1 << 17,
+  },
+  size: { field: 'packetBytes', label: 'Largest packet', unit: 'bytes', min: 100, max: 9000, usual: 1000 },
 } as const satisfies Record<string, FaultSetting>;
 export type SettingName = keyof typeof faultSettings;
 export type FieldOf<S extends SettingName> = (typeof faultSettings)[S]['field'];
@@ -34,12 +46,24 @@ export const faultTtl: FaultSetting = {
 /** An idle cluster writes nothing, so waiting for long would not help. */
 const WRITE_MET: Proof = { withinMs: 300, seen: 'writes to the log are affected', unseen: 'nothing was written yet' };
 
+const ALL_LOST = { loses: () => 'all' as const };
+const SOME_LOST = {
+  figures: ({ lossRatio }: Numbers<'loss'>) => percent(lossRatio),
+  loses: ({ lossRatio }: Numbers<'loss'>) => lossRatio,
+};
+/** What these two lose depends on the load. Everything on a connection waits behind a lost packet. */
+const EXCESS_LOST = {
+  figures: ({ bytesPerSecond }: Numbers<'bandwidth'>) => `${formatBytes(bytesPerSecond)}/s`,
+  loses: () => 1,
+};
+const LARGE_LOST = { figures: ({ packetBytes }: Numbers<'size'>) => `over ${packetBytes} bytes`, loses: () => 1 };
+
 export const faultDescriptions = {
   partition: withOwnAction('links', 'all messages on the links are lost'),
   slowLinks: onLinks(['delay', 'jitter'], {
     about: 'messages on the links arrive late',
     verb: 'Slow down',
-    figures: ({ delayMs, jitterMs }) => (jitterMs > 0 ? `${delayMs} ± ${jitterMs} ms` : `${delayMs} ms`),
+    figures: delayFigures,
     does: 'delays what it sends on these links',
     impairs: ({ delayMs, jitterMs }) => ({ delayMs: delayMs + jitterMs, lossRatio: 0 }),
     proof: { withinMs: 1000, seen: 'messages are delayed', unseen: 'nothing was sent on these links yet' },
@@ -51,6 +75,55 @@ export const faultDescriptions = {
     does: 'drops a share of what it sends on these links',
     impairs: ({ lossRatio }) => ({ delayMs: 0, lossRatio }),
     proof: { withinMs: 1000, seen: 'messages are dropped', unseen: 'no message was dropped yet' },
+  }),
+  dropPackets: onPackets([], { ...ALL_LOST, about: 'all packets on the links are lost', verb: 'Drop packets on' }),
+  rejectPackets: onPackets([], {
+    ...ALL_LOST,
+    about: 'connections on the links are reset and refused',
+    verb: 'Reject packets on',
+  }),
+  losePackets: onPackets(['loss'], {
+    ...SOME_LOST,
+    about: 'some packets on the links are lost',
+    verb: 'Lose packets on',
+  }),
+  limitBandwidth: onPackets(['bandwidth'], {
+    ...EXCESS_LOST,
+    about: 'each link loses what exceeds a bandwidth',
+    verb: 'Limit the bandwidth of',
+  }),
+  dropLargePackets: onPackets(['size'], {
+    ...LARGE_LOST,
+    about: 'the links lose only large packets',
+    verb: 'Drop large packets on',
+  }),
+  cutClients: onClients([], ['kernel', 'node'], { ...ALL_LOST, about: 'clients get no answer', verb: 'Cut off' }),
+  resetClients: onClients([], ['kernel', 'node'], {
+    ...ALL_LOST,
+    about: 'old and new connections of clients are reset',
+    verb: 'Reset',
+  }),
+  slowClients: onClients(['delay', 'jitter'], ['node'], {
+    about: 'answers and events reach clients late',
+    verb: 'Slow down',
+    figures: delayFigures,
+    // `etcdctl` gives up after 5 s, and a new connection waits twice.
+    loses: ({ delayMs }) => (delayMs >= 2000 ? 1 : 0),
+  }),
+  loseClientPackets: onClients(['loss'], ['kernel'], {
+    ...SOME_LOST,
+    about: 'some packets of clients are lost',
+    verb: 'Lose packets of',
+  }),
+  limitClientBandwidth: onClients(['bandwidth'], ['kernel'], {
+    ...EXCESS_LOST,
+    about: 'clients lose what exceeds a bandwidth',
+    verb: 'Limit the bandwidth of',
+  }),
+  dropLargeClientPackets: onClients(['size'], ['kernel'], {
+    ...LARGE_LOST,
+    about: 'clients lose only large packets',
+    verb: 'Drop large packets of',
   }),
   pause: withOwnAction('node', 'SIGSTOP; connections stay open'),
   stop: onNodes([], {
@@ -142,6 +215,25 @@ export function describeFault(kind: FaultKindName): FaultDescription & { readonl
   return faultDescriptions[kind];
 }
 
+export function layersOf(kind: FaultKindName): readonly FaultLayer[] {
+  return describeFault(kind).layers ?? ['node'];
+}
+
+/** The kinds that can act in this layer. */
+export type KindIn<L extends FaultLayer> = {
+  [K in FaultKindName]: L extends LayerOf<(typeof faultDescriptions)[K]> ? K : never;
+}[FaultKindName];
+type LayerOf<Description> = Description extends { layers: readonly (infer L)[] } ? L : 'node';
+
+export function canActIn<L extends FaultLayer>(layer: L, kind: FaultKindName): kind is KindIn<L> {
+  return layersOf(kind).includes(layer);
+}
+
+/** For the help and the forms. */
+export function aboutFault(kind: FaultKindName): string {
+  return `${describeFault(kind).about}${layersOf(kind).includes('node') ? '' : '; needs root'}`;
+}
+
 type Numbers<S extends SettingName> = Record<FieldOf<S>, number>;
 
 /** The engine has a file of its own for the action of such a fault. */
@@ -151,6 +243,16 @@ function withOwnAction<On extends FaultDescription['on']>(on: On, about: string)
 
 function onLinks<S extends SettingName>(settings: S[], rest: Omit<LinkFaultDescription<Numbers<S>>, 'on'>) {
   return { on: 'links' as const, settings, ...rest };
+}
+
+type OfTraffic<S extends SettingName> = Omit<TrafficFaultDescription<Numbers<S>>, 'on' | 'layers'>;
+
+function onPackets<S extends SettingName>(settings: S[], rest: OfTraffic<S>) {
+  return { on: 'links' as const, settings, layers: ['kernel'] as const, ...rest };
+}
+
+function onClients<S extends SettingName, L extends FaultLayer>(settings: S[], layers: L[], rest: OfTraffic<S>) {
+  return { on: 'clients' as const, settings, layers, ...rest };
 }
 
 function onNodes<S extends SettingName>(settings: S[], rest: Omit<NodeFaultDescription<Numbers<S>>, 'on'>) {
@@ -164,6 +266,10 @@ function onCluster<S extends SettingName>(settings: S[], rest: Omit<NodeFaultDes
 function endedBy(signal: 'SIGTERM' | 'SIGKILL') {
   const proof = { withinMs: 10_000, seen: 'each process has ended', unseen: 'the process was not seen to end' };
   return { signal, disables: 'process', proof } as const;
+}
+
+function delayFigures({ delayMs, jitterMs }: Numbers<'delay' | 'jitter'>): string {
+  return jitterMs > 0 ? `${delayMs} ± ${jitterMs} ms` : `${delayMs} ms`;
 }
 
 function percent(ratio: number): string {

@@ -1,11 +1,12 @@
 /**
  * Faults are leases: the holder ends it at its deadline by its own monotonic clock, whatever happens to the console. A
- * separate process on the node's host holds a pause; the node holds all others. They end when an operator restarts the
- * node.
+ * separate process on the node's host holds a pause, its kernel the faults of packets; the node holds all others. They end
+ * when an operator restarts the node.
  */
 import * as z from 'zod';
 import type { FaultDescription, FaultSetting } from './fault-description.ts';
 import {
+  canActIn,
   describeFault,
   type faultDescriptions,
   type FaultKindName,
@@ -13,7 +14,9 @@ import {
   faultKinds,
   faultSettings,
   faultTtl,
+  type KindIn,
 } from './fault-kinds.ts';
+import { heldOnClients } from './fault-traffic.ts';
 import { type PlaceName, WATCHDOG_SECONDS } from './host-layout.ts';
 
 /** An ordered pair of member slots, `from` → `to`. */
@@ -38,7 +41,7 @@ export const USUAL_PAUSE_MS = 10_000;
 export const linksSchema = z.array(linkSchema).min(1).max(1000);
 
 export function settingSchema({ unit, min, max }: FaultSetting): z.ZodNumber {
-  return (unit === 'ms' ? z.number().int() : z.number()).min(min).max(max);
+  return (unit === 'ratio' ? z.number() : z.number().int()).min(min).max(max);
 }
 
 type Described = typeof faultDescriptions;
@@ -62,17 +65,25 @@ export function faultSchemas<K extends FaultKindName, More extends MoreFields>(k
 }
 
 /** A fault names no nodes: it hits the one that is given it. */
-const held = { links: { links: linksSchema }, node: {}, nodes: {}, cluster: {} };
+const held = { links: { links: linksSchema }, node: {}, nodes: {}, cluster: {}, clients: heldOnClients };
 
 export const faultSchema = z.discriminatedUnion('kind', faultSchemas(faultKinds, held));
 export type Fault = z.infer<typeof faultSchema>;
 export type FaultOf<K extends FaultKindName> = Extract<Fault, { kind: K }>;
 export const faultKindSchema = z.enum(faultKinds);
 
-const nodeKinds = faultKinds.filter((kind) => kind !== 'pause');
+const nodeKinds = faultKinds.filter((kind) => canActIn('node', kind)).filter((kind) => kind !== 'pause');
 /** The faults that a node can hold itself. */
 export const nodeFaultSchema = z.discriminatedUnion('kind', faultSchemas(nodeKinds, held));
 export type NodeFault = z.infer<typeof nodeFaultSchema>;
+
+export type KernelFault = FaultOf<KindIn<'kernel'>>;
+
+/** The fault, if the kernel of the node's host is to hold it. */
+export function asKernelFault(fault: Fault): KernelFault | null {
+  const isForNode = 'actsIn' in fault && fault.actsIn === 'node';
+  return !isForNode && canActIn('kernel', fault.kind) ? (fault as KernelFault) : null;
+}
 
 /** "slow disk". */
 export function faultName(kind: FaultKindName): string {
@@ -106,7 +117,7 @@ function activeOf<F extends z.ZodType>(fault: F) {
     faultId: z.string(),
     fault,
     remainingMs: z.number().min(0),
-    /** Messages that this fault has dropped on this node. */
+    /** Messages or packets that this fault has dropped on this node. */
     droppedMessages: z.number().int().min(0),
     /**
      * The fault has had an effect on a message, a write or the process. Pauses and earlier releases do not report this.

@@ -19,6 +19,7 @@
  *   /etc/systemd/system/synod-<nodeId>.service
  *   /etc/systemd/system/synod_drives-<nodeId>.{timer,service}
  *   /run/synod_drives-<nodeId>/reading.json            SMART, as that timer has read it
+ *   /run/synod_packets-<nodeId>/<faultId>.json         only during a fault in the kernel
  */
 export const HOST_ROOT = '.synod';
 
@@ -154,6 +155,14 @@ export function drivesTimerOf(nodeId: string) {
   const folder = `/run/${name}`;
   const reading = `${folder}/reading.json`;
   return { name, timer: unit(`${name}.timer`), service: unit(`${name}.service`), folder, reading };
+}
+
+/**
+ * A node's faults in the kernel: each has a note in `folder`, which only root can write, and a table of nftables whose
+ * name ends with the fault's id.
+ */
+export function packetFaultsOf(nodeId: string) {
+  return { folder: `/run/synod_packets-${nodeId}`, tablePrefix: `synod_${nodeId}_` };
 }
 
 /** logind keeps this file while the user lingers. */

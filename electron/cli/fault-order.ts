@@ -1,5 +1,6 @@
 /** Turns the words of `synod fault inject` into actions. */
 import { faultName, type Link } from '../../cluster-node/contract/fault.ts';
+import type { FaultLayer } from '../../cluster-node/contract/fault-description.ts';
 import {
   describeFault,
   type FaultKindName,
@@ -20,6 +21,8 @@ export interface FaultOrder extends Partial<Record<SettingName, number>> {
   readonly isolate?: string;
   readonly cut?: string;
   readonly link?: string[];
+  readonly from?: string[];
+  readonly in?: FaultLayer;
   /** In milliseconds. */
   readonly ttl: number;
 }
@@ -36,10 +39,11 @@ export function checkOrder(order: FaultOrder): void {
   const foreign = [
     ...(Object.keys(faultSettings) as SettingName[]).filter((name) => !settings.includes(name)),
     ...(on === 'links' ? [] : (['partition', 'isolate', 'cut', 'link'] as const)),
+    ...(on === 'clients' ? [] : (['from', 'in'] as const)),
   ].find((name) => order[name] !== undefined);
   if (foreign) throw new UsageError(`--${foreign} does not apply to ${word}`);
   if (order.targets === undefined) {
-    if (on === 'node' || on === 'nodes')
+    if (on === 'node' || on === 'nodes' || on === 'clients')
       throw new UsageError(`name the nodes, such as: synod fault inject ${word} follower`);
   } else if (on === 'cluster') {
     throw new UsageError(`${word} takes no nodes: it hits all of them`);
@@ -55,6 +59,7 @@ export function actionsOf(cluster: ClusterView, order: FaultOrder): Action[] {
     links: () => [{ links: linksOf(cluster, order) }],
     node: () => nodeIds().map((nodeId) => ({ nodeId })),
     nodes: () => [{ nodeIds: nodeIds() }],
+    clients: () => [{ nodeIds: nodeIds(), clients: order.from, actsIn: order.in }],
     cluster: () => [{}],
   }[describeFault(order.kind).on]();
   const fields = { ...faultFields(order.kind, order), clusterId: cluster.clusterId, ttlMs: order.ttl };

@@ -2,6 +2,7 @@
 import * as z from 'zod';
 import { faultSchemas, linkSchema, linksSchema, settingSchema } from '../../cluster-node/contract/fault.ts';
 import { faultKinds, faultTtl } from '../../cluster-node/contract/fault-kinds.ts';
+import { clientsSchema, layerSchema } from '../../cluster-node/contract/fault-traffic.ts';
 import { call } from './call.ts';
 import { clusterIdSchema, faultIdSchema, nodeIdSchema } from './model.ts';
 import { startedSchema } from './operations.ts';
@@ -24,6 +25,8 @@ export const actionSchema = z.discriminatedUnion('kind', [
     node: { ...lease, nodeId: nodeIdSchema },
     nodes: { ...lease, nodeIds },
     cluster: lease,
+    /** Without `actsIn`: in the kernel if the kind and the cluster allow it. */
+    clients: { ...lease, nodeIds, clients: clientsSchema.optional(), actsIn: layerSchema.optional() },
   }),
   z.object({ kind: z.literal('heal'), clusterId: clusterIdSchema, faultId: faultIdSchema }),
   z.object({ kind: z.literal('healAll'), clusterId: clusterIdSchema }),

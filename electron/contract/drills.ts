@@ -109,6 +109,8 @@ const drillPreviewSchema = z.object({
   deletesData: z.string().nullable(),
   /** Its rate and value size, if the file sets a load. */
   load: z.string().optional(),
+  /** Which steps disturb the network in the kernel, and which inside the node: a sentence for each. */
+  layers: z.array(z.string()).optional(),
   /** What each probe of the application asks. */
   probes: z.array(z.string()).optional(),
   /** These need `allowCommands`. `host` null: this computer. */

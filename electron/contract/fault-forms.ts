@@ -6,16 +6,30 @@ import {
   faultSettings,
   type SettingName,
 } from '../../cluster-node/contract/fault-kinds.ts';
-import { readDuration, readPercent, type Unreadable } from './quantities.ts';
+import { clientsSchema } from '../../cluster-node/contract/fault-traffic.ts';
+import { readBandwidth, readDuration, readPercent, readSize, type Unreadable } from './quantities.ts';
+
+/** `worth`: of one bare unit, in the unit of the field. */
+const units: Record<FaultSetting['unit'], { bare: string; worth: number; quantity: string }> = {
+  ms: { bare: 'ms', worth: 1, quantity: 'duration' },
+  ratio: { bare: '%', worth: 0.01, quantity: 'percent' },
+  bytes: { bare: 'bytes', worth: 1, quantity: 'size' },
+  bytesPerSecond: { bare: 'KiB/s', worth: 1024, quantity: 'rate' },
+};
+
+/** What the help calls a value of the setting. */
+export function quantityOf({ unit }: FaultSetting): string {
+  return units[unit].quantity;
+}
 
 /** The unit of a number that is typed without one. */
 export function bareUnit({ unit }: FaultSetting): string {
-  return unit === 'ms' ? 'ms' : '%';
+  return units[unit].bare;
 }
 
 /** A value of the setting as a number of its bare unit. */
 export function bareNumber({ unit }: FaultSetting, value: number): number {
-  return unit === 'ms' ? value : Number((value * 100).toFixed(1));
+  return Number((value / units[unit].worth).toFixed(1));
 }
 
 /** "1 to 99". */
@@ -28,7 +42,22 @@ export function readSetting(
   text: string,
   bare: 'ms' | 's' = 'ms',
 ): number | Unreadable {
+  if (unit === 'bytes') return readSize(text, { min, max });
+  if (unit === 'bytesPerSecond') return readBandwidth(text, { bare: 'kib', min, max });
   return unit === 'ms' ? readDuration(text, { bare, min, max, step: 1 }) : readPercent(text, { bare: '%', min, max });
+}
+
+export const ABOUT_CLIENTS = 'only clients at these addresses, networks or hosts, separated by commas';
+export const ABOUT_LAYER = 'where a fault of clients acts; default: in the kernel if Synod has root';
+
+/** An empty text is refused: a script's unset variable must not select all clients. */
+export function readClients(text: string): string[] | Unreadable {
+  const clients = text.trim().split(/\s*,\s*/);
+  if (clientsSchema.safeParse(clients).success) return clients;
+  return {
+    kind: 'malformed',
+    message: 'write up to 64 addresses, networks or hosts, such as 10.0.0.7, 10.1.0.0/16, db1',
+  };
 }
 
 /** The kind and the settings as fields of an action. A missing setting has its usual value. */

@@ -6,6 +6,7 @@ import * as z from 'zod';
 import { clusterSettingsSchema } from '../../cluster-node/contract/cluster-settings.ts';
 import { exitReasonSchema } from '../../cluster-node/contract/exit-codes.ts';
 import { faultKindSchema, linkSchema } from '../../cluster-node/contract/fault.ts';
+import { layerSchema } from '../../cluster-node/contract/fault-traffic.ts';
 import { hostSampleSchema, nodeSampleSchema, serviceStateSchema } from '../../cluster-node/contract/sample.ts';
 import { addressSchema, givenAddressSchema } from './address.ts';
 import { alertsViewSchema } from './alert-view.ts';
@@ -211,6 +212,10 @@ export const faultViewSchema = z.object({
   disables: z.enum(['process', 'votes']).optional(),
   /** The links that it makes slow or lossy. `delayMs` is the longest delay. */
   impairs: z.object({ links: z.array(linkSchema), delayMs: z.number(), lossRatio: z.number() }).optional(),
+  /** Only for faults of packets and of clients. */
+  actsIn: layerSchema.optional(),
+  /** Its nodes may serve no client at all. */
+  shutsOutClients: z.boolean().optional(),
   /** Such as "{node-1, node-2} | {node-3}, both ways", or the list of links. */
   title: z.string(),
   injectedAtUnixMs: z.number(),

@@ -51,6 +51,16 @@ const size: Quantity = {
   format: formatBytes,
 };
 
+const bandwidth: Quantity = {
+  name: 'bandwidth',
+  examples: '128KiB/s, 2MB/s or 10Mbit/s',
+  units: [
+    ...size.units,
+    ...['k', 'm', 'g'].map((prefix, at) => [new RegExp(`^${prefix}(bits?|bps)$`), 1000 ** (at + 1) / 8] as const),
+  ],
+  format: (bytes) => `${formatBytes(bytes)}/s`,
+};
+
 const percentage: Quantity = {
   name: 'percentage',
   examples: '30% or 0.5%',
@@ -71,6 +81,14 @@ export function readDuration(text: string, wanted: Bounds & { readonly bare?: 'm
 export function readSize(text: string, wanted: Bounds = {}): number | Unreadable {
   const bytes = sumOf(text, size, 'b');
   return within(typeof bytes === 'number' ? Math.round(bytes) : bytes, size, wanted);
+}
+
+/** In whole bytes a second. `bare`: the unit of a number without one, which is refused otherwise. */
+export function readBandwidth(text: string, wanted: Bounds & { readonly bare?: 'kib' } = {}): number | Unreadable {
+  if (/[kKMG]b\b|Bps/.test(text))
+    return { kind: 'ambiguous', message: 'that may mean bits or bytes: write 10Mbit/s or 10MB/s' };
+  const bytes = sumOf(text.replace(/(?<=[a-z])\/s\s*$/i, ''), bandwidth, wanted.bare);
+  return within(typeof bytes === 'number' ? Math.round(bytes) : bytes, bandwidth, wanted);
 }
 
 /** As a ratio: "30%" is 0.3. `bare`: a number without the sign is a percentage too, and is refused otherwise. */

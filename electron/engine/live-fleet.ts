@@ -223,6 +223,7 @@ export class LiveFleet {
           return [hostId, { name, facts, labels, agentConnected, foundNodeIds, failure: this.#failureOf(hostId) }];
         }),
       ),
+      fleet: store.listHosts(),
       observations: observations.nodes,
       faults: ledger.list(cluster.clusterId),
       leaderSinceUnixMs: null,

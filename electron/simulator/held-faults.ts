@@ -1,6 +1,7 @@
 /** A drill's faults in the simulated world. Each step of time renews their effects, so ending one needs no undoing. */
 import type { Random } from '../../cluster-node/basics/random.ts';
 import { endsProcess, faultName } from '../../cluster-node/contract/fault.ts';
+import { canActIn, describeFault } from '../../cluster-node/contract/fault-kinds.ts';
 import type { SimulatedNode } from '../../cluster-node/simulator/node.ts';
 import type { Action } from '../contract/actions.ts';
 import type { DrillOutcome } from '../contract/drills.ts';
@@ -14,6 +15,15 @@ const NEVER_MS = 1e12;
 const LINK_STREAM = 4;
 
 type FaultAction = Extract<Action, { ttlMs: number }>;
+
+/** The simulator has no packets and no connections of clients. Of those faults it plays only the full cuts of links. */
+export function isSimulated({ kind }: FaultAction): boolean {
+  return cutsPackets(kind) || (describeFault(kind).on !== 'clients' && canActIn('node', kind));
+}
+
+function cutsPackets(kind: FaultAction['kind']): boolean {
+  return kind === 'dropPackets' || kind === 'rejectPackets';
+}
 
 interface Held {
   readonly action: FaultAction;
@@ -73,11 +83,14 @@ export class HeldFaults {
   #delayOn(from: number, to: number): number | null {
     let delayMs = 0;
     for (const { action, holders } of this.#held) {
-      if (!('links' in action) || !action.links.some((link) => link.from === from && link.to === to)) continue;
+      const has = (a: number, b: number) =>
+        'links' in action && action.links.some((one) => one.from === a && one.to === b);
+      if (cutsPackets(action.kind) && (has(from, to) || has(to, from))) return null;
+      if (!has(from, to)) continue;
       if (!holders.has(from) && !(action.kind === 'partition' && holders.has(to))) continue;
       if (action.kind === 'slowLinks')
         delayMs += Math.max(0, action.delayMs + action.jitterMs * this.#random.between(-1, 1));
-      else if (action.kind === 'partition' || this.#random.chance(action.lossRatio)) return null;
+      else if (action.kind !== 'lossyLinks' || this.#random.chance(action.lossRatio)) return null;
     }
     return delayMs;
   }
@@ -116,7 +129,7 @@ export class HeldFaults {
       case 'powerCut':
         return node.crash();
       default:
-        action satisfies { links: unknown };
+        action satisfies { links: unknown } | { clients?: unknown };
     }
   }
 

@@ -15,7 +15,7 @@ import {
 } from '../engine/drills/file/moves.ts';
 import { Ended } from '../engine/drills/file/verdict.ts';
 import type { Cluster } from './cluster.ts';
-import { HeldFaults } from './held-faults.ts';
+import { HeldFaults, isSimulated } from './held-faults.ts';
 import { Writers } from './writers.ts';
 
 const ASK_AGAIN_MS = 500;
@@ -119,6 +119,7 @@ export class Player {
   #act(action: Action): string | null {
     const cluster = this.#cluster;
     if ('ttlMs' in action) {
+      if (!isSimulated(action)) return null;
       const title = this.faults.inject(action);
       this.#pass(ACTING_MS);
       return `injected for ${formatDuration(action.ttlMs)}: ${title}`;

@@ -10,7 +10,13 @@ import { askNode } from '../../cluster-node/agent/ask-node.ts';
 import { listFaults } from '../../cluster-node/agent/faults.ts';
 import { type NodeFolder, openNodeFolder } from '../../cluster-node/agent/node-folders.ts';
 import { Random } from '../../cluster-node/basics/random.ts';
-import { describeFault, faultKinds, faultSettings, type SettingName } from '../../cluster-node/contract/fault-kinds.ts';
+import {
+  canActIn,
+  describeFault,
+  faultKinds,
+  faultSettings,
+  type SettingName,
+} from '../../cluster-node/contract/fault-kinds.ts';
 import { hostPlace, nodeLayout } from '../../cluster-node/contract/host-layout.ts';
 import { identify, signalProcess } from '../../cluster-node/supervisor/process-identity.ts';
 import { findPause } from '../../cluster-node/supervisor/pause-holder.ts';
@@ -29,7 +35,8 @@ const GRACE_MS = process.env['SYNOD_KILL_MOMENTS'] ? 2000 : PATIENCE_MS;
 const TTL_MS = 2000;
 
 const harsh: Partial<Record<SettingName, number>> = { delay: 300, jitter: 50, loss: 0.5, up: 100 };
-const steps = faultKinds.map((kind) => {
+const kindsWithoutRoot = faultKinds.filter((kind) => canActIn('node', kind));
+const steps = kindsWithoutRoot.map((kind) => {
   const { on, settings } = describeFault(kind);
   const entries = settings.map((name) => {
     const setting = faultSettings[name];

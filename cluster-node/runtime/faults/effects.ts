@@ -4,6 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { FaultOf, NodeFault, NodeLease } from '../../contract/fault.ts';
+import type { ClientFilter } from '../../net/client-filter.ts';
 import type { LinkFilter } from '../../peer/link-filter.ts';
 import { type DiskGate, InjectedDiskError } from '../../storage/disk-gate.ts';
 import { starveCpu } from './starve-cpu.ts';
@@ -18,6 +19,7 @@ export interface DowntimePort {
 
 export interface FaultTargets {
   readonly filter: LinkFilter;
+  readonly clients: Pick<ClientFilter, 'add'>;
   readonly gate: DiskGate;
   readonly downtime: DowntimePort;
   /** From 0 up to 1. */
@@ -42,8 +44,12 @@ const effects: { readonly [K in NodeFault['kind']]: Effect<FaultOf<K>> } = {
   partition: ({ links }, { filter, drops }) => filter.add({ links, dropsSent: drops, dropsReceived: drops }),
   lossyLinks: ({ links, lossRatio }, { filter, random, drops }) =>
     filter.add({ links, dropsSent: () => random() < lossRatio && drops() }),
-  slowLinks: ({ links, delayMs, jitterMs }, { filter, random, bites }) =>
-    filter.add({ links, delayMs: () => (bites() ? Math.max(0, delayMs + (2 * random() - 1) * jitterMs) : 0) }),
+  slowLinks: (fault, grip) => grip.filter.add({ links: fault.links, delayMs: () => drawDelay(fault, grip) }),
+  cutClients: ({ networks }, { clients, bites }) => clients.add({ networks, holdMs: () => (bites() ? Infinity : 0) }),
+  resetClients: ({ networks }, { clients, bites }) =>
+    clients.add({ networks, holdMs: () => (bites() ? Infinity : 0), resets: bites }),
+  slowClients: (fault, grip) =>
+    grip.clients.add({ networks: fault.networks, holdMs: (way) => (way === 'out' ? drawDelay(fault, grip) : 0) }),
   slowDisk: ({ delayMs }, grip) => delayWrites(grip, delayMs),
   stalledDisk: (_, grip) => delayWrites(grip, grip.remainingMs()),
   fullDisk: (_, { gate, bites, faultId }) =>
@@ -59,6 +65,10 @@ const effects: { readonly [K in NodeFault['kind']]: Effect<FaultOf<K>> } = {
 };
 
 export const beginEffect: Effect<NodeFault> = (fault, grip) => (effects[fault.kind] as Effect<NodeFault>)(fault, grip);
+
+function drawDelay({ delayMs, jitterMs }: FaultOf<'slowLinks' | 'slowClients'>, { bites, random }: Grip): number {
+  return bites() ? Math.max(0, delayMs + (2 * random() - 1) * jitterMs) : 0;
+}
 
 /** The end of the lease releases a write that waits. */
 function delayWrites({ gate, bites, ended }: Grip, delayMs: number): () => void {

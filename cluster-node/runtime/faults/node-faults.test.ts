@@ -20,6 +20,7 @@ beforeEach(() => {
   gate = new DiskGate();
   faults = new NodeFaults({
     filter,
+    clients: { add: vi.fn() },
     gate,
     downtime,
     random: () => draws.shift() ?? 0.5,

@@ -20,6 +20,7 @@ export function describePreview(preview: DrillPreview): Lines {
   return [
     preview.about ? labelled(`${preview.name}: `, preview.about) : preview.name,
     ...indented(preview.steps),
+    preview.layers ?? [],
     preview.load ? `Load: ${preview.load}` : [],
     preview.probes?.length ? ['Probes:', ...indented(preview.probes)] : [],
     'Expected:',

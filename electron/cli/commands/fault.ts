@@ -1,8 +1,24 @@
-import { Argument, type Command, Option } from 'commander';
+import { Argument, type Command, InvalidArgumentError, Option } from 'commander';
 import { LONGEST_PAUSE_MS, USUAL_PAUSE_MS } from '../../../cluster-node/contract/fault.ts';
-import { describeFault, faultKinds, faultSettings, faultTtl } from '../../../cluster-node/contract/fault-kinds.ts';
+import { faultLayers } from '../../../cluster-node/contract/fault-description.ts';
+import {
+  aboutFault,
+  describeFault,
+  faultKinds,
+  faultSettings,
+  faultTtl,
+} from '../../../cluster-node/contract/fault-kinds.ts';
 import { formatDuration, listed } from '../../../cluster-node/contract/wording.ts';
-import { bareNumber, bareRange, bareUnit, readSetting } from '../../contract/fault-forms.ts';
+import {
+  ABOUT_CLIENTS,
+  ABOUT_LAYER,
+  bareNumber,
+  bareRange,
+  bareUnit,
+  quantityOf,
+  readClients,
+  readSetting,
+} from '../../contract/fault-forms.ts';
 import { partitionNames } from '../../contract/partitions.ts';
 import { targetRoles } from '../../contract/targets.ts';
 import { act, actAll } from '../act.ts';
@@ -37,7 +53,7 @@ export function addFaultCommands(program: Command): void {
   };
 
   const injecting = addConsentOption(fault.command('inject'))
-    .description('disturb links, disks or processes for a limited time')
+    .description('disturb links, clients, disks or processes for a limited time')
     .addArgument(new Argument('[kind]', 'the kind of fault').choices(faultKinds.map(wordOf)).default('partition'))
     .argument('[nodes]', TARGETS)
     .option('--cluster <cluster>', 'the cluster, if there are several')
@@ -47,6 +63,8 @@ export function addFaultCommands(program: Command): void {
     .option('--isolate <node>', 'all links of this node, in both directions')
     .option('--cut <groups>', 'all links between two groups: "node-1,node-2|node-3"')
     .option('--link <pair>', 'one directed link: "node-1->node-2"; can be repeated', collect)
+    .option('--from <clients>', ABOUT_CLIENTS, addClients)
+    .addOption(new Option('--in <layer>', ABOUT_LAYER).choices(faultLayers))
     .addOption(ttlOption(faultTtl.usual, `at most ${formatDuration(faultTtl.max)}`))
     .addHelpText('after', kindsHelp())
     .action((word: string, targets: string | undefined, given: InjectOptions) =>
@@ -97,6 +115,12 @@ export function addFaultCommands(program: Command): void {
     });
 }
 
+function addClients(text: string, before: readonly string[] = []): string[] {
+  const clients = readClients([...before, text].join());
+  if (!Array.isArray(clients)) throw new InvalidArgumentError(clients.message);
+  return clients;
+}
+
 function ttlOption(usualMs: number, limit: string): Option {
   return new Option('--ttl <duration>', `the fault ends after this time, in seconds or with a unit; ${limit}`)
     .argParser((text) => accepted(readSetting(faultTtl, text, 's')))
@@ -109,7 +133,7 @@ function addSettings(command: Command): void {
     const what = setting.label.replace(/^[A-Z](?=[a-z])/, (letter) => letter.toLowerCase());
     const values = `${bareRange(setting)} ${bareUnit(setting)} (default: ${bareNumber(setting, setting.usual)})`;
     command.option(
-      `--${name} <${setting.unit === 'ms' ? 'duration' : 'percent'}>`,
+      `--${name} <${quantityOf(setting)}>`,
       `${what}, for ${listed(kinds.map(wordOf))}: ${values}`,
       (text) => accepted(readSetting(setting, text)),
     );
@@ -117,7 +141,5 @@ function addSettings(command: Command): void {
 }
 
 function kindsHelp(): string {
-  return ['\nKinds:', ...faultKinds.map((kind) => `  ${wordOf(kind).padEnd(14)}${describeFault(kind).about}`)].join(
-    '\n',
-  );
+  return ['\nKinds:', ...faultKinds.map((kind) => `  ${wordOf(kind).padEnd(27)}${aboutFault(kind)}`)].join('\n');
 }

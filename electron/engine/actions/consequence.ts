@@ -16,6 +16,7 @@ import { maintenanceCautions } from '../status/maintenance.ts';
 import type { ObservedCluster } from '../status/observed-cluster.ts';
 import { risksIn, survivalNow } from '../status/survival.ts';
 import type { Draft } from './draft.ts';
+import { NO_CLIENT_SERVED, servesNoClient } from './faults/traffic.ts';
 import { kindOf } from './registry.ts';
 
 export function consequenceOf(observed: ObservedCluster, action: Action): Consequence {
@@ -52,7 +53,10 @@ function completed(status: ClusterStatus, draft: Draft): Omit<Consequence, 'word
   const unheard = status.members.filter((member) => member.alive === null).map((member) => member.name);
   const warnings = [...draft.warnings];
   if (before.writable !== false && after.writable !== true) warnings.unshift(quorumLoss(after));
-  else if (after.writable && after.tolerates === 0 && before.tolerates > 0)
+  else if (after.writable && servesNoClient(status, draft)) {
+    after.writable = null;
+    warnings.unshift(`Writes may stop: ${NO_CLIENT_SERVED}.`);
+  } else if (after.writable && after.tolerates === 0 && before.tolerates > 0)
     warnings.push(`${draft.quorumBackMs === null ? 'Afterwards' : 'Until then'} no further failure is tolerated.`);
   else if (after.writable && after.tolerates > 0) warnings.push(...newRisks(status, draft));
   if (after.working < before.working) warnings.push(...maintenanceCautions(status).map(({ cause }) => cause));

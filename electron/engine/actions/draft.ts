@@ -1,3 +1,4 @@
+import type { FaultLayer } from '../../../cluster-node/contract/fault-description.ts';
 import type { Consequence } from '../../contract/actions.ts';
 import { type Advice } from '../status/advice.ts';
 import type { Connectivity } from '../status/connectivity.ts';
@@ -15,5 +16,9 @@ export interface Draft {
   /** How long until a lost quorum returns by itself. null: it does not. */
   readonly quorumBackMs: number | null;
   readonly undo: string | null;
+  /** Member slots of the nodes that may serve no client afterwards. */
+  readonly shutsOut?: readonly number[];
+  /** For a fault of the network. */
+  readonly actsIn?: FaultLayer;
   readonly cutLinks?: Consequence['cutLinks'];
 }

@@ -3,6 +3,7 @@
  * them fails, the others are healed immediately, because a partly applied fault is not the one that was requested.
  */
 import type { Fault, FaultLease } from '../../../cluster-node/contract/fault.ts';
+import type { PacketAim } from '../../../cluster-node/contract/fault-traffic.ts';
 import { formatDuration } from '../../../cluster-node/contract/wording.ts';
 import { AgentError, isOutcomeUnknown } from '../agents/agent-error.ts';
 import { FailureError, failureOf } from '../failures/failure.ts';
@@ -19,6 +20,8 @@ export interface Injection {
   readonly nature: FaultNature;
   readonly ttlMs: number;
   readonly holders: readonly MemberStatus[];
+  /** What differs from holder to holder, by node id. */
+  readonly own?: ReadonlyMap<string, { readonly fault?: Fault; readonly aim: PacketAim }>;
   /** What each holder does: "Set the deadline and cut the links". */
   readonly step: string;
   /** The steps that `proven` runs. */
@@ -57,11 +60,12 @@ async function injectOnAll(
   run: OperationRun,
   { faultId, injection }: { faultId: string; injection: Injection },
 ): Promise<void> {
-  const { fault, ttlMs, holders } = injection;
+  const { ttlMs, holders } = injection;
   const attempts = await Promise.allSettled(
     holders.map((holder) =>
       run.step(stepOf(port, injection, holder), async () => {
-        await injectOn(port, { holder, lease: { faultId, fault, ttlMs } });
+        const { fault = injection.fault, aim } = injection.own?.get(holder.nodeId) ?? {};
+        await injectOn(port, { holder, aim, lease: { faultId, fault, ttlMs } });
         return { state: 'succeeded', detail: `on ${holder.name} it ends by itself in ${formatDuration(ttlMs)}` };
       }),
     ),
@@ -70,11 +74,18 @@ async function injectOnAll(
   if (failed) throw failed.reason;
 }
 
-async function injectOn(port: FaultPort, at: { holder: MemberStatus; lease: FaultLease }): Promise<void> {
+async function injectOn(
+  port: FaultPort,
+  at: { holder: MemberStatus; lease: FaultLease; aim: PacketAim | undefined },
+): Promise<void> {
   const { nodeId, hostId } = at.holder;
   const { faultId, ttlMs } = at.lease;
   try {
-    const active = await port.agents.call(hostId, 'injectFault', { nodeId, lease: at.lease });
+    const active = await port.agents.call(hostId, 'injectFault', {
+      nodeId,
+      lease: at.lease,
+      ...(at.aim && { aim: at.aim }),
+    });
     port.ledger.note(faultId, { nodeId, state: 'active', active });
   } catch (thrown) {
     const error = isOfEarlierRelease(thrown) ? unknownThere(at.holder, at.lease, thrown) : thrown;
@@ -86,7 +97,7 @@ async function injectOn(port: FaultPort, at: { holder: MemberStatus; lease: Faul
 }
 
 /** After an upgrade of the console, hosts keep their release until the cluster's plan is applied. */
-function isOfEarlierRelease(error: unknown): error is AgentError {
+export function isOfEarlierRelease(error: unknown): error is AgentError {
   return error instanceof AgentError && error.kind === 'badRequest';
 }
 

@@ -113,6 +113,7 @@ function consequence(status: ClusterStatus, { links, ttlMs }: ActionOf<'partitio
     interruptionMs: leaderLosesQuorum(status, after) ? electionMs(status) : 0,
     quorumBackMs: null,
     undo: `Heal it. The nodes heal it by themselves after ${formatDuration(ttlMs)}, with or without this console.`,
+    actsIn: 'node',
     cutLinks: [...links],
   };
 }

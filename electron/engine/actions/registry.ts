@@ -1,7 +1,7 @@
 /** All kinds of actions. To add one, write its schema in the contract, its file in this folder, and a line below. */
 
 import type { Fault } from '../../../cluster-node/contract/fault.ts';
-import { describeFault, type FaultKindName } from '../../../cluster-node/contract/fault-kinds.ts';
+import { canActIn, describeFault, type FaultKindName } from '../../../cluster-node/contract/fault-kinds.ts';
 import type { Action } from '../../contract/actions.ts';
 import type { FoundAt } from '../faults/ledger.ts';
 import type { FaultNature } from '../faults/pure/fault-state.ts';
@@ -10,8 +10,10 @@ import type { ActionKind, ActionOf, FaultKind } from './action-kind.ts';
 import { clusterDestroy } from './destroy.ts';
 import { alarmsDisarm } from './disarm.ts';
 import { failover } from './failover.ts';
+import { faultOnClients } from './faults/on-clients.ts';
 import { faultOnLinks } from './faults/on-links.ts';
 import { faultOnNodes } from './faults/on-nodes.ts';
+import { faultOnPackets } from './faults/on-packets.ts';
 import { heal, healAll } from './heal.ts';
 import { nodeKill } from './node-kill.ts';
 import { nodeStop } from './node-stop.ts';
@@ -48,7 +50,9 @@ function hasOwnFile(kind: string): kind is OwnKind {
 
 function named(kind: Action['kind']): unknown {
   if (hasOwnFile(kind)) return actionKinds[kind];
-  return describeFault(kind).on === 'links' ? faultOnLinks : faultOnNodes;
+  const { on } = describeFault(kind);
+  if (on === 'links') return canActIn('kernel', kind) ? faultOnPackets : faultOnLinks;
+  return on === 'clients' ? faultOnClients : faultOnNodes;
 }
 
 export function kindOf<A extends Action>(action: A): ActionKind<A> {

@@ -58,3 +58,12 @@ it.each([3, 5])('lets all shipped drills run on %i nodes, and only two take the 
     'power-cut',
   ]);
 });
+
+it('adds up the nodes that shut clients out, and says where the steps act', () => {
+  const steps = ['cut clients: [node-1, node-2], for: 9 s', 'wait: 1 s', 'reset clients: node-3, for: 9 s'];
+  expect(preview(drill(...steps.slice(0, 2))).stopsWrites).toBeNull();
+  expect(preview(drill(...steps))).toMatchObject({
+    stopsWrites: expect.stringMatching(/^Step "3\. .*serve clients/),
+    layers: ['Steps 1 and 3 act inside the node.'],
+  });
+});

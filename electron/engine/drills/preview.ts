@@ -1,7 +1,9 @@
 /** What a drill would do to a cluster as it is now. Each step is checked again when its turn comes. */
 
-import { formatBytes, formatDuration } from '../../../cluster-node/contract/wording.ts';
+import { faultLayers, layerWords } from '../../../cluster-node/contract/fault-description.ts';
+import { formatBytes, formatDuration, listed } from '../../../cluster-node/contract/wording.ts';
 import type { DrillPreview } from '../../contract/drills.ts';
+import { NO_CLIENT_SERVED, servesNoClient } from '../actions/faults/traffic.ts';
 import { kindOf } from '../actions/registry.ts';
 import { type Advice, advice, joined, objections } from '../status/advice.ts';
 import { healthOf } from '../status/cluster-health.ts';
@@ -46,6 +48,7 @@ export function previewOf(drill: Drill, setting: Setting): DrillPreview {
       ...warnings,
     ]),
     refusedLines,
+    layers: layersIn(drill, setting),
     ...(drill.load && {
       load: `${drill.load.rate} calls a second, with values of ${formatBytes(drill.load.valueBytes)}`,
     }),
@@ -56,6 +59,20 @@ export function previewOf(drill: Drill, setting: Setting): DrillPreview {
     stopsWrites: hasQuorum ? quorumLoss(drill, setting) : null,
     deletesData: deleting ? `Step "${deleting.name}" deletes a node with its data.` : null,
   };
+}
+
+function layersIn({ steps }: Drill, { status, seed }: Setting): string[] {
+  const moves = new Moves(steps, seed);
+  const layers = steps.map((step) => {
+    const move = moves.of(step, drilledOf(status));
+    if (typeof move === 'string' || move.kind !== 'act') return undefined;
+    return kindOf(move.action).consequence(status, move.action).actsIn;
+  });
+  return faultLayers.flatMap((layer) => {
+    const numbers = layers.flatMap((one, at) => (one === layer ? String(at + 1) : []));
+    if (numbers.length === 0) return [];
+    return `${numbers.length === 1 ? `Step ${listed(numbers)} acts` : `Steps ${listed(numbers)} act`} ${layerWords[layer]}.`;
+  });
 }
 
 /** Tries each step by itself on the present cluster. */
@@ -109,7 +126,7 @@ function checkSteps({ steps, probes, load, budgetMs }: Drill, { status, seed, fl
 function quorumLoss({ steps }: Drill, { status, seed }: Setting): string | null {
   const moves = new Moves(steps, seed);
   const now = connectivityNow(status);
-  let held: { after: Connectivity; untilMs: number }[] = [];
+  let held: { after: Connectivity; shutsOut: readonly number[]; untilMs: number }[] = [];
   let atMs = 0;
   const connectivity = () =>
     held.filter(({ untilMs }) => untilMs > atMs).reduce((sum, { after }) => combined(sum, after, now), now);
@@ -121,11 +138,14 @@ function quorumLoss({ steps }: Drill, { status, seed }: Setting): string | null 
     if (move.kind === 'heal' || (move.kind === 'until' && move.event === 'healthy')) held = [];
     if (move.kind !== 'act') continue;
     const { action } = move;
-    const { after } = kindOf(action).consequence(status, action);
+    const { after, shutsOut = [] } = kindOf(action).consequence(status, action);
     const { writable, working, voters, size } = quorumFigures(combined(connectivity(), after, now), status);
     if (writable !== true)
       return `Step "${step.name}" ${writable === null ? 'may stop' : 'stops'} writes: ${working} of ${voters} voters would work together, ${size} are needed.`;
-    if ('ttlMs' in action) held.push({ after, untilMs: atMs + action.ttlMs });
+    if ('ttlMs' in action) held.push({ after, shutsOut, untilMs: atMs + action.ttlMs });
+    const closed = held.flatMap((one) => (one.untilMs > atMs ? one.shutsOut : []));
+    if (servesNoClient(status, { after: connectivity(), shutsOut: closed }))
+      return `Step "${step.name}" may stop writes: ${NO_CLIENT_SERVED}.`;
   }
   return null;
 }

@@ -10,6 +10,7 @@ import type { Generation } from '../../../cluster-node/contract/generation.ts';
 import type { NodeAddresses } from '../../../cluster-node/contract/node-addresses.ts';
 import type { MemberAddress } from '../../../cluster-node/contract/node-config.ts';
 import type { NodeSample, ServiceState } from '../../../cluster-node/contract/sample.ts';
+import type { HostNetwork } from '../../contract/host-network.ts';
 import type { Labelled } from '../../contract/labels.ts';
 import type { ConsolePath } from '../../../cluster-node/contract/client-service.ts';
 import type { ClusterView, Failure, FaultView, HostFacts } from '../../contract/model.ts';
@@ -100,6 +101,15 @@ export interface HostConnection extends Labelled {
   readonly facts?: Pick<HostFacts, 'user' | 'serviceManager'> | null;
 }
 
+/** A `StoredHost` fits. */
+export interface FleetHost extends HostNetwork {
+  readonly hostId: string;
+  readonly name: string;
+  /** Both for SSH. */
+  readonly address: string;
+  readonly port: number;
+}
+
 export interface ObservedCluster {
   readonly nowUnixMs: number;
   readonly cluster: ClusterDesired;
@@ -107,6 +117,8 @@ export interface ObservedCluster {
   readonly members: readonly MemberDesired[];
   /** Keyed by host id. */
   readonly hosts: ReadonlyMap<string, HostConnection>;
+  /** All hosts of this console, also those without a node. */
+  readonly fleet?: readonly FleetHost[];
   /** Keyed by node id; a node that was never seen is absent. */
   readonly observations: ReadonlyMap<string, NodeObservation>;
   /** All faults of this cluster, including ended ones. */

@@ -5,6 +5,11 @@ import { hintsFor } from '../../../words/next-step.ts';
 export function DrillPreviewView({ preview }: { preview: DrillPreview }) {
   return (
     <div className="grid gap-2" data-testid="drill-preview">
+      {preview.layers?.map((sentence) => (
+        <p key={sentence} className="text-xs text-faint">
+          {sentence}
+        </p>
+      ))}
       {preview.load && <p className="text-xs text-faint">Load: {preview.load}</p>}
       {preview.probes?.map((probe) => (
         <p key={probe} className="text-xs text-faint [overflow-wrap:anywhere]">

@@ -36,7 +36,12 @@ function numberOf({ texts }: FaultChoice, name: SettingName): number {
   return typeof value === 'number' ? value : Number.NaN;
 }
 
-/** Offers link faults if the current choice is a link fault, otherwise node faults. */
+function formOf(kind: FaultKindName): string {
+  const { on } = describeFault(kind);
+  return on === 'node' || on === 'cluster' ? 'nodes' : on;
+}
+
+/** Offers the faults that are aimed like the current choice: at links, at clients or at nodes. */
 export function FaultChoiceFields({
   choice,
   onChange,
@@ -44,8 +49,8 @@ export function FaultChoiceFields({
   choice: FaultChoice;
   onChange: (choice: FaultChoice) => void;
 }) {
-  const { on, settings } = describeFault(choice.kind);
-  const kinds = faultKinds.filter((kind) => (describeFault(kind).on === 'links') === (on === 'links'));
+  const { settings } = describeFault(choice.kind);
+  const kinds = faultKinds.filter((kind) => formOf(kind) === formOf(choice.kind));
   return (
     <>
       <SelectField
@@ -53,7 +58,7 @@ export function FaultChoiceFields({
         options={kinds.map((kind) => ({ value: kind, label: faultTitle(kind) }))}
         value={choice.kind}
         onChange={(event) => onChange({ ...choice, kind: event.target.value as FaultKindName })}
-        className="w-36"
+        className="min-w-36"
       />
       {settings.map((name) => {
         const setting = faultSettings[name];
@@ -64,7 +69,7 @@ export function FaultChoiceFields({
             value={choice.texts[name] ?? bareNumber(setting, setting.usual)}
             problem={Number.isNaN(numberOf(choice, name)) ? bareRange(setting) : null}
             onChange={(event) => onChange({ ...choice, texts: { ...choice.texts, [name]: event.target.value } })}
-            className="w-24"
+            className={bareUnit(setting).length > 2 ? 'w-32' : 'w-24'}
           />
         );
       })}

@@ -100,7 +100,7 @@ function Proof({ fault, cluster }: { fault: FaultView; cluster: ClusterView }) {
               ) : (
                 <>
                   {applied.state}
-                  {(fault.links.length > 0 || (fault.impairs?.lossRatio ?? 0) > 0) &&
+                  {(fault.actsIn === 'kernel' || fault.links.length > 0 || (fault.impairs?.lossRatio ?? 0) > 0) &&
                     applied.droppedMessages !== null &&
                     `, ${formatCount(applied.droppedMessages)} dropped`}
                 </>

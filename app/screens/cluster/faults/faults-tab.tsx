@@ -23,7 +23,7 @@ import { actionOf, type FaultChoice, FaultChoiceFields } from './fault-choice.ts
 import { FaultList } from './fault-list.tsx';
 import { GeneratorBar } from './generator-bar.tsx';
 import { LinkMatrix } from './link-matrix.tsx';
-import { NodeFaults } from './node-faults.tsx';
+import { ClientFaults, NodeFaults } from './node-faults.tsx';
 
 const ttls = [
   { value: '15000', label: '15 seconds' },
@@ -106,12 +106,16 @@ export function FaultsTab({ cluster }: { cluster: ClusterView }) {
             </Button>
           </div>
         </Card>
-        <div className="grid min-w-0 grid-rows-[1fr_auto_auto] gap-3.5 max-[1699px]:order-last max-[1699px]:col-span-full">
+        <div className="grid min-w-0 grid-rows-[1fr_auto_auto_auto] gap-3.5 max-[1699px]:order-last max-[1699px]:col-span-full">
           <Availability cluster={cluster} preview={preview} drawn={action !== null} />
           <NodeFaults cluster={cluster} />
+          <ClientFaults cluster={cluster} />
           <FaultList cluster={cluster} />
         </div>
-        <DraftGraph cluster={cluster} drawn={choice.kind === 'partition' ? links : NO_LINKS} />
+        <DraftGraph
+          cluster={cluster}
+          drawn={choice.kind === 'partition' ? links : (preview.consequence?.cutLinks ?? NO_LINKS)}
+        />
       </div>
       <LazyCharts cluster={cluster} only="service" />
     </>

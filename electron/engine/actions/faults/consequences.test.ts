@@ -85,3 +85,43 @@ it('doubts the quorum where it needs a disk that takes seconds', () => {
   expect(told(whole, slow).after.writable).toBe(true);
   expect(told(oneStopped, slow).after.writable).toBe(null);
 });
+
+const withRoot: ObservedCluster = {
+  ...whole,
+  cluster: { ...whole.cluster, place: 'system' },
+  fleet: [
+    { hostId: 'h-00000009', name: 'db9', address: '192.0.2.9', port: 22, clientAddress: 'fd00::9', listenPeer: '::' },
+  ],
+};
+
+it.each([
+  [withRoot, { kind: 'cutClients' }, 'in the kernel'],
+  [withRoot, { kind: 'cutClients', actsIn: 'node' }, 'inside the node'],
+  [withRoot, faultFields('slowClients', {}), 'inside the node'],
+  [whole, { kind: 'resetClients' }, 'inside the node'],
+  [withRoot, { kind: 'cutClients', clients: ['DB9'] }, 'db9 is known as 192.0.2.9 and fd00::9.'],
+])('says where a fault of clients acts (%#)', (observed, fields, words) => {
+  expect(told(observed, fields).warnings.join()).toContain(words);
+});
+
+it.each([
+  [whole, { kind: 'dropPackets' }, 'needs root'],
+  [whole, { kind: 'cutClients', actsIn: 'kernel' }, 'needs root'],
+  [whole, faultFields('loseClientPackets', {}), 'needs root'],
+  [withRoot, { ...faultFields('slowClients', {}), actsIn: 'kernel' }, 'cannot act in the kernel'],
+  [withRoot, { kind: 'cutClients', clients: ['192.0.2.300'] }, '"192.0.2.300" is neither'],
+])('refuses a fault of the network that cannot act as asked (%#)', (observed, fields, words) => {
+  expect(told(observed, fields).refusals.join()).toContain(words);
+});
+
+it('counts packets that are dropped one way as a cut of both', () => {
+  const { cutLinks, after } = told(withRoot, { kind: 'dropPackets', links: [1, 3].map((to) => ({ from: 2, to })) });
+  expect([cutLinks.length, after.working]).toEqual([4, 2]);
+});
+
+it('doubts writes where no running node is left for clients', () => {
+  const cut = { kind: 'cutClients', nodeIds: [1, 2].map(nodeIdOf) };
+  const thirdCut = holding({ kind: 'cutClients', clients: [], networks: ['::/0'], actsIn: 'node' }, [3]);
+  expect([whole, oneStopped, thirdCut].map((one) => told(one, cut).after.writable)).toEqual([true, null, null]);
+  expect(told(oneStopped, { ...cut, clients: ['192.0.2.7'] }).after.writable).toBe(true);
+});

@@ -1,7 +1,7 @@
 /** The action for a fault that impairs links without cutting them. The sender of each link holds it. */
 import { type Fault, type FaultOf, faultName, faultSchema } from '../../../../cluster-node/contract/fault.ts';
 import type { LinkFaultDescription } from '../../../../cluster-node/contract/fault-description.ts';
-import { faultDescriptions } from '../../../../cluster-node/contract/fault-kinds.ts';
+import { faultDescriptions, type KindIn } from '../../../../cluster-node/contract/fault-kinds.ts';
 import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
 import type { FoundAt } from '../../faults/ledger.ts';
 import type { FaultNature } from '../../faults/pure/fault-state.ts';
@@ -18,7 +18,7 @@ import { electionMs, refused, runsOn } from '../on-node.ts';
 import { PROVE } from '../prove-cut.ts';
 import { proveBite } from './prove-bite.ts';
 
-type Kind = Exclude<Extract<Fault, { links: unknown }>['kind'], 'partition'>;
+type Kind = Exclude<Extract<Fault, { links: unknown }>['kind'], 'partition' | KindIn<'kernel'>>;
 type Order = ActionOf<Kind>;
 
 function described({ kind }: FaultOf<Kind>): LinkFaultDescription {
@@ -75,14 +75,20 @@ function natureOf(fault: FaultOf<Kind>, members: FoundAt['members']): FaultNatur
   return { kind: fault.kind, links: [], pausesNodes: false, impairs: impairmentOf(fault), title };
 }
 
-function consequence(status: ClusterStatus, order: Order): Draft {
-  const { links, ttlMs } = order;
-  const { members, quorumSize, cluster } = status;
+/** null: the cluster has all these links. */
+export function flawOfLinks({ members }: ClusterStatus, links: Order['links']): string | null {
   const strange = links
     .flatMap(({ from, to }) => [from, to])
     .find((slot) => !members.some((one) => one.memberSlot === slot));
-  if (strange !== undefined) return refused(status, `There is no member ${strange}.`);
-  if (links.some(({ from, to }) => from === to)) return refused(status, 'A node has no link to itself.');
+  if (strange !== undefined) return `There is no member ${strange}.`;
+  return links.some(({ from, to }) => from === to) ? 'A node has no link to itself.' : null;
+}
+
+function consequence(status: ClusterStatus, order: Order): Draft {
+  const { links, ttlMs } = order;
+  const { quorumSize, cluster } = status;
+  const flaw = flawOfLinks(status, links);
+  if (flaw !== null) return refused(status, flaw);
   const { holders, idle } = sendersOf(status, order);
   const unheld = idle.map(
     (one) => `${one.name} ${whyIdle(status, one)} and cannot apply the fault to its outgoing messages.`,
@@ -114,5 +120,6 @@ function consequence(status: ClusterStatus, order: Order): Draft {
     interruptionMs: mayLoseLeader ? electionMs(status) : 0,
     quorumBackMs: availabilityAt(now, quorumSize).candidates.length > 0 ? ttlMs + electionMs(status) : null,
     undo: undoOf(ttlMs),
+    actsIn: 'node',
   };
 }

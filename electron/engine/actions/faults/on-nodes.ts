@@ -23,7 +23,7 @@ import { backMs, electionMs, goneFrom, noSuchNode, refused, runsOn, unaskable } 
 import { PROVE } from '../prove-cut.ts';
 import { proveBite } from './prove-bite.ts';
 
-type Kind = Exclude<Fault, { links: unknown } | { kind: 'pause' }>['kind'];
+type Kind = Exclude<Fault, { links: unknown } | { clients: unknown } | { kind: 'pause' }>['kind'];
 type Order = ActionOf<Kind>;
 
 function described({ kind }: FaultOf<Kind>): NodeFaultDescription {

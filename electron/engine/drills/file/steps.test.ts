@@ -31,6 +31,11 @@ it.each(faultKinds)('has a step for %s, with its settings', (kind) => {
   expect(move).toMatchObject({ kind: 'act', action: { ...faultFields(kind, {}), ttlMs: 2000 } });
 });
 
+it('selects clients, and where their fault acts', () => {
+  const [move] = movesOf('cut clients: all, from: [db1, "fd00::/64"], in: node, for: 2 s');
+  expect(move).toMatchObject({ action: { clients: ['db1', 'fd00::/64'], actsIn: 'node' } });
+});
+
 it.each([
   ['slow-links: follower, delay: 80ms, for: 2s', 'slow links: follower, delay: 80 ms, for: 2 s'],
   ['slow_links: Follower, Delay: 0.08 s, FOR: 2 S', 'slow links: follower, delay: 80 ms, for: 2 s'],
@@ -40,6 +45,7 @@ it.each([
   ['partition: Leader In Minority, for: 2 s', 'cut: leader-in-minority, for: 2 s'],
   ['partition: bridge, for: 2 s', 'bridge: leader, for: 2 s'],
   ['power-cut: All, for: 2 s', 'power cut: all, for: 2 s'],
+  ['limit-bandwidth: ring, bandwidth: 8 Mbit/s, for: 2 s', 'limit bandwidth: ring, bandwidth: 1 MB/s, for: 2 s'],
   ['restart: any; Failover: SAME', 'restart: any; failover: same'],
   ['until: new-leader; Heal: ALL', 'until: new leader; heal: all'],
   ['pause_client: lock-holder, for: 3 s, fencing: False', 'pause client: lock holder, for: 3 s, fencing: false'],
@@ -50,6 +56,10 @@ it.each([
 
 it.each([
   ['kill: leader, for: 2 s, loss: 5 %', '"loss" is not known here'],
+  ['cut clients: all, for: 2 s, from: []', '"from"'],
+  ['cut clients: all, for: 2 s, from: 10.0.0.0/33', '"from"'],
+  ['limit bandwidth: all, for: 2 s, bandwidth: 10 Mb/s', 'bits or bytes'],
+  ['limit bandwidth: all, for: 2 s, bandwidth: 100000', 'has no unit'],
   ['slow disk: leader, for: 2 s', '"delay" is missing'],
   ['lossy links: leader, for: 2 s, loss: 30', '"loss"'],
   ['kill: leader, for: 2 s, For: 9 s', '"For" is given twice'],

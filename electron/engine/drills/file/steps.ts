@@ -1,19 +1,22 @@
 /** The verbs of drill steps. Each kind of fault is one, and most of the others are actions that operators can run too. */
 import type { Random } from '../../../../cluster-node/basics/random.ts';
 import { faultName, type Link } from '../../../../cluster-node/contract/fault.ts';
-import type { FaultSetting } from '../../../../cluster-node/contract/fault-description.ts';
+import { type FaultSetting, faultLayers } from '../../../../cluster-node/contract/fault-description.ts';
 import {
+  aboutFault,
   describeFault,
   type FaultKindName,
   faultKinds,
   faultSettings,
   faultTtl,
+  layersOf,
 } from '../../../../cluster-node/contract/fault-kinds.ts';
 import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
 import { type Action, actionSchema } from '../../../contract/actions.ts';
 import type { DrillEntry } from '../../../contract/drills.ts';
-import { bareNumber } from '../../../contract/fault-forms.ts';
+import { ABOUT_CLIENTS, ABOUT_LAYER, bareNumber, bareUnit, readClients } from '../../../contract/fault-forms.ts';
 import { namedPartition, type PartitionName, partitionNames } from '../../../contract/partitions.ts';
+import { readBandwidth, readSize } from '../../../contract/quantities.ts';
 import { targetRoles } from '../../../contract/targets.ts';
 import { drawMs } from './duration.ts';
 import { spelledAs } from '../../yaml/written.ts';
@@ -65,7 +68,16 @@ const shapeOrNodes: Aim<{ links: Link[] }> = {
     return name === undefined ? theirLinks.read(given, verb) : (moment) => linksOf(name, moment);
   },
 };
-const faultAims = { links: theirLinks, node: nodeId, nodes: nodeIds, cluster: word(['all']) };
+const theirClients: Aim<object> = {
+  takes: nodeIds.takes,
+  read: (given, verb) => {
+    const clients = given.has('from') ? readClients(given.text('from')) : [];
+    if (!Array.isArray(clients)) return given.refuse('from', `"from": ${clients.message}.`);
+    const actsIn = given.has('in') ? given.oneOf('in', faultLayers) : undefined;
+    return refined(nodeIds, (nodes) => ({ ...nodes, clients, actsIn })).read(given, verb);
+  },
+};
+const faultAims = { links: theirLinks, clients: theirClients, node: nodeId, nodes: nodeIds, cluster: word(['all']) };
 
 export const stepKinds: Readonly<Record<string, StepKind>> = {
   wait: {
@@ -141,13 +153,19 @@ function plain<T extends object>(about: string, aim: Aim<T>, moveOf: (found: T) 
   return { about, settings: [], ...refined(aim, moveOf) };
 }
 
-function injecting(
-  kind: FaultKindName,
-  aim: Aim<object> = faultAims[describeFault(kind).on],
-  about = describeFault(kind).about,
-): StepKind {
+/** Faults of packets also take the shapes of a partition. */
+function aimOf(kind: FaultKindName): Aim<object> {
+  const { on } = describeFault(kind);
+  return on === 'links' && layersOf(kind).includes('kernel') ? shapeOrNodes : faultAims[on];
+}
+
+function injecting(kind: FaultKindName, aim = aimOf(kind), about = aboutFault(kind)): StepKind {
   const settings = describeFault(kind).settings.map((name) => [name, faultSettings[name]] as const);
-  return { ...acting(kind, aim, { for: faultTtl, ...Object.fromEntries(settings) }), about };
+  const step = { ...acting(kind, aim, { for: faultTtl, ...Object.fromEntries(settings) }), about };
+  if (aim !== theirClients) return step;
+  const from = { name: 'from', about: ABOUT_CLIENTS, ...aHost, isOptional: true };
+  const layer = { name: 'in', about: ABOUT_LAYER, values: layersOf(kind), isOptional: true };
+  return { ...step, settings: [...step.settings, from, layer] };
 }
 
 function acting(
@@ -201,8 +219,9 @@ function linksOf(name: PartitionName, { nodes, leader }: Moment, about?: Drilled
   return typeof links === 'string' ? links : { links };
 }
 
-function entryOf(name: string, { label, unit, usual, min, max }: FaultSetting): DrillEntry {
-  const say = unit === 'ms' ? formatDuration : (ratio: number) => `${Math.round(100 * ratio)} %`;
+function entryOf(name: string, setting: FaultSetting): DrillEntry {
+  const { label, unit, usual, min, max } = setting;
+  const say = unit === 'ms' ? formatDuration : (value: number) => `${bareNumber(setting, value)} ${bareUnit(setting)}`;
   return { name, about: `${label}: ${say(min)} to ${say(max)}`, values: [say(usual)], isOptional: usual === 0 };
 }
 
@@ -211,6 +230,10 @@ function readSetting(given: Entries, key: string, setting: FaultSetting) {
   const { field, unit, usual } = setting;
   const [min, max] = [bareNumber(setting, setting.min), bareNumber(setting, setting.max)];
   if (usual === 0 && !given.has(key)) return () => ({ [field]: 0 });
+  if (unit === 'bytes' || unit === 'bytesPerSecond') {
+    const bytes = (unit === 'bytes' ? readSize : readBandwidth)(given.text(key), setting);
+    return typeof bytes === 'number' ? () => ({ [field]: bytes }) : given.refuse(key, `"${key}": ${bytes.message}.`);
+  }
   const value = unit === 'ms' ? given.time(key, min, max) : given.share(key, min, max);
   return (random: Random) => ({ [field]: typeof value === 'number' ? value : drawMs(value, random) });
 }

@@ -27,7 +27,7 @@ export interface KnownFault {
 
 /** The kind of a fault and what it does. */
 export type FaultNature = Readonly<
-  Pick<FaultView, 'kind' | 'title' | 'links' | 'pausesNodes' | 'disables' | 'impairs'>
+  Pick<FaultView, 'kind' | 'title' | 'links' | 'pausesNodes' | 'disables' | 'impairs' | 'actsIn' | 'shutsOutClients'>
 >;
 
 export interface NewFault extends FaultNature {
@@ -48,6 +48,8 @@ export function newFault(fault: NewFault): KnownFault {
       pausesNodes: fault.pausesNodes,
       ...(fault.disables && { disables: fault.disables }),
       ...(fault.impairs && { impairs: fault.impairs }),
+      ...(fault.actsIn && { actsIn: fault.actsIn }),
+      ...(fault.shutsOutClients && { shutsOutClients: true }),
       title: fault.title,
       injectedAtUnixMs: fault.nowUnixMs,
       healsAtUnixMs: fault.nowUnixMs + fault.ttlMs,

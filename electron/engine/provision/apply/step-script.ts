@@ -155,7 +155,7 @@ function commandOf({ resource, change, to }: HostStep, at: ScriptPlace): string 
     case 'noFile':
       return `remove_file ${words(resource.path)}`;
     case 'noTree':
-      return `remove_tree ${words(resource.path)}`;
+      return `${deleteTables(resource)}remove_tree ${words(resource.path)}`;
     case 'noEmptyFolder':
       return `remove_empty ${words(resource.path)}`;
     case 'noUser':
@@ -228,6 +228,15 @@ if [ -d "$to.part" ]; then
   if [ -e "$to" ]; then mv -T -- "$to.part" "$to.$(date +%s%N)"; else mv -T -- "$to.part" "$to"; fi
   sync ${words(dataDir)}
 fi`;
+}
+
+function deleteTables({ path, tablePrefix }: Extract<Resource, { kind: 'noTree' }>): string {
+  if (tablePrefix === undefined) return '';
+  return `for note in ${words(path)}/f-*.json; do
+  table=${words(tablePrefix)}$(basename "$note" .json)
+  [ ! -e "$note" ] || PATH=$PATH:/usr/sbin:/sbin nft "add table inet $table; delete table inet $table"
+done
+`;
 }
 
 function stopLines(place: PlaceName, { unit, runDir }: NodePlace): string {

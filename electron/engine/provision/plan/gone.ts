@@ -5,6 +5,7 @@
 import {
   dataDirOn,
   type HostPlace,
+  packetFaultsOf,
   lingerNoteIn,
   nodeLayout,
   SYSTEM_USER,
@@ -50,7 +51,7 @@ function service({ place, nodeId, kept }: GoneInput): Resource[] {
   const ours = unit.scope === 'system' ? [parentOf(wants)] : [parentOf(wants), ...ancestors(folder, 3)];
   return [
     { phase: 'Stop node', kind: 'noService', nodeId, unit },
-    ...(place.name === 'system' ? noDrivesTimer(nodeId) : []),
+    ...(place.name === 'system' ? [...noDrivesTimer(nodeId), noPacketFaults(nodeId)] : []),
     ...files.map((path): Resource => ({ phase: 'Remove data', kind: 'noFile', path })),
     ...ours.filter((path) => !kept.has(path)).map((path) => emptyFolder('Remove data', path)),
   ];
@@ -187,4 +188,9 @@ function parentOf(path: string): string {
 
 function nameOf(path: string): string {
   return path.slice(path.lastIndexOf('/') + 1);
+}
+
+function noPacketFaults(nodeId: string): Resource {
+  const { folder, tablePrefix } = packetFaultsOf(nodeId);
+  return { phase: 'Remove data', kind: 'noTree', path: folder, tablePrefix };
 }

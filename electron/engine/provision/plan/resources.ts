@@ -106,7 +106,13 @@ export type Resource =
   /** A file or link of Synod to delete. */
   | { readonly phase: Phase; readonly kind: 'noFile'; readonly path: string }
   /** A folder of Synod to delete with its content. */
-  | { readonly phase: Phase; readonly kind: 'noTree'; readonly path: string }
+  | {
+      readonly phase: Phase;
+      readonly kind: 'noTree';
+      readonly path: string;
+      /** Its files are notes of the tables of nftables that begin like this. Those are deleted first. */
+      readonly tablePrefix?: string;
+    }
   /** A folder to delete if it is empty. */
   | { readonly phase: Phase; readonly kind: 'noEmptyFolder'; readonly path: string }
   | { readonly phase: Phase; readonly kind: 'noUser'; readonly name: string };
