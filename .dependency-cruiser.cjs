@@ -33,6 +33,7 @@ const engineOrder = [
   'alerts',
   'maintenance',
   'incidents',
+  'what-if',
   'drills',
   'preflight',
   'access',

@@ -63,7 +63,7 @@ export class SimulatedNode extends SimulatedRuntime {
   }
 
   protected nextBatch() {
-    return { count: this.#disk.unsyncedCount, extraMs: 0 };
+    return { count: this.#disk.unsyncedCount, extraMs: this.strain.delayMs };
   }
 
   protected sync(count: number): number {

@@ -7,6 +7,8 @@ const USUAL_LAG_MS = 1;
 export class Strain {
   #slowUntilMs = 0;
   #slowFactor = 1;
+  #delayUntilMs = 0;
+  #delayMs = 0;
   #fullUntilMs = 0;
   #lagUntilMs = 0;
   #lagMs = 0;
@@ -23,6 +25,16 @@ export class Strain {
     this.#slowUntilMs = this.#time.nowMs + forMs;
   }
 
+  /** Unlike `slowDisk`, this adds the same time to every fsync, so none is fast by luck. */
+  delayDisk(delayMs: number, forMs: number): void {
+    this.#delayMs = delayMs;
+    this.#delayUntilMs = this.#time.nowMs + forMs;
+  }
+
+  get delayMs(): number {
+    return this.#time.nowMs < this.#delayUntilMs ? this.#delayMs : 0;
+  }
+
   /** Nothing becomes durable while the disk is full. */
   fillDisk(forMs: number): void {
     this.#fullUntilMs = this.#time.nowMs + forMs;
@@ -35,7 +47,7 @@ export class Strain {
   }
 
   calm(): void {
-    this.#slowUntilMs = this.#fullUntilMs = this.#lagUntilMs = 0;
+    this.#slowUntilMs = this.#delayUntilMs = this.#fullUntilMs = this.#lagUntilMs = 0;
   }
 
   /** About how long an fsync or a read takes. */
@@ -51,6 +63,6 @@ export class Strain {
   /** `pendingMs`: how long the fsync in progress has lasted. */
   health(pendingMs: number): NodeHealth {
     const loopLagMs = this.#time.nowMs < this.#lagUntilMs ? this.#lagMs : USUAL_LAG_MS;
-    return { syncMs: Math.max(this.diskMs, pendingMs), loopLagMs, isDiskFull: this.fullForMs > 0 };
+    return { syncMs: Math.max(this.diskMs + this.delayMs, pendingMs), loopLagMs, isDiskFull: this.fullForMs > 0 };
   }
 }

@@ -39,6 +39,7 @@ import { restoreCalls } from './restore.ts';
 import { recoveryCalls } from './recovery.ts';
 import { slotCalls } from './slots.ts';
 import { terminalCalls } from './terminal.ts';
+import { whatIfCalls } from './what-if.ts';
 
 export const contract = {
   console: consoleCalls,
@@ -55,7 +56,7 @@ export const contract = {
   access: accessCalls,
   cas: caCalls,
   recoveries: recoveryCalls,
-  drills: drillCalls,
+  drills: { ...drillCalls, ...whatIfCalls },
   actions: actionCalls,
   operations: operationCalls,
   audit: auditCalls,

@@ -27,7 +27,7 @@ export const verdictWords: Record<DrillVerdict, string> = {
 
 export const holdsWord = (holds: boolean | null): string => (holds === null ? 'unknown' : holds ? 'yes' : 'NO');
 
-const givenDrillSchema = z.object({
+export const givenDrillSchema = z.object({
   text: z.string().max(MAX_DRILL_CHARACTERS),
   /** What messages call the file. */
   source: z.string().max(4096),
@@ -214,6 +214,8 @@ export type DrillOutcome = z.infer<typeof drillOutcomeSchema>;
 export const predictionSchema = drillOutcomeSchema.extend({
   /** What the simulator assumed, and what it left out. */
   limits: z.array(z.string()),
+  /** Every step was played, and the cluster recovered. Missing in reports of earlier releases. */
+  isWhole: z.boolean().optional(),
 });
 export type Prediction = z.infer<typeof predictionSchema>;
 

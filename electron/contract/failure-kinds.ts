@@ -36,6 +36,7 @@ interface KindsByArea {
   fault: 'notInjected' | 'stillHeld' | 'cutByFault';
   drill: 'drillInvalid' | 'drillExists' | 'drillEnded' | 'notSimulated' | 'membersNotChanged' | 'commandsNotAllowed';
   verdict: 'drillFailed' | 'drillAborted' | 'drillNotInjected';
+  incident: 'notImitated';
 }
 export type FailureKind = KindsByArea[keyof KindsByArea];
 

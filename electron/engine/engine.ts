@@ -47,6 +47,7 @@ import { Privileges } from './hosts/privileges.ts';
 import { promptHandlers } from './hosts/prompt-calls.ts';
 import { Prompts } from './hosts/prompts.ts';
 import { keepingOnlyAnswers, memorySecretStore, type SecretStore } from './hosts/secrets.ts';
+import { whatIfHandlers } from './what-if/what-if-calls.ts';
 import { incidentHandlers } from './incidents/incident-calls.ts';
 import { IncidentWatch } from './incidents/incident-watch.ts';
 import { KeptIncidents } from './incidents/kept-incidents.ts';
@@ -298,7 +299,7 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
     access: accessHandlers({ ...data, store, clusters, clients, observations, clock }),
     cas: caHandlers({ cas, clusters, audit, clock }),
     recoveries: recoveryHandlers(clusters.recoveries),
-    drills: drillHandlers(drills),
+    drills: { ...drillHandlers(drills), ...whatIfHandlers({ store, nodes, causes, drills }) },
     actions: actionHandlers({ actions, audit }),
     operations: operationHandlers(operations),
     audit: auditHandlers(audit),

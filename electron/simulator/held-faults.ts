@@ -103,13 +103,13 @@ export class HeldFaults {
   }
 
   #strike(node: SimulatedNode, { action, period }: Held): void {
-    const { nowMs, options } = this.#cluster.world;
+    const { nowMs } = this.#cluster.world;
     const heldMs = nowMs - period.fromMs;
     switch (action.kind) {
       case 'pause':
         return node.pause(EFFECT_MS);
       case 'slowDisk':
-        return node.strain.slowDisk(1 + action.delayMs / options.syncMs, EFFECT_MS);
+        return node.strain.delayDisk(action.delayMs, EFFECT_MS);
       case 'stalledDisk':
         return node.strain.slowDisk(NEVER_MS, EFFECT_MS);
       case 'fullDisk':

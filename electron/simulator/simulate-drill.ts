@@ -31,12 +31,13 @@ export function simulateDrill({ text, seed, model }: SimulatorRequest): Predicti
     limits: limitsOf({ ...model, leftOut: [...leftOutOf(drill), ...model.leftOut] }, skipped),
   });
   try {
-    const ended = playSteps(player, { drill, seed }, { done: steps, skipped });
+    const ended = playSteps(player, { drill, seed, model }, { done: steps, skipped });
     const unhealed = player.recover(RECOVERY_MS) ? [] : ['The simulated cluster did not recover.'];
+    const isWhole = steps.length === drill.steps.length && skipped.length + unhealed.length === 0;
     checkHistory(cluster.world.history);
     // The world's log throws as soon as a chosen value is lost, and `checkHistory` unless the calls are linearizable.
     const figures = { ...measured(), lostWrites: 0, linearizable: true };
-    return { ...verdictOf(drill.expect, { figures, ended, unhealed }), ...connectivity(), figures };
+    return { ...verdictOf(drill.expect, { figures, ended, unhealed }), ...connectivity(), figures, isWhole };
   } catch (error) {
     if (!(error instanceof Violation)) throw error;
     return {
@@ -67,7 +68,7 @@ function settledCluster(model: ClusterModel, seed: number): Cluster {
 /** Adds each step to `done`, and the names of those that cannot be simulated to `skipped`. Returns null if all were played. */
 function playSteps(
   player: Player,
-  { drill, seed }: { drill: Drill; seed: number },
+  { drill, seed, model }: { drill: Drill; seed: number; model: ClusterModel },
   { done, skipped }: { done: Prediction['steps']; skipped: string[] },
 ): Ended | null {
   const { log } = player.writers;
@@ -79,7 +80,8 @@ function playSteps(
       player.waitUntil(() => typeof moves.of(step, player.drilled) !== 'string', STEP_PATIENCE_MS);
       const move = moves.of(step, player.drilled);
       if (typeof move === 'string') return new Ended('notInjected', `step ${done.length + 1}: ${move}`);
-      const outcome = player.make(move);
+      const isOverruled = model.isLeaderChosen && done.length === 0 && step.verb === 'failover';
+      const outcome = isOverruled ? 'left out for the chosen leader' : player.make(move);
       if (outcome === null) skipped.push(step.name);
       done.push({ step: step.name, startedAtMs, endedAtMs: log.elapsedMs, outcome: outcome ?? 'not simulated' });
     }

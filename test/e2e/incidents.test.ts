@@ -172,6 +172,20 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
     expect(screen.complaints).toEqual([]);
   });
 
+  it('becomes a drill, on the command line and by a button, with an answer for five nodes', async () => {
+    const { page } = screen!;
+    const address = page.url();
+    const { text } = await synod('drill', String(outage.incidentId), '--save');
+    expect(text).toMatch(/- pause: node-[23]/);
+    expect(await under!.client.drills.list()).toContainEqual(expect.objectContaining({ text }));
+    await screen!.button('Make a drill').click();
+    // A busy machine adds causes, so the figures are judged in the simulator's own tests.
+    await screen!.at('what-if').getByRole('rowheader', { name: '5 nodes' }).waitFor({ timeout: 240_000 });
+    await screen!.button('Open in Drills').click();
+    await screen!.shown(screen!.at('drill-prediction'), /pause node-[23]/);
+    await page.goto(address);
+  });
+
   it('is saved by a button, and opens when it is dropped on the window', async () => {
     const { page } = screen!;
     await screen!.button('Export a bundle').click();

@@ -19,6 +19,7 @@ import { Segmented } from '../../ui/segmented.tsx';
 import { useSelection } from './address.ts';
 import { ExportButton, OpenBundleButton } from './bundle-buttons.tsx';
 import { CauseCard } from './cause-card.tsx';
+import { DrillButton } from './drill-button.tsx';
 import { IncidentList } from './incident-list.tsx';
 import { Listings } from './listings.tsx';
 import { PeriodCharts } from './period-charts.tsx';
@@ -31,6 +32,7 @@ export default function IncidentsScreen(props: { clusterId: string | undefined }
   const clusters = JSON.parse(names) as { value: string; label: string }[];
   const cluster = clusters.find(({ value }) => value === (props.clusterId ?? value));
   const period = useFixedPeriod(cluster?.value ?? null);
+  const zone = useStore(timeZone.store) === 'utc' ? 'UTC' : new Intl.DateTimeFormat().resolvedOptions().timeZone;
   return (
     <div className="grid grid-cols-[minmax(0,1fr)] content-start gap-3.5 px-5 pt-4">
       <header className="flex flex-wrap items-center gap-3">
@@ -45,6 +47,7 @@ export default function IncidentsScreen(props: { clusterId: string | undefined }
         )}
         <div className="ml-auto flex items-center gap-2">
           {period && <CopyButton label="Copy the address of this view" text={location.href} />}
+          {period && <DrillButton period={period} timeZone={zone} />}
           <OpenBundleButton />
           {period && cluster && <ExportButton period={period} name={cluster.label} />}
         </div>
@@ -55,7 +58,7 @@ export default function IncidentsScreen(props: { clusterId: string | undefined }
           from another console can be dropped on this window.
         </p>
       )}
-      {period && <Inquiry key={period.clusterId} period={period} />}
+      {period && <Inquiry key={period.clusterId} period={period} zone={zone} />}
     </div>
   );
 }
@@ -77,10 +80,9 @@ function useFixedPeriod(clusterId: string | null): ClusterPeriod | null {
     : null;
 }
 
-function Inquiry({ period }: { period: ClusterPeriod }) {
+function Inquiry({ period, zone }: { period: ClusterPeriod; zone: string }) {
   const { listing } = useSelection();
   const asked = useStore(connection, ({ client }) => client !== null) ? period : skipToken;
-  const zone = useStore(timeZone.store) === 'utc' ? 'UTC' : new Intl.DateTimeFormat().resolvedOptions().timeZone;
   const cause = useQuery(
     calls.causes.explain.queryOptions({ input: asked === skipToken ? asked : { ...asked, timeZone: zone } }),
   );

@@ -1,4 +1,4 @@
-/** `synod drill list|show|save|delete|check|run|simulate|report`. */
+/** `synod drill list|show|save|delete|check|run|simulate|what-if|report`. */
 import { type Command, Option } from 'commander';
 import { MAX_REPEATS, MAX_SEED, MAX_SIMULATED_NODES, seedAfter } from '../../contract/drills.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
@@ -14,13 +14,14 @@ import { findDrill, seeded } from './drill-input.ts';
 import { type RunOptions, runDrills } from './drill-run.ts';
 import { describePrediction, describePreview, describeReport, describeRuns } from './drill-text.ts';
 import { wholeNumber } from './lab.ts';
+import { askWhatIf, type VariantOptions, variantsOption } from './what-if.ts';
 
 const DRILL = 'a file, "-" for standard input, a saved drill, one that comes with Synod, or the id of an earlier run';
 const FORMAT = `
 A drill is a YAML file. \`synod drill show leader-alone\` prints an example. The exit code is 0 only if every drill passes.`;
 const SIMULATED_NODES = 5;
 
-interface Options extends RunOptions {
+interface Options extends RunOptions, VariantOptions {
   readonly nodes?: number;
   readonly html?: string;
   readonly replace?: boolean;
@@ -91,6 +92,9 @@ export function addDrillCommands(program: Command): void {
         .conflicts('cluster'),
     )
     .action(doing(simulate));
+  onCluster('what-if', 'simulate a drill with other settings and layouts, side by side')
+    .addOption(variantsOption())
+    .action(doing(whatIf));
   drill
     .command('report')
     .argument('[operation]', 'id of a run; without it, all runs are listed')
@@ -153,6 +157,13 @@ async function simulate(client: EngineClient, given: string, options: Options): 
     if (!ok || done + 1 === repeat)
       return printResult(options, { ok, seed, prediction }, () => describePrediction(prediction, seed));
   }
+}
+
+async function whatIf(client: EngineClient, given: string, options: Options): Promise<void> {
+  const file = await seeded(client, given, options);
+  const { clusterId } = await observedCluster(client, options.cluster);
+  const { result, lines } = await askWhatIf(client, { ...file, clusterId, variants: options.with });
+  printResult(options, result, () => lines);
 }
 
 async function showReports(client: EngineClient, operationId: string | undefined, options: Options): Promise<void> {

@@ -3,19 +3,11 @@ import type { Command } from 'commander';
 import { formatDuration } from '../../../cluster-node/contract/wording.ts';
 import type { Explanation, Finding } from '../../contract/causes.ts';
 import { wayToRenew } from '../../contract/certificates.ts';
-import {
-  concerns,
-  type Happenings,
-  hasCause,
-  type Incident,
-  periodAround,
-  type Symptom,
-  type Thresholds,
-} from '../../contract/incidents.ts';
+import { concerns, type Happenings, type Incident, type Symptom, type Thresholds } from '../../contract/incidents.ts';
 import { readDuration } from '../../contract/quantities.ts';
 import { formatTime } from '../../contract/times.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { type GlobalOptions, printResult, UsageError, withEngine, withEngineAnew } from '../context.ts';
+import { type GlobalOptions, printResult, withEngine, withEngineAnew } from '../context.ts';
 import { findCluster } from '../find.ts';
 import { hintsFor } from '../hints.ts';
 import { type Lines, paragraphs } from '../lines.ts';
@@ -25,6 +17,8 @@ import { resolveStateDir } from '../state-dir.ts';
 import { table } from '../table.ts';
 import { accepted, milliseconds } from '../values.ts';
 import { addBundleCommands } from './incident-bundle.ts';
+import { addImitationCommands } from './incident-drill.ts';
+import { findIncident, timeZone } from './incident-input.ts';
 import { addNoteCommands } from './incident-notes.ts';
 import { wholeNumber } from './lab.ts';
 
@@ -72,6 +66,7 @@ export function addIncidentCommands(program: Command): void {
       }),
     );
 
+  addImitationCommands(incident, options);
   addNoteCommands(incident, options);
   addBundleCommands(incident, options);
 
@@ -108,16 +103,8 @@ export function addIncidentCommands(program: Command): void {
     });
 }
 
-const timeZone = () => Intl.DateTimeFormat().resolvedOptions().timeZone;
-
 async function show(client: EngineClient, id: string, options: GlobalOptions): Promise<void> {
-  const { clusters, atUnixMs } = await observedFleet(client);
-  const known = await client.incidents.list();
-  const incident = known.find(({ incidentId }) => String(incidentId) === id);
-  if (incident === undefined) throw new UsageError(`there is no incident "${id}". For a list: \`synod incident list\``);
-  const cluster = clusters.find(({ clusterId, nodes }) => concerns(incident, clusterId, nodes));
-  const period = cluster &&
-    hasCause(incident) && { clusterId: cluster.clusterId, ...periodAround(incident, atUnixMs, known) };
+  const { incident, cluster, period } = await findIncident(client, id);
   const isToRenew = cluster !== undefined && incident.kind === 'certificates' && incident.endedAtUnixMs === null;
   const explanation = period ? await client.causes.explain({ ...period, timeZone: timeZone() }) : null;
   const { events = [], actions = [], notes = [] } = period ? await client.incidents.happenings(period) : {};

@@ -104,12 +104,17 @@ export class Drills {
 
   /** Also throws FailureError `notSimulated`. */
   simulate({ text, source, seed, on }: SimulationOrder, signal?: AbortSignal): Promise<Prediction> {
-    const { nodes, resources, store } = this.#options;
+    const { nodes, store } = this.#options;
     parseDrill(text, source);
     const model = 'nodes' in on ? defaultModel(on.nodes) : modelOf(nodes.status(on.clusterId), store.listHosts());
+    return this.predict({ text, seed, model }, signal);
+  }
+
+  /** Throws FailureError `notSimulated`. */
+  predict(request: SimulatorRequest, signal?: AbortSignal): Promise<Prediction> {
     return predict(
-      resources,
-      { text, seed, model },
+      this.#options.resources,
+      request,
       AbortSignal.any([this.#closed.signal, ...(signal ? [signal] : [])]),
     );
   }

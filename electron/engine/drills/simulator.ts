@@ -33,6 +33,8 @@ const modelSchema = z.object({
   electionTimeoutMs: z.number().positive(),
   syncMs: z.number().positive(),
   roundTripMs: z.number().positive(),
+  /** The voter that `leads` was chosen, so a drill's opening failover is left out. */
+  isLeaderChosen: z.boolean().optional(),
   /** Properties of the real cluster that the model leaves out. */
   leftOut: z.array(z.string()),
 });

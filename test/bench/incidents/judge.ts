@@ -59,6 +59,23 @@ export function outcomeOf({ explanation, truths, isOngoing }: Evidence): 'explai
   return truths.every(({ cause }) => cause === null || isNamed(cause)) ? 'explained' : 'unknown';
 }
 
+/** Whether each true cause is listed with its node. Other causes may be listed too. */
+export function hasCauses({ causes }: Pick<Explanation, 'causes'>, truths: readonly Truth[]): boolean {
+  return truths.every(({ cause, nodeId }) =>
+    causes.some((one) => one.cause === cause && (nodeId === null || one.nodeIds.includes(nodeId))),
+  );
+}
+
+/** Within a factor of two. */
+export const isNear = (a: number, b: number) => a <= 2 * b && b <= 2 * a;
+
+/** The longest time without an acknowledged put through any endpoint, from the first call on. */
+export function writeGapOf(calls: readonly Call[]): number {
+  const acknowledged = calls.flatMap(({ method, error, toUnixMs }) => (method === 'put' && !error ? toUnixMs : []));
+  const moments = [calls[0]?.fromUnixMs ?? 0, ...acknowledged, calls.at(-1)?.toUnixMs ?? 0].sort((a, b) => a - b);
+  return Math.max(...moments.map((atUnixMs, at) => atUnixMs - (moments[at - 1] ?? atUnixMs)));
+}
+
 /** The longest times for which the client failed, and for which Synod contradicted it. */
 export function contradictionsOf({ calls, glances, incidents }: Evidence) {
   const failing = failingPeriods(calls);

@@ -1,5 +1,5 @@
 /**
- * `npm run bench -- incidents [--json] [--seed S] [--count N] [--only WORD,…] [--console open|closed] [--out DIR] [--keep-all]`
+ * `npm run bench -- incidents [--json] [--seed S] [--count N] [--only WORD,…] [--console open|closed] [--out DIR] [--keep-all] [--drills]`
  * `npm run bench -- incidents --again DIR [--json] [--only WORD,…]`
  *
  * Makes N incidents (one of each kind) on three hosts of the lab, which needs root, half of them while no console is open.
@@ -15,6 +15,12 @@
  *   ineffective        the client should have failed and did not
  *   broken             the trouble could not be made or healed; the run goes on with a new lab
  *
+ * `--drills` makes 20 incidents of the kinds whose cause has a fault. After each, it runs the drill that Synod writes from it.
+ *
+ *   sameCause          the explanation of the drill lists each true cause of the incident with its node
+ *   nearDrill          the simulator's write gap is within a factor of two of the real drill's
+ *   nearIncident       and of the incident's, as the Go client saw it; shorter gaps than its 400 ms between puts count as 400 ms
+ *
  * Each miss is kept with its bundle in `--out` (a temporary folder); with `--keep-all`, every incident. `--again` judges what
  * today's rules make of such a folder, and needs no lab. Run it on a quiet machine: the hosts share its CPUs and its disk,
  * and a node that other programs starve is named as starved.
@@ -26,6 +32,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { inspect, parseArgs } from 'node:util';
 import { Random } from '../../../cluster-node/basics/random.ts';
 import { labObstacle } from '../../lab/obstacle.ts';
+import { type Drilled, describeDrilled, drillOf, hasFault } from './drilled.ts';
 import { keep, keptIn } from './kept.ts';
 import { type Kind, kinds } from './kinds.ts';
 import { describe, FLAWS, isMiss, type Result, resultOf } from './result.ts';
@@ -36,6 +43,7 @@ import { buildWitness } from './witness.ts';
 
 /** The nodes of a new cluster learn what is usual, and call each other's client ports. */
 const WARM_UP_MS = 12_000;
+const DRILLED_INCIDENTS = 20;
 
 const options = {
   json: { type: 'boolean' },
@@ -45,14 +53,17 @@ const options = {
   console: { type: 'string' },
   out: { type: 'string' },
   'keep-all': { type: 'boolean' },
+  drills: { type: 'boolean' },
   again: { type: 'string' },
 } as const;
 
 export async function benchIncidents(args: readonly string[]): Promise<void> {
   const { values } = parseArgs({ args: [...args], options });
   const seed = Number(values.seed ?? randomInt(2 ** 31));
-  const chosen = kinds.filter(({ name }) => (values.only ?? '').split(',').some((word) => name.includes(word)));
-  const count = Number(values.count ?? chosen.length);
+  const chosen = kinds
+    .filter((kind) => !values.drills || hasFault(kind))
+    .filter(({ name }) => (values.only ?? '').split(',').some((word) => name.includes(word)));
+  const count = Number(values.count ?? (values.drills ? Math.min(DRILLED_INCIDENTS, chosen.length) : chosen.length));
   const refusal = refusalOf({ ...values, seed, count, chosen });
   if (refusal !== null) {
     process.stderr.write(`${refusal}\n`);
@@ -64,7 +75,11 @@ export async function benchIncidents(args: readonly string[]): Promise<void> {
     report.say(`seed ${seed}`);
     const folder = values.out ?? join(tmpdir(), `synod-incidents-${seed}`);
     const plans = plansOf(chosen, { count, random: new Random(seed), console: values.console });
-    await makeAll(plans, report, { prefix: join(folder, String(seed)), keepsAll: values['keep-all'] === true });
+    await makeAll(plans, report, {
+      prefix: join(folder, String(seed)),
+      keepsAll: values['keep-all'] === true,
+      drills: values.drills === true,
+    });
   } else
     for await (const trial of keptIn(values.again))
       if (chosen.some(({ name }) => name === trial.kind)) report.add(trial);
@@ -72,15 +87,25 @@ export async function benchIncidents(args: readonly string[]): Promise<void> {
   const inWords = Object.entries(figures)
     .map((figure) => figure.join(' '))
     .join(', ');
-  process.stdout.write(`${values.json ? JSON.stringify({ ...figures, results: report.results }) : inWords}\n`);
+  process.stdout.write(
+    `${values.json ? JSON.stringify({ ...figures, results: report.results, drills: report.drills }) : inWords}\n`,
+  );
 }
 
-function refusalOf(given: { seed: number; count: number; chosen: readonly Kind[]; console?: string; again?: string }) {
+function refusalOf(given: {
+  seed: number;
+  count: number;
+  chosen: readonly Kind[];
+  console?: string;
+  again?: string;
+  drills?: boolean;
+}) {
   const { seed, count, chosen } = given;
   if (!Number.isSafeInteger(seed)) return '--seed takes a whole number';
   if (chosen.length === 0) return `--only matches none of: ${kinds.map(({ name }) => name).join(', ')}`;
   if (!Number.isInteger(count) || count < 1 || count > 200) return '--count takes a whole number from 1 to 200';
   if (![undefined, 'open', 'closed'].includes(given.console)) return '--console takes open or closed';
+  if (given.drills && given.again !== undefined) return '--drills needs a lab, so it does not go with --again';
   return given.again === undefined ? (labObstacle() ?? goObstacle()) : null;
 }
 
@@ -100,7 +125,11 @@ function plansOf(
   return plans.map((plan) => ({ ...plan, isConsoleClosed: plan.console === 'closed' || closed.has(plan) }));
 }
 
-async function makeAll(plans: readonly Plan[], report: Report, kept: { prefix: string; keepsAll: boolean }) {
+async function makeAll(
+  plans: readonly Plan[],
+  report: Report,
+  { prefix, keepsAll, drills }: { prefix: string; keepsAll: boolean; drills: boolean },
+) {
   await buildWitness();
   let testbed: Testbed | null = null;
   try {
@@ -108,10 +137,12 @@ async function makeAll(plans: readonly Plan[], report: Report, kept: { prefix: s
       testbed ??= await warmTestbed();
       try {
         const trial = await makeTrial(testbed, plan);
-        if (!isMiss(report.add(trial)) && !kept.keepsAll) continue;
-        const path = `${kept.prefix}-${String(at + 1).padStart(2, '0')}-${trial.kind}`;
-        await keep(testbed, trial, path);
-        report.say(`   kept: ${path}.incident`);
+        if (isMiss(report.add(trial)) || keepsAll) {
+          const path = `${prefix}-${String(at + 1).padStart(2, '0')}-${trial.kind}`;
+          await keep(testbed, trial, path);
+          report.say(`   kept: ${path}.incident`);
+        }
+        if (drills) report.addDrilled(await drillOf(testbed, trial));
       } catch (error) {
         report.addBroken(plan.kind, error);
         await testbed.down();
@@ -132,6 +163,7 @@ async function warmTestbed(): Promise<Testbed> {
 
 class Report {
   readonly results: Result[] = [];
+  readonly drills: Drilled[] = [];
   readonly #out: NodeJS.WritableStream;
   #broken = 0;
 
@@ -149,13 +181,18 @@ class Report {
     return result;
   }
 
+  addDrilled(drilled: Drilled): void {
+    this.drills.push(drilled);
+    this.say(describeDrilled(drilled));
+  }
+
   addBroken({ name }: Kind, error: unknown): void {
     this.#broken += 1;
     this.say(`${this.results.length + this.#broken}. broken: ${name}: ${inspect(error)}`);
   }
 
   figures() {
-    const { results } = this;
+    const { results, drills } = this;
     const counted = (holds: (result: Result) => boolean) => results.filter(holds).length;
     return {
       incidents: results.length + this.#broken,
@@ -166,6 +203,12 @@ class Report {
       onlyStarved: counted(({ onlyStarved }) => onlyStarved),
       unknown: counted(({ outcome }) => outcome === 'unknown'),
       ...Object.fromEntries(FLAWS.map((flaw) => [flaw, counted((result) => result[flaw])])),
+      ...(drills.length > 0 && {
+        drilled: drills.length,
+        sameCause: drills.filter(({ sameCause }) => sameCause).length,
+        nearDrill: drills.filter(({ nearDrill }) => nearDrill).length,
+        nearIncident: drills.filter(({ nearIncident }) => nearIncident).length,
+      }),
       broken: this.#broken,
       slowestAnswerMs: Math.max(0, ...results.map(({ answerMs }) => answerMs)),
     };

@@ -10,7 +10,7 @@ import type { Testbed, TestbedNode } from './testbed.ts';
 import { LEAD_MS, type Setting } from './troubles/trouble.ts';
 
 /** An incident closes five seconds after its end, and the record lags by two. */
-const CALM_MS = 7500;
+export const CALM_MS = 7500;
 /** Opening the console starts three agents, which takes the machine's CPUs for a moment. It waits this long. */
 const OPENING_MS = 1000;
 const GLANCE_MS = 500;

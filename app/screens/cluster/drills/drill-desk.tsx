@@ -10,7 +10,7 @@ import { failureOf } from '../../../state/failure.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
-import { changeDrafts, draftOf, openNewDraft, setDraft } from './drafts.ts';
+import { changeDrafts, draftOf, openNewDraft, setDraft } from '../../../actions/drills/drafts.ts';
 import { DrillForm, readSeeds, type Seeds } from './drill-form.tsx';
 import { PredictionCard } from './prediction.tsx';
 import { useCheck } from './use-check.ts';

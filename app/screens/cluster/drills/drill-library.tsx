@@ -3,7 +3,7 @@ import { Plus } from 'lucide-react';
 import type { LibraryDrill } from '../../../../electron/contract/drills.ts';
 import { Button } from '../../../ui/button.tsx';
 import { cn } from '../../../ui/class-names.ts';
-import { changeDrafts, openNewDraft } from './drafts.ts';
+import { changeDrafts, openNewDraft } from '../../../actions/drills/drafts.ts';
 
 export function DrillLibrary(props: {
   drills: readonly LibraryDrill[];

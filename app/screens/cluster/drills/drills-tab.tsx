@@ -8,7 +8,7 @@ import { calls } from '../../../state/calls.ts';
 import { useStore } from '../../../state/store.ts';
 import { Card } from '../../../ui/card.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
-import { changeDrafts, drafts, openNewDraft } from './drafts.ts';
+import { changeDrafts, drafts, openNewDraft } from '../../../actions/drills/drafts.ts';
 import { DrillDesk } from './drill-desk.tsx';
 import type { Seeds } from './drill-form.tsx';
 import { DrillLibrary } from './drill-library.tsx';

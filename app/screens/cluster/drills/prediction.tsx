@@ -10,6 +10,7 @@ import { cn } from '../../../ui/class-names.ts';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { Fold } from '../../../ui/fold.tsx';
 import { Expectations, Steps, Verdict } from './parts.tsx';
+import { WhatIfButton } from './what-if-button.tsx';
 
 /** Each prediction starts a program, so it waits longer than the check. */
 const TYPING_MS = 400;
@@ -69,6 +70,7 @@ export function PredictionCard({ given, runs, isValid }: { given: GivenDrill; ru
           <Writes {...data.prediction} />
           <Expectations {...data.prediction} />
           <Steps {...data.prediction} />
+          <WhatIfButton given={given} />
           <Fold title="What the simulator assumes">
             <p className="text-xs text-dim">{data.prediction.limits.join(' ')}</p>
           </Fold>

@@ -1,4 +1,5 @@
 /** The interface of a cause. Each cause is one file in rules/ and one line in registry.ts. */
+import type { Link } from '../../../../cluster-node/contract/fault.ts';
 import type { Evidence, Facts } from '../../../contract/causes.ts';
 import type { metrics } from '../../../contract/metrics.ts';
 import type { Period } from '../../../contract/period.ts';
@@ -8,6 +9,23 @@ import { periodOf } from './periods.ts';
 
 /** How much a second of an effect counts when the worst one of a period is chosen. */
 export const weights = { stopped: 100, allClients: 20, oneNode: 10, slow: 1, oneClient: 0.5 } as const;
+
+/** A direction in which nothing arrived, between member slots. */
+export type Silence = Link & Period;
+
+/** How strong a cause was, as far as that was measured. A drill imitates it from this. */
+interface Strength {
+  /** The node had no process. */
+  readonly isDown?: true;
+  /** For each sync, or each message. */
+  readonly delayMs?: number;
+  /** The longest time for which the disk or the process stood still. */
+  readonly stalledMs?: number;
+  readonly lossRatio?: number;
+  /** The share of the time in which the node could run. */
+  readonly cpuRatio?: number;
+  readonly silences?: readonly Silence[];
+}
 
 export interface Found extends Period {
   /** Where the cause was. Empty: no host is to blame. */
@@ -21,6 +39,7 @@ export interface Found extends Period {
   /** Follows the time, in brackets. */
   readonly remark?: string | undefined;
   readonly evidence: readonly Evidence[];
+  readonly strength?: Strength;
   /** What to do, with at least one remedy. The remedies need not name the cluster. */
   readonly advice: Advice;
   /** What it did to clients, if that does not show in the progress of the log: "Puts were refused". */

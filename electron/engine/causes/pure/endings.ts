@@ -75,6 +75,7 @@ export function endings(facts: IndexedFacts, { cause, acts: kinds = [], mend }: 
         return {
           ...periodOf(absence),
           nodes: [node],
+          strength: { isDown: true },
           text,
           subject: { name: `${node.name} on ${node.hostName}`, plural: pluralOf(text) },
           time: `${facts.at(absence.fromUnixMs)}${isBack ? ` and ${back}` : ''}`,

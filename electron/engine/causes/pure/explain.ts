@@ -18,7 +18,7 @@ const LATE_MS = 12_000;
 /** A cause that only probes find is dated less exactly than its symptoms, so it need not cover all of their time. */
 const COVERED_RATIO = 0.8;
 
-type Named = Found & { readonly name: string; readonly cause: Cause };
+export type Named = Found & { readonly name: string; readonly cause: Cause };
 
 /** `timeZone` is for the times in sentences; default: that of this process. */
 export function explain(given: Facts, timeZone?: string): Explanation {
@@ -27,12 +27,7 @@ export function explain(given: Facts, timeZone?: string): Explanation {
   const empty = whyEmpty(facts);
   if (empty !== null)
     return { ...asked, verdict: 'unknown', sentence: empty, effect: null, causes: [], ruledOut: [], notKnown: [] };
-  const all = Object.entries(causes).flatMap(([name, cause]) =>
-    cause
-      .find(facts)
-      .filter((one) => overlap(one, facts))
-      .map((one) => ({ ...one, name, cause })),
-  );
+  const all = findAll(facts);
   const distinct = withSymptomsFolded(all);
   const effect = effectOf(facts, distinct);
   const matter = effect ?? facts.focus ?? facts;
@@ -69,6 +64,16 @@ export function explain(given: Facts, timeZone?: string): Explanation {
   };
 }
 
+/** Each occurrence of each cause in the period. */
+export function findAll(facts: IndexedFacts): Named[] {
+  return Object.entries(causes).flatMap(([name, cause]) =>
+    cause
+      .find(facts)
+      .filter((one) => overlap(one, facts))
+      .map((one) => ({ ...one, name, cause })),
+  );
+}
+
 function canExplain({ cause, harm }: Named, effect: Effect | null): boolean {
   if (effect === null) return !cause.explainsNothing || harm !== undefined;
   return effect.isHarm ? harm?.text === effect.text : !cause.explainsNothing;
@@ -98,7 +103,7 @@ function unexplainedStart(effect: Period | null, reasons: Period | undefined): s
   ];
 }
 
-function withSymptomsFolded(all: readonly Named[]): Named[] {
+export function withSymptomsFolded(all: readonly Named[]): Named[] {
   const byName = Map.groupBy(all, ({ name }) => name);
   const isAtSamePlace = (source: Named, one: Named) =>
     source.nodes.length === 0 || one.nodes.length === 0 || source.nodes.some((node) => one.nodes.includes(node));

@@ -22,6 +22,7 @@ import { drawMs } from './duration.ts';
 import { spelledAs } from '../../yaml/written.ts';
 import type { Entries } from './entries.ts';
 import { type DrilledNode, drillEvents, type Moment, type Move, type Plan } from './moves.ts';
+import { readNamedLinks } from './named-links.ts';
 
 /** What may be written after a verb. */
 type Takes = Pick<DrillEntry, 'values' | 'names'>;
@@ -57,9 +58,13 @@ const oneNode = refined(
 const nodeIds = refined(someNodes, (nodes) => ({ nodeIds: nodes.map((node) => node.nodeId) }));
 const nodeId = refined(oneNode, (node) => ({ nodeId: node.nodeId }));
 const around = (name: PartitionName) => refined(someNodes, (nodes, moment) => linksOf(name, moment, nodes));
-const theirLinks = refined(someNodes, (nodes, moment) =>
+const linksOfNodes = refined(someNodes, (nodes, moment) =>
   linksOf(moment.nodes.some((node) => node.alive && !nodes.includes(node)) ? 'isolate' : 'all', moment, nodes),
 );
+const theirLinks: Aim<{ links: Link[] }> = {
+  takes: linksOfNodes.takes,
+  read: (given, verb) => readNamedLinks(given, verb) ?? linksOfNodes.read(given, verb),
+};
 const shape = refined(word(['halves', 'leader-in-minority', 'ring', 'all']), ({ is }, moment) => linksOf(is, moment));
 const shapeOrNodes: Aim<{ links: Link[] }> = {
   takes: { values: [...new Set([...theirLinks.takes.values, ...partitionNames])], names: 'nodes' },

@@ -2,7 +2,15 @@
 import { advice } from '../../../status/advice.ts';
 import { type Cause, type Found, hostSeries, inChart, nodeSeries } from '../cause.ts';
 import { neighbourOf, remarks } from '../culprits.ts';
-import { atWorst, type IndexedFacts, type NodeFacts, type Sample, standsOut, wasAway } from '../facts.ts';
+import {
+  atWorst,
+  type IndexedFacts,
+  longestPauseMs,
+  type NodeFacts,
+  type Sample,
+  standsOut,
+  wasAway,
+} from '../facts.ts';
 import { type Episode, episodesOf, lengthOf, periodOf } from '../periods.ts';
 import { type Figure, median, total } from '../statistics.ts';
 import { duration, percent } from '../words.ts';
@@ -22,9 +30,9 @@ const clientBytes = ({ receivedBytes, sentBytes, spanMs }: Sample) =>
  * The kernel does not count every wait, such as for a hypervisor. So any delay that is not explained by work or by a
  * single pause counts too.
  */
-function deniedMs({ lateMs, cpuWaitMs, cpuRunMs, longestPauseMs }: Sample): number | null {
+function deniedMs({ lateMs, cpuWaitMs, cpuRunMs, longestPauseMs: pauseMs }: Sample): number | null {
   if (lateMs === null || cpuRunMs === null) return null;
-  return Math.max(Math.min(cpuWaitMs ?? 0, lateMs), lateMs - cpuRunMs - (longestPauseMs ?? 0));
+  return Math.max(Math.min(cpuWaitMs ?? 0, lateMs), lateMs - cpuRunMs - (pauseMs ?? 0));
 }
 
 const isStarved = (sample: Sample) => (deniedMs(sample) ?? 0) >= Math.min(sample.spanMs, JUDGED_MS) * DENIED_RATIO;
@@ -51,6 +59,10 @@ function starvation(facts: IndexedFacts, node: NodeFacts, episode: Episode<Sampl
     ...periodOf(episode),
     nodes: [node],
     text: `${node.name} on ${node.hostName} was starved of CPU`,
+    strength: {
+      cpuRatio: 1 - total(episode.parts, ({ lateMs }) => lateMs) / lengthOf(episode),
+      stalledMs: longestPauseMs(node, episode),
+    },
     remark: remarks(
       `it got none ${share(deniedMs)} of the time`,
       isStolen ? `the hypervisor took ${percent(stolen)} of the CPUs` : neighbourOf(node, episode, 'cpu'),

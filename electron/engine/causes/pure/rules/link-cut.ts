@@ -1,12 +1,28 @@
 /** Both nodes were running, and one of them heard nothing from the other. */
 
 import { listed } from '../../../../../cluster-node/contract/wording.ts';
-import { type Cause, inJournal } from '../cause.ts';
-import { checkLinks, hasFlaws, interruptions, longestSilenceMs, placeOf, reportsIn } from '../links.ts';
+import { type Cause, inJournal, type Silence } from '../cause.ts';
+import {
+  checkLinks,
+  hasFlaws,
+  interruptions,
+  type LinkEpisode,
+  longestSilenceMs,
+  placeOf,
+  reportsIn,
+} from '../links.ts';
 import { lengthOf, periodOf } from '../periods.ts';
 import { duration } from '../words.ts';
 
 const UNREAD_MS = 4000;
+
+/** The link was still silent at the end of the episode's first sample, so that one tells when the silence began. */
+function silenceOf(link: LinkEpisode): Silence {
+  const [first] = link.parts;
+  const fromUnixMs = first ? first.toUnixMs - (first.silentMs ?? 0) : link.fromUnixMs;
+  const toUnixMs = Math.min(link.toUnixMs, fromUnixMs + longestSilenceMs(link));
+  return { from: link.sender.memberSlot, to: link.receiver.memberSlot, fromUnixMs, toUnixMs };
+}
 
 export const linkCut: Cause = {
   title: 'Link cut or one-way',
@@ -20,6 +36,7 @@ export const linkCut: Cause = {
         return {
           ...periodOf(period),
           nodes,
+          strength: { silences: cut.map(silenceOf) },
           text: `${words} ${isOneWay ? 'worked only one way' : 'carried no messages'}`,
           remark: isOneWay ? `nothing arrived ${ways}` : undefined,
           advice: checkLinks(facts, 'Look for a firewall rule or a route that keeps the hosts from the peer port.'),

@@ -22,6 +22,13 @@ const resentOn = (link: LinkEpisode) =>
 const isLossy = (link: LinkEpisode) =>
   lostOn(link) >= LEAST_LOST || (lengthOf(link) >= LASTING_MS && resentOn(link) >= LEAST_LOST);
 
+/** TCP sends lost packets again, so their share is unknown unless heartbeats were lost for good. */
+function lossOn(links: readonly LinkEpisode[]): { lossRatio?: number } {
+  const lost = total(links, lostOn);
+  const arrived = total(links, ({ parts }) => total(parts, ({ heartbeats }) => heartbeats));
+  return lost < LEAST_LOST ? {} : { lossRatio: lost / (lost + arrived) };
+}
+
 export const linkLossy: Cause = {
   title: 'Link lossy',
   find: (facts) =>
@@ -41,6 +48,7 @@ export const linkLossy: Cause = {
         return {
           ...periodOf(group),
           nodes,
+          strength: lossOn(group.parts),
           text: `${words} lost packets`,
           advice: checkLinks(
             facts,

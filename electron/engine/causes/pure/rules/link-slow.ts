@@ -22,15 +22,15 @@ export const linkSlow: Cause = {
       .filter((group) => group.parts.some(({ parts }) => total(parts, lengthOf) >= LASTING_MS))
       .map((group) => {
         const { nodes, words } = placeOf(group.parts);
+        const roundTripMs = median(
+          group.parts.flatMap(({ parts }) => parts),
+          tripMs,
+        );
         return {
           ...periodOf(group),
           nodes,
-          text: `${words} took ${duration(
-            median(
-              group.parts.flatMap(({ parts }) => parts),
-              tripMs,
-            ),
-          )} per round trip`,
+          strength: { delayMs: (roundTripMs ?? 0) / 2 },
+          text: `${words} took ${duration(roundTripMs)} per round trip`,
           advice: checkLinks(
             facts,
             'Look for traffic that fills the link, or a changed route. If the delay stays, raise the election timeout.',

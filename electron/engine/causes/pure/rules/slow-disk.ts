@@ -26,6 +26,8 @@ const REQUESTS_PER_SYNC = 4;
 /** In a starved process, a sync waits for a CPU a few times at most. */
 const PAUSES_PER_SYNC = 4;
 const SATURATED_RATIO = 0.9;
+/** If one sync takes this share of an episode, the disk hung. */
+const STALLED_RATIO = 0.6;
 
 const typicalMs = (sample: Sample) => sample.fsyncP50Ms;
 /** If the process was frozen during a sync, the measured time includes that pause. */
@@ -78,6 +80,8 @@ function measured(facts: IndexedFacts, node: NodeFacts, episode: Episode<Sample>
     ...periodOf(episode),
     nodes: [node],
     text: `${node.name}'s disk on ${node.hostName} took ${took}`,
+    strength:
+      isSteady && longestMs < lengthOf(episode) * STALLED_RATIO ? { delayMs: medianMs } : { stalledMs: longestMs },
     remark: remarks(device.remark, neighbourOf(node, episode, 'disk')),
     advice: mend(node),
     evidence: [
@@ -119,6 +123,7 @@ function unrecorded(node: NodeFacts): Found[] {
     ...periodOf(episode),
     nodes: [node],
     text: `${node.name}'s disk on ${node.hostName} took up to ${duration(highest(episode.parts, ({ syncMs }) => syncMs))} a sync`,
+    strength: { stalledMs: lengthOf(episode) },
     advice: mend(node),
     evidence: [
       inChart(

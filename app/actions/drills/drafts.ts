@@ -1,6 +1,6 @@
 /** What the operator has typed and not saved. It is kept in the browser, so it outlives a change of tab and the window. */
 import * as z from 'zod';
-import { kept } from '../../../state/preferences.ts';
+import { kept } from '../../state/preferences.ts';
 
 const draftsSchema = z.object({
   /** A drill of the library, or a key of `texts`. null: the first of the library. */

@@ -1,0 +1,104 @@
+/** What the simulator predicts for a drill on the cluster and on variants of it, side by side. */
+import { keepPreviousData, useQuery } from '@tanstack/react-query';
+import { X } from 'lucide-react';
+import { useState } from 'react';
+import type { GivenDrill } from '../../../electron/contract/drills.ts';
+import {
+  type Answer,
+  answerHead,
+  answerRow,
+  doubtsOf,
+  MAX_VARIANTS,
+  type Variant,
+  variantTitle,
+} from '../../../electron/contract/what-if.ts';
+import { calls } from '../../state/calls.ts';
+import { Busy } from '../../ui/busy.tsx';
+import { Button } from '../../ui/button.tsx';
+import { cn } from '../../ui/class-names.ts';
+import { FailureNote } from '../../ui/failure-note.tsx';
+import { Fold } from '../../ui/fold.tsx';
+import { TableHead } from '../../ui/table-head.tsx';
+import { VariantForm } from './variant-form.tsx';
+
+const tones = { yes: 'text-bad', sometimes: 'text-warn', no: 'text-ok', unknown: 'text-unknown' };
+
+/** `stoppedMs`: for how long writes stopped in the incident that the drill imitates. */
+export function WhatIf({ given, stoppedMs = null }: { given: GivenDrill; stoppedMs?: number | null }) {
+  const [chosen, setChosen] = useState<Variant[]>();
+  const { data, error, isFetching } = useQuery(
+    calls.drills.whatIf.queryOptions({ input: { ...given, variants: chosen }, placeholderData: keepPreviousData }),
+  );
+  const { answers = [], limits = [] } = data ?? {};
+  const variants = chosen ?? answers.slice(1).map(({ variant }) => variant);
+  const without = (title: string) => variants.filter((one) => variantTitle(one) !== title);
+  const longestMs = Math.max(1000, ...answers.map(({ figures }) => figures?.writeGapMs ?? 0));
+  const problems = answers.flatMap(({ title, problem }) => (problem === null ? [] : `${title}: ${problem}`));
+  return (
+    <div className="grid gap-3" data-testid="what-if">
+      <FailureNote failure={error} />
+      {data && (
+        <table className="w-full border-collapse text-left whitespace-nowrap tabular-nums" aria-busy={isFetching}>
+          <TableHead columns={answerHead} withActions />
+          <tbody>
+            {answers.map((answer, at) => (
+              <Row
+                key={answer.title}
+                {...{ answer, longestMs }}
+                onRemove={at === 0 ? null : () => setChosen(without(answer.title))}
+              />
+            ))}
+          </tbody>
+        </table>
+      )}
+      {isFetching && <Busy>Simulating…</Busy>}
+      {[...doubtsOf({ stoppedMs }, answers), ...problems].map((text) => (
+        <p key={text} className="text-xs text-warn">
+          {text}
+        </p>
+      ))}
+      {(data || chosen) && (
+        <VariantForm
+          isFull={variants.length >= MAX_VARIANTS}
+          onAdd={(added) => setChosen([...without(variantTitle(added)), added])}
+        />
+      )}
+      {data && (
+        <Fold title="What the simulator assumes">
+          <p className="text-xs text-dim">{limits.join(' ')}</p>
+        </Fold>
+      )}
+    </div>
+  );
+}
+
+function Row({ answer, longestMs, onRemove }: { answer: Answer; longestMs: number; onRemove: (() => void) | null }) {
+  const [title, stops, gap, ...others] = answerRow(answer);
+  const { writesStop = 'unknown', writeGapMs = 0 } = answer.figures ?? {};
+  return (
+    <tr className="h-8 border-t border-line *:pr-3">
+      <th scope="row" className="font-medium whitespace-normal">
+        {title}
+      </th>
+      <td className={cn('font-semibold', tones[writesStop])}>{stops}</td>
+      <td>
+        <span className="inline-block min-w-14 pr-2">{gap}</span>
+        <span aria-hidden className={cn('inline-block w-36', tones[writesStop])}>
+          <span className="block h-2 rounded-xs bg-current" style={{ width: `${(100 * writeGapMs) / longestMs}%` }} />
+        </span>
+      </td>
+      {answerHead.slice(-others.length).map((name, at) => (
+        <td key={name} className="text-dim">
+          {others[at]}
+        </td>
+      ))}
+      <td className="w-0">
+        {onRemove && (
+          <Button look="ghost" size="sm" className="flex" aria-label={`Remove ${title}`} onClick={onRemove}>
+            <X aria-hidden className="size-3.5" />
+          </Button>
+        )}
+      </td>
+    </tr>
+  );
+}

@@ -1,0 +1,91 @@
+/** Writes the drill that imitates the shown period, and asks the simulator what other settings would have changed. */
+import { skipToken, useQuery } from '@tanstack/react-query';
+import { FlaskConical } from 'lucide-react';
+import { useState } from 'react';
+import { type ClusterPeriod, hasCause } from '../../../electron/contract/incidents.ts';
+import { caveatsOf } from '../../../electron/contract/what-if.ts';
+import { openNewDraft } from '../../actions/drills/drafts.ts';
+import { WhatIf } from '../../actions/drills/what-if.tsx';
+import { incidents } from '../../live/incidents/incidents.ts';
+import { goTo } from '../../route/router.ts';
+import { calls } from '../../state/calls.ts';
+import { Busy } from '../../ui/busy.tsx';
+import { Button } from '../../ui/button.tsx';
+import { Dialog } from '../../ui/dialog.tsx';
+import { FailureNote } from '../../ui/failure-note.tsx';
+import { Fold } from '../../ui/fold.tsx';
+import { saveFile } from '../../ui/save-file.ts';
+import { Missing } from './bundle-buttons.tsx';
+
+/** The drill is named after the period's incident, if it has only one. */
+function incidentIn({ clusterId, fromUnixMs, toUnixMs }: ClusterPeriod): number | null {
+  const [only, other] = incidents
+    .get()
+    .filter(
+      (one) =>
+        one.clusterId === clusterId &&
+        hasCause(one) &&
+        one.beganAtUnixMs >= fromUnixMs &&
+        one.beganAtUnixMs <= toUnixMs,
+    );
+  return only && !other ? only.incidentId : null;
+}
+
+export function DrillButton({ period, timeZone }: { period: ClusterPeriod; timeZone: string }) {
+  const { clusterId } = period;
+  const [asked, setAsked] = useState<{ incidentId: number | null } | null>(null);
+  const { data, error, isFetching } = useQuery(
+    calls.drills.imitate.queryOptions({ input: asked ? { ...asked, period: { ...period, timeZone } } : skipToken }),
+  );
+  const { name = '', text = null } = data ?? {};
+  const edit = (written: string) => {
+    openNewDraft(written);
+    goTo({ screen: 'cluster', clusterId, tab: 'drills' });
+  };
+  return (
+    <>
+      <Button needsEngine onClick={() => setAsked({ incidentId: incidentIn(period) })}>
+        <FlaskConical aria-hidden className="size-4" /> Make a drill
+      </Button>
+      <Dialog
+        open={asked !== null}
+        onClose={() => setAsked(null)}
+        size="xl"
+        title="Make a drill"
+        description="It imitates the causes of this period. The simulator tries it with other settings; no host is touched."
+        footer={
+          text === null ? undefined : (
+            <>
+              <Button onClick={() => saveFile(`${name}.yaml`, text, 'application/yaml')}>Save as a file</Button>
+              <Button look="primary" onClick={() => edit(text)}>
+                Open in Drills
+              </Button>
+            </>
+          )
+        }
+      >
+        <div className="grid gap-3" data-testid="imitation">
+          <FailureNote failure={error} />
+          {isFetching && <Busy>Reading the recordings…</Busy>}
+          {data && (
+            <>
+              {text === null && <p className="font-semibold">This period has no cause that a drill can imitate.</p>}
+              <p>{data.sentence}</p>
+              <Missing texts={caveatsOf(data)} />
+            </>
+          )}
+          {data && text !== null && (
+            <>
+              <WhatIf given={{ clusterId, text, source: name, seed: 1 }} stoppedMs={data.stoppedMs} />
+              <Fold title={`The drill ${name}`} startsOpen>
+                <pre className="rounded-md border border-edge bg-bg p-2.5 font-mono text-xs whitespace-pre-wrap [overflow-wrap:anywhere]">
+                  {text}
+                </pre>
+              </Fold>
+            </>
+          )}
+        </div>
+      </Dialog>
+    </>
+  );
+}

@@ -1,0 +1,165 @@
+/** The drill that imitates an incident, and what the simulator predicts for a drill with other settings and layouts. */
+import * as z from 'zod';
+import { timeoutBounds } from '../../cluster-node/contract/node-config.ts';
+import { formatDuration } from '../../cluster-node/contract/wording.ts';
+import { call } from './call.ts';
+import { explainQuestionSchema } from './causes.ts';
+import { givenDrillSchema, MAX_SIMULATED_NODES } from './drills.ts';
+import { nameSchema } from './model.ts';
+import { readDuration } from './quantities.ts';
+
+export const MAX_VARIANTS = 8;
+
+/** `cause` is a name from the table of causes; `text` says what happened. */
+const causeSchema = z.object({ cause: z.string(), text: z.string() });
+
+const imitationSchema = z.object({
+  name: z.string(),
+  /** The drill's file. null: nothing can be imitated. */
+  text: z.string().nullable(),
+  /** What happened, as in the explanation. */
+  sentence: z.string(),
+  /** For how long all writes stopped. null: no such stop is recorded. */
+  stoppedMs: z.number().nullable(),
+  /** `step` is the verb of a step. `differences`: where the fault is not like the cause. */
+  imitated: z.array(causeSchema.extend({ step: z.string(), differences: z.array(z.string()) })),
+  notImitated: z.array(causeSchema.extend({ why: z.string() })),
+  /** What else differs or is unknown. */
+  notes: z.array(z.string()),
+});
+export type Imitation = z.infer<typeof imitationSchema>;
+
+/** Everything in which the drill is not like the incident, one text each. */
+export function caveatsOf({ imitated, notImitated, notes }: Imitation): string[] {
+  return [
+    ...notImitated.map(({ text, why }) => `Not imitated: ${text}. ${why}`),
+    ...imitated.flatMap(({ text, differences }) =>
+      differences.length === 0 ? [] : `Imitated in part: ${text}. ${differences.join(' ')}`,
+    ),
+    ...notes,
+  ];
+}
+
+/** The durations that a variant can change, by the names that people type. */
+export const variantTimes = {
+  'election-timeout': { field: 'electionTimeoutMs', label: 'Election timeout', ...timeoutBounds.electionTimeoutMs },
+  heartbeat: { field: 'heartbeatMs', label: 'Heartbeat', ...timeoutBounds.heartbeatMs },
+  'round-trip': { field: 'roundTripMs', label: 'Round trip', min: 0.05, max: 2000 },
+  sync: { field: 'syncMs', label: 'Sync', min: 0.05, max: 2000 },
+} as const;
+export const variantKeys = ['nodes', 'leader', ...Object.keys(variantTimes)];
+
+const time = ({ min, max }: { min: number; max: number }) => z.number().min(min).max(max).optional();
+
+/** How a simulated cluster differs from the real one. */
+const variantSchema = z.object({
+  nodes: z.number().int().min(1).max(MAX_SIMULATED_NODES).optional(),
+  /** Leads when the faults begin. */
+  leader: nameSchema.optional(),
+  electionTimeoutMs: time(variantTimes['election-timeout']),
+  heartbeatMs: time(variantTimes.heartbeat),
+  roundTripMs: time(variantTimes['round-trip']),
+  syncMs: time(variantTimes.sync),
+});
+export type Variant = z.infer<typeof variantSchema>;
+
+/** Reads one typed change. A text says what is wrong with it. */
+export function readChange(key: string, typed: string): Variant | string {
+  const text = typed.trim().toLowerCase();
+  if (key === 'leader') return variantSchema.safeParse({ leader: text }).data ?? 'name a node, such as node-2';
+  if (key === 'nodes') {
+    const nodes = /^\d+$/.test(text) ? Number(text) : 0;
+    return variantSchema.safeParse({ nodes }).data ?? `give a whole number from 1 to ${MAX_SIMULATED_NODES}`;
+  }
+  const [, setting] = Object.entries(variantTimes).find(([name]) => name === key) ?? [];
+  if (setting === undefined) return `only these can be changed: ${variantKeys.join(', ')}`;
+  const ms = readDuration(text, { bare: 'ms', min: setting.min, max: setting.max });
+  return typeof ms === 'number' ? { [setting.field]: ms } : ms.message;
+}
+
+/** "5 nodes, election timeout 1 s". */
+export function variantTitle(variant: Variant): string {
+  const { nodes, leader } = variant;
+  const times = Object.values(variantTimes).map(
+    ({ field, label }) => variant[field] && `${label.toLowerCase()} ${formatDuration(variant[field])}`,
+  );
+  const parts = [nodes && `${nodes} ${nodes === 1 ? 'node' : 'nodes'}`, leader && `${leader} leads`, ...times];
+  return parts.filter(Boolean).join(', ') || 'as it is';
+}
+
+const answerSchema = z.object({
+  title: z.string(),
+  variant: variantSchema,
+  /** Those of the run with the median write gap. null: `problem` says why there are none. */
+  figures: z
+    .object({
+      writeGapMs: z.number(),
+      shortestGapMs: z.number(),
+      longestGapMs: z.number(),
+      /** For a second or longer: in all runs, in some or in none. `unknown`: not in the steps that were played. */
+      writesStop: z.enum(['yes', 'sometimes', 'no', 'unknown']),
+      operations: z.number().int(),
+      errors: z.number().int(),
+      p99Ms: z.number().nullable(),
+      leaderChanges: z.number().int(),
+    })
+    .nullable(),
+  /** Why a run did not play the whole drill. Its write gap is then only a lower bound. */
+  problem: z.string().nullable(),
+});
+export type Answer = z.infer<typeof answerSchema>;
+
+const whatIfSchema = z.object({
+  /** The first is for the cluster as it is. */
+  answers: z.array(answerSchema),
+  /** What the simulator assumed, and what it left out. */
+  limits: z.array(z.string()),
+});
+export type WhatIf = z.infer<typeof whatIfSchema>;
+
+/** A warning if the simulator misses the recorded stop of writes by more than a factor of two. */
+export function doubtsOf({ stoppedMs }: Pick<Imitation, 'stoppedMs'>, [asItIs]: readonly Answer[]): string[] {
+  const gapMs = asItIs?.figures?.writeGapMs;
+  if (stoppedMs === null || gapMs === undefined || (gapMs <= 2 * stoppedMs && stoppedMs <= 2 * gapMs)) return [];
+  return [
+    `Writes really stopped for ${formatDuration(stoppedMs)}, but for ${formatDuration(gapMs)} in the simulator. The other rows may be as far off.`,
+  ];
+}
+
+export const answerHead = [
+  'what if',
+  'writes stop',
+  'write gap',
+  'over all runs',
+  'failed calls',
+  'p99',
+  'leader changes',
+];
+
+export function answerRow({ title, figures, problem }: Answer): string[] {
+  if (figures === null) return [title, 'unknown', ...answerHead.slice(2).map(() => '–')];
+  return [
+    title,
+    figures.writesStop,
+    `${problem === null ? '' : 'at least '}${formatDuration(figures.writeGapMs)}`,
+    [...new Set([figures.shortestGapMs, figures.longestGapMs].map(formatDuration))].join(' to '),
+    `${figures.errors} of ${figures.operations}`,
+    figures.p99Ms === null ? 'unknown' : formatDuration(figures.p99Ms),
+    String(figures.leaderChanges),
+  ];
+}
+
+const whatIfQuestionSchema = givenDrillSchema.extend({
+  /** Default: two more nodes, a shorter and a longer election timeout, and other leaders. */
+  variants: z.array(variantSchema).max(MAX_VARIANTS).optional(),
+});
+export type WhatIfQuestion = z.infer<typeof whatIfQuestionSchema>;
+
+export const whatIfCalls = {
+  /** Writes a drill from the causes of a period. Nothing is saved or run. */
+  imitate: call
+    .input(z.object({ period: explainQuestionSchema, incidentId: z.number().int().min(0).nullable() }))
+    .output(imitationSchema),
+  /** Simulates the drill on the cluster as it is, and on each variant. No host is touched. */
+  whatIf: call.input(whatIfQuestionSchema).output(whatIfSchema),
+};

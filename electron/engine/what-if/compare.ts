@@ -1,0 +1,58 @@
+/** Simulates one drill on a cluster and on variants of it, each with the same seeds. */
+import { formatDuration } from '../../../cluster-node/contract/wording.ts';
+import { type Prediction, seedAfter } from '../../contract/drills.ts';
+import { type Answer, variantTitle, type WhatIf, type WhatIfQuestion } from '../../contract/what-if.ts';
+import { parseDrill } from '../drills/file/drill-file.ts';
+import { NO_WRITES_MS } from '../drills/file/moves.ts';
+import type { ClusterModel, SimulatorRequest } from '../drills/simulator.ts';
+import { usualVariants, varied } from './variants.ts';
+
+/** Elections are random, so a single run could make a variant look better by luck. */
+const RUNS = 3;
+
+/** Throws FailureError `drillInvalid`, and what `predict` throws. */
+export async function compare(
+  { text, source, seed, variants }: Omit<WhatIfQuestion, 'clusterId'>,
+  real: ClusterModel,
+  predict: (request: SimulatorRequest) => Promise<Prediction>,
+): Promise<WhatIf> {
+  const drill = parseDrill(text, source);
+  const seeds = Array.from({ length: RUNS }, (_, at) => seedAfter(seed, at));
+  const asked = new Map([{}, ...(variants ?? usualVariants(real, drill))].map((one) => [variantTitle(one), one]));
+  const answers: Answer[] = [];
+  let limits: string[] | undefined;
+  for (const [title, variant] of asked) {
+    const model = varied(real, variant, drill);
+    if (typeof model === 'string') {
+      answers.push({ title, variant, figures: null, problem: model });
+      continue;
+    }
+    const runs = await Promise.all(seeds.map((one) => predict({ text, seed: one, model })));
+    limits ??= runs[0]?.limits;
+    answers.push({ title, variant, ...summed(runs) });
+  }
+  const hasMore = answers.some(({ variant }) => (variant.nodes ?? 0) > real.voters.length);
+  return {
+    answers,
+    limits: [
+      `Each row is the median of ${RUNS} runs, from seed ${seed}. All nodes are up at first. Writes stop if none succeeds for ${formatDuration(NO_WRITES_MS)}.`,
+      ...(hasMore ? ['Added nodes have no labels, and steps that name other nodes spare them.'] : []),
+      ...(limits ?? []),
+    ],
+  };
+}
+
+function summed(runs: readonly Prediction[]): Pick<Answer, 'figures' | 'problem'> {
+  const problem = runs.find(({ isWhole }) => !isWhole)?.summary ?? null;
+  const middle = runs.toSorted((a, b) => a.figures.writeGapMs - b.figures.writeGapMs)[runs.length >> 1];
+  if (middle === undefined || runs.some(({ verdict }) => verdict === 'notInjected')) return { figures: null, problem };
+  const gapsMs = runs.map(({ figures }) => figures.writeGapMs);
+  const [shortestGapMs, longestGapMs] = [Math.min(...gapsMs), Math.max(...gapsMs)];
+  const otherwise = problem === null ? 'no' : 'unknown';
+  const writesStop = shortestGapMs >= NO_WRITES_MS ? 'yes' : longestGapMs >= NO_WRITES_MS ? 'sometimes' : otherwise;
+  const { writeGapMs, operations, errors, p99Ms, leaderChanges } = middle.figures;
+  return {
+    figures: { writeGapMs, shortestGapMs, longestGapMs, writesStop, operations, errors, p99Ms, leaderChanges },
+    problem,
+  };
+}

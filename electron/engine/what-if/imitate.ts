@@ -1,0 +1,95 @@
+/** Writes the drill that imitates a period from its causes, and says where the two differ. */
+import { LONGEST_PAUSE_MS } from '../../../cluster-node/contract/fault.ts';
+import type { PlaceName } from '../../../cluster-node/contract/host-layout.ts';
+import { formatDuration } from '../../../cluster-node/contract/wording.ts';
+import type { Facts } from '../../contract/causes.ts';
+import type { Period } from '../../contract/period.ts';
+import type { Imitation } from '../../contract/what-if.ts';
+import { weights } from '../causes/pure/cause.ts';
+import { effectOf } from '../causes/pure/effect.ts';
+import { explain, findAll, type Named, withSymptomsFolded } from '../causes/pure/explain.ts';
+import { type IndexedFacts, indexFacts } from '../causes/pure/facts.ts';
+import { lengthOf, overlap, widened } from '../causes/pure/periods.ts';
+import { clauseOf, NEAR_MS } from '../causes/pure/sentence.ts';
+import { missingRecords } from '../causes/pure/unknowns.ts';
+import { drillText } from './drill-text.ts';
+import { LONGEST_STRETCH_MS, type Schedule, scheduleOf } from './schedule.ts';
+import { type StandIn, standInsFor } from './stand-ins.ts';
+
+/** These need no step if another cause of that time has one. An injected fault is imitated from its recorded effects. */
+const ACCOMPANYING = new Set(['majorityGone', 'catchUp', 'faultInjected']);
+
+interface ImitationOptions {
+  readonly name: string;
+  readonly place: PlaceName;
+  readonly timeZone?: string | undefined;
+}
+
+export function imitate(given: Facts, { name, place, timeZone }: ImitationOptions): Imitation {
+  const facts = indexFacts(given, timeZone);
+  const told = (found: Named) => ({ cause: found.name, text: clauseOf(facts, { ...found, repeats: 0 }) });
+  const causes = withSymptomsFolded(findAll(facts))
+    .filter((found) => overlap(widened(found, NEAR_MS), facts.focus ?? facts))
+    .map((found) => ({ found, way: standInsFor(found, { facts, longestPauseMs: LONGEST_PAUSE_MS[place] }) }));
+  const schedule = scheduleOf(
+    causes.flatMap(({ way }) => (typeof way === 'string' ? [] : way.map((one) => since(facts, one)))),
+  );
+  const { faults } = schedule;
+  const isCovered = (found: Named) =>
+    ACCOMPANYING.has(found.name) && faults.some((one) => overlap(widened(one, NEAR_MS), found));
+  const lacking = causes.flatMap(({ found, way }) =>
+    typeof way !== 'string' || isCovered(found) ? [] : { found, why: way },
+  );
+  const leader = faults[0] ? leaderAt(facts, faults[0].fromUnixMs) : null;
+  const effect = effectOf(facts, []);
+  const imitation = {
+    name,
+    sentence: explain(given, timeZone).sentence,
+    stoppedMs: effect?.weight === weights.stopped ? Math.round(lengthOf(effect)) : null,
+    imitated: faults.map(({ found, verb, differences }) =>
+      Object.assign(told(found), { step: verb, differences: [...differences] }),
+    ),
+    notImitated: withoutRepeats([...lacking, ...schedule.leftOut], facts),
+    notes: [...missingRecords(facts), ...(faults.length > 0 ? notesOn(schedule, facts, leader) : [])],
+  };
+  const text =
+    faults.length === 0
+      ? null
+      : drillText(imitation, { ...schedule, leader, electionTimeoutMs: facts.electionTimeoutMs });
+  return { ...imitation, text };
+}
+
+/** What began before the period begins with it. */
+function since({ fromUnixMs }: Period, one: StandIn): StandIn {
+  const part = { ...one, fromUnixMs: Math.max(fromUnixMs, one.fromUnixMs) };
+  return lengthOf(part) > 0 ? part : one;
+}
+
+function withoutRepeats(leftOut: Schedule['leftOut'], facts: IndexedFacts): Imitation['notImitated'] {
+  const groups = Map.groupBy(leftOut, ({ found, why }) =>
+    [found.name, why, ...found.nodes.map(({ name }) => name)].join(),
+  );
+  return [...groups.values()].flatMap(([first, ...more]) =>
+    first
+      ? { cause: first.found.name, text: clauseOf(facts, { ...first.found, repeats: more.length }), why: first.why }
+      : [],
+  );
+}
+
+/** Who led under the highest ballot that was recorded up to that moment. null: unknown. */
+function leaderAt({ nodes }: IndexedFacts, atUnixMs: number): string | null {
+  const [latest] = nodes
+    .flatMap(({ samples }) => samples.findLast((one) => one.atUnixMs <= atUnixMs && one.believedLeader) ?? [])
+    .sort((a, b) => (b.leaderBallot ?? 0) - (a.leaderBallot ?? 0));
+  return nodes.find(({ memberSlot }) => memberSlot === latest?.believedLeader)?.name ?? null;
+}
+
+function notesOn({ faults, savedMs }: Schedule, { nowUnixMs }: IndexedFacts, leader: string | null): string[] {
+  const isOngoing = faults.some(({ found }) => found.toUnixMs >= nowUnixMs - NEAR_MS);
+  const shorter = `The drill is ${formatDuration(savedMs)} shorter, and so may be its write gap: each time without a change is cut to ${formatDuration(LONGEST_STRETCH_MS)}.`;
+  return [
+    ...(leader === null ? ['Who led at the beginning is unknown, or that node is no member any more.'] : []),
+    ...(isOngoing ? ['A cause may not have ended yet. Its fault lasts as long as it has so far.'] : []),
+    ...(savedMs > 0 ? [shorter] : []),
+  ];
+}

@@ -1,0 +1,66 @@
+import { expect, it, vi } from 'vitest';
+import { answerRow, doubtsOf, readChange, type Variant } from '../contract/what-if.ts';
+import { defaultModel } from '../engine/drills/simulator.ts';
+import { compare } from '../engine/what-if/compare.ts';
+import { simulateDrill } from './simulate-drill.ts';
+
+vi.setConfig({ testTimeout: 120_000 });
+
+async function ask(steps: string, variants?: Variant[], { rest = '', model = defaultModel(3) } = {}) {
+  const text = `name: mine\nsteps: [{${steps.replaceAll(';', '}, {')}}]\n${rest}`;
+  const question = { text, source: 'mine', seed: 1, variants };
+  const { answers } = await compare(question, model, (request) => Promise.resolve(simulateDrill(request)));
+  return {
+    answers,
+    stops: Object.fromEntries(answers.map(({ title, figures, problem }) => [title, figures?.writesStop ?? problem])),
+  };
+}
+
+it('finds that only more nodes help against the loss of two', async () => {
+  const { answers, stops } = await ask('failover: node-2; stop: "node-2, node-3", for: 2 s');
+  expect(stops).toEqual({
+    'as it is': 'yes',
+    '5 nodes': 'no',
+    'election timeout 150 ms': 'yes',
+    'election timeout 1.2 s': 'yes',
+    'node-3 leads': 'yes',
+    'node-1 leads': 'yes',
+  });
+  expect([null, 2500, 9000].map((stoppedMs) => doubtsOf({ stoppedMs }, answers).length)).toEqual([0, 0, 1]);
+});
+
+it("puts the chosen leader in the place of the drill's own", async () => {
+  const slow = { electionTimeoutMs: 2000 };
+  const { stops } = await ask('failover: node-2; isolate: node-2, for: 4 s', [slow, { ...slow, leader: 'node-3' }]);
+  expect(Object.values(stops)).toEqual(['no', 'yes', 'no']);
+});
+
+it('begins with all nodes up, and a smaller cluster keeps those that the drill names', async () => {
+  const model = defaultModel(5);
+  for (const voter of model.voters.slice(2)) voter.isDown = true;
+  const { stops } = await ask('kill: "node-4, node-5", for: 2 s', [{ nodes: 3 }], { model });
+  expect(Object.values(stops)).toEqual(['no', 'yes']);
+});
+
+it('says why a variant has no answer', async () => {
+  const { stops } = await ask('isolate: node-2, for: 1 s', [
+    { leader: 'node-9' },
+    { electionTimeoutMs: 100 },
+    { nodes: 1 },
+  ]);
+  expect(Object.values(stops).join('\n')).toMatch(/^no\n.*no voter node-9.*\n.*three heartbeats.*\nNot injected/);
+});
+
+it('does not take an aborted run for a harmless one', async () => {
+  const { answers } = await ask('kill: all, for: 5 s', [], { rest: 'abort: {nodes down: 1}' });
+  expect(answers.flatMap(answerRow).join()).toMatch(/^as it is,unknown,at least/);
+});
+
+it('reads changes as people type them', () => {
+  expect([readChange('election-timeout', '1.5s'), readChange('leader', ' Node-2')]).toEqual([
+    { electionTimeoutMs: 1500 },
+    { leader: 'node-2' },
+  ]);
+  for (const [key, text] of Object.entries({ nodes: '16', sync: '0', leader: '', constructor: '1' }))
+    expect(readChange(key, text)).toBeTypeOf('string');
+});
