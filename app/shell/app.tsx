@@ -18,7 +18,7 @@ import { useSoon } from '../ui/use-soon.ts';
 import { ConnectionNotice } from './connection-notice.tsx';
 import { ErrorBoundary } from './error-boundary.tsx';
 import { KeyHelp } from './key-help.tsx';
-import { listenToKeys, paletteOpen } from './keys.ts';
+import { listenToKeys, paletteOpening } from './keys.ts';
 import { OperationTray } from './operation-tray.tsx';
 import { usePageTitle } from './page-title.ts';
 import { Prompts } from './prompt-dialog.tsx';
@@ -101,10 +101,11 @@ function subjectOf(route: Route): string {
 }
 
 function OpenPalette() {
-  if (!useStore(paletteOpen)) return null;
+  const opening = useStore(paletteOpening);
+  if (opening === null) return null;
   return (
     <Suspense fallback={null}>
-      <Palette onClose={() => paletteOpen.set(false)} />
+      <Palette key={opening} onClose={() => paletteOpening.set(null)} />
     </Suspense>
   );
 }

@@ -9,7 +9,9 @@ import { createStore } from '../state/store.ts';
 import { canGo } from './back-forward.ts';
 
 export const keyHelpOpen = createStore(false);
-export const paletteOpen = createStore(false);
+/** Each opening has a number, so that a palette that is closed and opened within one frame starts afresh. null: closed. */
+export const paletteOpening = createStore<number | null>(null);
+let openings = 0;
 
 export const tabKeys: Record<ClusterTab, string> = {
   overview: 'o',
@@ -27,6 +29,12 @@ export const tabKeys: Record<ClusterTab, string> = {
 
 /** Text that was typed after Ctrl K, before the palette was rendered. */
 let typedAhead = '';
+
+export function openPalette(): void {
+  typedAhead = '';
+  openings += 1;
+  paletteOpening.set(openings);
+}
 
 export function takeTypedAhead(): string {
   const typed = typedAhead;
@@ -60,14 +68,13 @@ function onKey(event: KeyboardEvent): void {
   if (target?.closest('.xterm')) return;
   const isPalette = (event.ctrlKey || event.metaKey) && !event.altKey && event.key.toLowerCase() === 'k';
   const hasPopup = document.querySelector('[role=dialog], [role=menu]') !== null;
-  if (isPalette && (!hasPopup || paletteOpen.get())) {
+  const hasPalette = paletteOpening.get() !== null;
+  if (isPalette && (!hasPopup || hasPalette)) {
     event.preventDefault();
-    typedAhead = '';
-    paletteOpen.set(!paletteOpen.get());
-    return;
+    return hasPalette ? paletteOpening.set(null) : openPalette();
   }
   if (event.ctrlKey || event.metaKey || event.altKey || hasPopup) return;
-  if (paletteOpen.get()) {
+  if (hasPalette) {
     if (event.key.length === 1) typedAhead += event.key;
     event.preventDefault();
     return;

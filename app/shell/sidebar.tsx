@@ -13,7 +13,7 @@ import { HealthIcon } from '../ui/condition.tsx';
 import { plural } from '../words/format.ts';
 import { BackButtons } from './back-buttons.tsx';
 import { IncidentBell } from './incident-bell.tsx';
-import { keyHelpOpen, paletteOpen } from './keys.ts';
+import { keyHelpOpen, openPalette } from './keys.ts';
 
 export function Sidebar({ route }: { route: Route }) {
   const snapshot = useStore(fleet);
@@ -44,7 +44,7 @@ export function Sidebar({ route }: { route: Route }) {
       </div>
       <button
         type="button"
-        onClick={() => paletteOpen.set(true)}
+        onClick={openPalette}
         className="mb-1.5 flex items-center gap-2 rounded-md border border-line bg-panel px-2.5 py-1.5 text-faint hover:border-edge hover:text-dim"
       >
         <Search aria-hidden className="size-3.5" />

@@ -111,6 +111,32 @@ describe.skipIf(!runs)('the frame of the console', { timeout: 120_000 }, () => {
     expect(engine.refused).not.toContain('actions.run');
   });
 
+  it('finds an action that a slow engine lists after the palette has opened', async () => {
+    const answer = engine.stall();
+    await press('Control+k');
+    await page.keyboard.type('kill node-4');
+    await shown(page.getByTestId('palette'), /Nothing found/);
+    answer();
+    await shown(page.getByTestId('palette').getByRole('option').first(), /^Kill node-4\s/);
+    await press('Enter');
+    await page.getByTestId('preview-run').waitFor(PATIENCE);
+    await closePopup();
+  });
+
+  it('opens the palette again before the frame in which it closes', async () => {
+    await press('Control+k');
+    await page.keyboard.type('host-2');
+    await shown(page.getByTestId('palette').getByRole('option').first(), /^host-2\s/);
+    await page.evaluate(`new MutationObserver((_, observer) => {
+      if (document.querySelector('[role=dialog]')) return;
+      observer.disconnect();
+      dispatchEvent(new KeyboardEvent('keydown', { key: 'k', ctrlKey: true }));
+    }).observe(document.body, { childList: true, subtree: true })`);
+    await press('Enter');
+    await expect.poll(() => page.getByTestId('palette').locator('input:focus').inputValue(), PATIENCE).toBe('');
+    await closePopup();
+  });
+
   it('has a key for each screen, and lists them', async () => {
     await press('?');
     await shown(

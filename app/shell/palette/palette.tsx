@@ -2,7 +2,7 @@
 import { Autocomplete } from '@base-ui/react/autocomplete';
 import { Dialog } from '@base-ui/react/dialog';
 import { ArrowRight, Search, Zap } from 'lucide-react';
-import { useCallback, useEffect, useState } from 'react';
+import { useCallback, useEffect, useMemo, useState } from 'react';
 import { fleet } from '../../live/fleet.ts';
 import { takeTypedAhead } from '../keys.ts';
 import { entriesOf, type OffersOf, type PaletteEntry } from './entries.ts';
@@ -15,13 +15,16 @@ const SHOWN = 40;
 /** Opens when the engine has listed the possible actions. What is typed before that is kept (keys.ts). */
 export function Palette({ onClose }: { onClose: () => void }) {
   const [offersOf, setOffersOf] = useState<OffersOf | null>(null);
-  useEffect(() => void offersNow().then((offers) => setOffersOf(() => offers)), []);
+  useEffect(() => void offersNow((offers) => setOffersOf(() => offers)), []);
   return offersOf === null ? null : <OpenPalette offersOf={offersOf} onClose={onClose} />;
 }
 
 function OpenPalette({ offersOf, onClose }: { offersOf: OffersOf; onClose: () => void }) {
-  // Fixed when opened. If the list changed while typing, Enter could select the wrong node.
-  const [entries] = useState(() => entriesOf(fleet.get() ?? { clusters: [], hosts: [] }, offersOf));
+  const all = useMemo(() => entriesOf(fleet.get() ?? { clusters: [], hosts: [] }, offersOf), [offersOf]);
+  // Actions that the engine lists late come last. If they moved the others while typing, Enter could select the wrong one.
+  const [entries] = useState(all);
+  const early = new Set(entries.map(({ id }) => id));
+  const late = all.filter(({ id }) => !early.has(id));
   const [recent] = useState(recentEntries);
   const [query, setQuery] = useState('');
   // A ref callback runs before the first paint, so no typed character is lost.
@@ -31,7 +34,7 @@ function OpenPalette({ offersOf, onClose }: { offersOf: OffersOf; onClose: () =>
     setQuery(takeTypedAhead());
   }, []);
   const [chosen, setChosen] = useState<PaletteEntry | null>(null);
-  const found = search(entries, { query, recent, limit: SHOWN });
+  const found = [entries, late].flatMap((some) => search(some, { query, recent, limit: SHOWN }));
   return (
     <Dialog.Root
       open={chosen === null}
