@@ -1,3 +1,4 @@
+import { deepStrictEqual } from 'node:assert';
 import { expect, test } from 'vitest';
 import { NumberMap } from './number-map.ts';
 
@@ -36,7 +37,7 @@ test.each([
     const gone = keyAt(random(next + 1));
     const isTakenOut = random(10) < (isGrowing ? 3 : 9);
     const found = [isTakenOut && map.delete(gone), map.size, map.has(key), map.get(key)];
-    expect(found).toEqual([
+    deepStrictEqual(found, [
       isTakenOut && reference.delete(gone),
       reference.size,
       reference.has(key),

@@ -3,6 +3,7 @@
  * compactions and replaced states. Each must receive every change once and in order, checked against an independent
  * record.
  */
+import assert from 'node:assert';
 import { describe, expect, test } from 'vitest';
 import * as pb from '../contract/etcd/rpc.ts';
 import { encodeCommand, type Operation } from './command.ts';
@@ -129,17 +130,17 @@ class Client implements Watcher {
   }
 
   tell(changes: readonly KeyChange[], versions: Versions): boolean {
-    expect(this.hasRoom).toBe(true);
+    assert(this.hasRoom);
     if (this.isPicky) {
       this.isPicky = false;
       return false;
     }
-    expect(changes[0]?.revision).toBeGreaterThan(this.lastRevision);
+    assert((changes[0]?.revision ?? 0) > this.lastRevision);
     for (const change of changes) {
       const { type, kv, prevKv } = eventOf(versions, change, true);
       const key = Buffer.from(kv?.key ?? []).toString();
       this.heard.push(type === 1 ? `${kv?.modRevision} -${key}` : `${kv?.modRevision} ${key}=${numberIn(kv?.value)}`);
-      if (prevKv) expect(Number(prevKv.modRevision)).toBeLessThan(change.revision);
+      if (prevKv) assert(Number(prevKv.modRevision) < change.revision);
       this.lastRevision = change.revision;
     }
     this.next = this.lastRevision + 1;

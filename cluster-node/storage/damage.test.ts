@@ -18,6 +18,10 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(root, { recursive: true, force: true }));
 
+/** A few small records lie within this, so the rest of the segment need not be written again for each damage. */
+const beginningOf = (path: string) => readFileSync(path).subarray(0, 1 << 20);
+const overwrite = (path: string, beginning: Buffer) => writeFileSync(path, beginning, { flag: 'r+' });
+
 test('the log cut at any byte of its last write keeps everything before it', async () => {
   const { storage, write } = await open(dataDir);
   await write(accepted(1, 1025, 'one'));
@@ -26,14 +30,14 @@ test('the log cut at any byte of its last write keeps everything before it', asy
   // A crash right after the last write: neither the mark nor a head has followed yet.
   const mark = readFileSync(join(root, 'data/synced'));
   await write(accepted(2, 1025, 'two'));
-  const whole = readFileSync(segmentPaths(dataDir)[0] as string);
+  const whole = beginningOf(segmentPaths(dataDir)[0] as string);
   await storage.close();
   const [lastAt] = offsetsOf(segmentPaths(dataDir)[0] as string, 'two') as [number];
   const end = lastAt + 72;
   for (let cutAt = before; cutAt < end - 5; cutAt += 16) {
     const torn = Buffer.from(whole);
     torn.fill(0, cutAt);
-    writeFileSync(segmentPaths(dataDir)[0] as string, torn);
+    overwrite(segmentPaths(dataDir)[0] as string, torn);
     writeFileSync(join(root, 'data/synced'), mark);
     const { storage: recovered } = await open(dataDir);
     expect(recovered.recovered).toEqual({ promised: 1025, decidedUpTo: 1, accepted: [], faulty: [] });
@@ -67,13 +71,13 @@ test('a damaged record that was synced is a faulty slot under its ballot, wherev
   await write({ kind: 'decided', upTo: 4 });
   await storage.close();
   const path = segmentPaths(dataDir)[0] as string;
-  const whole = readFileSync(path);
+  const whole = beginningOf(path);
   const offsets = offsetsOf(path, ...[1, 2, 3, 4, 5].map((slot) => `value ${slot}`));
   for (const [index, offset] of offsets.entries())
     for (const at of [0, 41, 61, 64]) {
       const damaged = Buffer.from(whole);
       damaged[offset + at] = (damaged[offset + at] as number) ^ 0x40;
-      writeFileSync(path, damaged);
+      overwrite(path, damaged);
       const { storage: found } = await open(dataDir);
       const slot = index + 1;
       expect(found.recovered, `slot ${slot}, byte ${at}`).toEqual({
@@ -196,7 +200,7 @@ test('random damage to a real log: nothing acknowledged is wrong or forgotten wi
   }
   await storage.close();
   const path = segmentPaths(dataDir)[0] as string;
-  const whole = readFileSync(path);
+  const whole = beginningOf(path);
   const end = endOfLog(dataDir);
   const sound = await inspectData(dataDir, null);
   expect(sound).toMatchObject({ verdict: 'sound', damages: [], state: { promised: 4097 } });
@@ -206,7 +210,7 @@ test('random damage to a real log: nothing acknowledged is wrong or forgotten wi
       const at = 8 + random(end - 8);
       damaged[at] = (damaged[at] as number) ^ (1 << random(8));
     }
-    writeFileSync(path, damaged);
+    overwrite(path, damaged);
     const report = await inspectData(dataDir, null);
     const state = report.state ?? { promised: 4097, decidedUpTo: 60, undecided: 0 };
     expect(report.verdict === 'sound', `round ${round}`).toBe(report.damages.length === 0);
@@ -214,7 +218,6 @@ test('random damage to a real log: nothing acknowledged is wrong or forgotten wi
     const covered = new Set(report.faulty.map(({ slot }) => slot));
     expect(state.decidedUpTo + state.undecided + covered.size).toBe(60);
   }
-  writeFileSync(path, whole);
 });
 
 test('inspect lists records, changes nothing, and says why a folder refuses', async () => {
