@@ -26,6 +26,8 @@ describe.skipIf(obstacle !== null)(`strict hosts (skipped: ${obstacle})`, { time
 
   beforeAll(async () => {
     lab = await startLab({ hosts: [STRICT, STRICT, STRICT] });
+    // This one has only gzip and sha256sum for uploads.
+    await lab.host(3).root('rm /usr/bin/zstd /usr/bin/openssl');
     under = await startEngine(stateDir, await buildResources(join(stateDir, 'dist')));
     for (const [at, { address, sshPort: port, keyPath }] of lab.hosts.entries()) {
       const auth = { kind: 'key' as const, path: keyPath };

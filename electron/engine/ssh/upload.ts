@@ -8,10 +8,11 @@ import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
+import { setFlagsFromString } from 'node:v8';
 import { type ShellCommand, ShellFragment, sh } from './basics/shell-command.ts';
 import { SshError } from './basics/ssh-error.ts';
+import { type BlockSource, CODECS, type Codec, compressedBlocks, forgetBlocks } from './compressed-blocks.ts';
 import type { Executor } from './elevation.ts';
-import { type BlockSource, forgetBlocks, gzipBlocks } from './gzip-blocks.ts';
 
 export interface UploadRequest {
   source: { localPath: string } | { content: Uint8Array };
@@ -29,10 +30,7 @@ export interface UploadRequest {
    * sent.
    */
   alsoAt?: string | undefined;
-  /**
-   * Compress with gzip, if the host has it. For programs, this is faster on links below 60 MB/s, and not much slower
-   * on others.
-   */
+  /** Compress, if the host has zstd or gzip. */
   compress?: boolean | undefined;
   /** Digest in lower-case hex. Default: computed from the source. Pass it when sending a file to many hosts. */
   sha256?: string | undefined;
@@ -62,6 +60,7 @@ const DIGEST_OF = new ShellFragment(DIGEST_OF_FUNCTION);
 export const IDENTITY_FORMAT = '%d:%i:%s:%z:%y';
 
 const READ_CHUNK_BYTES = 256 << 10;
+const LARGE_BYTES = 32 << 20;
 /** Exit codes of the script on the host. */
 const PLACED = 0;
 const WRONG_DIGEST = 9;
@@ -77,8 +76,9 @@ export async function upload(connection: Executor, request: UploadRequest): Prom
   const found = await probe(connection, file, request);
   const { sha256, totalBytes } = file;
   if (found.placed) return { outcome: 'unchanged', sha256, totalBytes, resumedFromBytes: 0, identity: null };
+  const codec = request.compress === true ? found.codec : null;
   for (const fromByte of [found.partBytes, 0]) {
-    const identity = await send(connection, { file, request, hasGzip: found.hasGzip, fromByte });
+    const identity = await send(connection, { file, request, codec, fromByte });
     if (identity !== null) return { outcome: 'uploaded', sha256, totalBytes, resumedFromBytes: fromByte, identity };
   }
   throw new SshError({
@@ -135,7 +135,7 @@ async function probe(
   connection: Executor,
   file: BlockSource,
   request: UploadRequest,
-): Promise<{ placed: boolean; partBytes: number; hasGzip: boolean }> {
+): Promise<{ placed: boolean; partBytes: number; codec: Codec | null }> {
   const path = request.remotePath;
   const part = partOf(request);
   const also = request.alsoAt ?? '';
@@ -146,31 +146,32 @@ elif [ -f ${part} ] && [ ! -L ${part} ]; then wc -c < ${part}
 elif [ -n ${also} ] && [ -r ${also} ] && [ "$(wc -c < ${also})" -eq ${file.totalBytes} ]; then
   rm -f -- ${part}; cp -- ${also} ${part} && wc -c < ${part}
 else echo 0; fi
-! command -v gzip > /dev/null || echo gzip`;
+for codec in ${CODECS}; do ! command -v $codec > /dev/null || echo $codec; done`;
   const { stdout } = await withDiskFull(connection, request, () =>
     connection.exec(command, { signal: request.signal, timeoutMs: request.idleTimeoutMs ?? 60_000 }),
   );
-  const [answer = '', gzip] = stdout.trim().split('\n');
-  const hasGzip = gzip !== undefined;
-  if (answer === 'placed') return { placed: true, partBytes: 0, hasGzip };
+  const [answer = '', ...programs] = stdout.trim().split('\n');
+  const codec = CODECS.find((each) => programs.includes(each)) ?? null;
+  if (answer === 'placed') return { placed: true, partBytes: 0, codec };
   const partBytes = Number.parseInt(answer, 10);
   // If the temporary file is longer than the source, it has different content.
-  return { placed: false, partBytes: partBytes <= file.totalBytes ? partBytes : 0, hasGzip };
+  return { placed: false, partBytes: partBytes <= file.totalBytes ? partBytes : 0, codec };
 }
 
 /** Returns the file's identity. null: the digest was wrong, and the temporary file is deleted. */
 async function send(
   connection: Executor,
-  parts: { file: BlockSource; request: UploadRequest; hasGzip: boolean; fromByte: number },
+  parts: { file: BlockSource; request: UploadRequest; codec: Codec | null; fromByte: number },
 ): Promise<string | null> {
-  const { file, request, fromByte } = parts;
+  const { file, request, codec, fromByte } = parts;
   const { totalBytes } = file;
   const onSent = (sentBytes: number) => request.onProgress?.({ sentBytes, totalBytes });
   onSent(fromByte);
-  const isCompressed = parts.hasGzip && request.compress === true;
-  const stdin = Readable.from((isCompressed ? gzipBlocks : plainChunks)(file, fromByte, onSent), { objectMode: false });
+  if (totalBytes - fromByte > LARGE_BYTES) spareFullCollections();
+  const chunks = codec === null ? plainChunks(file, fromByte, onSent) : compressedBlocks(file, codec, fromByte, onSent);
+  const stdin = Readable.from(chunks, { objectMode: false });
   const { exitCode, stdout } = await withDiskFull(connection, request, () =>
-    connection.exec(receiveCommand(request, { file, isCompressed, restart: fromByte === 0 }), {
+    connection.exec(receiveCommand(request, { file, codec, restart: fromByte === 0 }), {
       stdin,
       expectedExitCodes: [PLACED, WRONG_DIGEST],
       idleTimeoutMs: request.idleTimeoutMs ?? 60_000,
@@ -179,6 +180,15 @@ async function send(
   );
   if (exitCode !== PLACED) forgetBlocks(file.sha256);
   return exitCode === PLACED ? stdout.trim() : null;
+}
+
+/**
+ * The V8 of Node 24 collects the whole heap after every 64 MB of buffers, which costs more than encrypting them. This
+ * is not set at the start, because V8 rejects code that was compiled with other flags.
+ */
+function spareFullCollections(): void {
+  const isNode24 = /^13\..*-node\./.test(process.versions.v8);
+  if (isNode24) setFlagsFromString('--external-memory-accounted-in-global-limit');
 }
 
 async function* plainChunks(
@@ -196,13 +206,13 @@ async function* plainChunks(
 
 function receiveCommand(
   request: UploadRequest,
-  parts: { file: BlockSource; isCompressed: boolean; restart: boolean },
+  parts: { file: BlockSource; codec: Codec | null; restart: boolean },
 ): ShellCommand {
   const { sha256, totalBytes } = parts.file;
   const path = request.remotePath;
   const part = partOf(request);
-  // gzip fails if its input was cut off. The size of the received data shows that as well.
-  const receive = parts.isCompressed ? sh`{ gzip -dc || [ $? -eq 1 ]; }` : sh`cat`;
+  // Both programs fail if their input was cut off. The size of the received data shows that as well.
+  const receive = parts.codec === null ? sh`cat` : sh`{ ${parts.codec} -dc || [ $? -eq 1 ]; }`;
   // Creates a new file instead of truncating the old one. An interrupted upload may still be writing to that.
   const start = parts.restart ? sh`rm -f -- ${part}` : sh`[ ! -L ${part} ] || exit 1`;
   return sh`${DIGEST_OF}; umask 077; ${new ShellFragment(start)}; ${new ShellFragment(receive)} >> ${part} || exit 1

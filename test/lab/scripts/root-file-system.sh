@@ -19,7 +19,7 @@ fi
 
 mirror=${DEBIAN_MIRROR:-$(apt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' 2>/dev/null | grep -v security | head -n 1)}
 packages=systemd,systemd-sysv,dbus,dbus-user-session,libpam-systemd,openssh-server,sudo,nftables,iproute2,iputils-ping,procps
-packages=$packages,kmod,smartmontools,chrony,logrotate,libfaketime
+packages=$packages,kmod,smartmontools,chrony,logrotate,libfaketime,openssl,zstd
 unshare --mount --pid --fork --kill-child --mount-proc \
   debootstrap --variant=minbase --include="$packages" bookworm "$root" "${mirror:-http://deb.debian.org/debian}" >"$cache/$digest.log" 2>&1 ||
   { tail -n 20 "$cache/$digest.log" >&2; exit 1; }

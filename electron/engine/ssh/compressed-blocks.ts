@@ -1,14 +1,24 @@
 /**
- * Compresses a file block by block, once for all hosts that receive it at about the same time. Each block is a gzip
- * member of its own, and `gzip -d` joins them. So an upload can also continue in the middle of the file.
+ * Compresses a file block by block, once for all hosts that receive it at about the same time. Each block is compressed
+ * alone, and the host's program joins them. So an upload can also continue in the middle of the file.
  */
 import type { Readable } from 'node:stream';
 import { promisify } from 'node:util';
-import { constants, gzip } from 'node:zlib';
+import { constants, gzip, zstdCompress } from 'node:zlib';
 
 export const BLOCK_BYTES = 1 << 20;
 /** A block is forgotten this long after it was made, so that the engine does not hold 40 MB for good. */
 const KEPT_MS = 60_000;
+
+/** Programs that a host may have, the best first: zstd takes a third of gzip's time on both sides. */
+export const CODECS = ['zstd', 'gzip'] as const;
+export type Codec = (typeof CODECS)[number];
+
+const chunkSize = BLOCK_BYTES / 2;
+const compress: Record<Codec, (block: Buffer) => Promise<Buffer>> = {
+  zstd: (block) => promisify(zstdCompress)(block, { chunkSize }),
+  gzip: (block) => promisify(gzip)(block, { chunkSize, level: constants.Z_BEST_SPEED }),
+};
 
 export interface BlockSource {
   readonly sha256: string;
@@ -17,32 +27,32 @@ export interface BlockSource {
   readonly read: (fromByte: number, endByte: number) => Readable;
 }
 
-/** Keyed by the file's digest and the offset of the block. */
+/** Keyed by the file's digest, the codec and the offset of the block. */
 const blocks = new Map<string, Promise<Buffer>>();
 
 /** `onBlock` hears up to which offset the file has been handed out. */
-export async function* gzipBlocks(
+export async function* compressedBlocks(
   source: BlockSource,
+  codec: Codec,
   fromByte: number,
   onBlock: (endByte: number) => void,
 ): AsyncGenerator<Buffer> {
   for (let at = fromByte; at < source.totalBytes; ) {
     const end = Math.min(source.totalBytes, at - (at % BLOCK_BYTES) + BLOCK_BYTES);
-    yield await blockOf(source, at, end);
+    yield await blockOf(source, codec, at, end);
     onBlock(end);
     at = end;
   }
 }
 
-function blockOf(source: BlockSource, fromByte: number, endByte: number): Promise<Buffer> {
-  const key = `${source.sha256} ${fromByte}`;
+function blockOf(source: BlockSource, codec: Codec, fromByte: number, endByte: number): Promise<Buffer> {
+  const key = `${source.sha256} ${codec} ${fromByte}`;
   const known = blocks.get(key);
   if (known !== undefined) return known;
-  const options = { level: constants.Z_BEST_SPEED, chunkSize: BLOCK_BYTES / 2 };
   const block = source
     .read(fromByte, endByte)
     .toArray()
-    .then((chunks: Uint8Array[]) => promisify(gzip)(Buffer.concat(chunks), options));
+    .then((chunks: Uint8Array[]) => compress[codec](Buffer.concat(chunks)));
   blocks.set(key, block);
   const forget = () => void blocks.delete(key);
   block.then(() => setTimeout(forget, KEPT_MS).unref(), forget);
