@@ -10,36 +10,6 @@ import { readDuration } from './quantities.ts';
 
 export const MAX_VARIANTS = 8;
 
-/** `cause` is a name from the table of causes; `text` says what happened. */
-const causeSchema = z.object({ cause: z.string(), text: z.string() });
-
-const imitationSchema = z.object({
-  name: z.string(),
-  /** The drill's file. null: nothing can be imitated. */
-  text: z.string().nullable(),
-  /** What happened, as in the explanation. */
-  sentence: z.string(),
-  /** For how long all writes stopped. null: no such stop is recorded. */
-  stoppedMs: z.number().nullable(),
-  /** `step` is the verb of a step. `differences`: where the fault is not like the cause. */
-  imitated: z.array(causeSchema.extend({ step: z.string(), differences: z.array(z.string()) })),
-  notImitated: z.array(causeSchema.extend({ why: z.string() })),
-  /** What else differs or is unknown. */
-  notes: z.array(z.string()),
-});
-export type Imitation = z.infer<typeof imitationSchema>;
-
-/** Everything in which the drill is not like the incident, one text each. */
-export function caveatsOf({ imitated, notImitated, notes }: Imitation): string[] {
-  return [
-    ...notImitated.map(({ text, why }) => `Not imitated: ${text}. ${why}`),
-    ...imitated.flatMap(({ text, differences }) =>
-      differences.length === 0 ? [] : `Imitated in part: ${text}. ${differences.join(' ')}`,
-    ),
-    ...notes,
-  ];
-}
-
 /** The durations that a variant can change, by the names that people type. */
 export const variantTimes = {
   'election-timeout': { field: 'electionTimeoutMs', label: 'Election timeout', ...timeoutBounds.electionTimeoutMs },
@@ -85,6 +55,40 @@ export function variantTitle(variant: Variant): string {
   );
   const parts = [nodes && `${nodes} ${nodes === 1 ? 'node' : 'nodes'}`, leader && `${leader} leads`, ...times];
   return parts.filter(Boolean).join(', ') || 'as it is';
+}
+
+export const speedSchema = variantSchema.pick({ roundTripMs: true, syncMs: true });
+
+/** `cause` is a name from the table of causes; `text` says what happened. */
+const causeSchema = z.object({ cause: z.string(), text: z.string() });
+
+const imitationSchema = z.object({
+  name: z.string(),
+  /** The drill's file. null: nothing can be imitated. */
+  text: z.string().nullable(),
+  /** What happened, as in the explanation. */
+  sentence: z.string(),
+  /** For how long all writes stopped. null: no such stop is recorded. */
+  stoppedMs: z.number().nullable(),
+  /** What was usual around that time, as far as it is recorded. */
+  speed: speedSchema,
+  /** `step` is the verb of a step. `differences`: where the fault is not like the cause. */
+  imitated: z.array(causeSchema.extend({ step: z.string(), differences: z.array(z.string()) })),
+  notImitated: z.array(causeSchema.extend({ why: z.string() })),
+  /** What else differs or is unknown. */
+  notes: z.array(z.string()),
+});
+export type Imitation = z.infer<typeof imitationSchema>;
+
+/** Everything in which the drill is not like the incident, one text each. */
+export function caveatsOf({ imitated, notImitated, notes }: Imitation): string[] {
+  return [
+    ...notImitated.map(({ text, why }) => `Not imitated: ${text}. ${why}`),
+    ...imitated.flatMap(({ text, differences }) =>
+      differences.length === 0 ? [] : `Imitated in part: ${text}. ${differences.join(' ')}`,
+    ),
+    ...notes,
+  ];
 }
 
 const answerSchema = z.object({
@@ -150,6 +154,8 @@ export function answerRow({ title, figures, problem }: Answer): string[] {
 }
 
 const whatIfQuestionSchema = givenDrillSchema.extend({
+  /** Default: what the nodes measure now. */
+  speed: speedSchema.optional(),
   /** Default: two more nodes, a shorter and a longer election timeout, and other leaders. */
   variants: z.array(variantSchema).max(MAX_VARIANTS).optional(),
 });

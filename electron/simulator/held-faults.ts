@@ -16,13 +16,19 @@ const LINK_STREAM = 4;
 
 type FaultAction = Extract<Action, { ttlMs: number }>;
 
-/** The simulator has no packets and no connections of clients. Of those faults it plays only the full cuts of links. */
-export function isSimulated({ kind }: FaultAction): boolean {
+/**
+ * The simulator has no packets and no connections. Of those faults it plays only the full cuts: of links, and of all clients.
+ * A link that loses large packets stalls at the first value that does not fit into a small one.
+ */
+export function isSimulated(action: FaultAction, valueBytes: number): boolean {
+  const { kind } = action;
+  if (kind === 'dropLargePackets') return valueBytes > action.packetBytes;
+  if (kind === 'cutClients' || kind === 'resetClients') return !action.clients?.length;
   return cutsPackets(kind) || (describeFault(kind).on !== 'clients' && canActIn('node', kind));
 }
 
 function cutsPackets(kind: FaultAction['kind']): boolean {
-  return kind === 'dropPackets' || kind === 'rejectPackets';
+  return kind === 'dropPackets' || kind === 'rejectPackets' || kind === 'dropLargePackets';
 }
 
 interface Held {
@@ -48,8 +54,11 @@ export class HeldFaults {
     return this.#held.length === 0;
   }
 
-  readonly isPaused = (member: number): boolean =>
-    this.#held.some(({ action, holders }) => action.kind === 'pause' && holders.has(member));
+  readonly isPaused = (member: number): boolean => this.holds(member, 'pause');
+
+  holds(member: number, kind: FaultAction['kind']): boolean {
+    return this.#held.some(({ action, holders }) => action.kind === kind && holders.has(member));
+  }
 
   /** Returns the fault's title. */
   inject(action: FaultAction): string {

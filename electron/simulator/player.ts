@@ -26,15 +26,17 @@ export class Player {
   readonly faults: HeldFaults;
   readonly writers: Writers;
   readonly #cluster: Cluster;
+  readonly #valueBytes: number;
   #aborts: readonly AbortCondition[];
   #ballotBefore: number;
 
-  constructor(cluster: Cluster, { aborts, budgetMs }: Drill) {
+  constructor(cluster: Cluster, { aborts, budgetMs, load }: Drill) {
+    this.#valueBytes = load?.valueBytes ?? 0;
     this.#cluster = cluster;
     this.#aborts = aborts;
     this.#ballotBefore = cluster.ballot;
     this.faults = new HeldFaults(cluster);
-    this.writers = new Writers(cluster, budgetMs);
+    this.writers = new Writers(cluster, this.faults, budgetMs);
   }
 
   get drilled(): DrilledCluster {
@@ -119,7 +121,7 @@ export class Player {
   #act(action: Action): string | null {
     const cluster = this.#cluster;
     if ('ttlMs' in action) {
-      if (!isSimulated(action)) return null;
+      if (!isSimulated(action, this.#valueBytes)) return null;
       const title = this.faults.inject(action);
       this.#pass(ACTING_MS);
       return `injected for ${formatDuration(action.ttlMs)}: ${title}`;

@@ -33,6 +33,8 @@ it.each([
   'stop: majority',
   'kill: majority',
   'power cut: all',
+  'cut clients: all',
+  'reset clients: all',
 ])('"%s" stops writes until it ends', (fault) => {
   const { verdict, figures } = simulate([`${fault}, for: 3 s`, 'until: healthy']);
   expect(verdict).toBe('pass');

@@ -56,6 +56,16 @@ it('does not take an aborted run for a harmless one', async () => {
   expect(answers.flatMap(answerRow).join()).toMatch(/^as it is,unknown,at least/);
 });
 
+it('knows what the loss of large packets does only if the load sends some', async () => {
+  const stopsWith = async (size: string) =>
+    (
+      await ask('drop large packets: all, size: 1000 B, for: 2 s', [], {
+        rest: `load: {rate: 10, value size: ${size}}`,
+      })
+    ).stops['as it is'];
+  expect([await stopsWith('2 KiB'), await stopsWith('100 B')]).toEqual(['yes', 'unknown']);
+});
+
 it('reads changes as people type them', () => {
   expect([readChange('election-timeout', '1.5s'), readChange('leader', ' Node-2')]).toEqual([
     { electionTimeoutMs: 1500 },

@@ -3,16 +3,19 @@ import type { Random } from '../../cluster-node/basics/random.ts';
 import { CALL_TIMEOUT_MS, KEYS, thinkMs, WRITER_CALLS, WRITERS } from '../engine/drills/probe/load.ts';
 import { ProbeLog } from '../engine/drills/probe/probe-log.ts';
 import type { Cluster } from './cluster.ts';
+import type { HeldFaults } from './held-faults.ts';
 
 const WRITER_STREAM = 3;
 
 export class Writers {
   readonly log: ProbeLog;
   readonly #cluster: Cluster;
+  readonly #faults: HeldFaults;
   /** Each yields when it waits for the next step of time. */
   readonly #writers: readonly Generator<void>[];
 
-  constructor(cluster: Cluster, budgetMs: number) {
+  constructor(cluster: Cluster, faults: HeldFaults, budgetMs: number) {
+    this.#faults = faults;
     this.#cluster = cluster;
     this.log = new ProbeLog(() => cluster.world.nowMs);
     const random = cluster.world.stream(WRITER_STREAM);
@@ -40,8 +43,14 @@ export class Writers {
   *#call(turn: number, key: number, isWrite: boolean): Generator<void, boolean> {
     const { world, members } = this.#cluster;
     const node = members[turn % members.length];
-    if (!node?.isUp) {
+    if (!node?.isUp || this.#faults.holds(node.member, 'resetClients')) {
       this.log.failed({ kind: 'notSent', message: 'cannot connect' }, world.nowMs);
+      return false;
+    }
+    if (this.#faults.holds(node.member, 'cutClients')) {
+      const calledAtMs = world.nowMs;
+      while (world.nowMs < calledAtMs + CALL_TIMEOUT_MS) yield;
+      this.log.failed({ kind: 'timeout', message: 'no answer' }, calledAtMs);
       return false;
     }
     const call = node.call(key, isWrite);

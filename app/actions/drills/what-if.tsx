@@ -2,7 +2,6 @@
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { X } from 'lucide-react';
 import { useState } from 'react';
-import type { GivenDrill } from '../../../electron/contract/drills.ts';
 import {
   type Answer,
   answerHead,
@@ -11,6 +10,7 @@ import {
   MAX_VARIANTS,
   type Variant,
   variantTitle,
+  type WhatIfQuestion,
 } from '../../../electron/contract/what-if.ts';
 import { calls } from '../../state/calls.ts';
 import { Busy } from '../../ui/busy.tsx';
@@ -24,7 +24,7 @@ import { VariantForm } from './variant-form.tsx';
 const tones = { yes: 'text-bad', sometimes: 'text-warn', no: 'text-ok', unknown: 'text-unknown' };
 
 /** `stoppedMs`: for how long writes stopped in the incident that the drill imitates. */
-export function WhatIf({ given, stoppedMs = null }: { given: GivenDrill; stoppedMs?: number | null }) {
+export function WhatIf({ given, stoppedMs = null }: { given: WhatIfQuestion; stoppedMs?: number | null }) {
   const [chosen, setChosen] = useState<Variant[]>();
   const { data, error, isFetching } = useQuery(
     calls.drills.whatIf.queryOptions({ input: { ...given, variants: chosen }, placeholderData: keepPreviousData }),

@@ -76,7 +76,10 @@ export function DrillButton({ period, timeZone }: { period: ClusterPeriod; timeZ
           )}
           {data && text !== null && (
             <>
-              <WhatIf given={{ clusterId, text, source: name, seed: 1 }} stoppedMs={data.stoppedMs} />
+              <WhatIf
+                given={{ clusterId, text, source: name, seed: 1, speed: data.speed }}
+                stoppedMs={data.stoppedMs}
+              />
               <Fold title={`The drill ${name}`} startsOpen>
                 <pre className="rounded-md border border-edge bg-bg p-2.5 font-mono text-xs whitespace-pre-wrap [overflow-wrap:anywhere]">
                   {text}

@@ -96,11 +96,12 @@ function writeDrill(out: string, text: string, replace: boolean): void {
 }
 
 async function whatIf(client: EngineClient, drill: Written, options: Options): Promise<void> {
-  const { name: source, text, clusterId } = drill;
+  const { name: source, text, clusterId, speed } = drill;
   const { result, lines } = await askWhatIf(client, {
     source,
     text,
     clusterId,
+    speed,
     seed: options.seed ?? 1,
     variants: options.with,
   });

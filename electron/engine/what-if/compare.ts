@@ -12,7 +12,7 @@ const RUNS = 3;
 
 /** Throws FailureError `drillInvalid`, and what `predict` throws. */
 export async function compare(
-  { text, source, seed, variants }: Omit<WhatIfQuestion, 'clusterId'>,
+  { text, source, seed, speed, variants }: Omit<WhatIfQuestion, 'clusterId'>,
   real: ClusterModel,
   predict: (request: SimulatorRequest) => Promise<Prediction>,
 ): Promise<WhatIf> {
@@ -22,7 +22,7 @@ export async function compare(
   const answers: Answer[] = [];
   let limits: string[] | undefined;
   for (const [title, variant] of asked) {
-    const model = varied(real, variant, drill);
+    const model = varied(real, { ...speed, ...variant }, drill);
     if (typeof model === 'string') {
       answers.push({ title, variant, figures: null, problem: model });
       continue;

@@ -7,6 +7,7 @@ const LEAD_MS = 2000;
 const SPARE_MS = 30_000;
 const SPARE_ELECTIONS = 5;
 const SPARE_BUDGET_MS = 120_000;
+const LARGE_VALUES = ['# These values need large packets.', 'load:', '  rate: 10', '  value size: 2 KiB'];
 const COMMENT_LINE = /\S.{0,96}(?=\s|$)|\S+/g;
 
 const tenths = (ms: number) => Math.round(ms / 100);
@@ -44,6 +45,7 @@ export function drillText(
     ...waiting(LEAD_MS),
     ...steps,
     '  - until: writes',
+    ...(faults.some(({ settings }) => settings?.size) ? LARGE_VALUES : []),
     'abort:',
     `  write gap: ${seconds(patienceMs)}`,
     `budget: ${seconds(patienceMs + SPARE_BUDGET_MS)}`,

@@ -1,4 +1,5 @@
 import { beforeEach, expect, it } from 'vitest';
+import { pathStates } from '../../../cluster-node/contract/probes.ts';
 import { caveatsOf } from '../../contract/what-if.ts';
 import { at, calmDown, end, facts, hear, node, nothing, suffer } from '../causes/pure/records-under-test.ts';
 import { parseDrill } from '../drills/file/drill-file.ts';
@@ -45,6 +46,29 @@ it('begins under the same leader, and keeps the times between causes and their r
   );
 });
 
+it('gives the simulator the speed from before the trouble', () => {
+  suffer([1, 2, 3], { fsyncP50Ms: 240 });
+  expect(written().speed).toEqual({ syncMs: 1, roundTripMs: 1 });
+});
+
+it('drops large packets where it has root, and sends some', () => {
+  hear(2, nothing);
+  node(1).events.push({ atUnixMs: at(25), kind: 'linkFlawed', text: '', flaw: 'largePackets', memberSlot: 2 });
+  expect([...faults('system'), ...faults()]).toEqual([
+    'drop large packets node-2 for 10 s, size 1000 B',
+    'isolate node-2 for 10 s',
+  ]);
+  expect(parseDrill(written('system').text ?? '', 'it').load?.valueBytes).toBeGreaterThan(1000);
+});
+
+it.each([
+  ['dropped', /^cut clients node-2/],
+  ['rejected', /^reset clients node-2/],
+] as const)('imitates clients that were %s', (state, step) => {
+  hear(2, () => ({ probe: pathStates.indexOf(state) }));
+  expect(faults().join()).toMatch(step);
+});
+
 it('lets a host that lost power fall silent, because a killed process is noticed sooner', () => {
   end(1, 'hostRestarted');
   expect(faults()).toEqual(['isolate node-1 for 10 s', 'kill node-1 for 1 s']);
@@ -82,6 +106,7 @@ it('gives a paused node its next fault only when it is back', () => {
 
 it('shortens an outage of hours that goes on, and says so', () => {
   for (const one of facts.nodes) one.readAtUnixMs = at(7220);
+  facts.toUnixMs = at(7220);
   node(2).lastRun = { way: 'stopped', text: 'was stopped', agoMs: 7_200_000 };
   expect(faults()).toEqual(['stop node-2 for 60 s']);
   expect(caveats()).toMatch(/not have ended[^]*1 h 59 min shorter/);

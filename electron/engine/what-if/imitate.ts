@@ -1,16 +1,16 @@
 /** Writes the drill that imitates a period from its causes, and says where the two differ. */
-import { LONGEST_PAUSE_MS } from '../../../cluster-node/contract/fault.ts';
 import type { PlaceName } from '../../../cluster-node/contract/host-layout.ts';
 import { formatDuration } from '../../../cluster-node/contract/wording.ts';
 import type { Facts } from '../../contract/causes.ts';
 import type { Period } from '../../contract/period.ts';
-import type { Imitation } from '../../contract/what-if.ts';
+import { type Imitation, speedSchema } from '../../contract/what-if.ts';
 import { weights } from '../causes/pure/cause.ts';
 import { effectOf } from '../causes/pure/effect.ts';
 import { explain, findAll, type Named, withSymptomsFolded } from '../causes/pure/explain.ts';
 import { type IndexedFacts, indexFacts } from '../causes/pure/facts.ts';
 import { lengthOf, overlap, widened } from '../causes/pure/periods.ts';
 import { clauseOf, NEAR_MS } from '../causes/pure/sentence.ts';
+import { median, usual } from '../causes/pure/statistics.ts';
 import { missingRecords } from '../causes/pure/unknowns.ts';
 import { drillText } from './drill-text.ts';
 import { LONGEST_STRETCH_MS, type Schedule, scheduleOf } from './schedule.ts';
@@ -18,6 +18,8 @@ import { type StandIn, standInsFor } from './stand-ins.ts';
 
 /** These need no step if another cause of that time has one. An injected fault is imitated from its recorded effects. */
 const ACCOMPANYING = new Set(['majorityGone', 'catchUp', 'faultInjected']);
+/** An incident is noticed after its cause, and may end before it. */
+const AROUND_MS = 10_000;
 
 interface ImitationOptions {
   readonly name: string;
@@ -28,11 +30,12 @@ interface ImitationOptions {
 export function imitate(given: Facts, { name, place, timeZone }: ImitationOptions): Imitation {
   const facts = indexFacts(given, timeZone);
   const told = (found: Named) => ({ cause: found.name, text: clauseOf(facts, { ...found, repeats: 0 }) });
+  const matter = facts.focus ?? facts;
   const causes = withSymptomsFolded(findAll(facts))
-    .filter((found) => overlap(widened(found, NEAR_MS), facts.focus ?? facts))
-    .map((found) => ({ found, way: standInsFor(found, { facts, longestPauseMs: LONGEST_PAUSE_MS[place] }) }));
+    .filter((found) => overlap({ ...found, toUnixMs: found.toUnixMs + NEAR_MS }, matter))
+    .map((found) => ({ found, way: standInsFor(found, { facts, place }) }));
   const schedule = scheduleOf(
-    causes.flatMap(({ way }) => (typeof way === 'string' ? [] : way.map((one) => since(facts, one)))),
+    causes.flatMap(({ way }) => (typeof way === 'string' ? [] : way.flatMap((one) => within(matter, one)))),
   );
   const { faults } = schedule;
   const isCovered = (found: Named) =>
@@ -46,6 +49,7 @@ export function imitate(given: Facts, { name, place, timeZone }: ImitationOption
     name,
     sentence: explain(given, timeZone).sentence,
     stoppedMs: effect?.weight === weights.stopped ? Math.round(lengthOf(effect)) : null,
+    speed: usualSpeed(facts),
     imitated: faults.map(({ found, verb, differences }) =>
       Object.assign(told(found), { step: verb, differences: [...differences] }),
     ),
@@ -59,10 +63,19 @@ export function imitate(given: Facts, { name, place, timeZone }: ImitationOption
   return { ...imitation, text };
 }
 
-/** What began before the period begins with it. */
-function since({ fromUnixMs }: Period, one: StandIn): StandIn {
-  const part = { ...one, fromUnixMs: Math.max(fromUnixMs, one.fromUnixMs) };
-  return lengthOf(part) > 0 ? part : one;
+/** Leaves out the time long before and after the incident. */
+function within(matter: Period, one: StandIn): StandIn[] {
+  const { fromUnixMs, toUnixMs } = widened(matter, AROUND_MS);
+  if (one.fromUnixMs >= toUnixMs) return [];
+  if (one.toUnixMs <= fromUnixMs) return [one];
+  return [{ ...one, fromUnixMs: Math.max(fromUnixMs, one.fromUnixMs), toUnixMs: Math.min(toUnixMs, one.toUnixMs) }];
+}
+
+/** The speed at this moment may still be that of the incident, to which the drill would add its faults once more. */
+function usualSpeed({ nodes }: IndexedFacts): Imitation['speed'] {
+  const syncMs = median(nodes, ({ samples }) => usual(samples, ({ fsyncP50Ms }) => fsyncP50Ms));
+  const roundTripMs = median(nodes, ({ reports }) => usual(reports, (report) => report.roundTripMs));
+  return { ...speedSchema.safeParse({ syncMs }).data, ...speedSchema.safeParse({ roundTripMs }).data };
 }
 
 function withoutRepeats(leftOut: Schedule['leftOut'], facts: IndexedFacts): Imitation['notImitated'] {

@@ -1,5 +1,7 @@
 /** Which fault stands in for which cause. */
+import { LONGEST_PAUSE_MS } from '../../../cluster-node/contract/fault.ts';
 import { faultSettings, faultTtl, type SettingName } from '../../../cluster-node/contract/fault-kinds.ts';
+import type { PlaceName } from '../../../cluster-node/contract/host-layout.ts';
 import { formatDuration, formatPercent } from '../../../cluster-node/contract/wording.ts';
 import type { Period } from '../../contract/period.ts';
 import { leadersIn } from '../causes/pure/effect.ts';
@@ -13,14 +15,14 @@ export interface StandIn extends Period {
   readonly found: Named;
   readonly verb: string;
   readonly target: string;
-  readonly settings?: Readonly<Record<string, string>>;
+  readonly settings?: Readonly<Partial<Record<SettingName, string>>>;
   /** Where the fault is not like the cause, in sentences. */
   readonly differences: readonly string[];
 }
 
 interface Setting {
   readonly facts: IndexedFacts;
-  readonly longestPauseMs: number;
+  readonly place: PlaceName;
 }
 
 /** A text says why there is no fault. */
@@ -72,7 +74,8 @@ const whileDown: Readonly<Record<string, Rule>> = {
 const otherExit = by('kill', 'The node is down for as long, but not for this reason.');
 
 const whileUp: Readonly<Record<string, Rule>> = {
-  paused: (found, { longestPauseMs }) => {
+  paused: (found, { place }) => {
+    const longestPauseMs = LONGEST_PAUSE_MS[place];
     if (lengthOf(found) <= longestPauseMs) return [step(found, 'pause')];
     const limit = `A pause may last ${formatDuration(longestPauseMs)} on this cluster`;
     return lengthOf(found) <= 1.5 * longestPauseMs
@@ -102,7 +105,19 @@ const whileUp: Readonly<Record<string, Rule>> = {
   ],
   linkLossy: lossy,
   packetsCorrupted: lossy,
-  largePacketsLost: cutOff('Small messages are lost too.'),
+  largePacketsLost: (found, setting) => {
+    if (setting.place !== 'system') return cutOff('Without root, small messages are lost too.')(found, setting);
+    const size = `${faultSettings.size.usual} B`;
+    const differences = [`The size that passed is unknown. The drill takes ${size}.`];
+    return [
+      step(found, 'drop large packets', { target: linksAround(found, setting.facts), settings: { size }, differences }),
+    ];
+  },
+  clientPortBlocked: (found) => [
+    step(found, found.strength?.isRejected ? 'reset clients' : 'cut clients', {
+      differences: ['The fault hits all clients, also those that are connected already.'],
+    }),
+  ],
   addressChanged: cutOff('The node is cut off from its peers, but keeps its address.'),
   peerRefused: cutOff('The links are cut instead of refused.'),
   unheard: cutOff('Why the node was silent is unknown. It is cut off.'),

@@ -20,6 +20,8 @@ const WITH_FAULT = new Set<string | null>([
   'linkCut',
   'linkLossy',
   'linkSlow',
+  'largePacketsLost',
+  'clientPortBlocked',
 ]);
 /** The independent client waits this long between two puts when it reads, so it cannot see a shorter gap. */
 const WITNESS_GAP_MS = 400;
@@ -46,14 +48,14 @@ export async function drillOf(testbed: Testbed, trial: Trial): Promise<Drilled> 
   // A short trouble opens no incident. The console's button then takes the period that is shown.
   const incident = trial.incidents.find(({ beganAtUnixMs }) => beganAtUnixMs >= trial.whole.fromUnixMs);
   const period: Period = incident ? periodAround(incident, Date.now(), await incidents.list()) : trial.whole;
-  const { text, sentence } = await drills.imitate({
+  const { text, sentence, speed } = await drills.imitate({
     period: { clusterId, ...period },
     incidentId: incident?.incidentId ?? null,
   });
   const missed = { kind, text, sameCause: false, nearDrill: false, nearIncident: false };
   if (text === null) return { ...missed, summary: sentence };
   const given = { clusterId, text, source: kind, seed: 1 };
-  const simulated = (await drills.whatIf({ ...given, variants: [] })).answers[0]?.figures?.writeGapMs ?? null;
+  const simulated = (await drills.whatIf({ ...given, speed, variants: [] })).answers[0]?.figures?.writeGapMs ?? null;
   const { refusals } = await drills.check(given);
   if (refusals.length > 0) return { ...missed, summary: refusals.join(' ') };
   const { operationId } = await drills.run({ ...given, mayStopWrites: true });

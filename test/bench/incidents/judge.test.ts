@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Finding } from '../../../electron/contract/causes.ts';
 import type { Incident } from '../../../electron/contract/incidents.ts';
-import { contradictionsOf, type Evidence, type Glance, outcomeOf } from './judge.ts';
+import { contradictionsOf, type Evidence, type Glance, hasCauses, isNear, outcomeOf, writeGapOf } from './judge.ts';
 
 const seconds = [...Array.from({ length: 40 }).keys()];
 /** The client fails through these endpoints from second 10 to 29. */
@@ -44,6 +44,14 @@ describe('the judge of the benchmark', () => {
       greenMs: 1000,
       redMs: 3000,
     });
+  });
+
+  it('compares a drill with its incident', () => {
+    expect([[0], [0, 1]].map((failing) => writeGapOf(evidence(failing, {}).calls))).toEqual([1000, 21_000]);
+    expect([499, 500, 2000, 2001].map((ms) => isNear(ms, 1000))).toEqual([false, true, true, false]);
+    const causes = [{ cause: 'paused', nodeIds: ['a'] } as Finding];
+    const has = (cause: string, nodeId: string) => hasCauses({ causes }, [{ cause, nodeId }]);
+    expect([has('paused', 'a'), has('paused', 'b'), has('killed', 'a')]).toEqual([true, false, false]);
   });
 
   it('takes the incidents for what a closed console says', () => {

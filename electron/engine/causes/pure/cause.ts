@@ -24,6 +24,8 @@ interface Strength {
   readonly lossRatio?: number;
   /** The share of the time in which the node could run. */
   readonly cpuRatio?: number;
+  /** Connections were refused or closed, and not left without an answer. */
+  readonly isRejected?: boolean;
   readonly silences?: readonly Silence[];
 }
 

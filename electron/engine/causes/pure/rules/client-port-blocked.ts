@@ -79,6 +79,7 @@ function blockages(facts: IndexedFacts, node: NodeFacts): Found[] {
     return {
       ...period,
       nodes: isShut ? [node] : [],
+      strength: { isRejected: episode.parts.every(({ state }) => state !== 'dropped' && state !== 'unanswered') },
       ...(isShut
         ? { text, subject: { name: `${node.name} on ${node.hostName}`, plural: 'were cut off from new clients' } }
         : { text: `${namesOf(probers)} could not reach ${node.name} as a client, although others could` }),
