@@ -1,5 +1,6 @@
 import { expect, it, vi } from 'vitest';
 import { parseDrill } from '../engine/drills/file/drill-file.ts';
+import { judgeAll } from '../engine/drills/file/expectations.ts';
 import { shippedDrills } from '../engine/drills/file/library.ts';
 import { defaultModel } from '../engine/drills/simulator.ts';
 import { simulateDrill } from './simulate-drill.ts';
@@ -16,6 +17,25 @@ it.each(shippedDrills.map((text) => [parseDrill(text, 'shipped').name, text]))('
   const isWhole = name !== 'paused-lock-holder';
   expect(verdict, summary).toBe(isWhole ? 'pass' : 'unknown');
   expect(limits.join().includes('Not simulated: step "1. pause client')).toBe(!isWhole);
+});
+
+it.each([
+  { electionTimeoutMs: 300, heartbeatMs: 50, roundTripMs: 1 },
+  { electionTimeoutMs: 1000, heartbeatMs: 100, roundTripMs: 80 },
+  { electionTimeoutMs: 3000, heartbeatMs: 300, roundTripMs: 1 },
+])('leader-alone passes at %j, and fails if nodes wait five times as long', (pace) => {
+  const [text] = shippedDrills;
+  const model = { ...defaultModel(3), ...pace };
+  const slow = { ...model, electionTimeoutMs: 5 * pace.electionTimeoutMs };
+  expect(simulateDrill({ text, seed: 1, model }).verdict).toBe('pass');
+  const { figures } = simulateDrill({ text, seed: 1, model: slow });
+  const judged = judgeAll(parseDrill(text, 'shipped', model).expect, figures);
+  expect(judged.at(-1)).toMatchObject({ name: 'write gap', holds: false });
+});
+
+it('counts a stall of 10 s in 27 as a third of the calls, without a load', () => {
+  const steps = ['wait: 5 s', 'stalled disk: all, for: 10 s', 'wait: 22 s'];
+  expect(simulate(steps, { rest: 'expect: {errors: 10 %}' }).summary).toMatch(/^Failed: errors 3\d\b/);
 });
 
 it('gives the same prediction for the same seed', () => {

@@ -14,7 +14,7 @@ import { Player } from './player.ts';
 const SETTLING_TIMEOUTS = 5;
 
 export function simulateDrill({ text, seed, model }: SimulatorRequest): Prediction {
-  const drill = parseDrill(text, 'the drill');
+  const drill = parseDrill(text, 'the drill', model);
   const cluster = settledCluster(model, seed);
   const player = new Player(cluster, drill);
   const { log } = player.writers;
@@ -37,7 +37,8 @@ export function simulateDrill({ text, seed, model }: SimulatorRequest): Predicti
     checkHistory(cluster.world.history);
     // The world's log throws as soon as a chosen value is lost, and `checkHistory` unless the calls are linearizable.
     const figures = { ...measured(), lostWrites: 0, linearizable: true };
-    return { ...verdictOf(drill.expect, { figures, ended, unhealed }), ...connectivity(), figures, isWhole };
+    const simulated = drill.expect.filter(({ needs }) => needs === undefined);
+    return { ...verdictOf(simulated, { figures, ended, unhealed }), ...connectivity(), figures, isWhole };
   } catch (error) {
     if (!(error instanceof Violation)) throw error;
     return {

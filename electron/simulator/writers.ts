@@ -1,6 +1,6 @@
 /** The writers of a drill's probe, in the simulated world. A swap is a read followed by a write. */
 import type { Random } from '../../cluster-node/basics/random.ts';
-import { CALL_TIMEOUT_MS, KEYS, thinkMs, WRITER_CALLS, WRITERS } from '../engine/drills/probe/load.ts';
+import { CALL_TIMEOUT_MS, callsDueEveryMs, KEYS, kindOfRound, thinkMs, WRITERS } from '../engine/drills/probe/load.ts';
 import { ProbeLog } from '../engine/drills/probe/probe-log.ts';
 import type { Cluster } from './cluster.ts';
 import type { HeldFaults } from './held-faults.ts';
@@ -17,7 +17,7 @@ export class Writers {
   constructor(cluster: Cluster, faults: HeldFaults, budgetMs: number) {
     this.#faults = faults;
     this.#cluster = cluster;
-    this.log = new ProbeLog(() => cluster.world.nowMs);
+    this.log = new ProbeLog(() => cluster.world.nowMs, callsDueEveryMs(budgetMs));
     const random = cluster.world.stream(WRITER_STREAM);
     this.#writers = Array.from({ length: WRITERS }, (_, at) => this.#work(at + 1, budgetMs, random.fork()));
   }
@@ -28,8 +28,8 @@ export class Writers {
 
   *#work(firstTurn: number, budgetMs: number, random: Random): Generator<void> {
     const { world } = this.#cluster;
-    for (let turn = firstTurn; ; ) {
-      const kind = random.pick(WRITER_CALLS);
+    for (let turn = firstTurn, round = 1; ; round++) {
+      const kind = kindOfRound(firstTurn + round);
       const key = random.integer(1, KEYS);
       const isDone =
         (yield* this.#call(turn, key, kind === 'put')) && (kind !== 'cas' || (yield* this.#call(turn, key, true)));

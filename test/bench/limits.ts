@@ -1,6 +1,6 @@
 /**
  * `npm run bench -- limits [FILE…]`: the times that Synod promises, such as less than a second without writes in a rolling restart. Runs
- * the tests that measure one, each by itself, and fails where a time is over its limit. Needs a quiet machine, and about five minutes.
+ * the tests that measure one, each by itself, and fails where a time is over its limit. Needs a quiet machine, and about ten minutes.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { root } from '../fixtures/built.ts';
 
-const MEASURES = /\bexpect(Quick|ShortGap)\(/;
+const MEASURES = /\bexpect(Quick|ShortGap|DrillPassed)\(/;
 
 export async function benchLimits(args: readonly string[]): Promise<void> {
   const { positionals } = parseArgs({ args: [...args], allowPositionals: true });

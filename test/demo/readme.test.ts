@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { HostView } from '../../electron/contract/model.ts';
 import { asOrdinaryUser, linkedInto, ownFolder } from '../desktop/ordinary-user.ts';
+import { expectDrillPassed } from '../fixtures/measured.ts';
 import { isBuilt, root } from './synod.ts';
 
 /** What runs an installed Synod. */
@@ -29,6 +30,8 @@ const EXIT_CODES: Readonly<Record<string, readonly number[]>> = {
   // 1: something fails, which may be this machine's disk.
   'host check': [0, 1],
   'host health': [0, 1],
+  // 1: this machine is too busy for the drill's limit. Its report is checked instead.
+  'drill run': [0, 1],
   // 2: changes are pending.
   'cluster plan orders --hosts': [2],
   'cluster add-node': [2],
@@ -66,6 +69,13 @@ describe.runIf(isBuilt)("the manual's commands", () => {
     return stdout;
   }
 
+  async function checkDrill(exitCode: number): Promise<void> {
+    const { reports } = JSON.parse(await succeeds('synod --json drill report'));
+    const { report } = JSON.parse((await run(`synod --json drill report ${reports[0].operationId}`)).stdout);
+    expectDrillPassed(report);
+    expect(exitCode).toBe(report.verdict === 'pass' ? 0 : 1);
+  }
+
   beforeAll(async () => {
     home = ownFolder('sy-readme-');
     for (const part of PARTS) linkedInto(join(home, 'installed'), join(root, part), part);
@@ -92,6 +102,7 @@ describe.runIf(isBuilt)("the manual's commands", () => {
         const { code, stdout, said } = await run(line);
         const known = Object.entries(EXIT_CODES).find(([words]) => line.startsWith(`synod ${words}`));
         expect(known?.[1] ?? [0], `${code}: ${said}`).toContain(code);
+        if (line.startsWith('synod drill run')) await checkDrill(code);
         planned = /--plan (\w+)/.exec(stdout)?.[1] ?? planned;
       }
     }

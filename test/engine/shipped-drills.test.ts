@@ -1,10 +1,12 @@
 /** The shipped drills pass on five hosts, and fail on nodes with the bug that they look for. */
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { DrillReport } from '../../electron/contract/drills.ts';
 import { parseDrill } from '../../electron/engine/drills/file/drill-file.ts';
 import { shippedDrills } from '../../electron/engine/drills/file/library.ts';
+import { expectDrillPassed } from '../fixtures/measured.ts';
 import type { Sabotage } from '../fixtures/node-bundle.ts';
 import { until } from '../fixtures/until.ts';
-import { DrilledCluster, drillOf } from './drilled-cluster.ts';
+import { DrilledCluster } from './drilled-cluster.ts';
 
 const STOP_WRITES = new Set(['full-disks', 'power-cut']);
 
@@ -31,6 +33,11 @@ const LEASES_END_EARLY: Sabotage = {
   instead: 'ttl * 1000',
   put: 'ttl * 200',
 };
+const FAILS_OVER_SLOWLY: Sabotage = {
+  file: 'cluster-node/runtime/birth/create-core.ts',
+  instead: '    electionTimeoutMs,',
+  put: '    electionTimeoutMs: 5 * electionTimeoutMs,',
+};
 
 describe('on five hosts', { timeout: 300_000 }, () => {
   const cluster = new DrilledCluster();
@@ -40,8 +47,9 @@ describe('on five hosts', { timeout: 300_000 }, () => {
   it.each(shippedDrills.map((text) => parseDrill(text, 'shipped').name))('%s passes', async (name) => {
     const confirmName = name === 'replace-in-partition' ? (await cluster.view()).name : null;
     const report = await cluster.run(name, { mayStopWrites: STOP_WRITES.has(name), confirmName });
-    expect(report.verdict, JSON.stringify([report.summary, report.steps], null, 1)).toBe('pass');
-    expect(report.figures).toMatchObject({ lostWrites: 0, linearizable: true });
+    expectDrillPassed(report);
+    const intact = { violations: 0 };
+    expect(report.figures).toMatchObject({ lostWrites: 0, linearizable: true, watches: intact, leases: intact });
     expect(report.faults.length > 0).toBe(name !== 'maintenance');
     expect(report.prediction).toHaveProperty('verdict');
     expect(await cluster.heldFaults()).toEqual([]);
@@ -62,41 +70,51 @@ describe('on five hosts', { timeout: 300_000 }, () => {
   });
 });
 
+/** Each bug breaks another expectation, so one cluster has them all. */
 describe('a seeded bug', { timeout: 400_000 }, () => {
-  /** Repeats the drill as `--repeat` does: an election at the wrong moment can hide the bug from one run. */
-  async function firstFailure(drill: string, sabotage: Sabotage) {
-    const cluster = new DrilledCluster();
-    onTestFinished(() => cluster.close(), 60_000);
-    await cluster.begin(3, sabotage);
+  const cluster = new DrilledCluster();
+  const bugs = [LEADER_TRUSTS_ITSELF, WATCH_RESUMES_LATE, LEASES_END_EARLY, FAILS_OVER_SLOWLY, ANSWERS_BEFORE_SYNC];
+  beforeAll(() => cluster.begin(3, bugs), 300_000);
+  afterAll(() => cluster.close(), 60_000);
+  const reports: Record<string, DrillReport> = {};
+
+  /** Repeats the drill as `--repeat` does: an election or a late answer can hide a bug from one run. The tests share their runs. */
+  async function failureBy(expectation: string, drill: string): Promise<DrillReport> {
     for (let seed = 1; ; seed++) {
-      const report = await cluster.run(drill, { seed, mayStopWrites: true });
-      if (report.verdict !== 'fail' && seed < 8) continue;
-      expect(report).toMatchObject({ verdict: 'fail', figures: { linearizable: false } });
-      const { pictures } = await cluster.client.drills.page(report);
-      expect(pictures[0]?.title).toMatch(/^Counterexample/);
-      expect(report.figures.counterexample.length).toBeGreaterThan(1);
-      return report.figures;
+      const report = (reports[`${drill} ${seed}`] ??= await cluster.run(drill, { seed, mayStopWrites: true }));
+      const holds = report.expectations.find(({ name }) => name === expectation)?.holds;
+      if ((holds !== false || report.verdict !== 'fail') && seed < 12) continue;
+      expect([report.verdict, holds], report.summary).toEqual(['fail', false]);
+      return report;
     }
   }
 
-  it('fails power-cut, if nodes answer before their sync', async () => {
-    expect((await firstFailure('power-cut', ANSWERS_BEFORE_SYNC)).lostWrites).toBeGreaterThan(0);
-  });
-
-  it('fails a drill that checks watches and leases, if a watch skips an event and leases end early', async () => {
-    const cluster = new DrilledCluster();
-    onTestFinished(() => cluster.close(), 60_000);
-    await cluster.begin(3, [WATCH_RESUMES_LATE, LEASES_END_EARLY]);
-    const drill = drillOf(['wait: 1 s'], 'expect: {watch errors: 0, early lease ends: 0}');
-    // A late answer proves nothing about a lease, so a busy machine may need another run.
-    await expect
-      .poll(async () => (await cluster.run(drill)).summary, { timeout: 120_000 })
-      .toMatch(/^Failed: watch errors .* left out revision .*; early lease ends .* was gone after/);
-  });
+  async function expectCounterexample(report: DrillReport): Promise<void> {
+    expect(report.figures.linearizable).toBe(false);
+    expect(report.figures.counterexample.length).toBeGreaterThan(1);
+    expect((await cluster.client.drills.page(report)).pictures[0]?.title).toMatch(/^Counterexample/);
+  }
 
   it('fails paused-leader, if a leader reads from its memory after a pause', async () => {
-    const { lostWrites, counterexample } = await firstFailure('paused-leader', LEADER_TRUSTS_ITSELF);
-    expect(lostWrites).toBe(0);
-    expect(counterexample.map(({ text }) => text).join('\n')).toMatch(/get .* →/);
+    const report = await failureBy('linearizable', 'paused-leader');
+    await expectCounterexample(report);
+    expect(report.figures.lostWrites).toBe(0);
+    expect(report.figures.counterexample.map(({ text }) => text).join('\n')).toMatch(/get .* →/);
+  });
+
+  it.each([
+    ['a resumed watch skips an event', 'watch errors', /left out revision/],
+    ['leases end early', 'early lease ends', /was gone after/],
+  ])('fails it, if %s', async (_, expectation, words) => {
+    expect((await failureBy(expectation, 'paused-leader')).summary).toMatch(words);
+  });
+
+  it('fails it, if nodes wait five times their election timeout', async () => {
+    expect((await failureBy('write gap', 'paused-leader')).summary).toContain('(2 failovers) at most');
+  });
+
+  // The last one, because it damages the data.
+  it('fails power-cut, if nodes answer before their sync', async () => {
+    await expectCounterexample(await failureBy('lost writes', 'power-cut'));
   });
 });

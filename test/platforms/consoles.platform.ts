@@ -17,6 +17,7 @@ import { launchBrowser } from '../e2e/browser.ts';
 import { dist, root } from '../fixtures/built.ts';
 import { Company } from '../fixtures/company-ca.ts';
 import { freePorts } from '../fixtures/free-ports.ts';
+import { expectDrillPassed } from '../fixtures/measured.ts';
 import { until } from '../fixtures/until.ts';
 import { type Computer, mac } from './computer.ts';
 import { windows } from './wine.ts';
@@ -104,7 +105,8 @@ describe.for([
     const { follower } = await roles();
     await synod(`failover ${follower}`);
     expect((await roles()).leader).toBe(follower);
-    await synod('drill run leader-alone --yes');
+    const { stdout } = await attempt('--json', 'drill', 'run', 'leader-alone', '--yes');
+    expectDrillPassed(JSON.parse(stdout).report);
   });
 
   it('backs up and restores', async () => {

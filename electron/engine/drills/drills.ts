@@ -26,6 +26,7 @@ import { DrillLibrary } from './drill-library.ts';
 import type { Question } from './file/app-probes.ts';
 import { parseDrill } from './file/drill-file.ts';
 import { judgeAll } from './file/expectations.ts';
+import type { Pace } from './file/pace.ts';
 import { previewOf } from './preview.ts';
 import { Probe, type ProbedNode } from './probe/probe.ts';
 import { probeCharts, writesChart } from './report/charts.ts';
@@ -89,7 +90,7 @@ export class Drills {
 
   check({ clusterId, text, source, seed }: GivenDrill): DrillPreview {
     const { nodes, store, operations } = this.#options;
-    const preview = previewOf(parseDrill(text, source), {
+    const preview = previewOf(parseDrill(text, source, this.#paceOf(clusterId)), {
       status: nodes.status(clusterId),
       seed,
       flawOfProbe: (question) => this.#flawOf(question),
@@ -162,7 +163,7 @@ export class Drills {
 
   #start(operationId: string, order: DrillOrder, nodes: readonly ProbedNode[]): Running {
     const port = this.#port;
-    const drill = parseDrill(order.text, order.source);
+    const drill = parseDrill(order.text, order.source, this.#paceOf(order.clusterId));
     const watch = new ClusterWatch(port, order.clusterId);
     const prefix = `synod-drill/${holderOf(port.store)}/`;
     const probe = new Probe({ ...drill, nodes, prefix, runId: operationId, seed: order.seed });
@@ -187,6 +188,14 @@ export class Drills {
       foreignHeals,
       doubts: new Doubts(port.faults),
     };
+  }
+
+  #paceOf(clusterId: string): Pace {
+    const { nodes, faults } = this.#options;
+    const status = nodes.status(clusterId);
+    // A host's clock is known to within half of the round trip to it.
+    const roundTrips = status.members.map(({ hostId }) => 2 * (faults.agents.clockDoubtMs(hostId) ?? 0));
+    return { ...modelOf(status), clientRoundTripMs: Math.max(0, ...roundTrips) };
   }
 
   #idOfHost(given: string): string | undefined {

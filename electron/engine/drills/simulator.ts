@@ -6,22 +6,16 @@ import { formatDuration } from '../../../cluster-node/contract/wording.ts';
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import * as z from 'zod';
-import { DEFAULT_ELECTION_TIMEOUT_MS, DEFAULT_HEARTBEAT_MS } from '../../../cluster-node/contract/node-config.ts';
 import { MAX_SIMULATED_NODES, type Prediction, predictionSchema } from '../../contract/drills.ts';
 import { type Labelled, labelsSchema } from '../../contract/labels.ts';
 import type { EngineResources } from '../computer/resources.ts';
 import { FailureError, isAbort } from '../failures/failure.ts';
 import type { ClusterStatus } from '../status/cluster-status.ts';
 import { holdingFaults } from '../status/observed-cluster.ts';
+import { DEFAULT_PACE } from './file/pace.ts';
 
 const TIMEOUT_MS = 5 * 60_000;
 const MAX_OUTPUT_BYTES = 16 * 1024 * 1024;
-const DEFAULTS = {
-  heartbeatMs: DEFAULT_HEARTBEAT_MS,
-  electionTimeoutMs: DEFAULT_ELECTION_TIMEOUT_MS,
-  syncMs: 2,
-  roundTripMs: 1,
-};
 
 const modelSchema = z.object({
   voters: z
@@ -45,7 +39,7 @@ export type SimulatorRequest = z.infer<typeof simulatorRequestSchema>;
 
 export function defaultModel(nodes: number): ClusterModel {
   const voters = Array.from({ length: nodes }, (_, at) => ({ name: `node-${at + 1}`, isDown: false, leads: at === 0 }));
-  return { ...DEFAULTS, voters, leftOut: [] };
+  return { ...DEFAULT_PACE, voters, leftOut: [] };
 }
 
 /** `fleet`: the hosts on which the drill may add nodes. */
@@ -67,8 +61,8 @@ export function modelOf(
     hosts: fleet.flatMap(({ hostId, name, labels }) => (labels ? [{ hostId, name, labels }] : [])),
     heartbeatMs: cluster.heartbeatMs,
     electionTimeoutMs: cluster.electionTimeoutMs,
-    syncMs: median(samples.map(({ fsyncLatency }) => fsyncLatency.p50Ms)) ?? DEFAULTS.syncMs,
-    roundTripMs: median(roundTrips) ?? DEFAULTS.roundTripMs,
+    syncMs: median(samples.map(({ fsyncLatency }) => fsyncLatency.p50Ms)) ?? DEFAULT_PACE.syncMs,
+    roundTripMs: median(roundTrips) ?? DEFAULT_PACE.roundTripMs,
     leftOut: [
       ...members.filter(({ standing }) => standing !== 'voter').map(({ name }) => `${name}, which does not vote`),
       ...holdingFaults(faults).map(({ title }) => `the existing fault ${title}`),

@@ -28,6 +28,8 @@ describe('the file of a drill', () => {
     expect(expected.map(({ name, wanted }) => `${name}: ${wanted}`)).toEqual([
       'lost writes: 0',
       'linearizable: true',
+      'watch errors: 0',
+      'early lease ends: 0',
       'write gap: 3s at most',
     ]);
     expect(aborts.map((one) => one.text).join()).toMatch(/written for 30 s.*budget of 60 s/);

@@ -7,6 +7,7 @@ import { Entries } from './entries.ts';
 import { type Expected, readExpectations } from './expectations.ts';
 import { type Load, readLoad } from './load.ts';
 import type { DrillStep } from './moves.ts';
+import { DEFAULT_PACE, type Pace } from './pace.ts';
 import { stepKinds } from './steps.ts';
 
 export interface Drill {
@@ -30,8 +31,8 @@ const NAME = /^[a-z0-9][a-z0-9-]{0,62}$/;
 const MAX_STEPS = 300;
 const DEFAULT_BUDGET_MS = 5 * 60_000;
 
-/** `source`: name of the file in error messages. Throws FailureError `drillInvalid`. */
-export function parseDrill(text: string, source: string): Drill {
+/** `source`: name of the file in error messages. `pace`: that of the cluster. Throws FailureError `drillInvalid`. */
+export function parseDrill(text: string, source: string, pace: Pace = DEFAULT_PACE): Drill {
   const file = Entries.ofFile(text, source).allowOnly(fileEntries);
   const name = file.text('name');
   if (!NAME.test(name))
@@ -44,7 +45,7 @@ export function parseDrill(text: string, source: string): Drill {
   const budgetMs = file.has('budget') ? file.time('budget', 1000).toMs : DEFAULT_BUDGET_MS;
   const usesLock = steps.some(({ verb }) => verb === 'pause client');
   const probes = readProbes(file);
-  const expect = [...readExpectations(file, usesLock), ...probes.map(expectedOf)];
+  const expect = [...readExpectations(file, { usesLock, pace, budgetMs }), ...probes.map(expectedOf)];
   const aborts = [...probes.flatMap(abortsOf), ...readAborts(file, budgetMs)];
   return {
     name,

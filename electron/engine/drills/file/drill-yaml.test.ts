@@ -29,7 +29,7 @@ it('ignores empty documents', () => {
 });
 
 it('reads true in any case', () => {
-  expect(parse('name: a\nsteps: [wait: 1 s]\nexpect: {linearizable: TRUE}').expect).toHaveLength(2);
+  expect(parse('name: a\nsteps: [wait: 1 s]\nexpect: {linearizable: TRUE}').expect).toHaveLength(4);
 });
 
 it('takes nesting up to the limit', () => {

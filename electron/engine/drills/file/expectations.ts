@@ -3,11 +3,13 @@
 import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
 import type { Checked, DrillFigures, Expectation } from '../../../contract/drills.ts';
 import type { Entries } from './entries.ts';
+import { allowedGapMs, type Pace } from './pace.ts';
 
 /** The engine remembers 200 changes of leader, so it could not see a higher limit exceeded. */
 export const MAX_LEADER_CHANGES = 199;
 /** The writers give up after 1.5 s, so they could not see a higher limit exceeded. */
 const MAX_LATENCY_MS = 1400;
+const MAX_FAILOVERS = 100;
 
 type Judge = (figures: DrillFigures) => Pick<Expectation, 'seen' | 'holds'>;
 
@@ -15,12 +17,14 @@ export interface Expected extends Pick<Expectation, 'name' | 'wanted'> {
   /** It is judged only at the end, and fails even a drill that ended early. */
   readonly isGuarantee: boolean;
   readonly judge: Judge;
-  /** The further client that measures it. */
+  /** The further client that measures it, which the simulator lacks. */
   readonly needs?: 'watches' | 'leases';
 }
 
+const gapAtMost = (ms: number) => atMost(ms, ({ writeGapMs }) => writeGapMs, formatDuration);
+
 export const limitKinds = {
-  'write gap': (given, key) => atMost(given.time(key).toMs, ({ writeGapMs }) => writeGapMs, formatDuration),
+  'write gap': (given, key) => gapAtMost(given.time(key).toMs),
   'p99 latency': (given, key) => atMost(given.time(key, 0, MAX_LATENCY_MS).toMs, ({ p99Ms }) => p99Ms, formatDuration),
   errors: (given, key) =>
     atMost(
@@ -38,22 +42,21 @@ const guarantee = (name: string, wanted: string, judge: Judge): Expected => ({
   judge,
   isGuarantee: true,
 });
-const storeGuarantees = [
+const storeGuarantees: Expected[] = [
   guarantee(
     'lost writes',
     '0',
     atMost(0, ({ lostWrites }) => lostWrites),
   ),
   guarantee('linearizable', 'true', ({ linearizable: holds }) => ({ seen: String(holds ?? 'unknown'), holds })),
+  { ...guarantee('watch errors', '0', ({ watches }) => judgeChecked(watches)), needs: 'watches' },
+  { ...guarantee('early lease ends', '0', ({ leases }) => judgeChecked(leases)), needs: 'leases' },
 ];
 const lockGuarantee = guarantee(
   'stale lock writes',
   '0',
   atMost(0, ({ staleLockWrites }) => staleLockWrites),
 );
-
-/** Their clients run only if the file names them. */
-export const optionalGuarantees = { 'watch errors': 'watches', 'early lease ends': 'leases' } as const;
 
 function judgeChecked(checked: Checked | undefined): ReturnType<Judge> {
   if (checked === undefined || checked.violations === null) return { seen: 'unknown', holds: null };
@@ -72,28 +75,39 @@ function atMost(
   };
 }
 
-export function readExpectations(file: Entries, usesLock: boolean): Expected[] {
-  const guarantees = usesLock ? [...storeGuarantees, lockGuarantee] : [...storeGuarantees];
-  const given = file.map('expect', [
-    ...Object.keys(limitKinds),
-    ...guarantees.map(({ name }) => name),
-    ...Object.keys(optionalGuarantees),
-  ]);
+interface Setting {
+  readonly usesLock: boolean;
+  readonly pace: Pace;
+  readonly budgetMs: number;
+}
+
+/** null: the limit is not a write gap in failovers. */
+function gapInFailovers(given: Entries, key: string, { pace, budgetMs }: Setting) {
+  const number = /^(.*)failovers?$/i.exec(given.text(key))?.[1];
+  if (key !== 'write gap' || number === undefined) return null;
+  const failovers = Number(number);
+  if (!(failovers >= 1 && failovers <= MAX_FAILOVERS))
+    given.refuse(key, `"${key}" is a time, or from 1 to ${MAX_FAILOVERS} failovers, such as "2 failovers".`);
+  const limitMs = allowedGapMs(failovers, pace, budgetMs);
+  return { wanted: `${formatDuration(limitMs)} (${given.text(key)}) at most`, judge: gapAtMost(limitMs) };
+}
+
+export function readExpectations(file: Entries, setting: Setting): Expected[] {
+  const guarantees = setting.usesLock ? [...storeGuarantees, lockGuarantee] : [...storeGuarantees];
+  const given = file.map('expect', [...Object.keys(limitKinds), ...guarantees.map(({ name }) => name)]);
   if (given === null) return guarantees;
-  for (const [name, figure] of Object.entries(optionalGuarantees))
-    if (given.has(name))
-      guarantees.push({ ...guarantee(name, '0', (figures) => judgeChecked(figures[figure])), needs: figure });
   for (const { name, wanted } of guarantees)
     if (given.has(name) && given.text(name).toLowerCase() !== wanted)
       given.refuse(name, `"${name}" can only be ${wanted}.`);
   const limits = Object.entries(limitKinds)
     .filter(([name]) => given.has(name))
-    .map(([name, read]) => ({
-      name,
-      wanted: `${given.text(name)} at most`,
-      isGuarantee: false,
-      judge: read(given, name),
-    }));
+    .map(([name, read]) => {
+      const { wanted, judge } = gapInFailovers(given, name, setting) ?? {
+        wanted: `${given.text(name)} at most`,
+        judge: read(given, name),
+      };
+      return { name, wanted, judge, isGuarantee: false };
+    });
   return [...guarantees, ...limits];
 }
 

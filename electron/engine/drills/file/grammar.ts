@@ -3,7 +3,7 @@ import type { DrillEntry, DrillGrammar } from '../../../contract/drills.ts';
 import type { abortKinds } from './aborts.ts';
 import type { ProbeEntry } from './app-probes.ts';
 import type { fileEntries } from './drill-file.ts';
-import type { limitKinds, optionalGuarantees } from './expectations.ts';
+import type { limitKinds } from './expectations.ts';
 import type { loadEntries } from './load.ts';
 import { stepKinds } from './steps.ts';
 
@@ -29,13 +29,11 @@ export const drillGrammar: DrillGrammar = {
     abort: ['conditions that end it early'],
     budget: ['the longest time for the steps', '5 min'],
   }),
-  expect: entries<keyof typeof limitKinds | keyof typeof optionalGuarantees>({
-    'write gap': ['longest time without a write, at most', '5 s'],
+  expect: entries<keyof typeof limitKinds>({
+    'write gap': ['longest time without a write, at most', '5 s', '2 failovers'],
     'p99 latency': ['of the calls, at most', '50 ms'],
     errors: ['share of failed calls, at most', '5 %'],
     'leader changes': ['elections and handovers, at most', '2'],
-    'watch errors': ['also check that a watch gets each event once', '0'],
-    'early lease ends': ['also check that leases last their time', '0'],
   }),
   abort: entries<keyof typeof abortKinds>({
     'write gap': ['if nothing is written for longer', '30 s'],

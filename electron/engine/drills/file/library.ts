@@ -1,6 +1,6 @@
 /**
- * The drills that come with Synod: ordinary files, to run as they are or to copy and change. They wait for events and have
- * wide limits, so that their verdict does not depend on the speed of the hosts.
+ * The drills that come with Synod: ordinary files, to run as they are or to copy and change. They wait for events, and
+ * their limits follow from the cluster's pace. Two failovers allow for an election that has to be repeated.
  */
 export const shippedDrills = [
   `name: leader-alone
@@ -13,7 +13,7 @@ steps:
   - wait: 1 to 2 s
   - heal: all
 expect:
-  write gap: 20 s
+  write gap: 2 failovers
 `,
   `name: kill-storm
 about: The leader is killed, then as many followers as the cluster can spare, then the leader again and again.
@@ -35,7 +35,7 @@ steps:
   - wait: 2 s
   - heal: all
 expect:
-  write gap: 20 s
+  write gap: 2 failovers
 `,
   `name: paused-leader
 about: The leader is paused until a new leader has accepted writes. When it wakes, it must not answer with old values.
@@ -47,8 +47,7 @@ steps:
   - wait: 2 to 3 s
   - heal: all
 expect:
-  # Shorter than the pause, so a cluster that only waits for its leader fails.
-  write gap: 14 s
+  write gap: 2 failovers
 `,
   `name: half-dead-switch
 about: The leader's links flap between lossy, dead and healthy.
@@ -65,7 +64,8 @@ steps:
       - wait: 100 to 500 ms
       - heal: all
 expect:
-  write gap: 20 s
+  # Lost messages make nodes repeat calls and elections.
+  write gap: 5 failovers
 `,
   `name: one-way-loss
 about: Nothing that the leader sends arrives. Then the next leader can send, but hears nothing.
@@ -82,7 +82,7 @@ steps:
   - until: writes
   - heal: all
 expect:
-  write gap: 20 s
+  write gap: 2 failovers
 `,
   `name: chain
 about: Each node reaches only its neighbours in a chain, with the leader at one end.
@@ -94,7 +94,7 @@ steps:
   - until: writes
   - heal: all
 expect:
-  write gap: 20 s
+  write gap: 2 failovers
 `,
   `name: minority-site
 about: The site with the leader and a minority of the nodes is cut off. The other site keeps working.
@@ -106,7 +106,7 @@ steps:
   - wait: 1 to 2 s
   - heal: all
 expect:
-  write gap: 20 s
+  write gap: 2 failovers
 `,
   `name: full-disks
 about: The disks of a quorum are full. Writes must stop, and resume by themselves when there is free space.
@@ -129,7 +129,7 @@ steps:
   - until: writes
   - heal: all
 expect:
-  write gap: 20 s
+  write gap: 2 failovers
 `,
   `name: slow-follower
 about: One follower has slow links, a slow disk and little CPU. The others must not wait for it.
@@ -149,7 +149,7 @@ steps:
   - until: writes
   - heal: all
 expect:
-  write gap: 20 s
+  write gap: 2 failovers
 `,
   `name: power-cut
 about: All nodes die at once, with writes that have not reached their disks. No acknowledged write may be missing.
@@ -177,7 +177,7 @@ steps:
   - until: writes
   - heal: all
 expect:
-  write gap: 20 s
+  write gap: 2 failovers
 `,
   `name: paused-lock-holder
 about: A client that holds a lock is paused past its lease. When it wakes, its write must be refused.
@@ -187,7 +187,7 @@ steps:
   - until: new lock holder
   - heal: all
 expect:
-  write gap: 20 s
+  write gap: 2 failovers
 `,
   `name: maintenance
 about: Leadership is handed over and a follower restarts, as during an upgrade.
@@ -197,6 +197,6 @@ steps:
   - restart: follower
   - until: writes
 expect:
-  write gap: 20 s
+  write gap: 2 failovers
 `,
 ] as const;

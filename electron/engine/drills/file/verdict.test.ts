@@ -15,6 +15,8 @@ describe('the file', () => {
     ['expect: {p99 latency: N ms}', 1400, 1401],
     ['expect: {errors: N %}', 100, 101],
     ['expect: {write gap: N ms}', 3_600_000, 3_600_001],
+    ['expect: {write gap: N failovers}', 100, 101],
+    ['expect: {write gap: N failover}', 1, 0],
     ['abort: {leader changes: N}', 199, 200],
     ['abort: {nodes down: N}', 31, 32],
     ['abort: {errors: N %}', 100, 101],
@@ -55,6 +57,8 @@ describe('the verdict', () => {
     lostWrites: 0,
     linearizable: true,
     staleLockWrites: 0,
+    watches: { checks: 500, violations: 0, first: null },
+    leases: { checks: 9, violations: 0, first: null },
     counterexample: [],
     seconds: [],
   };
@@ -64,6 +68,7 @@ describe('the verdict', () => {
 
   test.for([
     ['write gap: 3 s', 'writeGapMs', 3000],
+    ['write gap: 2 failovers', 'writeGapMs', 1180],
     ['p99 latency: 250 ms', 'p99Ms', 250],
     ['errors: 2 %', 'errors', 20],
     ['errors: 0 %', 'errors', 0],
@@ -73,6 +78,11 @@ describe('the verdict', () => {
     ['', 'staleLockWrites', 0],
   ] as const)('under "%s" passes with %s at %i and fails with one more', ([limits, figure, most]) => {
     expect([most, most + 1].map((seen) => verdict(limits, { [figure]: seen }))).toEqual(['pass', 'fail']);
+  });
+
+  test.for(['watches', 'leases'])('depends on the %s, although the file does not name them', (figure) => {
+    const verdicts = [1, null].map((violations) => verdict('', { [figure]: { checks: 1, violations, first: null } }));
+    expect(verdicts).toEqual(['fail', 'unknown']);
   });
 
   test('is unknown if a figure is unknown or the recovery is not confirmed', () => {

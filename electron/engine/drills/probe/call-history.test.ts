@@ -16,7 +16,8 @@ async function figuresWith(kept: readonly string[] | null) {
   const keys = new Map(kept?.map((value) => [receiptOf(value), { value: '', modRevision: 2 }]));
   keys.set('k1', { value: 'b', modRevision: 3 });
   const judged = await history.judge(kept && { calledAt: 50, returnedAt: 60, keys });
-  return { ...new ProbeLog(() => 0).figures(), leaderChanges: 0, ...judged };
+  const intact = { checks: 1, violations: 0, first: null };
+  return { ...new ProbeLog(() => 0).figures(), watches: intact, leases: intact, leaderChanges: 0, ...judged };
 }
 
 it('finds a lost write that was overwritten before anybody read it', async () => {

@@ -1,9 +1,9 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { parseDrill } from '../file/drill-file.ts';
 import { lackOfRoom } from '../file/load.ts';
 import { makeLoad } from './clocked-load.ts';
-import { checkLeases } from './lease-client.ts';
+import { LeaseClients } from './lease-client.ts';
 import { ProbeLog } from './probe-log.ts';
 import { judgeWatch } from './watch-client.ts';
 
@@ -22,22 +22,28 @@ it.each([
 });
 
 it.each([
-  ['last their time', 2000, 10, 0],
-  ['end after half of it', 1000, 10, 2],
-  ['end because the renewal is slow', 2000, 900, null],
-])('judges leases that %s', async (_, lastsMs, renewalMs, violations) => {
-  let [nowMs, endsMs] = [0, 0];
-  const grantLease = async () => BigInt((endsMs = nowMs + lastsMs));
-  const renewLease = async () => (nowMs += renewalMs) < endsMs && (await grantLease()) > 0n;
-  const checked = await checkLeases({
-    clientAt: () => ({ grantLease, renewLease }),
-    isStopped: () => nowMs >= 3000,
-    pause: async (ms) => (nowMs += ms),
-    stopwatch:
-      (fromMs = nowMs) =>
-      () =>
-        nowMs - fromMs,
-  });
+  ['last their time', { lastsMs: 2000, renewalMs: 10, drillMs: 2000 }, 0],
+  ['end after half of it', { lastsMs: 1000, renewalMs: 10, drillMs: 2000 }, 2],
+  ['end because the renewal is slow', { lastsMs: 2000, renewalMs: 2100, drillMs: 5000 }, null],
+  ['are renewed in time only after the drill', { lastsMs: 2000, renewalMs: 900, drillMs: 5000 }, 0],
+  ['are younger than their first renewal', { lastsMs: 2000, renewalMs: 10, drillMs: 100 }, 0],
+])('judges leases that %s', async (_, { lastsMs, renewalMs, drillMs }, violations) => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const pause = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
+  const ends: number[] = [];
+  const grantLease = async () => BigInt(ends.push(Date.now() + lastsMs) - 1);
+  const renewLease = async (id: bigint) => {
+    await pause(renewalMs);
+    const isHeld = Date.now() < (ends[Number(id)] ?? 0);
+    if (isHeld) ends[Number(id)] = Date.now() + lastsMs;
+    return isHeld;
+  };
+  const leases = new LeaseClients({ clientAt: () => ({ grantLease, renewLease }), pause });
+  await vi.advanceTimersByTimeAsync(drillMs);
+  const patience = new AbortController();
+  setTimeout(() => patience.abort(), 5000);
+  const [checked] = await Promise.all([leases.finish(patience.signal), vi.runAllTimersAsync()]);
   expect(checked.violations).toBe(violations);
 });
 

@@ -1,5 +1,5 @@
 /**
- * Holds a lease and renews it late, each time through the next node. A lease lasts its time from the moment at which its
+ * Holds leases and renews them late, each time through the next node. A lease lasts its time from the moment at which its
  * last acknowledged renewal was sent. An answer that it has ended, received before that, is a violation however slow anybody is.
  */
 import { setTimeout as delay } from 'node:timers/promises';
@@ -11,48 +11,69 @@ const LEASE_MS = 2000;
 const RENEW_AFTER_MS = 1500;
 /** The clocks of two computers do not run at the same speed. */
 const CLOCK_DOUBT_MS = 100;
-const RETRY_MS = 100;
+const LOOK_EVERY_MS = 100;
+/** While one waits for a node that is cut off, the other carries its lease through the election. */
+const HOLDERS = 2;
 
 interface LeaseParts {
   readonly clientAt: (turn: number) => Pick<EtcdClient, 'grantLease' | 'renewLease'>;
-  readonly isStopped: () => boolean;
   readonly pause?: (ms: number) => Promise<unknown>;
-  readonly stopwatch?: () => () => number;
 }
 
 /** The monotonic clock stands still while a laptop sleeps, and the other one may be set back. */
-function longerOfClocks(): () => number {
+function stopwatch(): () => number {
   const [monotonicMs, unixMs] = [performance.now(), Date.now()];
   return () => Math.max(performance.now() - monotonicMs, Date.now() - unixMs);
 }
 
-/** Resolves when the drill has stopped. The last lease expires by itself. */
-export async function checkLeases({
-  clientAt,
-  isStopped,
-  pause = delay,
-  stopwatch = longerOfClocks,
-}: LeaseParts): Promise<Checked> {
-  const early: string[] = [];
-  let checks = 0;
-  let lease: { id: bigint; ageMs: () => number } | null = null;
-  for (let turn = 0; !isStopped(); turn++)
-    try {
-      lease ??= { ageMs: stopwatch(), id: await clientAt(turn).grantLease(LEASE_MS / 1000) };
-      await pause(Math.max(0, RENEW_AFTER_MS - lease.ageMs()));
-      const sinceSent = stopwatch();
-      if (await clientAt(turn + 1).renewLease(lease.id)) {
-        checks += 1;
-        lease.ageMs = sinceSent;
-        continue;
+export class LeaseClients {
+  readonly #parts: Required<LeaseParts>;
+  readonly #early: string[] = [];
+  #checks = 0;
+  #state: 'holding' | 'finishing' | 'closed' = 'holding';
+
+  constructor(parts: LeaseParts) {
+    this.#parts = { pause: delay, ...parts };
+    for (let holder = 0; holder < HOLDERS; holder++) void this.#hold(holder);
+  }
+
+  /** A short drill has checked no lease yet. Then this renews at once, until one is checked or `signal` aborts. */
+  async finish(signal: AbortSignal): Promise<Checked> {
+    this.#state = 'finishing';
+    while (this.#checks === 0 && !signal.aborted) await this.#parts.pause(LOOK_EVERY_MS);
+    this.close();
+    const checks = this.#checks;
+    return { checks, violations: checks === 0 ? null : this.#early.length, first: this.#early[0] ?? null };
+  }
+
+  /** The last leases expire by themselves. */
+  close(): void {
+    this.#state = 'closed';
+  }
+
+  async #hold(firstTurn: number): Promise<void> {
+    const { clientAt, pause } = this.#parts;
+    let lease: { id: bigint; ageMs: () => number } | null = null;
+    for (let turn = firstTurn; this.#state !== 'closed'; await pause(LOOK_EVERY_MS))
+      try {
+        lease ??= { ageMs: stopwatch(), id: await clientAt(turn++).grantLease(LEASE_MS / 1000) };
+        if (this.#state === 'holding' && lease.ageMs() < RENEW_AFTER_MS) continue;
+        const sinceSent = stopwatch();
+        if (await clientAt(turn++).renewLease(lease.id)) {
+          this.#checks += 1;
+          lease.ageMs = sinceSent;
+        } else {
+          this.#judgeEnd(lease.ageMs());
+          lease = null;
+        }
+      } catch {
+        // A failed call says nothing about the lease. The next node is asked.
       }
-      const ageMs = lease.ageMs();
-      if (ageMs < LEASE_MS - CLOCK_DOUBT_MS)
-        early.push(`a lease of ${formatDuration(LEASE_MS)} was gone after ${formatDuration(ageMs)}`);
-      lease = null;
-    } catch {
-      await pause(RETRY_MS);
-    }
-  checks += early.length;
-  return { checks, violations: checks === 0 ? null : early.length, first: early[0] ?? null };
+  }
+
+  #judgeEnd(ageMs: number): void {
+    if (ageMs >= LEASE_MS - CLOCK_DOUBT_MS) return;
+    this.#checks += 1;
+    this.#early.push(`a lease of ${formatDuration(LEASE_MS)} was gone after ${formatDuration(ageMs)}`);
+  }
 }

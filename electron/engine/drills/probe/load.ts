@@ -1,17 +1,21 @@
 /** The shape of the probe's load. The simulator's clients follow it too. */
 import type { Random } from '../../../../cluster-node/basics/random.ts';
+import { meanThinkMs } from '../file/pace.ts';
 
 export const WRITERS = 4;
 export const KEYS = 4;
 export const CALL_TIMEOUT_MS = 1500;
-/** A writer picks one of these at random. A swap is two calls: it reads first. */
-export const WRITER_CALLS = ['get', 'put', 'put', 'cas'] as const;
+/** A swap is two calls: it reads first, and writes nothing if it loses. So every second round is a put. */
+const ROUNDS = ['get', 'put', 'cas', 'put'] as const;
+const CALLS_PER_ROUND = 1.25;
 
-const THINK_MS = 120;
-/** Drills with a longer budget call less often, because all calls stay in memory until the end. */
-const MAX_ROUNDS = 4000;
+/** The order is fixed, because a chance run of reads would look like a write gap. */
+export const kindOfRound = (round: number): (typeof ROUNDS)[number] => ROUNDS[round % ROUNDS.length] ?? 'put';
 
-/** A writer's pause between two calls. */
+/** A writer's pause between two rounds. */
 export function thinkMs(budgetMs: number, random: Random): number {
-  return Math.max(THINK_MS, budgetMs / MAX_ROUNDS) * random.between(0.5, 1.5);
+  return meanThinkMs(budgetMs) * random.between(0.5, 1.5);
 }
+
+/** The mean time between the calls of a writer that is answered at once. */
+export const callsDueEveryMs = (budgetMs: number): number => meanThinkMs(budgetMs) / CALLS_PER_ROUND;

@@ -15,6 +15,7 @@ interface Second {
 export class ProbeLog {
   readonly startedAtMs: number;
   readonly #clock: () => number;
+  readonly #dueEveryMs: number;
   readonly #seconds: Second[] = [];
   /** Calls by their latency, rounded. A load makes millions. */
   readonly #latencies = new Map<number, number>();
@@ -27,8 +28,12 @@ export class ProbeLog {
   #lastWriteMs: number;
   #longestGapMs = 0;
 
-  /** `clock`: monotonic milliseconds. */
-  constructor(clock = () => performance.now()) {
+  /**
+   * `clock`: monotonic milliseconds. `dueEveryMs`: the pace of each client, if clients wait for their answers. They make hardly
+   * any calls during a stall, so the calls that fell due meanwhile are counted with the outcome of the one that held them up.
+   */
+  constructor(clock = () => performance.now(), dueEveryMs = Number.POSITIVE_INFINITY) {
+    this.#dueEveryMs = dueEveryMs;
     this.#clock = clock;
     this.startedAtMs = clock();
     this.#lastWriteMs = this.startedAtMs;
@@ -60,11 +65,13 @@ export class ProbeLog {
 
   answered({ calledAt, returnedAt, isWrite }: { calledAt: number; returnedAt: number; isWrite: boolean }): void {
     const latencyMs = returnedAt - calledAt;
-    this.#took(latencyMs);
-    this.#answers += 1;
+    for (const waitedMs of this.#waitsWithin(latencyMs)) {
+      this.#took(waitedMs);
+      this.#answers += 1;
+      this.#remember(false);
+    }
     const second = this.#second(returnedAt);
     second.slowestMs = Math.max(second.slowestMs ?? 0, latencyMs);
-    this.#remember(false);
     if (isWrite) this.wrote(calledAt, returnedAt);
   }
 
@@ -78,13 +85,16 @@ export class ProbeLog {
   }
 
   failed({ kind, message }: Pick<EtcdCallError, 'kind' | 'message'>, calledAt: number): void {
-    // If abandoned calls were left out, the latency would look better the slower the cluster gets.
-    if (kind === 'timeout') this.#took(this.#clock() - calledAt);
-    this.#second(this.#clock()).errors += 1;
-    this.#remember(true);
-    const text = `${kind}: ${message}`;
-    const counted = this.#errors.has(text) || this.#errors.size < MAX_ERROR_TEXTS ? text : 'others';
-    this.#errors.set(counted, (this.#errors.get(counted) ?? 0) + 1);
+    const nowMs = this.#clock();
+    for (const waitedMs of this.#waitsWithin(nowMs - calledAt)) {
+      // If abandoned calls were left out, the latency would look better the slower the cluster gets.
+      if (kind === 'timeout') this.#took(waitedMs);
+      this.#second(nowMs).errors += 1;
+      this.#remember(true);
+      const text = `${kind}: ${message}`;
+      const counted = this.#errors.has(text) || this.#errors.size < MAX_ERROR_TEXTS ? text : 'others';
+      this.#errors.set(counted, (this.#errors.get(counted) ?? 0) + 1);
+    }
   }
 
   /** Marks the end of the load. Time after this does not count as a write gap. */
@@ -117,6 +127,13 @@ export class ProbeLog {
       counterexample: [],
       seconds: this.#seconds.map((one, second) => ({ second, ...one, slowestMs: rounded(one.slowestMs) })),
     };
+  }
+
+  /** How long a call has waited, and each that fell due behind it. */
+  #waitsWithin(tookMs: number): number[] {
+    const waits = [tookMs];
+    for (let ms = tookMs - this.#dueEveryMs; ms > 0; ms -= this.#dueEveryMs) waits.push(ms);
+    return waits;
   }
 
   #took(ms: number): void {

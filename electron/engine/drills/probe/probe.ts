@@ -6,7 +6,7 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { Random } from '../../../../cluster-node/basics/random.ts';
-import type { Checked, DrillFigures, DrillReport } from '../../../contract/drills.ts';
+import type { DrillFigures, DrillReport } from '../../../contract/drills.ts';
 import type { KeyState, KeyValueOutput } from '../../checker/key-value.ts';
 import { EtcdCallError } from '../../etcd/call-error.ts';
 import { EtcdClient, rangeOfPrefix } from '../../etcd/client.ts';
@@ -15,8 +15,8 @@ import type { Drill } from '../file/drill-file.ts';
 import { askKey, callErrorOf, type ProbeInput, stateOf } from './ask-key.ts';
 import { CallHistory, type FinalRead, isWrite } from './call-history.ts';
 import { makeLoad } from './clocked-load.ts';
-import { checkLeases } from './lease-client.ts';
-import { CALL_TIMEOUT_MS, thinkMs, WRITER_CALLS, WRITERS } from './load.ts';
+import { LeaseClients } from './lease-client.ts';
+import { CALL_TIMEOUT_MS, callsDueEveryMs, kindOfRound, thinkMs, WRITERS } from './load.ts';
 import { LockClients } from './lock-clients.ts';
 import { ProbeLog } from './probe-log.ts';
 import { WatchClient } from './watch-client.ts';
@@ -31,7 +31,7 @@ export interface ProbedNode extends EtcdEndpoint {
   readonly routeTaken: () => Route | null;
 }
 
-interface ProbeOptions extends Pick<Drill, 'load' | 'expect'> {
+interface ProbeOptions extends Pick<Drill, 'load'> {
   readonly nodes: readonly ProbedNode[];
   /** All keys with this prefix are deleted at the end, including those left by an interrupted run. */
   readonly prefix: string;
@@ -52,15 +52,15 @@ interface Connections {
 }
 
 export class Probe {
-  readonly log = new ProbeLog();
+  readonly log: ProbeLog;
   readonly lock: LockClients;
   readonly #options: ProbeOptions;
   readonly #keyPrefix: string;
   readonly #history = new CallHistory();
   readonly #opened = new Map<string, Connections>();
   readonly #workers: readonly Promise<void>[];
-  readonly #watch: WatchClient | null;
-  readonly #leases: Promise<Checked> | null;
+  readonly #watch: WatchClient;
+  readonly #leases: LeaseClients;
   readonly #load: Promise<void>;
   #nodes: readonly Connections[] = [];
   #isStopped = false;
@@ -68,6 +68,7 @@ export class Probe {
   /** Starts the load. */
   constructor(options: ProbeOptions) {
     this.#options = options;
+    this.log = new ProbeLog(undefined, options.load ? undefined : callsDueEveryMs(options.budgetMs));
     this.#keyPrefix = `${options.prefix}${options.runId}/`;
     this.useNodes(options.nodes);
     this.lock = new LockClients({
@@ -76,11 +77,8 @@ export class Probe {
       nowMs: () => this.log.elapsedMs,
       isStopped: () => this.#isStopped,
     });
-    const needed = new Set(options.expect.map(({ needs }) => needs));
-    this.#watch = needed.has('watches') ? new WatchClient(this.#keyPrefix, (turn) => this.#nodeAt(turn).node) : null;
-    this.#leases = needed.has('leases')
-      ? checkLeases({ clientAt: (turn) => this.#nodeAt(turn).writing, isStopped: () => this.#isStopped })
-      : null;
+    this.#watch = new WatchClient(this.#keyPrefix, (turn) => this.#nodeAt(turn).node, options.budgetMs);
+    this.#leases = new LeaseClients({ clientAt: (turn) => this.#nodeAt(turn).writing });
     this.#load = this.#makeLoad();
     const random = new Random(options.seed);
     this.#workers = [
@@ -118,10 +116,10 @@ export class Probe {
     this.#isStopped = true;
     await Promise.all(this.#workers);
     this.log.end();
-    const [leases] = await Promise.all([this.#leases, this.#load]);
+    await this.#load;
     const range = rangeOfPrefix(Buffer.from(this.#options.prefix));
     const final = await this.#atAnyNode((client) => this.#readAll(client), signal);
-    const watches = await this.#watch?.finish(final, signal);
+    const [watches, leases] = await Promise.all([this.#watch.finish(final, signal), this.#leases.finish(signal)]);
     // A read that is still under way must not see the deletion.
     for (const { reading } of this.#opened.values()) reading.close();
     const isDeleted = (await this.#atAnyNode((client) => client.deleteRange(range), signal)) !== null;
@@ -129,20 +127,12 @@ export class Probe {
     const judged = await this.#history.judge(final);
     const { staleLockWrites, counterexample } = this.lock.judge();
     if (judged.counterexample.length === 0) judged.counterexample = counterexample;
-    return {
-      figures: {
-        ...this.log.figures(),
-        ...judged,
-        staleLockWrites,
-        ...(watches && { watches }),
-        ...(leases && { leases }),
-      },
-      isDeleted,
-    };
+    return { figures: { ...this.log.figures(), ...judged, staleLockWrites, watches, leases }, isDeleted };
   }
 
   close(): void {
-    this.#watch?.close();
+    this.#watch.close();
+    this.#leases.close();
     this.#isStopped = true;
     for (const { writing, reading, loading } of this.#opened.values()) {
       loading.close();
@@ -177,11 +167,11 @@ export class Probe {
         turn += 1;
       } else if (isCounted) this.log.answered({ calledAt, returnedAt: performance.now(), isWrite: isWrite(output) });
       else if (isWrite(output)) this.log.wrote(calledAt, performance.now());
-      if ('revision' in output) this.#watch?.beginAt(output.revision);
+      if ('revision' in output) this.#watch.beginAt(output.revision);
       return output;
     };
     for (let round = 1; !this.#isStopped; round++) {
-      const kind = random.pick(WRITER_CALLS);
+      const kind = kindOfRound(writer + round);
       const key = this.#history.drawKey(random);
       const value = `${writer}.${round}`;
       const first = await ask(kind === 'put' ? { kind, key, value } : { kind: 'get', key });

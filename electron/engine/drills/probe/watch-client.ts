@@ -6,11 +6,14 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { Checked } from '../../../contract/drills.ts';
 import { EtcdClient } from '../../etcd/client.ts';
 import type { EtcdEndpoint } from '../../etcd/open-session.ts';
+import { meanThinkMs } from '../file/pace.ts';
 import { receiptOf } from './ask-key.ts';
 import type { FinalRead } from './call-history.ts';
 
-const STAY_MS = 1000;
-const FIRST_ANSWER_MS = 5000;
+/** In rounds of a writer: about a second, and more in long drills. */
+const STAY_ROUNDS = 8;
+const LOOK_EVERY_MS = 20;
+const FIRST_ANSWER_MS = 4000;
 /** Meanwhile there are writes, which the next node must take from its history. */
 const AWAY_MS = 200;
 
@@ -25,12 +28,14 @@ type NodeAt = (turn: number) => EtcdEndpoint & { readonly name: string };
 export class WatchClient {
   readonly #prefix: string;
   readonly #nodeAt: NodeAt;
+  readonly #stayMs: number;
   readonly #watched: Watched = { events: [], excused: [] };
   #client: EtcdClient | null = null;
   #nextRevision = 0;
   #isClosed = false;
 
-  constructor(prefix: string, nodeAt: NodeAt) {
+  constructor(prefix: string, nodeAt: NodeAt, budgetMs: number) {
+    this.#stayMs = STAY_ROUNDS * meanThinkMs(budgetMs);
     this.#prefix = prefix;
     this.#nodeAt = nodeAt;
   }
@@ -48,7 +53,7 @@ export class WatchClient {
     for (const [key, state] of final?.keys ?? [])
       if (state && key.startsWith(receiptOf(''))) written.set(state.modRevision, key);
     const last = Math.max(0, ...written.keys());
-    while (this.#nextRevision <= last && !signal.aborted) await delay(AWAY_MS);
+    while (this.#nextRevision <= last && !signal.aborted) await delay(LOOK_EVERY_MS);
     this.close();
     return judgeWatch(this.#watched, written);
   }
@@ -69,12 +74,12 @@ export class WatchClient {
     const client = new EtcdClient(node);
     this.#client = client;
     const leaveAfter = (ms: number) => setTimeout(() => client.close(), ms).unref();
-    leaveAfter(FIRST_ANSWER_MS);
+    leaveAfter(FIRST_ANSWER_MS + this.#stayMs);
     for await (const { created, compactRevision, events } of client.watch(
       this.#prefix + receiptOf(''),
       this.#nextRevision,
     )) {
-      if (created) leaveAfter(STAY_MS);
+      if (created) leaveAfter(this.#stayMs);
       this.#skipTo(Number(compactRevision));
       for (const { key, modRevision } of events.flatMap(({ kv }) => kv ?? [])) {
         const revision = Number(modRevision);

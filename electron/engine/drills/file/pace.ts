@@ -1,0 +1,38 @@
+/** Limits that follow from a cluster's own timeouts and round trips, such as `write gap: 2 failovers`. */
+import { DEFAULT_ELECTION_TIMEOUT_MS, DEFAULT_HEARTBEAT_MS } from '../../../../cluster-node/contract/node-config.ts';
+
+export interface Pace {
+  readonly heartbeatMs: number;
+  readonly electionTimeoutMs: number;
+  readonly syncMs: number;
+  /** Between nodes. */
+  readonly roundTripMs: number;
+  /** Between the console, where the clients run, and its farthest host. */
+  readonly clientRoundTripMs?: number;
+}
+
+export const DEFAULT_PACE = {
+  heartbeatMs: DEFAULT_HEARTBEAT_MS,
+  electionTimeoutMs: DEFAULT_ELECTION_TIMEOUT_MS,
+  syncMs: 2,
+  roundTripMs: 1,
+} satisfies Pace;
+
+const THINK_MS = 120;
+/** Drills with a longer budget call less often, because all calls stay in memory until the end. */
+const MAX_ROUNDS = 4000;
+
+/** A writer's mean pause between two rounds. */
+export const meanThinkMs = (budgetMs: number): number => Math.max(THINK_MS, budgetMs / MAX_ROUNDS);
+
+/** The longest write gap that so many failovers explain. */
+export function allowedGapMs(failovers: number, pace: Pace, budgetMs: number): number {
+  const { electionTimeoutMs, heartbeatMs, roundTripMs, syncMs, clientRoundTripMs = 0 } = pace;
+  // The followers miss the leader, tell each other, and draw a delay.
+  const noticingMs = electionTimeoutMs + 2 * heartbeatMs;
+  // Promises, the old leader's open slots and the new write each need a quorum's disks. The write is forwarded first.
+  const electingMs = 4 * roundTripMs + 3 * syncMs;
+  // Between two writes, a writer pauses up to twice for 1.5 times the mean, and may have to connect to the next node.
+  const writerMs = 3 * meanThinkMs(budgetMs) + 6 * clientRoundTripMs;
+  return Math.round(failovers * (noticingMs + electingMs) + writerMs);
+}
