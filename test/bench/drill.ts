@@ -1,7 +1,8 @@
 /**
- * `npm run bench -- drill [--minutes 15] [--report FILE] [--json]`: what a long drill costs the engine. `synod serve` runs it
+ * `npm run bench -- drill [--minutes 15] [--rate CALLS] [--report FILE] [--json]`: what a long drill costs the engine. `synod serve` runs it
  * on five hosts of this computer, with a fault every 20 s. The engine's process is measured from the start of the drill to
  * its report, and before that while it only watches the cluster. The simulator is a process of its own and is not counted.
+ * `--rate` adds a load of so many calls a second. Then 5 % of them may fail, and the engine's CPU time has no limit.
  */
 import { writeFileSync } from 'node:fs';
 import { cpus, loadavg } from 'node:os';
@@ -16,8 +17,13 @@ import { residentBytesOf } from './node/process-usage.ts';
 const IDLE_MS = 15_000;
 const MAX_CPU_PERCENT = 5;
 
+interface Trial {
+  readonly minutes: number;
+  readonly rate: string | undefined;
+}
+
 /** The budget sets the clients' pace, so a shorter trial keeps that of 15 minutes. */
-const drillOf = (minutes: number) => `name: long
+const drillOf = ({ minutes, rate }: Trial) => `name: long
 steps:
   - repeat: ${minutes}
     steps:
@@ -28,11 +34,13 @@ steps:
       - {slow disk: follower, delay: 200 ms, for: 10 s}
       - wait: 20 s
 budget: ${Math.max(minutes, 15) + 2} min
+${rate === undefined ? '' : `load: {rate: ${rate}}\nexpect: {errors: 5 %}`}
 `;
 
 export async function benchDrill(args: readonly string[]): Promise<void> {
   const options = {
     minutes: { type: 'string', default: '15' },
+    rate: { type: 'string' },
     report: { type: 'string' },
     json: { type: 'boolean' },
   } as const;
@@ -43,11 +51,14 @@ export async function benchDrill(args: readonly string[]): Promise<void> {
     await serving.firstObject;
     const engine = await connectToEngine(stateDir);
     if (engine === null || serving.process.pid === undefined) throw new Error(`no engine runs: ${serving.said()}`);
-    const { figures, html } = await measure(engine.client, serving.process.pid, Number(values.minutes));
+    const { figures, html } = await measure(engine.client, serving.process.pid, {
+      minutes: Number(values.minutes),
+      rate: values.rate,
+    });
     if (values.report !== undefined) writeFileSync(values.report, html);
     const lines = Object.entries(figures).map(([name, value]) => `${name.padEnd(24)} ${String(value)}`);
     process.stdout.write(`${values.json ? JSON.stringify(figures) : lines.join('\n')}\n`);
-    if (figures.verdict !== 'pass' || figures.cpuPercent >= MAX_CPU_PERCENT) process.exitCode = 1;
+    if (figures.verdict !== 'pass' || (!values.rate && figures.cpuPercent >= MAX_CPU_PERCENT)) process.exitCode = 1;
   } finally {
     serving.process.kill();
     await serving.exited;
@@ -55,7 +66,7 @@ export async function benchDrill(args: readonly string[]): Promise<void> {
   }
 }
 
-async function measure(client: Client, pid: number, minutes: number) {
+async function measure(client: Client, pid: number, trial: Trial) {
   const { clusterId } = await succeeded(client, (await client.lab.tryIt({ nodes: 5 })).operationId);
   const watching = followUsage(pid);
   await delay(IDLE_MS);
@@ -64,7 +75,7 @@ async function measure(client: Client, pid: number, minutes: number) {
   const residentMbByMinute = [megabytes(residentBytesOf(pid))];
   const order = {
     clusterId: clusterId ?? '',
-    text: drillOf(minutes),
+    text: drillOf(trial),
     source: 'the drill',
     seed: 1,
     mayStopWrites: false,
@@ -75,13 +86,18 @@ async function measure(client: Client, pid: number, minutes: number) {
   await ended(client, started.operationId);
   clearInterval(weighing);
   const used = drilling.end();
-  const { verdict, summary } = await client.drills.report(started);
+  const { verdict, summary, figures: seen } = await client.drills.report(started);
   const { html } = await client.drills.page(started);
   const figures = {
     machine: `${cpus().length} × ${cpus()[0]?.model}, load ${loadavg()[0]}`,
-    minutes,
+    minutes: trial.minutes,
     verdict,
     summary,
+    callsPerSecond: Math.round(seen.operations / seen.seconds.length),
+    failedCalls: seen.errors,
+    commonestError: seen.errorKinds[0]?.text ?? null,
+    p50Ms: seen.p50Ms,
+    p99Ms: seen.p99Ms,
     cpuPercent: Number(used.cpuPercent.toFixed(1)),
     cpuPercentWithoutDrill: Number(idle.cpuPercent.toFixed(1)),
     residentMbMost: megabytes(used.residentBytes),

@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { chmodSync, existsSync, mkdirSync, openSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { freePorts } from '../fixtures/free-ports.ts';
+import type { LabHost } from '../lab/host.ts';
 
 export const password = 'only-here';
 const POSTGRES = '/usr/lib/postgresql';
@@ -22,26 +23,42 @@ function whyNot(): string | null {
   return null;
 }
 
-/** `files`: the certificates, by name. `storeOf`: the part of a member's configuration that names the cluster. */
-export async function startPatroni(
-  dir: string,
-  { files, storeOf }: { files: Record<string, string>; storeOf: (at: number) => object },
-) {
+interface PatroniOptions {
+  /** The certificates, by name. */
+  readonly files: Record<string, string>;
+  /** The part of a member's configuration that names the cluster. */
+  readonly storeOf: (at: number) => object;
+  /** The members use the networks of these hosts instead of the loopback address. */
+  readonly hosts?: readonly LabHost[];
+  readonly leaseSeconds?: number;
+}
+
+export async function startPatroni(dir: string, { files, storeOf, hosts = [], leaseSeconds = 20 }: PatroniOptions) {
   const processes: ChildProcess[] = [];
   chmodSync(dir, 0o755);
   const ports = await freePorts(4);
   for (const [name, text] of Object.entries(files)) writeFileSync(join(dir, name), text, { mode: 0o644 });
   for (const at of [0, 1]) {
     const name = `pg${at + 1}`;
+    const address = hosts[at]?.address ?? '127.0.0.1';
     mkdirSync(join(dir, name));
     writeFileSync(
       join(dir, `${name}.json`),
-      JSON.stringify({ ...configurationOf(dir, name, { rest: ports[at], sql: ports[at + 2] }), ...storeOf(at) }),
+      JSON.stringify({
+        ...configurationOf(dir, name, {
+          rest: `${address}:${ports[at]}`,
+          sql: `${address}:${ports[at + 2]}`,
+          ttl: leaseSeconds,
+        }),
+        ...storeOf(at),
+      }),
     );
   }
   if (asUser.length > 0) execFileSync('chown', ['-R', 'postgres', dir]);
-  for (const name of ['pg1', 'pg2']) {
-    const words = [...asUser, 'env', `HOME=${dir}`, 'patroni', join(dir, `${name}.json`)];
+  for (const [at, name] of ['pg1', 'pg2'].entries()) {
+    // With --pid, nsenter would fork and pass no signal on.
+    const inNetwork = (await hosts[at]?.inNetwork([]))?.filter((word) => word !== '--pid') ?? [];
+    const words = [...inNetwork, ...asUser, 'env', `HOME=${dir}`, 'patroni', join(dir, `${name}.json`)];
     const log = openSync(join(dir, `${name}.log`), 'w');
     processes.push(spawn('env', words, { cwd: dir, stdio: ['ignore', log, log] }));
   }
@@ -52,19 +69,17 @@ export async function startPatroni(
 function configurationOf(
   dir: string,
   name: string,
-  ports: { rest: number | undefined; sql: number | undefined },
+  { rest, sql, ttl }: { rest: string; sql: string; ttl: number },
 ): object {
   const [version = ''] = readdirSync(POSTGRES).toSorted().toReversed();
-  const rest = `127.0.0.1:${ports.rest}`;
-  const sql = `127.0.0.1:${ports.sql}`;
   return {
     scope: 'orders',
     name,
     restapi: { listen: rest, connect_address: rest },
     bootstrap: {
-      dcs: { ttl: 20, loop_wait: 1, retry_timeout: 9 },
+      dcs: { ttl, loop_wait: 1, retry_timeout: 9 },
       initdb: ['no-sync'],
-      pg_hba: ['host replication replicator 127.0.0.1/32 md5', 'host all all 127.0.0.1/32 md5'],
+      pg_hba: ['host replication replicator samenet md5', 'host all all samenet md5'],
     },
     postgresql: {
       listen: sql,
