@@ -86,12 +86,12 @@ export function asKernelFault(fault: Fault): KernelFault | null {
 }
 
 /** "slow disk". */
-export function faultName(kind: FaultKindName): string {
+export function faultName(kind: FaultKindName | 'command'): string {
   return kind.replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`).replace('cpu', 'CPU');
 }
 
 /** "Slow disk". */
-export function faultTitle(kind: FaultKindName): string {
+export function faultTitle(kind: FaultKindName | 'command'): string {
   return faultName(kind).replace(/^./, (letter) => letter.toUpperCase());
 }
 

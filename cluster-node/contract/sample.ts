@@ -95,6 +95,11 @@ const nodeClaimsSchema = z.object({
   fsyncLatency: latencySchema,
   /** How long the log's current write has taken so far; 0: there is none. Nodes of earlier releases do not report this. */
   writePendingMs: z.number().min(0).optional(),
+  /**
+   * Numbers of the log's last record that is synced now, and of the last one that this process found at its start, with the
+   * damaged places before that. Nodes of earlier releases do not report this.
+   */
+  log: z.object({ syncedUpTo: z.number(), foundUpTo: z.number(), damages: z.number() }).optional(),
   /** Writes that this node has acknowledged to clients since its start. */
   writesTotal: z.number().int().min(0),
   readsTotal: z.number().int().min(0),

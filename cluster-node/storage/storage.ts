@@ -80,6 +80,8 @@ export class Storage {
   readonly damages: readonly Damage[];
   /** Size of the torn tail found at start; it had never been synced. */
   readonly droppedBytes: number;
+  /** Number of the last record found at start. */
+  readonly foundUpTo: number;
   readonly files: DataFiles;
   readonly #driver: LogDriver;
   readonly #reader: LogReader;
@@ -100,6 +102,7 @@ export class Storage {
     this.recovered = { promised, decidedUpTo, accepted, faulty };
     this.damages = parts.log.damages;
     this.droppedBytes = parts.log.droppedBytes;
+    this.foundUpTo = position.nextNumber - 1;
     this.files = parts.files;
     this.#driver = parts.driver;
     this.#index = index;

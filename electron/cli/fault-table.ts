@@ -13,5 +13,8 @@ export function faultTable(faults: readonly FaultView[]): Lines {
     formatTime(injectedAtUnixMs),
     formatTime(endedAtUnixMs ?? healsAtUnixMs),
   ]);
-  return table(['fault', 'state', 'what', 'from', 'until'], rows);
+  const failures = faults.flatMap(({ faultId, command }) =>
+    command?.failure ? `${faultId}: ${command.failure.message} ${command.failure.nextStep}` : [],
+  );
+  return [table(['fault', 'state', 'what', 'from', 'until'], rows), failures].flat();
 }

@@ -43,7 +43,7 @@ const drillOrderSchema = givenDrillSchema.extend({
   /** Must be the cluster's name if a step deletes a node with its data. */
   confirmName: z.string().max(500).nullable().default(null),
   why: z.string().max(500).nullable().default(null),
-  /** Allows the commands of the drill's probes. */
+  /** Allows the commands of the drill's probes and steps. */
   allowCommands: z.boolean().optional(),
   /** Where commands on this computer run. Default: the home folder. */
   folder: z.string().max(4096).optional(),
@@ -115,6 +115,8 @@ const drillPreviewSchema = z.object({
   probes: z.array(z.string()).optional(),
   /** These need `allowCommands`. `host` null: this computer. */
   commands: z.array(z.object({ probe: z.string(), host: z.string().nullable(), command: z.string() })).optional(),
+  /** The commands of steps, which need it too. `on` is a host or a node, as the file names it. */
+  stepCommands: z.array(z.object({ on: z.string(), run: z.string(), undo: z.string() })).optional(),
 });
 export type DrillPreview = z.infer<typeof drillPreviewSchema>;
 
@@ -162,6 +164,20 @@ const checkedSchema = z.object({
 });
 export type Checked = z.infer<typeof checkedSchema>;
 
+/** A node's log before its host went down, and after the boot. Both ends are numbers of records. null: unknown. */
+const diskAfterBootSchema = z.object({
+  node: z.string(),
+  host: z.string(),
+  acknowledgedUpTo: z.number().nullable(),
+  foundUpTo: z.number().nullable(),
+  /** Places before the end that are newly damaged. */
+  damages: z.number().nullable(),
+  holds: z.boolean().nullable(),
+  /** The drives under its data. Empty: unknown. */
+  drives: z.array(z.object({ device: z.string(), model: z.string().nullable(), serial: z.string().nullable() })),
+});
+export type DiskAfterBoot = z.infer<typeof diskAfterBootSchema>;
+
 const drillFiguresSchema = z.object({
   operations: z.number().int(),
   writes: z.number().int(),
@@ -188,6 +204,8 @@ const drillFiguresSchema = z.object({
   seconds: z.array(secondSchema),
   /** Missing in predictions, and in reports of earlier releases. */
   probes: z.array(probeFiguresSchema).optional(),
+  /** Missing: no host went down after a command of the drill. */
+  disks: z.array(diskAfterBootSchema).optional(),
 });
 export type DrillFigures = z.infer<typeof drillFiguresSchema>;
 
@@ -279,6 +297,10 @@ const drillPageSchema = z.object({
   comparison: z.object({ head: z.array(z.string()), rows: z.array(z.array(z.string())), notes: z.array(z.string()) }),
   /** When the probes of the application were not good, and why. */
   outages: z.object({ head: z.array(z.string()), rows: z.array(z.array(z.string())) }).optional(),
+  /** What the disks held after a power cut. */
+  disks: z
+    .object({ head: z.array(z.string()), rows: z.array(z.array(z.string())), notes: z.array(z.string()) })
+    .optional(),
   /** The command that repeats the run. */
   again: z.string(),
 });
@@ -309,6 +331,8 @@ export const drillCalls = {
     .output(libraryDrillSchema),
   /** Deletes a saved drill. Its reports stay. */
   delete: call.input(z.object({ name: z.string().max(500) })).output(libraryDrillSchema),
+  /** Asks the hosts for the commands of `run` steps that they hold. The clusters' faults then include them. */
+  findCommands: call.output(z.null()),
   grammar: call.output(grammarSchema),
   check: call.input(givenDrillSchema).output(drillPreviewSchema),
   run: call.input(drillOrderSchema).output(startedSchema),

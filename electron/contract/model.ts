@@ -203,7 +203,19 @@ export type NodeView = z.infer<typeof nodeViewSchema>;
 export const faultViewSchema = z.object({
   faultId: faultIdSchema,
   clusterId: clusterIdSchema,
-  kind: faultKindSchema,
+  kind: z.enum([...faultKindSchema.options, 'command']),
+  /** For an operator's command, which a host holds and no node. It is over only when its undo has succeeded. */
+  command: z
+    .object({
+      hostId: hostIdSchema,
+      host: z.string(),
+      undo: z.string(),
+      /** This console has begun it. */
+      isOwn: z.boolean(),
+      /** Why the undo has failed, or the host cannot be asked. */
+      failure: failureSchema.nullable(),
+    })
+    .optional(),
   /** The links that it cuts. */
   links: z.array(linkSchema),
   /** Its nodes are paused and answer nothing until the fault ends. */

@@ -35,6 +35,7 @@ import type { EngineResources } from './computer/resources.ts';
 import { consoleHandlers } from './console-calls.ts';
 import { drillHandlers } from './drills/drill-calls.ts';
 import { Drills } from './drills/drills.ts';
+import { CommandFaults } from './faults/command-faults.ts';
 import { FaultLedger } from './faults/ledger.ts';
 import { fleetHandlers } from './fleet-calls.ts';
 import { healthHandlers } from './health/health-calls.ts';
@@ -245,7 +246,8 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
     log,
     clock,
   });
-  const faults = { agents, ledger, observations, clock, observed };
+  const commands = new CommandFaults({ store, hosts, ledger, clock });
+  const faults = { agents, ledger, commands, observations, clock, observed };
   const refuseWhileHeld = (clusterId: string) => clusters.refuseWhileHeld(clusterId);
   const actions = new Actions({
     operations,
@@ -256,7 +258,18 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
     disarm: async (clusterId) => disarmAlarms(await data.nodesFor({ clusterId })),
     destroyCluster: ({ clusterId, confirmName }) => clusters.destroy(clusterId, confirmName),
   });
-  const drills = new Drills({ store, operations, audit, clusters, nodes, faults, resources, hosts, answers });
+  const drills = new Drills({
+    store,
+    operations,
+    audit,
+    clusters,
+    nodes,
+    faults,
+    resources,
+    hosts,
+    answers,
+    privileges,
+  });
   const hostView = (hostId: string) => fleet.hostView(hostId);
   const hostParts = { store, hosts, privileges, operations, audit, hostView };
   const watch = new IncidentWatch({ store, incidents, fleet, health, causes, log, clock });
@@ -328,6 +341,7 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
   });
   const router = createRouter({ ...handlers, clusterFiles });
   fleet.start();
+  commands.start();
   const stopHolding = holdLeaders({ operations, nodes });
   return {
     router,
@@ -344,6 +358,7 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
       await Promise.all([drills.close(), clusters.formerWatch.close(STAND_DOWN_MS)]);
       // Enough time to delete the keys of a drill and to release locks on hosts. Closing the connections ends the rest.
       await Promise.race([ended, new Promise((resolve) => setTimeout(resolve, PARTING_MS).unref())]);
+      commands.close();
       await agents.close();
       hosts.close();
       await ended;

@@ -13,6 +13,7 @@ import {
   NO_WRITES_MS,
   STEP_PATIENCE_MS,
 } from '../engine/drills/file/moves.ts';
+import { standInFor } from '../engine/drills/file/own-fault.ts';
 import { Ended } from '../engine/drills/file/verdict.ts';
 import type { Cluster } from './cluster.ts';
 import { HeldFaults, isSimulated } from './held-faults.ts';
@@ -88,6 +89,10 @@ export class Player {
       case 'members':
         this.#ballotBefore = this.#cluster.ballot;
         return move.kind === 'act' ? this.#act(move.action) : this.#changeMembers(move);
+      case 'command': {
+        const action = standInFor(move);
+        return action && this.make({ kind: 'act', action });
+      }
       case 'pauseClient':
         return null;
     }

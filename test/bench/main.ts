@@ -21,6 +21,7 @@
  *   console    the whole console with 100 hosts and 50 nodes, from the hosts to the screen; the tab Data with 500,000 keys
  *   drill      what a long drill costs the engine
  *   patroni    the manual's drill with a probe that writes to PostgreSQL under Patroni
+ *   power-cycle  a drill cuts a lab host's power with ipmitool, with honest disks and with disks that ignore flushes
  *   telemetry  what watching 100 hosts and 50 nodes costs the engine
  *
  * `npm run bench -- SUITE --help` tells what else a suite takes.
@@ -45,6 +46,7 @@ import { benchNight } from './night.ts';
 import { benchNode } from './node/suite.ts';
 import { benchPatchDay } from './patch-day/suite.ts';
 import { benchPatroni } from './patroni.ts';
+import { benchPowerCycle } from './power-cycle/suite.ts';
 import { benchRecorder } from './recorder.ts';
 import { benchRecovery } from './recovery/suite.ts';
 import { benchTelemetry } from './telemetry/suite.ts';
@@ -76,6 +78,7 @@ const suites: Readonly<Record<string, Suite>> = {
   console: { run: benchConsole, file: 'console/suite.ts' },
   drill: { run: benchDrill, file: 'drill.ts' },
   patroni: { run: benchPatroni, file: 'patroni.ts' },
+  'power-cycle': { run: benchPowerCycle, file: 'power-cycle/suite.ts' },
   telemetry: { run: benchTelemetry, file: 'telemetry/suite.ts' },
 };
 

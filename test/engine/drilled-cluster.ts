@@ -52,8 +52,8 @@ export class DrilledCluster {
   }
 
   /** A console with a state folder of its own that has adopted the cluster, until the test ends. */
-  async otherConsole(): Promise<EngineUnderTest> {
-    const other = await startEngine(join(this.stateDir, 'other'), this.under.resources);
+  async otherConsole(folder = 'other'): Promise<EngineUnderTest> {
+    const other = await startEngine(join(this.stateDir, folder), this.under.resources);
     onTestFinished(() => other.engine.close(), 60_000);
     const hostIds: string[] = [];
     for (const { name, address, port, user, auth } of (await this.client.fleet.get()).hosts)

@@ -125,7 +125,7 @@ describe('a drill', { timeout: 240_000 }, () => {
   it('runs commands only with consent, and is aborted by a probe on a host', async () => {
     const gated = `if rm ${file('gate')} 2> /dev/null; then echo 'it is down' >&2; exit 7; fi`;
     const probes = `probes: [{name: db, on: host-2, every: 100 ms, timeout: 1 min, abort after: 0 s, run: "${gated}"}]`;
-    await isRefused(LONG + probes, 'run commands');
+    await isRefused(LONG + probes, 'runs commands');
     await isRefused(LONG + probes.replace('host-2', 'nowhere'), 'Probe db: there is no host "nowhere"');
     expect(await command([LONG + probes], '--yes')).toMatchObject({
       code: 2,
@@ -153,6 +153,37 @@ describe('a drill', { timeout: 240_000 }, () => {
       summary: expect.stringContaining('Aborted: probe db is not good before the first fault (exit code 4)'),
       faults: [],
     });
+  });
+
+  it('runs a command only with consent, and calls it healed only after its undo has succeeded', async () => {
+    const { client } = cluster;
+    const drill = drillOf([`run: "true", undo: "cat ${file('mended')}", on: leader, for: 5 min`, 'until: writes']);
+    await isRefused(drill, 'runs commands');
+    const { summary } = await cluster.run(drill, { allowCommands: true });
+    expect(summary).toMatch(/^Aborted: the undo of "true" on .* may still be in effect.*exit code 1: cat/);
+    const { clusterId, diagnoses } = await cluster.view();
+    expect(JSON.stringify(diagnoses)).toContain('The undo failed');
+    const heal = async (by: typeof client) =>
+      ended(by, (await by.actions.run({ kind: 'healAll', clusterId })).operationId);
+    expect(await heal(client)).toMatchObject({ state: 'failed', failure: { kind: 'stillHeld' } });
+    const { client: other } = await cluster.otherConsole('third');
+    await until(
+      'another console lists it',
+      async () => {
+        await other.drills.findCommands();
+        return (await other.fleet.get()).clusters[0]?.faults.some((fault) => fault.command?.failure);
+      },
+      60_000,
+    );
+    writeFileSync(file('mended'), '');
+    await heal(other);
+    await client.drills.findCommands();
+    expect(await cluster.heldFaults()).toEqual([]);
+  });
+
+  it('does not pass if a command spares the node that it should stop', async () => {
+    const drill = drillOf(['run: true, undo: true, on: leader, stops: follower, for: 5 min', 'until: writes']);
+    expect((await cluster.run(drill, { allowCommands: true })).summary).toMatch(/^Not injected: .* did not stop node-/);
   });
 
   it('is not overwritten by a --junit that lacks its file', async () => {

@@ -17,6 +17,8 @@ export interface DiskFaults {
   readonly stalled?: boolean;
   /** Acknowledges writes and forgets them. */
   readonly dropsWrites?: boolean;
+  /** Ignores flushes: a write stays in the cache for this long, and a power cut loses it. */
+  readonly cacheMs?: number;
 }
 
 export interface DiskCounts {
@@ -40,6 +42,10 @@ export class DataDisk {
   /** In place of the faults before; `{}` heals. What the host's page cache holds is still read without the disk. */
   async fail(faults: DiskFaults): Promise<void> {
     await writeFile(this.#seenFromOutside('faults'), JSON.stringify(faults));
+  }
+
+  async loseCache(): Promise<void> {
+    await writeFile(this.#seenFromOutside('power'), 'off');
   }
 
   async faults(): Promise<DiskFaults> {

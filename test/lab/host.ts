@@ -129,13 +129,14 @@ export class LabHost {
     if (this.options.kind !== 'light') {
       // A request that waits for a stalled disk would keep the file system from going.
       const faults = await this.disk.faults();
-      await this.disk.fail({});
+      await this.disk.fail({ cacheMs: faults.cacheMs ?? 0 });
       const fileSystems = ['data', 'system'].map((name) => join(this.#folder, name));
       await this.#place.enclosure.run(['python3', join(SCRIPTS, 'ioctl.py'), 'shut-down', ...fileSystems]);
       await this.disk.fail(faults);
     }
     await this.kill();
     await this.#releaseDisks();
+    if (this.options.kind !== 'light') await this.disk.loseCache();
   }
 
   /** All processes end at once; what they wrote is not lost, as after a crash of everything but the kernel. */

@@ -129,6 +129,11 @@ export function nodeGlance(sources: SampleSources): NodeGlance {
     revision: machine.revision,
     keys: machine.keyCount,
     writePendingMs: Math.round(storage.writingForMs(performance.now())),
+    log: {
+      syncedUpTo: storage.syncedUpTo,
+      foundUpTo: storage.foundUpTo,
+      damages: storage.damages.filter(({ kind }) => kind !== 'tornTail').length,
+    },
     writesTotal: meters.writesTotal,
     readsTotal: meters.readsTotal,
     clients: meters.tally.clients.sample(sources.watchers),

@@ -123,7 +123,7 @@ async function agreedOrder(
 
 /** Shows the commands, and returns whether there are any. Throws UsageError unless they are allowed. */
 async function agreeToCommands(preview: DrillPreview, { allowCommands }: RunOptions): Promise<boolean> {
-  if (!preview.commands?.length) return false;
+  if (!preview.commands?.length && !preview.stepCommands?.length) return false;
   // `note` would rewrite a command that calls synod.
   print(describeCommands(preview), 'stderr');
   if (allowCommands === true) return true;

@@ -35,10 +35,11 @@ export function describePreview(preview: DrillPreview): Lines {
   ];
 }
 
-export function describeCommands({ name, commands = [] }: DrillPreview): string[] {
-  if (commands.length === 0) return [];
+export function describeCommands({ name, commands = [], stepCommands = [] }: DrillPreview): string[] {
   return [
-    `The probes of ${name} run these commands again and again:`,
+    ...(stepCommands.length > 0 ? [`The steps of ${name} run these commands. Synod cannot tell what they do:`] : []),
+    ...stepCommands.flatMap(({ on, run, undo }) => labelled(`  on ${on}: `, run).concat(labelled('    undo: ', undo))),
+    ...(commands.length > 0 ? [`The probes of ${name} run these commands again and again:`] : []),
     ...commands.flatMap(({ host, command }) => labelled(`  on ${host ?? 'this computer'}: `, command)),
   ];
 }
@@ -53,7 +54,7 @@ export function describePrediction(prediction: Prediction, seed: number): Lines 
   ]);
 }
 
-export function describeReport(report: DrillReport, { comparison, outages, again }: DrillPage): Lines {
+export function describeReport(report: DrillReport, { comparison, outages, disks, again }: DrillPage): Lines {
   const calls = report.figures.counterexample.map((call) => [
     call.client,
     seconds(call.calledAtMs),
@@ -62,6 +63,7 @@ export function describeReport(report: DrillReport, { comparison, outages, again
   ]);
   return paragraphs([
     expectationsOf(report),
+    ...(disks ? [[table(disks.head, disks.rows), ...disks.notes]] : []),
     ...(outages ? [table(outages.head, outages.rows)] : []),
     ...(calls.length > 0 ? [['Counterexample:', table(['client', 'asked', 'answered', 'call'], calls)]] : []),
     [table(comparison.head, comparison.rows), ...comparison.notes],

@@ -80,7 +80,10 @@ export function addDrillCommands(program: Command): void {
     .option('--junit <file>', 'write all runs as JUnit XML')
     .option('--yes', 'run without asking, even if writes stop or a node is deleted')
     .option('--confirm <cluster>', "like --yes, but only if this is the cluster's name")
-    .option('--allow-commands', "run the commands of the drill's probes without asking; --yes does not allow them")
+    .option(
+      '--allow-commands',
+      "run the commands of the drill's steps and probes without asking; --yes does not allow them",
+    )
     .option('--why <text>', 'reason, for the audit')
     .addHelpText('after', FORMAT)
     .action((first: string, more: string[], options: Options) => doing(runDrills)([first, ...more], options));

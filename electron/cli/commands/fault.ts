@@ -21,6 +21,7 @@ import {
 } from '../../contract/fault-forms.ts';
 import { partitionNames } from '../../contract/partitions.ts';
 import { targetRoles } from '../../contract/targets.ts';
+import type { EngineClient } from '../../serve/engine-socket.ts';
 import { act, actAll } from '../act.ts';
 import { addConsentOption, type Consent } from '../consent.ts';
 import { type GlobalOptions, printResult, UsageError, withEngine } from '../context.ts';
@@ -89,6 +90,7 @@ export function addFaultCommands(program: Command): void {
     .action(async (faultId: string | undefined, given: { cluster?: string }) => {
       const options = program.opts<GlobalOptions>();
       await withEngine(stateDir(), async (client) => {
+        if (faultId !== undefined) await findCommands(client, faultId);
         const { clusterId, faults } = await observedCluster(client, given.cluster);
         if (faultId !== undefined && !faults.some((fault) => fault.faultId === faultId))
           throw new UsageError(`no fault "${faultId}". For a list: synod fault list`);
@@ -108,6 +110,7 @@ export function addFaultCommands(program: Command): void {
     .action(async (given: { cluster?: string }) => {
       const options = program.opts<GlobalOptions>();
       await withEngine(stateDir(), async (client) => {
+        await findCommands(client);
         const clusters = await observedClusters(client, given.cluster);
         const faults = clusters.flatMap((cluster) => cluster.faults);
         printResult(options, { ok: true, faults }, () => faultTable(faults));
@@ -119,6 +122,14 @@ function addClients(text: string, before: readonly string[] = []): string[] {
   const clients = readClients([...before, text].join());
   if (!Array.isArray(clients)) throw new InvalidArgumentError(clients.message);
   return clients;
+}
+
+/** Does not delay the healing of a fault that is known. */
+async function findCommands(client: EngineClient, wanted?: string): Promise<void> {
+  const { clusters } = await client.fleet.get();
+  if (clusters.some(({ faults }) => faults.some(({ faultId }) => faultId === wanted))) return;
+  // An engine of an earlier release lacks the call.
+  await client.drills.findCommands().catch(() => null);
 }
 
 function ttlOption(usualMs: number, limit: string): Option {

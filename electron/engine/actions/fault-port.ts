@@ -1,5 +1,6 @@
 /** What injecting and healing need from the rest of the engine. */
 import type { Agents } from '../agents/agents.ts';
+import type { CommandFaults } from '../faults/command-faults.ts';
 import type { FaultLedger } from '../faults/ledger.ts';
 import type { ObservedCluster } from '../status/observed-cluster.ts';
 import type { Observations } from '../telemetry/observations.ts';
@@ -7,6 +8,7 @@ import type { Observations } from '../telemetry/observations.ts';
 export interface FaultPort {
   readonly agents: Agents;
   readonly ledger: FaultLedger;
+  readonly commands: Pick<CommandFaults, 'inject' | 'look' | 'heal' | 'search'>;
   readonly observations: Observations;
   readonly clock: () => number;
   /** The desired and the observed state of the cluster. Throws FailureError `notFound`. */

@@ -42,7 +42,7 @@ export const healAll: ActionKind<ActionOf<'healAll'>> = {
   },
   consequence: (status) => healing(status, { refusals: [], healed: holdingFaults(status.faults), left: [] }),
   waitsForNobody: true,
-  run: ({ faults }, run, action) => healEverything(faults, run, action),
+  run: ({ faults }, run, action) => healEverything(faults, run, { ...action, search: true }),
 };
 
 function faultOf({ faults }: ClusterStatus, faultId: string): FaultView | undefined {
@@ -63,13 +63,16 @@ function healing(
     })
     .map(({ memberSlot }) => memberSlot);
   const staying = holdingFaults(status.faults).filter((fault) => !at.healed.includes(fault));
-  const unaskable = status.members.filter((member) => !status.hosts.get(member.hostId)?.agentConnected);
+  const undos = at.healed.flatMap(({ command }) => (command ? { host: command.host, what: command.undo } : []));
+  const holders = undos.length > 0 && undos.length === at.healed.length ? [] : status.members;
+  const unaskable = holders.filter((member) => !status.hosts.get(member.hostId)?.agentConnected);
   return {
     refusals: at.refusals,
     warnings: unaskable.map((member) => `${member.name} cannot be reached now: it heals by itself at its deadline.`),
-    runs: status.members
+    runs: holders
       .filter((member) => !unaskable.includes(member))
-      .map((member) => runsOn(status, member, `${member.name} ends the fault and confirms that it has ended`)),
+      .map((member) => runsOn(status, member, `${member.name} ends the fault and confirms that it has ended`))
+      .concat(undos),
     after: {
       ...now,
       alive: [...now.alive, ...woken],

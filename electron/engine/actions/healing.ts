@@ -9,6 +9,7 @@ import type { FaultView } from '../../contract/model.ts';
 import { isolate } from '../../contract/partitions.ts';
 import { AgentError } from '../agents/agent-error.ts';
 import { FailureError, failureOf } from '../failures/failure.ts';
+import { isOpenCommand } from '../faults/command-view.ts';
 import type { OperationBody, OperationRun } from '../operations/operations.ts';
 import { clusterStatusOf } from '../status/cluster-status.ts';
 import { CutLinks } from '../status/links.ts';
@@ -16,6 +17,7 @@ import { holdingFaults, type MemberDesired, type ObservedCluster } from '../stat
 import { counted } from '../status/wording.ts';
 import { type FaultPort, hostName } from './fault-port.ts';
 import { whyIdle } from './holders.ts';
+import { together, undoCommand, undoCommands } from './undoing.ts';
 
 const HEAL = 'End the fault and verify';
 const HEAR = 'Wait for peers to reconnect';
@@ -28,6 +30,8 @@ type Outcome = Awaited<ReturnType<OperationBody>>;
 
 /** Body of a `faultHeal` operation on one fault. */
 export async function healFault(port: FaultPort, run: OperationRun, at: { clusterId: string; faultId: string }) {
+  const fault = port.ledger.get(at.faultId);
+  if (isOpenCommand(fault)) return undoCommand(port, run, fault);
   const observed = port.observed(at.clusterId);
   const named = port.ledger.get(at.faultId)?.nodes.filter((node) => node.state !== 'healed') ?? [];
   const nodes = observed.members.filter((member) => named.some((node) => node.nodeId === member.nodeId));
@@ -38,9 +42,14 @@ export async function healFault(port: FaultPort, run: OperationRun, at: { cluste
  * Body of a `faultHeal` operation on all faults: every node is asked for its faults, including those that this console
  * does not know about.
  */
-export async function healEverything(port: FaultPort, run: OperationRun, at: { clusterId: string }) {
+export async function healEverything(port: FaultPort, run: OperationRun, at: { clusterId: string; search?: boolean }) {
+  const onNodes = Promise.allSettled([healNodes(port, run, at)]);
+  return together([...(await undoCommands(port, run, at)), ...(await onNodes)]);
+}
+
+async function healNodes(port: FaultPort, run: OperationRun, at: { clusterId: string }) {
   const observed = port.observed(at.clusterId);
-  const known = holdingFaults(port.ledger.list(at.clusterId)).map((fault) => fault.faultId);
+  const known = holdingFaults(port.ledger.list(at.clusterId)).flatMap((fault) => (fault.command ? [] : fault.faultId));
   return healOnAll(port, run, {
     observed,
     nodes: observed.members,

@@ -12,6 +12,7 @@ import { isolate } from '../../contract/partitions.ts';
 import type { AgentChannel } from '../agents/agent-link.ts';
 import { Agents, agentTarget } from '../agents/agents.ts';
 import { LineReader } from '../agents/line-reader.ts';
+import { CommandFaults } from '../faults/command-faults.ts';
 import { FaultLedger } from '../faults/ledger.ts';
 import { type OperationBody, Operations } from '../operations/operations.ts';
 import { clusterStatusOf } from '../status/cluster-status.ts';
@@ -117,7 +118,8 @@ describe('faults', () => {
       observations: observedAt(now, stopped),
       faults: ledger.list(clusterId),
     });
-    port = { agents, ledger, observations: new Observations(), clock, observed };
+    const commands = new CommandFaults({ store, ledger, clock, hosts: {} as never });
+    port = { agents, ledger, commands, observations: new Observations(), clock, observed };
   });
 
   afterEach(async () => {

@@ -11,6 +11,7 @@ export function drillHandlers(drills: Drills) {
     list: os.list.handler(() => drills.library.list()),
     save: os.save.handler(({ input }) => drills.library.save(input)),
     delete: os.delete.handler(({ input }) => drills.library.delete(input.name)),
+    findCommands: os.findCommands.handler(() => drills.findCommands().then(() => null)),
     grammar: os.grammar.handler(() => drillGrammar),
     check: os.check.handler(({ input }) => drills.check(input)),
     run: os.run.handler(({ input }) => drills.run(input)),

@@ -17,6 +17,7 @@ import { holderOf, loginHere } from '../audit/this-console.ts';
 import type { EngineResources } from '../computer/resources.ts';
 import { FailureError, failureOf } from '../failures/failure.ts';
 import type { Hosts } from '../hosts/hosts.ts';
+import type { Privileges } from '../hosts/privileges.ts';
 import type { OperationRun } from '../operations/operations.ts';
 import type { Clusters } from '../provision/clusters.ts';
 import type { HistoryAnswers } from '../telemetry/history-answers.ts';
@@ -33,8 +34,11 @@ import { probeCharts, writesChart } from './report/charts.ts';
 import { Reports } from './report/reports.ts';
 import { changeOf } from './run/change-members.ts';
 import { ClusterWatch } from './run/cluster-watch.ts';
+import { diskReader } from './run/disk-reading.ts';
+import { DiskWatch } from './run/disk-watch.ts';
 import { Doubts } from './run/doubts.ts';
 import { ForeignHeals } from './run/foreign-heals.ts';
+import { OwnFaults } from './run/own-faults.ts';
 import { runDrill } from './run/run-drill.ts';
 import { type DrillPort, type Running, waitUntil } from './run/running.ts';
 import { defaultModel, modelOf, predict, type SimulatorRequest } from './simulator.ts';
@@ -50,6 +54,7 @@ interface DrillsOptions extends Pick<DrillPort, 'nodes' | 'faults' | 'store' | '
   readonly clusters: Clusters;
   readonly resources: EngineResources;
   readonly hosts: Hosts;
+  readonly privileges: Privileges;
   readonly answers: Pick<HistoryAnswers, 'prometheusUrl'>;
 }
 
@@ -93,6 +98,7 @@ export class Drills {
     const preview = previewOf(parseDrill(text, source, this.#paceOf(clusterId)), {
       status: nodes.status(clusterId),
       seed,
+      hosts: store.listHosts(),
       flawOfProbe: (question) => this.#flawOf(question),
       flawOf: (move) => {
         const change = changeOf(store, clusterId, move);
@@ -135,11 +141,16 @@ export class Drills {
       return this.#carryOut(running, run).finally(() => {
         running.probe.close();
         running.application.close();
+        running.disks.close();
         this.#running.delete(run.operationId);
       });
     });
     audit.explain(operation.operationId, order.why);
     return operation;
+  }
+
+  findCommands(): Promise<void> {
+    return this.#options.faults.commands.search();
   }
 
   live(operationId: string): LiveDrill | null {
@@ -187,6 +198,14 @@ export class Drills {
       application,
       foreignHeals,
       doubts: new Doubts(port.faults),
+      ownFaults: new OwnFaults({ commands: port.faults.commands, store: port.store }),
+      disks: new DiskWatch(
+        {
+          ...diskReader(this.#options, this.#options.clusters.get(order.clusterId)),
+          glance: ({ hostId, nodeId }) => port.faults.agents.call(hostId, 'glance', { nodeId }),
+        },
+        () => watch.status,
+      ),
     };
   }
 
@@ -270,15 +289,15 @@ export class Drills {
 }
 
 function refuseUnlessAllowed(
-  { refusals, remedies, stopsWrites, deletesData, commands = [] }: DrillPreview,
+  { refusals, remedies, stopsWrites, deletesData, commands = [], stepCommands = [] }: DrillPreview,
   order: DrillOrder,
   cluster: string,
 ): void {
   const refusal = (kind: FailureKind, message: string, next: string) =>
     new FailureError({ kind, message, nextStep: `Nothing was done. ${next}`, remedies });
   if (refusals.length > 0) throw refusal('refused', refusals.join(' '), 'Fix that, then run the drill again.');
-  if (commands.length > 0 && order.allowCommands !== true)
-    throw refusal('commandsNotAllowed', 'The probes of this drill run commands.', 'Read them, then allow them.');
+  if (commands.length + stepCommands.length > 0 && order.allowCommands !== true)
+    throw refusal('commandsNotAllowed', 'This drill runs commands.', 'Read them, then allow them.');
   if (stopsWrites !== null && !order.mayStopWrites)
     throw refusal('notAgreed', stopsWrites, 'Accept that writes stop, or change the drill.');
   if (deletesData !== null && order.confirmName !== cluster)

@@ -15,12 +15,14 @@ import { waysBack } from '../status/ways-back.ts';
 import type { Question } from './file/app-probes.ts';
 import type { Drill } from './file/drill-file.ts';
 import { lackOfRoom } from './file/load.ts';
-import { type DrilledCluster, type MoveOf, Moves } from './file/moves.ts';
+import { type DrilledCluster, type FleetHosts, type MoveOf, Moves } from './file/moves.ts';
+import { standInFor } from './file/own-fault.ts';
 import { drilledOf } from './run/running.ts';
 
 interface Setting {
   readonly status: ClusterStatus;
   readonly seed: number;
+  readonly hosts?: FleetHosts;
   /** Why this change of members is impossible. null: no reason is known. */
   readonly flawOf: (move: MoveOf<'members'>) => string | null;
   /** The same for a probe of the application. */
@@ -56,6 +58,7 @@ export function previewOf(drill: Drill, setting: Setting): DrillPreview {
     commands: drill.probes.flatMap(({ name, question }) =>
       question.kind === 'run' ? { probe: name, host: question.host, command: question.command } : [],
     ),
+    stepCommands: [...new Set(drill.steps.flatMap(({ command }) => command ?? []))],
     stopsWrites: hasQuorum ? quorumLoss(drill, setting) : null,
     deletesData: deleting ? `Step "${deleting.name}" deletes a node with its data.` : null,
   };
@@ -76,8 +79,8 @@ function layersIn({ steps }: Drill, { status, seed }: Setting): string[] {
 }
 
 /** Tries each step by itself on the present cluster. */
-function checkSteps({ steps, probes, load, budgetMs }: Drill, { status, seed, flawOf, flawOfProbe }: Setting) {
-  const moves = new Moves(steps, seed);
+function checkSteps({ steps, probes, load, budgetMs }: Drill, { status, seed, hosts, flawOf, flawOfProbe }: Setting) {
+  const moves = new Moves(steps, seed, hosts);
   const refusals: Advice[] = [];
   const warnings: Advice[] = [];
   const refusedLines: NonNullable<DrillPreview['refusedLines']> = [];
@@ -123,8 +126,8 @@ function checkSteps({ steps, probes, load, budgetMs }: Drill, { status, seed, fl
  * Says which step first leaves no quorum, together with the outages that exist and the faults of earlier steps. Only `wait`
  * counts as time, so faults overlap here at least as much as they will. The forecast ends where the number of voters changes.
  */
-function quorumLoss({ steps }: Drill, { status, seed }: Setting): string | null {
-  const moves = new Moves(steps, seed);
+function quorumLoss({ steps }: Drill, { status, seed, hosts }: Setting): string | null {
+  const moves = new Moves(steps, seed, hosts);
   const now = connectivityNow(status);
   let held: { after: Connectivity; shutsOut: readonly number[]; untilMs: number }[] = [];
   let atMs = 0;
@@ -136,8 +139,8 @@ function quorumLoss({ steps }: Drill, { status, seed }: Setting): string | null 
     if (move.kind === 'members' && (move.leaves === null || move.comesOn === null)) break;
     if (move.kind === 'wait') atMs += move.ms;
     if (move.kind === 'heal' || (move.kind === 'until' && move.event === 'healthy')) held = [];
-    if (move.kind !== 'act') continue;
-    const { action } = move;
+    const action = move.kind === 'command' ? standInFor(move) : move.kind === 'act' ? move.action : null;
+    if (action === null) continue;
     const { after, shutsOut = [] } = kindOf(action).consequence(status, action);
     const { writable, working, voters, size } = quorumFigures(combined(connectivity(), after, now), status);
     if (writable !== true)

@@ -102,6 +102,30 @@ export class FaultLedger {
     this.#put(newFault({ ...fault, nowUnixMs: this.#options.clock(), state: 'injecting' }));
   }
 
+  /** Records the state of an operator's command, which `CommandFaults` follows. */
+  putCommand(view: FaultView): void {
+    const before = this.get(view.faultId);
+    if (JSON.stringify(before) === JSON.stringify(view)) return;
+    this.#put({ view, endsAtUnixMs: new Map(), changedAtUnixMs: new Map(), healAsked: false });
+    const failure = view.command?.failure;
+    if (view.endedAtUnixMs !== null) this.#tellEnd(view);
+    else if (failure && !before?.command?.failure) this.#warn(view, failure.message);
+    else if (view.state === 'active' && (before?.state ?? 'injecting') === 'injecting')
+      this.#tell(view.faultId, 'holds');
+  }
+
+  /** Forgets a command whose host can never be asked again, without calling it healed. */
+  giveUp(view: FaultView): void {
+    this.#faults.delete(view.faultId);
+    this.#options.store.removeFault(view.faultId);
+    this.#warn(view, 'Its host was removed, so it is no longer followed.');
+  }
+
+  #warn({ clusterId, kind, title }: FaultView, why: string): void {
+    const about = { clusterId, hostId: null, nodeId: null, subject: faultTitle(kind) };
+    this.#options.store.appendEvent({ ...about, level: 'warn', text: `may still be in effect: ${title}. ${why}` });
+  }
+
   beginHealing(faultId: string): void {
     const fault = this.#faults.get(faultId);
     if (!fault || fault.view.endedAtUnixMs !== null) return;

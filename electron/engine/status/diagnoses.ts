@@ -96,7 +96,7 @@ export function diagnosesOf(status: ClusterStatus): Diagnosis[] {
     together(group, status),
   );
   const faults = ofNodes.some(({ kind }) => kind === 'injectedFault') ? [] : ofFaults(status);
-  return [...ofCertificates(status), ...ofNodes, ...others, ...faults].sort(
+  return [...ofCertificates(status), ...ofNodes, ...others, ...ofFailedUndos(status), ...faults].sort(
     (a, b) => diagnosisKinds.indexOf(a.kind) - diagnosisKinds.indexOf(b.kind),
   );
 }
@@ -201,9 +201,25 @@ function ofClients(status: ClusterStatus): { blocked: NodeFinding[]; others: Dia
   return { blocked, others };
 }
 
+/** Waiting does not end these. */
+function ofFailedUndos({ faults, cluster }: ClusterStatus): Diagnosis[] {
+  return holdingFaults(faults).flatMap(({ title, command }) => {
+    if (!command?.failure) return [];
+    const cause = `${title} may still be in effect. ${command.failure.message}`;
+    const next = advice(command.failure.nextStep, { kind: 'healFaults', cluster: cluster.name });
+    return diagnosis({ kind: 'injectedFault', level: 'warn', cause }, [], next);
+  });
+}
+
 /** For faults that keep no node from working. */
 function ofFaults({ faults, cluster }: ClusterStatus): Diagnosis[] {
-  const names = [...new Set(holdingFaults(faults).map(({ kind }) => faultName(kind)))];
+  const names = [
+    ...new Set(
+      holdingFaults(faults)
+        .filter(({ command }) => !command?.failure)
+        .map(({ kind }) => faultName(kind)),
+    ),
+  ];
   if (names.length === 0) return [];
   const cause = `An injected fault is active: ${listed(names)}.`;
   return [diagnosis({ kind: 'injectedFault', level: 'warn', cause }, [], heal({ cluster: cluster.name }))];

@@ -40,8 +40,8 @@ export class Testbed {
   readonly lab: Lab;
   clusterId = '';
   nodes: TestbedNode[] = [];
-  readonly #stateDir = makeStateDir();
-  readonly #resources: Promise<EngineResources> = buildLightResources(join(this.#stateDir, 'dist'));
+  readonly stateDir = makeStateDir();
+  readonly #resources: Promise<EngineResources> = buildLightResources(join(this.stateDir, 'dist'));
   #under: EngineUnderTest | null = null;
   #witness: Witness | null = null;
   /** The operator's certificate files. */
@@ -51,8 +51,11 @@ export class Testbed {
     this.lab = lab;
   }
 
-  static async start(settings: ClusterSettings = {}): Promise<Testbed> {
-    const testbed = new Testbed(await startLab({ hosts: Array.from({ length: 3 }, () => ({ dataDiskMiB: 1024 })) }));
+  /** `spareHosts` come last in the lab, and get no node. */
+  static async start(settings: ClusterSettings = {}, { spareHosts = 0 } = {}): Promise<Testbed> {
+    const testbed = new Testbed(
+      await startLab({ hosts: Array.from({ length: 3 + spareHosts }, () => ({ dataDiskMiB: 1024 })) }),
+    );
     try {
       await testbed.#provision(settings);
       return testbed;
@@ -94,13 +97,13 @@ export class Testbed {
 
   /** Opens the console if it is closed. */
   async console(): Promise<Client> {
-    this.#under ??= await startEngine(this.#stateDir, await this.#resources);
+    this.#under ??= await startEngine(this.stateDir, await this.#resources);
     return this.#under.client;
   }
 
   /** The engine of the console, which is opened if it is closed. */
   async engine(): Promise<EngineUnderTest['engine']> {
-    this.#under ??= await startEngine(this.#stateDir, await this.#resources);
+    this.#under ??= await startEngine(this.stateDir, await this.#resources);
     return this.#under.engine;
   }
 
@@ -111,7 +114,7 @@ export class Testbed {
 
   async #provision(settings: ClusterSettings): Promise<void> {
     const client = await this.console();
-    const { hosts } = this.lab;
+    const hosts = this.lab.hosts.slice(0, 3);
     const hostIds = await Promise.all(hosts.map((host) => addLabHost(client, host, { name: host.name, user: 'root' })));
     const dataFolders = Object.fromEntries(hostIds.map((hostId) => [hostId, '/srv/data']));
     const { clusterId, operationId } = await client.clusters.create({
@@ -163,7 +166,7 @@ export class Testbed {
     this.#witness?.stop();
     await this.closeConsole();
     await this.lab.down();
-    rmSync(this.#stateDir, { recursive: true, force: true });
+    rmSync(this.stateDir, { recursive: true, force: true });
   }
 }
 

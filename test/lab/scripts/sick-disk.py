@@ -7,14 +7,17 @@ Illness is written to MOUNT_POINT/faults as one JSON object (`{}` heals), read b
   badRanges: [[offset, length], …]              requests that touch these bytes fail with EIO
   stalled                                       requests wait until this is taken back
   dropsWrites                                   the disk lies: it acknowledges writes and forgets them
+  cacheMs                                       it ignores flushes: a write to MOUNT_POINT/power loses the last writes of this long
 MOUNT_POINT/counts says how many requests there were.
 """
+import collections
 import errno
 import json
 import os
 import random
 import stat
 import sys
+import threading
 import time
 
 from fusepy import FUSE, FuseOSError, Operations
@@ -28,10 +31,12 @@ class SickDisk(Operations):
         self.size = os.fstat(self.image).st_size
         self.text = b"{}"
         self.faults = {}
+        self.cached = collections.deque()  # Time, offset, and the bytes that were there before.
+        self.lock = threading.Lock()
         self.counts = dict(read=0, write=0, flush=0, failed=0, dropped=0)
 
     def sizes(self):
-        return {"/disk": self.size, "/faults": len(self.text), "/counts": COUNTS_BYTES}
+        return {"/disk": self.size, "/faults": len(self.text), "/counts": COUNTS_BYTES, "/power": 0}
 
     def getattr(self, path, fh=None):
         if path == "/":
@@ -68,7 +73,24 @@ class SickDisk(Operations):
         self.suffer("read", offset, length)
         return os.pread(self.image, length, offset)
 
+    def cache(self, offset, length):
+        with self.lock:
+            now = time.monotonic()
+            while self.cached and now - self.cached[0][0] > self.faults.get("cacheMs", 0) / 1000:
+                self.cached.popleft()
+            if self.faults.get("cacheMs"):
+                self.cached.append((now, offset, os.pread(self.image, length, offset)))
+
+    def lose_cache(self):
+        while self.cached:
+            _, offset, before = self.cached.pop()
+            os.pwrite(self.image, before, offset)
+            self.counts["dropped"] += 1
+
     def write(self, path, bytes, offset, fh):
+        if path == "/power":
+            self.lose_cache()
+            return len(bytes)
         if path == "/faults":
             self.text = self.text[:offset] + bytes
             try:
@@ -81,6 +103,7 @@ class SickDisk(Operations):
         if self.faults.get("dropsWrites"):
             self.counts["dropped"] += 1
             return len(bytes)
+        self.cache(offset, len(bytes))
         return os.pwrite(self.image, bytes, offset)
 
     def fsync(self, path, datasync, fh):

@@ -1,7 +1,7 @@
 /** Starts a drill on the cluster, with the consent that its steps need. */
 import { useMutation } from '@tanstack/react-query';
 import { useState } from 'react';
-import { type GivenDrill, MAX_REPEATS, MAX_SEED } from '../../../../electron/contract/drills.ts';
+import { type GivenDrill, MAX_REPEATS, MAX_SEED, type DrillPreview } from '../../../../electron/contract/drills.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { WhyField } from '../../../actions/why-field.tsx';
 import { Button } from '../../../ui/button.tsx';
@@ -46,7 +46,7 @@ export function DrillForm(props: {
   const start = useMutation({
     mutationFn: () => startSeries({ ...given, ...consent, why: why.trim() || null }, runs ?? 1),
   });
-  const commands = preview?.commands ?? [];
+  const commands = commandsOf(preview);
   const mayRun =
     isCurrent &&
     seed !== null &&
@@ -59,11 +59,9 @@ export function DrillForm(props: {
     <div className="grid content-start gap-3">
       {commands.length > 0 && (
         <div className="grid gap-2" data-testid="drill-commands">
-          {commands.map(({ probe, host, command }) => (
-            <div key={probe} className="text-xs">
-              <p className="text-dim">
-                Probe {probe} runs on {host ?? "the console's computer"}:
-              </p>
+          {commands.map(([label, command]) => (
+            <div key={label} className="text-xs">
+              <p className="text-dim">{label}:</p>
               <pre className="mt-1 rounded-md border border-line bg-bg px-2 py-1 font-mono whitespace-pre-wrap [font-variant-ligatures:none] [overflow-wrap:anywhere]">
                 {command}
               </pre>
@@ -71,7 +69,7 @@ export function DrillForm(props: {
           ))}
           <CheckField
             label="Allow these commands"
-            hint="They run again and again, with the rights of your login."
+            hint="They run with the rights of your login. Synod cannot tell what they do."
             checked={consent.allowCommands}
             disabled={!isCurrent}
             onChange={(allowCommands) => setAgreed({ ...consent, allowCommands })}
@@ -130,4 +128,19 @@ export function DrillForm(props: {
       {preview !== null && <DrillPreviewView preview={preview} />}
     </div>
   );
+}
+
+/** Each command with a label that says where and when it runs. */
+function commandsOf(preview: DrillPreview | null | undefined): (readonly [string, string])[] {
+  const { stepCommands = [], commands = [] } = preview ?? {};
+  return [
+    ...stepCommands.flatMap(({ on, run, undo }, at) => [
+      [`Command ${at + 1} runs on ${on}`, run] as const,
+      [`The undo of command ${at + 1}`, undo] as const,
+    ]),
+    ...commands.map(
+      ({ probe, host, command }) =>
+        [`Probe ${probe} runs on ${host ?? "the console's computer"}, again and again`, command] as const,
+    ),
+  ];
 }

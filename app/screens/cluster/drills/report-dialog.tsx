@@ -64,6 +64,10 @@ function Report({ report, page }: { report: DrillReport; page: DrillPage }) {
         <Expectations {...report} />
         <TextTable {...page.comparison} />
       </div>
+      {page.disks && <TextTable {...page.disks} />}
+      {page.disks?.notes.map((note) => (
+        <p key={note}>{note}</p>
+      ))}
       {page.outages && <TextTable {...page.outages} />}
       {page.pictures.map((picture) => (
         <Picture key={picture.title} {...picture} />

@@ -42,7 +42,7 @@ function Fault({ fault, cluster }: { fault: FaultView; cluster: ClusterView }) {
   return (
     <li className={cn('rounded-lg border px-3.5 py-2.5', holding ? 'border-fault bg-faultwash' : 'border-line')}>
       <div className="flex items-center gap-3">
-        <b className={cn('font-semibold', holding && 'text-fault')}>{stateWords[fault.state]}</b>
+        <b className={cn('font-semibold', holding && 'text-fault')}>{stateOf(fault)}</b>
         <span className="name min-w-0">{fault.title}</span>
         <span className="text-xs whitespace-nowrap text-faint">
           {fault.links.length > 0 && `${plural(fault.links.length, 'link')} · `}since{' '}
@@ -50,7 +50,9 @@ function Fault({ fault, cluster }: { fault: FaultView; cluster: ClusterView }) {
         </span>
         {holding && (
           <span className="ml-auto flex items-center gap-3">
-            <Countdown to={fault.healsAtUnixMs} className="font-semibold text-fault" />
+            {fault.command?.failure?.kind !== 'stillHeld' && (
+              <Countdown to={fault.healsAtUnixMs} className="font-semibold text-fault" />
+            )}
             {cluster.faults.filter(isHolding).length > 1 && (
               <Button
                 needsEngine
@@ -66,6 +68,13 @@ function Fault({ fault, cluster }: { fault: FaultView; cluster: ClusterView }) {
         )}
       </div>
       <Proof fault={fault} cluster={cluster} />
+      {fault.command && (
+        <p className="text-xs text-dim [overflow-wrap:anywhere]">
+          Undo:{' '}
+          <code className="font-mono whitespace-pre-wrap [font-variant-ligatures:none]">{fault.command.undo}</code>
+        </p>
+      )}
+      {fault.command?.failure && <FailureNote failure={fault.command.failure} className="mt-2" />}
       {fault.nodes.map(
         (node) => node.failure !== null && <FailureNote key={node.nodeId} failure={node.failure} className="mt-2" />,
       )}
@@ -82,6 +91,11 @@ const stateWords: Record<FaultView['state'], string> = {
   notInjected: 'Not injected',
   unknown: 'Unknown: a node does not answer',
 };
+
+function stateOf({ state, command }: FaultView): string {
+  if (command && state === 'unknown') return 'Unknown';
+  return command?.failure && state === 'active' ? 'Not undone' : stateWords[state];
+}
 
 function Proof({ fault, cluster }: { fault: FaultView; cluster: ClusterView }) {
   return (

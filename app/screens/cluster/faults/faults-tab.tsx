@@ -1,4 +1,5 @@
 /** Selects links for a fault in a matrix. A graph and the consequences, which the engine computes, are shown while drawing. */
+import { useQuery } from '@tanstack/react-query';
 import { useMemo, useState } from 'react';
 import { faultTtl } from '../../../../cluster-node/contract/fault-kinds.ts';
 import type { ClusterView, Link } from '../../../../electron/contract/model.ts';
@@ -6,6 +7,7 @@ import { ConsequenceView } from '../../../actions/consequence-view.tsx';
 import { ask } from '../../../actions/requests.ts';
 import { type Preview, usePreview } from '../../../actions/use-preview.ts';
 import { isHolding } from '../../../live/fault-state.ts';
+import { calls } from '../../../state/calls.ts';
 import { useSecond } from '../../../state/clock.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
@@ -43,6 +45,8 @@ export function FaultsTab({ cluster }: { cluster: ClusterView }) {
   const [ttl, setTtl] = useState(String(faultTtl.usual));
   const [choice, setChoice] = useState<FaultChoice>({ kind: 'partition', texts: {} });
   const { clusterId } = cluster;
+  // The commands of other consoles' drills then arrive with the cluster's faults.
+  useQuery(calls.drills.findCommands.queryOptions());
   const links = useMemo(() => linksOf(draft), [draft]);
   const holding = cluster.faults.filter(isHolding);
   const cutNow = new Set(holding.flatMap((fault) => fault.links.map(linkKey)));

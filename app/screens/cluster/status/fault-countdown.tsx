@@ -6,7 +6,7 @@ import { Countdown } from '../../../ui/figures.tsx';
 
 /** When the last of the injected faults ends by itself. */
 export function FaultCountdown({ cluster }: { cluster: ClusterView }) {
-  const holding = cluster.faults.filter(isHolding);
+  const holding = cluster.faults.filter((fault) => isHolding(fault) && fault.command?.failure?.kind !== 'stillHeld');
   const [first, second] = holding;
   if (first === undefined) return null;
   return (

@@ -21,6 +21,7 @@ export function actsWithin(act: Act, steps: readonly Step[], faults: readonly Fa
     return { ...act, kind, fromUnixMs: startedAtUnixMs, toUnixMs: endedAtUnixMs ?? act.toUnixMs };
   });
   const ofFaults = faults.flatMap(({ kind: faultKind, nodes, injectedAtUnixMs, endedAtUnixMs, healsAtUnixMs }) => {
+    if (faultKind === 'command') return [];
     const { signal } = describeFault(faultKind);
     if (signal === undefined || !overlap(act, endingAt(injectedAtUnixMs, 0))) return [];
     const kind = KIND_OF_SIGNAL[signal];

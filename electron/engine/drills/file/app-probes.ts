@@ -2,6 +2,7 @@
 import { formatDuration, listed } from '../../../../cluster-node/contract/wording.ts';
 import type { Entries } from './entries.ts';
 import type { Expected } from './expectations.ts';
+import { commandIn } from './own-fault.ts';
 
 export const MAX_PROBES = 20;
 const MAX_NAME = 63;
@@ -54,10 +55,7 @@ const readers: { [K in Question['kind']]: (given: Entries) => QuestionOf<K> } = 
     return given.refuse('tcp', '"tcp" is an address with its port, such as db1:5432 or "[fd00::1]:5432".');
   },
   run: (given) => {
-    const command = given.literal('run');
-    // People consent to what they see.
-    if (/[^\P{Cc}\n\t]|[\p{Cf}\p{Zl}\p{Zp}]/u.test(command))
-      given.refuse('run', 'the command has an invisible character.');
+    const command = commandIn(given, 'run');
     const exitCode = given.has('exit code') ? given.count('exit code', 0, 123) : 0;
     return { kind: 'run', command, host: optional(given, 'on'), exitCode, contains: optional(given, 'contains') };
   },

@@ -7,6 +7,7 @@ import { Entries } from './entries.ts';
 import { type Expected, readExpectations } from './expectations.ts';
 import { type Load, readLoad } from './load.ts';
 import type { DrillStep } from './moves.ts';
+import { abridged, readOwnCommand } from './own-fault.ts';
 import { DEFAULT_PACE, type Pace } from './pace.ts';
 import { stepKinds } from './steps.ts';
 
@@ -84,11 +85,13 @@ function readStep(given: Entries): WrittenStep {
   if (second) given.refuse(second[0], `"${verb}" and "${second[0]}" are two steps: begin each with "-".`);
   const known = kind.settings.map(({ name }) => name);
   given.allowOnly([verb, ...known]);
-  const settings = known.filter((key) => given.has(key));
+  const command = verb === 'run' ? readOwnCommand(given) : null;
+  const settings = known.filter((key) => given.has(key) && key !== 'undo');
   const words = settings.map((key) => `${key === 'for' ? '' : ','} ${key} ${given.text(key)}`);
   return {
     verb,
-    name: `${verb} ${given.text(verb)}${words.join('')}`,
+    name: `${verb} ${command ? abridged(command.run) : given.text(verb)}${words.join('')}`,
+    ...(command && { command }),
     line: given.line,
     plan: kind.read(given, verb),
     waitForEnd: waitForEnd(given),

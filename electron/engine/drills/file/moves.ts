@@ -16,11 +16,28 @@ export const STEP_PATIENCE_MS = 20_000;
 /** How long a cluster may take to recover after the last step. */
 export const RECOVERY_MS = 60_000;
 
+/** As it is written in a `run` step. */
+export interface OwnCommand {
+  readonly run: string;
+  readonly undo: string;
+  readonly on: string;
+}
+
+interface CommandMove extends OwnCommand {
+  readonly kind: 'command';
+  readonly clusterId: string;
+  readonly hostId: string;
+  readonly ttlMs: number;
+  /** The nodes that go down, according to the file. */
+  readonly stops: readonly DrilledNode[];
+}
+
 export type Move =
   | { readonly kind: 'wait'; readonly ms: number }
   | { readonly kind: 'until'; readonly event: DrillEvent }
   | { readonly kind: 'act'; readonly action: Action }
   | { readonly kind: 'heal' }
+  | CommandMove
   | { readonly kind: 'pauseClient'; readonly ms: number; readonly isFenced: boolean }
   /** With both, the node is replaced. `comesOn` is a host's name or id. */
   | { readonly kind: 'members'; readonly leaves: DrilledNode | null; readonly comesOn: string | null };
@@ -39,7 +56,11 @@ export interface DrilledCluster {
   readonly leader: number | null;
 }
 
+export type FleetHosts = readonly { readonly hostId: string; readonly name: string }[];
+
 export interface Moment extends DrilledCluster {
+  /** Missing in the simulator, which has no fleet. */
+  readonly hosts?: FleetHosts | undefined;
   readonly random: Random;
   /** Returns a sentence if there are no such nodes. */
   readonly find: (targets: string) => DrilledNode[] | string;
@@ -55,6 +76,7 @@ export interface DrillStep {
   /** Its line in the file. */
   readonly line: number;
   readonly plan: Plan;
+  readonly command?: OwnCommand;
 }
 
 /** Generates the moves of one run. Each step has its own seed, so trying it again changes no other step. */
@@ -62,8 +84,10 @@ export class Moves {
   readonly #seeds: ReadonlyMap<DrillStep, number>;
   /** The nodes of the last step that named any. */
   #same: string | null = null;
+  readonly #hosts: FleetHosts | undefined;
 
-  constructor(steps: readonly DrillStep[], seed: number) {
+  constructor(steps: readonly DrillStep[], seed: number, hosts?: FleetHosts) {
+    this.#hosts = hosts;
     const random = new Random(seed);
     this.#seeds = new Map(steps.map((step) => [step, random.integer(0, 0xffffffff)]));
   }
@@ -82,6 +106,6 @@ export class Moves {
       if (typeof found !== 'string') this.#same = found.map(({ name }) => name).join(',');
       return found;
     };
-    return step.plan({ ...drilled, random, find });
+    return step.plan({ ...drilled, random, find, hosts: this.#hosts });
   }
 }

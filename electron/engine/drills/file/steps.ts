@@ -23,6 +23,7 @@ import { spelledAs } from '../../yaml/written.ts';
 import type { Entries } from './entries.ts';
 import { type DrilledNode, drillEvents, type Moment, type Move, type Plan } from './moves.ts';
 import { readNamedLinks } from './named-links.ts';
+import { readOwnFault } from './own-fault.ts';
 
 /** What may be written after a verb. */
 type Takes = Pick<DrillEntry, 'values' | 'names'>;
@@ -108,6 +109,17 @@ export const stepKinds: Readonly<Record<string, StepKind>> = {
       { name: 'fencing', about: 'its writes compare the lock', values: ['true', 'false'], isOptional: true },
     ],
     read: readClientPause,
+  },
+  run: {
+    about: 'your own command; a host holds its undo',
+    takes: { values: ['COMMAND'] },
+    settings: [
+      { name: 'undo', about: 'the command that ends the fault', values: ['COMMAND'] },
+      { name: 'on', about: 'the host that runs both, or a node for its host', ...aHost },
+      entryOf('for', faultTtl),
+      { name: 'stops', about: 'the nodes that go down', ...someNodes.takes, isOptional: true },
+    ],
+    read: readOwnFault,
   },
   heal: plain('ends all faults', word(['all']), () => ({ kind: 'heal' })),
   restart: { ...acting('nodeRestart', nodeId), about: 'restarts a node' },

@@ -5,6 +5,7 @@ import { longest } from '../application/answer-log.ts';
 import { chartsOf, writesChart } from './charts.ts';
 import { comparisonOf, moment } from './comparison.ts';
 import { counterexamplePicture } from './counterexample.ts';
+import { disksTable } from './disks.ts';
 import { junitOf } from './junit.ts';
 import { COLOURS, safe, WIDTH } from './markup.ts';
 
@@ -29,6 +30,7 @@ export function reportPage(report: DrillReport): DrillPage {
     ],
     comparison: comparisonOf(report),
     outages: outagesOf(report),
+    disks: disksTable(figures),
     again: `synod drill run ${report.operationId} --cluster ${report.cluster} --seed ${report.seed}`,
   };
   return { ...parts, html: htmlOf(report, parts), junit: junitOf([report]) };
@@ -45,7 +47,7 @@ function outagesOf({ figures: { probes = [] } }: DrillReport): DrillPage['outage
   return rows.length === 0 ? undefined : { head: ['probe', 'longest outages', 'first answer'], rows };
 }
 
-function htmlOf(report: DrillReport, { pictures, comparison, outages, again }: Omit<DrillPage, 'html'>): string {
+function htmlOf(report: DrillReport, { pictures, comparison, outages, disks, again }: Omit<DrillPage, 'html'>): string {
   const title = safe(`${report.drill} on ${report.cluster}`);
   const verdict = verdictWords[report.verdict];
   const expectations = report.expectations.map(({ name, wanted, seen, holds }) => [
@@ -68,6 +70,7 @@ function htmlOf(report: DrillReport, { pictures, comparison, outages, again }: O
 <p class="soft">Run by ${safe(report.who)} from ${moment(report.startedAtUnixMs)} to ${moment(report.endedAtUnixMs)}. Reason: ${safe(report.why ?? 'none given')}</p>
 <h2>Expectations</h2>
 ${table(['expectation', 'wanted', 'seen', 'holds'], expectations)}
+${disks ? `<h2>Disks after the power cut</h2>${table(disks.head, disks.rows)}<p>${disks.notes.map(safe).join('<br>')}</p>` : ''}
 ${outages ? `<h2>Outages of the application</h2>${table(outages.head, outages.rows)}` : ''}
 <h2>What the clients saw</h2>
 ${pictures.map((one) => `<figure><figcaption>${safe(one.title)}</figcaption>${one.svg}</figure>`).join('\n')}

@@ -2,6 +2,7 @@
 
 import { listed } from '../../../../cluster-node/contract/wording.ts';
 import type { DrillReport } from '../../../contract/drills.ts';
+import type { FaultView } from '../../../contract/model.ts';
 import { healEverything } from '../../actions/healing.ts';
 import { failureOf } from '../../failures/failure.ts';
 import { innerRun, type Running, waitUntil } from './running.ts';
@@ -19,6 +20,7 @@ export function proof(holds: boolean, yes: string, no: string): Proof {
 export async function endFaults(running: Running, signal: AbortSignal): Promise<Proof> {
   running.probe.lock.wake();
   running.foreignHeals.release();
+  running.ownFaults.release();
   await running.doubts.seekProofs();
   const outcome = await healEverything(running.port.faults, innerRun(running, signal), running.order);
   return typeof outcome === 'string' ? { holds: true, text: outcome } : { holds: false, text: outcome.outcome };
@@ -35,9 +37,9 @@ export async function healAndCheck(running: Running, signal: AbortSignal): Promi
   const unrecovered = watch.followRecovery();
   const down = listed(watch.downBefore.map(({ name }) => name));
   const look = (): Proof[] => {
-    const held = watch.heldFaults.map(
-      ({ title, healsAtUnixMs }) => `${title} until ${new Date(healsAtUnixMs).toISOString()}`,
-    );
+    const held = watch.heldFaults
+      .filter(({ command }) => !command)
+      .map(({ title, healsAtUnixMs }) => `${title} until ${new Date(healsAtUnixMs).toISOString()}`);
     const missing = unrecovered();
     const changes = port.operations
       .running()
@@ -45,7 +47,9 @@ export async function healAndCheck(running: Running, signal: AbortSignal): Promi
     return [
       proof(
         held.length === 0,
-        asked.holds ? 'Every node was asked, and none has an active fault.' : 'All known faults have ended.',
+        asked.holds
+          ? 'Every node was asked, and none has an active fault.'
+          : 'All known faults of the nodes have ended.',
         `Nodes may still be affected by ${listed(held)}. ${asked.text}`,
       ),
       proof(
@@ -71,12 +75,20 @@ export async function healAndCheck(running: Running, signal: AbortSignal): Promi
   let proofs: Proof[] = [];
   const isHealed = () => {
     proofs = look();
-    return proofs.every(({ holds }) => holds);
+    // A failed undo needs the operator, so the report does not wait for it.
+    const isUndoing = watch.heldFaults.some(({ command }) => command && command.failure?.kind !== 'stillHeld');
+    return !isUndoing && proofs.every(({ holds }) => holds);
   };
   await waitUntil(isHealed, signal).catch((error: unknown) => {
     if (!signal.aborted) throw error;
   });
-  return proofs;
+  return [...watch.heldFaults.flatMap(notUndone), ...proofs];
+}
+
+function notUndone({ title, command }: FaultView): Proof[] {
+  if (!command) return [];
+  const why = command.failure ? `${command.failure.message} ${command.failure.nextStep}` : 'Its undo has not ended.';
+  return [{ holds: false, text: `${title} may still be in effect. ${why}` }];
 }
 
 /** Waits until the application's probes are good, or `limit` aborts. A drill that was `stopped` waits only briefly. */

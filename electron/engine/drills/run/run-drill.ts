@@ -11,6 +11,7 @@ import { FailureError, failureOf } from '../../failures/failure.ts';
 import type { OperationRun, StepReport, StepResult } from '../../operations/operations.ts';
 import { Moves, RECOVERY_MS } from '../file/moves.ts';
 import { Ended, verdictOf } from '../file/verdict.ts';
+import { disksGuarantee } from '../report/disks.ts';
 import { checkApplication, healAndCheck, proof } from './healing.ts';
 import { runStep } from './run-step.ts';
 import { type Running, waitUntil } from './running.ts';
@@ -31,7 +32,7 @@ export async function runDrill(
   run: OperationRun,
   closed: AbortSignal,
 ): Promise<DrillOutcome & Pick<DrillReport, 'healing' | 'wasAborted'>> {
-  const { drill, probe, watch, application } = running;
+  const { drill, probe, watch, application, ownFaults, disks } = running;
   const hasProbes = drill.probes.length > 0;
   run.announce(
     [BEGIN, ...drill.steps.map(({ name }) => name), HEAL, ...(hasProbes ? [RECHECK] : []), JUDGE].map(whole),
@@ -49,6 +50,9 @@ export async function runDrill(
     const recheck = (limit: AbortSignal) => checkApplication(running, { limit, stopped: run.signal }).then(resultOf);
     proofs.push(...(await always(RECHECK, application.patienceMs, recheck)).proofs);
   }
+  // A host that is still off must not hold up the report of a drill that was stopped.
+  if (!run.signal.aborted) await disks.finish();
+  const hasDisks = disks.found.length > 0;
   const { leaderChanges } = watch;
   const unproven = running.doubts.unproven(watch.status);
   const faults = [...watch.periods, ...probe.lock.periods];
@@ -57,7 +61,12 @@ export async function runDrill(
     detail: null,
     ...(await probe.finish(signal)),
   }));
-  const figures = { ...judged.figures, leaderChanges, probes: application.figures() };
+  const figures = {
+    ...judged.figures,
+    leaderChanges,
+    probes: application.figures(),
+    ...(hasDisks && { disks: disks.found }),
+  };
   const healing = [
     ...proofs,
     proof(
@@ -69,7 +78,12 @@ export async function runDrill(
   const inVain = unproven.filter(({ isWhole }) => isWhole).map(({ title }) => title);
   const idle = inVain.length === 0 ? null : new Ended('notInjected', `no effect was seen of ${listed(inVain)}`);
   const unhealed = healing.filter(({ holds }) => !holds).map(({ text }) => text);
-  const verdict = verdictOf(drill.expect, { figures, ended: ended ?? idle, unhealed });
+  const verdict = verdictOf([...drill.expect, ...(hasDisks ? [disksGuarantee] : [])], {
+    figures,
+    ended: ended ?? ownFaults.ended ?? idle ?? ownFaults.inVain(watch.status),
+    unhealed,
+  });
+  verdict.summary = [verdict.summary, ...ownFaults.remarks].join(' ');
   for (const { title, names, isWhole } of unproven)
     if (!isWhole) verdict.summary += ` On ${listed(names)}, no effect was seen of ${title}.`;
   return { ...verdict, steps, faults, figures, healing, wasAborted: ended?.verdict === 'aborted' };
@@ -80,7 +94,7 @@ async function runSteps(running: Running, run: OperationRun) {
   const { drill, order, probe, foreignHeals } = running;
   const { log } = probe;
   const steps: DrillOutcome['steps'] = [];
-  const moves = new Moves(drill.steps, order.seed);
+  const moves = new Moves(drill.steps, order.seed, running.port.store.listHosts());
   const guard = startGuard(running);
   const signal = AbortSignal.any([run.signal, guard.signal]);
   const endedBy = (error: unknown): Ended => {
@@ -157,7 +171,18 @@ function tell({ drill, probe: { log } }: Running, report: StepReport, doneSteps:
 }
 
 /** Checks the abort conditions until it is stopped. The signal's reason says which one was met. */
-function startGuard({ port, order, drill, probe, watch, doubts, foreignHeals, application }: Running) {
+function startGuard({
+  port,
+  order,
+  drill,
+  probe,
+  watch,
+  doubts,
+  foreignHeals,
+  application,
+  ownFaults,
+  disks,
+}: Running) {
   const abort = new AbortController();
   const check = () => {
     try {
@@ -171,6 +196,9 @@ function startGuard({ port, order, drill, probe, watch, doubts, foreignHeals, ap
       const met = drill.aborts.find((condition) => condition.isMet(vitals));
       if (met) abort.abort(new Ended('aborted', met.text));
       if (foreignHeals.found !== null) abort.abort(healedElsewhere(foreignHeals.found));
+      if (ownFaults.ended !== null) abort.abort(ownFaults.ended);
+      // A further power cut could take the last copy of a write.
+      if (disks.found.some(({ holds }) => holds === false)) abort.abort(new Ended('aborted', 'a disk has lost writes'));
       void doubts.seekProofs();
       void foreignHeals.look();
     } catch (error) {

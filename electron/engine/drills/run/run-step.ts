@@ -14,10 +14,12 @@ import {
   type DrillEvent,
   type DrillStep,
   type Move,
+  type MoveOf,
   type Moves,
   NO_WRITES_MS,
   STEP_PATIENCE_MS,
 } from '../file/moves.ts';
+import { standInFor } from '../file/own-fault.ts';
 import { Ended } from '../file/verdict.ts';
 import { LOCK_LEASE_SECONDS } from '../probe/lock-clients.ts';
 import { changeMembers } from './change-members.ts';
@@ -25,6 +27,7 @@ import { endFaults } from './healing.ts';
 import { drilledOf, innerRun, type Running, waitUntil } from './running.ts';
 
 const RETRY_MS = 250;
+const NO_QUORUM = 'it would leave no quorum, and this drill was not allowed to stop writes.';
 /** After these failures nothing has changed. */
 const RETRIED = new Set<FailureKind>(['refused', 'notLeader', 'transferFailed']);
 
@@ -73,6 +76,8 @@ async function make(running: Running, move: Move, signal: AbortSignal): Promise<
       return `seen after ${formatDuration(log.elapsedMs - beganMs)}`;
     case 'act':
       return act(running, move.action, signal);
+    case 'command':
+      return runCommand(running, move, signal);
     case 'heal':
       return (await endFaults(running, signal)).text;
     case 'pauseClient':
@@ -91,8 +96,7 @@ async function act(running: Running, action: Action, signal: AbortSignal): Promi
   const { status } = watch;
   const { refusals, remedies, after } = consequenceOf(status, action);
   if (refusals.length > 0) throw refused(refusals.join(' '), remedies);
-  if (!order.mayStopWrites && after.writable !== true)
-    throw refused('it would leave no quorum, and this drill was not allowed to stop writes.');
+  if (!order.mayStopWrites && after.writable !== true) throw refused(NO_QUORUM);
   const already = alreadyThere(status, action);
   if (already !== null) return already;
   const { run } = kindOf(action);
@@ -114,6 +118,18 @@ async function act(running: Running, action: Action, signal: AbortSignal): Promi
     .findLast(({ kind, injectedAtUnixMs }) => kind === action.kind && injectedAtUnixMs >= beganAtUnixMs);
   if (injected && 'ttlMs' in action) foreignHeals.follow(injected, { before: status, ttlMs: action.ttlMs });
   return outcome;
+}
+
+async function runCommand(running: Running, move: MoveOf<'command'>, signal: AbortSignal): Promise<string> {
+  const { watch, doubts, foreignHeals, ownFaults, disks, order } = running;
+  await Promise.all([doubts.seekProofs(), disks.begin()]);
+  const { status } = watch;
+  const standIn = standInFor(move);
+  if (standIn && !order.mayStopWrites && consequenceOf(status, standIn).after.writable !== true)
+    throw refused(NO_QUORUM);
+  watch.noteLeader();
+  foreignHeals.release(move.stops.map(({ nodeId }) => nodeId));
+  return ownFaults.begin(move, status, signal);
 }
 
 function refused(message: string, remedies?: readonly Remedy[]): FailureError {

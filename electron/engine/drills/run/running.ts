@@ -12,8 +12,10 @@ import type { Drill } from '../file/drill-file.ts';
 import type { DrilledCluster } from '../file/moves.ts';
 import type { Probe, ProbedNode } from '../probe/probe.ts';
 import type { ClusterWatch } from './cluster-watch.ts';
+import type { DiskWatch } from './disk-watch.ts';
 import type { Doubts } from './doubts.ts';
 import type { ForeignHeals } from './foreign-heals.ts';
+import type { OwnFaults } from './own-faults.ts';
 
 const LOOK_EVERY_MS = 100;
 
@@ -34,6 +36,8 @@ export interface Running {
   readonly watch: ClusterWatch;
   readonly doubts: Doubts;
   readonly foreignHeals: ForeignHeals;
+  readonly ownFaults: OwnFaults;
+  readonly disks: DiskWatch;
 }
 
 export function drilledOf({ members, leader, cluster, hosts }: ClusterStatus): DrilledCluster {

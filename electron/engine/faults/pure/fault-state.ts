@@ -114,7 +114,8 @@ export function withNode(fault: KnownFault, news: NodeNews): KnownFault {
 
 /** Ends what has expired, and derives the state of the whole fault. `busy`: an operation is injecting or healing it. */
 export function settled(fault: KnownFault, nowUnixMs: number, busy: 'injecting' | 'healing' | null): KnownFault {
-  if (fault.view.endedAtUnixMs !== null) return fault;
+  // Only its host can say that a command is undone.
+  if (fault.view.endedAtUnixMs !== null || fault.view.command) return fault;
   const nodes = fault.view.nodes.map((node) =>
     isOverForCertain(fault, node, nowUnixMs) ? { ...node, state: 'healed' as const } : node,
   );

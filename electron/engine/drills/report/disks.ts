@@ -1,0 +1,61 @@
+/** What the disks of hosts that went down still held, as a guarantee and as a table. */
+import type { DiskAfterBoot, DrillFigures, DrillPage } from '../../../contract/drills.ts';
+import { counted } from '../../status/wording.ts';
+import type { Expected } from '../file/expectations.ts';
+
+export const disksGuarantee: Expected = {
+  name: 'lost on disk',
+  wanted: '0',
+  isGuarantee: true,
+  judge: ({ disks = [] }) => {
+    const losses = disks
+      .filter(({ holds }) => holds === false)
+      .map((disk) => `${lossOf(disk)} of ${disk.node} on ${disk.host}, drive ${drivesOf(disk)}`);
+    if (losses.length > 0) return { seen: losses.join('; '), holds: false };
+    return disks.every(({ holds }) => holds) ? { seen: '0', holds: true } : { seen: 'unknown', holds: null };
+  },
+};
+
+export function disksTable({ disks = [] }: Pick<DrillFigures, 'disks'>): DrillPage['disks'] {
+  if (disks.length === 0) return undefined;
+  const upTo = (record: number | null) => (record === null ? 'unknown' : `up to record ${record}`);
+  return {
+    head: ['node', 'had acknowledged', 'its disk held', 'lost', 'drive'],
+    rows: disks.map((disk) => [
+      `${disk.node} on ${disk.host}`,
+      upTo(disk.acknowledgedUpTo),
+      upTo(disk.foundUpTo),
+      lossOf(disk),
+      drivesOf(disk),
+    ]),
+    notes: [...new Set(disks.flatMap(noteOf))],
+  };
+}
+
+function noteOf({ node, host, holds, acknowledgedUpTo }: DiskAfterBoot): string[] {
+  if (holds) return [];
+  if (holds === false)
+    return [
+      `${host} lost writes that it had reported as synced. Turn off the write cache of its drive or controller, or change the drive. Then replace ${node}.`,
+    ];
+  if (acknowledgedUpTo === null) return [`${node} is of an earlier release, which does not report this. Upgrade it.`];
+  return [
+    `${host} or the data of ${node} could not be read. If the boot takes long, end the drill with "until: healthy".`,
+  ];
+}
+
+function lossOf({ acknowledgedUpTo, foundUpTo, damages, holds }: DiskAfterBoot): string {
+  if (holds === null || acknowledgedUpTo === null || foundUpTo === null) return 'unknown';
+  const losses = [
+    ...(foundUpTo < acknowledgedUpTo ? [`at least ${counted(acknowledgedUpTo - foundUpTo, 'record')}`] : []),
+    ...(damages ? [`${counted(damages, 'place')} inside the log`] : []),
+  ];
+  return losses.join(' and ') || 'nothing';
+}
+
+function drivesOf({ drives }: DiskAfterBoot): string {
+  const named = drives.map(
+    ({ device, model, serial }) => `${device} (model ${model ?? 'unknown'}, serial number ${serial ?? 'unknown'})`,
+  );
+  return named.join(' or ') || 'unknown';
+}

@@ -1,0 +1,95 @@
+/** Asks a node's host for its boot, for the drives under the node's data, and for the log of a node that cannot start. */
+import * as z from 'zod';
+import { dataDirOn, hostPlace } from '../../../../cluster-node/contract/host-layout.ts';
+import type { DiskAfterBoot } from '../../../contract/drills.ts';
+import type { Hosts } from '../../hosts/hosts.ts';
+import type { Privileges } from '../../hosts/privileges.ts';
+import { type ShellCommand, ShellFragment, sh } from '../../ssh/basics/shell-command.ts';
+import type { MemberDesired } from '../../status/observed-cluster.ts';
+import type { StoredCluster } from '../../store/records.ts';
+
+const ANSWER_WITHIN_MS = 20_000;
+
+/** A log as it is found after a stop. `damages`: places before its end that were synced and cannot be read. */
+export interface FoundLog {
+  readonly foundUpTo: number;
+  readonly damages: number;
+}
+
+/** Nothing rejects: what cannot be read is null, or empty. */
+export interface DiskReader {
+  bootId(node: MemberDesired): Promise<string | null>;
+  drives(node: MemberDesired): Promise<DiskAfterBoot['drives']>;
+  log(node: MemberDesired): Promise<FoundLog | null>;
+}
+
+export function diskReader(
+  { hosts, privileges }: { hosts: Hosts; privileges: Privileges },
+  cluster: StoredCluster,
+): DiskReader {
+  const place = hostPlace(cluster.place, '.');
+  const dataOf = ({ dataFolder, nodeId }: MemberDesired) =>
+    dataFolder ? dataDirOn(dataFolder, nodeId) : place.node(nodeId).dataDir;
+  const ask = async ({ hostId }: MemberDesired, command: ShellCommand) => {
+    const signal = AbortSignal.timeout(ANSWER_WITHIN_MS);
+    const host = await (place.name === 'system' ? privileges.root(hostId, signal) : hosts.connection(hostId, signal));
+    return (await host.exec(sh`cd "$HOME"; ${new ShellFragment(command)}; true`, { signal })).stdout.trim();
+  };
+  const program = [place.runtime(cluster.runtimeVersion), place.release(cluster.releaseVersion)];
+  return {
+    bootId: (node) =>
+      ask(node, sh`cat /proc/sys/kernel/random/boot_id`).then(
+        (id) => id || null,
+        () => null,
+      ),
+    drives: (node) =>
+      ask(
+        node,
+        sh`findmnt -rnv -o MAJ:MIN,SOURCE -T ${dataOf(node)} | tail -n 1; lsblk -Jp -o NAME,MAJ:MIN,MODEL,SERIAL`,
+      )
+        .then(parseDrives)
+        .catch(() => []),
+    log: (node) =>
+      ask(node, sh`${program} inspect --json --data ${dataOf(node)}`)
+        .then(parseLog)
+        .catch(() => null),
+  };
+}
+
+const deviceSchema = z.object({
+  name: z.string(),
+  'maj:min': z.string(),
+  model: z.string().nullable(),
+  serial: z.string().nullable(),
+  get children() {
+    return z.array(deviceSchema).optional();
+  },
+});
+
+/** The whole drives under a file system, through partitions, RAID and LVM. btrfs has a device number of its own. */
+export function parseDrives(stdout: string): DiskAfterBoot['drives'] {
+  const [mount = '', ...json] = stdout.split('\n');
+  const [number, source] = mount.trim().split(/\s+/);
+  const carries = (device: z.infer<typeof deviceSchema>): boolean =>
+    device['maj:min'].trim() === number || device.name === source || (device.children ?? []).some(carries);
+  const { blockdevices } = z.object({ blockdevices: z.array(deviceSchema) }).parse(JSON.parse(json.join('\n')));
+  return blockdevices
+    .filter(carries)
+    .map(({ name, model, serial }) => ({ device: name, model: model?.trim() || null, serial: serial?.trim() || null }));
+}
+
+const inspectedSchema = z.object({
+  superblock: z.object({ contents: z.object({}).nullable() }),
+  segments: z.array(z.object({ lastRecord: z.number().nullable() })),
+  damages: z.array(z.object({ kind: z.string() })),
+});
+
+/** null: the folder is not a node's. A disk that was not mounted at the boot has lost nothing. */
+export function parseLog(stdout: string): FoundLog | null {
+  const { superblock, segments, damages } = inspectedSchema.parse(JSON.parse(stdout));
+  if (superblock.contents === null) return null;
+  return {
+    foundUpTo: Math.max(0, ...segments.map(({ lastRecord }) => lastRecord ?? 0)),
+    damages: damages.filter(({ kind }) => kind !== 'tornTail').length,
+  };
+}

@@ -1,0 +1,64 @@
+/**
+ * Compares what a node had acknowledged before its host lost power with what its disk held afterwards. The records of a
+ * log are numbered, and a node acknowledges one only when the disk has reported it as synced. The witness remembers the
+ * highest such number away from that disk. The next process says where the log ended before it wrote or fetched anything.
+ */
+import type { NodeGlance } from '../../../../cluster-node/contract/sample.ts';
+import type { DiskAfterBoot } from '../../../contract/drills.ts';
+import type { MemberStatus } from '../../status/cluster-status.ts';
+import type { DiskReader, FoundLog } from './disk-reading.ts';
+
+export type LogReport = Pick<NodeGlance, 'startedAtUnixMs' | 'log'>;
+
+export interface WitnessParts extends DiskReader {
+  glance(node: MemberStatus): Promise<LogReport>;
+}
+
+/** Watches one node. Its methods never reject, and are called one at a time. */
+export class DiskWitness {
+  readonly found: DiskAfterBoot[] = [];
+  readonly node: MemberStatus;
+  readonly #host: string;
+  readonly #parts: WitnessParts;
+  #last: LogReport | null;
+  #bootId: string | null = null;
+  #drives: DiskAfterBoot['drives'] = [];
+
+  constructor(node: MemberStatus, host: string, parts: WitnessParts) {
+    this.node = node;
+    this.#host = host;
+    this.#parts = parts;
+    this.#last = node.sample;
+  }
+
+  /** Before the fault, because the drive may not come back. */
+  async prepare(): Promise<void> {
+    [this.#bootId, this.#drives] = await Promise.all([this.#parts.bootId(this.node), this.#parts.drives(this.node)]);
+  }
+
+  /** `isFinal`: if the node does not answer now, no answer is to be expected, so its files are read instead. */
+  async look(isFinal: boolean): Promise<void> {
+    const last = this.#last;
+    const now = await this.#parts.glance(this.node).catch(() => null);
+    if (now === null && !isFinal) return;
+    this.#last = now;
+    if (last === null || last.startedAtUnixMs === now?.startedAtUnixMs) return;
+    const bootId = await this.#parts.bootId(this.node);
+    // Without a boot, the page cache hides what the disk holds.
+    if (bootId !== null && bootId === this.#bootId) return;
+    const hasBooted = bootId !== null && this.#bootId !== null;
+    this.#bootId = bootId;
+    const after = now === null && bootId !== null ? await this.#parts.log(this.node) : now?.log;
+    const figures = compared(last.log, after ?? null);
+    const holds = hasBooted || figures.holds === false ? figures.holds : null;
+    this.found.push({ node: this.node.name, host: this.#host, drives: this.#drives, ...figures, holds });
+  }
+}
+
+function compared(before: LogReport['log'], after: FoundLog | null) {
+  const ends = { acknowledgedUpTo: before?.syncedUpTo ?? null, foundUpTo: after?.foundUpTo ?? null };
+  if (!before || !after) return { ...ends, damages: null, holds: null };
+  // A damaged place stays in the log after its repair.
+  const damages = Math.max(0, after.damages - before.damages);
+  return { ...ends, damages, holds: after.foundUpTo >= before.syncedUpTo && damages === 0 };
+}

@@ -1,0 +1,99 @@
+/** Starts the commands of a drill's `run` steps, and notices when one fails, ends early or has no effect. */
+import { setTimeout as delay } from 'node:timers/promises';
+import { formatDuration, listed } from '../../../../cluster-node/contract/wording.ts';
+import { sayExit } from '../../faults/command-holder.ts';
+import type { CommandFaults, FollowedCommand } from '../../faults/command-faults.ts';
+import { sh } from '../../ssh/basics/shell-command.ts';
+import type { ClusterStatus, MemberStatus } from '../../status/cluster-status.ts';
+import { newId } from '../../store/ids.ts';
+import type { FleetStore } from '../../store/store.ts';
+import type { MoveOf } from '../file/moves.ts';
+import { abridged } from '../file/own-fault.ts';
+import { Ended } from '../file/verdict.ts';
+
+/** A command that takes longer, such as stress-ng, runs beside the next steps. */
+const EXIT_WITHIN_MS = 3000;
+const LOOK_EVERY_MS = 200;
+
+interface Begun {
+  readonly title: string;
+  readonly followed: FollowedCommand;
+  /** The nodes that it should stop, as they were before. */
+  readonly stops: readonly MemberStatus[];
+  isReleased: boolean;
+}
+
+interface OwnFaultParts {
+  readonly commands: Pick<CommandFaults, 'inject' | 'look'>;
+  readonly store: Pick<FleetStore, 'getHost'>;
+}
+
+export class OwnFaults {
+  readonly #parts: OwnFaultParts;
+  readonly #begun: Begun[] = [];
+
+  constructor(parts: OwnFaultParts) {
+    this.#parts = parts;
+  }
+
+  /** Returns the step's outcome, which has both commands for the audit. Throws Ended or FailureError. */
+  async begin(move: MoveOf<'command'>, before: ClusterStatus, signal: AbortSignal): Promise<string> {
+    const { commands, store } = this.#parts;
+    const { clusterId, hostId, ttlMs } = move;
+    const hostOf = (one: { hostId: string }) => store.getHost(one.hostId)?.name ?? one.hostId;
+    const hosts = move.stops.map(hostOf).join(' ');
+    const inScope = (command: string) => (hosts === '' ? command : `${sh`export SYNOD_HOST=${hosts}`}; ${command}`);
+    const [run, undo] = [inScope(move.run), inScope(move.undo)];
+    const faultId = newId('f');
+    const title = `"${abridged(move.run)}" on ${hostOf(move)}`;
+    const followed = await commands.inject({ faultId, clusterId, title, ttlMs, undo }, { hostId, run }, signal);
+    const stops = before.members.filter(({ nodeId }) => move.stops.some((one) => one.nodeId === nodeId));
+    this.#begun.push({ title, followed, stops, isReleased: false });
+    const goOnAtMs = performance.now() + EXIT_WITHIN_MS;
+    while ((followed.held?.run ?? 'running') === 'running' && performance.now() < goOnAtMs) {
+      await delay(LOOK_EVERY_MS, undefined, { signal });
+      await commands.look(faultId);
+    }
+    const { ended } = this;
+    if (ended) throw ended;
+    if (followed.held === null) throw new Ended('unknown', `the start of ${title} is not confirmed`);
+    const did = followed.held.run === 'running' ? 'is running' : 'ran';
+    return `${hostOf(move)} ${did}: ${run}. After ${formatDuration(ttlMs)} it runs: ${undo}`;
+  }
+
+  /** The drill is about to heal them itself. */
+  release(): void {
+    for (const begun of this.#begun) begun.isReleased = true;
+  }
+
+  /** Why the drill cannot go on as it is written. */
+  get ended(): Ended | null {
+    for (const { title, followed, isReleased } of this.#begun) {
+      if (followed.held === null) continue;
+      const { run, failedUndo, undoneMsAgo, hasExpired } = followed.held;
+      if (typeof run === 'object' && run.code !== 0)
+        return new Ended('notInjected', `${title} failed with ${sayExit(run)}`);
+      if (failedUndo) return new Ended('aborted', `the undo of ${title} failed`);
+      if (undoneMsAgo !== null && !hasExpired && !isReleased)
+        return new Ended('aborted', `${title} was undone early, by another console or because its holder was ended`);
+    }
+    return null;
+  }
+
+  /** After the healing: a node that still has its old process was not stopped. */
+  inVain({ members }: ClusterStatus): Ended | null {
+    const livesOn = ({ nodeId, sample }: MemberStatus) =>
+      sample && members.some((now) => now.nodeId === nodeId && now.sample?.startedAtUnixMs === sample.startedAtUnixMs);
+    for (const { title, stops } of this.#begun) {
+      const spared = stops.filter(livesOn).map(({ name }) => name);
+      if (spared.length > 0) return new Ended('notInjected', `${title} did not stop ${listed(spared)}`);
+    }
+    return null;
+  }
+
+  /** Synod cannot tell a command that works until it is ended from one that hangs, so the summary names it. */
+  get remarks(): string[] {
+    const cut = this.#begun.filter(({ followed }) => followed.held?.run === 'cut');
+    return [...new Set(cut.map(({ title }) => `${title} ran until it was ended.`))];
+  }
+}
