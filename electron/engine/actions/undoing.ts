@@ -11,7 +11,7 @@ export async function undoCommand(port: FaultPort, run: OperationRun, fault: Com
   const { hostId, host, undo } = fault.command;
   const { state, detail } = await run.step({ hostId, host, step: `Undo ${fault.faultId}` }, async () => {
     const after = await port.commands.heal(fault, run.signal);
-    if (after?.endedAtUnixMs) return { state: 'succeeded', detail: `${host} has run the undo: ${undo}.` } as const;
+    if (after?.endedAtUnixMs) return { state: 'succeeded', detail: `${fault.title} is undone.` } as const;
     const failure = after?.command?.failure;
     if (failure?.kind === 'stillHeld') {
       const { message, nextStep } = failure;

@@ -81,7 +81,11 @@ describe.skipIf(process.platform !== 'linux')('the holder of a command', { timeo
     ask(healScript(faultId));
     const held = await eventually(() => [ask(searchScript)].find((one) => one?.failedUndo && !one.isUndoing));
     const failure = { message: expect.stringContaining('on admin with exit code 1: busy') };
-    expect(asHeld(view, held ?? null, 1e9)).toMatchObject({ state: 'active', endedAtUnixMs: null, command: { failure } });
+    expect(asHeld(view, held ?? null, 1e9)).toMatchObject({
+      state: 'active',
+      endedAtUnixMs: null,
+      command: { failure },
+    });
     ask(clearScript(faultId));
     writeFileSync(join(home, FAULTS_FOLDER, faultId, 'undo'), 'true');
     ask(healScript(faultId));

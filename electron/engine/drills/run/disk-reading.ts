@@ -50,7 +50,7 @@ export function diskReader(
         .then(parseDrives)
         .catch(() => []),
     log: (node) =>
-      ask(node, sh`${program} inspect --json --data ${dataOf(node)}`)
+      ask(node, sh`${program} ${['inspect', '--json', '--data', dataOf(node)]}`)
         .then(parseLog)
         .catch(() => null),
   };

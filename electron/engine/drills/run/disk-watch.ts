@@ -2,6 +2,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { DiskAfterBoot } from '../../../contract/drills.ts';
 import type { ClusterStatus } from '../../status/cluster-status.ts';
+import { Ended } from '../file/verdict.ts';
 import { DiskWitness, type WitnessParts } from './disk-witness.ts';
 
 /** The loss of writes that are younger than this, plus a round trip, is not seen. */
@@ -11,7 +12,6 @@ export class DiskWatch {
   readonly #parts: WitnessParts;
   readonly #status: () => ClusterStatus;
   readonly #witnesses = new Map<string, DiskWitness>();
-  readonly #looking = new Map<DiskWitness, Promise<void>>();
   #isClosed = false;
 
   constructor(parts: WitnessParts, status: () => ClusterStatus) {
@@ -23,20 +23,24 @@ export class DiskWatch {
     return [...this.#witnesses.values()].flatMap(({ found }) => found);
   }
 
-  /** Call it before each command. */
+  /** After a loss, a further power cut could take the last copy of a write. */
+  get ended(): Ended | null {
+    return this.found.some(({ holds }) => holds === false) ? new Ended('aborted', 'a disk has lost writes') : null;
+  }
+
+  /** Call it before each command. Nodes that have just come back are judged first. */
   async begin(): Promise<void> {
     const { members, hosts } = this.#status();
-    const unwatched = members.filter(({ nodeId, sample }) => sample !== null && !this.#witnesses.has(nodeId));
     await Promise.all(
-      unwatched.map(async (node) => {
+      members.map(async (node) => {
+        const known = this.#witnesses.get(node.nodeId);
+        if (node.sample === null || known?.knows(node.sample)) return;
+        if (known) return known.look(false);
         const witness = new DiskWitness(node, hosts.get(node.hostId)?.name ?? node.hostId, this.#parts);
         this.#witnesses.set(node.nodeId, witness);
         await witness.prepare();
         // It rejects if the cluster is destroyed.
-        this.#looking.set(
-          witness,
-          this.#follow(witness).catch(() => undefined),
-        );
+        this.#follow(witness).catch(() => undefined);
       }),
     );
   }
@@ -52,7 +56,7 @@ export class DiskWatch {
   /** Takes a last look at each node. */
   async finish(): Promise<void> {
     this.close();
-    await Promise.all([...this.#looking].map(([witness, looking]) => looking.then(() => witness.look(true))));
+    await Promise.all([...this.#witnesses.values()].map((witness) => witness.look(true)));
   }
 
   close(): void {

@@ -18,7 +18,7 @@ it.each<[string, LogReport | null, string | null, FoundLog | null, string | unde
   ['a boot that is not certain', next(100), null, null, 'unknown'],
   ['an earlier release', { startedAtUnixMs: 2 }, 'new', null, 'unknown'],
   ['a restart without a boot', next(100), 'old', null, undefined],
-])('judges %s', async (_, after, bootId, files, lost) => {
+])('judges %s', async (...[, after, bootId, files, lost]) => {
   const reports = [first(100), null, after, after];
   const boots = ['old', bootId];
   const witness = new DiskWitness({ name: 'node-1', sample: first(10) } as MemberStatus, 'db1', {
@@ -30,8 +30,8 @@ it.each<[string, LogReport | null, string | null, FoundLog | null, string | unde
   await witness.prepare();
   for (const isFinal of [false, false, true, true]) await witness.look(isFinal);
   const drive = '/dev/sda (model Fast, serial number unknown)';
-  expect(disksTable({ disks: witness.found })?.rows).toEqual(
-    lost && [['node-1 on db1', 'up to record 100', expect.any(String), lost, drive]],
+  expect(disksTable({ disks: witness.found })?.rows.map((row) => row.toSpliced(2, 1))).toEqual(
+    lost && [['node-1 on db1', 'up to record 100', lost, drive]],
   );
   expect(witness.found.some(({ holds }) => holds)).toBe(lost === 'nothing');
 });

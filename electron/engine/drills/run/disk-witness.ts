@@ -14,13 +14,14 @@ export interface WitnessParts extends DiskReader {
   glance(node: MemberStatus): Promise<LogReport>;
 }
 
-/** Watches one node. Its methods never reject, and are called one at a time. */
+/** Watches one node. Its methods never reject. */
 export class DiskWitness {
   readonly found: DiskAfterBoot[] = [];
   readonly node: MemberStatus;
   readonly #host: string;
   readonly #parts: WitnessParts;
   #last: LogReport | null;
+  #turn = Promise.resolve();
   #bootId: string | null = null;
   #drives: DiskAfterBoot['drives'] = [];
 
@@ -37,12 +38,24 @@ export class DiskWitness {
   }
 
   /** `isFinal`: if the node does not answer now, no answer is to be expected, so its files are read instead. */
-  async look(isFinal: boolean): Promise<void> {
+  look(isFinal: boolean): Promise<void> {
+    return (this.#turn = this.#turn.then(() => this.#look(isFinal)));
+  }
+
+  /** Whether this process's start is judged already. */
+  knows({ startedAtUnixMs }: LogReport): boolean {
+    return this.#last?.startedAtUnixMs === startedAtUnixMs;
+  }
+
+  async #look(isFinal: boolean): Promise<void> {
     const last = this.#last;
     const now = await this.#parts.glance(this.node).catch(() => null);
     if (now === null && !isFinal) return;
+    if (last !== null && last.startedAtUnixMs !== now?.startedAtUnixMs) await this.#judge(last, now);
     this.#last = now;
-    if (last === null || last.startedAtUnixMs === now?.startedAtUnixMs) return;
+  }
+
+  async #judge(last: LogReport, now: LogReport | null): Promise<void> {
     const bootId = await this.#parts.bootId(this.node);
     // Without a boot, the page cache hides what the disk holds.
     if (bootId !== null && bootId === this.#bootId) return;

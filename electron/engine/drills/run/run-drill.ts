@@ -196,9 +196,7 @@ function startGuard({
       const met = drill.aborts.find((condition) => condition.isMet(vitals));
       if (met) abort.abort(new Ended('aborted', met.text));
       if (foreignHeals.found !== null) abort.abort(healedElsewhere(foreignHeals.found));
-      if (ownFaults.ended !== null) abort.abort(ownFaults.ended);
-      // A further power cut could take the last copy of a write.
-      if (disks.found.some(({ holds }) => holds === false)) abort.abort(new Ended('aborted', 'a disk has lost writes'));
+      for (const { ended } of [ownFaults, disks]) if (ended !== null) abort.abort(ended);
       void doubts.seekProofs();
       void foreignHeals.look();
     } catch (error) {

@@ -123,6 +123,7 @@ async function act(running: Running, action: Action, signal: AbortSignal): Promi
 async function runCommand(running: Running, move: MoveOf<'command'>, signal: AbortSignal): Promise<string> {
   const { watch, doubts, foreignHeals, ownFaults, disks, order } = running;
   await Promise.all([doubts.seekProofs(), disks.begin()]);
+  if (disks.ended !== null) throw disks.ended;
   const { status } = watch;
   const standIn = standInFor(move);
   if (standIn && !order.mayStopWrites && consequenceOf(status, standIn).after.writable !== true)
