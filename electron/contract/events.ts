@@ -2,7 +2,8 @@
 import { eventIterator } from '@orpc/contract';
 import * as z from 'zod';
 import { call } from './call.ts';
-import { clusterIdSchema, timelineEventSchema } from './model.ts';
+import { clusterIdSchema } from './model.ts';
+import { timelineEventSchema } from './timeline-event.ts';
 
 export const eventCalls = {
   /** Newest first. The console itself calls `watch`; this call is kept for other clients. */

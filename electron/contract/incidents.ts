@@ -6,7 +6,8 @@ import { auditEntrySchema } from './audit.ts';
 import { call } from './call.ts';
 import { changeSchema } from './changes.ts';
 import { journalEntrySchema } from './journal.ts';
-import { clusterIdSchema, hostIdSchema, nameSchema, nodeIdSchema, timelineEventSchema } from './model.ts';
+import { clusterIdSchema, hostIdSchema, nameSchema, nodeIdSchema } from './model.ts';
+import { timelineEventSchema } from './timeline-event.ts';
 
 /** Milliseconds since 1970 on the engine's clock, up to the year 9999. */
 export const momentSchema = z.number().min(0).max(253_402_000_000_000);

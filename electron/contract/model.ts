@@ -396,17 +396,3 @@ export const operationSchema = z.object({
   failure: failureSchema.nullable(),
 });
 export type Operation = z.infer<typeof operationSchema>;
-
-export const timelineEventSchema = z.object({
-  eventId: z.number().int(),
-  /** Time on the engine's clock. Times from hosts are corrected by their clock offset. */
-  atUnixMs: z.number(),
-  clusterId: clusterIdSchema.nullable(),
-  hostId: hostIdSchema.nullable(),
-  nodeId: nodeIdSchema.nullable(),
-  level: z.enum(['info', 'leader', 'action', 'fault', 'warn', 'bad']),
-  /** `subject` and `text` form one sentence; `subject` is shown in bold. */
-  subject: z.string(),
-  text: z.string(),
-});
-export type TimelineEvent = z.infer<typeof timelineEventSchema>;

@@ -10,14 +10,8 @@ import { existsSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { DatabaseSync, type SQLInputValue } from 'node:sqlite';
 import type { z } from 'zod';
-import {
-  type FaultView,
-  faultViewSchema,
-  type Operation,
-  operationSchema,
-  type TimelineEvent,
-  timelineEventSchema,
-} from '../../contract/model.ts';
+import { type FaultView, faultViewSchema, type Operation, operationSchema } from '../../contract/model.ts';
+import { type TimelineEvent, timelineEventSchema } from '../../contract/timeline-event.ts';
 import { makePrivateFile } from '../computer/private-files.ts';
 import { FailureError } from '../failures/failure.ts';
 import { migrate } from './migrations.ts';

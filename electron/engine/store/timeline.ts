@@ -1,5 +1,5 @@
 /** A subscription to the timeline: first the last events, then each new one. */
-import type { TimelineEvent } from '../../contract/model.ts';
+import type { TimelineEvent } from '../../contract/timeline-event.ts';
 import type { FleetStore } from './store.ts';
 
 /** A reader that is further behind gets only the newest events. */

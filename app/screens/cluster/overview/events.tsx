@@ -1,4 +1,4 @@
-import type { TimelineEvent } from '../../../../electron/contract/model.ts';
+import type { TimelineEvent } from '../../../../electron/contract/timeline-event.ts';
 import { useEvents } from '../../../live/events.ts';
 import { Card } from '../../../ui/card.tsx';
 import { EventIcon } from '../../../ui/event-icon.tsx';
