@@ -48,14 +48,14 @@ export async function healInNode(folder: NodeFolder, faultId: string): Promise<A
 }
 
 export async function listFaults(folder: NodeFolder): Promise<AgentResult<'listFaults'>> {
-  const inKernel = await listPacketFaults(folder);
+  const onHost = async () => [...(await downtimeOf(folder)), ...(await listPacketFaults(folder))];
   const pause = await pauseOf(folder);
-  if (pause) return { faults: [pause, ...inKernel, ...(await downtimeOf(folder))], isComplete: false };
+  if (pause) return { faults: [pause, ...(await onHost())], isComplete: false };
   try {
     const { faults } = await askNode(folder, { call: 'listFaults', params: {}, timeoutMs });
-    return { faults: [...faults, ...inKernel, ...(await downtimeOf(folder))], isComplete: true };
+    return { faults: [...faults, ...(await onHost())], isComplete: true };
   } catch (error) {
-    const faults = [...inKernel, ...(await downtimeOf(folder))];
+    const faults = await onHost();
     const kind = error instanceof CallFailedError ? error.callError.kind : null;
     if (faults.length === 0) throw error;
     return { faults, isComplete: kind === 'notRunning' || kind === 'starting' };

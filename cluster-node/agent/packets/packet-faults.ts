@@ -12,6 +12,7 @@ import { nodeLayout, packetFaultsOf } from '../../contract/host-layout.ts';
 import { namedIn } from '../../contract/node-config.ts';
 import { hostClockMs } from '../../supervisor/downtime-note.ts';
 import { CallFailedError, failCall } from '../../supervisor/socket-call.ts';
+import { KeyedQueue } from '../bounded.ts';
 import { type NodeFolder, readConfig } from '../node-folders.ts';
 import { countedPackets, deleteTable, loadRules, NFT_TIMEOUT_MS } from './nft.ts';
 import { type OwnPorts, pathsOf } from './paths.ts';
@@ -20,7 +21,16 @@ import { tableText } from './rules.ts';
 /** `untilMs` is by `hostClockMs`. */
 const noteSchema = z.object({ fault: faultSchema, untilMs: z.number() });
 
-export async function injectInKernel(
+const turns = new KeyedQueue();
+
+/** One job at a time for each node, so that a list is never older than a change that was answered before it. */
+function inTurn<A extends unknown[], T>(job: (node: NodeFolder, ...rest: A) => Promise<T>): typeof job {
+  return (node, ...rest) => turns.run(node.nodeId, () => job(node, ...rest));
+}
+
+export const injectInKernel = inTurn(inject);
+
+async function inject(
   node: NodeFolder,
   { faultId, fault, ttlMs }: FaultLease & { fault: KernelFault },
   aim: PacketAim | undefined,
@@ -43,7 +53,7 @@ export async function injectInKernel(
   return { faultId, fault, remainingMs: ttlMs, droppedMessages: 0, hasBitten: false };
 }
 
-/** By the notes alone, which is cheap enough for each sample. */
+/** Reads only the notes, which is cheap enough for each sample. */
 export async function notedPacketFaults(node: NodeFolder): Promise<ActiveFault[]> {
   const faults: ActiveFault[] = [];
   for (const faultId of (await notedIds(node)) ?? []) {
@@ -57,8 +67,8 @@ export async function notedPacketFaults(node: NodeFolder): Promise<ActiveFault[]
 }
 
 /** Read back from the kernel, since reloading a firewall may remove a table. */
-export async function listPacketFaults(node: NodeFolder): Promise<ActiveFault[]> {
-  await sweepPacketFaults(node);
+export const listPacketFaults = inTurn(async (node): Promise<ActiveFault[]> => {
+  await sweep(node);
   const noted = await notedPacketFaults(node);
   if (noted.length === 0) return [];
   const counted = await countedPackets();
@@ -66,34 +76,35 @@ export async function listPacketFaults(node: NodeFolder): Promise<ActiveFault[]>
     const packets = counted.get(placesOf(node, active.faultId).table);
     return packets === undefined ? [] : { ...active, droppedMessages: packets, hasBitten: packets > 0 };
   });
-}
+});
 
 /** Ends one fault, or all. False: there was none. */
-export async function endPacketFaults(node: NodeFolder, faultId?: string): Promise<boolean> {
-  const ids = (await notedIds(node))?.filter((id) => id === (faultId ?? id)) ?? [];
-  if (ids.length > 0) await remove(node, ids);
-  return ids.length > 0;
-}
+export const endPacketFaults = inTurn((node, faultId?: string) => remove(node, async (id) => id === (faultId ?? id)));
 
 /** Removes what is left of faults whose deadline has passed. */
-export async function sweepPacketFaults(node: NodeFolder): Promise<void> {
-  const ids = await notedIds(node);
-  if (ids === null) return;
-  const active = new Set((await notedPacketFaults(node)).map(({ faultId }) => faultId));
-  await remove(
-    node,
-    ids.filter((id) => !active.has(id)),
-  );
+export const sweepPacketFaults = inTurn(sweep);
+
+function sweep(node: NodeFolder): Promise<boolean> {
+  return remove(node, async (id) => !(await notedPacketFaults(node)).some(({ faultId }) => faultId === id));
 }
 
-async function remove(node: NodeFolder, faultIds: readonly string[]): Promise<void> {
+/** False: none was meant. */
+async function remove(node: NodeFolder, isMeant: (faultId: string) => Promise<boolean>): Promise<boolean> {
+  const faultIds = await notedIds(node);
+  if (faultIds === null) return false;
+  let wasAny = false;
   for (const faultId of faultIds) {
+    if (!(await isMeant(faultId))) continue;
+    wasAny = true;
     const { path, table } = placesOf(node, faultId);
-    if ((await countedPackets()).has(table)) await deleteTable(table);
-    else if (await mayBeLoading(path)) continue;
+    const isLoaded = (await countedPackets()).has(table);
+    // Asked again, because another agent may have been in the middle of writing the note.
+    if (isLoaded ? !(await isMeant(faultId)) : await mayBeLoading(path)) continue;
+    if (isLoaded) await deleteTable(table);
     await rm(path, { force: true });
   }
   await rmdir(packetFaultsOf(node.nodeId).folder).catch(() => undefined);
+  return wasAny;
 }
 
 /** The nft of another agent, or of one that has died, may still add the table. */
