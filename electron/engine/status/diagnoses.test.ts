@@ -3,7 +3,7 @@ import type { AlarmKind } from '../../../cluster-node/contract/alarms.ts';
 import { clusterStatusOf } from './cluster-status.ts';
 import { diagnosesOf } from './diagnoses.ts';
 import type { ObservedCluster } from './observed-cluster.ts';
-import { type Change, type Example, NOW, nodeIdOf, observedExample } from './observed-example.ts';
+import { type Change, type Example, faultExample, NOW, nodeIdOf, observedExample } from './observed-example.ts';
 
 function diagnosed(example: Partial<Example>, also: Partial<ObservedCluster> = {}) {
   return diagnosesOf(clusterStatusOf({ ...observedExample({ voters: 3, ...example }), ...also }));
@@ -68,6 +68,9 @@ it('names a blocked client port, unless nobody finds it blocked', () => {
   expect(diagnosed({}, probes('dropped'))).toMatchObject([
     { kind: 'portBlocked', nextStep: 'Open port 2379 in the firewall of host-2.' },
   ]);
+  const nodes = [{ nodeId: nodeIdOf(2), state: 'active' as const, droppedMessages: 1, failure: null }];
+  const faults = [{ ...faultExample([]), kind: 'cutClients' as const, nodes }];
+  expect(inShort({}, { ...probes('dropped'), faults })).toEqual(['injectedFault 2 healFaults']);
   expect(diagnosed({}, probes('ok'))).toEqual([]);
 });
 

@@ -1,5 +1,6 @@
 /** What is wrong with a cluster, where, and what to do. Nodes with the same trouble share one diagnosis. Pure. */
 import { faultName } from '../../../cluster-node/contract/fault.ts';
+import { describeFault } from '../../../cluster-node/contract/fault-kinds.ts';
 import { formatDuration, listed } from '../../../cluster-node/contract/wording.ts';
 import { type Diagnosis, diagnosisKinds } from '../../contract/diagnoses.ts';
 import type { Remedy } from '../../contract/remedies.ts';
@@ -159,7 +160,18 @@ function ofCertificates(status: ClusterStatus): Diagnosis[] {
   ];
 }
 
+function hasClientFault({ nodeId }: MemberStatus, { faults }: ClusterStatus): boolean {
+  return holdingFaults(faults).some(
+    ({ kind, nodes }) =>
+      describeFault(kind).on === 'clients' && nodes.some((node) => node.nodeId === nodeId && node.state === 'active'),
+  );
+}
+
 const portReasons = {
+  injected: {
+    one: 'is cut off from clients by an injected fault',
+    many: 'are cut off from clients by an injected fault',
+  },
   dropped: {
     one: 'cannot be reached by clients: its client port is blocked, and connections time out',
     many: 'cannot be reached by clients: their client ports are blocked, and connections time out',
@@ -181,7 +193,12 @@ function ofClients(status: ClusterStatus): { blocked: NodeFinding[]; others: Dia
     const members = status.members.filter(({ memberSlot }) => memberSlots.includes(memberSlot));
     if (kind === 'dropped' || kind === 'rejected')
       blocked.push(
-        ...members.map((member): NodeFinding => ({ kind: 'portBlocked', member, reason: portReasons[kind] })),
+        ...members.map(
+          (member): NodeFinding =>
+            hasClientFault(member, status)
+              ? { kind: 'injectedFault', member, reason: portReasons.injected }
+              : { kind: 'portBlocked', member, reason: portReasons[kind] },
+        ),
       );
     else if (kind !== 'putsRefused' && !(hasExpired && (kind === 'expired' || kind === 'handshake'))) {
       const next = advice(

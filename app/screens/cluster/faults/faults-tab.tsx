@@ -110,10 +110,9 @@ export function FaultsTab({ cluster }: { cluster: ClusterView }) {
             </Button>
           </div>
         </Card>
-        <div className="grid min-w-0 grid-rows-[1fr_auto_auto_auto] gap-3.5 max-[1699px]:order-last max-[1699px]:col-span-full">
+        <div className="grid min-w-0 grid-rows-[1fr_auto_auto] gap-3.5 max-[1699px]:order-last max-[1699px]:col-span-full">
           <Availability cluster={cluster} preview={preview} drawn={action !== null} />
           <NodeFaults cluster={cluster} />
-          <ClientFaults cluster={cluster} />
           <FaultList cluster={cluster} />
         </div>
         <DraftGraph
@@ -121,6 +120,7 @@ export function FaultsTab({ cluster }: { cluster: ClusterView }) {
           drawn={choice.kind === 'partition' ? links : (preview.consequence?.cutLinks ?? NO_LINKS)}
         />
       </div>
+      <ClientFaults cluster={cluster} />
       <LazyCharts cluster={cluster} only="service" />
     </>
   );

@@ -111,8 +111,11 @@ function consequence(status: ClusterStatus, order: Order): Draft {
     ),
     warnings: [
       layerNotes[actsIn],
+      'Calls of these clients may fail although the cluster keeps writing.',
       ...hostsNamed(status, order.clients).map((host) => `${host.name} is known as ${listed(addressesOf(host))}.`),
-      ...(order.clients?.length ? ['A client behind an SSH tunnel, a proxy or NAT has the address of that.'] : []),
+      ...(order.clients?.length
+        ? ['Behind an SSH tunnel, a proxy or NAT, a node sees that address, not that of the client.']
+        : []),
     ],
     runs: targets.map((member) =>
       runsOn(status, member, `${deadline}, then on port ${member.clientPort}: ${summaryOf(order, actsIn)}`),
