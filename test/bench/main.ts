@@ -13,6 +13,7 @@
  *   hosts      provisioning on five hosts of the lab, and plans over a hundred
  *   incidents  how many incidents on real hosts are explained with the right cause
  *   alerts     how soon real receivers hear that two hosts of three lost power
+ *   packets    what faults in the kernel hit, and that they end although console, agents and nodes are killed
  *   patch-day  five hosts are rebooted under load, from the console and unattended
  *   night      a drive fails and backups go to S3 on hosts of the lab, with no console; then the site is lost
  *   dead-ends  whether the remedies lead out of each interrupted change, in each bad state
@@ -44,6 +45,7 @@ import { benchLostMajority } from './lost-majority.ts';
 import { benchMemory } from './memory/suite.ts';
 import { benchNight } from './night.ts';
 import { benchNode } from './node/suite.ts';
+import { benchPackets } from './packets/suite.ts';
 import { benchPatchDay } from './patch-day/suite.ts';
 import { benchPatroni } from './patroni.ts';
 import { benchPowerCycle } from './power-cycle/suite.ts';
@@ -70,6 +72,7 @@ const suites: Readonly<Record<string, Suite>> = {
   hosts: { run: benchHosts, file: 'hosts/suite.ts' },
   incidents: { run: benchIncidents, file: 'incidents/suite.ts' },
   alerts: { run: benchAlerts, file: 'alerts.ts' },
+  packets: { run: benchPackets, file: 'packets/suite.ts' },
   'patch-day': { run: benchPatchDay, file: 'patch-day/suite.ts' },
   night: { run: benchNight, file: 'night.ts' },
   'dead-ends': { run: benchDeadEnds, file: '../dead-ends/suite.ts' },

@@ -1,16 +1,19 @@
 /**
  * On real hosts with systemd, where files are root's and nodes run as another user: a new authority, a backup, and a cluster restored
- * from it beside the one that it came from.
+ * from it beside the one that it came from. Last, faults in the kernel that outlive their console.
  */
 import { readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { Random } from '../../cluster-node/basics/random.ts';
 import type { EngineResources } from '../../electron/engine/engine.ts';
 import { EtcdClient } from '../../electron/engine/etcd/client.ts';
+import { crashSeed } from '../crash/patience.ts';
 import { type EngineUnderTest, makeStateDir, startEngine, succeeded } from '../engine/engine-under-test.ts';
 import { type Lab, startLab } from '../lab/lab.ts';
 import { labObstacle } from '../lab/obstacle.ts';
 import { buildLightResources } from './lab-fleet.ts';
+import { handshakes, packetRound, tracesOn } from './packet-round.ts';
 
 const obstacle = labObstacle();
 
@@ -41,7 +44,7 @@ describe.skipIf(obstacle !== null)(`certificates and backups (skipped: ${obstacl
         return hostId;
       }),
     );
-    const started = await under.client.clusters.create({ ...place('orders'), peerPort: null, clientPort: null });
+    const started = await under.client.clusters.create({ ...place('orders'), peerPort: 2380, clientPort: 2379 });
     clusterId = started.clusterId;
     await succeeded(under.client, started.operationId);
   }, 15 * 60_000);
@@ -101,5 +104,26 @@ describe.skipIf(obstacle !== null)(`certificates and backups (skipped: ${obstacl
     for (const at of [0, 1, 2]) expect(await valueOf(started.clusterId, at)).toEqual(kept);
     expect(await under.client.clusters.plan({ clusterId: started.clusterId })).toMatchObject({ changes: 0 });
     for (const host of lab.hosts) expect(await host.root('find /var/lib/synod /srv/data -name "seed*"')).toBe('');
+  });
+
+  it('have rules in the kernel that refuse the clients of one host at one cluster', async () => {
+    const { actions, fleet } = under.client;
+    const copy = (await fleet.get()).clusters.find(({ name }) => name === 'copy');
+    const aim = { clusterId: copy?.clusterId ?? '', nodeIds: [copy?.nodes[0]?.nodeId ?? ''], clients: ['db2'] };
+    await succeeded(under.client, (await actions.run({ kind: 'resetClients', ...aim, ttlMs: 600_000 })).operationId);
+    const ports = [12_379, 12_380, 2379].map((port) => ({ host: lab.host(1).address, port }));
+    const seen = await Promise.all([2, 3].map((from) => handshakes(lab.host(from), ports, 20_000)));
+    expect(seen.flat()).toEqual(['ECONNREFUSED', 'ok', 'ok', 'ok', 'ok', 'ok']);
+    const destroy = { kind: 'clusterDestroy', clusterId: aim.clusterId, confirmName: 'copy' } as const;
+    await succeeded(under.client, (await actions.run(destroy)).operationId);
+    expect(await tracesOn(lab.host(1))).toBe('');
+  });
+
+  it(`have rules that expire although console, agents and nodes are killed (seed ${crashSeed})`, async () => {
+    await under.engine.close();
+    onTestFinished(async () => void (under = await startEngine(stateDir, resources)), 60_000);
+    const ports = lab.hosts.flatMap(({ address: host }) => [2379, 2380].map((port) => ({ host, port })));
+    const site = { hosts: lab.hosts, stateDir, resources, cluster: 'orders', ports };
+    await packetRound(site, 'drop packets: follower', new Random(crashSeed));
   });
 });
