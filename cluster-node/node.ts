@@ -107,8 +107,7 @@ export class SynodNode {
       downtime: parts.downtime,
       random: Math.random,
       nowMs: () => performance.now(),
-      onEnd: (faultId, reason) =>
-        eventLog.record({ kind: 'faultEnded', faultId, text: `fault ${faultId} ended: ${reason}` }),
+      onEnd: (faultId, how) => eventLog.record({ kind: 'faultEnded', faultId, text: `fault ${faultId} ended: ${how}` }),
     });
     this.#logDisk = new LogDisk({ ...parts, dataDir: loaded.dataDir });
     this.#links = new PeerLinks({
