@@ -9,7 +9,7 @@ vi.setConfig({ testTimeout: 120_000 });
 async function ask(steps: string, variants?: Variant[], { rest = '', model = defaultModel(3) } = {}) {
   const text = `name: mine\nsteps: [{${steps.replaceAll(';', '}, {')}}]\n${rest}`;
   const question = { text, source: 'mine', seed: 1, variants };
-  const { answers } = await compare(question, model, (request) => Promise.resolve(simulateDrill(request)));
+  const { answers } = await compare(question, model, (requests) => Promise.resolve(requests.map(simulateDrill)));
   return {
     answers,
     stops: Object.fromEntries(answers.map(({ title, figures, problem }) => [title, figures?.writesStop ?? problem])),
@@ -31,8 +31,12 @@ it('finds that only more nodes help against the loss of two', async () => {
 
 it("puts the chosen leader in the place of the drill's own", async () => {
   const slow = { electionTimeoutMs: 2000 };
-  const { stops } = await ask('failover: node-2; isolate: node-2, for: 4 s', [slow, { ...slow, leader: 'node-3' }]);
+  const { answers, stops } = await ask('failover: node-2; isolate: node-2, for: 4 s', [
+    slow,
+    { ...slow, leader: 'node-3' },
+  ]);
   expect(Object.values(stops)).toEqual(['no', 'yes', 'no']);
+  expect(answers.map(({ figures }) => figures?.leaderChanges)).toEqual([1, 1, 0]);
 });
 
 it('begins with all nodes up, and a smaller cluster keeps those that the drill names', async () => {

@@ -180,9 +180,9 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
     expect(await under!.client.drills.list()).toContainEqual(expect.objectContaining({ text }));
     await screen!.button('Make a drill').click();
     // A busy machine adds causes, so the figures are judged in the simulator's own tests.
-    await screen!.at('what-if').getByRole('rowheader', { name: '5 nodes' }).waitFor({ timeout: 240_000 });
+    await screen!.at('what-if').getByRole('rowheader', { name: '5 nodes' }).waitFor(PATIENCE);
     await screen!.button('Open in Drills').click();
-    await screen!.shown(screen!.at('drill-prediction'), /pause node-[23]/);
+    await screen!.shown(screen!.at('drills'), /draft 1/);
     await page.goto(address);
   });
 

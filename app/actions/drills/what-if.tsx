@@ -29,8 +29,10 @@ export function WhatIf({ given, stoppedMs = null }: { given: WhatIfQuestion; sto
   const { data, error, isFetching } = useQuery(
     calls.drills.whatIf.queryOptions({ input: { ...given, variants: chosen }, placeholderData: keepPreviousData }),
   );
-  const { answers = [], limits = [] } = data ?? {};
-  const variants = chosen ?? answers.slice(1).map(({ variant }) => variant);
+  const { answers: known = [], limits = [] } = data ?? {};
+  const variants = chosen ?? known.slice(1).map(({ variant }) => variant);
+  // A removed row goes at once, before the new answers come.
+  const answers = known.filter(({ title }, at) => at === 0 || variants.map(variantTitle).includes(title));
   const without = (title: string) => variants.filter((one) => variantTitle(one) !== title);
   const longestMs = Math.max(1000, ...answers.map(({ figures }) => figures?.writeGapMs ?? 0));
   const problems = answers.flatMap(({ title, problem }) => (problem === null ? [] : `${title}: ${problem}`));

@@ -14,7 +14,7 @@ import { findDrill, seeded } from './drill-input.ts';
 import { type RunOptions, runDrills } from './drill-run.ts';
 import { describePrediction, describePreview, describeReport, describeRuns } from './drill-text.ts';
 import { wholeNumber } from './lab.ts';
-import { askWhatIf, type VariantOptions, variantsOption } from './what-if.ts';
+import { askWhatIf, type VariantOptions, variantsOf, variantsOption } from './what-if.ts';
 
 const DRILL = 'a file, "-" for standard input, a saved drill, one that comes with Synod, or the id of an earlier run';
 const FORMAT = `
@@ -165,7 +165,7 @@ async function simulate(client: EngineClient, given: string, options: Options): 
 async function whatIf(client: EngineClient, given: string, options: Options): Promise<void> {
   const file = await seeded(client, given, options);
   const { clusterId } = await observedCluster(client, options.cluster);
-  const { result, lines } = await askWhatIf(client, { ...file, clusterId, variants: options.with });
+  const { result, lines } = await askWhatIf(client, { ...file, clusterId, variants: variantsOf(options) });
   printResult(options, result, () => lines);
 }
 

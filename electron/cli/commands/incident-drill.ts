@@ -13,7 +13,7 @@ import { printData } from '../output.ts';
 import { resolveStateDir } from '../state-dir.ts';
 import { findIncident, timeZone } from './incident-input.ts';
 import { wholeNumber } from './lab.ts';
-import { askWhatIf, type VariantOptions, variantsOption } from './what-if.ts';
+import { askWhatIf, type VariantOptions, variantsOf, variantsOption } from './what-if.ts';
 
 interface Options extends GlobalOptions, VariantOptions {
   readonly out?: string;
@@ -21,7 +21,7 @@ interface Options extends GlobalOptions, VariantOptions {
   readonly replace?: boolean;
   readonly seed?: number;
 }
-type Written = Imitation & { readonly text: string; readonly clusterId: string };
+type Written = Imitation & { readonly text: string; readonly clusterId: string; readonly cluster: string };
 type Work = (client: EngineClient, drill: Written, options: Options) => Promise<void>;
 
 export function addImitationCommands(incident: Command, global: () => GlobalOptions): void {
@@ -62,7 +62,7 @@ async function imitate(client: EngineClient, id: string): Promise<Written> {
     incidentId: incident.incidentId,
   });
   if (imitation.text === null) throw impossible(imitation.sentence, ...caveatsOf(imitation));
-  return { ...imitation, text: imitation.text, clusterId: cluster.clusterId };
+  return { ...imitation, text: imitation.text, clusterId: cluster.clusterId, cluster: cluster.name };
 }
 
 async function write(client: EngineClient, drill: Written, options: Options): Promise<void> {
@@ -74,7 +74,7 @@ async function write(client: EngineClient, drill: Written, options: Options): Pr
     ...(out === undefined ? [] : [`The drill is in ${out}.`]),
     ...(save
       ? [
-          `Saved as ${name}. To see what it would do: ${asCalled(`synod drill check ${name} --cluster ${drill.clusterId}`)}`,
+          `Saved as ${name}. To see what it would do: ${asCalled(`synod drill check ${name} --cluster ${drill.cluster}`)}`,
         ]
       : []),
   ];
@@ -103,7 +103,7 @@ async function whatIf(client: EngineClient, drill: Written, options: Options): P
     clusterId,
     speed,
     seed: options.seed ?? 1,
-    variants: options.with,
+    variants: variantsOf(options),
   });
   const doubts = doubtsOf(drill, result.answers);
   printResult(options, { ...result, doubts, drill }, () =>

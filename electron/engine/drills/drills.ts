@@ -41,7 +41,7 @@ import { ForeignHeals } from './run/foreign-heals.ts';
 import { OwnFaults } from './run/own-faults.ts';
 import { runDrill } from './run/run-drill.ts';
 import { type DrillPort, type Running, waitUntil } from './run/running.ts';
-import { defaultModel, modelOf, predict, type SimulatorRequest } from './simulator.ts';
+import { defaultModel, modelOf, predict, predictAll, type SimulatorRequest } from './simulator.ts';
 
 /** A closing engine keeps its connections a little longer than this. */
 const PARTING_MS = 1500;
@@ -114,16 +114,16 @@ export class Drills {
     const { nodes, store } = this.#options;
     parseDrill(text, source);
     const model = 'nodes' in on ? defaultModel(on.nodes) : modelOf(nodes.status(on.clusterId), store.listHosts());
-    return this.predict({ text, seed, model }, signal);
+    return predict(this.#options.resources, { text, seed, model }, this.#orClosed(signal));
   }
 
   /** Throws FailureError `notSimulated`. */
-  predict(request: SimulatorRequest, signal?: AbortSignal): Promise<Prediction> {
-    return predict(
-      this.#options.resources,
-      request,
-      AbortSignal.any([this.#closed.signal, ...(signal ? [signal] : [])]),
-    );
+  predictAll(requests: SimulatorRequest[], signal?: AbortSignal): Promise<Prediction[]> {
+    return predictAll(this.#options.resources, requests, this.#orClosed(signal));
+  }
+
+  #orClosed(signal?: AbortSignal): AbortSignal {
+    return AbortSignal.any([this.#closed.signal, ...(signal ? [signal] : [])]);
   }
 
   /** Also throws FailureError `refused`, `notAgreed`, `notConfirmed`, `commandsNotAllowed`, `noAuthorityKey`. */

@@ -76,12 +76,29 @@ function median(values: readonly (number | null)[]): number | undefined {
 }
 
 /** Throws FailureError `notSimulated`. */
-export async function predict(
-  { nodeExecutable, simulatorPath }: EngineResources,
+export function predict(
+  resources: EngineResources,
   request: SimulatorRequest,
   signal: AbortSignal,
 ): Promise<Prediction> {
-  if (request.model.voters.length > MAX_SIMULATED_NODES)
+  return runSimulator(resources, { request, answer: predictionSchema }, signal);
+}
+
+/** As `predict`, in one process: starting it takes longer than most runs. */
+export function predictAll(
+  resources: EngineResources,
+  request: SimulatorRequest[],
+  signal: AbortSignal,
+): Promise<Prediction[]> {
+  return runSimulator(resources, { request, answer: z.array(predictionSchema) }, signal);
+}
+
+async function runSimulator<T>(
+  { nodeExecutable, simulatorPath }: EngineResources,
+  { request, answer }: { request: SimulatorRequest | SimulatorRequest[]; answer: z.ZodType<T> },
+  signal: AbortSignal,
+): Promise<T> {
+  if ([request].flat().some(({ model }) => model.voters.length > MAX_SIMULATED_NODES))
     throw new FailureError({
       kind: 'notSimulated',
       message: `The simulator supports at most ${MAX_SIMULATED_NODES} voters.`,
@@ -96,7 +113,7 @@ export async function predict(
   // If the program ends before it reads, its exit says why.
   ran.child.stdin?.on('error', () => undefined).end(JSON.stringify(request));
   try {
-    return predictionSchema.parse(JSON.parse((await ran).stdout));
+    return answer.parse(JSON.parse((await ran).stdout));
   } catch (cause) {
     if (isAbort(cause)) throw cause;
     const { killed, exitCode } = ran.child;

@@ -14,30 +14,31 @@ const RUNS = 3;
 export async function compare(
   { text, source, seed, speed, variants }: Omit<WhatIfQuestion, 'clusterId'>,
   real: ClusterModel,
-  predict: (request: SimulatorRequest) => Promise<Prediction>,
+  predict: (requests: SimulatorRequest[]) => Promise<Prediction[]>,
 ): Promise<WhatIf> {
   const drill = parseDrill(text, source);
   const seeds = Array.from({ length: RUNS }, (_, at) => seedAfter(seed, at));
   const asked = new Map([{}, ...(variants ?? usualVariants(real, drill))].map((one) => [variantTitle(one), one]));
-  const answers: Answer[] = [];
-  let limits: string[] | undefined;
-  for (const [title, variant] of asked) {
-    const model = varied(real, { ...speed, ...variant }, drill);
-    if (typeof model === 'string') {
-      answers.push({ title, variant, figures: null, problem: model });
-      continue;
-    }
-    const runs = await Promise.all(seeds.map((one) => predict({ text, seed: one, model })));
-    limits ??= runs[0]?.limits;
-    answers.push({ title, variant, ...summed(runs) });
-  }
+  const rows = [...asked].map(([title, variant]) => ({
+    title,
+    variant,
+    model: varied(real, { ...speed, ...variant }, drill),
+  }));
+  const requests = rows.flatMap(({ model }) =>
+    typeof model === 'string' ? [] : seeds.map((one) => ({ text, seed: one, model })),
+  );
+  const runs = await predict(requests);
+  const answers = rows.map(({ model, ...row }): Answer => {
+    const own = runs.filter((_, at) => requests[at]?.model === model);
+    return Object.assign(row, typeof model === 'string' ? { figures: null, problem: model } : summed(own));
+  });
   const hasMore = answers.some(({ variant }) => (variant.nodes ?? 0) > real.voters.length);
   return {
     answers,
     limits: [
       `Each row is the median of ${RUNS} runs, from seed ${seed}. All nodes are up at first. Writes stop if none succeeds for ${formatDuration(NO_WRITES_MS)}.`,
       ...(hasMore ? ['Added nodes have no labels, and steps that name other nodes spare them.'] : []),
-      ...(limits ?? []),
+      ...(runs[0]?.limits ?? []),
     ],
   };
 }

@@ -92,6 +92,12 @@ it('leaves out what happened only in the margins of the incident', () => {
   expect(faults()).toEqual(['kill node-2 for 10 s']);
 });
 
+it('keeps the long pause of a starved node', () => {
+  suffer([2], { lateMs: 800, cpuWaitMs: 800 });
+  pause(2, 28, 4000);
+  expect(faults()).toEqual(['starved cpu node-2 for 10 s, cpu 20 %', 'pause node-2 for 4 s']);
+});
+
 it('keeps pauses within what systemd allows', () => {
   pause(2, 35, 17_000);
   pause(3, 50, 30_000);

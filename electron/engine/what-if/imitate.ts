@@ -1,4 +1,5 @@
 /** Writes the drill that imitates a period from its causes, and says where the two differ. */
+import { faultTtl } from '../../../cluster-node/contract/fault-kinds.ts';
 import type { PlaceName } from '../../../cluster-node/contract/host-layout.ts';
 import { formatDuration } from '../../../cluster-node/contract/wording.ts';
 import type { Facts } from '../../contract/causes.ts';
@@ -31,7 +32,7 @@ export function imitate(given: Facts, { name, place, timeZone }: ImitationOption
   const facts = indexFacts(given, timeZone);
   const told = (found: Named) => ({ cause: found.name, text: clauseOf(facts, { ...found, repeats: 0 }) });
   const matter = facts.focus ?? facts;
-  const causes = withSymptomsFolded(findAll(facts))
+  const causes = withSymptomsFolded(findAll(facts).map(keepingLongPauses))
     .filter((found) => overlap({ ...found, toUnixMs: found.toUnixMs + NEAR_MS }, matter))
     .map((found) => ({ found, way: standInsFor(found, { facts, place }) }));
   const schedule = scheduleOf(
@@ -61,6 +62,11 @@ export function imitate(given: Facts, { name, place, timeZone }: ImitationOption
       ? null
       : drillText(imitation, { ...schedule, leader, electionTimeoutMs: facts.electionTimeoutMs });
   return { ...imitation, text };
+}
+
+/** An explanation counts a pause as part of a lack of CPU, but that fault never stops a node for so long. */
+function keepingLongPauses(found: Named): Named {
+  return found.name === 'paused' && lengthOf(found) >= faultTtl.min ? { ...found, symptomOf: [] } : found;
 }
 
 /** Leaves out the time long before and after the incident. */

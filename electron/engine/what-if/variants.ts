@@ -17,13 +17,17 @@ function namedIn(steps: readonly DrillStep[], voters: Voters): Voters {
   return voters.filter(({ name }) => words.has(name));
 }
 
+/** The node that the drill's first step makes the leader. */
+function openingLeader([first]: readonly DrillStep[], voters: Voters): Voters[number] | undefined {
+  return first?.verb === 'failover' ? namedIn([first], voters)[0] : undefined;
+}
+
 /** The next odd size, a shorter and a longer election timeout, a leader that the faults hit and one that they spare. */
 export function usualVariants({ voters, electionTimeoutMs, heartbeatMs }: ClusterModel, { steps }: Drill): Variant[] {
   const nodes = voters.length + 1 + (voters.length % 2);
   const { min, max } = timeoutBounds.electionTimeoutMs;
   const shorterMs = Math.max(min, FEWEST_HEARTBEATS * heartbeatMs, Math.round(electionTimeoutMs / 2));
-  const opening = steps.slice(0, 1).filter(({ verb }) => verb === 'failover');
-  const [leader = voters.find(({ leads }) => leads)] = namedIn(opening, voters);
+  const leader = openingLeader(steps, voters) ?? voters.find(({ leads }) => leads);
   const others = voters.filter((voter) => voter !== leader);
   const hit = namedIn(steps, others);
   return [
@@ -37,10 +41,11 @@ export function usualVariants({ voters, electionTimeoutMs, heartbeatMs }: Cluste
 
 /** All its nodes are up, because the real cluster may still suffer from the incident. A text says why there is no such cluster. */
 export function varied(real: ClusterModel, variant: Variant, { steps }: Drill): ClusterModel | string {
-  const { nodes = real.voters.length, leader, syncMs = real.syncMs, roundTripMs = real.roundTripMs } = variant;
+  const { nodes = real.voters.length, syncMs = real.syncMs, roundTripMs = real.roundTripMs } = variant;
   const { heartbeatMs = real.heartbeatMs, electionTimeoutMs = real.electionTimeoutMs } = variant;
   if (electionTimeoutMs < FEWEST_HEARTBEATS * heartbeatMs)
     return `The election timeout must be at least three heartbeats of ${formatDuration(heartbeatMs)}. Change both.`;
+  const leader = variant.leader ?? openingLeader(steps, real.voters)?.name;
   const needed = [...real.voters.filter(({ name }) => name === leader), ...namedIn(steps, real.voters)];
   const voters = resized(real.voters, nodes, needed).map((voter) =>
     Object.assign({}, voter, { isDown: false, leads: leader === undefined ? voter.leads : voter.name === leader }),

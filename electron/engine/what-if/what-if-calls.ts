@@ -14,7 +14,7 @@ interface WhatIfParts {
   readonly store: FleetStore;
   readonly nodes: Pick<NodePort, 'status'>;
   readonly causes: Pick<Causes, 'facts'>;
-  readonly drills: Pick<Drills, 'predict'>;
+  readonly drills: Pick<Drills, 'predictAll'>;
 }
 
 export function whatIfHandlers({ store, nodes, causes, drills }: WhatIfParts) {
@@ -27,8 +27,8 @@ export function whatIfHandlers({ store, nodes, causes, drills }: WhatIfParts) {
       }),
     ),
     whatIf: os.whatIf.handler(({ input, signal }) =>
-      compare(input, modelOf(nodes.status(input.clusterId), store.listHosts()), (request) =>
-        drills.predict(request, signal),
+      compare(input, modelOf(nodes.status(input.clusterId), store.listHosts()), (requests) =>
+        drills.predictAll(requests, signal),
       ),
     ),
   });
