@@ -70,6 +70,10 @@ it('knows what the loss of large packets does only if the load sends some', asyn
   expect([await stopsWith('2 KiB'), await stopsWith('100 B')]).toEqual(['yes', 'unknown']);
 });
 
+it('does not take the rare calls of a long drill for a stop', async () => {
+  expect((await ask('wait: 20 s', [], { rest: 'budget: 1 h' })).stops).toEqual({ 'as it is': 'no' });
+});
+
 it('reads changes as people type them', () => {
   expect([readChange('election-timeout', '1.5s'), readChange('leader', ' Node-2')]).toEqual([
     { electionTimeoutMs: 1500 },

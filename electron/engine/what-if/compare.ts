@@ -4,11 +4,13 @@ import { type Prediction, seedAfter } from '../../contract/drills.ts';
 import { type Answer, variantTitle, type WhatIf, type WhatIfQuestion } from '../../contract/what-if.ts';
 import { parseDrill } from '../drills/file/drill-file.ts';
 import { NO_WRITES_MS } from '../drills/file/moves.ts';
+import { meanThinkMs } from '../drills/file/pace.ts';
 import type { ClusterModel, SimulatorRequest } from '../drills/simulator.ts';
 import { usualVariants, varied } from './variants.ts';
 
 /** Elections are random, so a single run could make a variant look better by luck. */
 const RUNS = 3;
+const STOP_PAUSES = 4;
 
 /** Throws FailureError `drillInvalid`, and what `predict` throws. */
 export async function compare(
@@ -17,6 +19,8 @@ export async function compare(
   predict: (requests: SimulatorRequest[]) => Promise<Prediction[]>,
 ): Promise<WhatIf> {
   const drill = parseDrill(text, source);
+  // The clients of a long drill call less often, which must not look like a stop.
+  const stopMs = Math.max(NO_WRITES_MS, STOP_PAUSES * meanThinkMs(drill.budgetMs));
   const seeds = Array.from({ length: RUNS }, (_, at) => seedAfter(seed, at));
   const asked = new Map([{}, ...(variants ?? usualVariants(real, drill))].map((one) => [variantTitle(one), one]));
   const rows = [...asked].map(([title, variant]) => ({
@@ -30,27 +34,27 @@ export async function compare(
   const runs = await predict(requests);
   const answers = rows.map(({ model, ...row }): Answer => {
     const own = runs.filter((_, at) => requests[at]?.model === model);
-    return Object.assign(row, typeof model === 'string' ? { figures: null, problem: model } : summed(own));
+    return Object.assign(row, typeof model === 'string' ? { figures: null, problem: model } : summed(own, stopMs));
   });
   const hasMore = answers.some(({ variant }) => (variant.nodes ?? 0) > real.voters.length);
   return {
     answers,
     limits: [
-      `Each row is the median of ${RUNS} runs, from seed ${seed}. All nodes are up at first. Writes stop if none succeeds for ${formatDuration(NO_WRITES_MS)}.`,
+      `Each row is the median of ${RUNS} runs, from seed ${seed}. All nodes are up at first. Writes stop if none succeeds for ${formatDuration(stopMs)}.`,
       ...(hasMore ? ['Added nodes have no labels, and steps that name other nodes spare them.'] : []),
       ...(runs[0]?.limits ?? []),
     ],
   };
 }
 
-function summed(runs: readonly Prediction[]): Pick<Answer, 'figures' | 'problem'> {
+function summed(runs: readonly Prediction[], stopMs: number): Pick<Answer, 'figures' | 'problem'> {
   const problem = runs.find(({ isWhole }) => !isWhole)?.summary ?? null;
   const middle = runs.toSorted((a, b) => a.figures.writeGapMs - b.figures.writeGapMs)[runs.length >> 1];
   if (middle === undefined || runs.some(({ verdict }) => verdict === 'notInjected')) return { figures: null, problem };
   const gapsMs = runs.map(({ figures }) => figures.writeGapMs);
   const [shortestGapMs, longestGapMs] = [Math.min(...gapsMs), Math.max(...gapsMs)];
   const otherwise = problem === null ? 'no' : 'unknown';
-  const writesStop = shortestGapMs >= NO_WRITES_MS ? 'yes' : longestGapMs >= NO_WRITES_MS ? 'sometimes' : otherwise;
+  const writesStop = shortestGapMs >= stopMs ? 'yes' : longestGapMs >= stopMs ? 'sometimes' : otherwise;
   const { writeGapMs, operations, errors, p99Ms, leaderChanges } = middle.figures;
   return {
     figures: { writeGapMs, shortestGapMs, longestGapMs, writesStop, operations, errors, p99Ms, leaderChanges },

@@ -19,7 +19,7 @@ export interface Schedule {
   readonly faults: readonly (StandIn & { readonly atMs: number; readonly forMs: number })[];
   readonly leftOut: readonly (Pick<StandIn, 'found'> & { readonly why: string })[];
   readonly lastsMs: number;
-  /** By how much the long stretches without a change were shortened. */
+  /** The time that was cut from long stretches without a change. */
   readonly savedMs: number;
 }
 
