@@ -172,12 +172,9 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
     expect(screen.complaints).toEqual([]);
   });
 
-  it('becomes a drill, on the command line and by a button, with an answer for five nodes', async () => {
+  it('becomes a drill by a button, with an answer for five nodes', async () => {
     const { page } = screen!;
     const address = page.url();
-    const { text } = await synod('drill', String(outage.incidentId), '--save');
-    expect(text).toMatch(/- pause: node-[23]/);
-    expect(await under!.client.drills.list()).toContainEqual(expect.objectContaining({ text }));
     await screen!.button('Make a drill').click();
     // A busy machine adds causes, so the figures are judged in the simulator's own tests.
     await screen!.at('what-if').getByRole('rowheader', { name: '5 nodes' }).waitFor(PATIENCE);
@@ -232,6 +229,12 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
         gunzipSync(readFileSync(path)).includes(text),
       );
     expect([foundIn(file), foundIn(saved)]).toEqual([[], [KEY, PREFIX, address]]);
+  });
+
+  it('becomes a drill on the command line', async () => {
+    const file = join(stateDir, 'drill.yaml');
+    await synod('drill', String(outage.incidentId), '--out', file);
+    expect(readFileSync(file, 'utf8')).toMatch(/- pause: node-[23]/);
   });
 
   it('leaves the command line able to say who called before it', async () => {
