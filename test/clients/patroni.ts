@@ -57,7 +57,7 @@ export async function startPatroni(dir: string, { files, storeOf, hosts = [], le
   if (asUser.length > 0) execFileSync('chown', ['-R', 'postgres', dir]);
   for (const [at, name] of ['pg1', 'pg2'].entries()) {
     // With --pid, nsenter would fork and pass no signal on.
-    const inNetwork = (await hosts[at]?.inNetwork([]))?.filter((word) => word !== '--pid') ?? [];
+    const inNetwork = (await hosts[at]?.inNetwork(['env']))?.filter((word) => word !== '--pid') ?? [];
     const words = [...inNetwork, ...asUser, 'env', `HOME=${dir}`, 'patroni', join(dir, `${name}.json`)];
     const log = openSync(join(dir, `${name}.log`), 'w');
     processes.push(spawn('env', words, { cwd: dir, stdio: ['ignore', log, log] }));

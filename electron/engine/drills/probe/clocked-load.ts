@@ -6,13 +6,18 @@ import { randomBytes } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { EtcdClient } from '../../etcd/client.ts';
 import type { Load } from '../file/load.ts';
+import { Ended } from '../file/verdict.ts';
 import { callErrorOf } from './ask-key.ts';
-import { CALL_TIMEOUT_MS } from './load.ts';
 import type { ProbeLog } from './probe-log.ts';
 
 const KEYS = 100;
 /** Each keeps its node until a call fails. */
 const CALLERS = 15;
+/** A console that is behind must still read answers, check the abort conditions and heal. */
+const CALLS_AT_ONCE = 100;
+/** A call that the console could not send within this time is left out. */
+const MAX_LATE_MS = 500;
+const MIN_SENT_SHARE = 0.95;
 
 interface LoadParts {
   readonly prefix: string;
@@ -22,18 +27,16 @@ interface LoadParts {
   readonly pause?: (ms: number) => Promise<unknown>;
 }
 
-/** Resolves when the drill has stopped and all calls have ended. */
+/** Resolves when the drill has stopped and all calls have ended. null: the console kept up with the rate. */
 export async function makeLoad(
   load: Load,
   { prefix, log, clientAt, isStopped, pause = delay }: LoadParts,
-): Promise<void> {
+): Promise<Ended | null> {
   const value = randomBytes(load.valueBytes);
   const turns = new Map<number, number>();
   const open = new Set<Promise<void>>();
   const nowMs = () => log.startedAtMs + log.elapsedMs;
   const call = async (number: number, dueMs: number) => {
-    if (nowMs() > dueMs + CALL_TIMEOUT_MS)
-      return log.failed({ kind: 'notSent', message: "the console's computer cannot keep up with the rate" }, dueMs);
     const caller = number % CALLERS;
     const turn = turns.get(caller) ?? caller;
     const key = `${prefix}${Math.floor(number / 2) % KEYS}`;
@@ -48,10 +51,21 @@ export async function makeLoad(
   };
   const beganMs = nowMs();
   const dueAt = (number: number) => beganMs + (number * 1000) / load.rate;
-  for (let next = 0; !isStopped() && log.elapsedMs < load.lastsMs; await pause(Math.max(1, dueAt(next) - nowMs())))
-    for (const upToMs = nowMs(); dueAt(next) <= upToMs; next++) {
+  let [next, sent] = [0, 0];
+  while (!isStopped() && log.elapsedMs < load.lastsMs) {
+    const upToMs = nowMs();
+    while (dueAt(next) < upToMs - MAX_LATE_MS) next++;
+    for (const end = next + CALLS_AT_ONCE; next < end && dueAt(next) <= upToMs; next++, sent++) {
       const made = call(next, dueAt(next)).finally(() => open.delete(made));
       open.add(made);
     }
+    await pause(Math.max(1, dueAt(next) - nowMs()));
+  }
   await Promise.all(open);
+  if (sent >= MIN_SENT_SHARE * next) return null;
+  const reached = Math.floor((load.rate * sent) / next);
+  return new Ended(
+    'unknown',
+    `this computer made only ${reached} of ${load.rate} calls a second. Lower "rate", or run the drill from a computer with more CPU to spare`,
+  );
 }

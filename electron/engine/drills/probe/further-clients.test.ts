@@ -58,8 +58,20 @@ it('counts a stall of 10 s in 27 as 10 failed calls in 27', async () => {
     if (nowMs === 15_000) stall.reject(new Error('no answer'));
   };
   const parts = { prefix: '', log, pause, clientAt: () => ({ get: call, put: call }), isStopped: () => false };
-  await makeLoad({ rate: 10, valueBytes: 1, lastsMs: 27_000 }, parts);
+  expect(await makeLoad({ rate: 10, valueBytes: 1, lastsMs: 27_000 }, parts)).toBeNull();
   expect(log.figures()).toMatchObject({ operations: 270, errors: 100 });
+});
+
+it('does not blame the cluster for a console that is too slow for the rate, and keeps that console responsive', async () => {
+  let nowMs = 0;
+  const log = new ProbeLog(() => nowMs);
+  const call = async () => (nowMs += 1) as never;
+  const pause = vi.fn(() => nextTurn());
+  const parts = { prefix: '', log, pause, clientAt: () => ({ get: call, put: call }), isStopped: () => false };
+  const shortfall = await makeLoad({ rate: 4000, valueBytes: 1, lastsMs: 10_000 }, parts);
+  expect(shortfall).toMatchObject({ verdict: 'unknown', message: expect.stringMatching(/only 10\d\d of 4000 calls/) });
+  expect(log.figures().errors).toBe(0);
+  expect(pause.mock.calls.length).toBeGreaterThanOrEqual(100);
 });
 
 it('refuses a load that the console or the quota cannot hold', () => {

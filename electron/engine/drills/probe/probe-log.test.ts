@@ -29,3 +29,10 @@ it('tells the longest time without a write, the one that goes on included', () =
     ],
   });
 });
+
+it('takes neither the time to connect for a write gap, nor calls that were held up for quick ones', () => {
+  let now = 0;
+  const log = new ProbeLog(() => now, 100);
+  for (const calledAt of [2000, 2400]) log.answered({ calledAt, returnedAt: (now = calledAt + 250), isWrite: true });
+  expect(log.figures()).toMatchObject({ writeGapMs: 400, writes: 2, operations: 6, p50Ms: 250 });
+});

@@ -23,6 +23,7 @@ export class ProbeLog {
   /** For each of the last calls, whether it failed. */
   readonly #recent: boolean[] = [];
   #answers = 0;
+  #quickestMs = Number.POSITIVE_INFINITY;
   #writes = 0;
   #lastWriteCalledMs = Number.NEGATIVE_INFINITY;
   #lastWriteMs: number;
@@ -65,8 +66,10 @@ export class ProbeLog {
 
   answered({ calledAt, returnedAt, isWrite }: { calledAt: number; returnedAt: number; isWrite: boolean }): void {
     const latencyMs = returnedAt - calledAt;
+    this.#quickestMs = Math.min(this.#quickestMs, latencyMs);
     for (const waitedMs of this.#waitsWithin(latencyMs)) {
-      this.#took(waitedMs);
+      // Otherwise a cluster that is always slow would seem to give some quick answers.
+      this.#took(Math.max(waitedMs, this.#quickestMs));
       this.#answers += 1;
       this.#remember(false);
     }
@@ -80,7 +83,8 @@ export class ProbeLog {
     this.#lastWriteCalledMs = Math.max(this.#lastWriteCalledMs, calledAt);
     this.#second(returnedAt).writes += 1;
     this.#writes += 1;
-    this.#longestGapMs = Math.max(this.#longestGapMs, returnedAt - this.#lastWriteMs);
+    // Before the first write, the clients connect. That time is not the cluster's.
+    if (this.#writes > 1) this.#longestGapMs = Math.max(this.#longestGapMs, returnedAt - this.#lastWriteMs);
     this.#lastWriteMs = returnedAt;
   }
 

@@ -12,6 +12,7 @@ import { EtcdCallError } from '../../etcd/call-error.ts';
 import { EtcdClient, rangeOfPrefix } from '../../etcd/client.ts';
 import type { EtcdEndpoint, Route } from '../../etcd/open-session.ts';
 import type { Drill } from '../file/drill-file.ts';
+import type { Ended } from '../file/verdict.ts';
 import { askKey, callErrorOf, type ProbeInput, stateOf } from './ask-key.ts';
 import { CallHistory, type FinalRead, isWrite } from './call-history.ts';
 import { makeLoad } from './clocked-load.ts';
@@ -61,7 +62,7 @@ export class Probe {
   readonly #workers: readonly Promise<void>[];
   readonly #watch: WatchClient;
   readonly #leases: LeaseClients;
-  readonly #load: Promise<void>;
+  readonly #load: Promise<Ended | null>;
   #nodes: readonly Connections[] = [];
   #isStopped = false;
 
@@ -112,11 +113,13 @@ export class Probe {
   }
 
   /** Ends the load, reads and deletes its keys, and judges all answers. Tries other nodes until `signal` aborts. */
-  async finish(signal: AbortSignal): Promise<{ figures: Omit<DrillFigures, 'leaderChanges'>; isDeleted: boolean }> {
+  async finish(
+    signal: AbortSignal,
+  ): Promise<{ figures: Omit<DrillFigures, 'leaderChanges'>; isDeleted: boolean; shortfall: Ended | null }> {
     this.#isStopped = true;
     await Promise.all(this.#workers);
     this.log.end();
-    await this.#load;
+    const shortfall = await this.#load;
     const range = rangeOfPrefix(Buffer.from(this.#options.prefix));
     const final = await this.#atAnyNode((client) => this.#readAll(client), signal);
     const [watches, leases] = await Promise.all([this.#watch.finish(final, signal), this.#leases.finish(signal)]);
@@ -127,7 +130,7 @@ export class Probe {
     const judged = await this.#history.judge(final);
     const { staleLockWrites, counterexample } = this.lock.judge();
     if (judged.counterexample.length === 0) judged.counterexample = counterexample;
-    return { figures: { ...this.log.figures(), ...judged, staleLockWrites, watches, leases }, isDeleted };
+    return { figures: { ...this.log.figures(), ...judged, staleLockWrites, watches, leases }, isDeleted, shortfall };
   }
 
   close(): void {
@@ -141,12 +144,12 @@ export class Probe {
     }
   }
 
-  async #makeLoad(): Promise<void> {
+  async #makeLoad(): Promise<Ended | null> {
     const { load, prefix } = this.#options;
-    if (load === null) return;
+    if (load === null) return null;
     // The time to connect is not the cluster's.
     await Promise.allSettled(this.#nodes.map(({ loading }) => loading.status()));
-    await makeLoad(load, {
+    return makeLoad(load, {
       prefix: `${prefix}load/`,
       log: this.log,
       clientAt: (turn) => this.#nodeAt(turn).loading,
