@@ -28,7 +28,7 @@ async function begin(client: Client, [what = '', name = '', path = '']: string[]
   }
   if (what === 'drill') {
     const order = { clusterId, text: path, source: 'killed.yaml', seed: 1, mayStopWrites: true };
-    const isWhole = async () => (await client.fleet.get()).clusters[0]?.health.level === 'ok';
+    const isWhole = async () => (await client.drills.check(order)).warnings.length === 0;
     return (await until('the drill', async () => (await isWhole()) && client.drills.run(order), 120_000)).operationId;
   }
   if (what === 'members') {

@@ -88,18 +88,20 @@ export async function packetRound(site: PacketSite, step: string, random: Random
     'foreign rules have changed',
   );
 
+  let health: string | undefined;
   const { engine, client } = await startEngine(stateDir, resources);
   try {
     await until('nothing is left', async () => (await traces()).join() === before.join(), PATIENCE_MS);
     const isWhole = async () =>
       (await client.fleet.get()).clusters.every(({ quorum, nodes }) => quorum.working === nodes.length);
     await until('all nodes work', isWhole, PATIENCE_MS);
+    health = (await client.fleet.get()).clusters[0]?.health.detail;
   } finally {
     await engine.close();
   }
   await onAll('nft delete table inet foreign');
   const packets = tables.reduce((sum, table) => sum + Number(/packets (\d+)/.exec(table)?.[1]), 0);
-  return { tables: tables.length, packets };
+  return { tables: tables.length, packets, health };
 }
 
 /** Prints their ids. A host of the lab sees only its own processes. */

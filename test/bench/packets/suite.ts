@@ -1,5 +1,5 @@
 /**
- * `npm run bench -- packets [--rounds 20] [--seed 1] [--ipv6]`: faults in the kernel, on hosts of the lab (needs root).
+ * `npm run bench -- packets [--rounds 20] [--seed 1] [--ipv6] [--only-kills]`: faults in the kernel, on hosts of the lab (needs root).
  * First each kind must hit what it is aimed at, and nothing else. Then console, agents and nodes are killed at random moments:
  * the rules must have no effect after their deadline, leave foreign rules alone, and be gone after the next contact.
  */
@@ -18,21 +18,23 @@ export async function benchPackets(args: readonly string[]): Promise<void> {
     rounds: { type: 'string', default: '20' },
     seed: { type: 'string', default: '1' },
     ipv6: { type: 'boolean', default: false },
+    'only-kills': { type: 'boolean', default: false },
   } as const;
   const { values } = parseArgs({ args: [...args], options });
   await setup();
   await using lab = await startLab({ hosts: 4 });
   await using cleanUp = new AsyncDisposableStack();
   const site = await createSite(lab, values.ipv6, cleanUp);
-  await withConsole(site, showDrill);
-  await withConsole(site, showEffects);
+  if (!values['only-kills']) for (const show of [showDrill, showEffects]) await withConsole(site, show);
   const random = new Random(Number(values.seed));
   const steps = random.shuffled(packetSteps);
   let outlived = 0;
   for (let round = 0; round < Number(values.rounds); round++) {
     const step = steps[round % steps.length] ?? '';
-    const { tables, packets } = await packetRound(site, step, random);
-    process.stdout.write(`round ${round + 1}, ${step}: ${tables} tables left behind, ${packets} packets stopped\n`);
+    const { tables, packets, health } = await packetRound(site, step, random);
+    process.stdout.write(
+      `round ${round + 1}, ${step}: ${tables} tables left behind, ${packets} packets stopped. ${health}\n`,
+    );
     outlived += tables;
   }
   assert.ok(outlived > 0, 'no rule outlived its console, so these rounds show nothing');
