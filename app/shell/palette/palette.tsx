@@ -34,7 +34,8 @@ function OpenPalette({ offersOf, onClose }: { offersOf: OffersOf; onClose: () =>
     setQuery(takeTypedAhead());
   }, []);
   const [chosen, setChosen] = useState<PaletteEntry | null>(null);
-  const found = [entries, late].flatMap((some) => search(some, { query, recent, limit: SHOWN }));
+  const wanted = { query, recent, limit: SHOWN };
+  const found = [...search(entries, wanted), ...search(late, wanted)];
   return (
     <Dialog.Root
       open={chosen === null}
