@@ -23,8 +23,6 @@ function OpenPalette({ offersOf, onClose }: { offersOf: OffersOf; onClose: () =>
   const all = useMemo(() => entriesOf(fleet.get() ?? { clusters: [], hosts: [] }, offersOf), [offersOf]);
   // Actions that the engine lists late come last. If they moved the others while typing, Enter could select the wrong one.
   const [entries] = useState(all);
-  const early = new Set(entries.map(({ id }) => id));
-  const late = all.filter(({ id }) => !early.has(id));
   const [recent] = useState(recentEntries);
   const [query, setQuery] = useState('');
   // A ref callback runs before the first paint, so no typed character is lost.
@@ -34,8 +32,11 @@ function OpenPalette({ offersOf, onClose }: { offersOf: OffersOf; onClose: () =>
     setQuery(takeTypedAhead());
   }, []);
   const [chosen, setChosen] = useState<PaletteEntry | null>(null);
-  const wanted = { query, recent, limit: SHOWN };
-  const found = [...search(entries, wanted), ...search(late, wanted)];
+  const found = useMemo(() => {
+    const early = new Set(entries.map(({ id }) => id));
+    const late = all.filter(({ id }) => !early.has(id));
+    return [entries, late].flatMap((some) => search(some, { query, recent, limit: SHOWN }));
+  }, [all, entries, query, recent]);
   return (
     <Dialog.Root
       open={chosen === null}
