@@ -33,6 +33,11 @@ it.each([
   expect(judged.at(-1)).toMatchObject({ name: 'write gap', holds: false });
 });
 
+it("does not take the writers' timeout for the write gap when one leader after another fails", () => {
+  const steps = ['repeat: 5, steps: [{isolate: leader, for: 2 s}, {until: healthy}, {wait: 500 ms}]'];
+  expect(simulate(steps, { rest: 'expect: {write gap: 2 failovers}' }).summary).toMatch(/^Passed/);
+});
+
 it('counts a stall of 10 s in 27 as a third of the calls, without a load', () => {
   const steps = ['wait: 5 s', 'stalled disk: all, for: 10 s', 'wait: 22 s'];
   expect(simulate(steps, { rest: 'expect: {errors: 10 %}' }).summary).toMatch(/^Failed: errors 3\d\b/);

@@ -1,7 +1,8 @@
 /** The writers of a drill's probe, in the simulated world. A swap is a read followed by a write. */
 import type { Random } from '../../cluster-node/basics/random.ts';
-import { CALL_TIMEOUT_MS, callsDueEveryMs, KEYS, kindOfRound, thinkMs, WRITERS } from '../engine/drills/probe/load.ts';
+import { CALL_TIMEOUT_MS, callsDueEveryMs, KEYS, kindOfRound, thinkMs } from '../engine/drills/probe/load.ts';
 import { ProbeLog } from '../engine/drills/probe/probe-log.ts';
+import { type WriterTurn, WriterTurns } from '../engine/drills/probe/writer-turns.ts';
 import type { Cluster } from './cluster.ts';
 import type { HeldFaults } from './held-faults.ts';
 
@@ -11,6 +12,7 @@ export class Writers {
   readonly log: ProbeLog;
   readonly #cluster: Cluster;
   readonly #faults: HeldFaults;
+  readonly #turns = new WriterTurns();
   /** Each yields when it waits for the next step of time. */
   readonly #writers: readonly Generator<void>[];
 
@@ -19,21 +21,23 @@ export class Writers {
     this.#cluster = cluster;
     this.log = new ProbeLog(() => cluster.world.nowMs, callsDueEveryMs(budgetMs));
     const random = cluster.world.stream(WRITER_STREAM);
-    this.#writers = Array.from({ length: WRITERS }, (_, at) => this.#work(at + 1, budgetMs, random.fork()));
+    this.#writers = this.#turns.all.map((own) => this.#work(own, budgetMs, random.fork()));
   }
 
   advance(): void {
     for (const writer of this.#writers) writer.next();
   }
 
-  *#work(firstTurn: number, budgetMs: number, random: Random): Generator<void> {
+  *#work(own: WriterTurn, budgetMs: number, random: Random): Generator<void> {
     const { world } = this.#cluster;
-    for (let turn = firstTurn, round = 1; ; round++) {
+    const firstTurn = own.turn;
+    for (let round = 1; ; round++) {
+      const { turn } = own;
       const kind = kindOfRound(firstTurn + round);
       const key = random.integer(1, KEYS);
       const isDone =
         (yield* this.#call(turn, key, kind === 'put')) && (kind !== 'cas' || (yield* this.#call(turn, key, true)));
-      if (!isDone) turn += 1;
+      this.#turns.note(own, { isAnswered: isDone, nodes: this.#cluster.members.length });
       const nextAtMs = world.nowMs + thinkMs(budgetMs, random);
       while (world.nowMs < nextAtMs) yield;
     }

@@ -17,10 +17,11 @@ import { askKey, callErrorOf, type ProbeInput, stateOf } from './ask-key.ts';
 import { CallHistory, type FinalRead, isWrite } from './call-history.ts';
 import { makeLoad } from './clocked-load.ts';
 import { LeaseClients } from './lease-client.ts';
-import { CALL_TIMEOUT_MS, callsDueEveryMs, kindOfRound, thinkMs, WRITERS } from './load.ts';
+import { CALL_TIMEOUT_MS, callsDueEveryMs, kindOfRound, thinkMs } from './load.ts';
 import { LockClients } from './lock-clients.ts';
 import { ProbeLog } from './probe-log.ts';
 import { WatchClient } from './watch-client.ts';
+import { type WriterTurn, WriterTurns } from './writer-turns.ts';
 
 const WRITER_TIMEOUTS = { callMs: CALL_TIMEOUT_MS, connectMs: CALL_TIMEOUT_MS };
 const READER_TIMEOUTS = { callMs: 30_000, connectMs: 5000 };
@@ -58,6 +59,7 @@ export class Probe {
   readonly #options: ProbeOptions;
   readonly #keyPrefix: string;
   readonly #history = new CallHistory();
+  readonly #turns = new WriterTurns();
   readonly #opened = new Map<string, Connections>();
   readonly #workers: readonly Promise<void>[];
   readonly #watch: WatchClient;
@@ -83,7 +85,7 @@ export class Probe {
     this.#load = this.#makeLoad();
     const random = new Random(options.seed);
     this.#workers = [
-      ...Array.from({ length: WRITERS }, (_, at) => this.#write(at + 1, random.fork())),
+      ...this.#turns.all.map((own, at) => this.#write(at + 1, own, random.fork())),
       this.#read(random.fork()),
       ...(options.usesLock ? [this.lock.compete(1), this.lock.compete(2)] : []),
     ];
@@ -157,17 +159,16 @@ export class Probe {
     });
   }
 
-  async #write(writer: number, random: Random): Promise<void> {
+  async #write(writer: number, own: WriterTurn, random: Random): Promise<void> {
     const client = this.#history.addClient(`writer ${writer}`);
-    let turn = writer;
     // With a load, errors and latency are those of its calls.
     const isCounted = this.#options.load === null;
     const ask = async (input: ProbeInput) => {
       const calledAt = performance.now();
-      const output = await this.#ask(this.#nodeAt(turn).writing, client, input);
+      const output = await this.#ask(this.#nodeAt(own.turn).writing, client, input);
+      this.#turns.note(own, { isAnswered: !(output instanceof EtcdCallError), nodes: this.#nodes.length });
       if (output instanceof EtcdCallError) {
         if (isCounted) this.log.failed(output, calledAt);
-        turn += 1;
       } else if (isCounted) this.log.answered({ calledAt, returnedAt: performance.now(), isWrite: isWrite(output) });
       else if (isWrite(output)) this.log.wrote(calledAt, performance.now());
       if ('revision' in output) this.#watch.beginAt(output.revision);
