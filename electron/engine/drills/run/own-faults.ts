@@ -80,11 +80,21 @@ export class OwnFaults {
     return null;
   }
 
+  /**
+   * Why no further fault may begin yet. The preview counts a healed command as over, but its host may be silent, and a node
+   * that has just lost power still looks alive.
+   */
+  unsettled(status: ClusterStatus): string | null {
+    const undone = this.#begun.filter(({ followed }) => typeof followed.held?.undoneMsAgo === 'number');
+    const open = this.#begun.find((one) => one.isReleased && !undone.includes(one));
+    return open ? `the undo of ${open.title} is not confirmed` : (this.inVain(status, undone)?.message ?? null);
+  }
+
   /** After the healing: a node that still has its old process was not stopped. */
-  inVain({ members }: ClusterStatus): Ended | null {
+  inVain({ members }: ClusterStatus, among: readonly Begun[] = this.#begun): Ended | null {
     const livesOn = ({ nodeId, sample }: MemberStatus) =>
       sample && members.some((now) => now.nodeId === nodeId && now.sample?.startedAtUnixMs === sample.startedAtUnixMs);
-    for (const { title, stops } of this.#begun) {
+    for (const { title, stops } of among) {
       const spared = stops.filter(livesOn).map(({ name }) => name);
       if (spared.length > 0) return new Ended('notInjected', `${title} did not stop ${listed(spared)}`);
     }

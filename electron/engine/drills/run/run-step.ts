@@ -30,6 +30,7 @@ const RETRY_MS = 250;
 const NO_QUORUM = 'it would leave no quorum, and this drill was not allowed to stop writes.';
 /** After these failures nothing has changed. */
 const RETRIED = new Set<FailureKind>(['refused', 'notLeader', 'transferFailed']);
+const DISTURBING = new Set<Move['kind']>(['act', 'command', 'members']);
 
 /** Each entry begins to watch, and returns a function that tells whether the event has happened. */
 const events: Record<DrillEvent, (running: Running) => () => boolean> = {
@@ -57,6 +58,8 @@ export async function runStep(
     try {
       const move = moves.of(step, drilledOf(running.watch.status));
       if (typeof move === 'string') throw refused(`${move}.`);
+      const unsettled = DISTURBING.has(move.kind) ? running.ownFaults.unsettled(running.watch.status) : null;
+      if (unsettled !== null) throw refused(`${unsettled}.`);
       return await make(running, move, signal);
     } catch (error) {
       if (!RETRIED.has(failureOf(error).kind) || performance.now() > giveUpAtMs) throw error;

@@ -1,0 +1,22 @@
+import { expect, it } from 'vitest';
+import type { HeldCommand } from '../../faults/command-holder.ts';
+import { clusterStatusOf } from '../../status/cluster-status.ts';
+import { observedExample } from '../../status/observed-example.ts';
+import { OwnFaults } from './own-faults.ts';
+import { drilledOf } from './running.ts';
+
+it('holds the next fault back until a healed command is undone and its node was seen to stop', async () => {
+  const before = clusterStatusOf(observedExample({ voters: 3 }));
+  const followed = { held: { run: { code: 0, said: '' }, failedUndo: null, undoneMsAgo: null } as HeldCommand };
+  const commands = { inject: async () => followed, look: async () => null };
+  const own = new OwnFaults({ commands, store: { getHost: () => null } });
+  const { clusterId, nodes } = drilledOf(before);
+  const move = { run: 'off', undo: 'on', on: 'admin', hostId: 'admin', clusterId, ttlMs: 1000, stops: nodes.slice(2) };
+  await own.begin({ kind: 'command', ...move }, before, new AbortController().signal);
+  expect(own.unsettled(before)).toBeNull();
+  own.release();
+  expect(own.unsettled(before)).toBe('the undo of "off" on admin is not confirmed');
+  followed.held = { ...followed.held, undoneMsAgo: 0 };
+  expect(own.unsettled(before)).toBe('"off" on admin did not stop node-3');
+  expect(own.unsettled(clusterStatusOf(observedExample({ voters: 3, change: { 3: { sample: false } } })))).toBeNull();
+});
