@@ -19,6 +19,8 @@ import { type DrilledCluster, type FleetHosts, type MoveOf, Moves } from './file
 import { standInFor } from './file/own-fault.ts';
 import { drilledOf } from './run/running.ts';
 
+const TRIED_SEEDS = 32;
+
 interface Setting {
   readonly status: ClusterStatus;
   readonly seed: number;
@@ -48,6 +50,7 @@ export function previewOf(drill: Drill, setting: Setting): DrillPreview {
       ...holdingFaults(status.faults).map(({ title }) => `The drill's healing also ends ${title}.`),
       ...maintenanceCautions(status).map(({ cause }) => cause),
       ...warnings,
+      ...undosAtRisk(drill, setting),
     ]),
     refusedLines,
     layers: layersIn(drill, setting),
@@ -62,6 +65,30 @@ export function previewOf(drill: Drill, setting: Setting): DrillPreview {
     stopsWrites: hasQuorum ? quorumLoss(drill, setting) : null,
     deletesData: deleting ? `Step "${deleting.name}" deletes a node with its data.` : null,
   };
+}
+
+/** A role may fall on any node by the time of its step, so this tries each leader and many seeds. */
+function undosAtRisk({ steps }: Drill, { status, hosts }: Setting): string[] {
+  if (!steps.some(({ command }) => command)) return [];
+  const drilled = drilledOf(status);
+  const lines = new Set<number>();
+  for (let seed = 0; seed < TRIED_SEEDS; seed++) {
+    const moves = new Moves(steps, seed, hosts);
+    const leader = drilled.nodes[seed % drilled.nodes.length]?.memberSlot ?? null;
+    for (const step of steps) {
+      const move = moves.of(step, { ...drilled, leader });
+      if (
+        typeof move !== 'string' &&
+        move.kind === 'command' &&
+        move.stops.some(({ hostId }) => hostId === move.hostId)
+      )
+        lines.add(step.line);
+    }
+  }
+  return [...lines].map(
+    (line) =>
+      `The command in line ${line} may stop the node of the host that holds its undo. If it cuts that host's power, nothing turns it on again: run it on a host without a node.`,
+  );
 }
 
 function layersIn({ steps }: Drill, { status, seed }: Setting): string[] {

@@ -27,11 +27,16 @@ export function readOwnFault(given: Entries): Plan {
   const lasts = given.time('for', faultTtl.min, faultTtl.max);
   const targets = given.text('stops');
   if (given.has('stops') && targets === '') given.refuse('stops', 'say which nodes go down, or leave "stops" out.');
+  for (const key of ['run', 'undo'] as const)
+    if (targets === '' && /\$\{?SYNOD_HOST\b/.test(command[key]))
+      given.refuse(key, '$SYNOD_HOST would be empty: it names the hosts of the nodes in "stops".');
   return ({ clusterId, random, find, hosts }) => {
     const stops = targets === '' ? [] : find(targets);
     if (typeof stops === 'string') return stops;
     const named = hosts?.find(({ name, hostId }) => command.on === name || command.on === hostId);
     const found = named ? [named] : find(command.on);
+    // "same" must mean the nodes that stop, and not the one that holds their undo: also when this step is tried again.
+    if (stops.length > 0) find(stops.map(({ name }) => name).join(','));
     const hostId = typeof found === 'string' || found.length > 1 ? undefined : found[0]?.hostId;
     if (hosts && hostId === undefined) return `"${command.on}" is neither a host of the fleet nor one node`;
     return {
