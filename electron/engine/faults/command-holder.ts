@@ -64,14 +64,18 @@ done
 touch "$dir/tired"
 `;
 
-/** `look` prints one line with tabs. A value is "-" if its file is missing. */
+/**
+ * `look` prints one line with tabs. A value is "-" if its file is missing. It tests `about` again after `undone`, because
+ * another console may be deleting the folder.
+ */
 const prelude = new ShellFragment(sh`cd "$HOME" || exit
 root=$HOME/${FAULTS_FOLDER}
 ${clock}
 hold() { setsid /bin/sh "$dir/hold" "$dir" "$1" </dev/null >/dev/null 2>&1 & }
 look() {
   [ -s "$dir/about" ] || return 0
-  ( flock -n 9 && [ ! -e "$dir/undone" ] && { [ -e "$dir/heal" ] || [ ! -e "$dir/tired" ]; } && hold 0 ) 9<"$dir/lock"
+  ( flock -n 9 && [ ! -e "$dir/undone" ] && [ -s "$dir/about" ] &&
+    { [ -e "$dir/heal" ] || [ ! -e "$dir/tired" ]; } && hold 0 ) 9<"$dir/lock"
   for name in about heal undoing undone until ran cut due failed; do
     value=-; [ ! -e "$dir/$name" ] || { read -r value <"$dir/$name"; } 2>/dev/null
     printf '%s\\t' "$value"
