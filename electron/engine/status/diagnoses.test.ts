@@ -71,6 +71,8 @@ it('names a blocked client port, unless nobody finds it blocked', () => {
   const nodes = [{ nodeId: nodeIdOf(2), state: 'active' as const, droppedMessages: 1, failure: null }];
   const faults = [{ ...faultExample([]), kind: 'cutClients' as const, nodes }];
   expect(inShort({}, { ...probes('dropped'), faults })).toEqual(['injectedFault 2 healFaults']);
+  const command = { ...faultExample([]), kind: 'command' as const, nodes: [] };
+  expect(inShort({}, { ...probes('dropped'), faults: [command] }).join()).toContain('portBlocked 2');
   expect(diagnosed({}, probes('ok'))).toEqual([]);
 });
 

@@ -163,7 +163,9 @@ function ofCertificates(status: ClusterStatus): Diagnosis[] {
 function hasClientFault({ nodeId }: MemberStatus, { faults }: ClusterStatus): boolean {
   return holdingFaults(faults).some(
     ({ kind, nodes }) =>
-      describeFault(kind).on === 'clients' && nodes.some((node) => node.nodeId === nodeId && node.state === 'active'),
+      kind !== 'command' &&
+      describeFault(kind).on === 'clients' &&
+      nodes.some((node) => node.nodeId === nodeId && node.state === 'active'),
   );
 }
 
