@@ -6,6 +6,7 @@ import { EVERYWHERE, isNetwork } from '../../../../cluster-node/contract/fault-t
 import { clientAddressOf, isWildcard } from '../../../../cluster-node/contract/node-addresses.ts';
 import { formatDuration, listed } from '../../../../cluster-node/contract/wording.ts';
 import { networkFields } from '../../../contract/host-network.ts';
+import { FailureError } from '../../failures/failure.ts';
 import type { FaultNature } from '../../faults/pure/fault-state.ts';
 import type { OperationRun } from '../../operations/operations.ts';
 import type { ClusterStatus, MemberStatus } from '../../status/cluster-status.ts';
@@ -129,19 +130,29 @@ function consequence(status: ClusterStatus, order: Order): Draft {
   };
 }
 
+/** The addresses of a host's clients as a node sees them. Throws FailureError if the fault would spare them. */
+export async function seenBy(faults: ActionPort['faults'], holder: MemberStatus, host: FleetHost): Promise<string[]> {
+  const sources = await sourcesOf(faults, host.hostId, clientAddressOf(holder));
+  const foreign = sources.filter((source) => !LOOPBACK.includes(source));
+  const all = [...addressesOf(host), ...foreign, ...(host.hostId === holder.hostId ? LOOPBACK : [])];
+  if (all.some(isNetwork)) return all;
+  const routes = await Promise.all(all.map((name) => sourcesOf(faults, holder.hostId, name)));
+  if (routes.flat().length > 0) return all;
+  throw new FailureError({
+    kind: 'notInjected',
+    message: `The host of ${holder.name} finds no address for ${host.name} (${listed(all)}), so its clients would be spared.`,
+    nextStep: 'Give the IP address of these clients instead.',
+  });
+}
+
 async function inject({ nodes, faults }: ActionPort, run: OperationRun, order: Order) {
   const { clusterId, ttlMs, clients = [] } = order;
   const status = nodes.status(clusterId);
   const [actsIn, holders] = [layerOf(status, order), targetsOf(status, order)];
   const fault = faultSchema.parse({ ...order, clients, actsIn, networks: EVERYWHERE }) as FaultOf<Kind>;
   const nature = natureOf(fault, holders);
-  const seenBy = async (holder: MemberStatus, host: FleetHost) => {
-    const sources = await sourcesOf(faults, host.hostId, clientAddressOf(holder));
-    const foreign = sources.filter((source) => !LOOPBACK.includes(source));
-    return [...addressesOf(host), ...foreign, ...(host.hostId === holder.hostId ? LOOPBACK : [])];
-  };
   const ownOf = async (holder: MemberStatus) => {
-    const ofHosts = await Promise.all(hostsNamed(status, clients).map((host) => seenBy(holder, host)));
+    const ofHosts = await Promise.all(hostsNamed(status, clients).map((host) => seenBy(faults, holder, host)));
     const networks = clients.length === 0 ? EVERYWHERE : [...clients.filter(isNetwork), ...ofHosts.flat()];
     const aim = { sshPort: sshPortOf(status, holder), senders: [] };
     return [holder.nodeId, { fault: { ...fault, networks }, aim }] as const;
