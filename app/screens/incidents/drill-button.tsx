@@ -5,6 +5,7 @@ import { useState } from 'react';
 import { type ClusterPeriod, hasCause } from '../../../electron/contract/incidents.ts';
 import { caveatsOf } from '../../../electron/contract/what-if.ts';
 import { openNewDraft } from '../../actions/drills/drafts.ts';
+import { dismissEndedSeries } from '../../actions/drills/series.ts';
 import { WhatIf } from '../../actions/drills/what-if.tsx';
 import { incidents } from '../../live/incidents/incidents.ts';
 import { goTo } from '../../route/router.ts';
@@ -40,6 +41,7 @@ export function DrillButton({ period, timeZone }: { period: ClusterPeriod; timeZ
   const { name = '', text = null } = data ?? {};
   const edit = (written: string) => {
     openNewDraft(written);
+    dismissEndedSeries(clusterId);
     goTo({ screen: 'cluster', clusterId, tab: 'drills' });
   };
   return (

@@ -9,7 +9,7 @@ import { CheckField } from '../../../ui/check-field.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { TextField } from '../../../ui/field.tsx';
 import { DrillPreviewView } from './drill-preview.tsx';
-import { startSeries } from './series.ts';
+import { startSeries } from '../../../actions/drills/series.ts';
 import type { Check } from './use-check.ts';
 
 /** As typed. "": a random seed; one run. */

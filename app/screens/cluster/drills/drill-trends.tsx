@@ -14,7 +14,11 @@ export function DrillTrends({ runs, onOpen }: { runs: readonly DrillRun[]; onOpe
   const trends = trendsOf(runs);
   if (trends.length === 0) return null;
   return (
-    <Card title="Results over time" aside="a bar opens its report" testId="drill-trends">
+    <Card
+      title="Results over time"
+      aside="a bar has the verdict of its whole run, and opens the report"
+      testId="drill-trends"
+    >
       <table className="w-full border-collapse text-left text-xs">
         <TableHead columns={['drill', 'passed', 'figure', 'latest', 'median', 'worst', 'runs, oldest first']} />
         <tbody>

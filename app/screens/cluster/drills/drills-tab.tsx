@@ -16,7 +16,7 @@ import { DrillReports } from './drill-reports.tsx';
 import { DrillRunView } from './drill-run-view.tsx';
 import { ReportDialog } from './report-dialog.tsx';
 import { SeriesLine } from './series-line.tsx';
-import { allSeries, changeSeries } from './series.ts';
+import { allSeries, dismissEndedSeries } from '../../../actions/drills/series.ts';
 
 export function DrillsTab({ cluster }: { cluster: ClusterView }) {
   const { clusterId } = cluster;
@@ -39,7 +39,7 @@ export function DrillsTab({ cluster }: { cluster: ClusterView }) {
   const followedId = series && series.state !== 'ended' ? series.operationId : (seenId ?? series?.operationId ?? null);
   const leaveRun = () => {
     setSeenId(null);
-    if (series?.state === 'ended') changeSeries(clusterId, null);
+    dismissEndedSeries(clusterId);
   };
   const changed = new Map(texts.map(([name, { text }]) => [name, text]));
   const key =

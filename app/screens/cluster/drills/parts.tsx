@@ -29,14 +29,25 @@ export function Verdict({
   );
 }
 
-/** The first cell names its row. */
-export function TextTable({ head, rows }: { head: readonly string[]; rows: readonly (readonly string[])[] }) {
+/** The first cell names its row. `failed` names the rows to mark. */
+export function TextTable({
+  head,
+  rows,
+  failed,
+}: {
+  head: readonly string[];
+  rows: readonly (readonly string[])[];
+  failed?: readonly string[];
+}) {
   return (
     <table className="w-full border-collapse text-left text-xs">
       <TableHead columns={head} />
       <tbody>
         {rows.map((row) => (
-          <tr key={row[0]} className="border-t border-line align-top">
+          <tr
+            key={row[0]}
+            className={cn('border-t border-line align-top', failed?.includes(row[0] ?? '') && 'text-bad')}
+          >
             {head.map((name, at) => (
               <td key={name} className="py-1 pr-3 text-balance">
                 {row[at]}
@@ -51,7 +62,8 @@ export function TextTable({ head, rows }: { head: readonly string[]; rows: reado
 
 export function Expectations({ expectations }: { expectations: readonly Expectation[] }) {
   const rows = expectations.map(({ name, wanted, seen, holds }) => [name, wanted, seen, holdsWord(holds)]);
-  return <TextTable head={['expectation', 'wanted', 'seen', 'holds']} rows={rows} />;
+  const failed = expectations.filter(({ holds }) => holds === false).map(({ name }) => name);
+  return <TextTable head={['expectation', 'wanted', 'seen', 'holds']} rows={rows} failed={failed} />;
 }
 
 export function Steps({ steps }: Pick<DrillOutcome, 'steps'>) {

@@ -1,7 +1,7 @@
 import { seedAfter } from '../../../../electron/contract/drills.ts';
 import { Button } from '../../../ui/button.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
-import { changeSeries, type Series } from './series.ts';
+import { changeSeries, type Series } from '../../../actions/drills/series.ts';
 
 /** How far a repetition over seeds has come. */
 export function SeriesLine({ clusterId, series }: { clusterId: string; series: Series }) {

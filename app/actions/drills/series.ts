@@ -1,10 +1,10 @@
 /** Runs a drill once for each of several seeds. The window drives it, whichever screen it shows. */
-import { type DrillOrder, seedAfter } from '../../../../electron/contract/drills.ts';
-import type { Failure } from '../../../../electron/contract/model.ts';
-import { endOf } from '../../../live/operations.ts';
-import { calls } from '../../../state/calls.ts';
-import { failureOf } from '../../../state/failure.ts';
-import { createStore } from '../../../state/store.ts';
+import { type DrillOrder, seedAfter } from '../../../electron/contract/drills.ts';
+import type { Failure } from '../../../electron/contract/model.ts';
+import { endOf } from '../../live/operations.ts';
+import { calls } from '../../state/calls.ts';
+import { failureOf } from '../../state/failure.ts';
+import { createStore } from '../../state/store.ts';
 
 export interface Series {
   readonly firstSeed: number;
@@ -24,6 +24,11 @@ export const allSeries = createStore<Readonly<Record<string, Series | undefined>
 export function changeSeries(clusterId: string, change: Partial<Series> | null): void {
   const before = allSeries.get()[clusterId];
   allSeries.set({ ...allSeries.get(), [clusterId]: change && before ? { ...before, ...change } : undefined });
+}
+
+/** The tab shows the last result in place of the editor until it is dismissed. */
+export function dismissEndedSeries(clusterId: string): void {
+  if (allSeries.get()[clusterId]?.state === 'ended') changeSeries(clusterId, null);
 }
 
 /** Resolves when the first run has started, and rejects if that is refused. */
