@@ -1,6 +1,7 @@
 /** The judgement of client-service.ts for a cluster's status, with words and remedies. */
 import { stops } from '../../../cluster-node/contract/alarms.ts';
 import { type ClientsView, clientStates } from '../../../cluster-node/contract/client-service.ts';
+import { describeFault } from '../../../cluster-node/contract/fault-kinds.ts';
 import type { Remedy } from '../../contract/remedies.ts';
 import {
   clientServiceOf,
@@ -10,6 +11,7 @@ import {
 } from '../../../cluster-node/judgement/client-service.ts';
 import { clientHeadline, clientReason, runbookFor } from '../../../cluster-node/judgement/client-words.ts';
 import { type ClusterStatus, hasQuorum, type MemberStatus, namesIn } from './cluster-status.ts';
+import { holdingFaults } from './observed-cluster.ts';
 
 export function clientsOf(status: ClusterStatus): ClientsView {
   const nodes = servingNodes(status);
@@ -29,9 +31,30 @@ export function clientsFigure(status: ClusterStatus): number | null {
   return isQuorate === null ? null : clientStates.indexOf(isQuorate ? clientsOf(status).state : 'stopped');
 }
 
-export function remediesForClients({ findings }: ClientsView, cluster: string): Remedy[] {
+export function hasClientFault({ nodeId }: MemberStatus, { faults }: ClusterStatus): boolean {
+  return holdingFaults(faults).some(
+    ({ kind, nodes }) =>
+      kind !== 'command' &&
+      describeFault(kind).on === 'clients' &&
+      nodes.some((node) => node.nodeId === nodeId && node.state === 'active'),
+  );
+}
+
+/** Whether probes fail only at nodes that hold a fault of clients. */
+export function isInjected(
+  { kind, seenBy, memberSlots }: ClientsView['findings'][number],
+  status: ClusterStatus,
+): boolean {
+  const members = status.members.filter(({ memberSlot }) => memberSlots.includes(memberSlot));
+  return seenBy.length > 0 && kind !== 'expired' && members.every((member) => hasClientFault(member, status));
+}
+
+export function remediesForClients({ findings }: ClientsView, status: ClusterStatus): Remedy[] {
+  const cluster = status.cluster.name;
   const runbooks = [...new Set(findings.map(runbookFor))].map((runbook): Remedy => ({ kind: 'readRunbook', runbook }));
-  const mayBeMeant = findings.some(({ kind, seenBy }) => seenBy.length > 0 && kind !== 'expired');
+  const mayBeMeant = findings.some(
+    (one) => one.seenBy.length > 0 && one.kind !== 'expired' && !isInjected(one, status),
+  );
   return mayBeMeant ? [...runbooks, { kind: 'unwatchPorts', cluster }] : runbooks;
 }
 

@@ -28,7 +28,7 @@ import { holdingFaults, isObstacle } from './observed-cluster.ts';
 type Health = ClusterView['health'];
 
 export function healthOf(status: ClusterStatus): Health {
-  const { members, cluster, faults } = status;
+  const { members, faults } = status;
   if (!members.some((member) => member.fresh)) return nothingHeard(status);
   const certificates = certificatesOf(status);
   const warnings = [...certificates.map(textOf), ...alarmsOf(status)];
@@ -48,7 +48,7 @@ export function healthOf(status: ClusterStatus): Health {
     level: clients.state === 'stopped' ? 'bad' : isFine ? 'ok' : 'warn',
     headline: clients.headline ?? writesHeadline(status),
     detail: [...reasons, ...ofNodes].join(' '),
-    ...remediesOf([...certificates, { remedies: remediesForClients(clients, cluster.name) }]),
+    ...remediesOf([...certificates, { remedies: remediesForClients(clients, status) }]),
   };
 }
 

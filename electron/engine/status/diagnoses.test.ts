@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import type { AlarmKind } from '../../../cluster-node/contract/alarms.ts';
+import { clientsOf, remediesForClients } from './clients-view.ts';
 import { clusterStatusOf } from './cluster-status.ts';
 import { diagnosesOf } from './diagnoses.ts';
 import type { ObservedCluster } from './observed-cluster.ts';
@@ -90,4 +91,21 @@ it('puts expired certificates first, and those that expire soon last', () => {
   });
   expect(inShort(ending(NOW - 1))).toEqual(['certificatesExpired 1 rotateCertificates', 'notReporting 3 showHost']);
   expect(inShort(ending(NOW + 1))).toEqual(['notReporting 3 showHost', 'certificatesExpiring  rotateCertificates']);
+});
+
+it.each([
+  [2, []],
+  [3, ['unwatchPorts']],
+])('advises on a failing port of node 2 with a cut of clients at node %i', (slot, remedies) => {
+  const nodes = [{ nodeId: nodeIdOf(slot), state: 'active' as const, droppedMessages: 1, failure: null }];
+  const status = clusterStatusOf({
+    ...observedExample({ voters: 3 }),
+    consoleProbes: [1, 2, 3].map((memberSlot) => ({ memberSlot, state: memberSlot === 2 ? 'unanswered' : 'ok' })),
+    faults: [{ ...faultExample([]), kind: 'cutClients', nodes }],
+  });
+  const kinds = remediesForClients(clientsOf(status), status).map(({ kind }) => kind);
+  expect(kinds.filter((kind) => kind !== 'readRunbook')).toEqual(remedies);
+  expect(diagnosesOf(status).find(({ kind }) => kind === 'clientsFail')?.nextStep).toMatch(
+    slot === 2 ? /^Heal/ : /^Find/,
+  );
 });

@@ -1,13 +1,12 @@
 /** What is wrong with a cluster, where, and what to do. Nodes with the same trouble share one diagnosis. Pure. */
 import { faultName } from '../../../cluster-node/contract/fault.ts';
-import { describeFault } from '../../../cluster-node/contract/fault-kinds.ts';
 import { formatDuration, listed } from '../../../cluster-node/contract/wording.ts';
 import { type Diagnosis, diagnosisKinds } from '../../contract/diagnoses.ts';
 import type { Remedy } from '../../contract/remedies.ts';
 import type { Runbook } from '../../contract/runbooks.ts';
 import { type Advice, advice, joined, remediesOf, textOf } from './advice.ts';
 import { runbookFor } from '../../../cluster-node/judgement/client-words.ts';
-import { clientsOf } from './clients-view.ts';
+import { clientsOf, hasClientFault, isInjected } from './clients-view.ts';
 import { certificatesOf, sentenceOf } from './cluster-health.ts';
 import type { ClusterStatus, MemberStatus } from './cluster-status.ts';
 import { findingsOf, type NodeFinding, type NodeKind } from './node-findings.ts';
@@ -160,15 +159,6 @@ function ofCertificates(status: ClusterStatus): Diagnosis[] {
   ];
 }
 
-function hasClientFault({ nodeId }: MemberStatus, { faults }: ClusterStatus): boolean {
-  return holdingFaults(faults).some(
-    ({ kind, nodes }) =>
-      kind !== 'command' &&
-      describeFault(kind).on === 'clients' &&
-      nodes.some((node) => node.nodeId === nodeId && node.state === 'active'),
-  );
-}
-
 const portReasons = {
   injected: {
     one: 'is cut off from clients by an injected fault',
@@ -203,11 +193,16 @@ function ofClients(status: ClusterStatus): { blocked: NodeFinding[]; others: Dia
         ),
       );
     else if (kind !== 'putsRefused' && !(hasExpired && (kind === 'expired' || kind === 'handshake'))) {
-      const next = advice(
-        'Find the clients that fail, and their errors.',
-        { kind: 'showClients', cluster: status.cluster.name },
-        runbook(runbookFor(finding)),
-      );
+      const next = isInjected(finding, status)
+        ? advice('Heal the injected fault, or wait until it ends by itself.', {
+            kind: 'healFaults',
+            cluster: status.cluster.name,
+          })
+        : advice(
+            'Find the clients that fail, and their errors.',
+            { kind: 'showClients', cluster: status.cluster.name },
+            runbook(runbookFor(finding)),
+          );
       others.push(
         diagnosis(
           { kind: 'clientsFail', level: state === 'stopped' ? 'bad' : 'warn', cause: reasons[at] ?? '' },
