@@ -146,5 +146,7 @@ function lossy(found: Named, { facts }: Setting): StandIn[] {
 export function standInsFor(found: Named, setting: Setting): StandIn[] | string {
   const rule = found.strength?.isDown ? (whileDown[found.name] ?? otherExit) : whileUp[found.name];
   const steps = rule?.(found, setting) ?? NO_FAULT;
-  return typeof steps !== 'string' && steps.some(({ target }) => target === '') ? 'It lay with no node.' : steps;
+  return typeof steps !== 'string' && steps.some(({ target }) => target === '')
+    ? 'No node is known to have caused it.'
+    : steps;
 }

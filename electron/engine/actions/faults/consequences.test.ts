@@ -91,6 +91,7 @@ const withRoot: ObservedCluster = {
   cluster: { ...whole.cluster, place: 'system' },
   fleet: [
     { hostId: 'h-00000009', name: 'db9', address: '192.0.2.9', port: 22, clientAddress: 'fd00::9', listenPeer: '::' },
+    { hostId: 'h-00000008', name: 'lab8', address: '127.0.0.18', port: 22 },
   ],
 };
 
@@ -100,6 +101,7 @@ it.each([
   [withRoot, faultFields('slowClients', {}), 'inside the node'],
   [whole, { kind: 'resetClients' }, 'inside the node'],
   [withRoot, { kind: 'cutClients', clients: ['DB9'] }, 'db9 is known as 192.0.2.9 and fd00::9.'],
+  [withRoot, { kind: 'cutClients', clients: ['lab8'] }, 'usually call from 127.0.0.1'],
 ])('says where a fault of clients acts (%#)', (observed, fields, words) => {
   expect(told(observed, fields).warnings.join()).toContain(words);
 });

@@ -89,6 +89,14 @@ function addressesOf(host: FleetHost): string[] {
   return [...new Set(all.filter((address) => !isWildcard(address)))];
 }
 
+function knownAs(host: FleetHost): string {
+  const addresses = addressesOf(host);
+  const known = `${host.name} is known as ${listed(addresses)}.`;
+  return addresses.every((address) => address.startsWith('127.'))
+    ? `${known} Clients on a loopback host usually call from 127.0.0.1; name that address to hit them at every node.`
+    : known;
+}
+
 function flawOf(status: ClusterStatus, order: Order): string | null {
   const layer = layerOf(status, order);
   const missing = order.nodeIds.find((id) => !status.members.some(({ nodeId }) => nodeId === id));
@@ -113,7 +121,7 @@ function consequence(status: ClusterStatus, order: Order): Draft {
     warnings: [
       layerNotes[actsIn],
       'Calls of these clients may fail although the cluster keeps writing.',
-      ...hostsNamed(status, order.clients).map((host) => `${host.name} is known as ${listed(addressesOf(host))}.`),
+      ...hostsNamed(status, order.clients).map(knownAs),
       ...(order.clients?.length
         ? ['Behind an SSH tunnel, a proxy or NAT, a node sees that address, not that of the client.']
         : []),

@@ -85,7 +85,7 @@ export async function runDrill(
   });
   verdict.summary = [verdict.summary, ...ownFaults.remarks].join(' ');
   for (const { title, names, isWhole } of unproven)
-    if (!isWhole) verdict.summary += ` On ${listed(names)}, no effect was seen of ${title}.`;
+    if (!isWhole) verdict.summary += ` On ${listed(names)}, this fault showed no effect: ${title}.`;
   return { ...verdict, steps, faults, figures, healing, wasAborted: ended?.verdict === 'aborted' };
 }
 
