@@ -52,6 +52,7 @@ it.each([
   ['name: b, tcp: "a:1", on: db1', '"on" is not known'],
   ['name: b, http: "ftp://a"', 'begins with http'],
   ['name: b, http: "http://me:secret@a"', 'cannot hold a login'],
+  ['name: b, run: ! pg_isready', 'begins with "!"'],
   ['name: b, run: [ -f x ]', 'in quotes'],
   ['name: b, run: "a\\rb"', 'invisible'],
   ['name: b, run: x, on: ""', 'not empty'],
@@ -60,6 +61,11 @@ it.each([
   ['name: b, promql: up, at most: few', 'a number'],
 ])('refuses the probe %s', (probe, reason) => {
   expect(() => drillWith('name: first, run: x', probe)).toThrow(reason);
+});
+
+it('keeps what stands in quotes', () => {
+  const [probe] = drillWith('name: a, run: "! x", contains: " 1 "').probes;
+  expect(probe?.question).toMatchObject({ command: '! x', contains: ' 1 ' });
 });
 
 it('ships no drill with a probe, so none with a command', () => {

@@ -40,13 +40,14 @@ const kinds = Object.keys(settingsOf) as Question['kind'][];
 export type ProbeEntry = (typeof common)[number] | Question['kind'] | (typeof settingsOf)[Question['kind']][number];
 
 const optional = (given: Entries, key: string) => (given.has(key) ? given.literal(key) : null);
+const contentIn = (given: Entries) => (given.has('contains') ? given.exact('contains') : null);
 
 const readers: { [K in Question['kind']]: (given: Entries) => QuestionOf<K> } = {
   http: (given) => ({
     kind: 'http',
     url: urlIn(given, 'http'),
     status: given.has('status') ? given.count('status', 200, 599) : null,
-    contains: optional(given, 'contains'),
+    contains: contentIn(given),
   }),
   tcp: (given) => {
     const [, ipv6, address = ipv6, digits] = /^(?:\[([\da-f:.]+)\]|([\w.-]+)):(\d+)$/i.exec(given.literal('tcp')) ?? [];
@@ -57,7 +58,7 @@ const readers: { [K in Question['kind']]: (given: Entries) => QuestionOf<K> } = 
   run: (given) => {
     const command = commandIn(given, 'run');
     const exitCode = given.has('exit code') ? given.count('exit code', 0, 123) : 0;
-    return { kind: 'run', command, host: optional(given, 'on'), exitCode, contains: optional(given, 'contains') };
+    return { kind: 'run', command, host: optional(given, 'on'), exitCode, contains: contentIn(given) };
   },
   promql: (given) => {
     if (!given.has('at least') && !given.has('at most'))

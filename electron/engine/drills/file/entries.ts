@@ -83,8 +83,17 @@ export class Entries {
 
   /** A text that must be there, and is taken as it is written. */
   literal(key: string): string {
-    if (!isScalar(this.#value(key))) this.#wrong(key, 'one text; put it in quotes');
-    return this.text(key) || this.#wrong(key, 'a text, which is not empty');
+    const value = this.#value(key);
+    if (!isScalar(value)) return this.#wrong(key, 'one text; put it in quotes');
+    // YAML takes the "!" of "! pg_isready" for a tag, which would leave the opposite command.
+    if (value.tag?.startsWith('!')) this.refuse(key, `"${key}" begins with "!", so put it in quotes.`);
+    return (value.value !== null && this.text(key)) || this.#wrong(key, 'a text, which is not empty');
+  }
+
+  /** Like `literal`, but keeps the spaces inside quotes: " 1 " is not in "10". */
+  exact(key: string): string {
+    const [text, value] = [this.literal(key), this.#value(key)];
+    return isScalar(value) && value.type?.startsWith('QUOTE') ? (value.source ?? text) : text;
   }
 
   number(key: string): number {
