@@ -15,6 +15,7 @@ import { disksGuarantee } from '../report/disks.ts';
 import { checkApplication, healAndCheck, proof } from './healing.ts';
 import { runStep } from './run-step.ts';
 import { type Running, waitUntil } from './running.ts';
+import { watchForStandstill } from './standstill.ts';
 
 const GUARD_EVERY_MS = 250;
 const TELL_EVERY_MS = 1000;
@@ -157,7 +158,8 @@ function resultOf(proofs: DrillReport['healing']) {
   return { state, detail: proofs.map(({ text }) => text).join(' ') || null, proofs } as const;
 }
 
-const healedElsewhere = (title: string) => new Ended('aborted', `another console healed ${title} meanwhile`);
+const healedElsewhere = (title: string) =>
+  new Ended('aborted', `another console healed ${title} meanwhile, or something on its host ended it`);
 
 function rootOf(error: unknown): unknown {
   return error instanceof FailureError && error.cause !== undefined ? rootOf(error.cause) : error;
@@ -184,7 +186,11 @@ function startGuard({
   disks,
 }: Running) {
   const abort = new AbortController();
+  const standstill = watchForStandstill();
   const check = () => {
+    // First, or the cluster would be blamed for the write gap.
+    const slept = standstill();
+    if (slept) abort.abort(slept);
     try {
       const nodesDown = watch.status.members.filter(({ alive }) => alive !== true).length;
       const vitals = {
