@@ -73,6 +73,11 @@ export class Candidacy {
     this.#ownRecord = parts.out.lastRecord;
   }
 
+  /** Whether this node's promise to itself is synced. */
+  get isOnDisk(): boolean {
+    return this.#parts.out.durableUpTo >= this.#ownRecord;
+  }
+
   /** How long multi-page reports have been arriving; 0 if there was none. */
   get pagingMs(): number {
     return Math.max(0, this.#pagedAtMs - this.#beganAtMs);
@@ -240,8 +245,7 @@ export class Candidacy {
   }
 
   #hasReported(member: MemberSlot): boolean {
-    const { out, membership } = this.#parts;
-    if (member === membership.self) return out.durableUpTo >= this.#ownRecord;
+    if (member === this.#parts.membership.self) return this.isOnDisk;
     return this.#reports.get(member)?.isComplete === true;
   }
 

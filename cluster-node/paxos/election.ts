@@ -42,6 +42,9 @@ export class Election {
   #contactAtMs = 0;
   #dueAtMs: number | null = null;
   #failures = 0;
+  /** Campaigns since the last leader that ran out of time, and how many of them proved to be merely slow. */
+  #timedOut: Ballot[] = [];
+  #slowCampaigns = 0;
   /** The first prepare of the latest campaign that this node has heard. */
   #firstPrepare: { readonly ballot: Ballot; readonly fromSlot: Slot; readonly atMs: number } | null = null;
   #parts: Parts;
@@ -60,6 +63,8 @@ export class Election {
     this.#contactAtMs = this.#parts.out.nowMs;
     this.#dueAtMs = null;
     if (leader === this.leader && ballot === this.leaderBallot) return false;
+    this.#timedOut = [];
+    this.#slowCampaigns = 0;
     this.leader = leader;
     this.leaderBallot = ballot;
     this.#parts.out.event({ kind: 'leaderChanged', leader, ballot });
@@ -116,6 +121,24 @@ export class Election {
   failedBehind(): void {
     this.#failures += 1;
     this.#yield(0);
+  }
+
+  /** How long a campaign may make no progress. If this did not grow, a needed disk that syncs more slowly would prevent any leader. */
+  get campaignTimeoutMs(): number {
+    const { out, options, peers } = this.#parts;
+    const doublings = peers.isQuorumConnected(out.nowMs) ? Math.min(this.#slowCampaigns, MAX_BACK_OFF_DOUBLINGS) : 0;
+    return options.electionTimeoutMs * 2 ** doublings;
+  }
+
+  timedOut(ballot: Ballot): void {
+    this.#timedOut = [...this.#timedOut.slice(-(2 ** MAX_BACK_OFF_DOUBLINGS)), ballot];
+  }
+
+  /** A promise for this ballot, a peer's or this node's own, took longer than its campaign lasted. */
+  wasSlow(ballot: Ballot): void {
+    if (!this.#timedOut.includes(ballot)) return;
+    this.#timedOut = this.#timedOut.filter((other) => other !== ballot);
+    this.#slowCampaigns += 1;
   }
 
   succeeded(): void {

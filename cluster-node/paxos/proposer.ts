@@ -63,10 +63,14 @@ export class Proposer {
   }
 
   onTick(): void {
-    const { out, peers, options } = this.#parts;
+    const { out, peers, election } = this.#parts;
     if (this.leadership !== null && !peers.canDecide(out.nowMs)) this.#stepDown('noQuorum');
     this.leadership?.onTick();
-    if (this.#candidacy?.isStuck(options.electionTimeoutMs)) this.#giveUp();
+    if (this.#candidacy?.isStuck(election.campaignTimeoutMs)) {
+      election.timedOut(this.#candidacy.ballot);
+      if (!this.#candidacy.isOnDisk) election.wasSlow(this.#candidacy.ballot);
+      this.#giveUp();
+    }
     if (this.leadership === null && this.#candidacy === null) this.#considerCampaign();
   }
 
@@ -114,7 +118,7 @@ export class Proposer {
   }
 
   onPromise(from: MemberSlot, message: PromiseMessage): void {
-    if (message.ballot !== this.#candidacy?.ballot) return;
+    if (message.ballot !== this.#candidacy?.ballot) return this.#parts.election.wasSlow(message.ballot);
     this.#candidacy.onPromise(from, message);
     this.#parts.learner.learn(
       from,

@@ -38,6 +38,14 @@ it("does not take the writers' timeout for the write gap when one leader after a
   expect(simulate(steps, { rest: 'expect: {write gap: 2 failovers}' }).summary).toMatch(/^Passed/);
 });
 
+it.each(['all, delay: 200 ms', 'follower, delay: 400 ms'])(
+  'elects a leader although the promises take longer than the election timeout (slow disk: %s)',
+  (disks) => {
+    const steps = [`slow disk: ${disks}, for: 20 s`, 'wait: 1 s', 'isolate: leader, for: 15 s', 'wait: 10 s'];
+    expect(simulate(steps).figures.writeGapMs).toBeLessThan(6000);
+  },
+);
+
 it('counts a stall of 10 s in 27 as a third of the calls, without a load', () => {
   const steps = ['wait: 5 s', 'stalled disk: all, for: 10 s', 'wait: 22 s'];
   expect(simulate(steps, { rest: 'expect: {errors: 10 %}' }).summary).toMatch(/^Failed: errors 3\d\b/);
