@@ -129,7 +129,7 @@ describe('a drill', { timeout: 240_000 }, () => {
     const probes = `probes: [{name: db, on: host-2, every: 100 ms, timeout: 1 min, abort after: 0 s, run: "${gated}"}]`;
     await isRefused(LONG + probes, 'runs commands');
     await isRefused(LONG + probes.replace('host-2', 'nowhere'), 'Probe db: there is no host "nowhere"');
-    expect(await command([LONG + probes], '--yes')).toMatchObject({
+    expect(await command([`${LONG}probes: [{name: first, run: date}]`, LONG + probes], '--yes')).toMatchObject({
       code: 2,
       said: expect.stringContaining(`on host-2: ${gated}`),
     });

@@ -87,21 +87,28 @@ async function ordersFor(client: EngineClient, given: string[], options: RunOpti
   const files = await Promise.all(given.map((one) => seeded(client, one, options)));
   const { clusterId, name } = await observedCluster(client, options.cluster);
   refuseOtherName(options, name);
-  const orders: DrillOrder[] = [];
+  const checked = [];
   for (const file of files) {
-    if (files.length > 1) note(`Checking ${file.source}`);
-    orders.push(await agreedOrder(client, { ...file, clusterId }, { ...options, name }));
+    const drill = { ...file, clusterId };
+    const preview = await client.drills.check(drill);
+    // All before the first refusal, because its option allows them all. `note` would rewrite a command that calls synod.
+    if (hasCommands(preview)) print(describeCommands(preview), 'stderr');
+    checked.push({ drill, preview });
+  }
+  const orders: DrillOrder[] = [];
+  for (const { drill, preview } of checked) {
+    if (files.length > 1) note(`Checking ${drill.source}`);
+    orders.push(await agreedOrder(drill, preview, { ...options, name }));
   }
   return orders;
 }
 
 /** `name`: that of the cluster. */
 async function agreedOrder(
-  client: EngineClient,
   drill: GivenDrill,
+  preview: DrillPreview,
   { name, ...options }: RunOptions & { name: string },
 ): Promise<DrillOrder> {
-  const preview = await client.drills.check(drill);
   const { refusals, warnings, stopsWrites, deletesData } = preview;
   for (const warning of warnings) note(`warning: ${warning}`);
   // A refusal comes back from the engine with its hints, unless an earlier drill removes its cause.
@@ -121,15 +128,15 @@ async function agreedOrder(
   };
 }
 
-/** Shows the commands, and returns whether there are any. Throws UsageError unless they are allowed. */
+const hasCommands = ({ commands = [], stepCommands = [] }: DrillPreview) => commands.length + stepCommands.length > 0;
+
+/** Returns whether there are commands. Throws UsageError unless they are allowed. */
 async function agreeToCommands(preview: DrillPreview, { allowCommands }: RunOptions): Promise<boolean> {
-  if (!preview.commands?.length && !preview.stepCommands?.length) return false;
-  // `note` would rewrite a command that calls synod.
-  print(describeCommands(preview), 'stderr');
+  if (!hasCommands(preview)) return false;
   if (allowCommands === true) return true;
   if (!isAtTerminal())
     throw new UsageError(`${preview.name} runs commands. To allow them: ${again({ '--allow-commands': true })}`);
-  if (await confirm('Allow these commands?')) return true;
+  if (await confirm(`Allow the commands of ${preview.name}?`)) return true;
   throw new Declined();
 }
 

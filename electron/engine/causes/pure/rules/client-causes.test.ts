@@ -154,6 +154,16 @@ test('ports that only the console could not reach blame no host, and are not tol
   expect(named()).toEqual(['clientPortBlocked 1', 'clientPortBlocked 2']);
 });
 
+test('a blocked port points to the fault that began with it, and to no older one', () => {
+  hear(2, probed('rejected'));
+  const adviceWith = (second: number) => {
+    facts.faults = [{ faultId: 'f-00000001', title: 'all clients', fromUnixMs: at(second), toUnixMs: at(30) }];
+    return explain(facts).causes.find(({ cause }) => cause === 'clientPortBlocked')?.nextStep;
+  };
+  expect(adviceWith(18)).toContain('The fault "all clients" was injected');
+  expect(adviceWith(2)).toContain('firewall');
+});
+
 test('all client ports blocked', () => {
   for (const slot of slots) hear(slot, probed('rejected'));
   expect(sentence()).toMatch(

@@ -49,7 +49,7 @@ export const clientPortBlocked: Cause = {
       );
       return { ...one, harm: cannotConnect(isAll) };
     });
-    return [...byPeers, ...seenOnlyByConsole(facts)];
+    return [...byPeers, ...seenOnlyByConsole(facts)].map((one) => withInjectedFault(facts, one));
   },
   against: (facts) =>
     !facts.brokenPaths?.some(({ state }) => ways[state]) &&
@@ -59,6 +59,14 @@ export const clientPortBlocked: Cause = {
       ? 'Each client port answered the probes of its peers. The paths from other networks are not watched.'
       : null,
 };
+
+/** If a fault began with the blockage, nobody should be sent to look for a firewall first. */
+function withInjectedFault({ faults }: IndexedFacts, found: Found): Found {
+  const fault = faults.find(({ fromUnixMs }) => Math.abs(fromUnixMs - found.fromUnixMs) <= STALE_MS);
+  if (fault === undefined) return found;
+  const text = `The fault "${fault.title}" was injected at that time. If clients are still cut off after it, follow the runbook.`;
+  return { ...found, advice: advice(text, runbook) };
+}
 
 function blockages(facts: IndexedFacts, node: NodeFacts): Found[] {
   const probes = probesOf(facts, node);
