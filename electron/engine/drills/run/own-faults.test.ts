@@ -20,3 +20,17 @@ it('holds the next fault back until a healed command is undone and its node was 
   expect(own.unsettled(before)).toBe('"off" on admin did not stop node-3');
   expect(own.unsettled(clusterStatusOf(observedExample({ voters: 3, change: { 3: { sample: false } } })))).toBeNull();
 });
+
+it.each([
+  [false, false, 'notInjected'],
+  [false, true, undefined],
+  [true, false, undefined],
+])('judges a command whose node ran before: %s, and afterwards: %s', async (before, after, verdict) => {
+  const commands = { inject: async () => ({ held: { run: { code: 0 }, undoneMsAgo: null } }) };
+  const faults = new OwnFaults({ commands, store: { getHost: () => null } } as never);
+  const node = { nodeId: 'n', name: 'node-1', hostId: 'h' };
+  const status = (alive: boolean) => ({ members: [{ ...node, alive }] }) as never;
+  const move = { run: 'a', undo: 'b', hostId: 'h', ttlMs: 1000, stops: [node] };
+  await faults.begin(move as never, status(before), new AbortController().signal);
+  expect(faults.withoutTarget(status(after))?.verdict).toBe(verdict);
+});

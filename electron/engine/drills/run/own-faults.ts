@@ -101,6 +101,15 @@ export class OwnFaults {
     return null;
   }
 
+  /** After the healing: a command proves nothing if its nodes were down all along. */
+  withoutTarget({ members }: ClusterStatus): Ended | null {
+    const staysDown = ({ nodeId, alive }: MemberStatus) =>
+      alive !== true && members.some((now) => now.nodeId === nodeId && now.alive !== true);
+    const idle = this.#begun.find(({ stops }) => stops.length > 0 && stops.every(staysDown));
+    if (!idle) return null;
+    return new Ended('notInjected', `${idle.title} found ${listed(idle.stops.map(({ name }) => name))} down already`);
+  }
+
   /** Synod cannot tell a command that works until it is ended from one that hangs, so the summary names it. */
   get remarks(): string[] {
     const cut = this.#begun.filter(({ followed }) => followed.held?.run === 'cut');

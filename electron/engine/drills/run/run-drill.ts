@@ -81,7 +81,13 @@ export async function runDrill(
   const unhealed = healing.filter(({ holds }) => !holds).map(({ text }) => text);
   const verdict = verdictOf([...drill.expect, ...(hasDisks ? [disksGuarantee] : [])], {
     figures,
-    ended: ended ?? ownFaults.ended ?? idle ?? ownFaults.inVain(watch.status) ?? judged.shortfall,
+    ended:
+      ended ??
+      ownFaults.ended ??
+      idle ??
+      ownFaults.inVain(watch.status) ??
+      ownFaults.withoutTarget(watch.status) ??
+      judged.shortfall,
     unhealed,
   });
   verdict.summary = [verdict.summary, ...ownFaults.remarks].join(' ');
