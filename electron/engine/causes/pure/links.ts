@@ -17,7 +17,7 @@ import {
   type Report,
   wasAway,
 } from './facts.ts';
-import { during, type Episode, episodesOf, lengthOf, overlap, periodOf, widened } from './periods.ts';
+import { contains, during, type Episode, episodesOf, lengthOf, overlap, periodOf, widened } from './periods.ts';
 import { highest, total } from './statistics.ts';
 
 /** After a longer pause of either end, queues drain and say nothing about the link. */
@@ -30,6 +30,10 @@ const RESEND_MS = 150;
 const OWN_CUT_MS = 3000;
 /** A node is at fault if this share of the problems is on its links. */
 const COMMON_RATIO = 0.85;
+/** A round trip of this length is slow on any link. */
+export const SLOW_TRIP_MS = 250;
+/** A queue fills if the round trip grows by this factor in two samples in a row. */
+const FILLING_RATIO = 1.2;
 
 /** `pauseMs`: how much of a delay the two processes account for. */
 export type Reading = Report & { readonly pauseMs: number };
@@ -110,8 +114,28 @@ export function refusalsOf(facts: IndexedFacts): (LinkEpisode & { readonly flaws
 }
 
 /**
- * Periods with missing heartbeats that no refusal explains, each with all links that were affected. `cut`: the links
- * that carried nothing. `stuck`: what shows that only large packets were lost.
+ * Whether the links had more to carry than they could: round trips climbed, and stayed long. A full queue also drops
+ * packets and stalls handshakes. But with a wrong MTU or random loss, what passes at all is often as fast as ever.
+ */
+function isCongested(group: Episode<LinkEpisode>): boolean {
+  const trips = group.parts.map(({ sender, receiver }) =>
+    sender.reports
+      .filter((report) => report.by === receiver.nodeId && contains(group, report))
+      .flatMap(({ roundTripMs }) => roundTripMs ?? []),
+  );
+  const rises = (ms: readonly number[], at: number) =>
+    (ms[at] ?? 0) >= Math.max(SLOW_TRIP_MS, (ms[at - 1] ?? Number.POSITIVE_INFINITY) * FILLING_RATIO);
+  // The first and the last sample are partly of the time before and after.
+  const inner = trips.flatMap((ms) => ms.slice(1, -1));
+  return (
+    trips.some((ms) => ms.some((_, at) => rises(ms, at) && rises(ms, at + 1))) &&
+    inner.filter((ms) => ms >= SLOW_TRIP_MS).length >= inner.length * COMMON_RATIO
+  );
+}
+
+/**
+ * Periods with missing heartbeats that neither a refusal nor congestion explains, each with all links that were affected.
+ * `cut`: the links that carried nothing. `stuck`: what shows that only large packets were lost.
  */
 export function interruptions(facts: IndexedFacts) {
   const limitMs = facts.heartbeatMs + Math.max(facts.heartbeatMs, RESEND_MS);
@@ -137,10 +161,11 @@ export function interruptions(facts: IndexedFacts) {
         .filter((episode) => !isRefused(episode)),
     ),
     0,
-  ).map((group) => {
+  ).flatMap((group) => {
     const cut = group.parts.filter(isCut);
     const stuck = large.filter((flaw) => group.parts.some((link) => isSameLink(flaw, link) && overlap(flaw, link)));
-    return { ...group, stuck, cut: weight(cut) >= weight(group.parts) * COMMON_RATIO ? cut : [] };
+    if (weight(cut) >= weight(group.parts) * COMMON_RATIO) return { ...group, stuck, cut };
+    return isCongested(group) ? [] : { ...group, stuck, cut: [] };
   });
 }
 

@@ -2,7 +2,7 @@
 import type { Period } from '../../../../contract/period.ts';
 import { type Cause, inJournal } from '../cause.ts';
 import type { IndexedFacts } from '../facts.ts';
-import { checkLinks, ifLinksAreKnown, interruptions, placeOf } from '../links.ts';
+import { checkLinks, flawsOf, ifLinksAreKnown, interruptions, placeOf } from '../links.ts';
 import { overlap, periodOf } from '../periods.ts';
 import { probesOf } from '../refusals.ts';
 
@@ -29,6 +29,7 @@ export const largePacketsLost: Cause = {
           symptomOf: ['cpuStarved'],
         };
       }),
+  isFoundAsAnother: (facts) => flawsOf(facts).some((one) => one.flaw === 'largePackets' && overlap(one, facts)),
   against: (facts) => ifLinksAreKnown(facts, 'No handshake between nodes stalled while small packets passed.'),
 };
 

@@ -1,12 +1,12 @@
 /** Round trips took long, and neither process was late enough to account for that. */
 import { type Cause, inChart, nodeSeries } from '../cause.ts';
 import type { Report } from '../facts.ts';
-import { badEpisodes, checkLinks, linksOf, placeOf, reportsIn } from '../links.ts';
+import { badEpisodes, checkLinks, linksOf, placeOf, reportsIn, SLOW_TRIP_MS } from '../links.ts';
 import { episodesOf, lengthOf, periodOf } from '../periods.ts';
 import { limitOver, median, total, usual } from '../statistics.ts';
 import { duration } from '../words.ts';
 
-const SLOW_MS = { atLeast: 30, atMost: 250 };
+const SLOW_MS = { atLeast: 30, atMost: SLOW_TRIP_MS };
 const LASTING_MS = 2500;
 
 const tripMs = ({ roundTripMs }: Pick<Report, 'roundTripMs'>) => roundTripMs;

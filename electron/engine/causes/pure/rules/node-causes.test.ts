@@ -99,6 +99,26 @@ test('a link that loses only large packets is no cut, and the probes tell which 
   expect(named()).toEqual(['largePacketsLost 3']);
 });
 
+const stalling = (tripsMs: readonly number[]) =>
+  hear(3, (second) => ({ heartbeats: 6, silentMs: 700, lostHeartbeats: 1, roundTripMs: tripsMs[second] ?? null }));
+
+test('a narrow link is slow, although its full queue drops packets and stalls a handshake', () => {
+  stalling([240, 630, 950, 1500, 2000, 2400, 2400, 970, 1370, 1]);
+  expect(named()).toEqual(['linkSlow 3']);
+  flawed(1, 3, 'largePackets');
+  expect(named()).toEqual(['linkSlow 3']);
+});
+
+test.each([
+  ['are often fast', [1, 400, 800, 1, 2, 600, 1, 1, 400, 1]],
+  ['are long but do not climb', [300, 301, 303, 305, 300, 302, 300, 301, 300, 300]],
+])('a link whose round trips %s is not taken for a narrow one', (_, tripsMs) => {
+  stalling(tripsMs);
+  expect(named()).toEqual(['linkLossy 3']);
+  flawed(1, 3, 'largePackets');
+  expect(named()).toEqual(['largePacketsLost 3']);
+});
+
 test('corrupted packets are no cut, once TLS has found them twice', () => {
   hear(3, nothing);
   flawed(3, 1, 'corrupted');
