@@ -1,9 +1,11 @@
 /** `synod-node run`: the process around a node. It ends on SIGTERM, or when continuing would be unsafe. */
 import { dirname, join } from 'node:path';
 import { setFlagsFromString } from 'node:v8';
-import { type NodeExitCode, nodeExitCodes } from './contract/exit-codes.ts';
+import { exitReasonOf, type NodeExitCode, nodeExitCodes } from './contract/exit-codes.ts';
 import { nodeLayout } from './contract/host-layout.ts';
 import { Downtime } from './supervisor/downtime.ts';
+import { diskExitsPathOf, noteDiskExit } from './recorder/disk-exits.ts';
+import { InjectedDiskError } from './storage/disk-gate.ts';
 import { downtimePathOf } from './supervisor/downtime-note.ts';
 import { startNode } from './start-node.ts';
 import { type Exit, exitForConfig, exitForDisk, exitForStart } from './exits.ts';
@@ -69,7 +71,13 @@ export async function runNode(configPath: string): Promise<number> {
       doing = text;
     },
     onTicked: () => serviceManager.alive(performance.now()),
-    onDiskFailed: (error: unknown) => endWith(exitForDisk(loaded.dataDir, error), error),
+    onDiskFailed: (error: unknown) => {
+      const exit = exitForDisk(loaded.dataDir, error);
+      const exitReason = exitReasonOf({ code: exit.code, signal: null });
+      if (!(error instanceof InjectedDiskError))
+        noteDiskExit(diskExitsPathOf(loaded.birthPath), { exitReason, atUnixMs: Date.now() });
+      return endWith(exit, error);
+    },
     onStateDiverged: (reason: string) => end(nodeExitCodes.stateDiverged, null, `${reason}; a restart rebuilds it`),
     onSuperseded: (error: Error) => end(nodeExitCodes.superseded, null, error.message),
     onEntryDamaged: (error: Error) =>

@@ -6,6 +6,7 @@ import { join, resolve } from 'node:path';
 import * as z from 'zod';
 import { type HostPlace, nodeLayout } from '../contract/host-layout.ts';
 import { nodeConfigSchema } from '../contract/node-config.ts';
+import { diskExitsPathOf } from '../recorder/disk-exits.ts';
 import { assertSocketPath } from '../supervisor/control.ts';
 import { downtimePathOf } from '../supervisor/downtime-note.ts';
 import { CallFailedError, failCall } from '../supervisor/socket-call.ts';
@@ -17,6 +18,7 @@ interface Folder {
   readonly adminSocket: string;
   readonly dataDir: string;
   readonly downtimePath: string;
+  readonly diskExitsPath: string;
 }
 
 /** A node of the place `home`. */
@@ -84,6 +86,7 @@ export async function openNodeFolder(place: HostPlace, nodeId: string): Promise<
     adminSocket: resolve(nodeDir, config.adminSocket),
     dataDir: resolve(nodeDir, config.dataDir),
     downtimePath: downtimePathOf(resolve(nodeDir, config.birthFile)),
+    diskExitsPath: diskExitsPathOf(resolve(nodeDir, config.birthFile)),
   };
   assertSocketPath(folder.adminSocket);
   if (place.name === 'system') return { ...folder, keeper: 'systemd', unit: unit.name };

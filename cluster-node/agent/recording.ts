@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { MAX_AGENT_LINE_BYTES } from '../contract/agent.ts';
 import type { RecordingPage, RecordingRequest, RunEnd } from '../contract/recording.ts';
 import { readProc } from '../metrics/read-proc.ts';
+import { readDiskExits } from '../recorder/disk-exits.ts';
 import { readLastRun } from '../recorder/last-run.ts';
 import { readRecording } from '../recorder/read.ts';
 import { KeyedQueue } from './bounded.ts';
@@ -63,14 +64,17 @@ async function withLog(
 ): Promise<RunEnd> {
   if (end.way === 'stopped' && end.agoMs < PLAIN_RESTART_MS && known.length === 0) return end;
   const from = { kind: 'time', unixMs: Math.max(0, Math.floor(atUnixMs - end.agoMs)) } as const;
+  const late = sleep(SEARCH_MS, null, { ref: false });
+  const noted = Promise.race([readDiskExits(folder.diskExitsPath), late]);
   const page = await Promise.race([
     serviceOf(folder)
       .logPage({ from, take: 'after', lines: SEARCHED_LINES })
       .catch(() => null),
-    sleep(SEARCH_MS, null, { ref: false }),
+    late,
   ]);
   const bootUnixMs = Date.now() - uptime() * 1000;
-  return withExits(end, [...exitsIn(page?.entries ?? []), ...known], { atUnixMs, bootUnixMs });
+  const exits = [...((await noted) ?? []), ...exitsIn(page?.entries ?? [])].sort((a, b) => a.atUnixMs - b.atUnixMs);
+  return withExits(end, [...exits, ...known], { atUnixMs, bootUnixMs });
 }
 
 /** Field 22 of proc_pid_stat(5) is the start, in hundredths of a second since boot. NaN: unknown. */

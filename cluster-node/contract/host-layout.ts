@@ -45,6 +45,8 @@ export const nodeLayout = {
   birth: 'born.json',
   /** Exists while a fault keeps the node down or crashing. It is next to `birth` in both places. */
   downtime: 'downtime.json',
+  /** The last runs that a failing disk ended. It is next to `birth` in both places. */
+  diskExits: 'disk-exits.json',
   /** The alerts that the node knows, and what receivers were told. It is next to `birth` in both places. */
   alerts: 'alerts.json',
   /** The turn for maintenance that the node has granted. It is next to `birth` in both places. */
