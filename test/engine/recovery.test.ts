@@ -174,7 +174,8 @@ describe.skipIf(!runs)('a lost majority (skipped without Linux and the released 
     await Promise.all(running.map((child) => (child.kill(), once(child, 'exit'))));
     const nodeDir = placeOf(2, second.nodeId).configDir;
     byHand.push(spawn(process.execPath, [releasedBundle, 'supervise', '--node-dir', nodeDir], { stdio: 'ignore' }));
-    await until('node-2 answers', () => second.client.get('beside', { serializable: true }));
+    // With or without the key: alone, it may not know that its last write was decided.
+    await until('node-2 answers', () => second.client.range({ key: Buffer.from('beside'), serializable: true }));
 
     await under.engine.close();
     for (const host of ['host-2', 'host-3']) await answerAgain(host);
