@@ -8,7 +8,7 @@ const root = join(import.meta.dirname, '..');
 const WITHIN_ONE_PROCESS =
   /^test\/(docs\/|scenarios\/|etcd\/model|released\/recordings|bench\/clients\/results|bench\/node\/(figures|http2-frames))/;
 const STARTS_PROCESSES = /from 'node:child_process'/;
-const REPLACES_MODULES_OR_GLOBALS = /vi\.(mock|stubGlobal)\(/;
+const REPLACES_MODULES_OR_GLOBALS = /vi\.(mock|stubGlobal|useFakeTimers)\(/;
 
 /** `unit` files share their workers and loaded modules. Each file of the other groups gets a fresh worker. */
 type Group = 'unit' | 'unit-isolated' | 'processes';

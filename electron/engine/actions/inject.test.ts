@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { pino } from 'pino';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { ActiveFault, FaultLease } from '../../../cluster-node/contract/fault.ts';
@@ -186,7 +187,7 @@ describe('faults', () => {
     expect(injected.steps.at(-1)).toMatchObject({ state: 'unknown' });
     const healing = perform((run) => healEverything(port, run, { clusterId }));
     now += 100;
-    const healed = await Promise.race([healing, seenSoon(port, () => now)]);
+    const healed = await sampledUntil(healing, port, () => now);
     expect(healed.outcome).toMatch(/^Healed on 2 nodes in \d+ ms\. node-1 is stopped: its links cannot be checked\.$/);
   });
 
@@ -286,7 +287,7 @@ describe('faults', () => {
     const healing = perform((run) => healEverything(port, run, { clusterId }));
     while (nodes[1]!.calls.length < 3) await new Promise(setImmediate);
     now += 100;
-    const steps = (await Promise.race([healing, seenSoon(port, () => now)])).steps;
+    const steps = (await sampledUntil(healing, port, () => now)).steps;
     expect(steps.filter((step) => step.hostId !== null).map((step) => step.detail)).toEqual([
       'node-1 has no active fault',
       'node-2 no longer has the fault',
@@ -297,10 +298,10 @@ describe('faults', () => {
   });
 });
 
-/** Samples until the operation has ended. */
-async function seenSoon(port: FaultPort, clock: () => number): Promise<never> {
+async function sampledUntil<T>(operation: Promise<T>, port: FaultPort, clock: () => number): Promise<T> {
   for (;;) {
-    await new Promise(setImmediate);
+    const ended = await Promise.race([operation, nextTurn(null)]);
+    if (ended !== null) return ended;
     port.observations.take({
       hostId: 'h-x',
       atUnixMs: clock(),
