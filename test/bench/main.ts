@@ -11,6 +11,7 @@
  *   site-lost  encrypted backups go to SeaweedFS, all hosts and the console are lost, and a new console restores
  *   memory     resident memory of one node beside one of etcd, for millions of versions
  *   hosts      provisioning on five hosts of the lab, and plans over a hundred
+ *   import     whether the time of `host import --all` grows faster than the number of hosts
  *   incidents  how many incidents on real hosts are explained with the right cause
  *   alerts     how soon real receivers hear that two hosts of three lost power
  *   packets    what faults in the kernel hit, and that they end although console, agents and nodes are killed
@@ -38,6 +39,7 @@ import { benchConsole } from './console/suite.ts';
 import { benchCounting } from './counting.ts';
 import { benchDemo } from './demo.ts';
 import { benchDrill } from './drill.ts';
+import { benchImport } from './hosts/import.ts';
 import { benchHosts } from './hosts/suite.ts';
 import { benchIncidents } from './incidents/suite.ts';
 import { benchLimits } from './limits.ts';
@@ -70,6 +72,7 @@ const suites: Readonly<Record<string, Suite>> = {
   'site-lost': { run: benchSiteLost, file: 'backups/site-lost.ts' },
   memory: { run: benchMemory, file: 'memory/suite.ts' },
   hosts: { run: benchHosts, file: 'hosts/suite.ts' },
+  import: { run: benchImport, file: 'hosts/import.ts' },
   incidents: { run: benchIncidents, file: 'incidents/suite.ts' },
   alerts: { run: benchAlerts, file: 'alerts.ts' },
   packets: { run: benchPackets, file: 'packets/suite.ts' },

@@ -14,15 +14,21 @@ import { parseLabels } from './host-label.ts';
 import { authOf, type LoginOptions } from './host-login.ts';
 import { engineTooOld, networkChangeOf } from './host-network.ts';
 
+interface Addition {
+  readonly name: string;
+  readonly given: LoginOptions;
+  readonly withKey?: HostKeyChoice['withKey'];
+  /** The caller has seen that no host has this name, so the fleet need not be fetched. */
+  readonly isNameFree?: boolean;
+}
+
 /**
  * Adds a host and settles its key. If that fails, removes the host again, because an unreachable new host is usually a
  * typing error.
  */
-export async function addAndTrust(
-  client: EngineClient,
-  { name, given, withKey = again }: { name: string; given: LoginOptions; withKey?: HostKeyChoice['withKey'] },
-): Promise<HostView> {
-  const added = await withoutTrace(client, name, () => addHost(client, name, given));
+export async function addAndTrust(client: EngineClient, addition: Addition): Promise<HostView> {
+  const { name, given, withKey = again } = addition;
+  const added = await withoutTrace(client, addition, () => addHost(client, name, given));
   return await settleHostKey(client, added, { expected: given.fingerprint, withKey }).catch(async (error: unknown) => {
     await client.hosts.remove({ hostId: added.hostId });
     const failed = withHintsToAddAgain(error, withKey);
@@ -62,10 +68,14 @@ function withoutAddress(error: unknown, name: string): unknown {
 }
 
 /** Removes the host again if Ctrl-C is pressed while `add` is connecting. */
-async function withoutTrace(client: EngineClient, name: string, add: () => Promise<HostView>): Promise<HostView> {
+async function withoutTrace(
+  client: EngineClient,
+  { name, isNameFree }: Addition,
+  add: () => Promise<HostView>,
+): Promise<HostView> {
   const named = async () => (await client.fleet.get()).hosts.find((host) => host.name === name);
   // A host with this name exists already, so `add` will be refused, and the host must not be removed.
-  if ((await named()) !== undefined) return await add();
+  if (!isNameFree && (await named()) !== undefined) return await add();
   const forget = async (): Promise<void> => {
     const added = await named();
     if (added !== undefined) await client.hosts.remove({ hostId: added.hostId });

@@ -186,7 +186,9 @@ async function importHosts(
   { mayRepeat }: { mayRepeat: boolean },
 ) {
   const results: Imported[] = [];
-  const byName = new Map((await client.fleet.get()).hosts.map((host) => [host.name, host]));
+  const { hosts } = await client.fleet.get();
+  const byName = new Map(hosts.map((host) => [host.name, host]));
+  const byMachine = new Map(hosts.toReversed().map((host) => [machineOf(host), host]));
   // An earlier host of this import may have the same login.
   const byLogin = new Map<string, HostView>();
   for (const offered of wanted) {
@@ -204,10 +206,16 @@ async function importHosts(
         continue;
       }
       const name = parseName(login.name);
-      const host = await addAndTrust(client, { name, given, withKey: (others) => addCommand(name, given, others) });
-      const twin = mayRepeat ? undefined : (await client.fleet.get()).hosts.find((one) => isSameMachine(one, host));
+      const host = await addAndTrust(client, {
+        name,
+        given,
+        withKey: (others) => addCommand(name, given, others),
+        isNameFree: inFleetAs === null && !byName.has(name),
+      });
+      const twin = mayRepeat ? undefined : byMachine.get(machineOf(host));
       if (twin) await client.hosts.remove({ hostId: host.hostId });
       else byName.set(name, host);
+      byMachine.set(machineOf(host), twin ?? host);
       byLogin.set(loginKey(login), twin ?? host);
       results.push({ alias, host: twin ?? host, failure: null, isNew: twin === undefined });
     } catch (error) {
@@ -249,12 +257,9 @@ function optionsFor(offered: OfferedHost): LoginOptions {
 }
 
 /**
- * Whether two entries with different addresses are the same login on the same machine. The host name is compared too,
+ * Equal for entries with different addresses that are the same login on the same machine. It includes the host name,
  * because copies of a disk image share the machine id.
  */
-function isSameMachine(one: HostView, other: HostView): boolean {
-  if (one.hostId === other.hostId || one.facts === null || other.facts === null) return false;
-  const place = ({ machineId, hostname, user, home }: NonNullable<HostView['facts']>) =>
-    machineId === null ? null : [machineId, hostname, user, home].join('\n');
-  return place(one.facts) !== null && place(one.facts) === place(other.facts);
+function machineOf({ hostId, facts }: HostView): string {
+  return facts?.machineId ? [facts.machineId, facts.hostname, facts.user, facts.home].join('\n') : hostId;
 }

@@ -1,6 +1,8 @@
-import { expect, it, vi } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { onBehalfOf, presentCallers } from '../computer/caller.ts';
 import * as words from '../ssh/config/words.ts';
 import { realWorld } from '../ssh/config/world.ts';
+import type { StoredHost } from '../store/records.ts';
 import { HostTargets, type HostTargetsOptions } from './host-targets.ts';
 
 const block = (at: number) => `Host db${at}-a db${at}-a.*\n HostName 127.0.0.1\n Port ${1000 + at}\n`;
@@ -42,4 +44,21 @@ async function workFor(layout: string, hosts: number): Promise<number> {
 
 it.for(Object.keys(layouts))('lists ten times the hosts with ten times the work: %s', async (layout) => {
   expect(await workFor(layout, 200)).toBeLessThanOrEqual(10 * (await workFor(layout, 20)));
+});
+
+it('logs in with what a command has listed, while consoles and other commands see changes', async () => {
+  let text = 'Host db\n Port 1\n HostKeyAlias first\n';
+  const read = async (path: string) => (path === '/config' ? text : null);
+  const world = realWorld({ home: '/home', files: [{ path: '/config', kind: 'user' }], read });
+  const options = { world, knownHostsPath: '/nowhere', store: { listHosts: () => [] } };
+  const targets = new HostTargets(options as unknown as HostTargetsOptions);
+  const host = { hostId: 'h-a', alias: 'db', address: '127.0.0.1', auth: { kind: 'default' } } as StoredHost;
+  const callers = [false, true, false].map((isConsole) => ({ isConsole, canAnswer: false, environment: {} }));
+  for (const caller of callers) presentCallers.add(caller);
+  onTestFinished(() => presentCallers.clear());
+  for (const caller of callers.slice(0, 2)) await onBehalfOf(caller, () => targets.listConfigured());
+  text = 'Host db\n Port 2\n HostKeyAlias second\n';
+  const look = async () => `${(await targets.resolve('db')).port} ${(await targets.of(host)).hostKeyAlias}`;
+  const seen = await Promise.all(callers.map((caller) => onBehalfOf(caller, look)));
+  expect(seen).toEqual(['1 first', '2 second', '2 second']);
 });

@@ -1,10 +1,11 @@
 /** Determines how to log in to each host, from its record and the SSH configuration. */
 import { join } from 'node:path';
 import type { ConfiguredHost } from '../../contract/login.ts';
+import { type Caller, currentCaller } from '../computer/caller.ts';
 import { systemSshDir } from '../computer/folders.ts';
 import { type KnownHostLine, knownHostName, knownKeysOf } from '../ssh/basics/known-hosts.ts';
 import { type SshTarget, targetKey, targetLabel } from '../ssh/basics/target.ts';
-import { snapshotOf } from '../ssh/config/config-files.ts';
+import { type ConfigSnapshot, snapshotOf } from '../ssh/config/config-files.ts';
 import { configuredTarget, type TargetWish } from '../ssh/config/configured-target.ts';
 import type { ConfigWorld } from '../ssh/config/world.ts';
 import { addKnownKeys, readKnownHosts } from '../ssh/keys/host-keys.ts';
@@ -31,6 +32,7 @@ export interface KnownKeys {
 
 export class HostTargets {
   readonly #options: HostTargetsOptions;
+  readonly #listedFor = new WeakMap<Caller, ConfigSnapshot>();
   /** Synod's own file comes first. */
   readonly knownHostsPaths: readonly string[];
 
@@ -56,10 +58,23 @@ export class HostTargets {
   }
 
   /**
-   * Combines the SSH configuration and the host's record. Reads the configuration for each login, so changes apply to
-   * the next one.
+   * The configuration is read for each login, so changes apply to the next one. Only a command that has listed hosts
+   * keeps what it has read, or an import would read all hosts' files for each host.
    */
-  async of(host: StoredHost, sources = this.#options.secretSources, world = this.#options.world): Promise<SshTarget> {
+  get #world(): ConfigWorld {
+    const caller = currentCaller();
+    return (caller && this.#listedFor.get(caller)) ?? this.#options.world;
+  }
+
+  async #readForList(): Promise<ConfigSnapshot> {
+    const snapshot = await snapshotOf(this.#options.world);
+    const caller = currentCaller();
+    if (caller?.isConsole === false) this.#listedFor.set(caller, snapshot);
+    return snapshot;
+  }
+
+  /** Combines the SSH configuration and the host's record. */
+  async of(host: StoredHost, sources = this.#options.secretSources, world = this.#world): Promise<SshTarget> {
     const { address: hostName, port, user, name, auth, via, transport } = host;
     const secrets = loginSecrets(host, sources);
     const overrides = { hostName, port, user, proxyJump: via ?? undefined };
@@ -129,19 +144,19 @@ export class HostTargets {
 
   /** Reads the SSH configuration for a name. Throws SshError `badConfiguration`. */
   async resolve(alias: string): Promise<ConfiguredHost> {
-    return await this.#resolver(this.#options.world)(asConfigured(alias));
+    return await this.#resolver(this.#world)(asConfigured(alias));
   }
 
   /** All names in the SSH configuration that stand for a single host. */
   async listConfigured(): Promise<ConfiguredHosts> {
-    const snapshot = await snapshotOf(this.#options.world);
+    const snapshot = await this.#readForList();
     const resolve = this.#resolver(snapshot);
     return await resolveAll(snapshot.aliases, (alias) => resolve(asConfigured(alias)));
   }
 
   /** Like `resolve`, for many hosts with settings of their own. Reads the SSH configuration once. */
   async describer(): Promise<(wish: TargetWish) => Promise<ConfiguredHost>> {
-    return this.#resolver(await snapshotOf(this.#options.world));
+    return this.#resolver(await this.#readForList());
   }
 
   #resolver(world: ConfigWorld): (wish: TargetWish) => Promise<ConfiguredHost> {

@@ -116,6 +116,28 @@ describe('the fleet store', () => {
     store.close();
   });
 
+  it('lists hosts as the file has them after changes, a refusal and a rollback, and parses no untouched one again', () => {
+    const store = open();
+    const named = (letter: string) => ({ ...host, hostId: `h-${letter.repeat(8)}`, name: letter });
+    for (const letter of 'abc') store.putHost(named(letter));
+    const untouched = store.listHosts()[2];
+    store.putHost({ ...named('a'), port: 2222 });
+    store.removeHost(named('b').hostId);
+    store.putHost(named('d'));
+    expect(() => store.putHost({ ...named('e'), name: 'd' })).toThrow(/UNIQUE/);
+    const wanted = [{ ...named('a'), port: 2222 }, named('c'), named('d')];
+    expect(store.listHosts()).toEqual(wanted);
+    expect(store.listHosts()[1]).toBe(untouched);
+    expect(() =>
+      store.transaction(() => {
+        store.putHost(named('f'));
+        throw new Error('taken back');
+      }),
+    ).toThrow('taken back');
+    expect(store.listHosts()).toEqual(wanted);
+    store.close();
+  });
+
   it('refuses a corrupt file and leaves it as it is', () => {
     writeFileSync(path, 'this is no database, and it is longer than a header '.repeat(40));
     const before = readFileSync(path);

@@ -47,8 +47,10 @@ export class FleetStore {
   readonly #database: DatabaseSync;
   readonly #path: string;
   readonly #clock: () => number;
-  /** Cached rows, by query and values. Hosts, clusters and members are read many times a second but rarely change. */
+  /** Cached rows, by query and values. Clusters and members are read many times a second but rarely change. */
   readonly #known = new Map<string, readonly unknown[]>();
+  /** Outlasts writes, so that adding one host does not parse all the others again. null: not read yet. */
+  #hostsById: Map<string, StoredHost> | null = null;
   readonly #changeListeners = new Set<() => void>();
   readonly #eventListeners = new Set<(event: TimelineEvent) => void>();
 
@@ -125,30 +127,43 @@ export class FleetStore {
     } catch (error) {
       this.#database.exec('ROLLBACK');
       this.#known.clear();
+      this.#hostsById = null;
       throw error;
     }
   }
 
   // Hosts
 
+  get #hosts(): Map<string, StoredHost> {
+    this.#hostsById ??= new Map(
+      this.#read(storedHostSchema, 'SELECT doc FROM hosts ORDER BY rowid').map((host) => [host.hostId, host]),
+    );
+    return this.#hostsById;
+  }
+
   listHosts(): StoredHost[] {
-    return this.#recall(storedHostSchema, 'SELECT doc FROM hosts ORDER BY rowid');
+    return [...this.#hosts.values()];
   }
 
   getHost(hostId: string): StoredHost | null {
-    return this.#recall(storedHostSchema, 'SELECT doc FROM hosts WHERE host_id = ?', hostId)[0] ?? null;
+    return this.#hosts.get(hostId) ?? null;
   }
 
   putHost(host: StoredHost): void {
-    this.#write(
+    const doc = JSON.stringify(storedHostSchema.parse(host));
+    this.#run(
       `INSERT INTO hosts (host_id, name, doc) VALUES (?, ?, ?)
        ON CONFLICT (host_id) DO UPDATE SET name = excluded.name, doc = excluded.doc`,
-      [host.hostId, host.name, JSON.stringify(storedHostSchema.parse(host))],
+      [host.hostId, host.name, doc],
     );
+    this.#hostsById?.set(host.hostId, this.#parse(storedHostSchema, { doc }));
+    this.#changed();
   }
 
   removeHost(hostId: string): void {
-    this.#write('DELETE FROM hosts WHERE host_id = ?', [hostId]);
+    this.#run('DELETE FROM hosts WHERE host_id = ?', [hostId]);
+    this.#hostsById?.delete(hostId);
+    this.#changed();
   }
 
   // Clusters and members
@@ -380,6 +395,10 @@ export class FleetStore {
 
   #write(sql: string, values: SQLInputValue[]): void {
     this.#run(sql, values);
+    this.#changed();
+  }
+
+  #changed(): void {
     this.#known.clear();
     for (const listener of this.#changeListeners) listener();
   }
