@@ -1,9 +1,19 @@
-/** Closes a run with what was skipped and why, and one line that tools can read: `N passed, N failed, N skipped`. */
+/**
+ * Prints the cause of a failure at once, because a run may go on for half an hour. Closes the run with what was skipped and why,
+ * and one line that tools can read: `N passed, N failed, N skipped`.
+ */
 import { dirname } from 'node:path/posix';
 import type { Reporter, TestCase, TestModule, TestSuite } from 'vitest/node';
 import { filesThatNeedLinux } from './groups.ts';
 
 export default class CountReporter implements Reporter {
+  onTestModuleEnd(module: TestModule): void {
+    const ofHooks = [module, ...module.children.allSuites()].flatMap((part) => part.errors());
+    const ofTests = [...module.children.allTests('failed')].flatMap((test) => test.result().errors ?? []);
+    for (const { stack, message, diff = '' } of [...ofHooks, ...ofTests])
+      process.stdout.write(`failed in ${module.relativeModuleId}: ${stack ?? message}\n${diff}\n`);
+  }
+
   onTestRunEnd(modules: readonly TestModule[]): void {
     const states = modules.flatMap((module) => [...module.children.allTests()].map(stateOf));
     const count = (state: string) => states.filter((found) => found === state).length;
