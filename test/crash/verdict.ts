@@ -67,10 +67,13 @@ function withStaleRead(history: readonly KeyValueOperation[]): KeyValueOperation
     );
     if (change?.returned == null || change.returned.at >= read.calledAt || change.input.key !== read.input.key)
       continue;
+    // A deletion that overlaps the read, or that got no answer, would make "no such key" a right answer.
+    const mayBeGone = history.some(({ input }) => input.kind === 'delete' && input.key === read.input.key);
     const earlier = history.find(
       ({ input, returned }) =>
         input.key === read.input.key &&
         returned?.output.kind === 'get' &&
+        !(mayBeGone && returned.output.found === null) &&
         returned.at < (change?.calledAt ?? 0) &&
         returned.output.found?.modRevision !== found?.modRevision,
     );
