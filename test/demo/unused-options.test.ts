@@ -1,5 +1,5 @@
 /** An option is used or refused, never dropped. */
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -40,6 +40,14 @@ test('the same create continues, and the advice for another folder makes it the 
   await run(`${advised} --yes`);
   await run(plan);
   expect(await run(create, 2)).toContain(`node-2 has its data in ${fast}`);
+});
+
+test('a drill is saved also in a state folder that did not exist', async ({ onTestFinished }) => {
+  const fresh = commandsIn(mkdtempSync(join(place, 'fresh-')));
+  onTestFinished(fresh.close);
+  writeFileSync(join(place, 'mine.yaml'), 'name: mine\nsteps: [{wait: 1 s}]\n');
+  expect(await fresh.run('drill', 'save', join(place, 'mine.yaml'))).toMatchObject({ code: 0 });
+  expect(await fresh.run('drill', 'show', 'mine')).toMatchObject({ code: 0 });
 });
 
 test.for([

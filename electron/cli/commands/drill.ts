@@ -2,7 +2,7 @@
 import { type Command, Option } from 'commander';
 import { MAX_REPEATS, MAX_SEED, MAX_SIMULATED_NODES, seedAfter } from '../../contract/drills.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { type GlobalOptions, note, printResult, UsageError, withEngine } from '../context.ts';
+import { type GlobalOptions, note, printResult, UsageError, withEngine, withEngineAnew } from '../context.ts';
 import { findCluster } from '../find.ts';
 import { waitingFor } from '../follow.ts';
 import { observedCluster } from '../observed.ts';
@@ -32,9 +32,9 @@ export function addDrillCommands(program: Command): void {
   const drill = program.command('drill').description('inject faults while test clients work, and check the results');
   const stateDir = () => resolveStateDir(program.opts<GlobalOptions>().state);
   const doing =
-    <A>(work: (client: EngineClient, argument: A, options: Options) => Promise<void>) =>
+    <A>(work: (client: EngineClient, argument: A, options: Options) => Promise<void>, using = withEngine) =>
     (argument: A, options: Options) =>
-      withEngine(stateDir(), (client) => work(client, argument, { ...program.opts(), ...options }));
+      using(stateDir(), (client) => work(client, argument, { ...program.opts(), ...options }));
   const onCluster = (name: string, description: string) =>
     drill
       .command(name)
@@ -66,7 +66,7 @@ export function addDrillCommands(program: Command): void {
     .argument('<drill>', DRILL)
     .description('save a drill in this console, under the name in its file')
     .option('--replace', 'overwrite a saved drill of that name')
-    .action(doing(save));
+    .action(doing(save, withEngineAnew));
   drill
     .command('delete')
     .argument('<name>', 'a saved drill')
