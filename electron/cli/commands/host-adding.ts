@@ -78,6 +78,8 @@ async function withoutTrace(
   if (!isNameFree && (await named()) !== undefined) return await add();
   const forget = async (): Promise<void> => {
     const added = await named();
+    // Since the caller looked, another command may have added a host of that name and reached it.
+    if (isNameFree && added?.facts) return;
     if (added !== undefined) await client.hosts.remove({ hostId: added.hostId });
   };
   const stopListening = onFirstInterrupt(() => void forget().finally(stopListening).finally(endAsInterrupted));

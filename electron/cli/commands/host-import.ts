@@ -186,15 +186,23 @@ async function importHosts(
   { mayRepeat }: { mayRepeat: boolean },
 ) {
   const results: Imported[] = [];
-  const { hosts } = await client.fleet.get();
-  const byName = new Map(hosts.map((host) => [host.name, host]));
-  const byMachine = new Map(hosts.toReversed().map((host) => [machineOf(host), host]));
+  const byName = new Map<string, HostView>();
+  const machines = new Set<string>();
+  const readFleet = async () => {
+    for (const host of (await client.fleet.get()).hosts) {
+      byName.set(host.name, host);
+      machines.add(machineOf(host));
+    }
+  };
+  await readFleet();
   // An earlier host of this import may have the same login.
   const byLogin = new Map<string, HostView>();
   for (const offered of wanted) {
     const [{ alias }, login, given] = [offered, loginOf(offered), optionsFor(offered)];
     try {
       const { inFleetAs } = 'login' in offered ? offered : await client.hosts.resolve({ alias });
+      // Another command has added it meanwhile.
+      if (inFleetAs !== null && !byName.has(inFleetAs)) await readFleet();
       const known = byName.get(inFleetAs ?? '') ?? byLogin.get(loginKey(login));
       if (known !== undefined && inFleetAs !== null && !mayRepeat && hasNewLabels(offered, known)) {
         const host = await client.hosts.label({ hostId: known.hostId, labels: login.labels ?? {} });
@@ -212,10 +220,10 @@ async function importHosts(
         withKey: (others) => addCommand(name, given, others),
         isNameFree: inFleetAs === null && !byName.has(name),
       });
-      const twin = mayRepeat ? undefined : byMachine.get(machineOf(host));
+      const twin = !mayRepeat && machines.has(machineOf(host)) ? await twinOf(client, host) : undefined;
       if (twin) await client.hosts.remove({ hostId: host.hostId });
       else byName.set(name, host);
-      byMachine.set(machineOf(host), twin ?? host);
+      machines.add(machineOf(host));
       byLogin.set(loginKey(login), twin ?? host);
       results.push({ alias, host: twin ?? host, failure: null, isNew: twin === undefined });
     } catch (error) {
@@ -254,6 +262,11 @@ function optionsFor(offered: OfferedHost): LoginOptions {
     ...(via !== null && { via }),
     ...(offered.login.labels && { label: showLabels(offered.login).join(',') }),
   };
+}
+
+async function twinOf(client: EngineClient, host: HostView): Promise<HostView | undefined> {
+  const { hosts } = await client.fleet.get();
+  return hosts.find((other) => other.hostId !== host.hostId && machineOf(other) === machineOf(host));
 }
 
 /**

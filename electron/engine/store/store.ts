@@ -6,15 +6,13 @@
  * duplicates. SQLite's `user_version` is the version of the schema. An unreadable file is an error. It is never
  * replaced by an empty one, because then the console would not know where its nodes are.
  */
-import { existsSync, statSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { DatabaseSync, type SQLInputValue } from 'node:sqlite';
+import { statSync } from 'node:fs';
+import type { DatabaseSync, SQLInputValue } from 'node:sqlite';
 import type { z } from 'zod';
 import { type FaultView, faultViewSchema, type Operation, operationSchema } from '../../contract/model.ts';
 import { type TimelineEvent, timelineEventSchema } from '../../contract/timeline-event.ts';
-import { makePrivateFile } from '../computer/private-files.ts';
 import { FailureError } from '../failures/failure.ts';
-import { migrate } from './migrations.ts';
+import { corruptFile, openFleetFile } from './fleet-file.ts';
 import {
   type StoredCluster,
   type StoredHost,
@@ -33,9 +31,6 @@ export interface EventQuery {
   readonly beforeEventId: number | null;
   readonly limit: number;
 }
-
-/** Files that the engine creates in the same folder after the store. */
-const MADE_LATER = ['clusters', 'history.db', 'known_hosts'];
 
 /** Throws FailureError `storeCorrupt` or `storeTooNew` if the file cannot be used. */
 export class FleetStore {
@@ -57,52 +52,8 @@ export class FleetStore {
   constructor(options: { path: string; clock: () => number }) {
     this.#path = options.path;
     this.#clock = options.clock;
-    this.#database = this.#open();
+    this.#database = openFleetFile(options.path);
     this.fileId = String(statSync(options.path, { bigint: true }).ino);
-  }
-
-  #open(): DatabaseSync {
-    let database: DatabaseSync | null = null;
-    try {
-      this.#refuseEmptied();
-      this.#keepPrivate();
-      database = new DatabaseSync(this.#path, { timeout: 2000 });
-      database.exec('PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL; PRAGMA foreign_keys = ON');
-      const verdict = database.prepare('PRAGMA quick_check(1)').get()?.['quick_check'];
-      if (verdict !== 'ok') throw new Error(String(verdict));
-      migrate(database, this.#path);
-      return database;
-    } catch (error) {
-      database?.close();
-      if (error instanceof FailureError) throw error;
-      throw this.#corrupt('cannot be read as a database', error);
-    }
-  }
-
-  /** SQLite would treat an empty file as a new database. */
-  #refuseEmptied(): void {
-    const isEmpty = statSync(this.#path, { throwIfNoEntry: false })?.size === 0;
-    if (isEmpty && MADE_LATER.some((name) => existsSync(join(dirname(this.#path), name))))
-      throw this.#corrupt('has lost its content', 'it has 0 bytes, and its folder held a fleet before');
-  }
-
-  #keepPrivate(): void {
-    makePrivateFile(this.#path);
-    // A killed engine may have left these, with the umask's mode if it was an old version.
-    for (const beside of [`${this.#path}-wal`, `${this.#path}-shm`]) if (existsSync(beside)) makePrivateFile(beside);
-  }
-
-  #corrupt(what: string, cause: unknown): FailureError {
-    return new FailureError(
-      {
-        kind: 'storeCorrupt',
-        message: `The fleet file ${this.#path} ${what}: ${cause instanceof Error ? cause.message : String(cause)}`,
-        nextStep:
-          'Nothing was changed. Restore the file from a backup. If there is none, move it away, add a host of each cluster, and take the clusters over from there.',
-        remedies: [{ kind: 'adoptCluster' }],
-      },
-      { cause },
-    );
   }
 
   close(): void {
@@ -389,7 +340,7 @@ export class FleetStore {
     try {
       return schema.parse(JSON.parse(String(row['doc'])));
     } catch (error) {
-      throw this.#corrupt('holds a record that this version does not understand', error);
+      throw corruptFile(this.#path, 'holds a record that this version does not understand', error);
     }
   }
 
