@@ -85,7 +85,7 @@ export function readSize(text: string, wanted: Bounds = {}): number | Unreadable
 
 /** In whole bytes a second. `bare`: the unit of a number without one, which is refused otherwise. */
 export function readBandwidth(text: string, wanted: Bounds & { readonly bare?: 'kib' } = {}): number | Unreadable {
-  if (/[kKMG]b\b|Bps/.test(text))
+  if (/[kKmMgG]b\b|Bps|BPS/.test(text))
     return { kind: 'ambiguous', message: 'that may mean bits or bytes: write 10Mbit/s or 10MB/s' };
   const bytes = sumOf(text.replace(/(?<=[a-z])\/s\s*$/i, ''), bandwidth, wanted.bare);
   return within(typeof bytes === 'number' ? Math.round(bytes) : bytes, bandwidth, wanted);

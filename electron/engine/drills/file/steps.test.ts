@@ -60,6 +60,8 @@ it.each([
   ['cut clients: all, for: 2 s, from: []', '"from"'],
   ['cut clients: all, for: 2 s, from: 10.0.0.0/33', '"from"'],
   ['limit bandwidth: all, for: 2 s, bandwidth: 10 Mb/s', 'bits or bytes'],
+  ['limit bandwidth: all, for: 2 s, bandwidth: 10mb/s', 'bits or bytes'],
+  ['limit bandwidth: all, for: 2 s, bandwidth: 10MBPS', 'bits or bytes'],
   ['limit bandwidth: all, for: 2 s, bandwidth: 100000', 'has no unit'],
   ['partition: "node-1->node-2, node-3", for: 2 s', 'write links with commas'],
   ['slow disk: leader, for: 2 s', '"delay" is missing'],
