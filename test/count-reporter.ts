@@ -11,7 +11,7 @@ export default class CountReporter implements Reporter {
     const ofHooks = [module, ...module.children.allSuites()].flatMap((part) => part.errors());
     const ofTests = [...module.children.allTests('failed')].flatMap((test) => test.result().errors ?? []);
     for (const { stack, message, diff = '' } of [...ofHooks, ...ofTests])
-      process.stdout.write(`failed in ${module.relativeModuleId}: ${stack ?? message}\n${diff}\n`);
+      process.stdout.write(`failed in ${module.relativeModuleId}: ${stack ?? message}\n${String(diff)}\n`);
   }
 
   onTestRunEnd(modules: readonly TestModule[]): void {

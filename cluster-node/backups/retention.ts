@@ -28,8 +28,8 @@ export function newestFirst<T extends Dated>(backups: readonly T[], nowUnixMs: n
  */
 export function expiredOf(backups: readonly Dated[], keep: Keep, nowUnixMs: number): Set<string> {
   const sorted = newestFirst(backups, nowUnixMs);
-  const firstOfEach = (spanMs: number, shiftMs = 0) => [
-    ...new Map(sorted.map((one) => [Math.floor((one.createdAtUnixMs + shiftMs) / spanMs), one])),
+  const firstOfEach = (durationMs: number, shiftMs = 0) => [
+    ...new Map(sorted.map((one) => [Math.floor((one.createdAtUnixMs + shiftMs) / durationMs), one])),
   ];
   const hours = firstOfEach(HOUR_MS);
   const lastHour = hours[0]?.[0] ?? 0;

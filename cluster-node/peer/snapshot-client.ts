@@ -81,7 +81,7 @@ export async function fetchSnapshot(options: {
       for (let received = offset; received < offer.fileBytes; ) {
         const tookMs = performance.now() - beganMs;
         if (tookMs > PATIENCE_MS && received - offset < tookMs * LEAST_BYTES_PER_MS)
-          throw new Error(`only ${received - offset} bytes came in ${Math.round(tookMs / 1000)} s`);
+          throw new Error(`only ${received - offset} bytes came in ${formatDuration(tookMs)}`);
         // Each write costs a turn of the event loop, so it takes all that has arrived.
         const parts: Uint8Array[] = [];
         do {

@@ -19,9 +19,10 @@ export interface ClientTable {
   readonly title: string;
   readonly headers: readonly string[];
   readonly rows: readonly (readonly string[])[];
+  /** For each row: whether its last cell tells of errors. */
+  readonly hasErrors?: readonly boolean[];
 }
 
-export const NO_ERRORS = '–';
 const counts = new Intl.NumberFormat('en-US');
 
 /** The first `count` rows of each list. */
@@ -52,6 +53,7 @@ export function trafficTables(report: TrafficReport, timeOf: (unixMs: number) =>
       formatBytes(one.sentBytes),
       callOutcomes[one.outcome].text,
     ]),
+    hasErrors: list.map(({ outcome }) => outcome !== 'ok'),
   });
   return {
     clients: {
@@ -63,16 +65,19 @@ export function trafficTables(report: TrafficReport, timeOf: (unixMs: number) =>
         one.user ?? '–',
         ...cellsOf(one),
       ]),
+      hasErrors: report.clients.map(hasErrors),
     },
     methods: {
       title: 'Methods',
       headers: ['method', ...usage],
       rows: report.methods.map((one) => [one.method, ...cellsOf(one)]),
+      hasErrors: report.methods.map(hasErrors),
     },
     prefixes: {
       title: 'Prefixes by traffic',
       headers: ['prefix', ...usage],
       rows: report.prefixes.map((one) => [prefixName(one.prefix), ...cellsOf(one)]),
+      hasErrors: report.prefixes.map(hasErrors),
     },
     slowest: requests('Slowest requests', report.slowest),
     largest: requests('Largest requests', report.largest),
@@ -100,7 +105,11 @@ function prefixName(prefix: string | null): string {
   return prefix === null ? '(all others)' : prefix || '(no folder)';
 }
 
-function cellsOf(row: Usage & Partial<Pick<ClientUsage, 'refusedHandshakes'>>): string[] {
+type UsageRow = Usage & Partial<Pick<ClientUsage, 'refusedHandshakes'>>;
+
+const hasErrors = (row: UsageRow) => errorsOf(row).length > 0;
+
+function errorsOf(row: UsageRow) {
   const errors = [
     ...outcomeNames
       .filter((name) => name !== 'ok' && name !== 'cancelled')
@@ -110,11 +119,15 @@ function cellsOf(row: Usage & Partial<Pick<ClientUsage, 'refusedHandshakes'>>): 
       text: `not connected (${handshakeRefusals[name].text})`,
     })),
   ];
-  const told = ranked(errors, ({ count }) => count).filter(({ count }) => count > 0);
+  return ranked(errors, ({ count }) => count).filter(({ count }) => count > 0);
+}
+
+function cellsOf(row: UsageRow): string[] {
+  const told = errorsOf(row);
   return [
     counts.format(rankings.calls(row)),
     formatBytes(row.receivedBytes),
     formatBytes(row.sentBytes),
-    told.map(({ count, text }) => `${counts.format(count)} ${text}`).join(', ') || NO_ERRORS,
+    told.map(({ count, text }) => `${counts.format(count)} ${text}`).join(', ') || '–',
   ];
 }

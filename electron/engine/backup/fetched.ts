@@ -16,13 +16,13 @@ import { AGE_MAGIC, decrypt, needsIdentity } from './age.ts';
 import { readBackup } from './backup-file.ts';
 import { notWritten, putInPlace, refuseTaken } from './backup-place.ts';
 import { bad, bytesAt } from './file-pieces.ts';
-import type { Place } from './places.ts';
+import type { BackupPlace } from './places.ts';
 import { listEach, placeAt, placesOf, reasonOf, type ScheduledParts } from './scheduled.ts';
 
 const KEPT_MS = 3_600_000;
 
 interface Copy {
-  readonly place: Place;
+  readonly place: BackupPlace;
   /** null: the place was not listed. */
   readonly note: BackupNote | null;
 }
@@ -110,7 +110,7 @@ export class Fetched {
     const location = from.slice(0, Math.max(0, from.lastIndexOf(name) - 1));
     const cluster = login === undefined ? parts.store.getCluster(clusterId) : null;
     const known = cluster === null ? [] : await placesOf(parts, cluster);
-    const isGiven = (place: Place) => place.location === location;
+    const isGiven = (place: BackupPlace) => place.location === location;
     if (location === '' && cluster === null)
       throw new FailureError({
         kind: 'notFound',

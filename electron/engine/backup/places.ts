@@ -25,7 +25,7 @@ export interface PlacesParts {
 type Copy = ScheduledBackup['copies'][number];
 
 /** `location` is that of the folder or prefix. Both calls reject with the reason. */
-export interface Place extends Copy {
+export interface BackupPlace extends Copy {
   /** null: of all clusters. */
   list(clusterId: string | null): Promise<BackupNote[]>;
   read(name: string, toPath: string): Promise<void>;
@@ -74,7 +74,7 @@ interface HostFolder {
 }
 
 /** It needs no program of Synod on the host. */
-export function folderOnHost(parts: PlacesParts, { kind, host, path, place }: HostFolder): Place {
+export function folderOnHost(parts: PlacesParts, { kind, host, path, place }: HostFolder): BackupPlace {
   const run = <T>(
     script: string,
     work: (exec: (options: ExecOptions) => Promise<{ stdout: string }>) => Promise<T>,
@@ -121,7 +121,7 @@ export function storePlace(
   parts: PlacesParts,
   store: ReachedStore,
   through?: { readonly cluster: StoredCluster; readonly hosts: readonly StoredHost[] },
-): Place {
+): BackupPlace {
   const ways = [
     here(parts),
     ...(through?.hosts ?? []).flatMap((host) => (through ? [onHost(parts, host, through.cluster)] : [])),

@@ -12,7 +12,7 @@ import {
 import { FailureError, failureOf } from '../failures/failure.ts';
 import type { StoredCluster } from '../store/records.ts';
 import type { FleetStore } from '../store/store.ts';
-import { folderOnHost, type Place, type PlacesParts, storePlace } from './places.ts';
+import { folderOnHost, type BackupPlace, type PlacesParts, storePlace } from './places.ts';
 
 export interface ScheduledParts extends PlacesParts {
   readonly store: FleetStore;
@@ -20,7 +20,7 @@ export interface ScheduledParts extends PlacesParts {
 }
 
 /** Its hosts come first. */
-export async function placesOf(parts: ScheduledParts, cluster: StoredCluster): Promise<Place[]> {
+export async function placesOf(parts: ScheduledParts, cluster: StoredCluster): Promise<BackupPlace[]> {
   const { clusterId, place } = cluster;
   const members = parts.store.listMembers(clusterId);
   // After a recovery, they may have the only copies of the last backups before it.
@@ -43,7 +43,7 @@ export async function placesOf(parts: ScheduledParts, cluster: StoredCluster): P
 }
 
 /** `location`: a URL of S3, `HOST:/FOLDER`, or a folder on this computer. Throws FailureError `badInput`, `notFound`. */
-export function placeAt(parts: ScheduledParts, location: string, login: S3Login | undefined): Place {
+export function placeAt(parts: ScheduledParts, location: string, login: S3Login | undefined): BackupPlace {
   const from = location.replace(/(?<=.)\/+$/, '');
   if (isLocalPath(from)) return storePlace(parts, { kind: 'folder', path: from });
   if (s3StoreSchema.shape.url.safeParse(from).success) {
@@ -66,13 +66,13 @@ export function placeAt(parts: ScheduledParts, location: string, login: S3Login 
 }
 
 export interface Listing {
-  readonly place: Place;
+  readonly place: BackupPlace;
   readonly notes: readonly BackupNote[];
   /** Why it could not be read. */
   readonly reason: string | null;
 }
 
-export function listEach(places: readonly Place[], clusterId: string | null): Promise<Listing[]> {
+export function listEach(places: readonly BackupPlace[], clusterId: string | null): Promise<Listing[]> {
   return Promise.all(
     places.map((place) =>
       place.list(clusterId).then(

@@ -3,6 +3,7 @@ import { createReadStream, type Stats } from 'node:fs';
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
+import { formatBytes } from '../../../cluster-node/contract/wording.ts';
 import { decodeText } from '../../contract/text-file.ts';
 import { refuse } from './problems.ts';
 
@@ -63,7 +64,7 @@ export class InventoryFiles {
     if (this.#bytes > MAX_INVENTORY_BYTES)
       refuse(
         { file },
-        `the files of an inventory have ${MAX_INVENTORY_BYTES / 2 ** 20} MiB at most.`,
+        `the files of an inventory have ${formatBytes(MAX_INVENTORY_BYTES)} at most.`,
         'Import a part of it.',
       );
     // Text that was copied from a web page or a chat has no-break spaces.

@@ -1,5 +1,6 @@
 /** What a change of a host means for the addresses of its nodes. */
 import { isDeepStrictEqual } from 'node:util';
+import { listed } from '../../../cluster-node/contract/wording.ts';
 import { clientAddressOf, isWildcard, listenAddressesOf } from '../../../cluster-node/contract/node-addresses.ts';
 import type { HostChange } from '../../contract/host-change.ts';
 import { networkFields, nodeAddressesOf } from '../../contract/host-network.ts';
@@ -51,7 +52,7 @@ export function titleOf({ before, wanted }: Omit<Move, 'moves'>): string {
 export function runsOfMove(cluster: string, member: StoredMember, host: StoredHost): string[] {
   const wanted = nodeAddressesOf(host);
   const { peer, client } = listenAddressesOf(wanted);
-  const names = [...new Set([wanted.address, clientAddressOf(wanted)])].join(' and ');
+  const names = listed([...new Set([wanted.address, clientAddressOf(wanted)])]);
   const where = wanted.address === member.address ? 'is there' : `has moved there from ${member.address}`;
   const isOnlyListening =
     wanted.address === member.address &&

@@ -34,7 +34,7 @@ export interface Example {
   readonly unaskable?: readonly number[];
 }
 
-interface Scene {
+interface Peers {
   readonly leader: number;
   readonly unheard: readonly number[];
 }
@@ -50,10 +50,10 @@ export function observedExample(example: Example): ObservedCluster {
     const { never, ageMs = 0, sample, isHeard } = example.change?.[slot] ?? {};
     return !isHeard && (never || ageMs > FRESH_MS || sample === false);
   });
-  const scene = { leader: example.leader ?? 1, unheard };
+  const peers = { leader: example.leader ?? 1, unheard };
   for (const slot of slots) {
     const change = example.change?.[slot] ?? {};
-    if (!change.never) observations.set(nodeIdOf(slot), observationExample(slot, slots, { ...change, ...scene }));
+    if (!change.never) observations.set(nodeIdOf(slot), observationExample(slot, slots, { ...change, ...peers }));
   }
   return {
     nowUnixMs: NOW,
@@ -106,7 +106,7 @@ export function faultExample(groups: readonly (readonly number[])[]): FaultView 
   };
 }
 
-function observationExample(slot: number, slots: readonly number[], change: Change & Scene): NodeObservation {
+function observationExample(slot: number, slots: readonly number[], change: Change & Peers): NodeObservation {
   const service: ServiceState = {
     nodeId: nodeIdOf(slot),
     state: 'running',
@@ -125,7 +125,7 @@ function observationExample(slot: number, slots: readonly number[], change: Chan
   };
 }
 
-function sampleExample(slot: number, slots: readonly number[], { leader, unheard }: Scene): NodeSample {
+function sampleExample(slot: number, slots: readonly number[], { leader, unheard }: Peers): NodeSample {
   const latency = { p50Ms: 1, p99Ms: 2 + slot, count: slot };
   return {
     nodeId: nodeIdOf(slot),

@@ -7,7 +7,7 @@ import type { StandIn } from './stand-ins.ts';
 
 /** With these two limits, no fault lasts longer than its lease may. */
 const MOST_FAULTS = 25;
-export const LONGEST_STRETCH_MS = 60_000;
+export const LONGEST_PERIOD_MS = 60_000;
 /** A node takes no new fault until it has reported that it is back. */
 const BACK_MS = 1000;
 const ENDS_PROCESS = new Set(['kill', 'stop', 'failing disk']);
@@ -19,7 +19,7 @@ export interface Schedule {
   readonly faults: readonly (StandIn & { readonly atMs: number; readonly forMs: number })[];
   readonly leftOut: readonly (Pick<StandIn, 'found'> & { readonly why: string })[];
   readonly lastsMs: number;
-  /** The time that was cut from long stretches without a change. */
+  /** The time that was cut from long periods without a change. */
   readonly savedMs: number;
 }
 
@@ -32,7 +32,7 @@ export function scheduleOf(standIns: readonly StandIn[]): Schedule {
   const timeOf = (unixMs: number) =>
     edges
       .filter((edge) => edge <= unixMs)
-      .reduce((sum, edge, at) => sum + Math.min(LONGEST_STRETCH_MS, edge - (edges[at - 1] ?? edge)), 0);
+      .reduce((sum, edge, at) => sum + Math.min(LONGEST_PERIOD_MS, edge - (edges[at - 1] ?? edge)), 0);
   const [first = 0, last = 0] = [edges[0], edges.at(-1)];
   const whyNot = (one: StandIn) =>
     possible.includes(one)

@@ -1,5 +1,5 @@
 import type { ReactNode } from 'react';
-import { type ClientTable, NO_ERRORS } from '../../../../electron/contract/client-tables.ts';
+import type { ClientTable } from '../../../../electron/contract/client-tables.ts';
 import { Card } from '../../../ui/card.tsx';
 import { cn } from '../../../ui/class-names.ts';
 import { ScrollRegion } from '../../../ui/scroll-region.tsx';
@@ -11,7 +11,7 @@ const names = new Set(['prefix', 'client', 'certificate', 'user']);
 
 /** `empty` is shown in place of a table without rows. */
 export function ListCard(props: { table: ClientTable; empty: string; aside?: ReactNode; className?: string }) {
-  const { title, headers, rows } = props.table;
+  const { title, headers, rows, hasErrors = [] } = props.table;
   return (
     <Card title={title} aside={props.aside} className={props.className ?? ''}>
       {rows.length === 0 ? (
@@ -21,10 +21,15 @@ export function ListCard(props: { table: ClientTable; empty: string; aside?: Rea
           <table className="w-full border-collapse text-left">
             <TableHead columns={headers.map((header) => [header, placeOf(header)])} />
             <tbody>
-              {rows.map((cells) => (
+              {rows.map((cells, row) => (
                 <tr key={JSON.stringify(cells)} className="border-t border-line align-baseline">
                   {headers.map((header, at) => (
-                    <Cell key={header} header={header} text={cells[at] ?? ''} />
+                    <Cell
+                      key={header}
+                      header={header}
+                      text={cells[at] ?? ''}
+                      isError={hasErrors[row] === true && at === headers.length - 1}
+                    />
                   ))}
                 </tr>
               ))}
@@ -36,8 +41,7 @@ export function ListCard(props: { table: ClientTable; empty: string; aside?: Rea
   );
 }
 
-function Cell({ header, text }: { header: string; text: string }) {
-  const isError = (header === 'errors' && text !== NO_ERRORS) || (header === 'outcome' && text !== 'ok');
+function Cell({ header, text, isError }: { header: string; text: string; isError: boolean }) {
   const wraps = names.has(header) || header === 'errors';
   return (
     <td

@@ -21,18 +21,18 @@ import { plural } from '../../../words/format.ts';
 import { ClusterFormView } from './cluster-form-view.tsx';
 import { useClusterForm } from './use-cluster-form.ts';
 
-type Stage = 'file' | 'form' | 'plan' | 'progress';
-const titles: Record<Stage, string> = {
+type Step = 'file' | 'form' | 'plan' | 'progress';
+const titles: Record<Step, string> = {
   file: 'Restore a backup',
   form: 'Restore into a new cluster',
   plan: 'Plan for the restore',
   progress: 'Restoring',
 };
-const before: Partial<Record<Stage, Stage>> = { form: 'file', plan: 'form' };
-const after: Partial<Record<Stage, Stage>> = { file: 'form', form: 'plan' };
+const before: Partial<Record<Step, Step>> = { form: 'file', plan: 'form' };
+const after: Partial<Record<Step, Step>> = { file: 'form', form: 'plan' };
 
 export function RestoreDialog({ onClose }: { onClose: () => void }) {
-  const [chosen, setChosen] = useState<Stage>('file');
+  const [chosen, setChosen] = useState<Step>('file');
   const [raises, setRaises] = useState(true);
   const source = useBackupSource();
   const { path } = source;
@@ -40,10 +40,8 @@ export function RestoreDialog({ onClose }: { onClose: () => void }) {
   const hosts = useHosts();
   const form = useClusterForm();
   const started = useStart();
-  const stage = started.operationId === null ? chosen : 'progress';
-  const planned = useQuery(
-    calls.clusters.plan.queryOptions({ input: (stage === 'plan' && form.request) || skipToken }),
-  );
+  const step = started.operationId === null ? chosen : 'progress';
+  const planned = useQuery(calls.clusters.plan.queryOptions({ input: (step === 'plan' && form.request) || skipToken }));
   const restore = async () => {
     const { request } = form;
     const revisionBump = raises ? USUAL_REVISION_BUMP : 0;
@@ -55,14 +53,14 @@ export function RestoreDialog({ onClose }: { onClose: () => void }) {
     form: form.request !== null,
     plan: planned.data?.hash != null && !started.isAsked,
     progress: false,
-  }[stage];
-  const [back, next] = [before[stage], after[stage]];
+  }[step];
+  const [back, next] = [before[step], after[step]];
   return (
     <Dialog
       open
       onClose={onClose}
-      size={stage === 'plan' ? 'xl' : 'lg'}
-      title={titles[stage]}
+      size={step === 'plan' ? 'xl' : 'lg'}
+      title={titles[step]}
       description="The new cluster gets the keys, leases and users of a backup, or of a snapshot of etcd. The old cluster is not changed."
       footer={
         <>
@@ -71,7 +69,7 @@ export function RestoreDialog({ onClose }: { onClose: () => void }) {
               Back
             </Button>
           )}
-          <Button onClick={onClose}>{stage === 'progress' ? 'Close' : 'Cancel'}</Button>
+          <Button onClick={onClose}>{step === 'progress' ? 'Close' : 'Cancel'}</Button>
           {next !== undefined && (
             <Button
               needsEngine
@@ -80,10 +78,10 @@ export function RestoreDialog({ onClose }: { onClose: () => void }) {
               data-testid="restore-next"
               onClick={() => setChosen(next)}
             >
-              {stage === 'file' ? 'Select hosts' : 'Show the plan'}
+              {step === 'file' ? 'Select hosts' : 'Show the plan'}
             </Button>
           )}
-          {stage === 'plan' && (
+          {step === 'plan' && (
             <Button
               needsEngine
               look="primary"
@@ -99,7 +97,7 @@ export function RestoreDialog({ onClose }: { onClose: () => void }) {
     >
       <div className="grid gap-3">
         <StartedView started={started} />
-        {stage === 'file' && (
+        {step === 'file' && (
           <>
             <SourcePicker source={source} />
             <SourceProgress source={source} failure={verified.error} />
@@ -112,8 +110,8 @@ export function RestoreDialog({ onClose }: { onClose: () => void }) {
             />
           </>
         )}
-        {stage === 'form' && <ClusterFormView form={form} hosts={hosts} />}
-        {stage === 'plan' && (
+        {step === 'form' && <ClusterFormView form={form} hosts={hosts} />}
+        {step === 'plan' && (
           <>
             {planned.isFetching && (
               <Busy className="justify-center py-10">

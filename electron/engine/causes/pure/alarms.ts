@@ -4,13 +4,13 @@ import type { NodeRecording } from '../../../contract/causes.ts';
 import type { Period } from '../../../contract/period.ts';
 import { type Absence, RECORD_LAG_MS } from './absences.ts';
 
-export type AlarmSpan = Alarm & Period;
+export type AlarmPeriod = Alarm & Period;
 
 /** A node tells of these once, and never says that they are over. */
 const MOMENTARY: ReadonlySet<AlarmKind> = new Set(['logDamaged', 'peerMessage', 'stateDiffers']);
 
 /** `read`: what was read of the record. An alarm ends with the run that raised it. */
-export function alarmsOf(node: NodeRecording, absences: readonly Absence[], read: Period): AlarmSpan[] {
+export function alarmsOf(node: NodeRecording, absences: readonly Absence[], read: Period): AlarmPeriod[] {
   const spans: (Alarm & { fromUnixMs: number; toUnixMs: number })[] = [];
   const standing = (kind: AlarmKind, memberSlot: number | undefined, atUnixMs: number) =>
     spans.findLast((span) => span.kind === kind && span.memberSlot === memberSlot && span.toUnixMs >= atUnixMs);

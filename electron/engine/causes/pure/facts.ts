@@ -6,7 +6,7 @@ import type { Facts, NodeRecording } from '../../../contract/causes.ts';
 import { MARGIN_MS } from '../../../contract/incidents.ts';
 import type { Period } from '../../../contract/period.ts';
 import { type Absence, absencesOf, standstillOf } from './absences.ts';
-import { type AlarmSpan, alarmsOf } from './alarms.ts';
+import { type AlarmPeriod, alarmsOf } from './alarms.ts';
 import { contains, during, endingAt, episodesOf, overlap, widened } from './periods.ts';
 import { type Figure, highest, lowest, median } from './statistics.ts';
 import { type Times, timeTeller } from './words.ts';
@@ -23,7 +23,7 @@ export interface NodeFacts extends Omit<NodeRecording, 'samples' | 'traffic'> {
   readonly absences: readonly Absence[];
   /** null: it is not frozen now. */
   readonly standstill: Period | null;
-  readonly alarms: readonly AlarmSpan[];
+  readonly alarms: readonly AlarmPeriod[];
 }
 
 export interface IndexedFacts extends Omit<Facts, 'nodes'>, Times {

@@ -1,4 +1,5 @@
 /** What the disks of hosts that went down still held, as a guarantee and as a table. */
+import { listed } from '../../../../cluster-node/contract/wording.ts';
 import type { DiskAfterBoot, DrillFigures, DrillPage } from '../../../contract/drills.ts';
 import { counted } from '../../status/wording.ts';
 import type { Expected } from '../file/expectations.ts';
@@ -50,7 +51,7 @@ function lossOf({ acknowledgedUpTo, foundUpTo, damages, holds }: DiskAfterBoot):
     ...(foundUpTo < acknowledgedUpTo ? [`at least ${counted(acknowledgedUpTo - foundUpTo, 'record')}`] : []),
     ...(damages ? [`${counted(damages, 'place')} inside the log`] : []),
   ];
-  return losses.join(' and ') || 'nothing';
+  return listed(losses) || 'nothing';
 }
 
 function drivesOf({ drives }: DiskAfterBoot): string {

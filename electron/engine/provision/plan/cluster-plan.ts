@@ -5,7 +5,7 @@
 import { type ClusterSettings, metricsListenerOf } from '../../../../cluster-node/contract/cluster-settings.ts';
 import { hostPlace } from '../../../../cluster-node/contract/host-layout.ts';
 import { clientAddressOf, listenAddressesOf } from '../../../../cluster-node/contract/node-addresses.ts';
-import { listed } from '../../../../cluster-node/contract/wording.ts';
+import { formatDuration, listed, roughly } from '../../../../cluster-node/contract/wording.ts';
 import type { ClusterPlan } from '../../../contract/clusters.ts';
 import { nodeAddressesOf } from '../../../contract/host-network.ts';
 import type { HostView } from '../../../contract/model.ts';
@@ -172,7 +172,7 @@ function warningsOf(input: ClusterPlanInput): Advice[] {
   for (const { view } of input.hosts)
     if (view.clockOffsetMs !== null && Math.abs(view.clockOffsetMs) >= WRONG_OFFSET_MS)
       warnings.push(
-        `The clock of ${view.name} is off by ${Math.round(view.clockOffsetMs / 1000)} s from this computer's: the times in its log are wrong. Nodes still work. Set the clock and turn on time synchronisation.`,
+        `The clock of ${view.name} is off by ${formatDuration(roughly(Math.abs(view.clockOffsetMs)))} from this computer's: the times in its log are wrong. Nodes still work. Set the clock and turn on time synchronisation.`,
       );
   return input.place === 'home' ? [...warnings, ...rebootWarnings(input.hosts)] : warnings;
 }

@@ -50,7 +50,7 @@ export interface CertificateWork {
   readonly log: CommandLog;
 }
 
-export interface Stage {
+export interface CertificatePhase {
   /** Begins the names of its steps. */
   readonly name: string;
   readonly keysOf: (member: StoredMember) => Promise<NodeKeys>;
@@ -88,7 +88,7 @@ export class CertificateHosts {
   readonly #run: OperationRun;
   /** Nodes that are not started: they were stopped on purpose, or have failed to start before. */
   readonly #staysDown: Set<string>;
-  /** Nodes that were down at the last stage, and could not or were not to be started. */
+  /** Nodes that were down at the last phase, and could not or were not to be started. */
   readonly #down = new Set<NodeOnHost>();
 
   constructor(work: CertificateWork) {
@@ -140,7 +140,7 @@ export class CertificateHosts {
   }
 
   /** Returns once each node that is not left out uses its files, or will at its next start. Throws FailureError. */
-  async install({ name, keysOf, isExpired }: Stage): Promise<void> {
+  async install({ name, keysOf, isExpired }: CertificatePhase): Promise<void> {
     const digests = new Map<NodeOnHost, string>();
     await this.#onEach(`${name}: Certificates`, async (one) => {
       const keys = await keysOf(one.member);
@@ -222,7 +222,7 @@ export class CertificateHosts {
     }
   }
 
-  async #restart(nodes: readonly NodeOnHost[], { name, isExpired }: Omit<Stage, 'keysOf'>): Promise<void> {
+  async #restart(nodes: readonly NodeOnHost[], { name, isExpired }: Omit<CertificatePhase, 'keysOf'>): Promise<void> {
     const { parts, cluster } = this.#work;
     const { clusterId } = cluster;
     const restart = async (one: NodeOnHost) => {

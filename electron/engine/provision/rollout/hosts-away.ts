@@ -82,7 +82,7 @@ export function hostsLeft({ cluster: { name }, away, stopped }: Rollout, held: s
       held === null
         ? `${name} serves, and the hosts that answer have all changes.${missing}`
         : `The hosts that answer have all changes, but not all nodes were restarted with them. ${held}${missing}`,
-    nextStep: `To do the rest, ${before.join(' and ')}, then apply the plan again.${held === null ? '' : ' If writes stop before that, apply it at once.'}`,
+    nextStep: `To do the rest, ${listed(before)}, then apply the plan again.${held === null ? '' : ' If writes stop before that, apply it at once.'}`,
     remedies: [{ kind: 'applyPlan', cluster: name }],
   });
 }

@@ -41,7 +41,7 @@ interface Manner {
   readonly hold: boolean;
 }
 
-const stageNames: Readonly<Record<Exclude<RotationPhase, 'settle'>, string>> = {
+const phaseNames: Readonly<Record<Exclude<RotationPhase, 'settle'>, string>> = {
   trustBoth: 'Trust both authorities',
   handOut: 'Trust both authorities',
   renew: 'New certificates',
@@ -69,7 +69,7 @@ export async function rotationChange(
 
 /**
  * Returns the outcome. Throws FailureError `noAuthorityKey`, `rotationUnderWay`, `notConfirmed`, `refused`,
- * `caCannotSign`, `wrongClock`, `noMajority` before any change, and the errors of a stage.
+ * `caCannotSign`, `wrongClock`, `noMajority` before any change, and the errors of a phaseName.
  */
 async function rotateCertificates(given: CertificateWork, order: RotateOrder): Promise<string> {
   const keys = given.parts.keysOf(given.cluster.clusterId);
@@ -165,7 +165,7 @@ async function runRound(work: Work, round: Round, condition: KeysCondition): Pro
   const { keys, order } = work;
   const { isExpired } = condition;
   if (round === 'keepFormer') {
-    await runStage(work, 'trustBoth', { isExpired, hold: false });
+    await runPhase(work, 'trustBoth', { isExpired, hold: false });
     // Hosts that are dead must not hold this up, because a recovery needs the key.
     if (workingLeftOut(work).length > 0) refuseToHandOut(work, { hold: false });
     await renewClients(work);
@@ -183,12 +183,12 @@ async function runRound(work: Work, round: Round, condition: KeysCondition): Pro
     await keys.issuers.share();
     if (phase === 'settle') return settle(work, rotation);
     if (rotation.authority && (phase === 'renew' || phase === 'forgetOld')) {
-      if (!isExpired) refuseToCutOff(work, stageNames[phase]);
+      if (!isExpired) refuseToCutOff(work, phaseNames[phase]);
       // From here on the new authority signs, because hosts will soon know no other.
       await work.claim.recordProgress();
     }
     // A pause that is asked for again brings the files to hosts that were left out.
-    if (phase !== 'handOut' || (hold && rotation === begun)) await runStage(work, phase, { isExpired, hold });
+    if (phase !== 'handOut' || (hold && rotation === begun)) await runPhase(work, phase, { isExpired, hold });
     if (phase === 'trustBoth' && round !== 'dropFormer' && (hold || !isExpired)) refuseToHandOut(work, { hold });
     if (phase !== 'handOut') continue;
     await renewClients(work);
@@ -196,8 +196,8 @@ async function runRound(work: Work, round: Round, condition: KeysCondition): Pro
   }
 }
 
-async function runStage(work: Work, phase: keyof typeof stageNames, { isExpired, hold }: Manner): Promise<void> {
-  const name = stageNames[phase];
+async function runPhase(work: Work, phase: keyof typeof phaseNames, { isExpired, hold }: Manner): Promise<void> {
+  const name = phaseNames[phase];
   const { keys, hosts } = work;
   try {
     // While the nodes show expired ones, those stay on record: the next run must know that no client is served.
@@ -205,7 +205,7 @@ async function runStage(work: Work, phase: keyof typeof stageNames, { isExpired,
     await hosts.install({ name, isExpired, keysOf: (member) => keys.ofNode(member, renews) });
     await keys.noteLeftOut([...hosts.left.keys()].map(({ member }) => member.nodeId));
   } catch (error) {
-    throw stopped(work, { stage: name, hold }, error);
+    throw stopped(work, { phaseName: name, hold }, error);
   }
 }
 
@@ -232,7 +232,7 @@ function refuseToHandOut(work: Work, { hold }: Pick<Manner, 'hold'>): void {
   const failure = failureOf([...left.values()][0]);
   const names = listed([...left.keys()].map(({ member }) => member.name));
   const message = `Only ${reached.length} of ${all.length} nodes trust the new authority, so clients must keep their files. Left out: ${names}. ${failure.message}`;
-  throw stopped(work, { stage: stageNames.trustBoth, hold }, new FailureError({ ...failure, message }));
+  throw stopped(work, { phaseName: phaseNames.trustBoth, hold }, new FailureError({ ...failure, message }));
 }
 
 /** The nodes that are left out but still work with the others, each with its error. */
@@ -243,19 +243,23 @@ function workingLeftOut({ parts, cluster, hosts }: Work): [NodeOnHost, unknown][
   );
 }
 
-/** A node that is left out but still works with the others would be refused in the next stage. */
-function refuseToCutOff(work: Work, stage: string): void {
+/** A node that is left out but still works with the others would be refused in the next phase. */
+function refuseToCutOff(work: Work, phaseName: string): void {
   const { cluster } = work;
   for (const [{ member, host }, error] of workingLeftOut(work)) {
     const failure = failureOf(error);
     const message = `${member.name} works with the others, but cannot get its new files, and would be cut off. ${failure.message}`;
     const without = wayWithout({ cluster: cluster.name, node: member.name, host: host.name });
     const cause = new FailureError({ ...failure, message, ...asNextStep(nextStepOf(failure), without) });
-    throw stopped(work, { stage, hold: false }, cause);
+    throw stopped(work, { phaseName, hold: false }, cause);
   }
 }
 
-function stopped({ cluster, claim }: Work, { stage, hold }: { stage: string; hold: boolean }, cause: unknown): unknown {
+function stopped(
+  { cluster, claim }: Work,
+  { phaseName, hold }: { phaseName: string; hold: boolean },
+  cause: unknown,
+): unknown {
   if (claim.run.signal.aborted) return cause;
   const failure = failureOf(cause);
   const again = advice('Then replace the certificates again, which continues where it stopped.', {
@@ -265,7 +269,7 @@ function stopped({ cluster, claim }: Work, { stage, hold }: { stage: string; hol
   return new FailureError(
     {
       ...failure,
-      message: `${failure.message} The replacement of certificates stopped in "${stage}".`,
+      message: `${failure.message} The replacement of certificates stopped in "${phaseName}".`,
       ...asNextStep(joined([nextStepOf(failure), again])),
     },
     { cause },
