@@ -85,7 +85,7 @@ describe.skipIf(obstacle !== null)(`faults of the environment (skipped: ${obstac
     await under.engine.close();
     under = await startEngine(stateDir, resources);
     const { warnings } = await plan(2, 3, 4);
-    expect(warnings.join(' ')).toMatch(/clock of db2 is off by \d+ min/);
+    expect(warnings.join(' ')).toMatch(/clock of db2 is 10 min ahead of/);
     expect(warnings.join(' ')).toMatch(/db3 and db4 have the same machine id/);
     await lab.host(2).moveClock(0);
     expect(await captures()).toEqual(before);

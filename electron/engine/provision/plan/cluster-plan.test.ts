@@ -142,7 +142,7 @@ describe('the plan of a cluster', () => {
     const { warnings } = plan([host(1), host(2), host(3), late]);
     expect(warnings).toEqual([
       expect.stringMatching(/4 nodes tolerate no more/),
-      expect.stringMatching(/off by -120 s/),
+      expect.stringMatching(/is 2 min behind this/),
     ]);
   });
 });

@@ -172,7 +172,7 @@ function warningsOf(input: ClusterPlanInput): Advice[] {
   for (const { view } of input.hosts)
     if (view.clockOffsetMs !== null && Math.abs(view.clockOffsetMs) >= WRONG_OFFSET_MS)
       warnings.push(
-        `The clock of ${view.name} is off by ${formatDuration(roughly(Math.abs(view.clockOffsetMs)))} from this computer's: the times in its log are wrong. Nodes still work. Set the clock and turn on time synchronisation.`,
+        `The clock of ${view.name} is ${formatDuration(roughly(Math.abs(view.clockOffsetMs)))} ${view.clockOffsetMs < 0 ? 'behind' : 'ahead of'} this computer's: the times in its log are wrong. Nodes still work. Set the clock and turn on time synchronisation.`,
       );
   return input.place === 'home' ? [...warnings, ...rebootWarnings(input.hosts)] : warnings;
 }
