@@ -34,8 +34,7 @@ async function readThrough(sleeper: TestNode, load: Load): Promise<void> {
 
 test('a leader that was paused answers no read from the past, and follows', async () => {
   cluster = await createTestCluster(3);
-  cluster.start();
-  await cluster.leader(cluster.nodes, PATIENCE_MS);
+  await cluster.begin(PATIENCE_MS);
   const load = new Load(cluster.clients(), { seed: crashSeed, clients: 6 });
   let pauses = 0;
   for (const _ of faultRounds(6)) {

@@ -17,8 +17,7 @@ let cluster: TestCluster;
 beforeEach(async () => {
   cluster = await createTestCluster(3);
   for (const node of cluster.nodes) noteWrites(node);
-  cluster.start();
-  await cluster.leader(cluster.nodes, PATIENCE_MS);
+  await cluster.begin(PATIENCE_MS);
 });
 afterEach(() => cluster.close());
 

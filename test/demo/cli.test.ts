@@ -65,7 +65,9 @@ describe.skipIf(!isBuilt)('synod, one command after another', () => {
     expect(leader).toBe(target);
     await succeeds('node', 'kill', target);
     await succeeds('fault', 'inject', '--isolate', target, '--ttl', '60');
-    expect((await status()).nodes.find((node) => node.name === target)?.condition).toBe('minority');
+    await expect
+      .poll(async () => (await status()).nodes.find((node) => node.name === target)?.condition)
+      .toBe('minority');
     expect((await succeeds('fault', 'list'))['faults']).toMatchObject([{ state: 'active' }]);
     await succeeds('fault', 'heal');
     expect((await status()).nodes.every((node) => ['leader', 'follower'].includes(node.condition))).toBe(true);

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import type { Locator } from 'playwright-core';
 import ssh2 from 'ssh2';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { newKeyPair } from '../../electron/engine/ssh/keys/key-pair.ts';
 import { serveSession } from '../../electron/engine/lab/host-session.ts';
 import { connectToEngine, type EngineClient } from '../../electron/serve/engine-socket.ts';
 import { asOrdinaryUser } from './ordinary-user.ts';
@@ -96,7 +97,7 @@ async function openKeyring(desk: Desk): Promise<void> {
 }
 
 async function passwordHost(home: string): Promise<ssh2.Server> {
-  const key = ssh2.utils.generateKeyPairSync('ed25519');
+  const key = newKeyPair();
   const server = new ssh2.Server({ hostKeys: [key.private] }, (client) => {
     client.on('error', () => {});
     client.on('authentication', (context) =>

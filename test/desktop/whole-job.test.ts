@@ -179,6 +179,7 @@ describe.skipIf(obstacle !== '')('the whole job in the desktop application', { t
   it('writes, saves and runs a drill, while authentication is on', async () => {
     await here.goTo('Drills');
     await here.at('drill-new').click();
+    await page.getByRole('heading', { name: 'draft 1' }).waitFor();
     await page.getByRole('textbox', { name: 'Drill file' }).fill('name: mine\nsteps:\n  - wait: 1 s\n');
     await here.at('drill-save').click();
     await shown(here.at('drill-save'), /Saved/);

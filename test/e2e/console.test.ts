@@ -200,6 +200,9 @@ describe.skipIf(!runs)('the console', () => {
     await page.getByLabel('Time selected in all charts').focus();
     for (const key of ['Shift+PageUp', 'Shift+PageUp', 'Enter']) await page.keyboard.press(key);
     await expect.poll(shownMs).toBe(60_000);
+    const edge = async (name: string) =>
+      Number(await page.getByLabel('Time selected in all charts').getAttribute(name));
+    await expect.poll(async () => (await edge('max')) - (await edge('min'))).toBe(60_000);
     await page.keyboard.press('Escape');
 
     await take('Show as a table…');

@@ -299,6 +299,7 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
     for (const name of ['orders2', 'orders']) {
       const link = here.page.getByRole('link', { name: new RegExp(`${name}( |$|\\d$)`) });
       await link.first().click();
+      await here.page.getByRole('navigation', { name: `Screens of ${name}`, exact: true }).waitFor();
       await here.tab('Settings');
       await here.at('maintain-destroy').click();
       expect(await here.at('preview-run').isDisabled()).toBe(true);

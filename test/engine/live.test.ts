@@ -242,9 +242,10 @@ describe('a running cluster', { timeout: 120_000 }, () => {
 
     await under.engine.close();
     under = await startEngine(stateDir, resources);
-    await until('the next engine finds it', async () =>
-      (await cluster()).faults.some(({ state }) => state === 'active'),
-    );
+    await until('the next engine finds it, and hears all hosts', async () => {
+      const view = await cluster();
+      return view.faults.some(({ state }) => state === 'active') && view.nodes.every(({ service }) => service !== null);
+    });
     const healed = await run({ kind: 'healAll', clusterId });
     expect(healed.outcome).toMatch(new RegExp(`^Healed on 1 node in \\d+ ms\\. ${name} is connected again\\.$`));
     expect((await whole()).faults[0]).toMatchObject({ kind: 'pause', state: 'healed', title: `${name} (paused)` });

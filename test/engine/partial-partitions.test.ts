@@ -4,6 +4,7 @@
  */
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { until } from '../fixtures/until.ts';
 import { DemoCluster } from '../../electron/cli/demo/endpoints.ts';
 import { pause, Writer } from '../../electron/cli/demo/writer.ts';
 import type { ClusterView, Link } from '../../electron/contract/model.ts';
@@ -59,7 +60,10 @@ describe('a cluster that serves in a partial partition', { timeout: 180_000 }, (
   const cluster = async (): Promise<ClusterView> => (await under.client.fleet.get()).clusters[0] as ClusterView;
 
   it.for(Object.entries(partitions))('%s', async ([, linksAround], { skip }) => {
-    const { clusterId, leader } = await cluster();
+    const { clusterId, leader } = await until('all five follow one leader', async () => {
+      const view = await cluster();
+      return view.leader?.believedBy === 5 && view;
+    });
     const links = linksAround(leader?.memberSlot ?? 1);
     const cut = await under.client.actions.run({ kind: 'partition', clusterId, links, ttlMs: 2 * PATIENCE_MS });
     await succeeded(under.client, cut.operationId);

@@ -40,12 +40,12 @@ test('a node whose state is not the majority’s stops, and has built it again a
   await cluster.node(1).ready();
   const client = cluster.client(cluster.node(1));
   await client.put('poisoned', 'value');
-  const writer = cluster.write(cluster.node(1), 'on', 16);
   const read = async () => {
     const own = cluster.client(bad);
     return own.get('poisoned', { serializable: true }).finally(() => own.close());
   };
   await until('the damage', async () => (await read()) === 'walue');
+  const writer = cluster.write(cluster.node(1), 'on', 16);
   expect(await bad.exited()).toBe(nodeExitCodes.stateDiverged);
   expect(bad.log).toMatch(/this node differs from the majority in the whole state at slot \d+/);
   const alarms = await until('the others to say so', async () => {
@@ -88,8 +88,9 @@ test('a node set back to an older copy of its disk is not heard until it has the
     await back.kill();
     cpSync(data, folder, { recursive: true });
     back.start();
-    // It tells the others how long its log is when it connects.
     await back.ready();
+    // It tells the others how long its log is when it connects.
+    await until('its links to both', async () => (await back.sample()).peers.every(({ connected }) => connected));
     await cluster.level();
   };
   const startFrom = async (folder: string) => {

@@ -41,16 +41,21 @@ test('a watcher that changes the node misses nothing, and a lease outlives the l
   const leased = pb.PutRequest.create({ key: Buffer.from('leased'), value: Buffer.from('v'), lease: 7n });
   await writing.call('/etcdserverpb.KV/Put', { request: pb.PutRequest, response: pb.PutResponse }, leased, 5000);
   const holder = keepAlive(writing.client);
+  const putAndRenew = async (at: number) => {
+    await writing.put(`key-${at}`, 'v', 10_000);
+    holder.send({ ID: 7n });
+    expect((await holder.next()).TTL).toBe(BigInt(TTL_SECONDS));
+  };
 
   const watching = follow(writing);
-  for (let at = 0; at < 50; at++) await writing.put(`key-${at}`, 'v', 10_000);
+  for (let at = 0; at < 50; at++) await putAndRenew(at);
   await until('the first events', () => (watching.take(), heard.length === 51));
   watching.stream.close();
 
   await leader.kill();
   const stillThere = async () => (await writing.get('leased', { timeoutMs: 10_000 })) === 'v';
   const killedAtMs = performance.now();
-  for (let at = 50; at < 100; at++) await writing.put(`key-${at}`, 'v', 10_000);
+  for (let at = 50; at < 100; at++) await putAndRenew(at);
   let renewedAtMs = 0;
   await until('twice its time', async () => {
     renewedAtMs = performance.now();

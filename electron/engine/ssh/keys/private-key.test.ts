@@ -1,6 +1,7 @@
 import { generateKeyPairSync } from 'node:crypto';
 import ssh2 from 'ssh2';
 import { describe, expect, it } from 'vitest';
+import { newKeyPair } from './key-pair.ts';
 import { openKey } from './private-key.ts';
 
 const pairs = {
@@ -37,13 +38,13 @@ describe.each(Object.entries(pairs))('an %s key in PKCS #8', (_type, { privateKe
 });
 
 it('tells what is no private key', () => {
-  const { public: text } = ssh2.utils.generateKeyPairSync('ed25519');
+  const { public: text } = newKeyPair();
   expect(openKey(Buffer.from(text)).kind).toBe('unusable');
   expect(openKey(Buffer.from('-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n')).kind).toBe('unusable');
 });
 
 it("opens OpenSSH's format as Windows saves it, or indented", () => {
-  const { private: text } = ssh2.utils.generateKeyPairSync('ed25519');
+  const { private: text } = newKeyPair();
   const windows = `\ufeff${text.replaceAll('\n', '\r\n')}`;
   for (const file of [
     Buffer.from(windows),
