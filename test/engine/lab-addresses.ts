@@ -10,6 +10,7 @@ import { labRootFor } from '../../electron/engine/lab/lab-place.ts';
 import { findLabProcesses } from '../../electron/engine/lab/lab-processes.ts';
 import { LAB_HOST_VARIABLE, LAB_ROOT_VARIABLE, labLayout, readLabState } from '../../electron/engine/lab/lab-state.ts';
 import { signalProcess } from '../../electron/engine/lab/process-identity.ts';
+import { until } from '../fixtures/until.ts';
 
 export class LabAddresses {
   readonly #stateDir: string;
@@ -42,11 +43,22 @@ export class LabAddresses {
 
   /** All that runs on it ends at once, and nothing answers any more at the addresses that it has from here. */
   async cutPower(name: string): Promise<void> {
+    await this.#killAllOn(name);
+    this.close((one) => one === name);
+    // Between the search and the signal, an agent may have started a node.
+    await until(`the last process of ${name} to end`, async () => (await this.#killAllOn(name)) === 0);
+  }
+
+  /** Returns the number of processes that it found. */
+  async #killAllOn(name: string): Promise<number> {
+    let found = 0;
     for (const { identity } of await findLabProcesses(labRootFor(this.#stateDir))) {
       const environment = await readFile(`/proc/${identity.pid}/environ`, 'utf8').catch(() => '');
-      if (environment.split('\0').includes(`${LAB_HOST_VARIABLE}=${name}`)) await signalProcess(identity, 'SIGKILL');
+      if (!environment.split('\0').includes(`${LAB_HOST_VARIABLE}=${name}`)) continue;
+      found += 1;
+      await signalProcess(identity, 'SIGKILL');
     }
-    this.close((one) => one === name);
+    return found;
   }
 
   /** The lab's host answers there, too; with `keyOf`, another machine does. */
