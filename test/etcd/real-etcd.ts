@@ -1,11 +1,11 @@
 /** A real etcd of one member on free loopback ports, for comparison. */
 import { execFileSync, spawn } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
-import net from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { EtcdClient } from '../../electron/engine/etcd/client.ts';
 import { etcdFolder } from './install-etcd.js';
+import { freePorts } from '../fixtures/free-ports.ts';
 
 export const ETCD = path.join(etcdFolder, 'etcd');
 export const ETCDCTL = '/usr/bin/etcdctl';
@@ -26,8 +26,9 @@ export interface RealEtcd {
 /** `snapshot`: a file that etcd is restored from. */
 export async function startEtcd(snapshot?: string, { server, restorer } = etcdReleases['3.5']): Promise<RealEtcd> {
   const dir = mkdtempSync(path.join(tmpdir(), 'synod-etcd-'));
-  const client = `http://127.0.0.1:${await freePort()}`;
-  const peer = `http://127.0.0.1:${await freePort()}`;
+  const [clientPort = 0, peerPort = 0] = await freePorts(2);
+  const client = `http://127.0.0.1:${clientPort}`;
+  const peer = `http://127.0.0.1:${peerPort}`;
   const member = [
     '--name=one',
     `--data-dir=${dir}/data`,
@@ -69,12 +70,4 @@ async function answers(endpoint: string, deadlineMs: number): Promise<boolean> {
   } finally {
     etcd.close();
   }
-}
-
-async function freePort(): Promise<number> {
-  const server = net.createServer();
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  const { port } = server.address() as net.AddressInfo;
-  await new Promise((resolve) => server.close(resolve));
-  return port;
 }

@@ -84,6 +84,10 @@ test.skipIf(!hasEtcd)(
     await until('the last events', () =>
       streams.every(({ received }) => eventsOf(received, 1n).at(-1)?.kv?.modRevision === last),
     );
+    const countsOf = (id: number) => new Set(streams.map(({ received }) => eventsOf(received, BigInt(id)).length));
+    await until(`as many events for each watcher (seed ${seed})`, () =>
+      wishes.every((_, id) => countsOf(id).size === 1),
+    );
     const [theirs, ours] = streams.map(({ received }) =>
       wishes.map((_, id) => eventsOf(received, BigInt(id)).map(inWords)),
     );
@@ -299,10 +303,13 @@ test('idle watchers that wish so are told how far they are', async () => {
   const stream = listen(endpoint);
   stream.send(creation('a'));
   stream.send(creation('b', { progressNotify: true }));
-  await until('both', () => stream.received.length === 2);
+  await until('both', () => stream.received.filter(({ created }) => created).length === 2);
   await node.propose(put('a'));
+  const event = await until('the event', () => stream.received.find(({ events }) => events.length > 0));
   const progress = await until('the progress', () =>
-    stream.received.find(({ created, events }) => !created && events.length === 0),
+    stream.received
+      .slice(stream.received.indexOf(event))
+      .find(({ created, events }) => !created && events.length === 0),
   );
   expect(bare(progress)).toMatchObject({ watchId: 1n, revision: 2n });
 });

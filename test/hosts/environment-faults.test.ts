@@ -93,12 +93,15 @@ describe.skipIf(obstacle !== null)(`faults of the environment (skipped: ${obstac
 
   it('a disk that is full in the middle of an upload', async () => {
     const host = lab.host(2);
+    // At full speed, the upload could end before the disk is full.
+    await host.limitRate(8000);
     const { operationId, clusterId } = await begin();
     await underWay(operationId, 'db2', 'Runtime');
     // The upload goes on meanwhile: what was free a moment ago need not be.
     await host.root(
       'until fallocate -l $(($(df --output=avail -B1 /opt | tail -1) - 20971520)) /opt/filler; do :; done',
     );
+    await host.limitRate(null);
     const { failure } = await ended(under.client, operationId);
     expect(failure).toMatchObject({
       kind: 'diskFull',

@@ -26,7 +26,8 @@ describe.skipIf(obstacle !== null)(`the place 'home' (skipped: ${obstacle})`, { 
   }, START_MS);
   afterAll(async () => await lab?.down());
 
-  const service = async (agent: AgentClient) => (await agent.call('nodes', {})).nodes[0];
+  const service = (agent: AgentClient) =>
+    until('a known state', async () => (await agent.call('nodes', {})).nodes.find(({ state }) => state !== 'unknown'));
   const remove = async (agent: AgentClient) => {
     await agent.call('stop', { nodeId });
     await agent.call('remove', { nodeId, confirmNodeId: nodeId });
@@ -71,7 +72,7 @@ describe.skipIf(obstacle !== null)(`the place 'home' (skipped: ${obstacle})`, { 
       },
       PATIENCE_MS,
     );
-    expect((await service(agent))?.pid).toBe(before?.pid);
+    expect((await service(agent)).pid).toBe(before?.pid);
 
     agent.end();
     await reboot();

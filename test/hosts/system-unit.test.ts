@@ -40,7 +40,8 @@ describe.skipIf(obstacle !== null)(`the place 'system' (skipped: ${obstacle})`, 
 
   const ofUnit = async (property: string) =>
     (await host.root(`systemctl show --property ${property} --value ${unit.name}`)).trim();
-  const service = async () => (await agent.call('nodes', {})).nodes[0];
+  const service = () =>
+    until('a known state', async () => (await agent.call('nodes', {})).nodes.find(({ state }) => state !== 'unknown'));
 
   it('writes a unit that systemd finds nothing wrong with, and little to be exposed', async () => {
     expect(await host.root(`systemd-analyze verify ${unit.path} 2>&1`)).toBe('');
@@ -110,7 +111,7 @@ describe.skipIf(obstacle !== null)(`the place 'system' (skipped: ${obstacle})`, 
   const stateOf = async (pid: number) => (await host.root(`ps -o state= -p ${pid}`)).trim();
 
   it('pauses a node for less than the watchdog waits, also when the SSH session is cut', async () => {
-    const { pid, restarts } = (await service())!;
+    const { pid, restarts } = await service();
     const refusal = await agent.refusal('injectFault', pauseOf(15_001));
     expect(refusal).toMatchObject({ kind: 'refused', message: expect.stringMatching(/watchdog/) });
     const pausedAtMs = performance.now();
@@ -129,7 +130,7 @@ describe.skipIf(obstacle !== null)(`the place 'system' (skipped: ${obstacle})`, 
     );
     agent.end();
     agent = await agentOf(node);
-    const pid = (await service())?.pid as number;
+    const pid = (await service()).pid as number;
     await agent.call('injectFault', pauseOf(15_000));
     expect(await stateOf(pid)).toBe('T');
     agent.process.kill('SIGKILL');
@@ -198,7 +199,7 @@ describe.skipIf(obstacle !== null)(`the place 'system' (skipped: ${obstacle})`, 
     expect(await ofUnit('Result')).toBe('exit-code');
     expect(await ofUnit('ActiveState')).toBe('failed');
     expect(await ofUnit('NRestarts')).toBe('0');
-    expect((await service())?.reason).toMatch(/formatVersion/);
+    expect((await agent.call('nodes', {})).nodes[0]?.reason).toMatch(/formatVersion/);
     await host.root(`cp -p /root/good ${config}`);
     expect(await service()).toMatchObject({ state: 'failed', reason: expect.stringMatching(/badConfig.*cannot help/) });
   });
@@ -220,9 +221,9 @@ describe.skipIf(obstacle !== null)(`the place 'system' (skipped: ${obstacle})`, 
     const refusal = await agent.refusal('start', { nodeId });
     // A host on which three starts take longer than one waits for them gives the node's own words.
     expect(refusal.message).toMatch(/portUnavailable.*3 times in a row and keeps trying|the peer port \S+ is in use/s);
-    await until('the reason', async () => /portUnavailable/.test((await service())?.reason ?? ''), PATIENCE_MS);
+    await until('the reason', async () => /portUnavailable/.test((await service()).reason ?? ''), PATIENCE_MS);
     await host.root('systemctl stop squatter');
-    await until('the node', async () => (await service())?.state === 'running', PATIENCE_MS);
+    await until('the node', async () => (await service()).state === 'running', PATIENCE_MS);
   });
 
   it('runs again after a power cut, without anybody', async () => {

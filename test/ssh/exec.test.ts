@@ -152,13 +152,12 @@ describe.each(servers.filter(({ here }) => here))('over $name', ({ start }) => {
       });
       await expect(cut).rejects.toMatchObject({ kind: 'outcomeUnknown' });
       const part = `${request('resumed').remotePath}.part`;
-      let before = -1;
-      await eventually('the part is no longer written', async () => {
-        const size = Number((await connection.exec(sh`wc -c < ${part}`)).stdout);
-        const settled = size === before && size > 0;
-        before = size;
-        return settled;
-      });
+      const writers = sh`find /proc/[0-9]*/fd/1 -lname ${part} 2>/dev/null || true`;
+      await eventually(
+        'the part is no longer written',
+        async () => existsSync(part) && statSync(part).size > 0 && (await connection.exec(writers)).stdout === '',
+      );
+      const before = statSync(part).size;
       const progress: number[] = [];
       const resumed = await upload(connection, {
         ...request('resumed'),

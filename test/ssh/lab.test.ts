@@ -154,7 +154,7 @@ describe('what is left behind', () => {
     await connection.exec(
       sh`setsid sh -c ${stubborn} > /dev/null 2>&1 < /dev/null & setsid sleep 600 > /dev/null 2>&1 &`,
     );
-    expect((await findLabProcesses(root)).length).toBeGreaterThanOrEqual(3);
+    await eventually('all three run', async () => (await findLabProcesses(root)).length >= 3);
     expect((await labDown(root)).removed).toBe(true);
     expect(await labResidue(root, { hosts: lab.hosts, ports: [] })).toEqual([]);
     expect(await labDown(root)).toEqual({ removed: false, processesEnded: 0 });

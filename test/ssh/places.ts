@@ -12,6 +12,7 @@ import { type LabServerProgram, labDown, labUp } from '../../electron/engine/lab
 import type { LabState } from '../../electron/engine/lab/lab-state.ts';
 import type { LoginSecrets, SshTarget } from '../../electron/engine/ssh/basics/target.ts';
 import { dist } from '../fixtures/built.ts';
+import { freePorts } from '../fixtures/free-ports.ts';
 import { DEADLINE_MS } from '../fixtures/until.ts';
 
 export interface SshServer {
@@ -159,9 +160,7 @@ export async function startSilent(): Promise<{ server: Server; port: number }> {
 }
 
 export async function freePort(): Promise<number> {
-  const { server, port } = await startSilent();
-  server.close();
-  await once(server, 'close');
+  const [port = 0] = await freePorts(1);
   return port;
 }
 
