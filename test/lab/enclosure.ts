@@ -17,6 +17,9 @@ const SCRIPTS = join(import.meta.dirname, 'scripts');
 /** The machine's end of the cable to the switch. */
 const machinePort = (subnet: number): string => `synod-lab${subnet}`;
 
+export const isPluggedIn = (subnet: number): boolean =>
+  readFileSync('/proc/net/dev', 'utf8').includes(`${machinePort(subnet)}:`);
+
 export interface EnclosurePlan {
   readonly name: string;
   readonly subnet: number;
@@ -95,11 +98,16 @@ export class Enclosure {
     const { pid } = this.process;
     await run(['ip', 'link', 'add', port, 'type', 'veth', 'peer', 'name', 'machine', 'netns', String(pid)]);
     await this.run(['ip', 'link', 'set', 'machine', 'master', 'front', 'up']);
-    await run(['ip', 'address', 'add', `10.77.${subnet}.1/24`, 'dev', port]);
+    // A local route instead of an address: when an address of the machine comes or goes, Chromium fails its waiting requests.
+    const own = `10.77.${subnet}.1`;
+    // Fails only on a kernel without IPv6.
+    await attempt(['ip', 'link', 'set', port, 'addrgenmode', 'none']);
     await run(['ip', 'link', 'set', port, 'up']);
+    await run(['ip', 'route', 'add', 'local', own, 'dev', port]);
+    await run(['ip', 'route', 'add', `10.77.${subnet}.0/24`, 'dev', port, 'src', own]);
     // Otherwise packets for the back and data segments would leave the machine. The routes go away with the cable.
     for (const network of [`10.78.${subnet}.0/24`, `10.79.${subnet}.0/24`])
-      await run(['ip', 'route', 'replace', network, 'via', `10.77.${subnet}.2`]);
+      await run(['ip', 'route', 'replace', network, 'via', `10.77.${subnet}.2`, 'src', own]);
   }
 }
 

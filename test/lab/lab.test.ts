@@ -1,4 +1,5 @@
 /** The lab itself: that its hosts are what they say, its faults do what they say, and nothing of it is left. */
+import { networkInterfaces } from 'node:os';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { attempt } from './command.ts';
 import { PASSWORD } from './host-options.ts';
@@ -44,6 +45,10 @@ describe.skipIf(obstacle !== null)(`a lab of three hosts (skipped: ${obstacle})`
     expect(await host.root('nft add table inet own && nft list tables && findmnt -no FSTYPE /srv/data')).toBe(
       'table inet own\next4\n',
     );
+  });
+
+  it('gives the machine no address, which would disturb its browsers', () => {
+    expect(Object.keys(networkInterfaces())).not.toContain(`synod-lab${lab.subnet}`);
   });
 
   it('has host keys that OpenSSH verifies', async () => {

@@ -14,7 +14,7 @@ import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 import { HostCgroup, removeLabCgroups } from './cgroups.ts';
 import { attempt, run } from './command.ts';
-import { Enclosure } from './enclosure.ts';
+import { Enclosure, isPluggedIn } from './enclosure.ts';
 import { LabHost } from './host.ts';
 import { addressesOf, nameOf, portsOf, writeHostFiles } from './host-files.ts';
 import type { HostOptions } from './host-options.ts';
@@ -182,10 +182,9 @@ async function enclose(name: string, endsWithOwner: boolean): Promise<LabState> 
   const labs = readLabs();
   if (labs.some((lab) => lab.name === name))
     throw new Error(`lab ${name} is up already: npm run lab -- down --name ${name}`);
-  // Addresses that labs or anything else on this machine use.
   const addresses = Object.values(networkInterfaces()).flatMap((each) => each ?? []);
   const taken = new Set(addresses.map(({ address }) => address.split('.').slice(0, 3).join('.')));
-  const subnet = Array.from({ length: SUBNETS }, (_, x) => x).find((x) => !taken.has(`10.77.${x}`));
+  const subnet = Array.from({ length: SUBNETS }, (_, x) => x).find((x) => !isPluggedIn(x) && !taken.has(`10.77.${x}`));
   if (subnet === undefined) throw new Error(`${SUBNETS} labs are up on this machine, which is all there can be`);
   mkdirSync(labFolder(name), { recursive: true });
   try {
