@@ -1,6 +1,6 @@
 /** Commands, channels and uploads, the same against OpenSSH's sshd and the embedded hosts, and with either transport. */
 import { randomBytes } from 'node:crypto';
-import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { sh } from '../../electron/engine/ssh/basics/shell-command.ts';
@@ -175,8 +175,26 @@ describe.each(servers.filter(({ here }) => here))('over $name', ({ start }) => {
       const doomed = await other.connection(place.target);
       const cut = upload(doomed, { ...order, onProgress: ({ sentBytes }) => sentBytes > 6_000_000 && other.close() });
       await expect(cut).rejects.toMatchObject({ kind: 'outcomeUnknown' });
-      expect(await upload(connection, order)).toMatchObject({ outcome: 'uploaded' });
+      // It may find nothing left to do: the rest is so small that it can have been under way.
+      await upload(connection, order);
       expect(readFileSync(order.remotePath).equals(text)).toBe(true);
+    });
+
+    it.each(['before', 'while'])('keeps the file whole if an earlier receiver finishes %s it sends', async (when) => {
+      const order = request(`overtaken-${when}`);
+      const part = `${order.remotePath}.part`;
+      await connection.exec(sh`mkdir -p ${join(part, '..')}`);
+      writeFileSync(part, content.subarray(0, 1000));
+      const finishEarlier = ({ sentBytes }: { sentBytes: number }) => {
+        if (existsSync(order.remotePath) || (when === 'while' && sentBytes < 9_000_000)) return;
+        writeFileSync(part, content, { flag: 'r+' });
+        renameSync(part, order.remotePath);
+      };
+      expect(await upload(connection, { ...order, onProgress: finishEarlier })).toMatchObject({
+        resumedFromBytes: 1000,
+      });
+      expect(readFileSync(order.remotePath).equals(content)).toBe(true);
+      expect(existsSync(part)).toBe(false);
     });
 
     it('copies what the host has elsewhere, and sends it where that is another file', async () => {

@@ -1,5 +1,5 @@
 /**
- * Uploads a file to a host through exec channels, without SFTP. The data is appended to a temporary file, so an
+ * Uploads a file to a host through exec channels, without SFTP. The data is written to a temporary file, so an
  * interrupted upload can continue. The host computes the digest before the file is renamed. File and folder are
  * synced, because otherwise a power failure within half a minute could destroy the file.
  */
@@ -171,7 +171,7 @@ async function send(
   const chunks = codec === null ? plainChunks(file, fromByte, onSent) : compressedBlocks(file, codec, fromByte, onSent);
   const stdin = Readable.from(chunks, { objectMode: false });
   const { exitCode, stdout } = await withDiskFull(connection, request, () =>
-    connection.exec(receiveCommand(request, { file, codec, restart: fromByte === 0 }), {
+    connection.exec(receiveCommand(request, { file, codec, fromByte }), {
       stdin,
       expectedExitCodes: [PLACED, WRONG_DIGEST],
       idleTimeoutMs: request.idleTimeoutMs ?? 60_000,
@@ -204,9 +204,13 @@ async function* plainChunks(
   }
 }
 
+/**
+ * The receiver of an interrupted upload may still be working through what it got. So each writes at its own offset,
+ * where both put the same bytes, and either may be the one that renames the file.
+ */
 function receiveCommand(
   request: UploadRequest,
-  parts: { file: BlockSource; codec: Codec | null; restart: boolean },
+  parts: { file: BlockSource; codec: Codec | null; fromByte: number },
 ): ShellCommand {
   const { sha256, totalBytes } = parts.file;
   const path = request.remotePath;
@@ -214,11 +218,14 @@ function receiveCommand(
   // Both programs fail if their input was cut off. The size of the received data shows that as well.
   const receive = parts.codec === null ? sh`cat` : sh`{ ${parts.codec} -dc || [ $? -eq 1 ]; }`;
   // Creates a new file instead of truncating the old one. An interrupted upload may still be writing to that.
-  const start = parts.restart ? sh`rm -f -- ${part}` : sh`[ ! -L ${part} ] || exit 1`;
-  return sh`${DIGEST_OF}; umask 077; ${new ShellFragment(start)}; ${new ShellFragment(receive)} >> ${part} || exit 1
-[ "$(wc -c < ${part})" -ge ${totalBytes} ] || { echo 'the upload was cut off' >&2; exit ${CUT_OFF}; }
-[ "$(digest_of ${part})" = ${sha256} ] || { rm -f -- ${part}; exit ${WRONG_DIGEST}; }
-chmod ${octal(request.mode)} ${part} && sync ${part} && mv -f -- ${part} ${path} && sync ${folderOf(path)} || exit 1
+  const start = parts.fromByte === 0 ? sh`rm -f -- ${part}` : sh`[ ! -L ${part} ] || exit 1`;
+  return sh`${DIGEST_OF}; umask 077; ${new ShellFragment(start)}
+{ dd bs=1 seek=${parts.fromByte} conv=notrunc status=none < /dev/null && ${new ShellFragment(receive)}; } 1<> ${part} || exit 1
+( [ "$(wc -c < ${part})" -ge ${totalBytes} ] || { echo 'the upload was cut off' >&2; exit ${CUT_OFF}; }
+  [ "$(digest_of ${part})" = ${sha256} ] || { rm -f -- ${part}; exit ${WRONG_DIGEST}; }
+  chmod ${octal(request.mode)} ${part} && sync ${part} && mv -f -- ${part} ${path} || exit 1
+) || { code=$?; [ -f ${path} ] && [ "$(digest_of ${path})" = ${sha256} ] || exit $code; rm -f -- ${part}; sync ${path} || exit 1; }
+sync ${folderOf(path)} || exit 1
 LC_ALL=C TZ=UTC stat -c ${IDENTITY_FORMAT} ${path} 2>/dev/null || true`;
 }
 
