@@ -1,5 +1,6 @@
 /** Runs the scripts for hosts in a real shell, in a temporary home folder. */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import {
   chmodSync,
   existsSync,
@@ -94,6 +95,20 @@ describe.skipIf(process.platform !== 'linux')('scripts on a host', () => {
     }
     run(script.slice(0, script.lastIndexOf('synod_main')));
     expect(readdirSync(home)).toEqual([]);
+  });
+
+  it('tell systemd of a deleted unit although the connection is lost', async () => {
+    const unit = '.config/systemd/user/synod-gone.timer';
+    put(unit);
+    put('bin/systemctl', '#!/bin/sh\necho "$@" >> "$HOME/calls"');
+    chmodSync(join(home, 'bin/systemctl'), 0o755);
+    const resources = [{ phase: 'Stop node', kind: 'noFile', path: join(home, unit) }] as const;
+    const shell = spawn('/bin/sh', ['-s'], { env: { HOME: home, PATH: `${home}/bin:${process.env['PATH']}` } });
+    await Promise.all([shell.stdout, shell.stderr].map((output) => once(output.destroy(), 'close')));
+    shell.stdin.end(stepScript(planHost(resources, observe(resources)), at()));
+    await once(shell, 'exit');
+    expect(existsSync(join(home, unit))).toBe(false);
+    expect(readFileSync(join(home, 'calls'), 'utf8')).toBe('--user daemon-reload\n');
   });
 
   it('see and mend what was changed by hand', () => {

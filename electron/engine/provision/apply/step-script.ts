@@ -36,17 +36,24 @@ export interface ScriptPlace {
 /** Returns a script that prints `done<TAB><index>` after each step. */
 export function stepScript(steps: readonly HostStep[], at: ScriptPlace): string {
   const lines = steps.map((step, index) => `${commandOf(step, at)}\nprintf 'done\\t${index}\\n'`);
-  if (steps.some(touchesUnits))
-    lines.push(
-      at.place === 'system'
-        ? 'systemctl daemon-reload'
-        : 'XDG_RUNTIME_DIR=/run/user/$(id -u) systemctl --user daemon-reload 2>/dev/null || true',
-    );
+  const reload =
+    at.place === 'system'
+      ? 'systemctl daemon-reload'
+      : 'XDG_RUNTIME_DIR=/run/user/$(id -u) systemctl --user daemon-reload 2>/dev/null || true';
+  // Also after a failure or a lost connection: the next plan finds the files right, and would neither reload nor sync.
   return `synod_main() {
 ${head(at.place)}
 ${at.fence ?? ''}
+finish() {
+  [ -z "$pending" ] || rm -f -- "$pending"
+  ${steps.some(touchesUnits) ? reload : ''}
+  sync_touched
+}
+trap 'trap "" HUP PIPE TERM; finish >/dev/null 2>&1 || true' EXIT
+trap 'exit 1' HUP PIPE TERM
 ${lines.join('\n')}
-sync_touched
+finish
+trap - EXIT
 }
 synod_main
 `;
@@ -77,7 +84,6 @@ function head(place: PlaceName): string {
 umask 077
 LC_ALL=C; export LC_ALL
 pending=
-trap '[ -z "$pending" ] || rm -f -- "$pending"' EXIT
 exec 9<${place === 'home' ? '"$HOME"' : '/'}
 ! command -v flock >/dev/null 2>&1 || flock -w 60 9 || { echo '${AT_WORK}' >&2; exit 1; }
 in_the_way() { echo "$1" >&2; exit ${NOT_OURS}; }
