@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import type { ClusterView, Failure, HostView } from '../contract/model.ts';
-import { obstaclesIn } from './observed.ts';
+import type { ClusterView, Failure, FaultView, HostView, NodeView } from '../contract/model.ts';
+import { hasReported, obstaclesIn } from './observed.ts';
 
 it('names the cluster in the next step, once for all hosts that need it', () => {
   const hosts = ['db1', 'db2'].map((hostId) => {
@@ -27,4 +27,17 @@ it('says why a host with nodes cannot be reached, and leaves out hosts without n
     { name: 'db2', nodeIds: [], reachability },
   ] as HostView[];
   expect(obstaclesIn({ hosts, clusters: [] })).toEqual(['  note: db1: no route.', '  next: Check the address.']);
+});
+
+it('waits until the engine has the details of the faults on a node that answers', () => {
+  const node = { nodeId: 'n', observedAtUnixMs: 1, sample: { faults: [{ faultId: 'f' }] } } as NodeView;
+  const silent = { ...node, sample: null };
+  const known = (state: string, pausesNodes = false) =>
+    [{ faultId: 'f', pausesNodes, nodes: [{ nodeId: 'n', state, failure: null }] }] as FaultView[];
+  expect(hasReported(node, [])).toBe(false);
+  expect(hasReported(node, known('unknown'))).toBe(false);
+  expect(hasReported(node, known('active'))).toBe(true);
+  expect(hasReported(node, known('healed'))).toBe(true);
+  expect(hasReported(silent, known('unknown'))).toBe(true);
+  expect(hasReported(silent, known('unknown', true))).toBe(false);
 });

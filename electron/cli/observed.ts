@@ -2,7 +2,7 @@
 import { formatDuration } from '../../cluster-node/contract/wording.ts';
 import { wholes } from '../contract/changes.ts';
 import type { FleetSnapshot } from '../contract/fleet.ts';
-import type { ClusterView, HostView } from '../contract/model.ts';
+import type { ClusterView, FaultView, HostView, NodeView } from '../contract/model.ts';
 import type { EngineClient } from '../serve/engine-socket.ts';
 import { note } from './context.ts';
 import { findCluster } from './find.ts';
@@ -59,7 +59,9 @@ function silence(): (fleet: FleetSnapshot) => HostView[] {
   const heardAtUnixMs = new Map<string, number>();
   return ({ hosts, clusters, atUnixMs }) => {
     const unseen = new Set(
-      clusters.flatMap(({ nodes }) => nodes.flatMap((node) => (node.observedAtUnixMs === null ? [node.hostId] : []))),
+      clusters.flatMap(({ nodes, faults }) =>
+        nodes.filter((node) => !hasReported(node, faults)).map(({ hostId }) => hostId),
+      ),
     );
     return hosts.filter(({ hostId, nodeIds, sampledAtUnixMs, reachability }) => {
       if (nodeIds.length === 0 || reachability.failure !== null) return false;
@@ -68,6 +70,19 @@ function silence(): (fleet: FleetSnapshot) => HostView[] {
       return unseen.has(hostId) && atUnixMs - (heardAtUnixMs.get(hostId) ?? 0) < NAMED_WITHIN_MS;
     });
   };
+}
+
+/** A sample only names a node's faults. The engine then asks for their details, which takes another round trip. */
+export function hasReported({ nodeId, observedAtUnixMs, sample }: NodeView, faults: readonly FaultView[]): boolean {
+  const onNode = (fault: FaultView) => fault.nodes.find((one) => one.nodeId === nodeId);
+  const isListed = (faultId: string) => faults.some((fault) => fault.faultId === faultId && onNode(fault));
+  const canAnswer = (fault: FaultView) => sample !== null || fault.pausesNodes;
+  const isUnasked = (fault: FaultView) => onNode(fault)?.state === 'unknown' && onNode(fault)?.failure === null;
+  return (
+    observedAtUnixMs !== null &&
+    (sample?.faults ?? []).every(({ faultId }) => isListed(faultId)) &&
+    !faults.filter(canAnswer).some(isUnasked)
+  );
 }
 
 /** Hosts whose nodes cannot be monitored, with what to do. Hosts with the same next step share it. */

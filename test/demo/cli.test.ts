@@ -70,7 +70,9 @@ describe.skipIf(!isBuilt)('synod, one command after another', () => {
       .toBe('minority');
     expect((await succeeds('fault', 'list'))['faults']).toMatchObject([{ state: 'active' }]);
     await succeeds('fault', 'heal');
-    expect((await status()).nodes.every((node) => ['leader', 'follower'].includes(node.condition))).toBe(true);
+    await expect
+      .poll(async () => (await status()).nodes.map((node) => node.condition).sort())
+      .toEqual(['follower', 'follower', 'leader']);
   }, 90_000);
 
   it('slows the links of a named partition', async () => {
