@@ -1,5 +1,6 @@
-import { createRouterClient, implement } from '@orpc/server';
+import { createRouterClient, implement, os } from '@orpc/server';
 import { expect, it } from 'vitest';
+import * as z from 'zod';
 import { clusterCalls } from '../../contract/clusters.ts';
 import { answerFailures } from './failed-calls.ts';
 
@@ -26,5 +27,14 @@ it('names a place in a list', async () => {
   const request = { name: 'orders', hostIds: ['h-00000001', 'alpha'], peerPort: null, clientPort: null };
   await expect(client.plan(request)).rejects.toMatchObject({
     data: { message: 'The input is not valid. hostIds.1: a host id is "h-" and 8 letters or digits.' },
+  });
+});
+
+it('words the rules that have no message of their own', async () => {
+  const input = z.object({ id: z.string().regex(/^a$/), name: z.string().min(1) });
+  const call = os.input(input).handler(() => null);
+  const other = createRouterClient(os.use(answerFailures).router({ call }), { context: {} });
+  await expect(other.call({ id: 'b', name: '' })).rejects.toMatchObject({
+    data: { message: 'The input is not valid. id: it has the wrong format; name: it is empty.' },
   });
 });

@@ -3,6 +3,7 @@
  * secret.
  */
 import { type ORPCError, ValidationError } from '@orpc/server';
+import * as z from 'zod';
 import { FailureError } from './failure.ts';
 
 const MAX_TOLD = 5;
@@ -11,11 +12,9 @@ const MAX_TOLD = 5;
 export function refusedInput(error: ORPCError<string, unknown>): FailureError | null {
   const { cause } = error;
   if (error.code !== 'BAD_REQUEST' || !(cause instanceof ValidationError)) return null;
-  const told = cause.issues.slice(0, MAX_TOLD).map(({ path, message }) => {
-    const field = (path ?? []).map((part) => String(typeof part === 'object' ? part.key : part)).join('.');
-    // Without its own message, the rule is a regular expression, which does not help people.
-    const isPattern = /must match pattern/.test(message);
-    const rule = isPattern ? 'it has the wrong format' : message.replace(/^Too small.* >=1 characters$/, 'it is empty');
+  const told = cause.issues.slice(0, MAX_TOLD).map((issue) => {
+    const field = (issue.path ?? []).map((part) => String(typeof part === 'object' ? part.key : part)).join('.');
+    const rule = ruleOf(issue as z.core.$ZodIssue);
     return field === '' ? rule : `${field}: ${rule}`;
   });
   const more = cause.issues.length - told.length;
@@ -27,4 +26,11 @@ export function refusedInput(error: ORPCError<string, unknown>): FailureError | 
     },
     { cause },
   );
+}
+
+/** Replaces two default messages that do not help people. A schema's own message stays. */
+function ruleOf(issue: z.core.$ZodIssue): string {
+  if (issue.message !== z.config().localeError?.(issue as z.core.$ZodRawIssue)) return issue.message;
+  if (issue.code === 'invalid_format' && issue.format === 'regex') return 'it has the wrong format';
+  return issue.code === 'too_small' && issue.origin === 'string' && issue.minimum === 1 ? 'it is empty' : issue.message;
 }
