@@ -30,3 +30,8 @@ it.each<[text: string, min: number, max: number]>([
   const taken = [min - 1, min, max, max + 1].map((value) => isTaken(text.replace('N', String(value))));
   expect(taken).toEqual([false, true, true, false]);
 });
+
+it('takes 20 probes and no more', () => {
+  const probes = (length: number) => Array.from({ length }, (_, at) => `{name: p${at}, tcp: "db1:5432"}`).join();
+  expect([20, 21].map((count) => isTaken(`${step('wait: 1 s')}\nprobes: [${probes(count)}]`))).toEqual([true, false]);
+});
