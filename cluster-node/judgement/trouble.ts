@@ -1,7 +1,7 @@
 /** A trouble is a condition that holds for a cluster, a node or a host at one moment. */
 import { type ConditionName, conditions, type IncidentKind } from '../contract/conditions.ts';
 
-interface Place {
+interface Affected {
   /** null: it is about a host. */
   readonly clusterId: string | null;
   readonly hostId: string | null;
@@ -12,7 +12,7 @@ interface Words {
   readonly text: string;
 }
 
-export interface Trouble extends Place, Words {
+export interface Trouble extends Affected, Words {
   /** Names its kind and its subject. */
   readonly key: string;
   readonly kind: IncidentKind;
@@ -24,7 +24,7 @@ export interface Trouble extends Place, Words {
   readonly hasLastedMs?: number;
 }
 
-export interface Subject extends Place {
+export interface Subject extends Affected {
   /** Tells it from the other subjects. */
   readonly id: string;
   readonly name: string;

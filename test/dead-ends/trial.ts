@@ -62,7 +62,7 @@ export async function play(bed: Bed, trial: Trial): Promise<Outcome> {
   return outcome;
 }
 
-interface Scene {
+interface Setup {
   readonly change: Change;
   readonly state: BadState;
   readonly mark: string;
@@ -70,7 +70,7 @@ interface Scene {
 }
 
 /** Returns the writes that were acknowledged before anything else happened. */
-async function prepare(bed: Bed, { change, state, mark, cast }: Scene) {
+async function prepare(bed: Bed, { change, state, mark, cast }: Setup) {
   const early = new Map(Array.from({ length: 5 }, (_, at) => [`early/${at}`, mark]));
   for (const [key, value] of early) await bed.clients[0]?.put(key, value, 20_000);
   if (change.before) await bed.must(change.before(cast));

@@ -4,15 +4,15 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { Runbook } from '../../electron/contract/runbooks.ts';
 import { hasEtcdctl } from '../etcd/real-etcd.ts';
 import { until } from '../fixtures/until.ts';
+import { cases, type Testbed } from './cases.ts';
 import { sectionsOf, type WrittenCommand } from './page.ts';
-import { scenes, type Stage } from './scenes.ts';
 import { Site } from './site.ts';
 
 const SEEN_WITHIN_MS = 60_000;
 
 describe.runIf(hasEtcdctl)('the runbooks', { timeout: 400_000 }, () => {
   const site = new Site();
-  let stage: Stage;
+  let testbed: Testbed;
 
   beforeAll(async () => {
     await site.open();
@@ -21,11 +21,11 @@ describe.runIf(hasEtcdctl)('the runbooks', { timeout: 400_000 }, () => {
     await site.succeeds(
       `synod cluster create orders --hosts db1,db2,db3 ${ports} --quota 8MiB --data-dir db1=${site.dir}/small`,
     );
-    stage = { site, client: await site.newClient() };
-    await stage.client.put('first', 'kept');
+    testbed = { site, client: await site.newClient() };
+    await testbed.client.put('first', 'kept');
   }, 400_000);
   afterAll(async () => {
-    stage?.client.close();
+    testbed?.client.close();
     await site.close();
   }, 120_000);
 
@@ -37,8 +37,8 @@ describe.runIf(hasEtcdctl)('the runbooks', { timeout: 400_000 }, () => {
     return true;
   }
 
-  it.for(Object.keys(scenes) as Runbook[])('%s', async (runbook, { skip }) => {
-    const { before, after = {}, obstacle } = scenes[runbook];
+  it.for(Object.keys(cases) as Runbook[])('%s', async (runbook, { skip }) => {
+    const { before, after = {}, obstacle } = cases[runbook];
     const why = obstacle?.(site) ?? null;
     skip(why !== null, why ?? '');
     const sections = sectionsOf(runbook);
@@ -46,15 +46,15 @@ describe.runIf(hasEtcdctl)('the runbooks', { timeout: 400_000 }, () => {
       expect.arrayContaining(Object.keys({ ...before, ...after })),
     );
     for (const { heading, commands } of sections) {
-      await before[heading]?.(stage);
+      await before[heading]?.(testbed);
       // Those that only look are repeated, because a status takes some seconds to follow.
       const onlyLooks = heading.startsWith('How ');
       for (const command of commands)
         await (onlyLooks ? until(command.line, () => follow(command), SEEN_WITHIN_MS) : follow(command));
-      await after[heading]?.(stage);
+      await after[heading]?.(testbed);
     }
-    await until("a client's put", () => stage.client.put('followed', runbook));
-    expect(Buffer.from((await stage.client.get('first'))?.value ?? []).toString()).toBe('kept');
+    await until("a client's put", () => testbed.client.put('followed', runbook));
+    expect(Buffer.from((await testbed.client.get('first'))?.value ?? []).toString()).toBe('kept');
   });
 });
 

@@ -19,7 +19,7 @@ import type { NodePort } from '../port.ts';
 import { matcherOf } from './matcher.ts';
 
 type Port = Pick<NodePort, 'machine' | 'leaseSecondsLeft'>;
-type Place = ListedLock['holder'];
+type Contender = ListedLock['holder'];
 
 interface Waiter {
   readonly key: KeyText;
@@ -64,7 +64,7 @@ export function* listLocks(port: Port, request: InspectionRequest<'Locks'>): Ste
   const locks: ListedLock[] = [];
   let queueBytes = 0;
   for (const name of names.slice(request.offset, request.offset + request.limit)) {
-    const places: Place[] = [];
+    const places: Contender[] = [];
     for (const waiter of queues.get(name) ?? []) {
       places.push(...placeOf(port, waiter));
       if (places.length % PER_STEP === 0) yield;
@@ -106,7 +106,7 @@ function* queuesOf(port: Port, request: InspectionRequest<'Locks'>): Steps<Map<K
 }
 
 /** Empty: the key was deleted between two steps. */
-function placeOf(port: Port, { key, lease }: Waiter): Place[] {
+function placeOf(port: Port, { key, lease }: Waiter): Contender[] {
   const { keys } = port.machine;
   const ref = keys.latest(Buffer.from(key, 'latin1'));
   if (ref === NO_VERSION) return [];

@@ -15,7 +15,7 @@ export const OPERATOR = 'operator';
 export const USERS = 'users';
 const REPLACED = 'replaced';
 
-interface Place {
+interface FilesAt {
   readonly folder: string;
   readonly name: string;
 }
@@ -43,7 +43,7 @@ export async function renewClientFiles(dir: string, { authority, nowUnixMs, all 
   return renewed;
 }
 
-export async function replaceClientPair(dir: string, place: Place, pair: KeyPair): Promise<void> {
+export async function replaceClientPair(dir: string, place: FilesAt, pair: KeyPair): Promise<void> {
   const before = await readAt(place);
   if (before !== null) {
     await mkdir(join(dir, REPLACED), { recursive: true, mode: 0o700 });
@@ -90,16 +90,16 @@ export function commonNameOf(certificate: string): string | null {
   return /^CN=(.*)$/m.exec(new X509Certificate(certificate).subject)?.[1] ?? null;
 }
 
-async function placesIn(dir: string): Promise<Place[]> {
+async function placesIn(dir: string): Promise<FilesAt[]> {
   return [{ folder: dir, name: OPERATOR }, ...(await placesOf(join(dir, USERS)))];
 }
 
-async function placesOf(folder: string): Promise<Place[]> {
+async function placesOf(folder: string): Promise<FilesAt[]> {
   return (await pairNamesIn(folder)).map((name) => ({ folder, name }));
 }
 
 /** null: it is missing or damaged. */
-async function readAt({ folder, name }: Place): Promise<X509Certificate | null> {
+async function readAt({ folder, name }: FilesAt): Promise<X509Certificate | null> {
   const text = await loadCertificate([folder], name);
   try {
     return new X509Certificate(text ?? '');

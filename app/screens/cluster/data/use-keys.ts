@@ -31,7 +31,7 @@ interface Page {
 }
 
 /** null: the first page. */
-type Place = { readonly from: string; readonly revision: number } | null;
+type Cursor = { readonly from: string; readonly revision: number } | null;
 type Wanted = Omit<KeyListRequest, 'from' | 'limit'>;
 
 /** Enough for several screens. */
@@ -44,8 +44,8 @@ export function useKeys(wanted: Wanted, search: Search): Keys {
   const query: UseInfiniteQueryResult<InfiniteData<Page>> = useInfiniteQuery({
     queryKey: [...calls.kv.list.key({ type: 'infinite' }), wanted, searching],
     queryFn: ({ pageParam }) => readPage(wanted, searching, pageParam),
-    initialPageParam: null as Place,
-    getNextPageParam: ({ next, revision }): Place => (next === null ? null : { from: next, revision }),
+    initialPageParam: null as Cursor,
+    getNextPageParam: ({ next, revision }): Cursor => (next === null ? null : { from: next, revision }),
     structuralSharing: false,
   });
   const { data, error, hasNextPage, isFetching, fetchNextPage } = query;
@@ -61,7 +61,7 @@ export function useKeys(wanted: Wanted, search: Search): Keys {
   return { entries, read, isSearch: searching !== null, hasMore: hasNextPage, isAsking: isFetching, error, more };
 }
 
-async function readPage(wanted: Wanted, search: Search | null, place: Place): Promise<Page> {
+async function readPage(wanted: Wanted, search: Search | null, place: Cursor): Promise<Page> {
   const part = { from: place?.from ?? null, limit: place === null ? FIRST_PAGE : PAGE };
   if (search === null)
     return { ...(await calls.kv.list.call({ ...wanted, ...part, ...place })), atUnixMs: engineNow() };

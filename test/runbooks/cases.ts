@@ -11,15 +11,15 @@ import { expireCertificates } from '../engine/expired.ts';
 import { until } from '../fixtures/until.ts';
 import type { Site } from './site.ts';
 
-export interface Stage {
+export interface Testbed {
   readonly site: Site;
-  /** An application. It keeps its files unless a scene gives it others. */
+  /** An application. It keeps its files unless a case gives it others. */
   client: EtcdClient;
 }
 
-type Act = (stage: Stage) => Promise<unknown>;
+type Act = (testbed: Testbed) => Promise<unknown>;
 
-export interface Scene {
+export interface RunbookCase {
   /** Keyed by heading: what happens before the section's commands, and what must hold after them. */
   readonly before: Readonly<Record<string, Act>>;
   readonly after?: Readonly<Record<string, Act>>;
@@ -30,13 +30,13 @@ export interface Scene {
 const LOOKS = 'How it looks';
 const MEGABYTE = Buffer.alloc(1_000_000, 'x');
 
-const put = ({ client }: Stage, key: string, value: string) => until(`a put of ${key}`, () => client.put(key, value));
-const has = (key: string, value: string | null) => async (stage: Stage) => {
-  const { found } = await until(`a read of ${key}`, async () => ({ found: await stage.client.get(key) }));
+const put = ({ client }: Testbed, key: string, value: string) => until(`a put of ${key}`, () => client.put(key, value));
+const has = (key: string, value: string | null) => async (testbed: Testbed) => {
+  const { found } = await until(`a read of ${key}`, async () => ({ found: await testbed.client.get(key) }));
   expect(found && Buffer.from(found.value).toString()).toBe(value);
 };
 
-async function fillQuota({ client }: Stage): Promise<void> {
+async function fillQuota({ client }: Testbed): Promise<void> {
   let count = 0;
   await until('the quota', () =>
     client.put(`cache/${count++}`, MEGABYTE).then(
@@ -75,15 +75,15 @@ function brokenRelease(folder: string): string {
 
 let stopCalling = () => {};
 
-export const scenes: Readonly<Record<Runbook, Scene>> = {
+export const cases: Readonly<Record<Runbook, RunbookCase>> = {
   'keys-deleted': {
     before: {
-      async [LOOKS](stage) {
-        while (Number((await put(stage, 'config/limits', '100')).header?.revision) < 100);
-        await stage.site.succeeds('synod cluster backup orders --to orders.backup');
-        await stage.client.deleteRange({ key: Buffer.from('config/limits') });
+      async [LOOKS](testbed) {
+        while (Number((await put(testbed, 'config/limits', '100')).header?.revision) < 100);
+        await testbed.site.succeeds('synod cluster backup orders --to orders.backup');
+        await testbed.client.deleteRange({ key: Buffer.from('config/limits') });
       },
-      'Many keys: restore a backup in place': (stage) => put(stage, 'config/limits', 'later'),
+      'Many keys: restore a backup in place': (testbed) => put(testbed, 'config/limits', 'later'),
     },
     after: {
       'A few keys: read them from the history': has('config/limits', '100'),
@@ -100,7 +100,7 @@ export const scenes: Readonly<Record<Runbook, Scene>> = {
   },
   'quota-reached': {
     before: { [LOOKS]: fillQuota, 'Or raise the quota': fillQuota },
-    after: { 'Delete keys, and drop the history': (stage) => put(stage, 'room', 'again') },
+    after: { 'Delete keys, and drop the history': (testbed) => put(testbed, 'room', 'again') },
   },
   'disk-full': {
     obstacle: ({ smallDisk }) => (smallDisk === null ? 'only root can mount a small disk' : null),
@@ -167,9 +167,9 @@ export const scenes: Readonly<Record<Runbook, Scene>> = {
     },
     after: {
       'Without the key: put a new authority in place': ({ site }) => site.succeeds('etcdctl put old files'),
-      async 'Move the clients, then drop the old authority'(stage) {
-        stage.client.close();
-        stage.client = await stage.site.newClient();
+      async 'Move the clients, then drop the old authority'(testbed) {
+        testbed.client.close();
+        testbed.client = await testbed.site.newClient();
       },
     },
   },
