@@ -169,14 +169,14 @@ describe.each(servers.filter(({ here }) => here))('over $name', ({ start }) => {
     });
 
     it('goes on where an interrupted one stopped that was compressed', async () => {
-      const text = Buffer.from('all of this can be shortened\n'.repeat(400_000));
+      // Shrinks only by half, so that the rest cannot be under way when the connection is cut.
+      const text = Buffer.from(content.toString('hex'));
       const order: UploadRequest = { ...request('shortened'), source: { content: text }, compress: true };
       const other = new SshPool({ knownHostsPaths: [] });
       const doomed = await other.connection(place.target);
       const cut = upload(doomed, { ...order, onProgress: ({ sentBytes }) => sentBytes > 6_000_000 && other.close() });
       await expect(cut).rejects.toMatchObject({ kind: 'outcomeUnknown' });
-      // It may find nothing left to do: the rest is so small that it can have been under way.
-      await upload(connection, order);
+      expect(await upload(connection, order)).toMatchObject({ outcome: 'uploaded' });
       expect(readFileSync(order.remotePath).equals(text)).toBe(true);
     });
 
