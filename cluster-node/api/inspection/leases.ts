@@ -64,14 +64,14 @@ export function* listLocks(port: Port, request: InspectionRequest<'Locks'>): Ste
   const locks: ListedLock[] = [];
   let queueBytes = 0;
   for (const name of names.slice(request.offset, request.offset + request.limit)) {
-    const places: Contender[] = [];
+    const contenders: Contender[] = [];
     for (const waiter of queues.get(name) ?? []) {
-      places.push(...placeOf(port, waiter));
-      if (places.length % PER_STEP === 0) yield;
+      contenders.push(...contenderOf(port, waiter));
+      if (contenders.length % PER_STEP === 0) yield;
     }
-    const [holder, ...queue] = yield* sortedInSteps(places, (a, b) => a.createRevision - b.createRevision);
+    const [holder, ...queue] = yield* sortedInSteps(contenders, (a, b) => a.createRevision - b.createRevision);
     if (holder === undefined) continue;
-    const kind = places.some(({ value }) => value !== '') ? 'election' : 'lock';
+    const kind = contenders.some(({ value }) => value !== '') ? 'election' : 'lock';
     const first = queueBytes > QUEUE_BYTES ? [] : queue.slice(0, request.placesUpTo);
     for (const { key, value } of first) queueBytes += key.length + value.length;
     locks.push({ name: shown(name), kind, holder, waiting: queue.length, queue: first });
@@ -106,7 +106,7 @@ function* queuesOf(port: Port, request: InspectionRequest<'Locks'>): Steps<Map<K
 }
 
 /** Empty: the key was deleted between two steps. */
-function placeOf(port: Port, { key, lease }: Waiter): Contender[] {
+function contenderOf(port: Port, { key, lease }: Waiter): Contender[] {
   const { keys } = port.machine;
   const ref = keys.latest(Buffer.from(key, 'latin1'));
   if (ref === NO_VERSION) return [];

@@ -15,7 +15,7 @@ export const OPERATOR = 'operator';
 export const USERS = 'users';
 const REPLACED = 'replaced';
 
-interface FilesAt {
+interface PairPath {
   readonly folder: string;
   readonly name: string;
 }
@@ -33,7 +33,7 @@ export interface ClientRenewal {
  */
 export async function renewClientFiles(dir: string, { authority, nowUnixMs, all }: ClientRenewal): Promise<string[]> {
   const renewed: string[] = [];
-  for (const { folder, name } of await placesIn(dir)) {
+  for (const { folder, name } of await pathsIn(dir)) {
     const certificate = (await loadCertificate([folder], name)) ?? '';
     const isWhole = isPair({ certificate, key: (await loadKey([folder], name)) ?? '' });
     if (!all && isWhole && isSignedBy(certificate, authority.certificate) && !isDue(certificate, nowUnixMs)) continue;
@@ -43,13 +43,13 @@ export async function renewClientFiles(dir: string, { authority, nowUnixMs, all 
   return renewed;
 }
 
-export async function replaceClientPair(dir: string, place: FilesAt, pair: KeyPair): Promise<void> {
-  const before = await readAt(place);
+export async function replaceClientPair(dir: string, path: PairPath, pair: KeyPair): Promise<void> {
+  const before = await readAt(path);
   if (before !== null) {
     await mkdir(join(dir, REPLACED), { recursive: true, mode: 0o700 });
     await writeDurably(join(dir, REPLACED, `${before.serialNumber}.pem`), before.toString());
   }
-  await savePair(place.folder, place.name, pair);
+  await savePair(path.folder, path.name, pair);
 }
 
 export interface IssuedClient extends IssuedCertificate {
@@ -64,13 +64,13 @@ export async function issuedClients(
 ): Promise<IssuedClient[]> {
   const replaced = join(dir, REPLACED);
   const bySerial = new Map<string, IssuedClient>();
-  for (const place of [...(await placesOf(replaced)), ...(await placesIn(dir))]) {
-    const found = await readAt(place);
+  for (const path of [...(await pathsOf(replaced)), ...(await pathsIn(dir))]) {
+    const found = await readAt(path);
     if (found === null || isRevoked(at.revoked, found)) continue;
     const [certificate, serial] = [found.toString(), plainSerial(found.serialNumber)];
     const [name, untilUnixMs] = [commonNameOf(certificate) ?? '', endOf(certificate)];
     if (untilUnixMs > at.nowUnixMs && at.authorities.some((one) => isSignedBy(certificate, one)))
-      bySerial.set(serial, { certificate, serial, name, untilUnixMs, isLatest: place.folder !== replaced });
+      bySerial.set(serial, { certificate, serial, name, untilUnixMs, isLatest: path.folder !== replaced });
   }
   return [...bySerial.values()].sort(
     (a, b) => a.name.localeCompare(b.name) || Number(b.isLatest) - Number(a.isLatest) || b.untilUnixMs - a.untilUnixMs,
@@ -79,10 +79,10 @@ export async function issuedClients(
 
 /** Deletes the files of revoked certificates, so that nobody hands them out or renews them. */
 export async function dropRevokedFiles(dir: string, revoked: readonly Revoked[]): Promise<void> {
-  for (const place of await placesIn(dir)) {
-    const found = await readAt(place);
+  for (const path of await pathsIn(dir)) {
+    const found = await readAt(path);
     if (found === null || !isRevoked(revoked, found)) continue;
-    for (const end of ['pem', 'key']) await rm(join(place.folder, `${place.name}.${end}`), { force: true });
+    for (const end of ['pem', 'key']) await rm(join(path.folder, `${path.name}.${end}`), { force: true });
   }
 }
 
@@ -90,16 +90,16 @@ export function commonNameOf(certificate: string): string | null {
   return /^CN=(.*)$/m.exec(new X509Certificate(certificate).subject)?.[1] ?? null;
 }
 
-async function placesIn(dir: string): Promise<FilesAt[]> {
-  return [{ folder: dir, name: OPERATOR }, ...(await placesOf(join(dir, USERS)))];
+async function pathsIn(dir: string): Promise<PairPath[]> {
+  return [{ folder: dir, name: OPERATOR }, ...(await pathsOf(join(dir, USERS)))];
 }
 
-async function placesOf(folder: string): Promise<FilesAt[]> {
+async function pathsOf(folder: string): Promise<PairPath[]> {
   return (await pairNamesIn(folder)).map((name) => ({ folder, name }));
 }
 
 /** null: it is missing or damaged. */
-async function readAt({ folder, name }: FilesAt): Promise<X509Certificate | null> {
+async function readAt({ folder, name }: PairPath): Promise<X509Certificate | null> {
   const text = await loadCertificate([folder], name);
   try {
     return new X509Certificate(text ?? '');

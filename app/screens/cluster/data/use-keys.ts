@@ -61,10 +61,10 @@ export function useKeys(wanted: Wanted, search: Search): Keys {
   return { entries, read, isSearch: searching !== null, hasMore: hasNextPage, isAsking: isFetching, error, more };
 }
 
-async function readPage(wanted: Wanted, search: Search | null, place: Cursor): Promise<Page> {
-  const part = { from: place?.from ?? null, limit: place === null ? FIRST_PAGE : PAGE };
+async function readPage(wanted: Wanted, search: Search | null, cursor: Cursor): Promise<Page> {
+  const part = { from: cursor?.from ?? null, limit: cursor === null ? FIRST_PAGE : PAGE };
   if (search === null)
-    return { ...(await calls.kv.list.call({ ...wanted, ...part, ...place })), atUnixMs: engineNow() };
+    return { ...(await calls.kv.list.call({ ...wanted, ...part, ...cursor })), atUnixMs: engineNow() };
   const { found, looked, revision, next } = await calls.kv.find.call({ ...wanted, ...search, ...part });
   return {
     entries: found.map((key) => ({ kind: 'key', ...key })),
