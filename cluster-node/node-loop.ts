@@ -5,6 +5,7 @@ import type { PaxosCore } from './paxos/core.ts';
 import type { PendingCalls } from './runtime/clients/pending.ts';
 import { CoreLoop, type CoreParts } from './runtime/loop/core-loop.ts';
 import { fetchState } from './runtime/state/fetch-state.ts';
+import type { ReplicaCheck } from './runtime/state/replica-check.ts';
 import { SnapshotOffers } from './runtime/state/snapshot-offers.ts';
 import type { StateKeeper } from './runtime/state/state-keeper.ts';
 import type { NodeParts } from './node-parts.ts';
@@ -14,6 +15,7 @@ const UNREADABLE = { ms: 10_000, overText: 'no further read of the log has faile
 export interface LoopParts extends NodeParts, Pick<CoreParts, 'peers'> {
   readonly boot: number;
   readonly state: StateKeeper;
+  readonly check: ReplicaCheck;
   readonly pending: PendingCalls;
   /** The machine has applied everything up to this slot. */
   readonly onApplied: (slot: Slot) => void;
@@ -40,7 +42,10 @@ export function createLoop(core: PaxosCore, parts: LoopParts): CoreLoop {
     },
     onRefused: ({ sequence }, reason) => pending.refused(sequence, reason),
     onLost: ({ sequence }) => pending.lost(sequence),
-    onEvent: (event) => eventLog.onCoreEvent(event),
+    onEvent: (event) => {
+      eventLog.onCoreEvent(event);
+      if (event.kind === 'contradicted') parts.check.logs.onContradicted(event.from, event.slot);
+    },
     onLogUnreadable: ({ message }) =>
       alarms.raiseFor({ kind: 'logUnreadable', text: `the log could not be read for a peer: ${message}` }, UNREADABLE),
     onEntryDamaged: parts.onEntryDamaged,
@@ -54,7 +59,7 @@ export function createLoop(core: PaxosCore, parts: LoopParts): CoreLoop {
       void fetchState({ from, minSlot }, { snapshots, storage, alarms, state, submit: (input) => loop.submit(input) }),
     onInstall: (slot) => {
       state.install(slot);
-      if (snapshots.newest?.slot === slot) state.noteSnapshot(snapshots.newest);
+      if (snapshots.newest?.slot === slot) parts.check.onSnapshot(snapshots.newest);
       onApplied(state.machine.appliedUpTo);
     },
     onTicked: parts.onTicked,

@@ -14,6 +14,7 @@ import type { DowntimePort } from './runtime/faults/effects.ts';
 import type { KnownDisks } from './runtime/members/known-disks.ts';
 import type { Membership } from './runtime/members/membership.ts';
 import type { LargeWrites } from './runtime/state/large-writes.ts';
+import type { LogNotes } from './runtime/state/log-notes.ts';
 import type { Snapshots } from './runtime/state/snapshots.ts';
 import type { StateAudit } from './runtime/state/state-audit.ts';
 import type { NodeMeters } from './runtime/telemetry/sample.ts';
@@ -31,6 +32,7 @@ export interface NodeParts {
   readonly audit: StateAudit;
   readonly disks: KnownDisks;
   readonly largeWrites: LargeWrites;
+  readonly logNotes: LogNotes;
   readonly duties: DutiesWatch;
   readonly hello: Hello;
   readonly meters: NodeMeters;

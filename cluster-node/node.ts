@@ -24,10 +24,10 @@ import type { RecorderSampler } from './recorder/sampler.ts';
 import { adminHandlers } from './runtime/admin/admin-handlers.ts';
 import { createCore } from './runtime/birth/create-core.ts';
 import { ClientPort } from './runtime/clients/client-port.ts';
-import { PendingCalls } from './runtime/clients/pending.ts';
+import type { PendingCalls } from './runtime/clients/pending.ts';
+import type { ServingGate } from './runtime/clients/serving-gate.ts';
 import { ServingWatch } from './runtime/clients/serving-watch.ts';
 import { DescriptorWatch } from './runtime/events/descriptor-watch.ts';
-import { alarmEvent } from './runtime/events/event-text.ts';
 import { NodeFaults } from './runtime/faults/node-faults.ts';
 import type { CoreLoop } from './runtime/loop/core-loop.ts';
 import { LogDisk } from './runtime/loop/log-disk.ts';
@@ -38,14 +38,17 @@ import { MemberChanges } from './runtime/members/member-changes.ts';
 import { Reconfiguring } from './runtime/members/reconfiguring.ts';
 import { Revocations } from './runtime/members/revocations.ts';
 import { FileGuard } from './runtime/state/file-guard.ts';
+import type { ReplicaCheck } from './runtime/state/replica-check.ts';
 import type { InstalledState } from './runtime/state/snapshots.ts';
 import { StateKeeper } from './runtime/state/state-keeper.ts';
 import { HealthWatch } from './runtime/telemetry/health-watch.ts';
 import { MemoryWatch } from './runtime/telemetry/memory-watch.ts';
 import { nodeGlance } from './runtime/telemetry/sample.ts';
 import { startBackups } from './start-backups.ts';
+import { startGate } from './start-gate.ts';
 import { startRecording } from './start-recording.ts';
 import { startTurns } from './start-turns.ts';
+import { hasServed } from './contract/generation.ts';
 
 const HANDOVER_ON_STOP_MS = 1000;
 const CLIENT_GRACE_MS = 500;
@@ -67,6 +70,8 @@ export class SynodNode {
   readonly #memory: MemoryWatch;
   readonly #faults: NodeFaults;
   readonly #logDisk: LogDisk;
+  readonly #check: ReplicaCheck;
+  readonly #gate: ServingGate;
   readonly #links: PeerLinks;
   readonly #state: StateKeeper;
   readonly #pending: PendingCalls;
@@ -110,8 +115,12 @@ export class SynodNode {
       onEnd: (faultId, how) => eventLog.record({ kind: 'faultEnded', faultId, text: `fault ${faultId} ended: ${how}` }),
     });
     this.#logDisk = new LogDisk({ ...parts, dataDir: loaded.dataDir });
+    const later = { links: () => this.#links, loop: () => this.#loop, port: () => this.#port };
+    const { check, gate, pending } = startGate(parts, later);
+    [this.#check, this.#gate, this.#pending] = [check, gate, pending];
     this.#links = new PeerLinks({
       ...parts,
+      check,
       self,
       tls: loaded.peerTls,
       revocations: new Revocations({ ...loaded, logger: parts.logger }),
@@ -121,8 +130,8 @@ export class SynodNode {
       isLoopBacklogged: () => this.#loop.isBacklogged,
       submit,
       onBackupConnection: (socket) => (this.#backups ? this.#backups.serve(socket) : socket.destroy()),
-      onDigest: (from, digest) => this.#state.onPeerDigest(from, digest),
       onSuperseded: (generationId) => this.#onSuperseded(generationId),
+      hasServed: () => hasServed(this.#loop.status().decidedUpTo, loaded.seed),
       onMemberCall: (from, call) => {
         if ('id' in call) memberChanges.onCall(from, call);
         else if ('maintenance' in call) this.#turns.hear(from, call.maintenance);
@@ -134,24 +143,17 @@ export class SynodNode {
     });
     this.#state = new StateKeeper(recovered.machine, {
       ...parts,
-      self: self.memberSlot,
+      check,
       hasOlderMember: () => this.#links.hasOlderMember,
-      broadcast: (digest) => this.#links.broadcast(digest),
-      onDiverged: (text) => this.#onDiverged(text),
       onConfiguration: (configuration, fromSlot) => this.#links.onConfiguration(configuration, fromSlot),
-    });
-    this.#pending = new PendingCalls({
-      nowMs: () => performance.now(),
-      abandon: (sequence) => submit({ kind: 'abandon', request: this.#port.requestId(sequence) }),
-      onWriteFailed: (reason) => parts.meters.tally.onWriteFailed(reason),
-      startRead: (sequence) => submit({ kind: 'read', request: this.#port.requestId(sequence) }),
     });
     const core = createCore(loaded, recovered, this.#boot);
     this.#loop = createLoop(core, {
       ...parts,
       boot: this.#boot,
       state: this.#state,
-      pending: this.#pending,
+      check,
+      pending,
       peers: this.#links.transport,
       onApplied: (slot) => this.#port.onApplied(slot),
       // If the file was cut short, ending would lose the only copy, which is in memory.
@@ -200,8 +202,10 @@ export class SynodNode {
       config,
       self,
       boot: this.#boot,
-      pending: this.#pending,
+      pending,
       state: this.#state,
+      check,
+      gate,
       loop: this.#loop,
       logDisk: this.#logDisk,
       memory: this.#memory,
@@ -209,7 +213,7 @@ export class SynodNode {
       memberChanges,
       handover: this.#handover,
       placement: this.#placement,
-      probes: () => this.#serving.report().probes,
+      metricSources: () => ({ host: parts.host, probes: this.#serving.report().probes, loaded }),
     });
     this.#clients = createClientServer(this.#port, loaded.clientTls, clientBoundsOf(config));
     this.#descriptors = new DescriptorWatch(this.#clients.listener, alarms);
@@ -231,6 +235,7 @@ export class SynodNode {
     const { recovered, storage, snapshots, eventLog, admin, logger } = this.#parts;
     const { clientPort, peerPort } = this.#self;
     const { peer, client: host } = this.#parts.loaded.listen;
+    this.#check.open(performance.now());
     this.#links.expectAt(this.#state.machine.admin.places);
     await explainListen({ purpose: 'peer', host: peer, port: peerPort }, this.#links.transport.open(peer));
     await explainListen(
@@ -246,7 +251,7 @@ export class SynodNode {
     const { decidedUpTo } = recovered.core;
     logger.info({ ...storage.found, decidedUpTo }, 'read the log');
     eventLog.onDamages(storage.damages, recovered.core.faulty.length > 0);
-    if (snapshots.newest !== null) this.#state.noteSnapshot(snapshots.newest);
+    if (snapshots.newest !== null) this.#check.onSnapshot(snapshots.newest);
     eventLog.record({ kind: 'started', text: `started ${VERSION} with ${decidedUpTo} decided slots` });
     this.#alerts.open();
     admin.serve(
@@ -282,7 +287,7 @@ export class SynodNode {
 
   /** Closes everything at once. */
   async close(): Promise<void> {
-    const { snapshots, storage, disks, largeWrites, admin } = this.#parts;
+    const { snapshots, storage, disks, largeWrites, logNotes, admin } = this.#parts;
     this.#isStopping = this.#port.isStopping = true;
     if (this.#ticks) clearInterval(this.#ticks);
     this.#closeMetrics?.();
@@ -295,7 +300,7 @@ export class SynodNode {
     // Files lost in the last second would be missed at the next start.
     await Promise.race([this.#files.lookAgain(), sleep(REWRITE_ON_STOP_MS, null, { ref: false })]);
     await Promise.all([this.#clients.close(0), this.#links.transport.close(), snapshots.close(), disks.close()]);
-    await largeWrites.close();
+    await Promise.all([largeWrites.close(), logNotes.close()]);
     await storage.close();
     await admin.close();
   }
@@ -311,6 +316,8 @@ export class SynodNode {
     this.#parts.meters.onTick(nowMs, this.#tickMs, writingForMs);
     this.#sampler.onTick(nowMs);
     this.#loop.submit({ kind: 'tick' });
+    this.#check.logs.tick(nowMs);
+    this.#gate.tick(nowMs);
     this.#port.tick(nowMs);
     this.#serving.tick(nowMs, this.#state.machine.revision);
     this.#links.tick(nowMs);
@@ -336,15 +343,6 @@ export class SynodNode {
     this.#files.onWritten(upTo);
   }
 
-  /** Nobody may read a state that is known to be wrong. */
-  #onDiverged(text: string): void {
-    const { eventLog, audit, onStateDiverged } = this.#parts;
-    eventLog.record(alarmEvent({ kind: 'stateDiffers', text: `${text}; it stops and builds its state again` }));
-    this.#port.isStopping = true;
-    this.#loop.stop();
-    onStateDiverged(text, audit.agreedContentUpTo);
-  }
-
   #onSuperseded(generationId: string): void {
     if (this.#isStopping) return;
     this.#isStopping = this.#port.isStopping = true;
@@ -355,8 +353,7 @@ export class SynodNode {
   #startRecording(): RecorderSampler {
     return startRecording(this.#parts, this.#boot, () => ({
       core: this.#loop.status(),
-      pendingRequests: this.#pending.size,
-      watchers: this.#port.watches.size,
+      ...this.#port.takeFigures(),
       dataBytes: this.#parts.storage.dataBytes,
       inMaintenance: this.#turns.holder,
       isDiskFull: this.#logDisk.isFull,
@@ -370,6 +367,7 @@ export class SynodNode {
       ...this.#parts,
       self: this.#self,
       version: VERSION,
+      process,
       core: this.#loop.status(),
       machine: this.#state.machine,
       alerts: this.#alerts.status,

@@ -24,6 +24,7 @@ import { KnownDisks } from './runtime/members/known-disks.ts';
 import type { LoadedConfig } from './runtime/birth/load-config.ts';
 import { Membership } from './runtime/members/membership.ts';
 import { LargeWrites } from './runtime/state/large-writes.ts';
+import { LogNotes } from './runtime/state/log-notes.ts';
 import { enterQuarantine } from './runtime/state/quarantine.ts';
 import { retainedSlots } from './runtime/state/retained-slots.ts';
 import { recoverNode } from './runtime/birth/recover.ts';
@@ -188,7 +189,9 @@ async function prepare(
       void storage.trimBelow(slot, retainedSlots(storage, slot, config.snapshotRule)).catch(() => undefined),
   });
   await plantSeed({ loaded, storage, store, onProgress: progress });
+  const logNotes = new LogNotes(dataDir, logger);
   const recovered = await recoverNode({
+    logNotes,
     loaded,
     storage,
     store,
@@ -217,7 +220,8 @@ async function prepare(
   const duties = new DutiesWatch(loaded.dutiesPath, logger);
   void duties.start();
   const endings = { onStateDiverged, onSuperseded, onEntryDamaged };
-  return { ...first, ...endings, recovered, snapshots, audit, disks, largeWrites, duties, hello, onTicked, downtime };
+  const notes = { disks, largeWrites, logNotes };
+  return { ...first, ...endings, ...notes, recovered, snapshots, audit, duties, hello, onTicked, downtime };
 }
 
 /** The log is useless without the state before it, so this asks the peers until one gives a snapshot. */

@@ -42,7 +42,7 @@ export function startTurns({ loaded, membership, logger, eventLog }: NodeParts, 
     configuration: () => membership.configuration,
     isConnected: (member) => links.isConnected(member),
     send: (to, maintenance) => links.sendCall(to, { maintenance }),
-    works: () => works(running).catch(() => false),
+    works: (isStop) => works(running, isStop).catch(() => false),
     leader: () => loop.status().believedLeader,
     stepDown: () => {
       eventLog.record({ kind: 'handingOver', text: 'hands leadership over: its host is in maintenance' });
@@ -53,10 +53,10 @@ export function startTurns({ loaded, membership, logger, eventLog }: NodeParts, 
 }
 
 /** A linearizable read proves that the node has a leader with a quorum, and has executed all that was decided. */
-async function works({ port, glance }: Running): Promise<boolean> {
+async function works({ port, glance }: Running, isStop: boolean): Promise<boolean> {
   await port.readBarrier((ANSWER_WITHIN_MS * 2) / 3);
   const { votes, faultySlots, faults, writePendingMs = 0 } = glance();
-  return votes && faultySlots === 0 && faults.length === 0 && writePendingMs < DISK_HANGS_AFTER_MS;
+  return votes && faultySlots === 0 && (isStop || faults.length === 0) && writePendingMs < DISK_HANGS_AFTER_MS;
 }
 
 function textAt(path: string): string | null {

@@ -80,6 +80,16 @@ describe('one problem gives one message, and one when it ends', () => {
     expect(site.told()).toEqual(['beginning alarm', 'beginning nodeSilent']);
   });
 
+  test.each(['logDiffers', 'logsSplit'] as const)(
+    'a node under %s is reported, and counts for no quorum',
+    async (kind) => {
+      const site = await calm(3);
+      site.extras.set(2, { alarms: [{ kind, text: 'its log differs' }] });
+      await site.run(100);
+      expect(site.told()).toEqual(['beginning alarmStopsVotes, beginning noMargin']);
+    },
+  );
+
   test('a backup that fails is one problem, however many nodes say so', async () => {
     const site = await calm(3);
     const trouble = { condition: 'backupFailed', text: 'The store is down.', nextStep: 'Mend it.' } as const;

@@ -197,8 +197,9 @@ export function createClientServer(
   server.maxConnections = bounds.connections;
   let local: Server | null = null;
   const rounds = setInterval(() => {
-    // A removed node receives no more changes.
-    if (port.members.some(({ memberSlot }) => memberSlot === port.self.memberSlot)) openConversations.look(hasLeader());
+    // A node that is removed or shut receives no more changes.
+    const isMember = port.members.some(({ memberSlot }) => memberSlot === port.self.memberSlot);
+    if (isMember && !port.isShut) openConversations.look(hasLeader());
     else openConversations.endAll();
     for (const connection of connections) connection.resetStalled(STALL_ROUNDS);
   }, bounds.stalledMs / STALL_ROUNDS).unref();

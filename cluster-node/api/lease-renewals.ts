@@ -1,6 +1,9 @@
 /**
  * Renewals go through the log, so they survive leader changes and need no other messages between nodes. To keep that
  * cheap, all renewals that arrive while one proposal is under way share the next.
+ *
+ * A lease from before a restore is not renewed, so its holder learns of the loss. It is not revoked either: its keys
+ * stay until it expires, so that nobody gets a lock while the holder may still count on it.
  */
 import type { LeaseRenewals as Renewed } from '../machine/machine.ts';
 import type { NodePort } from './port.ts';
@@ -11,7 +14,7 @@ const LEASES_AT_ONCE = 10_000;
 const PROPOSAL_MS = 5000;
 
 export interface Renewal {
-  /** The lease's remaining time; null: it does not exist. */
+  /** The lease's remaining time; null: it does not exist, or is left to expire. */
   readonly seconds: number | null;
   readonly revision: bigint;
 }
@@ -35,6 +38,12 @@ export class LeaseRenewals {
 
   /** Rejects with NodeUnavailableError. */
   async renew(id: bigint): Promise<Renewal> {
+    const port = this.#port;
+    if (port.takenBackTo > 0 && this.#originOf(id) !== 'since') {
+      // This node may lag: it may lack the restored state, or a new lease with the same id.
+      await port.readBarrier(PROPOSAL_MS);
+      if (this.#originOf(id) === 'restored') return { seconds: null, revision: BigInt(port.machine.revision) };
+    }
     if ((this.#next?.ids.size ?? 0) >= LEASES_AT_ONCE) this.#propose();
     const batch = (this.#next ??= this.#newBatch());
     const at = batch.ids.get(id) ?? batch.ids.size;
@@ -42,6 +51,12 @@ export class LeaseRenewals {
     if (this.#awaited === null) this.#propose();
     const { seconds, header } = await batch.outcome;
     return { seconds: seconds[at] ?? null, revision: header.revision };
+  }
+
+  #originOf(id: bigint): 'restored' | 'since' | 'unknown' {
+    const lease = this.#port.machine.leases.get(id);
+    if (lease === undefined) return 'unknown';
+    return lease.renewedAt <= this.#port.takenBackTo ? 'restored' : 'since';
   }
 
   #newBatch(): Batch {

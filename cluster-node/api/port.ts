@@ -47,6 +47,8 @@ export interface NodePort {
   readonly clusterId: string;
   /** From 1; see contract/generation.ts. */
   readonly generation: number;
+  /** Leases that were last renewed up to this slot are left to expire; see contract/generation.ts. 0: none. */
+  readonly takenBackTo: Slot;
   readonly self: MemberAddress;
   readonly members: readonly Member[];
   readonly nextMemberSlot: MemberSlot;
@@ -68,6 +70,13 @@ export interface NodePort {
   leaseSecondsLeft(id: bigint): number | null;
   /** The ballot that this node follows or leads under; 0: none. */
   readonly leaderBallot: Ballot;
+  /** This node's data is not the cluster's, or may not be, so it serves no clients. */
+  readonly isShut: boolean;
+  /**
+   * null: a call may begin now. Otherwise it waits for this, a few seconds at most, while the node is compared with the
+   * others. Rejects with NodeUnavailableError.
+   */
+  admission(): Promise<void> | null;
   /**
    * Replicates the operation and gives its result once it is applied on this node: exactly once, however often the
    * leader changes meanwhile. Rejects with NodeUnavailableError. This and the following calls may exceed their timeout

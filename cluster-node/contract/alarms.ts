@@ -21,11 +21,17 @@ export const stoppedByAlarm = {
   snapshotFailed: null,
   /** The node is far behind, and gets no snapshot. */
   fetchFailed: null,
-  /** A member's state differs from the majority's. */
+  /** This node has other values in its chosen log than a majority. It serves no clients either. */
+  logDiffers: 'votes',
+  /** Likewise, but no majority is known for either side. */
+  logsSplit: 'votes',
+  /** Another member has other values in its chosen log than a majority. */
+  peerLogDiffers: null,
+  /** A member's state differs from the majority's, although its log does not. */
   stateDiffers: null,
   /** The members' states differ, and none has a majority. */
   stateSplit: null,
-  /** A member came with another disk than before, or with an older copy of its log. */
+  /** A member came with another disk than before, or with a log that lacks records which it had confirmed. */
   peerDisk: null,
   peerLog: null,
   peerRelease: null,

@@ -20,6 +20,13 @@ export const generationSchema = z.object({
     .int()
     .min(2)
     .max(MAX_MEMBER_SLOT + 1),
+  /**
+   * The slot to which writes were last taken back. A lease from then is never renewed, because its holder may rely on
+   * keys that are gone, such as a lock's. Absent: every lease can be renewed.
+   */
+  takenBackTo: z.number().int().min(0).optional(),
+  /** After a recovery: so many nodes of the previous generation can serve without this one. */
+  formerQuorum: z.number().int().min(1).optional(),
 });
 export type Generation = z.infer<typeof generationSchema>;
 
@@ -65,4 +72,12 @@ export function supersedes(other: string, own: string): boolean {
   const [theirs, ours] = [parseGenerationId(other), parseGenerationId(own)];
   if (theirs.clusterId !== ours.clusterId) return false;
   return theirs.number === ours.number ? theirs.startedAtUnixMs > ours.startedAtUnixMs : theirs.number > ours.number;
+}
+
+/**
+ * Whether a generation has served, as far as this node knows. Only then does it supersede earlier ones. The log is the
+ * record of that: a write is acknowledged only after it was decided, and only a client's request fills the slot after the seed's.
+ */
+export function hasServed(decidedUpTo: number, seed: { readonly slot: number } | null | undefined): boolean {
+  return decidedUpTo > (seed?.slot ?? 0);
 }

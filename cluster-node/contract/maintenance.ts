@@ -4,6 +4,8 @@ import * as z from 'zod';
 export const DEFAULT_TURN_MS = 3_600_000;
 export const turnBounds = { min: 10_000, max: 7 * 86_400_000 };
 export const turnWaitBounds = { min: 0, max: 86_400_000 };
+/** The turn of a stop only has to last until the node is down: from then on the others see that it is missing. */
+export const STOP_TURN_MS = 15_000;
 /** A node answers a call about the turn within this time. */
 export const TURN_CALL_MS = 20_000;
 
@@ -12,6 +14,8 @@ export const turnSchema = z.object({
   turnId: z.string(),
   nodeId: z.string(),
   remainingMs: z.number().min(0).max(turnBounds.max),
+  /** For one planned stop of the node, not for maintenance: it silences nothing and moves no leader. */
+  isStop: z.boolean().optional(),
 });
 export type Turn = z.infer<typeof turnSchema>;
 
@@ -19,6 +23,10 @@ const turnRefusalSchema = z.object({
   kind: z.enum(['held', 'wouldLoseQuorum', 'degraded', 'tooFewVoters', 'stillLeads', 'notLevel', 'noAnswer', 'tooOld']),
   /** One sentence that names the cluster. */
   reason: z.string(),
+  /** For a stop: only the maintenance of this other node is in the way. */
+  inMaintenance: z.string().optional(),
+  /** For a stop: the node does not serve. */
+  isIdle: z.boolean().optional(),
 });
 export type TurnRefusal = z.infer<typeof turnRefusalSchema>;
 
@@ -35,8 +43,9 @@ export const takeTurnSchema = turnRequestSchema.extend({
   forMs: z.number().min(turnBounds.min).max(turnBounds.max),
   /** A quorum of the other voters is enough. Otherwise all of them must work. */
   allowsDegraded: z.boolean(),
+  isStop: turnSchema.shape.isStop,
 });
-export type TurnWish = Pick<z.infer<typeof takeTurnSchema>, 'forMs' | 'allowsDegraded'>;
+export type TurnWish = Pick<z.infer<typeof takeTurnSchema>, 'forMs' | 'allowsDegraded' | 'isStop'>;
 export const releaseTurnSchema = turnRequestSchema.extend({
   /** Also if the node has not caught up. */
   isForced: z.boolean(),
@@ -53,6 +62,8 @@ export const turnMessageSchema = z.discriminatedUnion('kind', [
     /** Ids of turns of the same node that `grant` takes the place of. */
     replaces: z.array(z.string()).optional(),
     end: z.string().optional(),
+    /** For a stop, a node that serves in spite of an injected fault counts as one that works. */
+    isStop: z.boolean().optional(),
   }),
   z.object({ kind: z.literal('answer'), askId: z.string(), works: z.boolean(), turn: turnSchema.nullable() }),
   z.object({ kind: z.literal('holds'), turn: turnSchema }),

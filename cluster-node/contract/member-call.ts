@@ -3,6 +3,7 @@ import * as z from 'zod';
 import { changeRefusalSchema, configurationChangeSchema, memberSchema } from './configuration.ts';
 import { changeRefusalIn } from './earlier-releases.ts';
 import { siteCallSchema } from './leader-site.ts';
+import { logReportSchema } from './log-report.ts';
 import { turnMessageSchema } from './maintenance.ts';
 
 const changeOutcomeSchema = z.discriminatedUnion('kind', [
@@ -23,7 +24,12 @@ const changeCallSchema = z.union([
 export type ChangeCall = z.infer<typeof changeCallSchema>;
 
 /** A node ignores calls that it does not know. */
-const memberCallSchema = z.union([changeCallSchema, siteCallSchema, z.object({ maintenance: turnMessageSchema })]);
+const memberCallSchema = z.union([
+  z.object({ log: logReportSchema }),
+  changeCallSchema,
+  siteCallSchema,
+  z.object({ maintenance: turnMessageSchema }),
+]);
 export type MemberCall = z.infer<typeof memberCallSchema>;
 
 /** Only the thread for alerts reads the text. Nodes of earlier releases ignore it. */

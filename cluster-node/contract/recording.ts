@@ -101,6 +101,10 @@ export const nodeFigures = {
   revokedHandshakes: 'sum',
   /** Slot of the member in maintenance; 0: none. */
   inMaintenance: 'max',
+  /** The record stays when a generation begins, and slots may then be used again. */
+  generation: 'last',
+  /** Every write that was acknowledged before this time, by the host's clock, is in a slot up to `decidedUpTo`. */
+  caughtUpAtUnixMs: 'last',
 } as const satisfies Record<string, Combination>;
 
 /** What a node measures of each other member. */

@@ -39,12 +39,16 @@ export const diskSurveySchema = z.object({
   mark: diskMarkSchema.optional(),
   /** What the node had noted of the other members' disks, by member slot. */
   peerMarks: z.record(z.string(), diskMarkSchema).optional(),
+  /** The node's log was found to differ from the majority's, at this slot or before. Missing: it was not. */
+  differsAt: slot.optional(),
+  /** The member slots whose logs were found to differ from this one, whichever is right. */
+  differsFrom: z.array(z.number().int()).optional(),
   /** The newest chosen configuration on this disk, and accepted ones. Empty: it knows only the first. */
   configurations: z.array(z.object({ configuration: configurationSchema, isChosen: z.boolean() })),
   /** The first of `accepted`, decoded. */
   shown: z.array(z.object({ slot, ballot: z.number().int(), value: shownValueSchema })),
-  /** The last seconds in which the node followed a leader, newest first, each with the slot that it had decided by then. */
-  inTouch: z.array(z.object({ atUnixMs: z.number(), decidedUpTo: slot })),
+  /** Newest first. Every write that was acknowledged before such a time is in a slot up to its `decidedUpTo`. */
+  caughtUp: z.array(z.object({ atUnixMs: z.number(), decidedUpTo: slot })),
   /** The clock of those times, when the survey ended. */
   nowUnixMs: z.number(),
   /** What is wrong with the folder, in words. */

@@ -76,6 +76,8 @@ const nodeClaimsSchema = z.object({
   }),
   /** Number of the cluster's generation that the node is in. Missing: the first. */
   generation: z.number().int().min(1).optional(),
+  /** See `hasServed` in generation.ts. Missing in the first generation, and from earlier releases. */
+  hasServed: z.boolean().optional(),
   /** Why this node does not keep up with what is decided, in words; null when it does. */
   behind: z.string().nullable(),
   /** Slots whose value the disk lost and that must still be fetched from peers. */
@@ -135,6 +137,8 @@ const nodeClaimsSchema = z.object({
   leaderSite: siteReportSchema.optional(),
   /** The member in maintenance; null: none. Missing for nodes of earlier releases. */
   maintenance: turnSchema.nullable().optional(),
+  /** It grants turns for stops. Missing for nodes of earlier releases. */
+  guardsStops: z.boolean().optional(),
   peers: z.array(peerSampleSchema),
   faults: z.array(z.object({ faultId: z.string(), remainingMs: z.number().min(0) })),
 });

@@ -5,6 +5,7 @@
  */
 import type { Slot } from '../contract/ballot.ts';
 import type { KeyText } from './ordered-map.ts';
+import { mixed } from './running-checksum.ts';
 
 /** When a lease expires by this node's clock. This is local to the node and not part of the replicated state. */
 export interface Reckoning {
@@ -35,6 +36,8 @@ const LEASE_BYTES = 500;
 const KEY_OVERHEAD_BYTES = 60;
 
 export class Leases {
+  /** It covers the leases that exist. Read-only outside this class. */
+  checksum = 0;
   readonly #leases = new Map<bigint, HeldLease>();
   #keyBytes = 0;
 
@@ -63,6 +66,7 @@ export class Leases {
   /** No lease with this id may exist. */
   grant({ id, ttl, renewedAt }: Lease): void {
     this.#leases.set(id, { id, ttl, renewedAt, reckoning: null, keys: new Set(), keyBytes: 0 });
+    this.checksum ^= checksumOf(id, ttl);
   }
 
   /** Returns its time to live in seconds; null: there is no such lease. */
@@ -78,6 +82,7 @@ export class Leases {
     const lease = this.#leases.get(id);
     if (lease === undefined) return [];
     this.#leases.delete(id);
+    this.checksum ^= checksumOf(id, lease.ttl);
     this.#keyBytes -= lease.keys.size * KEY_OVERHEAD_BYTES + lease.keyBytes;
     return lease.keys;
   }
@@ -102,4 +107,8 @@ export class Leases {
     lease.keyBytes -= key.length;
     this.#keyBytes -= KEY_OVERHEAD_BYTES + key.length;
   }
+}
+
+function checksumOf(id: bigint, ttl: number): number {
+  return mixed(mixed(1, ttl), Number(BigInt.asUintN(53, id)));
 }

@@ -34,6 +34,7 @@ import type { Leases } from './leases.ts';
 import { type Admit, type RangeResult, range, revisionError, revisionHeader } from './range.ts';
 import { PageCounts } from './page-counts.ts';
 import { Reading } from './reading.ts';
+import { mixed, runningChecksum } from './running-checksum.ts';
 import { Sessions } from './sessions.ts';
 import { restoreParts } from './snapshot-restore.ts';
 import { defaultSnapshotRule, type SnapshotRule, SnapshotSchedule } from './snapshot-schedule.ts';
@@ -245,6 +246,13 @@ export class KeyValueMachine {
    */
   stateHash(): string {
     return (this.#running?.hash ?? this.#store.hash).toString(16).padStart(8, '0');
+  }
+
+  /** See running-checksum.ts. Only while no entry is unfinished. */
+  get checksum(): number {
+    const { hash, leases, compactedUpTo } = this.#store;
+    const rest = mixed(mixed(this.#sessions.checksum ^ leases.checksum, compactedUpTo + 1), this.admin.auth.revision);
+    return runningChecksum(hash, rest);
   }
 
   /** Hash of the keys at a revision (0: the current one). Call `next` until the generator is done. */

@@ -9,6 +9,7 @@
 import { NumberMap } from '../basics/number-map.ts';
 import type { RequestId } from '../contract/peer.ts';
 import type { Envelope } from './command.ts';
+import { mixed } from './running-checksum.ts';
 
 interface Session {
   readonly boot: number;
@@ -16,6 +17,9 @@ interface Session {
   floor: number;
   /** Applied sequences from `floor` on. */
   readonly applied: NumberMap<true>;
+  /** The highest of `floor` and `applied`, and what it is multiplied by in the checksum. */
+  reach: number;
+  readonly weight: number;
 }
 
 interface Origin {
@@ -37,12 +41,15 @@ export interface SessionState {
 export const MAX_BOOTS_PER_ORIGIN = 64;
 
 export class Sessions {
+  /** It covers how far each session has come, so that every new request changes it. Read-only outside this class. */
+  checksum = 0;
   readonly #byOrigin = new Map<number, Origin>();
 
   /** True the first time that this request is seen, false from then on. */
   admit({ request, acknowledgedBelow }: Envelope): boolean {
     const session = this.#use(request);
     if (acknowledgedBelow > session.floor) finishBelow(session, acknowledgedBelow);
+    this.#reach(session, Math.max(request.sequence, session.floor));
     if (request.sequence < session.floor || session.applied.has(request.sequence)) return false;
     session.applied.set(request.sequence, true);
     return true;
@@ -66,12 +73,19 @@ export class Sessions {
     const session = this.#use({ origin, boot });
     session.floor = floor;
     for (const sequence of applied) session.applied.set(sequence, true);
+    this.#reach(session, Math.max(floor, applied.at(-1) ?? 0));
+  }
+
+  #reach(session: Session, sequence: number): void {
+    if (sequence <= session.reach) return;
+    this.checksum = (this.checksum + Math.imul(sequence - session.reach, session.weight)) | 0;
+    session.reach = sequence;
   }
 
   #use({ origin, boot }: Pick<RequestId, 'origin' | 'boot'>): Session {
     const known = this.#byOrigin.get(origin);
     if (known?.latest.boot === boot) return known.latest;
-    const session = known?.sessions.get(boot) ?? { boot, floor: 0, applied: new NumberMap<true>() };
+    const session = known?.sessions.get(boot) ?? newSession(origin, boot);
     if (!known) {
       this.#byOrigin.set(origin, { latest: session, sessions: new Map([[boot, session]]) });
       return session;
@@ -81,11 +95,16 @@ export class Sessions {
     sessions.delete(boot);
     sessions.set(boot, session);
     if (sessions.size > MAX_BOOTS_PER_ORIGIN) {
-      const oldest = sessions.keys().next();
-      if (!oldest.done) sessions.delete(oldest.value);
+      const oldest = sessions.values().next().value as Session;
+      sessions.delete(oldest.boot);
+      this.checksum = (this.checksum - Math.imul(oldest.reach, oldest.weight)) | 0;
     }
     return session;
   }
+}
+
+function newSession(origin: number, boot: number): Session {
+  return { boot, floor: 0, applied: new NumberMap<true>(), reach: 0, weight: mixed(origin, boot) | 1 };
 }
 
 /**

@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { Random } from '../basics/random.ts';
 import { firstConfiguration } from '../contract/configuration.ts';
 import { type NodeTurn, takeTurns } from '../contract/host-turn.ts';
-import { TURN_CALL_MS, type TurnResult } from '../contract/maintenance.ts';
+import { STOP_TURN_MS, TURN_CALL_MS, type TurnResult } from '../contract/maintenance.ts';
 import { TurnKeeper } from './turn-keeper.ts';
 import { TurnNote } from './turn-note.ts';
 
@@ -15,6 +15,7 @@ const WISH = { forMs: 600_000, allowsDegraded: true };
 class Site {
   readonly down = new Set<number>();
   readonly behind = new Set<number>();
+  readonly faulted = new Set<number>();
   readonly fullDisks = new Set<number>();
   /** Answers to these nodes are lost once they know of a turn. */
   readonly unanswered = new Set<number>();
@@ -65,7 +66,7 @@ class Site {
         if (message.kind === 'answer' && this.unanswered.has(to) && this.node(to).turn) return;
         setTimeout(() => this.node(to).hear(self, message), this.#random.integer(1, 50));
       },
-      works: async () => !this.behind.has(self),
+      works: async (isStop) => !this.behind.has(self) && (isStop || !this.faulted.has(self)),
       leader: () => this.leader,
       stepDown: () => {
         if (this.handsOver) this.leader = (self % this.slots.length) + 1;
@@ -236,4 +237,57 @@ test('without a quorum, a release names the nodes that are missing', async () =>
   const result = site.turn(2).release(false);
   expect(await kindOf(result)).toBe('notLevel');
   expect(await result).toMatchObject({ reason: expect.stringContaining('quorum: node-1 does not answer and node-3') });
+});
+
+const STOP = { forMs: STOP_TURN_MS, allowsDegraded: true, isStop: true };
+
+/** The result, if it comes before the wait for a silent member would end. */
+async function soon(result: Promise<TurnResult>) {
+  return Promise.race([result, vi.advanceTimersByTimeAsync(1000).then(() => null)]);
+}
+
+test('a stop excludes other stops and maintenance until it ends by itself, and is no maintenance', async () => {
+  const site = new Site(5);
+  expect(await soon(site.turn(1, 2).take(STOP))).toMatchObject({ kind: 'done', isChanged: true });
+  await vi.advanceTimersByTimeAsync(2000);
+  expect([site.holders, site.leader]).toEqual([[0, 0, 0, 0, 0], 1]);
+  const held = { kind: 'held', reason: 'node-1 (host1) of orders is being stopped or restarted.' };
+  expect(await soon(site.turn(3).take(STOP))).toEqual(held);
+  expect(await soon(site.turn(4).take(WISH))).toEqual(held);
+  await vi.advanceTimersByTimeAsync(STOP_TURN_MS);
+  expect(await site.take(3, STOP)).toBe('done');
+});
+
+test('a stop needs a quorum of the others, among which an injected fault is no obstacle', async () => {
+  const site = new Site(3);
+  site.faulted.add(3);
+  expect(await site.take(2)).toBe('wouldLoseQuorum');
+  expect(await site.take(2, STOP)).toBe('done');
+  site.behind.add(3);
+  expect(await soon(site.turn(2).take(STOP))).toMatchObject({ kind: 'wouldLoseQuorum', isIdle: false });
+  site.behind.add(2);
+  expect(await soon(site.turn(2).take(STOP))).toMatchObject({ kind: 'wouldLoseQuorum', isIdle: true });
+});
+
+test('stops follow each other at once, also beside a silent member and one that missed the end of its turn', async () => {
+  const site = new Site(5);
+  site.down.add(5);
+  const first = await soon(site.turn(2, 1).take(STOP));
+  await vi.advanceTimersByTimeAsync(200);
+  site.down.add(2);
+  const turnId = first?.kind === 'done' ? first.turnId : undefined;
+  expect(await soon(site.turn(2, 1).release(true, turnId))).toMatchObject({ kind: 'done' });
+  site.start(2);
+  expect(await soon(site.turn(3, 1).take(STOP))).toMatchObject({ kind: 'done' });
+});
+
+test('a stop leaves the maintenance of its node as it is, and is told of that of another', async () => {
+  const site = new Site(3);
+  await site.take(2);
+  expect(await soon(site.turn(2).take(STOP))).toMatchObject({ kind: 'done', isChanged: false });
+  await vi.advanceTimersByTimeAsync(2 * STOP_TURN_MS);
+  expect(site.holders).toEqual([2, 2, 2]);
+  expect(await soon(site.turn(3).take(STOP))).toMatchObject({ kind: 'held', inMaintenance: 'n-2' });
+  site.behind.add(2);
+  expect(await soon(site.turn(3).take(STOP))).toMatchObject({ kind: 'wouldLoseQuorum' });
 });

@@ -1,17 +1,19 @@
 /**
- * Takes and releases the cluster's turn for maintenance. A node has the turn once a majority of the voters, itself not
+ * Takes and releases the cluster's turn for maintenance or a planned stop. A node has the turn once a majority of the voters, itself not
  * counted, has granted it on disk. Each grants one turn at a time, so two nodes never have it together. The same majority
  * proves that it works, and is the quorum that remains.
  *
  * The turn is not in the log: clients never see it, a full quota does not block it, and earlier releases need not execute it.
  */
-import type { Configuration, Member } from '../contract/configuration.ts';
+import { type Configuration, type Member, majorityOf } from '../contract/configuration.ts';
 import type { Turn, TurnMessage, TurnRefusal, TurnResult, TurnWish } from '../contract/maintenance.ts';
 import type { TurnNote } from './turn-note.ts';
 import { type Answers, refusalOf, sayNotLevel, turnsIn } from './turn-rules.ts';
 
 type Ask = Extract<TurnMessage, { kind: 'ask' }>;
 type Answer = Extract<TurnMessage, { kind: 'answer' }>;
+/** Ends the wait for further answers. */
+type IsEnough = (answers: Answers) => boolean;
 
 export interface TurnKeeperParts {
   readonly cluster: string;
@@ -21,7 +23,7 @@ export interface TurnKeeperParts {
   readonly isConnected: (member: number) => boolean;
   readonly send: (to: number, message: TurnMessage) => void;
   /** Whether this node votes and has caught up. */
-  readonly works: () => Promise<boolean>;
+  readonly works: (isStop: boolean) => Promise<boolean>;
   /** 0: none. */
   readonly leader: () => number;
   readonly stepDown: () => void;
@@ -48,8 +50,10 @@ export class TurnKeeper {
     this.#parts = parts;
   }
 
+  /** The turn for maintenance. That of a stop concerns only those who ask for another. */
   get turn(): Turn | null {
-    return this.#parts.note.turn;
+    const { turn } = this.#parts.note;
+    return turn?.isStop ? null : turn;
   }
 
   /** The slot of the member in maintenance; 0: none. */
@@ -58,33 +62,44 @@ export class TurnKeeper {
   }
 
   /** For a node that has the turn, this checks again that it may go down, and extends the turn. */
-  take(nodeId: string, { forMs, allowsDegraded }: TurnWish): Promise<TurnResult> {
-    const { cluster, configuration, newId, leader, note } = this.#parts;
+  take(nodeId: string, { forMs, allowsDegraded, isStop }: TurnWish): Promise<TurnResult> {
+    const { cluster, configuration, newId, leader } = this.#parts;
     return this.#alone(nodeId, async (member) => {
       const judge = (answers: Answers) =>
-        refusalOf({ cluster, configuration: configuration(), member, allowsDegraded }, answers);
+        refusalOf({ cluster, configuration: configuration(), member, allowsDegraded, isStop }, this.#current(answers));
+      // A frozen member must not delay each stop of the others.
+      const isEnough = isStop ? (answers: Answers) => judge(answers) === null : undefined;
       // Asking first keeps a host that only waits from writing to disks and from silencing anything.
-      const before = await this.#ask({});
+      const before = await this.#ask({ isStop }, isEnough);
       const obstacle = judge(before);
       if (obstacle) return obstacle;
-      const held = turnsIn(before).filter(({ turnId }) => !note.hasEnded(turnId));
+      const held = turnsIn(this.#current(before)).filter((turn) => !turn.isStop);
       const replaces = turnsIn(before).map(({ turnId }) => turnId);
       const remainingMs = Math.max(forMs, ...held.map((turn) => turn.remainingMs));
       // An extension gets a new id: the call that began the turn may still fail on another node, and then ends its id.
-      const grant = { turnId: newId(), nodeId, remainingMs };
+      const grant = { turnId: newId(), nodeId, remainingMs, ...(isStop && held.length === 0 && { isStop }) };
       const led = leader() === member.memberSlot;
+      let refusal = judge(await this.#ask({ grant, replaces, isStop }, isEnough));
       // After a hand-over, the others must also work under the new leader.
-      const refusal =
-        judge(await this.#ask({ grant, replaces })) ??
-        (await this.#awaitOtherLeader(member)) ??
-        (led ? judge(await this.#ask({})) : null);
-      if (refusal === null) await this.#end(replaces);
+      if (!isStop) refusal ??= (await this.#awaitOtherLeader(member)) ?? (led ? judge(await this.#ask({})) : null);
+      if (refusal === null) await this.#end(replaces, isStop ? this.#isMajority : undefined);
       else if (held.length === 0) await this.#end([grant.turnId]);
       return refusal ?? { kind: 'done', isChanged: held.length === 0, turnId: grant.turnId };
     });
   }
 
-  release(nodeId: string, isForced: boolean, onlyTurnId?: string): Promise<TurnResult> {
+  /** Without the turns that have ended. A node that was down at the end of its own still names it. */
+  #current(answers: Answers): Answers {
+    const isOver = (turn: Turn | null) => turn !== null && this.#parts.note.hasEnded(turn.turnId);
+    return new Map([...answers].map(([slot, one]) => [slot, isOver(one.turn) ? { ...one, turn: null } : one]));
+  }
+
+  async release(nodeId: string, isForced: boolean, onlyTurnId?: string): Promise<TurnResult> {
+    // This splits no grants, and must not fail because another call is waiting for this very turn.
+    if (isForced && onlyTurnId !== undefined) {
+      await this.#end([onlyTurnId], this.#isMajority);
+      return { kind: 'done', isChanged: true };
+    }
     return this.#alone(nodeId, async (member) => {
       const answers = await this.#ask({});
       if (!isForced && !answers.get(member.memberSlot)?.works)
@@ -93,7 +108,7 @@ export class TurnKeeper {
           reason: `In ${this.#parts.cluster}, ${sayNotLevel(member, this.#parts.configuration(), answers)}.`,
         };
       const turnIds = turnsIn(answers)
-        .flatMap((turn) => (turn.nodeId === nodeId ? turn.turnId : []))
+        .flatMap((turn) => (turn.nodeId === nodeId && !turn.isStop ? turn.turnId : []))
         .filter((turnId) => onlyTurnId === undefined || turnId === onlyTurnId);
       await this.#end(turnIds);
       return { kind: 'done', isChanged: turnIds.length > 0 };
@@ -117,10 +132,11 @@ export class TurnKeeper {
 
   /** Keeps leadership away from a node in maintenance, and tells members that have missed a turn's beginning or end. */
   tick(nowMs: number): void {
-    const { self, leader, stepDown } = this.#parts;
-    const { turn } = this;
+    const { self, leader, stepDown, note } = this.#parts;
+    const { turn } = note;
     if (turn === null) return;
     if (
+      !turn.isStop &&
       turn.nodeId === self.nodeId &&
       nowMs - this.#steppedDownAtMs >= STEP_DOWN_AGAIN_MS &&
       leader() === self.memberSlot
@@ -159,18 +175,20 @@ export class TurnKeeper {
     return { kind: 'stillLeads', reason: `No other node of ${this.#parts.cluster} has taken leadership from ${name}.` };
   }
 
-  async #end(turnIds: readonly string[]): Promise<void> {
-    await Promise.all([...new Set(turnIds)].map((end) => this.#ask({ end })));
+  async #end(turnIds: readonly string[], isEnough?: IsEnough): Promise<void> {
+    await Promise.all([...new Set(turnIds)].map((end) => this.#ask({ end }, isEnough)));
   }
 
-  async #ask(question: Pick<Ask, 'grant' | 'replaces' | 'end'>): Promise<Answers> {
+  readonly #isMajority: IsEnough = ({ size }) => size >= majorityOf(this.#parts.configuration().members.length);
+
+  async #ask(question: Omit<Ask, 'kind' | 'askId'>, isEnough?: IsEnough): Promise<Answers> {
     const askId = this.#parts.newId();
     const members = this.#reached();
     const answers = new Map<number, Answer>();
     const { promise, resolve } = Promise.withResolvers<void>();
     const timer = setTimeout(resolve, ANSWER_WITHIN_MS);
     this.#asked.set(askId, (from, answer) => {
-      if (answers.set(from, answer).size === members.length) resolve();
+      if (answers.set(from, answer).size === members.length || isEnough?.(answers)) resolve();
     });
     for (const member of members) this.#send(member, { kind: 'ask', askId, ...question });
     await promise;
@@ -179,11 +197,11 @@ export class TurnKeeper {
     return answers;
   }
 
-  async #answer(to: number, { askId, grant, replaces, end }: Ask): Promise<void> {
+  async #answer(to: number, { askId, grant, replaces, end, isStop = false }: Ask): Promise<void> {
     const { note, works } = this.#parts;
     if (end !== undefined) await note.end(end);
     const isGranted = grant === undefined || (await note.grant(grant, replaces));
-    this.#send(to, { kind: 'answer', askId, works: isGranted && (await works()), turn: note.turn });
+    this.#send(to, { kind: 'answer', askId, works: isGranted && (await works(isStop)), turn: note.turn });
   }
 
   #send(to: number, message: TurnMessage): void {

@@ -30,9 +30,9 @@ export class TurnNote {
 
   get turn(): Turn | null {
     if (this.#granted === null) return null;
-    const { turnId, nodeId, untilMs } = this.#granted;
+    const { untilMs, ...turn } = this.#granted;
     const remainingMs = Math.round(untilMs - this.#parts.monotonicMs());
-    return remainingMs > 0 && this.#parts.isMember(nodeId) ? { turnId, nodeId, remainingMs } : null;
+    return remainingMs > 0 && this.#parts.isMember(turn.nodeId) ? { ...turn, remainingMs } : null;
   }
 
   hasEnded(turnId: string): boolean {
@@ -54,8 +54,8 @@ export class TurnNote {
     await this.#write();
   }
 
-  #hold({ turnId, nodeId }: Turn, forMs: number): void {
-    this.#granted = { turnId, nodeId, untilMs: this.#parts.monotonicMs() + forMs };
+  #hold({ turnId, nodeId, isStop }: Turn, forMs: number): void {
+    this.#granted = { turnId, nodeId, ...(isStop && { isStop }), untilMs: this.#parts.monotonicMs() + forMs };
   }
 
   #write(): Promise<boolean> {

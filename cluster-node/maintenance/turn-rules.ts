@@ -11,10 +11,11 @@ interface Request {
   readonly configuration: Configuration;
   readonly member: Member;
   readonly allowsDegraded: boolean;
+  readonly isStop?: boolean | undefined;
 }
 
 export function refusalOf(
-  { cluster, configuration, member, allowsDegraded }: Request,
+  { cluster, configuration, member, allowsDegraded, isStop }: Request,
   answers: Answers,
 ): TurnRefusal | null {
   const voters = configuration.members.filter(({ role }) => role === 'voter');
@@ -25,19 +26,27 @@ export function refusalOf(
   if (others.length < needed) return { kind: 'tooFewVoters', reason: `${loses}: it has no voter to spare.` };
 
   const rival = turnsIn(answers).find(({ nodeId }) => nodeId !== member.nodeId);
-  if (rival) {
-    const holder = configuration.members.find(({ nodeId }) => nodeId === rival.nodeId);
-    const name = holder ? `${holder.name} (${holder.address})` : rival.nodeId;
-    const left = formatDuration(roughly(rival.remainingMs));
-    return { kind: 'held', reason: `${name} of ${cluster} is in maintenance, for up to ${left} more.` };
-  }
+  const held = rival && heldBy(rival, { cluster, configuration });
+  // A stop may be accepted beside a maintenance, so it must hear first whether the quorum remains.
+  if (held && (!isStop || rival.isStop)) return held;
 
   const missing = others.filter(({ memberSlot }) => !answers.get(memberSlot)?.works);
   const why = listed(missing.map((one) => sayMissing(one, answers)));
-  if (others.length - missing.length < needed) return { kind: 'wouldLoseQuorum', reason: `${loses}: ${why}.` };
+  const idle = isStop && { isIdle: !answers.get(member.memberSlot)?.works };
+  if (others.length - missing.length < needed) return { kind: 'wouldLoseQuorum', reason: `${loses}: ${why}.`, ...idle };
+  if (held) return { ...held, inMaintenance: rival.nodeId };
   if (missing.length > 0 && !allowsDegraded)
     return { kind: 'degraded', reason: `${cluster} already lacks a node: ${why}.` };
   return null;
+}
+
+function heldBy(rival: Turn, { cluster, configuration }: Pick<Request, 'cluster' | 'configuration'>): TurnRefusal {
+  const holder = configuration.members.find(({ nodeId }) => nodeId === rival.nodeId);
+  const name = holder ? `${holder.name} (${holder.address})` : rival.nodeId;
+  const state = rival.isStop
+    ? 'is being stopped or restarted'
+    : `is in maintenance, for up to ${formatDuration(roughly(rival.remainingMs))} more`;
+  return { kind: 'held', reason: `${name} of ${cluster} ${state}.` };
 }
 
 export function turnsIn(answers: Answers): Turn[] {

@@ -135,15 +135,19 @@ export class Acceptor {
     return isNews;
   }
 
+  /**
+   * An entry reported as decided was chosen under its own ballot or a lower one, which binds every higher one. So this is
+   * false unless a disk has forgotten what it confirmed.
+   */
+  contradicts(chosen: Entry): boolean {
+    const known = this.#parts.log.get(chosen.slot);
+    return known !== undefined && known.ballot >= chosen.ballot && known.digest !== chosen.digest;
+  }
+
   /** Stores a value that is known to be chosen, under the ballot that the peer reported. */
   keepChosen(entry: Entry): void {
     const { log, out, rules } = this.#parts;
     const known = log.get(entry.slot);
-    // An entry reported as decided was chosen under its own ballot or a lower one, which binds every higher one.
-    if (known !== undefined && known.ballot >= entry.ballot && known.digest !== entry.digest)
-      throw new Error(
-        `slot ${entry.slot}: value of ballot ${known.ballot} differs from the one chosen at ${entry.ballot}`,
-      );
     if (!rules.mustKeepLearned(known, entry)) return;
     if (entry.ballot > this.promised) this.raise(entry.ballot);
     out.persist({ kind: 'accepted', entry });

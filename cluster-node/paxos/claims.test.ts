@@ -161,3 +161,16 @@ describe('what a node says it lacks', () => {
     }
   }
 });
+
+describe('after a disk has forgotten what it confirmed', () => {
+  it('a leader steps down if a follower counts more slots than were proposed', () => {
+    const { cluster, leader, others } = led();
+    const { leaderBallot: ballot, acceptedUpTo } = cluster.status(leader);
+    const roleAfter = (upTo: number) => {
+      const message = { kind: 'accepted', ballot, durableUpTo: upTo, receivedUpTo: upTo } as const;
+      cluster.give(leader, { kind: 'message', from: others[0], message });
+      return cluster.status(leader).role;
+    };
+    expect([roleAfter(acceptedUpTo), roleAfter(acceptedUpTo + 1)]).toEqual(['leader', 'follower']);
+  });
+});

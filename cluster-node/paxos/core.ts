@@ -219,7 +219,7 @@ export class PaxosCore {
       case 'accept':
         return this.#onAccept(from, message);
       case 'accepted':
-        return this.#proposer.leadership?.onAccepted(from, message);
+        return this.#proposer.onAccepted(from, message);
       case 'nack':
         return this.#proposer.onNack(from, message);
       case 'heartbeat':

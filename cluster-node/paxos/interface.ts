@@ -162,6 +162,8 @@ export type CoreEvent =
   | { readonly kind: 'handingOver'; readonly target: MemberSlot; readonly reason: 'slowDisk' | 'slowLoop' | 'diskFull' }
   /** A promise from `from` reported an accepted value in a slot too far above all others; it was dropped. */
   | { readonly kind: 'absurdPromise'; readonly from: MemberSlot; readonly slot: Slot }
+  /** `from` has decided another value than was accepted here under the same ballot or a later one. It was not learned. */
+  | { readonly kind: 'contradicted'; readonly from: MemberSlot; readonly slot: Slot }
   /** A value came from `from` that does not match its digest; it was dropped and will be sent again. */
   | { readonly kind: 'digestMismatch'; readonly from: MemberSlot; readonly slot: Slot };
 

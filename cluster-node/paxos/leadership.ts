@@ -157,6 +157,14 @@ export class Leadership {
     return true;
   }
 
+  /**
+   * Whether the answer counts slots as decided that phase 1 did not show. Either a later leader has decided them, or a disk of
+   * the quorum has forgotten them. After a stop entry, the next configuration may have decided them.
+   */
+  isOvertaken({ ballot, receivedUpTo }: Accepted): boolean {
+    return ballot === this.ballot && !this.#hasStop && receivedUpTo > Math.max(this.#proposedUpTo, this.recoveredUpTo);
+  }
+
   onAccepted(from: MemberSlot, message: Accepted): void {
     const follower = this.#followers.get(from);
     if (follower === undefined || !this.#parts.rules.isAnswer(message.ballot, this.ballot)) return;

@@ -115,6 +115,10 @@ export class Learner {
         out.event({ kind: 'digestMismatch', from, slot: entry.slot });
         break;
       }
+      if (acceptor.contradicts(entry)) {
+        out.event({ kind: 'contradicted', from, slot: entry.slot });
+        break;
+      }
       acceptor.keepChosen(entry);
       this.#decide(log.get(entry.slot) ?? entry);
     }

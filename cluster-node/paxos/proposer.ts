@@ -7,7 +7,7 @@
  */
 import type { Ballot, MemberSlot, Slot } from '../contract/ballot.ts';
 import type { ChangeRefusal, ConfigurationChange } from '../contract/configuration.ts';
-import type { Nack, PromiseMessage, RequestId } from '../contract/peer.ts';
+import type { Accepted, Nack, PromiseMessage, RequestId } from '../contract/peer.ts';
 import type { Acceptor } from './acceptor.ts';
 import { Candidacy } from './candidacy.ts';
 import type { Election } from './election.ts';
@@ -124,6 +124,12 @@ export class Proposer {
       from,
       message.entries.filter((entry) => entry.slot <= message.decidedUpTo),
     );
+  }
+
+  /** An overtaken leader would fill decided slots with other values. It steps down, and learns them like any follower. */
+  onAccepted(from: MemberSlot, message: Accepted): void {
+    if (this.leadership?.isOvertaken(message)) this.#stepDown('higherBallot');
+    this.leadership?.onAccepted(from, message);
   }
 
   onNack(from: MemberSlot, message: Nack): void {

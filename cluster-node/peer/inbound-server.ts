@@ -28,12 +28,16 @@ const NEWCOMERS_AT_MOST = 64;
 /** A peer pings twice a second; without that its connection is dead, whatever the kernel says. */
 const SILENCE_MS = 3000;
 const MAX_UNREAD_BYTES = 64 * 1024;
+/** Pings also come with messages, thousands in a second. */
+const PONG_AGAIN_MS = 200;
 const PONG = encodeFrame({ kind: 'pong' });
 
 export interface InboundServerOptions {
   readonly hello: Hello;
   /** A node whose certificate is valid and names it has sent this hello, which is judged next. */
   readonly onHello?: (hello: Hello) => void;
+  /** Whether nodes of earlier generations are told to stand down. Missing: they are. */
+  readonly hasServed?: (() => boolean) | undefined;
   /** The sender of this hello, or a string with the reason to refuse it. Its certificate has been checked. */
   readonly knownAs: (hello: Hello) => MemberAddress | string;
   /** Why this authenticated node must be refused; null if it is allowed. */
@@ -59,6 +63,7 @@ export class InboundServer {
   readonly #newcomers: Newcomers;
   readonly #sockets = new Set<tls.TLSSocket>();
   readonly #byMember = new Map<MemberSlot, tls.TLSSocket>();
+  readonly #pongedAtMs = new WeakMap<tls.TLSSocket, number>();
 
   constructor(options: InboundServerOptions) {
     this.#options = options;
@@ -152,9 +157,9 @@ export class InboundServer {
       throw new Refusal(`says it is ${frame.nodeId} but its certificate is for ${claimed.join(', ') || 'no node'}`);
     const { protocolVersion, clusterId } = hello;
     this.#options.onHello?.(frame);
-    // Our hello tells a former member that it must stand down.
     if (supersedes(clusterId, frame.clusterId)) {
-      socket.write(encodeFrame(hello));
+      // Our hello tells a former member that it must stand down. Until we have served, it may be the real cluster.
+      if (this.#options.hasServed?.() ?? true) socket.write(encodeFrame(hello));
       throw new Refusal(`${frame.nodeId} belongs to the cluster as it was before it was recovered or restored`);
     }
     const mismatch = helloMismatch(frame, { ...frame, protocolVersion, clusterId });
@@ -183,6 +188,9 @@ export class InboundServer {
     // A peer that keeps pinging and reads nothing gets no more answers.
     if (frame.kind === 'ping') {
       this.#checkLog(member, frame);
+      const nowMs = performance.now();
+      if (nowMs - (this.#pongedAtMs.get(socket) ?? -Infinity) < PONG_AGAIN_MS) return;
+      this.#pongedAtMs.set(socket, nowMs);
       if (socket.writableLength < MAX_UNREAD_BYTES) socket.write(PONG);
     } else if (frame.kind === 'hello' || frame.kind === 'refused' || frame.kind === 'pong')
       throw new Refusal(`an unexpected ${frame.kind}`);

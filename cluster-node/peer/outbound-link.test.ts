@@ -6,6 +6,7 @@ import { createAuthority, issue, type KeyPair, peerLeaf } from '../../electron/e
 import { CurrentTls } from '../net/current-tls.ts';
 import { encodeFrame, type Hello, PEER_PROTOCOL_VERSION } from './codec.ts';
 import { OutboundLink } from './outbound-link.ts';
+import { ToldLength } from './told-length.ts';
 
 const peer = { memberSlot: 2, nodeId: 'n-peer0001', address: '127.0.0.1', peerPort: 1 };
 const hello: Hello = {
@@ -37,6 +38,7 @@ it("stays through a renewal and a new authority, and ends when the peer's is wit
   const withdrawal = await textsOf(next, next);
   const [up, down] = [Promise.withResolvers<void>(), Promise.withResolvers<string>()];
   const link = new OutboundLink({
+    length: new ToldLength({ foundUpTo: 0, votedUpTo: 0 }),
     peer: { ...peer, name: 'node-2', clientPort: 1, peerPort: (server.address() as AddressInfo).port },
     hello: { ...hello, nodeId: 'n-self0001', memberSlot: 1 },
     flawOf: () => null,

@@ -11,9 +11,10 @@ import { decodeFrame, encodeFrame, type Frame, type Hello } from './codec.ts';
 import { FrameSplitter } from './frame-splitter.ts';
 import { checkNodeIdentity, type PeerTls } from './identity.ts';
 import { OutboundQueue } from './outbound-queue.ts';
-import type { PeerRelease } from '../contract/peer-release.ts';
+import { isAtLeast, type PeerRelease } from '../contract/peer-release.ts';
 import { releaseAt, releaseOffer } from './release.ts';
 import { smallPacketsPass } from './small-packets.ts';
+import type { ToldLength } from './told-length.ts';
 
 const FIRST_RETRY_MS = 20;
 const LAST_RETRY_MS = 1000;
@@ -32,6 +33,7 @@ export interface PeerAddress extends MemberAddress {
 export interface OutboundLinkOptions {
   readonly peer: PeerAddress;
   readonly hello: Hello;
+  readonly length: ToldLength;
   /** The node answered with this hello, which is judged next. */
   readonly onHello?: (hello: Hello) => void;
   /** Why the node that answered with this hello must be refused; null if it is fine. */
@@ -55,6 +57,8 @@ export class OutboundLink {
   #isAtBefore = false;
   #isClosed = false;
   #isFlushDue = false;
+  /** The peer answers pings sparingly, so it can be sent many. */
+  #takesPings = false;
   #failures = 0;
   #lastFailure = '';
   #flawDueAtMs = 0;
@@ -94,7 +98,12 @@ export class OutboundLink {
   flush(): void {
     const socket = this.#socket;
     if (!this.#isUp || socket === null) return;
-    while (!this.#queue.isEmpty && !socket.writableNeedDrain) socket.write(this.#queue.take(WRITE_BYTES));
+    while (!this.#queue.isEmpty && !socket.writableNeedDrain) socket.write(this.#queue.take(WRITE_BYTES, this.#news()));
+  }
+
+  #news(): Buffer | null {
+    const syncedUpTo = this.#takesPings ? this.#options.length.news() : null;
+    return syncedUpTo === null ? null : encodeFrame({ kind: 'ping', syncedUpTo });
   }
 
   close(): void {
@@ -127,7 +136,7 @@ export class OutboundLink {
     const pings = setInterval(() => {
       if (performance.now() - heardAtMs > SILENCE_MS) socket.destroy(new Error(`silent for ${SILENCE_MS} ms`));
       else if (this.#isUp && !socket.writableNeedDrain)
-        socket.write(encodeFrame({ kind: 'ping', syncedUpTo: hello.syncedUpTo }));
+        socket.write(encodeFrame({ kind: 'ping', syncedUpTo: this.#options.length.now }));
     }, PING_MS);
     const splitter = new FrameSplitter();
     const onStep = () => {
@@ -137,7 +146,7 @@ export class OutboundLink {
     socket.on('connect', onStep);
     socket.on('secureConnect', () => {
       onStep();
-      socket.write(encodeFrame(hello));
+      socket.write(encodeFrame({ ...hello, syncedUpTo: this.#options.length.now }));
     });
     socket.on('drain', () => {
       // A slow path that still accepts bytes is not dead, even if its pongs are late.
@@ -182,6 +191,8 @@ export class OutboundLink {
     if (flaw !== null) return this.#tellFlaw('data', flaw);
     this.#flawDueAtMs = 0;
     this.#isUp = true;
+    this.#takesPings = isAtLeast(releaseAt(socket), 'logReports');
+    this.#options.length.onWelcome();
     this.#failures = 0;
     this.#lastFailure = '';
     this.#options.onUp();

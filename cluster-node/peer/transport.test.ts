@@ -41,9 +41,12 @@ it("believes a later generation on a member's word, and not on that of a removed
     syncedUpTo: 0,
   });
   const heard: string[] = [];
+  let hasServed = false;
   const nothing = () => null;
   const transport = new Transport({
-    hello: helloOf(self, clusterId),
+    hello: helloOf(self, `${clusterId}/2/1`),
+    storage: { foundUpTo: 0, votedUpTo: 0 },
+    onInbound: () => undefined,
     self,
     peers: [member, removed],
     tls: await keysOf(self.nodeId),
@@ -58,16 +61,23 @@ it("believes a later generation on a member's word, and not on that of a removed
     onPlace: nothing,
     onSnapshotConnection: nothing,
     onSuperseded: (generationId) => heard.push(generationId),
+    hasServed: () => hasServed,
   });
   transport.reach([member]);
   await transport.open();
   onTestFinished(() => transport.close());
-  const sayHello = async (node: typeof self) => {
+  /** Returns whether the answer names this node's generation. */
+  const sayHello = async (node: typeof self, generationId = LATER) => {
     const way = { host: address, port: self.peerPort, checkServerIdentity: () => undefined };
     const socket = tls.connect({ ...way, ...(await keysOf(node.nodeId)) });
-    socket.resume().write(encodeFrame(helloOf(node, LATER)));
+    const answer: Buffer[] = [];
+    socket.on('data', (bytes: Buffer) => answer.push(bytes)).write(encodeFrame(helloOf(node, generationId)));
     await once(socket, 'close');
+    return Buffer.concat(answer).includes(encodeFrame(helloOf(self, `${clusterId}/2/1`)));
   };
+  expect(await sayHello(removed, clusterId)).toBe(false);
+  hasServed = true;
+  expect(await sayHello(removed, clusterId)).toBe(true);
   await sayHello(removed);
   expect(heard).toEqual([]);
   await sayHello(member);

@@ -23,6 +23,7 @@ import { InboundServer, type InboundServerOptions } from './inbound-server.ts';
 import type { LinkFilter } from './link-filter.ts';
 import { OutboundLink, type PeerAddress } from './outbound-link.ts';
 import type { PeerRelease } from '../contract/peer-release.ts';
+import { type OwnLog, ToldLength } from './told-length.ts';
 
 const REFUSAL_LINES = { atMost: 20, perMs: 10_000 };
 /** Nodes of the cluster that this one has not learned of yet. */
@@ -31,6 +32,7 @@ const STRANGERS_AT_MOST = 8;
 export interface TransportOptions {
   /** This node's own hello. */
   readonly hello: Hello;
+  readonly storage: OwnLog;
   readonly self: MemberAddress;
   readonly peers: readonly PeerAddress[];
   readonly tls: PeerTls;
@@ -44,10 +46,15 @@ export interface TransportOptions {
   readonly onMessage: (from: MemberSlot, message: PeerMessage) => void;
   readonly onDigest: (from: MemberSlot, digest: DigestFrame) => void;
   readonly onMemberCall: (from: MemberSlot, frame: MemberCallFrame) => void;
+  /** The member has made a new connection for its messages. */
+  readonly onInbound: (member: MemberSlot) => void;
   readonly onLink: (member: MemberSlot, isUp: boolean) => void;
   readonly onFlaw?: (member: MemberSlot, flaw: LinkFlaw, reason: string) => void;
   /** A member with a valid certificate is in this later generation of the cluster. */
   readonly onSuperseded: (generationId: string) => void;
+  /** A node with a valid certificate is in an earlier generation of the cluster. */
+  readonly onFormer?: (hello: Hello) => void;
+  readonly hasServed?: InboundServerOptions['hasServed'];
   /** A member connected and reported its address. If the address is new, the handler calls `reach`. */
   readonly onPlace: (nodeId: string, place: Pick<Hello, 'address' | 'peerPort'>) => unknown;
   /**
@@ -63,6 +70,10 @@ export class Transport {
   readonly #options: TransportOptions;
   readonly #links = new Map<MemberSlot, { readonly peer: PeerAddress; readonly link: OutboundLink }>();
   readonly #strangers = new Map<MemberSlot, MemberAddress>();
+  /** These outlast the links. */
+  readonly #lengths = new Map<MemberSlot, ToldLength>();
+  /** Members whose log is shorter than it was. */
+  readonly #forgetful = new Set<MemberSlot>();
   readonly #server: InboundServer;
   #encoded: { readonly message: PeerMessage | DigestFrame | MemberCallFrame; readonly frame: Buffer } | null = null;
   #wanted: readonly PeerAddress[];
@@ -77,13 +88,19 @@ export class Transport {
     this.#server = new InboundServer({
       hello: this.#hello,
       onHello: (hello) => this.#onHello(hello),
+      hasServed: options.hasServed,
       knownAs: (hello) => this.#recognize(hello),
       flawOf: options.flawOf,
-      flawOfLog: options.flawOfLog,
+      flawOfLog: (from, syncedUpTo) => {
+        const flaw = options.flawOfLog(from, syncedUpTo);
+        this.#forgetful[flaw === null ? 'delete' : 'add'](from);
+        return flaw;
+      },
       tls: options.tls,
       onWelcome: ({ memberSlot, nodeId }, hello) => {
         options.onPlace(nodeId, hello);
         this.#links.get(memberSlot)?.link.hurry();
+        if (hello.purpose === 'messages') options.onInbound(memberSlot);
       },
       onMessage: (from, message, bytes) => {
         if (filter.dropsFrom(from)) return;
@@ -129,6 +146,8 @@ export class Transport {
       if (totals && link?.isUp === false) totals.sendFailures += 1;
       return;
     }
+    // Its log would grow, and look complete after its next start.
+    if (this.#forgetful.has(to) && message.kind !== 'memberCall') return;
     const isEssential = message.kind !== 'heartbeat' && message.kind !== 'heartbeatReply';
     const frame = this.#frameOf(message);
     if (totals) totals.sentBytes += frame.length;
@@ -162,7 +181,9 @@ export class Transport {
   }
 
   /** Only a member is believed: the key of a node that was removed long ago must not stop the cluster. */
-  #onHello({ clusterId, nodeId }: Hello): void {
+  #onHello(hello: Hello): void {
+    const { clusterId, nodeId } = hello;
+    if (supersedes(this.#hello.clusterId, clusterId)) this.#options.onFormer?.(hello);
     const isMember = this.#wanted.some((peer) => peer.nodeId === nodeId);
     if (isMember && supersedes(clusterId, this.#hello.clusterId)) this.#options.onSuperseded(clusterId);
   }
@@ -209,9 +230,12 @@ export class Transport {
     const { tls, logger, onLink } = this.#options;
     const where = { peer: peer.name, address: peer.address, port: peer.peerPort };
     const isStranger = () => this.#strangers.get(peer.memberSlot)?.nodeId === peer.nodeId;
+    const length = this.#lengths.get(peer.memberSlot) ?? new ToldLength(this.#options.storage);
+    this.#lengths.set(peer.memberSlot, length);
     return new OutboundLink({
       peer,
       hello: this.#hello,
+      length,
       onHello: (hello) => this.#onHello(hello),
       flawOf: this.#options.flawOf,
       tls,

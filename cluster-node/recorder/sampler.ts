@@ -31,6 +31,8 @@ export interface SamplerParts {
     readonly watchers: number;
     readonly dataBytes: number;
     readonly inMaintenance: number;
+    readonly generation: number;
+    readonly caughtUpAtUnixMs: number | null;
     readonly isDiskFull: boolean;
     readonly isMemoryShort: boolean;
     readonly serving: ServingReport;

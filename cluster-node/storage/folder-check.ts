@@ -7,7 +7,15 @@ import { basename, join } from 'node:path';
 import { DataMismatchError, isReadOnly } from './errors.ts';
 import { LOG_FOLDER, MARK_FILE, segmentOf } from './log/commands.ts';
 import { KNOWN_DISKS_FILE } from '../contract/host-layout.ts';
-import { LARGE_WRITES_FILE, QUARANTINE_FILE, WATCHED_PORTS_FILE } from './notes.ts';
+import {
+  CHECKSUMS_FILE,
+  DIFFERING_FILE,
+  LARGE_WRITES_FILE,
+  LATEST_DISKS_FILE,
+  ODD_FILE,
+  QUARANTINE_FILE,
+  WATCHED_PORTS_FILE,
+} from './notes.ts';
 
 const FOLDERS = new Set([LOG_FOLDER, 'snapshots']);
 const FILES = new Set([
@@ -16,8 +24,12 @@ const FILES = new Set([
   'disk-failed',
   'lock',
   'lock-owner',
+  CHECKSUMS_FILE,
   KNOWN_DISKS_FILE,
   LARGE_WRITES_FILE,
+  LATEST_DISKS_FILE,
+  DIFFERING_FILE,
+  ODD_FILE,
   QUARANTINE_FILE,
   WATCHED_PORTS_FILE,
 ]);

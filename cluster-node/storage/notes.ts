@@ -9,6 +9,14 @@ export const REVOKED_FILE = 'revoked.json';
 /** Empty. It exists once the node has executed a large write. */
 export const LARGE_WRITES_FILE = 'large-writes';
 export const QUARANTINE_FILE = 'quarantine.json';
+/** A newer copy of the note of the others' disks. It is not synced, so it may be damaged. */
+export const LATEST_DISKS_FILE = 'known-disks.latest';
+/** The running checksums of the slots before the newest snapshot. */
+export const CHECKSUMS_FILE = 'checksums';
+/** The slot at which this node's log was found to differ from the majority's. */
+export const ODD_FILE = 'differs-at';
+/** The members whose logs were found to differ from this node's: a line "MEMBER SLOT" for each. */
+export const DIFFERING_FILE = 'differs-from';
 
 const knownDiskSchema = z.object({
   /** The incarnation that the member had when it first connected. */

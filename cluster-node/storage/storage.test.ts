@@ -239,3 +239,14 @@ test('a folder of another format is refused and left alone, and the refusal says
     /format 1, and this version of Synod reads format 2 .*Run the version .* that wrote it, or replace the node/;
   await expect(open(dataDir)).rejects.toThrow(refused);
 });
+
+test('counts the records up to the last vote that is on disk', async () => {
+  const { storage, write } = await open(dataDir);
+  const writing = write(accepted(1, 1025, 'alice'));
+  expect(storage.votedUpTo).toBe(storage.foundUpTo);
+  await writing;
+  const { syncedUpTo, votedUpTo } = storage;
+  await write({ kind: 'decided', upTo: 1 });
+  expect([votedUpTo, storage.votedUpTo, storage.syncedUpTo > syncedUpTo]).toEqual([syncedUpTo, syncedUpTo, true]);
+  await storage.close();
+});

@@ -89,6 +89,10 @@ export class Storage {
   readonly held: HeldReader;
   readonly #index: RecoveredLog['index'];
   #baseSlot: Slot;
+  #votedUpTo: number;
+  /** Sequences of the core: its last vote, and what was durable when `votedUpTo` last grew. */
+  #lastVote = 0;
+  #counted = 0;
 
   constructor(parts: {
     dataDir: string;
@@ -102,7 +106,7 @@ export class Storage {
     this.recovered = { promised, decidedUpTo, accepted, faulty };
     this.damages = parts.log.damages;
     this.droppedBytes = parts.log.droppedBytes;
-    this.foundUpTo = position.nextNumber - 1;
+    this.foundUpTo = this.#votedUpTo = position.nextNumber - 1;
     this.files = parts.files;
     this.#driver = parts.driver;
     this.#index = index;
@@ -130,6 +134,17 @@ export class Storage {
   /** Number of the log's last record on disk. It grows across restarts, and decreases only if the disk loses data. */
   get syncedUpTo(): number {
     return this.#driver.planner.syncedUpTo;
+  }
+
+  /**
+   * Like `syncedUpTo`, but it grows only with a promise or an acceptance. Nothing rests on the other records, so a disk
+   * that loses only those has broken no word.
+   */
+  get votedUpTo(): number {
+    const { durableUpTo, syncedUpTo } = this.#driver.planner;
+    if (Math.min(this.#lastVote, durableUpTo) > this.#counted)
+      [this.#votedUpTo, this.#counted] = [syncedUpTo, durableUpTo];
+    return this.#votedUpTo;
   }
 
   /** Bytes in memory that wait for the disk. */
@@ -161,6 +176,8 @@ export class Storage {
   }
 
   append(records: readonly AppendedRecord[]): void {
+    const vote = records.findLast(({ record }) => record.kind !== 'decided');
+    this.#lastVote = Math.max(this.#lastVote, vote?.sequence ?? 0);
     this.#driver.append(records);
   }
 

@@ -13,7 +13,7 @@ export class SupersededError extends Error {
 
   constructor(generationId: string) {
     super(
-      `the cluster was recovered or restored without this node, and is in generation ${parseGenerationId(generationId).number} now. ` +
+      `a recovery or restore has superseded this node's data, in favour of generation ${parseGenerationId(generationId).number}. ` +
         "This node stands down and keeps its data. The cluster's status says what to do with it.",
     );
   }
@@ -31,5 +31,10 @@ export async function refuseSuperseded(dataDir: string, own: string): Promise<vo
     if (['ENOENT', 'ENOTDIR', 'EACCES'].includes(error.code ?? '')) return null;
     throw error;
   });
+  checkSupersededNote(text, own);
+}
+
+/** Likewise for the text of the note. null: there is none. */
+export function checkSupersededNote(text: string | null, own: string): void {
   if (text !== null && supersedes(text.trim(), own)) throw new SupersededError(text.trim());
 }

@@ -115,7 +115,8 @@ function contenderOf(port: Port, { key, lease }: Waiter): Contender[] {
 }
 
 function timesOf(port: Port, { id, ttl }: Readonly<HeldLease>) {
-  return { lease: leaseText(id), grantedSeconds: ttl, secondsLeft: port.leaseSecondsLeft(id) };
+  // The time of a new lease begins when the node first checks it.
+  return { lease: leaseText(id), grantedSeconds: ttl, secondsLeft: port.leaseSecondsLeft(id) ?? ttl };
 }
 
 function shown(key: KeyText): KeyText {

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { open } from 'node:fs/promises';
 import type { BuildOrder, Salvaged } from '../../contract/salvage.ts';
 import { KeyValueMachine } from '../../machine/machine.ts';
-import { machineOfSeed } from '../../runtime/birth/seed-content.ts';
+import { leaveSlotZero, machineOfSeed } from '../../runtime/birth/seed-content.ts';
 import { readSnapshotFile, SnapshotEncoder } from '../../storage/snapshot-file.ts';
 import { readEntries } from './entries.ts';
 
@@ -13,6 +13,7 @@ const NOTHING = new Uint8Array(0);
 export async function buildSnapshot(order: BuildOrder): Promise<Salvaged> {
   const machine = await firstState(order);
   await execute(machine, order);
+  leaveSlotZero(machine);
   const slot = machine.appliedUpTo;
   // Whoever begins with this file has another identity and other members.
   const encoder = new SnapshotEncoder({ clusterId: '', slot, configuration: NOTHING });
@@ -37,8 +38,10 @@ export async function buildSnapshot(order: BuildOrder): Promise<Salvaged> {
 
 async function firstState({ snapshot, revisionBump }: BuildOrder): Promise<KeyValueMachine> {
   if (snapshot === null) return new KeyValueMachine();
-  if (revisionBump !== undefined) return machineOfSeed(snapshot, revisionBump);
-  return KeyValueMachine.restore(readSnapshotFile(snapshot));
+  if (revisionBump === undefined) return KeyValueMachine.restore(readSnapshotFile(snapshot));
+  const machine = await machineOfSeed(snapshot, revisionBump);
+  leaveSlotZero(machine);
+  return machine;
 }
 
 async function execute(machine: KeyValueMachine, { entries, empty, upTo }: BuildOrder): Promise<void> {

@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,10 +9,12 @@ import { PutRequest } from '../../contract/etcd/rpc.ts';
 import { encodeCommand } from '../../machine/command.ts';
 import { KeyValueMachine } from '../../machine/machine.ts';
 import type { DurableRecord } from '../../paxos/interface.ts';
+import { plantSeed } from '../../runtime/birth/seed.ts';
+import { LogNotes } from '../../runtime/state/log-notes.ts';
 import { MARK_FILE } from '../../storage/log/commands.ts';
 import { KNOWN_DISKS_FILE } from '../../contract/host-layout.ts';
 import { encodeKnownDisks } from '../../storage/notes.ts';
-import { readSnapshotFile } from '../../storage/snapshot-file.ts';
+import { readSnapshotFile, SnapshotEncoder } from '../../storage/snapshot-file.ts';
 import { openSnapshotStore } from '../../storage/snapshot-store.ts';
 import { open, segmentPaths } from '../../storage/storage-under-test.ts';
 import { buildSnapshot } from './build.ts';
@@ -136,4 +139,39 @@ test('a survey says which disk this is, and which ones the peers had', async () 
   expect(survey.peerMarks).toEqual(peerMarks);
   expect(readFileSync(join(root, 'born.json'), 'utf8')).toContain(`"${survey.mark?.incarnation}"`);
   expect(survey.mark?.syncedUpTo).toBeGreaterThanOrEqual(7);
+});
+
+test('a survey says what the node had noted of logs that differ', async () => {
+  expect((await surveyDisk(source)).differsAt).toBeUndefined();
+  const notes = new LogNotes(source.dataDir, { warn: () => undefined });
+  notes.saveOddAt(3);
+  notes.saveDiffering(new Map([[2, 3]]));
+  await notes.close();
+  expect(await surveyDisk(source)).toMatchObject({ differsAt: 3, differsFrom: [2], troubles: [] });
+});
+
+test('a seed that is built of nothing is of slot 1, so that a node that joins later must fetch it', async () => {
+  const order = { snapshot: null, entries: [], empty: [], upTo: 0, to: join(root, 'built') };
+  expect(await buildSnapshot(order)).toMatchObject({ slot: 1, keys: 0, revision: 1 });
+});
+
+test('a backup of slot 0 is planted, and salvaged, as a seed of slot 1', async () => {
+  const path = join(root, 'seed');
+  const encoder = new SnapshotEncoder({ clusterId: '', slot: 0, configuration: new Uint8Array(0) });
+  const blocks = [encoder.start()];
+  for (const chunk of new KeyValueMachine().snapshot().chunks()) blocks.push(...encoder.add(chunk));
+  const bytes = Buffer.concat([...blocks, encoder.finish().bytes]);
+  writeFileSync(path, bytes);
+  const order = { snapshot: path, revisionBump: 1000, entries: [], empty: [], upTo: 1, to: join(root, 'built') };
+  expect(await buildSnapshot(order)).toMatchObject({ slot: 1, revision: 1001 });
+
+  const seed = { path, slot: 1, sha256: createHash('sha256').update(bytes).digest('hex'), revisionBump: 1000 };
+  const member = { memberSlot: 1, nodeId: 'n-test0001', name: 'node-1', address: 'db1', peerPort: 1, clientPort: 2 };
+  const store = await openSnapshotStore({ dataDir: source.dataDir, clusterId: 'c-test0001' });
+  const blank = { firstSlot: 1, recovered: { decidedUpTo: 0, accepted: [] } };
+  const parts = { loaded: { seed, config: { members: [member] } }, storage: blank, store, onProgress: () => undefined };
+  await plantSeed(parts as unknown as Parameters<typeof plantSeed>[0]);
+  const planted = join(source.dataDir, (await surveyDisk(source)).snapshot?.file ?? '');
+  const { appliedUpTo, revision } = await KeyValueMachine.restore(readSnapshotFile(planted));
+  expect([appliedUpTo, revision]).toEqual([1, 1001]);
 });

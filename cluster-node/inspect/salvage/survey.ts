@@ -3,20 +3,19 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { decodeConfiguration, isConfigurationValue } from '../../contract/configuration.ts';
 import { addSlot, type DiskSurvey, type SalvageSource } from '../../contract/salvage.ts';
-import { unpack } from '../../contract/recording.ts';
-import { stampNow } from '../../recorder/format.ts';
-import { readLines, samplesIn } from '../../recorder/read.ts';
+import { parseGenerationId } from '../../contract/generation.ts';
 import { shownValue } from '../../runtime/admin/shown-value.ts';
+import { LogNotes } from '../../runtime/state/log-notes.ts';
 import { readQuarantine } from '../../runtime/state/quarantine.ts';
 import { DataDamagedError } from '../../storage/errors.ts';
 import { KNOWN_DISKS_FILE } from '../../contract/host-layout.ts';
 import { parseKnownDisks } from '../../storage/notes.ts';
 import { type SnapshotInfo, verifySnapshotFile } from '../../storage/snapshot-file.ts';
 import { snapshotSlotOf } from '../../storage/snapshot-store.ts';
+import { caughtUpTimes } from './caught-up-times.ts';
 import { isLoss, namesIn, openSalvagedLog, type SalvagedLog } from './salvaged-log.ts';
 
 const SHOWN_AT_MOST = 50;
-const IN_TOUCH_AT_MOST = 600;
 
 export async function surveyDisk(source: SalvageSource): Promise<DiskSurvey> {
   const salvaged = openSalvagedLog(source);
@@ -28,8 +27,9 @@ export async function surveyDisk(source: SalvageSource): Promise<DiskSurvey> {
   for (const { slot, ballot } of faulty) addSlot(damaged, slot, { ballot });
   if (faulty.length > 0)
     troubles.push(`its log has lost ${faulty.length === 1 ? 'a value' : `${faulty.length} values`}`);
+  const generationId = identity?.clusterId ?? snapshot?.clusterId ?? null;
   return {
-    generationId: identity?.clusterId ?? snapshot?.clusterId ?? null,
+    generationId,
     nodeId: identity?.nodeId ?? null,
     snapshot: snapshot && { slot: snapshot.slot, file: snapshot.file },
     chosenUpTo,
@@ -40,10 +40,17 @@ export async function surveyDisk(source: SalvageSource): Promise<DiskSurvey> {
     peerMarks: await readFile(join(source.dataDir, KNOWN_DISKS_FILE), 'utf8')
       .then(parseKnownDisks)
       .catch(() => ({})),
-    inTouch: await lastInTouch(source.dataDir),
+    ...(await differencesIn(source.dataDir)),
+    caughtUp: await caughtUpTimes(source.dataDir, parseGenerationId(generationId ?? '').number),
     nowUnixMs: Date.now(),
     troubles,
   };
+}
+
+async function differencesIn(dataDir: string): Promise<Pick<DiskSurvey, 'differsAt' | 'differsFrom'>> {
+  const notes = new LogNotes(dataDir, { warn: () => undefined });
+  const differsAt = await notes.readOddAt();
+  return { ...(differsAt !== null && { differsAt }), differsFrom: [...(await notes.readDiffering()).keys()] };
 }
 
 type Values = Pick<DiskSurvey, 'chosen' | 'accepted' | 'configurations' | 'shown'>;
@@ -91,21 +98,4 @@ async function newestSnapshot(
     troubles.push(`${file} is damaged`);
   }
   return null;
-}
-
-/** From the flight record. A sample counts from its beginning, because a lost leader is noticed only after a while. */
-async function lastInTouch(dataDir: string): Promise<DiskSurvey['inTouch']> {
-  const now = stampNow();
-  const found: DiskSurvey['inTouch'] = [];
-  for (const track of ['seconds', 'tens'] as const) {
-    const lines = await readLines(dataDir, track, { fromUnixMs: 0, now }).catch(() => []);
-    for (let at = lines.length - 1; at >= 0 && found.length < IN_TOUCH_AT_MOST; at--)
-      for (const packed of samplesIn(lines.slice(at, at + 1))) {
-        const { atUnixMs, spanMs, hasQuorum, believedLeader, decidedUpTo } = unpack(...packed);
-        if (hasQuorum === 1 && believedLeader && decidedUpTo !== null)
-          found.push({ atUnixMs: Math.round(atUnixMs - spanMs), decidedUpTo });
-      }
-    if (found.length > 0) break;
-  }
-  return found;
 }

@@ -11,7 +11,11 @@ export const CORE_LIMITS = {
 } as const;
 
 /** `boot` seeds the jitter of this run. */
-export function createCore({ config, self }: LoadedConfig, recovered: RecoveredNode, boot: number): PaxosCore {
+export function createCore(
+  { config, self }: Pick<LoadedConfig, 'config' | 'self'>,
+  recovered: Pick<RecoveredNode, 'configuration' | 'core'>,
+  boot: number,
+): PaxosCore {
   const { heartbeatMs, electionTimeoutMs } = config;
   const options = {
     self: self.memberSlot,

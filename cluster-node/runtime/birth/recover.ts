@@ -4,7 +4,7 @@
  * newest snapshot ends (both were lost or are in doubt), it fetches a snapshot from a peer first.
  */
 import type { Logger } from 'pino';
-import type { Slot } from '../../contract/ballot.ts';
+import type { MemberSlot, Slot } from '../../contract/ballot.ts';
 import { type Configuration, firstConfiguration } from '../../contract/configuration.ts';
 import { KeyValueMachine } from '../../machine/machine.ts';
 import type { RecoveredState } from '../../paxos/interface.ts';
@@ -13,6 +13,8 @@ import type { SnapshotStore } from '../../storage/snapshot-store.ts';
 import type { Storage } from '../../storage/storage.ts';
 import type { LoadedConfig } from './load-config.ts';
 import { configurationAfter } from '../members/membership.ts';
+import { Checksums } from '../state/checksums.ts';
+import type { LogNotes } from '../state/log-notes.ts';
 import { leaveQuarantine, readQuarantine } from '../state/quarantine.ts';
 import type { InstalledState, Snapshots } from '../state/snapshots.ts';
 
@@ -22,6 +24,11 @@ export interface RecoveredNode extends InstalledState {
   /** The configuration is certainly in force from this slot on. */
   readonly configurationFrom: Slot;
   readonly core: RecoveredState;
+  readonly checksums: Checksums;
+  /** The slot at which an earlier run found that the log differs from the majority's, or null. */
+  readonly oddAt: Slot | null;
+  /** The members whose logs an earlier run found to differ from this one. */
+  readonly differing: ReadonlyMap<MemberSlot, Slot>;
 }
 
 export async function recoverNode(parts: {
@@ -30,6 +37,7 @@ export async function recoverNode(parts: {
   readonly store: SnapshotStore;
   readonly logger: Logger;
   readonly snapshots: Snapshots;
+  readonly logNotes: LogNotes;
   /** Asks the peers until one gives a snapshot of this slot or later. */
   readonly fetch: (minSlot: Slot) => Promise<InstalledState>;
   /** Receives a description of what the node is doing. */
@@ -58,20 +66,27 @@ export async function recoverNode(parts: {
     state = await fetchState(minSlot, why);
   }
   await closeGap(storage, state.machine.appliedUpTo);
-  const { configuration, fromSlot: configurationFrom } = await replay(storage, state, onProgress).catch(
-    async (error: unknown) => {
-      // Damaged entries below a snapshot matter only when the snapshot is gone.
-      if (!(error instanceof EntryDamagedError)) throw error;
-      state = await fetchState(error.slot, `the snapshot above it is gone: ${error.message}`);
-      return replay(storage, state, onProgress);
-    },
-  );
+  const checksums = new Checksums();
+  const saved = await parts.logNotes.readChecksums();
+  const execute = () => {
+    checksums.begin(state.machine.appliedUpTo, state.machine.checksum, saved);
+    return replay(storage, state, { checksums, onProgress });
+  };
+  const { configuration, fromSlot: configurationFrom } = await execute().catch(async (error: unknown) => {
+    // Damaged entries below a snapshot matter only when the snapshot is gone.
+    if (!(error instanceof EntryDamagedError)) throw error;
+    state = await fetchState(error.slot, `the snapshot above it is gone: ${error.message}`);
+    return execute();
+  });
   if (quarantine !== null) await leaveQuarantine(loaded.dataDir, quarantine);
   return {
     machine: state.machine,
     configuration,
     configurationFrom,
     core: stateOfCore(storage, state.machine.appliedUpTo),
+    checksums,
+    oddAt: await parts.logNotes.readOddAt(),
+    differing: await parts.logNotes.readDiffering(),
   };
 
   async function fetchState(minSlot: Slot, why: string): Promise<InstalledState> {
@@ -98,7 +113,7 @@ async function closeGap(storage: Storage, snapshotSlot: Slot): Promise<void> {
 async function replay(
   storage: Storage,
   { machine, configuration }: InstalledState,
-  onProgress: (doing: string) => void,
+  { checksums, onProgress }: { readonly checksums: Checksums; readonly onProgress: (doing: string) => void },
 ): Promise<{ configuration: Configuration; fromSlot: Slot }> {
   let current = configuration;
   let fromSlot = machine.appliedUpTo + 1;
@@ -107,6 +122,7 @@ async function replay(
     const entries = await storage.readEntries(machine.appliedUpTo + 1, REPLAY_BYTES);
     for (const { slot, value } of entries) {
       machine.apply(slot, value);
+      checksums.note(slot, machine.checksum);
       const next = configurationAfter(current, value);
       if (next !== current) fromSlot = slot + 1;
       current = next;

@@ -9,12 +9,24 @@ import { readSnapshotFile } from '../../storage/snapshot-file.ts';
 
 /** Throws an error that says what is wrong with the file. */
 export async function machineOfSeed(path: string, revisionBump: number): Promise<KeyValueMachine> {
-  const machine = await KeyValueMachine.restore(chunksOf(path, revisionBump === 0));
+  return asSeed(await KeyValueMachine.restore(chunksOf(path, revisionBump === 0)), revisionBump);
+}
+
+/** Changes the machine that a seed holds into the one that a new generation begins with. */
+export function asSeed(machine: KeyValueMachine, revisionBump: number): KeyValueMachine {
   if (revisionBump > 0) machine.raiseRevision(revisionBump);
   // Alarms, addresses and the keys that sign tokens belong to the members of the old cluster.
   const admin = machine.admin.content();
   if (admin !== null) machine.admin.restore({ auth: { ...admin.auth, signers: [] }, alarms: [], places: [] });
   return machine;
+}
+
+/**
+ * A node that is added later begins at slot 0 with an empty state, and fetches a snapshot only if the log begins later.
+ * So a seed must not be of slot 0: that node would never get the seed's revision.
+ */
+export function leaveSlotZero(machine: KeyValueMachine): void {
+  if (machine.appliedUpTo === 0) machine.apply(1, new Uint8Array(0));
 }
 
 async function* chunksOf(path: string, keepsHistory: boolean): AsyncGenerator<Uint8Array, void, void> {

@@ -14,7 +14,7 @@ import { DataDamagedError, WHEN_REPLACED } from '../../storage/errors.ts';
 import type { SnapshotStore } from '../../storage/snapshot-store.ts';
 import type { Storage } from '../../storage/storage.ts';
 import type { LoadedConfig, Seed } from './load-config.ts';
-import { machineOfSeed } from './seed-content.ts';
+import { leaveSlotZero, machineOfSeed } from './seed-content.ts';
 
 /** Call this before the state is read. It makes the seed the first snapshot of a node that has no data yet. Throws DataDamagedError. */
 export async function plantSeed({
@@ -55,6 +55,8 @@ async function read({ path, slot, sha256, revisionBump }: Seed): Promise<KeyValu
   const machine = await machineOfSeed(path, revisionBump).catch((cause: Error) => {
     throw unusable(path, `its content is refused: ${cause.message}`, cause);
   });
+  // An earlier release may have begun the generation at slot 0.
+  if (slot === 1) leaveSlotZero(machine);
   if (machine.appliedUpTo !== slot) throw unusable(path, `it is of slot ${machine.appliedUpTo}, not ${slot}`);
   return machine;
 }

@@ -4,7 +4,6 @@ import type { Ballot, MemberSlot, Slot } from '../../contract/ballot.ts';
 import type { ConfigurationChange, Member } from '../../contract/configuration.ts';
 import type { MemberAddress, NodeConfig } from '../../contract/node-config.ts';
 import type { RequestId } from '../../contract/peer.ts';
-import type { ProbedPath } from '../../contract/probes.ts';
 import { encodeCommand, type Operation } from '../../machine/command.ts';
 import type { KeyValueMachine, OperationResult } from '../../machine/machine.ts';
 import { hasPut } from '../../machine/transaction.ts';
@@ -21,17 +20,19 @@ import type { LeaderPlacement } from '../members/leader-placement.ts';
 import type { MemberChanges } from '../members/member-changes.ts';
 import type { Membership } from '../members/membership.ts';
 import { AutoCompactor } from './auto-compactor.ts';
+import { CaughtUpWatch } from './caught-up.ts';
 import { LeaseWarden } from './lease-warden.ts';
-import { nodeMetrics } from '../telemetry/node-metrics.ts';
+import { type MetricSources, nodeMetrics } from '../telemetry/node-metrics.ts';
 import { ThreadedPasswords } from './passwords.ts';
 import type { PendingCalls } from './pending.ts';
 import type { MemoryWatch } from '../telemetry/memory-watch.ts';
 import type { NodeMeters } from '../telemetry/sample.ts';
+import type { ServingGate } from './serving-gate.ts';
 import { snapshotSource } from './snapshot-source.ts';
 import type { LargeWrites } from '../state/large-writes.ts';
-import type { StateAudit } from '../state/state-audit.ts';
+import type { ReplicaCheck } from '../state/replica-check.ts';
 import type { StateKeeper } from '../state/state-keeper.ts';
-import type { HostWatch } from '../../hardware/host-watch.ts';
+import { mayProposeOwn } from './own-proposals.ts';
 
 /** Maximum number of client requests that may wait at this node; further ones are told to try later. */
 const MAX_PENDING_CALLS = 20_000;
@@ -42,8 +43,7 @@ export const activatedAlarm = {
 } as const;
 
 export interface ClientPortParts {
-  readonly config: Pick<NodeConfig, 'clusterId' | 'generation' | 'electionTimeoutMs' | 'autoCompaction'>;
-  readonly loaded: Pick<LoadedConfig, 'certificates'>;
+  readonly config: Pick<NodeConfig, 'clusterId' | 'generation' | 'seed' | 'electionTimeoutMs' | 'autoCompaction'>;
   readonly self: MemberAddress;
   readonly boot: number;
   readonly meters: NodeMeters;
@@ -51,19 +51,20 @@ export interface ClientPortParts {
   readonly membership: Pick<Membership, 'configuration' | 'members' | 'slots'>;
   /** Its machine is replaced when a snapshot comes from a peer. */
   readonly state: Pick<StateKeeper, 'machine'>;
-  readonly audit: Pick<StateAudit, 'isOdd'>;
+  readonly check: Pick<ReplicaCheck, 'isOdd'>;
+  readonly gate: Pick<ServingGate, 'isShut' | 'admission'>;
   readonly loop: Pick<CoreLoop, 'status' | 'leaderBallot' | 'submit' | 'isBacklogged'>;
   readonly storage: Pick<Storage, 'dataBytes'>;
   readonly logDisk: LogDisk;
   readonly memory: Pick<MemoryWatch, 'isShort' | 'quotaBytes'>;
   readonly handover: Handover;
   readonly placement: Pick<LeaderPlacement, 'choose'>;
-  readonly links: Pick<PeerLinks, 'releaseOf' | 'isConnected' | 'expectAt'>;
+  readonly links: Pick<PeerLinks, 'releaseOf' | 'isConnected' | 'expectAt' | 'isOvertaken'>;
   readonly largeWrites: Pick<LargeWrites, 'wereMade'>;
   readonly alarms: Alarms;
   readonly memberChanges: MemberChanges;
-  readonly host: HostWatch;
-  readonly probes: () => readonly ProbedPath[];
+  /** What only the metrics need. */
+  readonly metricSources: () => Pick<MetricSources, 'host' | 'probes'> & { loaded: Pick<LoadedConfig, 'certificates'> };
 }
 
 export class ClientPort implements NodePort {
@@ -72,11 +73,18 @@ export class ClientPort implements NodePort {
   isStopping = false;
   readonly #parts: ClientPortParts;
   readonly #leases: LeaseWarden;
+  readonly #caughtUp: CaughtUpWatch;
   readonly #compactor: AutoCompactor | undefined;
 
   constructor(parts: ClientPortParts) {
     this.#parts = parts;
     this.#leases = new LeaseWarden(this);
+    this.#caughtUp = new CaughtUpWatch({
+      read: (timeoutMs) => parts.pending.ownRead(timeoutMs),
+      hasLeader: () => this.#refusal() === null && parts.loop.status().believedLeader !== 0,
+      nowMs: () => performance.now(),
+      nowUnixMs: () => Date.now(),
+    });
     const { autoCompaction } = parts.config;
     this.#compactor = autoCompaction && new AutoCompactor(this, autoCompaction);
     this.watches = new Watches({
@@ -96,13 +104,24 @@ export class ClientPort implements NodePort {
   /** Call this often; `nowMs` is monotonic. */
   tick(nowMs: number): void {
     this.#parts.pending.expire();
-    const leads = () => this.#parts.loop.status().role === 'leader';
+    const leads = () => mayProposeOwn(this.#parts.loop.status(), this.#parts.config);
     this.#leases.tick(nowMs, leads);
     this.#compactor?.tick(nowMs, leads);
+    this.#caughtUp.tick();
     const { alarms } = this.#parts;
     if (this.machine.admin.alarms.length === 0)
       alarms.clear({ kind: 'activated', text: "a client's alarm was disarmed" });
     else alarms.raise(activatedAlarm);
+  }
+
+  /** For one sample of the flight record. */
+  takeFigures() {
+    return {
+      pendingRequests: this.#parts.pending.size,
+      watchers: this.watches.size,
+      generation: this.generation,
+      caughtUpAtUnixMs: this.#caughtUp.take(),
+    };
   }
 
   get clusterId(): string {
@@ -111,6 +130,10 @@ export class ClientPort implements NodePort {
 
   get generation(): number {
     return this.#parts.config.generation?.number ?? 1;
+  }
+
+  get takenBackTo(): Slot {
+    return this.#parts.config.generation?.takenBackTo ?? 0;
   }
 
   get self(): MemberAddress {
@@ -158,6 +181,14 @@ export class ClientPort implements NodePort {
     return this.#parts.largeWrites.wereMade;
   }
 
+  get isShut(): boolean {
+    return this.#parts.gate.isShut;
+  }
+
+  admission(): Promise<void> | null {
+    return this.#parts.gate.admission();
+  }
+
   propose(operation: Operation, timeoutMs: number, user?: string): Promise<OperationResult> {
     const { pending, loop, meters } = this.#parts;
     const refusal = this.#refusal() ?? this.#refusalOfChange(operation);
@@ -190,12 +221,12 @@ export class ClientPort implements NodePort {
   }
 
   troubles() {
-    const { loop, logDisk, memory, audit } = this.#parts;
+    const { loop, logDisk, memory, check } = this.#parts;
     const { peers } = loop.status();
     return this.members.map(({ nodeId, memberSlot }) => {
       const isFull = peers.some((peer) => peer.member === memberSlot && peer.isDiskFull);
       const noSpace = memberSlot === this.self.memberSlot ? logDisk.isFull || memory.isShort : isFull;
-      return { nodeId, noSpace, corrupt: audit.isOdd(memberSlot) };
+      return { nodeId, noSpace, corrupt: check.isOdd(memberSlot) };
     });
   }
 
@@ -207,6 +238,7 @@ export class ClientPort implements NodePort {
 
   metrics(): string {
     const { self, state, meters, pending, loop, storage, logDisk } = this.#parts;
+    const { host, probes, loaded } = this.#parts.metricSources();
     return nodeMetrics({
       clusterId: this.clusterId,
       self,
@@ -218,9 +250,9 @@ export class ClientPort implements NodePort {
       dataBytes: storage.dataBytes,
       quotaBytes: this.#parts.memory.quotaBytes,
       isDiskFull: logDisk.isFull,
-      host: this.#parts.host,
-      probes: this.#parts.probes(),
-      certificatesEndAtUnixMs: this.#parts.loaded.certificates.loaded.expireAtUnixMs,
+      host,
+      probes,
+      certificatesEndAtUnixMs: loaded.certificates.loaded.expireAtUnixMs,
     });
   }
 
@@ -239,7 +271,8 @@ export class ClientPort implements NodePort {
 
   #refusal(): NodeUnavailableError | null {
     // A removed member could still forward requests for a while, but its clients should move to the remaining members.
-    if (this.isStopping || !this.#isMember()) return new NodeUnavailableError('stopping', false);
+    if (this.isStopping || this.isShut || !this.#isMember() || this.#parts.links.isOvertaken)
+      return new NodeUnavailableError('stopping', false);
     const { pending, logDisk, loop } = this.#parts;
     const isBusy = pending.size >= MAX_PENDING_CALLS || logDisk.isBacklogged || loop.isBacklogged;
     return isBusy ? new NodeUnavailableError('busy', false) : null;

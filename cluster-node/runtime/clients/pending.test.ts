@@ -13,6 +13,7 @@ beforeEach(() => {
   abandoned = [];
   started = [];
   pending = new PendingCalls({
+    mayAnswer: () => true,
     onWriteFailed: () => undefined,
     nowMs: () => nowMs,
     abandon: (sequence) => abandoned.push(sequence),
@@ -102,4 +103,14 @@ test('stopping answers everyone', async () => {
   const outcomes = Promise.allSettled([pending.proposal(pending.next().sequence, 1000), pending.read(1000)]);
   pending.stop();
   expect(await outcomes).toMatchObject([{ reason: { reason: 'stopping' } }, { reason: { reason: 'stopping' } }]);
+});
+
+test("the node's own read does not count as a waiting client", async () => {
+  const own = pending.ownRead(1000);
+  const clients = pending.read(1000);
+  expect(pending.size).toBe(1);
+  pending.readReady(started[0] ?? 0, 5);
+  pending.appliedUpTo(5);
+  await Promise.all([own, clients]);
+  expect(pending.size).toBe(0);
 });

@@ -109,12 +109,16 @@ export interface PendingParts {
   abandon(sequence: number): void;
   startRead(sequence: number): void;
   onWriteFailed(reason: UnavailableReason): void;
+  /** While this is false, answers wait for `release`. */
+  mayAnswer(): boolean;
 }
 
 export class PendingCalls {
   readonly #parts: PendingParts;
   readonly #proposals = new WaitingCalls<OperationResult>();
   readonly #reads = new WaitingCalls<void>();
+  /** Results that may not be told yet. */
+  readonly #withheld = new Map<number, OperationResult>();
   #nextSequence = 1;
   /** Shared reads by the sequence number of the request to the leader. */
   readonly #sharedReads = new Dated<SharedRead>();
@@ -122,13 +126,15 @@ export class PendingCalls {
   #awaited: { readonly slot: Slot; readonly readers: readonly number[] }[] = [];
   /** The request that new reads join until the core takes it, because only then is the decided slot determined. */
   #sharedRead: number | null = null;
+  /** The sequence number of the last `ownRead`. */
+  #ownRead = 0;
 
   constructor(parts: PendingParts) {
     this.#parts = parts;
   }
 
   get size(): number {
-    return this.#proposals.size + this.#reads.size;
+    return this.#proposals.size + this.#reads.size - Number(this.#reads.has(this.#ownRead));
   }
 
   /** A number for a proposal, and the number below which all proposals of this run have finished. */
@@ -148,11 +154,18 @@ export class PendingCalls {
     return this.#reads.add(sequence, this.#parts.nowMs() + timeoutMs);
   }
 
+  /** A read for the node itself, one at a time. It is not in `size`, where it would look like a client that waits. */
+  ownRead(timeoutMs: number): Promise<void> {
+    this.#ownRead = this.#nextSequence;
+    return this.read(timeoutMs);
+  }
+
   /** Ends overdue calls. The interval between calls to this is the precision of the deadlines. */
   expire(): void {
     const nowMs = this.#parts.nowMs();
     for (const sequence of this.#proposals.overdue(nowMs)) {
       this.#proposals.reject(sequence, 'timeout', true);
+      this.#withheld.delete(sequence);
       this.#parts.onWriteFailed('timeout');
       this.#parts.abandon(sequence);
     }
@@ -165,7 +178,15 @@ export class PendingCalls {
 
   /** An operation of this node was applied. */
   applied(sequence: number, result: OperationResult): void {
-    this.#proposals.resolve(sequence, result);
+    if (this.#parts.mayAnswer()) this.#proposals.resolve(sequence, result);
+    else if (this.#proposals.has(sequence)) this.#withheld.set(sequence, result);
+  }
+
+  /** Gives the answers that were held back. */
+  release(appliedUpTo: Slot): void {
+    for (const [sequence, result] of this.#withheld) this.#proposals.resolve(sequence, result);
+    this.#withheld.clear();
+    this.appliedUpTo(appliedUpTo);
   }
 
   /** The core takes the shared request now; later reads need another. */
@@ -192,7 +213,7 @@ export class PendingCalls {
 
   /** Answers the reads that waited for slots up to this one. */
   appliedUpTo(slot: Slot): void {
-    if (!this.#awaited.some((read) => read.slot <= slot)) return;
+    if (!this.#awaited.some((read) => read.slot <= slot) || !this.#parts.mayAnswer()) return;
     const awaited = this.#awaited;
     this.#awaited = awaited.filter((read) => read.slot > slot);
     for (const read of awaited)
@@ -200,6 +221,7 @@ export class PendingCalls {
   }
 
   stop(): void {
+    this.#withheld.clear();
     this.#proposals.rejectAll('stopping', true);
     this.#reads.rejectAll('stopping', false);
     for (const sequence of this.#sharedReads.keys()) this.#takeReaders(sequence);

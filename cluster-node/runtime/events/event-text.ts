@@ -77,6 +77,10 @@ export function nodeEventOf(event: CoreEvent, nameOf: (member: MemberSlot) => st
         'Inspect its data folder; if this continues, replace the node';
       return alarmEvent({ kind: 'peerMessage', memberSlot: event.from, text });
     }
+    case 'contradicted': {
+      const text = `${nameOf(event.from)} has decided another value in slot ${event.slot} than this node has accepted since`;
+      return alarmEvent({ kind: 'peerMessage', memberSlot: event.from, text });
+    }
     case 'digestMismatch': {
       const text = `the value of slot ${event.slot} came damaged from ${nameOf(event.from)} and was dropped`;
       return alarmEvent({ kind: 'peerMessage', memberSlot: event.from, text });

@@ -8,10 +8,11 @@ import { type Gossip, type MemberCall, type MemberCallFrame, memberCallIn } from
 import type { MemberAddress } from '../../contract/node-config.ts';
 import type { MemberEndpoint } from '../../machine/admin/admin-change.ts';
 import type { Input } from '../../paxos/interface.ts';
-import type { Hello } from '../../peer/codec.ts';
+import type { DigestFrame, Hello } from '../../peer/codec.ts';
 import type { PeerTls } from '../../peer/identity.ts';
 import type { LinkFilter } from '../../peer/link-filter.ts';
-import { OWN_RELEASE, type PeerRelease } from '../../contract/peer-release.ts';
+import { isAtLeast, OWN_RELEASE, type PeerRelease } from '../../contract/peer-release.ts';
+import type { OwnLog } from '../../peer/told-length.ts';
 import { Transport } from '../../peer/transport.ts';
 import type { Recorder } from '../../recorder/recorder.ts';
 import type { Alarms } from '../events/alarms.ts';
@@ -21,15 +22,18 @@ import { Door } from '../members/door.ts';
 import type { KnownDisks } from '../members/known-disks.ts';
 import type { Membership } from '../members/membership.ts';
 import type { Revocations } from '../members/revocations.ts';
-import { digestFrame, type StateAudit, type StateDigest } from '../state/state-audit.ts';
+import type { ReplicaCheck } from '../state/replica-check.ts';
 import type { NodeMeters } from '../telemetry/sample.ts';
 import type { LogDisk } from './log-disk.ts';
+import type { NodeConfig } from '../../contract/node-config.ts';
+import { FormerQuorum } from '../members/former-quorum.ts';
 
 /** How often connections to members that were removed a while ago are looked for and closed. */
 const REACH_AGAIN_MS = 60_000;
 
 export interface PeerLinksParts {
   readonly hello: Hello;
+  readonly storage: OwnLog;
   readonly self: MemberAddress;
   readonly tls: PeerTls;
   /** The highest ballot that this node had promised when it started. */
@@ -38,7 +42,7 @@ export interface PeerLinksParts {
   readonly disks: KnownDisks;
   readonly revocations: Revocations;
   readonly filter: LinkFilter;
-  readonly audit: Pick<StateAudit, 'newest'>;
+  readonly check: Pick<ReplicaCheck, 'logs' | 'onDigest' | 'onReport' | 'onConnected'>;
   readonly logDisk: LogDisk;
   readonly isLoopBacklogged: () => boolean;
   readonly eventLog: EventLog;
@@ -47,11 +51,11 @@ export interface PeerLinksParts {
   readonly meters: Pick<NodeMeters, 'tally'>;
   readonly logger: Logger;
   readonly submit: (input: Input) => void;
-  /** A member sent the digest of its state. */
-  readonly onDigest: (from: MemberSlot, digest: StateDigest) => void;
-  readonly onMemberCall: (from: MemberSlot, call: MemberCall) => void;
+  readonly onMemberCall: (from: MemberSlot, call: Exclude<MemberCall, { log: unknown }>) => void;
   readonly onGossip: (from: MemberSlot, gossip: string) => void;
   readonly onSuperseded: (generationId: string) => void;
+  readonly hasServed: () => boolean;
+  readonly loaded: { readonly config: Pick<NodeConfig, 'generation'> };
   /** True once the log holds entries that an older release cannot execute. */
   readonly needsCurrentRelease: () => boolean;
   readonly serveSnapshot: (from: string, socket: Socket) => void;
@@ -62,12 +66,14 @@ export class PeerLinks {
   readonly transport: Transport;
   readonly #parts: PeerLinksParts;
   readonly #releases = new Map<MemberSlot, PeerRelease>();
+  readonly #former: FormerQuorum;
   #places: readonly MemberEndpoint[] = [];
   #reachedAtMs = 0;
 
   constructor(parts: PeerLinksParts) {
-    const { membership, logDisk, eventLog, alarms, submit } = parts;
+    const { membership, logDisk, eventLog, alarms, submit, check } = parts;
     this.#parts = parts;
+    this.#former = new FormerQuorum(parts.loaded.config.generation);
     const nameOf = (member: MemberSlot) => membership.nameOf(member);
     const isBacklogged = () => logDisk.isBacklogged || parts.isLoopBacklogged();
     const door = new Door({ promised: parts.promised, nameOf, eventLog, alarms, isBacklogged });
@@ -76,23 +82,28 @@ export class PeerLinks {
       ...parts,
       ...checks,
       meter: parts.meters.tally.links,
+      onFormer: (hello) => this.#former.hear(hello, performance.now()),
       flawOf: (hello, release) => checks.flawOf(hello, release) ?? this.#meet(hello.memberSlot, release),
       peers: membership.reachable(performance.now()),
       onMessage: (from, message) => {
         if (message.kind === 'heartbeat') parts.meters.tally.onHeartbeat(from, message);
-        if (door.admits(from, message)) submit({ kind: 'message', from, message });
+        if (check.logs.admits(from, message) && door.admits(from, message)) submit({ kind: 'message', from, message });
       },
-      onDigest: (from, { of, slot, digest }) => {
-        if (membership.slots.includes(from)) parts.onDigest(from, { kind: of, slot, digest });
+      onDigest: (from, frame) => {
+        if (membership.slots.includes(from)) check.onDigest(from, frame);
       },
       onMemberCall: (from, frame) => {
-        if (!membership.slots.includes(from)) return;
         const call = memberCallIn(frame);
+        // A node that was away may have to catch up from members that it has never heard of.
+        if (call !== null && 'log' in call) return check.onReport(from, call.log);
+        if (!membership.slots.includes(from)) return;
         if (call === null) void parts.revocations.hear(frame);
         else if ('alerts' in call) parts.onGossip(from, call.alerts);
         else parts.onMemberCall(from, call);
       },
-      onSnapshotConnection: (from, socket) => parts.serveSnapshot(nameOf(from), socket),
+      onSnapshotConnection: (from, socket) =>
+        check.logs.isApart ? socket.destroy() : parts.serveSnapshot(nameOf(from), socket),
+      onInbound: (member) => this.#compareWith(member),
       onPlace: (nodeId, place) => membership.isAt(nodeId, place) && this.#reach(performance.now()),
       onLink: (member, isUp) => this.#onLink(member, isUp),
       onFlaw: (memberSlot, flaw, reason) => {
@@ -102,13 +113,20 @@ export class PeerLinks {
     });
   }
 
+  /** The recovery that began this generation was not needed after all, and can still be abandoned. */
+  get isOvertaken(): boolean {
+    return this.#former.isBack(performance.now()) && !this.#parts.hasServed();
+  }
+
   /** The release that the member ran when it last connected; null if it never has. */
   releaseOf(member: MemberSlot): PeerRelease | null {
     return member === this.#parts.self.memberSlot ? OWN_RELEASE : (this.#releases.get(member) ?? null);
   }
 
   get hasOlderMember(): boolean {
-    return this.#parts.membership.slots.some((member) => (this.releaseOf(member) ?? OWN_RELEASE) !== OWN_RELEASE);
+    return this.#parts.membership.slots.some(
+      (member) => !isAtLeast(this.releaseOf(member) ?? OWN_RELEASE, 'snapshotsByBytes'),
+    );
   }
 
   isConnected(member: MemberSlot): boolean {
@@ -135,8 +153,8 @@ export class PeerLinks {
     this.#places = places;
   }
 
-  broadcast(digest: StateDigest): void {
-    for (const member of this.#parts.membership.slots) this.transport.send(member, digestFrame(digest));
+  sendDigest(to: MemberSlot, frame: DigestFrame): void {
+    this.transport.send(to, frame);
   }
 
   /** The configuration is in force from this slot on. */
@@ -145,7 +163,7 @@ export class PeerLinks {
     const nowMs = performance.now();
     membership.change({ configuration, fromSlot }, nowMs);
     for (const memberSlot of disks.keep(membership.slots))
-      for (const kind of ['peerDisk', 'peerLog', 'peerRelease', 'stateDiffers'] as const)
+      for (const kind of ['peerDisk', 'peerLog', 'peerRelease', 'stateDiffers', 'peerLogDiffers'] as const)
         alarms.clear({ kind, memberSlot, text: `${membership.nameOf(memberSlot)} is no longer a member` });
     this.#reach(nowMs);
   }
@@ -179,12 +197,16 @@ export class PeerLinks {
   }
 
   #onLink(member: MemberSlot, isUp: boolean): void {
-    const { membership, eventLog, audit, submit } = this.#parts;
+    const { membership, eventLog, submit } = this.#parts;
     const text = `${isUp ? 'connected to' : 'lost the connection to'} ${membership.nameOf(member)}`;
     eventLog.record({ kind: isUp ? 'peerUp' : 'peerDown', memberSlot: member, text });
     // Before any message of the protocol, so that a node that was away knows them before it serves new data.
     if (isUp) this.#tellRevoked([member], this.#parts.revocations.frame());
     submit({ kind: 'link', member, up: isUp });
-    if (isUp) for (const digest of audit.newest()) this.transport.send(member, digestFrame(digest));
+    if (isUp) this.#compareWith(member);
+  }
+
+  #compareWith(member: MemberSlot): void {
+    this.#parts.check.onConnected(member, { isEarlier: !isAtLeast(this.releaseOf(member) ?? 'first', 'logReports') });
   }
 }

@@ -1,4 +1,5 @@
 /** Checks that a connecting member still has its own disk and everything that was on it. Otherwise an alarm is raised and the member is refused. */
+import type { MemberSlot } from '../../contract/ballot.ts';
 import type { Hello } from '../../peer/codec.ts';
 import type { TransportOptions } from '../../peer/transport.ts';
 import type { Alarms } from '../events/alarms.ts';
@@ -14,6 +15,7 @@ export function diskChecks({
   readonly membership: Membership;
   readonly alarms: Alarms;
 }): Pick<TransportOptions, 'flawOf' | 'flawOfLog'> {
+  const named = new Set<MemberSlot>();
   return {
     flawOf: ({ memberSlot, incarnation }: Hello) => {
       // A node that is not a member yet may be misconfigured. Noting its disk could lock out the real member of that slot.
@@ -24,6 +26,9 @@ export function diskChecks({
     },
     flawOfLog: (from, syncedUpTo) => {
       const flaw = disks.follow(from, syncedUpTo);
+      // This runs for every batch of writes.
+      if (flaw === null && !named.delete(from)) return null;
+      if (flaw !== null) named.add(from);
       const text = flaw ?? `${membership.nameOf(from)} is back with its complete log`;
       alarms[flaw === null ? 'clear' : 'raise']({ kind: 'peerLog', memberSlot: from, text });
       return flaw;

@@ -1,7 +1,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { KnownDisks } from './known-disks.ts';
 
 let dir: string;
@@ -38,6 +38,15 @@ it('tells an older copy of a disk by its log, after a restart too', async () => 
   // Nothing is known of a node that was never seen as a member.
   expect(second.follow(3, 1)).toBeNull();
   await second.close();
+});
+
+it('remembers the length of a log although it is killed', async () => {
+  const killed = await KnownDisks.open(dir, never);
+  killed.meet(2, 'aaaa');
+  killed.follow(2, 500);
+  await vi.waitFor(() => expect(readFileSync(join(dir, 'known-disks.latest'), 'utf8')).toMatch(/500/), 30_000);
+  const next = await KnownDisks.open(dir, never);
+  expect(next.follow(2, 481)).toMatch(/ends with record 481 and had record 500.*its drive has lost writes/);
 });
 
 it('forgets who is a member no more', async () => {

@@ -1,28 +1,36 @@
 /**
  * Remembers which disk each peer had at its first connection, and how many records its log had on it. A member may
  * return with another disk (a host set up again with the same configuration and certificates) or with an older copy of
- * its own (a machine reset to a snapshot, a folder from a backup). Such a member has forgotten promises and would vote
+ * its own (a drive that lost confirmed writes, a machine reset to a snapshot, a folder from a backup). Such a member has forgotten promises and would vote
  * as if it had never made them. It is refused, and the operator is told to replace it. The note is in the data folder,
  * so it survives restarts.
  */
-import { readFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { constants, readFile, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
 import type { MemberSlot } from '../../contract/ballot.ts';
 import { writeFileDurably } from '../../storage/files.ts';
 import { KNOWN_DISKS_FILE } from '../../contract/host-layout.ts';
-import { type DisksByMember, encodeKnownDisks, type KnownDisk, parseKnownDisks } from '../../storage/notes.ts';
+import {
+  type DisksByMember,
+  encodeKnownDisks,
+  type KnownDisk,
+  LATEST_DISKS_FILE,
+  parseKnownDisks,
+} from '../../storage/notes.ts';
 
 /**
- * Minimum time between two writes of the note when only log lengths changed. Newer figures are in memory, and the other
- * members know them too.
+ * Minimum time between two writes of the note when only log lengths changed. A sync would compete with the log's, so newer
+ * figures go into a copy that is not synced. That outlives the process, though perhaps not the host.
  */
 const NOTE_AGAIN_MS = 60_000;
+const COPY_AFTER_MS = 1000;
 
 export class KnownDisks {
   readonly #path: string;
   readonly #disks: Map<MemberSlot, KnownDisk>;
   readonly #onTrouble: (error: unknown) => void;
   #notedAtMs = performance.now();
+  #copyDue: NodeJS.Timeout | null = null;
   #writing: Promise<void> = Promise.resolve();
 
   constructor(path: string, known: Map<MemberSlot, KnownDisk>, onTrouble: (error: unknown) => void) {
@@ -39,7 +47,16 @@ export class KnownDisks {
       throw error;
     });
     const disks = text === null ? {} : parse(path, text, onTrouble);
-    const known = Object.entries(disks).map(([slot, disk]): [MemberSlot, KnownDisk] => [Number(slot), disk]);
+    const latest = await readFile(join(dataDir, LATEST_DISKS_FILE), 'utf8')
+      .then((copy) => parseKnownDisks(copy.slice(0, copy.indexOf('\n'))))
+      .catch((): DisksByMember => ({}));
+    const known = Object.entries(disks).map(([slot, disk]): [MemberSlot, KnownDisk] => {
+      const newer = latest[slot];
+      return [
+        Number(slot),
+        newer?.incarnation === disk.incarnation && newer.syncedUpTo > disk.syncedUpTo ? newer : disk,
+      ];
+    });
     return new KnownDisks(path, new Map(known), onTrouble);
   }
 
@@ -68,12 +85,26 @@ export class KnownDisks {
     if (syncedUpTo < known.syncedUpTo)
       return (
         `member ${member} comes with an older copy of its disk: its log ends with record ${syncedUpTo} and had record ` +
-        `${known.syncedUpTo}. What it promised since is lost and it must not vote. Put its newest data folder back if there is one; ` +
+        `${known.syncedUpTo}. Unless it was set back, its drive has lost writes that it had confirmed. ` +
+        'What it promised since is lost and it must not vote. Put its newest data folder back if there is one; ' +
         'else remove it from the cluster and add it again as a new member.'
       );
-    this.#disks.set(member, { ...known, syncedUpTo });
-    if (performance.now() - this.#notedAtMs > NOTE_AGAIN_MS) this.#note();
+    known.syncedUpTo = syncedUpTo;
+    this.#copyDue ??= setTimeout(() => this.#copy(), COPY_AFTER_MS).unref();
     return null;
+  }
+
+  /** Overwrites the file in place, because replacing it makes some file systems write it out at once. */
+  #copy(): void {
+    if (performance.now() - this.#notedAtMs > NOTE_AGAIN_MS) this.#note();
+    const flag = constants.O_WRONLY | constants.O_CREAT;
+    const path = join(dirname(this.#path), LATEST_DISKS_FILE);
+    this.#writing = this.#writing
+      .then(() => {
+        this.#copyDue = null;
+        return writeFile(path, encodeKnownDisks(Object.fromEntries(this.#disks)), { flag, mode: 0o600 });
+      })
+      .catch(() => undefined);
   }
 
   /** Forgets all other members and returns them. Their member slots are never reused. */
@@ -91,6 +122,7 @@ export class KnownDisks {
 
   /** Resolves when everything known is on disk. */
   close(): Promise<void> {
+    if (this.#copyDue !== null) clearTimeout(this.#copyDue);
     if (this.#disks.size > 0) this.#note();
     return this.#writing;
   }

@@ -1,7 +1,7 @@
 /**
  * A note in the data folder that this node's state differed from the majority's. The next start rebuilds the state:
  * from the log and a snapshot that the majority agreed with, or, if that did not help, from a peer's snapshot. The log
- * itself is not in doubt, because every value carries its digest, so the node continues to vote.
+ * itself is not in doubt, because its checksum agreed with the majority's, so the node continues to vote.
  */
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';

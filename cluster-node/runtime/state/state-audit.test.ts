@@ -2,11 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { StateAudit, type StateDigest } from './state-audit.ts';
 
 const MEMBERS = [1, 2, 3];
-const at = (slot: number, digest: string, kind: StateDigest['kind'] = 'changes'): StateDigest => ({
-  kind,
-  slot,
-  digest,
-});
+const at = (slot: number, digest: string): StateDigest => ({ slot, digest });
 
 describe('the comparison of states', () => {
   it('finds nothing while members agree', () => {
@@ -47,7 +43,7 @@ describe('the comparison of states', () => {
   it('calls nobody odd without a majority of all members', () => {
     const two = new StateAudit(1);
     two.note(1, at(1024, 'aa'), [1, 2]);
-    expect(two.note(2, at(1024, 'bb'), [1, 2])).toEqual([{ kind: 'split', of: { kind: 'changes', slot: 1024 } }]);
+    expect(two.note(2, at(1024, 'bb'), [1, 2])).toEqual([{ kind: 'split', of: { slot: 1024 } }]);
     const five = new StateAudit(1);
     five.note(1, at(1024, 'aa'), [1, 2, 3, 4, 5]);
     expect(five.note(2, at(1024, 'bb'), [1, 2, 3, 4, 5])).toEqual([]);
@@ -64,15 +60,14 @@ describe('the comparison of states', () => {
     ]);
   });
 
-  it('keeps kinds and slots apart, and knows how far contents agreed', () => {
+  it('keeps slots apart, and knows how far contents agreed', () => {
     const audit = new StateAudit(1);
-    audit.note(1, at(2048, 'aa', 'content'), MEMBERS);
-    audit.note(2, at(2048, 'bb'), MEMBERS);
-    expect(audit.note(3, at(1024, 'cc', 'content'), MEMBERS)).toEqual([]);
+    audit.note(1, at(2048, 'aa'), MEMBERS);
+    expect(audit.note(3, at(1024, 'cc'), MEMBERS)).toEqual([]);
     expect(audit.agreedContentUpTo).toBe(0);
-    audit.note(2, at(2048, 'aa', 'content'), MEMBERS);
+    audit.note(2, at(2048, 'aa'), MEMBERS);
     expect(audit.agreedContentUpTo).toBe(2048);
-    expect(audit.newest()).toEqual([at(2048, 'aa', 'content')]);
+    expect(audit.newest()).toEqual(at(2048, 'aa'));
   });
 
   it('says when an odd member, or a split, is over', () => {
@@ -86,9 +81,7 @@ describe('the comparison of states', () => {
     expect(audit.isOdd(3)).toBe(true);
     audit.note(1, at(2048, 'dd'), MEMBERS);
     audit.note(2, at(2048, 'dd'), MEMBERS);
-    expect(audit.note(3, at(2048, 'dd'), MEMBERS)).toEqual([
-      { kind: 'agreesAgain', member: 3, of: { kind: 'changes', slot: 2048 } },
-    ]);
+    expect(audit.note(3, at(2048, 'dd'), MEMBERS)).toEqual([{ kind: 'agreesAgain', member: 3, of: { slot: 2048 } }]);
     expect(audit.isOdd(3)).toBe(false);
     for (const [member, digest] of [
       [1, 'a'],
@@ -97,16 +90,14 @@ describe('the comparison of states', () => {
     ] as const)
       audit.note(member, at(3072, digest), MEMBERS);
     audit.note(1, at(4096, 'ee'), MEMBERS);
-    expect(audit.note(2, at(4096, 'ee'), MEMBERS)).toEqual([
-      { kind: 'splitIsOver', of: { kind: 'changes', slot: 4096 } },
-    ]);
+    expect(audit.note(2, at(4096, 'ee'), MEMBERS)).toEqual([{ kind: 'splitIsOver', of: { slot: 4096 } }]);
   });
 
   it('calls a content disputed as soon as two members tell of different ones', () => {
     const audit = new StateAudit(1);
-    audit.note(1, at(2048, 'aa', 'content'), MEMBERS);
+    audit.note(1, at(2048, 'aa'), MEMBERS);
     expect(audit.isDisputed(2048)).toBe(false);
-    expect(audit.note(2, at(2048, 'bb', 'content'), MEMBERS)).toEqual([]);
+    expect(audit.note(2, at(2048, 'bb'), MEMBERS)).toEqual([]);
     expect(audit.isDisputed(2048)).toBe(true);
     expect(audit.isDisputed(1024)).toBe(false);
   });

@@ -1,17 +1,13 @@
 /**
- * Compares this node's state with that of the other members at agreed slots. The machines are deterministic, so after
- * the same slots their states are equal. A difference means a fault of memory, disk or program. A member is odd when
- * its state differs from that of more than half of the members. This finds broken nodes; it does not protect against
- * nodes that lie on purpose.
+ * Compares the snapshots of members whose logs agree (log-comparison.ts). The machines are deterministic, so after the
+ * same slots their states are equal. A difference means a fault of memory or program. A member is odd when its state
+ * differs from that of more than half of the members. This finds broken nodes; it does not protect against nodes that
+ * lie on purpose.
  */
 import type { MemberSlot, Slot } from '../../contract/ballot.ts';
-import type { DigestFrame } from '../../peer/codec.ts';
 
-/** `changes`: a running hash over every change. `content`: a hash over everything that the machine holds. */
-export type DigestKind = 'changes' | 'content';
-
+/** A hash over everything that the machine holds. */
 export interface StateDigest {
-  readonly kind: DigestKind;
   readonly slot: Slot;
   /** Lower-case hex, at most 64 digits. */
   readonly digest: string;
@@ -27,11 +23,10 @@ export type AuditFinding =
   /** At a later slot there is a majority again. */
   | { readonly kind: 'splitIsOver'; readonly of: Omit<StateDigest, 'digest'> };
 
-/** Agreed slots remembered for each kind. A node further behind is compared again once it has caught up. */
+/** Agreed slots remembered. A node further behind is compared again once it has caught up. */
 const SLOTS_KEPT = 64;
 
 interface Comparison {
-  readonly kind: DigestKind;
   readonly slot: Slot;
   readonly byMember: Map<MemberSlot, string>;
   /** Members that were reported as odd here; `self` too. A split is reported as member 0. */
@@ -45,8 +40,8 @@ export class StateAudit {
   /** For each odd member, the slot at which it was last found odd. */
   readonly #odd = new Map<MemberSlot, Slot>();
   #splitAt: Slot = 0;
-  readonly #ownUpTo: Record<DigestKind, Slot> = { changes: 0, content: 0 };
-  readonly #comparisons: Record<DigestKind, Map<Slot, Comparison>> = { changes: new Map(), content: new Map() };
+  #ownUpTo: Slot = 0;
+  readonly #comparisons = new Map<Slot, Comparison>();
 
   constructor(self: MemberSlot) {
     this.#self = self;
@@ -56,47 +51,43 @@ export class StateAudit {
   note(from: MemberSlot, of: StateDigest, voters: readonly MemberSlot[]): AuditFinding[] {
     const comparison = this.#comparison(of);
     if (comparison === null) return [];
-    if (from === this.#self) this.#ownUpTo[of.kind] = Math.max(of.slot, this.#ownUpTo[of.kind]);
+    if (from === this.#self) this.#ownUpTo = Math.max(of.slot, this.#ownUpTo);
     comparison.byMember.set(from, of.digest);
     return this.#judge(comparison, voters);
   }
 
   /** Whether members reported different contents at this slot. Then a snapshot of it must not be used. */
   isDisputed(slot: Slot): boolean {
-    return new Set(this.#comparisons.content.get(slot)?.byMember.values()).size > 1;
+    return new Set(this.#comparisons.get(slot)?.byMember.values()).size > 1;
   }
 
   isOdd(member: MemberSlot): boolean {
     return this.#odd.has(member);
   }
 
-  /** Digests of this node for a member that just connected: the newest of each kind. */
-  newest(): StateDigest[] {
-    const kinds: DigestKind[] = ['changes', 'content'];
-    return kinds.flatMap((kind) => {
-      const own = [...this.#comparisons[kind].values()].findLast(({ byMember }) => byMember.has(this.#self));
-      const digest = own?.byMember.get(this.#self);
-      return own === undefined || digest === undefined ? [] : [{ kind, slot: own.slot, digest }];
-    });
+  /** The newest digest of this node, for a member that just connected. */
+  newest(): StateDigest | null {
+    const digest = this.#comparisons.get(this.#ownUpTo)?.byMember.get(this.#self);
+    return digest === undefined ? null : { slot: this.#ownUpTo, digest };
   }
 
   /** null: the slot is less useful than all that are remembered. */
-  #comparison({ kind, slot }: StateDigest): Comparison | null {
-    const bySlot = this.#comparisons[kind];
+  #comparison({ slot }: StateDigest): Comparison | null {
+    const bySlot = this.#comparisons;
     const known = bySlot.get(slot);
     if (known !== undefined) return known;
     if (bySlot.size >= SLOTS_KEPT) {
-      const least = leastUseful([...bySlot.keys(), slot], this.#ownUpTo[kind]);
+      const least = leastUseful([...bySlot.keys(), slot], this.#ownUpTo);
       if (least === slot) return null;
       bySlot.delete(least);
     }
-    const comparison = { kind, slot, byMember: new Map(), reported: new Set<MemberSlot>() };
+    const comparison = { slot, byMember: new Map(), reported: new Set<MemberSlot>() };
     bySlot.set(slot, comparison);
     return comparison;
   }
 
   #judge(comparison: Comparison, voters: readonly MemberSlot[]): AuditFinding[] {
-    const { kind, slot, byMember, reported } = comparison;
+    const { slot, byMember, reported } = comparison;
     const voices = voters.filter((member) => byMember.has(member));
     const counts = new Map<string, number>();
     for (const member of voices) {
@@ -109,25 +100,24 @@ export class StateAudit {
       if (!isSplit) return [];
       reported.add(0);
       this.#splitAt = slot;
-      return [{ kind: 'split', of: { kind, slot } }];
+      return [{ kind: 'split', of: { slot } }];
     }
-    if (kind === 'content' && byMember.get(this.#self) === majority)
-      this.agreedContentUpTo = Math.max(this.agreedContentUpTo, slot);
+    if (byMember.get(this.#self) === majority) this.agreedContentUpTo = Math.max(this.agreedContentUpTo, slot);
     return [...this.#whatIsOver(comparison, majority), ...this.#whoIsOdd(comparison, majority)];
   }
 
-  #whoIsOdd({ kind, slot, byMember, reported }: Comparison, majority: string) {
+  #whoIsOdd({ slot, byMember, reported }: Comparison, majority: string) {
     const odd = [...byMember.keys()].filter((member) => byMember.get(member) !== majority && !reported.has(member));
     return odd.map((member): AuditFinding => {
       reported.add(member);
       this.#odd.set(member, Math.max(slot, this.#odd.get(member) ?? 0));
-      const of = { kind, slot, digest: byMember.get(member) as string };
+      const of = { slot, digest: byMember.get(member) as string };
       return member === this.#self ? { kind: 'selfIsOdd', of, majority } : { kind: 'peerIsOdd', member, of, majority };
     });
   }
 
-  #whatIsOver({ kind, slot, byMember }: Comparison, majority: string): AuditFinding[] {
-    const of = { kind, slot };
+  #whatIsOver({ slot, byMember }: Comparison, majority: string): AuditFinding[] {
+    const of = { slot };
     const back = [...byMember.keys()].filter(
       (member) => byMember.get(member) === majority && (this.#odd.get(member) ?? slot) < slot,
     );
@@ -150,8 +140,8 @@ function leastUseful(slots: readonly Slot[], ownUpTo: Slot): Slot {
 
 /** Describes a finding in a sentence. */
 export function findingText(finding: AuditFinding, nameOf: (member: MemberSlot) => string): string {
-  const { slot, kind } = finding.of;
-  const what = kind === 'content' ? 'the whole state' : 'the changes so far';
+  const { slot } = finding.of;
+  const what = 'the whole state';
   switch (finding.kind) {
     case 'split':
       return `at slot ${slot} members differ in ${what}, and none has a majority: find the one in doubt and replace it`;
@@ -164,9 +154,4 @@ export function findingText(finding: AuditFinding, nameOf: (member: MemberSlot) 
     case 'selfIsOdd':
       return `this node differs from the majority in ${what} at slot ${slot} (${finding.of.digest}, not ${finding.majority})`;
   }
-}
-
-/** The digest as a message to the other members. */
-export function digestFrame({ kind, slot, digest }: StateDigest): DigestFrame {
-  return { kind: 'stateDigest', of: kind, slot, digest };
 }

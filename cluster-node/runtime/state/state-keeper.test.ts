@@ -3,7 +3,6 @@ import { firstConfiguration } from '../../contract/configuration.ts';
 import { KeyValueMachine } from '../../machine/machine.ts';
 import { Alarms } from '../events/alarms.ts';
 import { Membership } from '../members/membership.ts';
-import { StateAudit } from './state-audit.ts';
 import { StateKeeper, type StateParts } from './state-keeper.ts';
 
 const configuration = firstConfiguration([
@@ -16,17 +15,15 @@ function machineAt(slot: number): KeyValueMachine {
   return machine;
 }
 
+const nothing = () => undefined;
 const alarms = new Alarms({ record: () => undefined });
 
 function keeperAt(slot: number, parts: Partial<StateParts> = {}): StateKeeper {
   return new StateKeeper(machineAt(slot), {
-    self: 1,
     membership: new Membership(configuration, { named: [], contacts: [] }),
     snapshots: { take: () => undefined },
-    audit: new StateAudit(1),
-    broadcast: () => undefined,
+    check: { onApplied: nothing, onInstalled: nothing, onSnapshotDue: nothing, onSnapshot: nothing },
     alarms,
-    onDiverged: () => undefined,
     onConfiguration: () => undefined,
     hasOlderMember: () => false,
     ...parts,
@@ -63,12 +60,4 @@ test.for([
     new Uint8Array(0),
   );
   expect(taken).toBe(Number(isTaken));
-});
-
-test('snapshots are compared at any slot', () => {
-  const audit = new StateAudit(1);
-  const keeper = keeperAt(1, { audit });
-  keeper.onPeerDigest(2, { kind: 'content', slot: 26, digest: 'aa' });
-  keeper.onPeerDigest(3, { kind: 'content', slot: 26, digest: 'bb' });
-  expect(audit.isDisputed(26)).toBe(true);
 });

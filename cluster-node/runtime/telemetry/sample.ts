@@ -13,6 +13,7 @@ import type { CoreStatus } from '../../paxos/interface.ts';
 import { Tally } from '../../recorder/tally.ts';
 import { damageAlarms } from '../../storage/log/damage.ts';
 import type { Storage } from '../../storage/storage.ts';
+import { hasServed } from '../../contract/generation.ts';
 
 export class NodeMeters {
   readonly startedAtUnixMs = Date.now();
@@ -69,14 +70,18 @@ export class NodeMeters {
 
 export interface SampleSources {
   readonly loaded: {
-    readonly config: Pick<NodeConfig, 'generation'>;
+    readonly config: Pick<NodeConfig, 'generation' | 'seed'>;
     readonly certificates: { readonly loaded: LoadedCertificates };
   };
   readonly self: MemberAddress;
   readonly version: string;
+  readonly process: { readonly pid: number; readonly memoryUsage: { rss(): number } };
   readonly core: CoreStatus;
   readonly machine: KeyValueMachine;
-  readonly storage: Storage;
+  readonly storage: Pick<
+    Storage,
+    'damages' | 'writingForMs' | 'syncedUpTo' | 'foundUpTo' | 'unsyncedRecords' | 'dataBytes'
+  >;
   readonly meters: NodeMeters;
   readonly largeWrites: { readonly wereMade: boolean };
   readonly duties: { readonly revision: number };
@@ -96,7 +101,7 @@ export interface SampleSources {
 }
 
 export function nodeGlance(sources: SampleSources): NodeGlance {
-  const { self, core, machine, storage, meters } = sources;
+  const { self, core, machine, storage, meters, process } = sources;
   const slotsWith = (role: MemberRole) =>
     core.configuration.members.filter((member) => member.role === role).map(({ memberSlot }) => memberSlot);
   const activeAlarms = [...(core.faultySlots > 0 ? damageAlarms(storage.damages) : []), ...sources.alarms];
@@ -121,6 +126,7 @@ export function nodeGlance(sources: SampleSources): NodeGlance {
       learners: slotsWith('learner'),
     },
     generation: sources.loaded.config.generation?.number,
+    hasServed: sources.loaded.config.generation && hasServed(core.decidedUpTo, sources.loaded.config.seed),
     behind: core.behind,
     faultySlots: core.faultySlots,
     snapshotSlot: sources.snapshotSlot,
@@ -140,6 +146,7 @@ export function nodeGlance(sources: SampleSources): NodeGlance {
     serving: sources.serving,
     leaderSite: sources.leaderSite,
     maintenance: sources.maintenance,
+    guardsStops: true,
     queues: {
       undecidedSlots: core.undecidedSlots,
       pendingRequests: Math.max(core.pendingRequests, sources.pendingCalls),

@@ -1,0 +1,21 @@
+/** What nodes tell each other to compare their logs (runtime/state/log-comparison.ts). It is not a Paxos message. */
+import * as z from 'zod';
+
+const whole = z.number().int().min(0);
+
+export const logReportSchema = z.object({
+  /** The sender's last applied slot, and its running checksum there. */
+  slot: whole,
+  checksum: whole,
+  /** Its checksum at the slot that the receiver reported last, if it has come so far. A checksum of null is forgotten. */
+  echo: z.object({ slot: whole, checksum: whole.nullable() }).nullable(),
+  /** The sender wants a report in return, at once. */
+  asks: z.boolean(),
+  /** The leader's ballot under which the sender may serve; null: it may not. */
+  servesUnder: whole.nullable(),
+  /** The sender knows that it differs from a majority. */
+  isOdd: z.boolean(),
+  /** The receiver differs from the sender, and a majority agrees with the sender. */
+  outvotes: z.boolean(),
+});
+export type LogReport = z.infer<typeof logReportSchema>;

@@ -1,0 +1,24 @@
+/**
+ * The running checksum of the chosen log: 53 bits that every command changes. It is made only of what a snapshot holds, so
+ * a node has it also after it began with a snapshot, of whichever release. Nodes compare it, so it must never change.
+ */
+
+/** The bits below the hash of the keys' changes. */
+const REST = 2 ** 21;
+
+/** `rest` mixes everything besides the keys. */
+export function runningChecksum(changesHash: number, rest: number): number {
+  return changesHash * REST + (rest >>> 11);
+}
+
+/** The part that earlier releases compare too. */
+export function changesHashIn(checksum: number): number {
+  return Math.floor(checksum / REST);
+}
+
+/** A hash of 32 bits after one more whole number of up to 53 bits. */
+export function mixed(hash: number, number: number): number {
+  const low = Math.imul(hash ^ number, 0x9e3779b1);
+  const both = Math.imul(low ^ (low >>> 15) ^ (number / 2 ** 32), 0x85ebca6b);
+  return both ^ (both >>> 13);
+}

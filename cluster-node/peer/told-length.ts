@@ -1,0 +1,35 @@
+/**
+ * What one peer is told of the length of this node's log. The peer remembers it (runtime/members/known-disks.ts), and so
+ * notices a disk that comes back without records that it had confirmed.
+ */
+
+/** See Storage. */
+export interface OwnLog {
+  readonly foundUpTo: number;
+  readonly votedUpTo: number;
+}
+
+export class ToldLength {
+  readonly #log: OwnLog;
+  /** null: the peer has accepted no hello since this node started. */
+  #told: number | null = null;
+
+  constructor(log: OwnLog) {
+    this.#log = log;
+  }
+
+  /** Until a hello is accepted, this leaves out the records written since the start: they would hide lost ones. */
+  get now(): number {
+    return this.#told === null ? this.#log.foundUpTo : this.#log.votedUpTo;
+  }
+
+  onWelcome(): void {
+    this.#told = this.#log.foundUpTo;
+  }
+
+  /** The length to send ahead of the next messages, which may rest on the newest vote. null: it was sent already. */
+  news(): number | null {
+    const { votedUpTo } = this.#log;
+    return votedUpTo === this.#told ? null : (this.#told = votedUpTo);
+  }
+}

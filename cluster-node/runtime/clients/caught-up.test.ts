@@ -1,0 +1,49 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { expect, test } from 'vitest';
+import { CaughtUpWatch } from './caught-up.ts';
+
+const START = 1_700_000_000_000;
+
+function watched() {
+  const clocks = { ms: 0, unixMs: START };
+  const reads: PromiseWithResolvers<void>[] = [];
+  const watch = new CaughtUpWatch({
+    read: () => {
+      const read = Promise.withResolvers<void>();
+      reads.push(read);
+      return read.promise;
+    },
+    hasLeader: () => true,
+    nowMs: () => clocks.ms,
+    nowUnixMs: () => clocks.unixMs,
+  });
+  const pass = async (ms: number, unixMs = ms) => {
+    await nextTurn();
+    Object.assign(clocks, { ms: clocks.ms + ms, unixMs: clocks.unixMs + unixMs });
+    watch.tick();
+  };
+  watch.tick();
+  return { watch, reads, pass };
+}
+
+test('a node is caught up as of the start of a read, and only once that is answered', async () => {
+  const { watch, reads, pass } = watched();
+  await pass(5000);
+  expect([watch.take(), reads.length]).toEqual([null, 1]);
+  reads[0]?.resolve();
+  await pass(10);
+  expect(watch.take()).toBe(START);
+  reads[1]?.reject(new Error('no leader'));
+  await pass(1000);
+  expect([watch.take(), reads.length]).toEqual([null, 3]);
+});
+
+test.each([
+  { what: 'the host was suspended', unixMs: 91_000, expected: START },
+  { what: 'the clock was set back', unixMs: -91_000, expected: START - 91_000 },
+])('the time is not late if $what during the read', async ({ unixMs, expected }) => {
+  const { watch, reads, pass } = watched();
+  reads[0]?.resolve();
+  await pass(0, unixMs);
+  expect(watch.take()).toBe(expected);
+});

@@ -1,0 +1,52 @@
+/**
+ * Finds moments up to which this node has every acknowledged write, so that a recovery can date its loss. Following a
+ * leader proves nothing: the node may be far behind, or the leader replaced. A linearizable read does: once it is
+ * answered, the node has applied all that was acknowledged before it began.
+ */
+
+const READ_EVERY_MS = 1000;
+const READ_WITHIN_MS = 10_000;
+
+export interface CaughtUpParts {
+  readonly read: (timeoutMs: number) => Promise<void>;
+  readonly hasLeader: () => boolean;
+  /** Monotonic. */
+  readonly nowMs: () => number;
+  readonly nowUnixMs: () => number;
+}
+
+export class CaughtUpWatch {
+  readonly #parts: CaughtUpParts;
+  #dueAtMs = Number.NEGATIVE_INFINITY;
+  #isReading = false;
+  /** When the last answered read began. */
+  #proved: { readonly atMs: number; readonly atUnixMs: number } | null = null;
+
+  constructor(parts: CaughtUpParts) {
+    this.#parts = parts;
+  }
+
+  /** Call this often. */
+  tick(): void {
+    const { read, hasLeader, nowMs, nowUnixMs } = this.#parts;
+    if (this.#isReading || nowMs() < this.#dueAtMs) return;
+    const began = { atMs: nowMs(), atUnixMs: nowUnixMs() };
+    this.#dueAtMs = began.atMs + READ_EVERY_MS;
+    if (!hasLeader()) return;
+    this.#isReading = true;
+    void read(READ_WITHIN_MS)
+      .then(() => (this.#proved = began))
+      // A read that fails proves nothing.
+      .catch(() => undefined)
+      .finally(() => (this.#isReading = false));
+  }
+
+  /** The newest such moment, as Unix time. null: there is none since the last call. */
+  take(): number | null {
+    const proved = this.#proved;
+    this.#proved = null;
+    if (proved === null) return null;
+    // The wall clock may have been set back since, and the monotonic one stops while the host is suspended.
+    return Math.floor(Math.min(proved.atUnixMs, this.#parts.nowUnixMs() - (this.#parts.nowMs() - proved.atMs)));
+  }
+}

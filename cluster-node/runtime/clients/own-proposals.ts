@@ -1,0 +1,14 @@
+import { hasServed } from '../../contract/generation.ts';
+import type { NodeConfig } from '../../contract/node-config.ts';
+import type { CoreStatus } from '../../paxos/interface.ts';
+
+/**
+ * Whether this node ends leases and compacts now. The first slot of a later generation supersedes the earlier one, so it
+ * is left to a client: the mere passing of time must not stop a majority that has returned.
+ */
+export function mayProposeOwn(
+  { role, decidedUpTo }: Pick<CoreStatus, 'role' | 'decidedUpTo'>,
+  { generation, seed }: Pick<NodeConfig, 'generation' | 'seed'>,
+): boolean {
+  return role === 'leader' && (generation === undefined || hasServed(decidedUpTo, seed));
+}

@@ -1,0 +1,21 @@
+import { expect, it } from 'vitest';
+import { FormerQuorum } from './former-quorum.ts';
+
+const generation = { number: 3, startedAtUnixMs: 1, nextMemberSlot: 4 };
+const previous = 'c-00000001/2/1';
+
+it('is back while a quorum of the previous generation keeps connecting', () => {
+  const former = new FormerQuorum({ ...generation, formerQuorum: 2 });
+  former.hear({ nodeId: 'n-2', clusterId: previous }, 0);
+  former.hear({ nodeId: 'n-2', clusterId: previous }, 1000);
+  former.hear({ nodeId: 'n-9', clusterId: 'c-00000001' }, 1000);
+  expect(former.isBack(1000)).toBe(false);
+  former.hear({ nodeId: 'n-3', clusterId: previous }, 2000);
+  expect([former.isBack(5999), former.isBack(6000)]).toEqual([true, false]);
+});
+
+it('is never back after a restore, which has fenced a majority', () => {
+  const former = new FormerQuorum(generation);
+  for (const nodeId of ['n-2', 'n-3']) former.hear({ nodeId, clusterId: previous }, 0);
+  expect(former.isBack(0)).toBe(false);
+});

@@ -1,0 +1,30 @@
+import { expect, it } from 'vitest';
+import { Checksums } from './checksums.ts';
+
+function upTo(last: number, kept = 8): Checksums {
+  const checksums = new Checksums(kept);
+  for (let slot = 0; slot <= last; slot++) checksums.note(slot, 2 ** 52 + slot);
+  return checksums;
+}
+const known = (checksums: Checksums) =>
+  Array.from({ length: 30 }, (_, slot) => slot).filter((slot) => checksums.at(slot) !== null);
+
+it('keeps the last slots, and none from before a snapshot that skipped some', () => {
+  const checksums = upTo(10, 4);
+  expect([known(checksums), checksums.at(7)]).toEqual([[7, 8, 9, 10], 2 ** 52 + 7]);
+  checksums.note(12, 1);
+  expect(known(checksums)).toEqual([12]);
+});
+
+it('takes over saved checksums only if they are whole and lead to the state of the snapshot', () => {
+  const saved = upTo(10).encode();
+  const begun = (checksum: number, bytes: Buffer) => {
+    const checksums = new Checksums(8);
+    checksums.begin(6, checksum, bytes);
+    return known(checksums);
+  };
+  expect(begun(2 ** 52 + 6, saved)).toEqual([3, 4, 5, 6]);
+  expect(begun(1, saved)).toEqual([6]);
+  expect(begun(2 ** 52 + 6, saved.subarray(0, -3))).toEqual([6]);
+  expect(begun(2 ** 52 + 6, Buffer.from(saved).fill(1, 16, 17))).toEqual([6]);
+});
