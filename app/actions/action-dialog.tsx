@@ -51,7 +51,7 @@ function ActionDialogOf({ action, open }: { action: Action; open: boolean }) {
   const run = () =>
     started.start(async () => {
       const ledBy = cluster?.leader?.nodeId;
-      const begun = await engine().actions.run({ ...final, why: why.trim() || null });
+      const begun = await engine().actions.run({ ...final, why: why.trim() || null, consent: told?.consent });
       if (action.kind === 'failover') rememberLeader(begun.operationId, ledBy);
       return begun;
     });

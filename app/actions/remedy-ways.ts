@@ -25,7 +25,10 @@ export function waysOf(remedies: readonly Remedy[] = [], cluster: Cluster): Way[
   return [...new Map(ways.map((way) => [way.label, way])).values()];
 }
 
-function wayOf({ kind, node: name, host }: Remedy, { clusterId, nodes, maintenance }: Cluster): Way | undefined {
+function wayOf(
+  { kind, node: name, host, command }: Remedy,
+  { clusterId, nodes, maintenance }: Cluster,
+): Way | undefined {
   if (kind === 'endMaintenance' && maintenance)
     return { label: `Go to ${host}`, run: () => goTo({ screen: 'host', hostId: maintenance.hostId, tab: 'overview' }) };
   const tab = (label: string, to: ClusterTab): Way => ({
@@ -41,7 +44,14 @@ function wayOf({ kind, node: name, host }: Remedy, { clusterId, nodes, maintenan
     },
   });
   const dialog = (label: string, which: ClusterDialog) => over(label, () => openClusterDialog(which, clusterId));
+  const toContinue = {
+    restore: dialog('Continue the restore…', 'restoreInPlace'),
+    undoRestore: tab('Continue under “Data set aside”', 'backups'),
+    recover: { label: 'Continue the recovery…', run: () => askRecovery(clusterId) },
+  };
   const ofCluster: Partial<Record<Remedy['kind'], Way>> = {
+    ...(command && { continueChange: toContinue[command.kind] }),
+    showSetAside: tab('Data set aside', 'backups'),
     healFaults: { label: 'Heal everything…', run: () => ask({ kind: 'healAll', clusterId }) },
     disarmAlarms: { label: 'Disarm the alarm…', run: () => ask({ kind: 'alarmsDisarm', clusterId }) },
     abandonChange: { label: 'Abandon the change…', run: () => ask({ kind: 'abandon', clusterId }) },
@@ -57,6 +67,7 @@ function wayOf({ kind, node: name, host }: Remedy, { clusterId, nodes, maintenan
     replaceAuthority: dialog('Replace the certificates…', 'rotate'),
     replaceLostAuthority: dialog('Replace the certificates…', 'rotate'),
     useCa: dialog('Replace the certificates…', 'rotate'),
+    continueAuthority: dialog('Continue the new authority…', 'rotate'),
     finishAuthority: dialog('Finish the new authority…', 'rotate'),
     restoreInPlace: dialog('Restore a backup…', 'restoreInPlace'),
     showStatus: tab('Status of the cluster', 'overview'),

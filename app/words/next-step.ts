@@ -11,6 +11,8 @@ const MEMBERS = "Nodes are added, replaced, moved and removed on the cluster's t
 const hints: Readonly<Partial<Record<Remedy['kind'], (remedy: Remedy) => string>>> = {
   showPlan: () => PLAN,
   applyPlan: () => PLAN,
+  continueChange: () => "To continue, start the same restore or recovery on the cluster's tab “Backups”.",
+  showSetAside: () => "“Data set aside” is on the cluster's tab “Backups”.",
   abandonChange: () => "“Abandon” is on the cluster's tab “Settings”.",
   testAlerts: () => "The receivers are on the cluster's tab “Settings”.",
   raiseQuota: () => "The quota is on the cluster's tab “Settings”.",
@@ -35,6 +37,7 @@ const hints: Readonly<Partial<Record<Remedy['kind'], (remedy: Remedy) => string>
   rotateCertificates: () => CERTIFICATES,
   replaceAuthority: () => CERTIFICATES,
   replaceLostAuthority: () => CERTIFICATES,
+  continueAuthority: () => CERTIFICATES,
   finishAuthority: () => CERTIFICATES,
   importCa: () => '“Company CAs” is in the menu of the fleet.',
   useCa: () => CERTIFICATES,

@@ -14,7 +14,7 @@ export async function act(client: EngineClient, action: Action, given: Consent):
   for (const warning of consequence.warnings) note(`  note: ${warning}`);
   checkRefusals(consequence);
   await agreeIfWritesStop(given, consequence, consequence.words.tone !== 'fault' || action.kind === 'partition');
-  const { operationId } = await client.actions.run(action);
+  const { operationId } = await client.actions.run({ ...action, consent: consequence.consent });
   return follow(client, operationId);
 }
 

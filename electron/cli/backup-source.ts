@@ -7,10 +7,10 @@ import { readBackupName, recipientsSchema } from '../../cluster-node/contract/ba
 import { isLocalPath } from '../contract/local-paths.ts';
 import { type S3Login, s3LoginSchema } from '../contract/scheduled-backups.ts';
 import { decodeText } from '../contract/text-file.ts';
-import type { EngineClient } from '../serve/engine-socket.ts';
 import { UsageError } from './context.ts';
 import { waitingFor } from './follow.ts';
 import { localPath } from './local-path.ts';
+import type { ReadingClient } from './reading-client.ts';
 import { secretFromStdin } from './secret.ts';
 
 export interface S3Options {
@@ -87,7 +87,7 @@ export function locationOf(typed: string): string {
 }
 
 /** Returns the path of the backup as a plain file on this computer. */
-export async function openBackup(client: EngineClient, typed: string, given: SourceOptions): Promise<string> {
+export async function openBackup(client: ReadingClient, typed: string, given: SourceOptions): Promise<string> {
   const from = locationOf(typed);
   if (isLocalPath(from) && given.identity === undefined) return from;
   const identity = given.identity === undefined ? undefined : await textOf(given.identity);

@@ -16,6 +16,7 @@ import { withHints } from './hints.ts';
 import { type Lines, labelled } from './lines.ts';
 import { print, printJson } from './output.ts';
 import { answerPrompts } from './prompts.ts';
+import type { ReadingClient } from './reading-client.ts';
 import { wasInterrupted } from './signals.ts';
 import { isUnknownFolder } from './state-dir.ts';
 import { sudoPassword } from './sudo-password.ts';
@@ -94,17 +95,30 @@ async function answering<T>(client: EngineClient, work: (client: EngineClient) =
   }
 }
 
+const missing = (stateDir: string) =>
+  `state folder ${stateDir} does not exist, so there are no hosts or clusters. It was not created.`;
+
 /**
  * Runs `work` with the running engine of the state folder, or starts one that other commands may join. `isRepeatable`:
- * the work changes nothing, so it begins again if the engine ends under it.
+ * the work changes nothing, so it begins again if the engine ends under it. Throws UsageError if the folder is missing.
  */
 export async function withEngine<T>(
   stateDir: string,
   work: (client: EngineClient) => Promise<T>,
   { isRepeatable = false } = {},
 ): Promise<T> {
+  if (isUnknownFolder(stateDir)) throw new UsageError(`the ${missing(stateDir)}`);
+  return await withEngineOf(stateDir, work, isRepeatable);
+}
+
+/** Like `withEngine`, but reads a missing state folder as an empty one. That one is thrown away, so `work` cannot write. */
+export async function withEngineToRead<T>(
+  stateDir: string,
+  work: (client: ReadingClient) => Promise<T>,
+  { isRepeatable = false } = {},
+): Promise<T> {
   if (!isUnknownFolder(stateDir)) return await withEngineOf(stateDir, work, isRepeatable);
-  note(`The state folder ${stateDir} does not exist, so there are no hosts or clusters. It was not created.`);
+  note(`The ${missing(stateDir)}`);
   const empty = mkdtempSync(join(tmpdir(), 'synod-'));
   try {
     return await withEngineOf(empty, work, isRepeatable);

@@ -54,3 +54,8 @@ export function findNode(cluster: ClusterView, nameOrId: string): NodeView {
 function known(names: readonly string[], what: string): string {
   return names.length === 0 ? `There are no ${what} yet.` : `There are: ${names.join(', ')}.`;
 }
+
+/** Like `findNode`, but also finds former members, whose data is kept. */
+export function findNodeOrFormer(cluster: ClusterView, text: string): { nodeId: string } {
+  return cluster.leaving.find(({ name, nodeId }) => name === text || nodeId === text) ?? findNode(cluster, text);
+}

@@ -2,6 +2,8 @@
 import type { Failure } from '../contract/model.ts';
 import type { Remedy } from '../contract/remedies.ts';
 import { again, commandLine, type OtherOptions } from './again.ts';
+import { USUAL_REVISION_BUMP } from '../contract/backup.ts';
+import type { ReseedCommand } from '../contract/reseed-command.ts';
 
 /** A short lead, then either the words of a command, or options that are added to the typed command. */
 type Hint = readonly [lead: string, command: string[] | OtherOptions];
@@ -10,6 +12,15 @@ type Hint = readonly [lead: string, command: string[] | OtherOptions];
 type Names = Remedy & Readonly<Record<'cluster' | 'node' | 'host', string>>;
 
 const option = (name: string, value: string | undefined): string[] => (value === undefined ? [] : [name, value]);
+
+function wordsOf(command: ReseedCommand, cluster: string): string[] {
+  if (command.kind === 'recover')
+    return ['cluster', 'recover', cluster, ...option('--without', command.without.join() || undefined)];
+  if (command.kind === 'undoRestore')
+    return ['cluster', 'undo-restore', cluster, '--generation', String(command.generation)];
+  const bump = command.revisionBump === USUAL_REVISION_BUMP ? undefined : String(command.revisionBump);
+  return ['cluster', 'restore', command.file, '--into', cluster, ...option('--bump-revision', bump)];
+}
 
 const byRemedy: Readonly<Record<Remedy['kind'], (names: Names) => Hint>> = {
   showStatus: ({ cluster }) => ['To see the status', ['cluster', 'status', cluster]],
@@ -22,19 +33,33 @@ const byRemedy: Readonly<Record<Remedy['kind'], (names: Names) => Hint>> = {
   readRunbook: ({ runbook }) => ['To read the runbook', ['runbook', ...(runbook ? [runbook] : [])]],
   planNewCluster: ({ cluster }) => ['To plan it', ['cluster', 'plan', cluster, '--hosts', 'HOSTS']],
   applyPlan: ({ cluster }) => ['To apply the plan', ['cluster', 'apply', cluster]],
+  continueChange: ({ cluster, command }) => [
+    'To go on',
+    command ? wordsOf(command, cluster) : ['cluster', 'status', cluster],
+  ],
   abandonChange: ({ cluster }) => ['To give it up', ['cluster', 'abandon', cluster]],
   raiseQuota: ({ cluster }) => ['To raise the quota', ['cluster', 'configure', cluster, '--quota', 'SIZE']],
   testAlerts: ({ cluster }) => ['To test it', ['alert', 'test', cluster]],
   disarmAlarms: ({ cluster }) => ['To disarm it', ['cluster', 'disarm', cluster]],
   destroyCluster: ({ cluster }) => ['To destroy the cluster', ['cluster', 'destroy', cluster]],
-  backUpFromNode: ({ cluster, node }) => [
+  backUpFromNode: ({ cluster, node, generation }) => [
     `To back up what ${node} knows`,
-    ['cluster', 'backup', cluster, '--to', 'FILE', '--as-known-by', node],
+    [
+      'cluster',
+      'backup',
+      cluster,
+      '--to',
+      'FILE',
+      '--as-known-by',
+      node,
+      ...option('--generation', generation?.toString()),
+    ],
   ],
   scheduleBackups: ({ cluster }) => ['To turn them on', ['cluster', 'configure', cluster, '--backup-every', '6h']],
   restoreBackup: () => ['To restore it', ['cluster', 'restore', 'FILE', '--name', 'NEW', '--hosts', 'HOSTS']],
   restoreInPlace: ({ cluster }) => ['To restore a backup', ['cluster', 'restore', 'FILE', '--into', cluster]],
   undoRestore: ({ cluster }) => ['To go back', ['cluster', 'undo-restore', cluster]],
+  showSetAside: ({ cluster }) => ['To see the data that is kept', ['cluster', 'set-aside', cluster]],
   recoverCluster: ({ cluster }) => ['To see what a recovery would keep', ['cluster', 'recover', cluster]],
   adoptCluster: ({ host, authority }) => [
     'To take it over',
@@ -52,6 +77,7 @@ const byRemedy: Readonly<Record<Remedy['kind'], (names: Names) => Hint>> = {
     'If the key is lost',
     ['cluster', 'rotate-certificates', cluster, '--authority'],
   ],
+  continueAuthority: ({ cluster }) => ['To go on', ['cluster', 'rotate-certificates', cluster, '--authority']],
   finishAuthority: ({ cluster }) => [
     'Once all clients have their new files',
     ['cluster', 'rotate-certificates', cluster, '--finish'],

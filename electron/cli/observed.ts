@@ -3,11 +3,11 @@ import { formatDuration } from '../../cluster-node/contract/wording.ts';
 import { wholes } from '../contract/changes.ts';
 import type { FleetSnapshot } from '../contract/fleet.ts';
 import type { ClusterView, FaultView, HostView, NodeView } from '../contract/model.ts';
-import type { EngineClient } from '../serve/engine-socket.ts';
 import { note } from './context.ts';
 import { findCluster } from './find.ts';
 import { hintsFor } from './hints.ts';
 import { labelled } from './lines.ts';
+import type { ReadingClient } from './reading-client.ts';
 import { isAsking } from './terminal.ts';
 
 /** Time for connecting, logging in and starting the agent on a slow host. */
@@ -21,12 +21,12 @@ const TICK_MS = 500;
 /**
  * The fleet after each host with a node has answered or failed. Anything not seen after `PATIENCE_MS` stays unknown.
  */
-export async function observedFleet(client: EngineClient): Promise<FleetSnapshot> {
+export async function observedFleet(client: ReadingClient): Promise<FleetSnapshot> {
   return await whenHeard(client, silence());
 }
 
 /** Waits only for the hosts of one cluster. `undefined`: the only cluster. Throws UsageError. */
-export async function observedCluster(client: EngineClient, nameOrId: string | undefined): Promise<ClusterView> {
+export async function observedCluster(client: ReadingClient, nameOrId: string | undefined): Promise<ClusterView> {
   const { clusterId } = findCluster(await client.fleet.get(), nameOrId);
   const isIn = (host: HostView, { clusters }: FleetSnapshot): boolean =>
     clusters.some((one) => one.clusterId === clusterId && one.nodes.some((node) => node.hostId === host.hostId));
@@ -36,13 +36,13 @@ export async function observedCluster(client: EngineClient, nameOrId: string | u
 }
 
 /** `undefined`: all clusters. Throws UsageError. */
-export async function observedClusters(client: EngineClient, nameOrId: string | undefined): Promise<ClusterView[]> {
+export async function observedClusters(client: ReadingClient, nameOrId: string | undefined): Promise<ClusterView[]> {
   if (nameOrId !== undefined) return [await observedCluster(client, nameOrId)];
   return (await observedFleet(client)).clusters;
 }
 
 /** Like `observedClusters`, after the engine's own probes of the client ports have a result. */
-export async function probedClusters(client: EngineClient, nameOrId: string | undefined): Promise<ClusterView[]> {
+export async function probedClusters(client: ReadingClient, nameOrId: string | undefined): Promise<ClusterView[]> {
   const observed = await observedClusters(client, nameOrId);
   // An engine of an earlier release makes no probes.
   if (!observed.some(({ clients }) => clients !== undefined)) return observed;
@@ -103,7 +103,7 @@ export function obstaclesIn({ hosts, clusters }: Pick<FleetSnapshot, 'hosts' | '
 }
 
 async function whenHeard(
-  client: EngineClient,
+  client: ReadingClient,
   missingIn: (fleet: FleetSnapshot) => readonly HostView[],
 ): Promise<FleetSnapshot> {
   let latest = await client.fleet.get();

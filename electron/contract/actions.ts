@@ -4,6 +4,7 @@ import { faultSchemas, linkSchema, linksSchema, settingSchema } from '../../clus
 import { faultKinds, faultTtl } from '../../cluster-node/contract/fault-kinds.ts';
 import { clientsSchema, layerSchema } from '../../cluster-node/contract/fault-traffic.ts';
 import { call } from './call.ts';
+import { consentSchema } from './consent.ts';
 import { clusterIdSchema, faultIdSchema, nodeIdSchema } from './model.ts';
 import { startedSchema } from './operations.ts';
 import { remediesSchema } from './remedies.ts';
@@ -91,6 +92,8 @@ export const consequenceSchema = z.object({
   undo: z.string().nullable(),
   /** Links that the action cuts, for the diagram. */
   cutLinks: z.array(linkSchema),
+  /** To be given back with the order. Engines of earlier releases do not report this. */
+  consent: consentSchema.optional(),
 });
 export type Consequence = z.infer<typeof consequenceSchema>;
 
@@ -98,8 +101,16 @@ export const actionCalls = {
   /** Actions that make sense in the cluster's present state. */
   offers: call.input(z.object({ clusterId: clusterIdSchema })).output(z.array(offerSchema)),
   preview: call.input(actionSchema).output(consequenceSchema),
-  /** Computes the consequences again, then starts the operation or refuses it with the reason. */
+  /**
+   * Computes the consequences again, then starts the operation or refuses it with the reason. Without
+   * `consent`, any outage is accepted.
+   */
   run: call
-    .input(z.intersection(actionSchema, z.object({ why: z.string().max(500).nullable().default(null) })))
+    .input(
+      z.intersection(
+        actionSchema,
+        z.object({ why: z.string().max(500).nullable().default(null), consent: consentSchema.optional() }),
+      ),
+    )
     .output(startedSchema),
 };

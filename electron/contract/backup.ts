@@ -117,6 +117,8 @@ export const backupCalls = {
          * changes.
          */
         asKnownBy: nodeIdSchema.nullable().default(null),
+        /** Reads the data of this earlier generation from the hosts' disks, in place of the present data. */
+        generation: z.number().int().min(1).max(1_000_000).optional(),
         /** Encrypts the file to these public keys of age. */
         recipients: recipientsSchema.default([]),
         why: z.string().max(500).nullable(),

@@ -58,7 +58,7 @@ export const clusterFileCalls = {
    * added, and the call fails.
    */
   addHosts: call.input(givenFileSchema).output(z.object({ waiting: z.array(hostViewSchema) })),
-  /** Runs the steps one after the other, each as an operation of its own. The same file again continues. */
+  /** Runs the steps in turn and under one lock, each as an operation of its own. The same file again continues. */
   apply: call
     .input(
       givenFileSchema.extend({

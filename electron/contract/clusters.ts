@@ -13,6 +13,7 @@ import {
 import { call } from './call.ts';
 import { certificateFilesSchema } from './cas.ts';
 import { rotateOrderSchema } from './certificates.ts';
+import { consentSchema } from './consent.ts';
 import { hostNetworkSchema } from './host-network.ts';
 import { membersChangeSchema, membersPreviewSchema } from './members.ts';
 import { clusterIdSchema, folderSchema, hostIdSchema, nameSchema, placeSchema } from './model.ts';
@@ -97,6 +98,9 @@ export const certificateUserSchema = z
   .string()
   .regex(/^\w[\w.@-]{0,63}$/, 'up to 64 letters, digits and _ . @ -, beginning with a letter or digit');
 
+/** What was shown to the operator. Missing: the cluster as it is when the work begins. */
+const consent = consentSchema.optional();
+
 export const clusterCalls = {
   /** Plans a new cluster or changes to an existing one. Changes nothing on any host. */
   plan: call.input(z.union([clusterRequestSchema, z.object({ clusterId: clusterIdSchema })])).output(clusterPlanSchema),
@@ -113,6 +117,7 @@ export const clusterCalls = {
           .regex(/^[0-9a-f]{4,64}$/, 'give the hash of the plan, or at least its first 4 characters')
           .nullable(),
         why: z.string().max(500).nullable(),
+        consent,
       }),
     )
     .output(startedSchema.extend({ clusterId: clusterIdSchema })),
@@ -121,13 +126,15 @@ export const clusterCalls = {
   resume: call.input(z.object({ clusterId: clusterIdSchema })).output(startedSchema),
   /** Restarts the nodes one at a time, the leader last. Refused while changes are pending. */
   restart: call
-    .input(z.object({ clusterId: clusterIdSchema, why: z.string().max(500).nullable() }))
+    .input(z.object({ clusterId: clusterIdSchema, why: z.string().max(500).nullable(), consent }))
     .output(startedSchema),
   /**
    * Gives the nodes new keys and certificates while they run, and the clients too if theirs are due. It continues a
    * replacement that was interrupted or paused.
    */
-  rotateCertificates: call.input(rotateOrderSchema.extend({ clusterId: clusterIdSchema })).output(startedSchema),
+  rotateCertificates: call
+    .input(rotateOrderSchema.extend({ clusterId: clusterIdSchema, consent }))
+    .output(startedSchema),
   /** What a change of members would do, or why it is refused, from the latest observations. Changes nothing. */
   previewMembers: call.input(membersChangeSchema).output(membersPreviewSchema),
   /** Makes one change of members. The same call again continues an interrupted one. */
@@ -138,6 +145,7 @@ export const clusterCalls = {
         /** Must repeat the name of the node whose data is deleted. null when none is. */
         confirmName: z.string().nullable(),
         acceptOutage: z.boolean(),
+        consent,
         why: z.string().max(500).nullable(),
       }),
     )

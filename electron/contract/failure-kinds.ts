@@ -7,6 +7,7 @@ interface KindsByArea {
   agent: AgentErrorKind;
   clientApi: 'notSent' | 'unavailable';
   general: 'internal' | 'badInput' | 'busy' | 'stale' | 'unknown' | 'notAsWanted' | 'notAgreed' | 'notConfirmed';
+  consent: 'consentOutdated';
   shell: 'usage' | 'interrupted' | 'unknownOutcome' | 'consoleEnded' | 'engine' | 'engineSilent';
   engine: 'engineOfOtherVersion' | 'stateFolderInUse' | 'stateFolderUnusable';
   store: 'storeCorrupt' | 'storeTooNew' | 'noPrometheus' | 'prometheusFailed';
@@ -23,6 +24,7 @@ interface KindsByArea {
   login: 'wrongAddress' | 'endsAtLogout';
   foreign: 'foreignData' | 'foreignFiles' | 'foreignUser' | 'residue' | 'hostsLeft';
   plan: 'noPlan' | 'planRefused' | 'stalePlan' | 'pendingChanges' | 'incomplete' | 'stepFailed';
+  order: 'unfinishedChange' | 'consentOutdated';
   start: 'agentNotReady' | 'nodeNotRunning' | 'notServing' | 'notLevel' | 'notAllRestarted';
   quorum: 'noQuorum' | 'wouldLoseQuorum' | 'noLeader' | 'notLeader' | 'noHeir' | 'transferFailed';
   members: 'reconfigureRefused' | 'changedMeanwhile' | 'stoppedMidway' | 'wasRemoved';

@@ -2,6 +2,7 @@
 import * as z from 'zod';
 import { givenAddressSchema } from './address.ts';
 import { call } from './call.ts';
+import { consentSchema } from './consent.ts';
 import { networkChangeSchema } from './host-network.ts';
 import { givenJumpsSchema, hostAuthSchema, transportSchema } from './login.ts';
 import { hostAddressSchema, hostIdSchema, hostViewSchema, operationIdSchema } from './model.ts';
@@ -25,6 +26,8 @@ export const hostChangeSchema = z.object({
   secret: z.string().min(1).optional(),
   /** Expected host key, when none is known yet. A key that differs from a known one is refused anyway. */
   fingerprint: z.string().optional(),
+  /** Those of the preview. */
+  consents: z.array(consentSchema).max(1000).optional(),
 });
 export type HostChange = z.infer<typeof hostChangeSchema>;
 
@@ -42,6 +45,8 @@ export const hostChangePreviewSchema = z.object({
   stopsWrites: z.boolean(),
   /** Absent: the engine is of an earlier release. */
   restartsNodes: z.boolean().optional(),
+  /** One for each cluster whose nodes restart, to be given back with the order. Likewise. */
+  consents: z.array(consentSchema).optional(),
 });
 export type HostChangePreview = z.infer<typeof hostChangePreviewSchema>;
 

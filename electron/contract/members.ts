@@ -1,5 +1,6 @@
 /** Changes of a cluster's members and their previews. */
 import * as z from 'zod';
+import { consentSchema } from './consent.ts';
 import { clusterIdSchema, folderSchema, hostIdSchema, nodeIdSchema } from './model.ts';
 import { remediesSchema } from './remedies.ts';
 import { survivalSchema } from './survival.ts';
@@ -56,5 +57,7 @@ export const membersPreviewSchema = z.object({
   survival: z.array(survivalSchema).optional(),
   /** Writes stop while the change is made, so it requires `acceptOutage`. */
   stopsWrites: z.boolean(),
+  /** To be given back with the order. Engines of earlier releases do not report this. */
+  consent: consentSchema.optional(),
 });
 export type MembersPreview = z.infer<typeof membersPreviewSchema>;

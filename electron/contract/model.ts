@@ -263,6 +263,8 @@ export const clusterViewSchema = z.object({
   name: nameSchema,
   origin: z.enum(['operator', 'lab']),
   createdAtUnixMs: z.number(),
+  /** Rises with each recovery and restore in place. Engines of earlier releases do not report this. */
+  generationNumber: z.number().int().optional(),
   /** State of provisioning, not of health. */
   lifecycle: z.enum(['provisioning', 'provisioned', 'incomplete', 'destroying']),
   place: placeSchema,

@@ -33,12 +33,28 @@ const lossAccountSchema = z.object({
   lostSlots: count,
   /** The disks are a quorum, so no acknowledged write is lost. */
   isComplete: z.boolean(),
-  /** When the most advanced node was last in touch with a leader. null: unknown, or the account is complete. */
+  /** No write that was acknowledged before this time is missing. null: unknown, or the account is complete. */
   knownUntilUnixMs: z.number().nullable(),
   /** The account in words. `details` list accepted writes, without their values. */
   entries: z.array(z.object({ label: z.string(), text: z.string(), details: z.array(z.string()) })),
 });
 export type LossAccount = z.infer<typeof lossAccountSchema>;
+
+/** The facts of a preview that the operator accepts. The recovery stops if they no longer hold. */
+const recoveryConsentSchema = z.object({
+  /** The generation of the data, and the last slot that is kept of it. */
+  generation: z.number().int(),
+  keptUpTo: count,
+  lostSlots: count,
+  isComplete: z.boolean(),
+  /** The nodes whose hosts do not answer. */
+  away: z.array(nodeIdSchema),
+  /** The member slots whose disks are not used, because logs differ. Missing: none. */
+  unused: z.array(count).optional(),
+  /** It only finishes an interrupted recovery. */
+  continues: z.boolean(),
+});
+export type RecoveryConsent = z.infer<typeof recoveryConsentSchema>;
 
 const recoveryPreviewSchema = z.object({
   title: z.string(),
@@ -54,12 +70,14 @@ const recoveryPreviewSchema = z.object({
   losesAll: z.boolean(),
   /** A running node has more than the disks. If saving that fails, the recovery goes on only with `acceptLoss`. */
   savesMemory: z.boolean(),
+  /** Missing: the engine is of an earlier release. */
+  consent: recoveryConsentSchema.optional(),
 });
 export type RecoveryPreview = z.infer<typeof recoveryPreviewSchema>;
 
 const recoverySchema = z.object({
   clusterId: clusterIdSchema,
-  /** Nodes that must not survive although their hosts answer. Their disks are still read. */
+  /** Nodes that must not survive although their hosts answer. Their disks are used unless logs differ. */
   without: z.array(nodeIdSchema).max(63).default([]),
 });
 export type RecoveryWish = z.infer<typeof recoverySchema>;
@@ -70,6 +88,8 @@ const recoveryOrderSchema = recoverySchema.extend({
   /** The cluster's name. */
   confirmName: z.string().max(100),
   acceptLoss: z.boolean().default(false),
+  /** The preview's. Without it, the facts at the time of the call count. */
+  consent: recoveryConsentSchema.optional(),
   why: z.string().max(500).nullable(),
 });
 export type RecoveryOrder = z.infer<typeof recoveryOrderSchema>;

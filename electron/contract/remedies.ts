@@ -4,6 +4,7 @@
  */
 import * as z from 'zod';
 import { runbookSchema } from './runbooks.ts';
+import { reseedCommandSchema } from './reseed-command.ts';
 
 /** A name is missing if the operator chooses it, or if the engine does not know it at that point. */
 export const remedySchema = z.object({
@@ -18,6 +19,7 @@ export const remedySchema = z.object({
     'readRunbook',
     'planNewCluster',
     'applyPlan',
+    'continueChange',
     'abandonChange',
     'raiseQuota',
     'disarmAlarms',
@@ -27,6 +29,7 @@ export const remedySchema = z.object({
     'restoreBackup',
     'restoreInPlace',
     'undoRestore',
+    'showSetAside',
     'recoverCluster',
     'adoptCluster',
     'exportKeys',
@@ -35,6 +38,7 @@ export const remedySchema = z.object({
     'rotateCertificates',
     'replaceAuthority',
     'replaceLostAuthority',
+    'continueAuthority',
     'finishAuthority',
     'importCa',
     'useCa',
@@ -70,8 +74,12 @@ export const remedySchema = z.object({
   ca: z.string().optional(),
   /** A node's data folder. */
   folder: z.string().optional(),
+  /** A generation that is set aside. */
+  generation: z.number().int().optional(),
   operationId: z.string().optional(),
   runbook: runbookSchema.optional(),
+  /** The restore or recovery that is to be continued. */
+  command: reseedCommandSchema.optional(),
 });
 export type Remedy = z.infer<typeof remedySchema>;
 

@@ -2,14 +2,15 @@
 import * as z from 'zod';
 import { backupContentSchema, localPathSchema, revisionBumpSchema, USUAL_REVISION_BUMP } from './backup.ts';
 import { call } from './call.ts';
-import { clusterIdSchema } from './model.ts';
+import { clusterIdSchema, nodeIdSchema } from './model.ts';
 import { startedSchema } from './operations.ts';
 import { remediesSchema } from './remedies.ts';
 
 const generationSchema = z.number().int().min(1).max(1_000_000);
 
 const sourceSchema = z.discriminatedUnion('kind', [
-  z.object({ kind: z.literal('backup'), path: localPathSchema }),
+  /** `name`: where the file came from, if it was fetched or decrypted to `path`. */
+  z.object({ kind: z.literal('backup'), path: localPathSchema, name: z.string().max(4096).optional() }),
   /** Data that an earlier restore or recovery has set aside. null: the newest generation that has served. */
   z.object({ kind: z.literal('setAside'), generation: generationSchema.nullable() }),
 ]);
@@ -28,6 +29,20 @@ const count = z.number().int().min(0);
 const keyChangesSchema = z.object({ added: count, changed: count, removed: count, unchanged: count });
 export type KeyChanges = z.infer<typeof keyChangesSchema>;
 
+/** The facts of a preview that the operator accepts. The restore stops if they no longer hold. */
+const restoreConsentSchema = z.object({
+  /** The generation whose data is replaced. */
+  generation: generationSchema,
+  /** The digest of the backup's snapshot, or the number of the generation to go back to. */
+  source: z.string(),
+  nodeIds: z.array(nodeIdSchema),
+  /** Names of the hosts that do not answer, and whose nodes keep the old data for now. */
+  away: z.array(z.string()),
+  /** It only finishes an interrupted restore, and keeps what was written since. */
+  continues: z.boolean(),
+});
+export type RestoreConsent = z.infer<typeof restoreConsentSchema>;
+
 const restorePreviewSchema = z.object({
   title: z.string(),
   /** What is restored and what that changes, as sentences. */
@@ -43,6 +58,8 @@ const restorePreviewSchema = z.object({
   ageMs: z.number().nullable(),
   /** null: unknown, because no node answers or the source is no file. */
   keys: keyChangesSchema.nullable(),
+  /** Missing: the engine is of an earlier release. */
+  consent: restoreConsentSchema.optional(),
 });
 export type RestorePreview = z.infer<typeof restorePreviewSchema>;
 
@@ -55,7 +72,16 @@ const setAsideSchema = z.object({
       untilUnixMs: z.number().nullable(),
       /** false: the restore that began it was interrupted. */
       hasServed: z.boolean(),
-      copies: z.array(z.object({ node: z.string(), host: z.string(), path: z.string(), bytes: count })),
+      copies: z.array(
+        z.object({
+          node: z.string(),
+          host: z.string(),
+          path: z.string(),
+          bytes: count,
+          /** It is with a former member, and is deleted only with that node. */
+          isFormer: z.literal(true).optional(),
+        }),
+      ),
     }),
   ),
   /** Hosts that do not answer. They may have further copies. */
@@ -68,10 +94,17 @@ const confirmed = { confirmName: z.string().max(100), why: z.string().max(500).n
 export const restoreCalls = {
   /** Reads the source and the cluster's present keys. Changes nothing. */
   preview: call.input(restoreInPlaceSchema).output(restorePreviewSchema),
-  /** Stops the nodes, sets their data aside, and starts them with the source's. `confirmName` is the cluster's name. */
-  run: call.input(restoreInPlaceSchema.extend(confirmed)).output(startedSchema),
+  /**
+   * Stops the nodes, sets their data aside, and starts them with the source's. `confirmName` is the cluster's name.
+   * `consent`: the preview's. Without it, the facts at the time of the call count.
+   */
+  run: call
+    .input(restoreInPlaceSchema.extend({ ...confirmed, consent: restoreConsentSchema.optional() }))
+    .output(startedSchema),
   /** Asks the hosts which data of earlier generations they keep. */
   setAside: call.input(z.object({ clusterId: clusterIdSchema })).output(setAsideSchema),
-  /** Deletes all of it. */
-  deleteSetAside: call.input(z.object({ clusterId: clusterIdSchema, ...confirmed })).output(startedSchema),
+  /** Deletes all that members keep. `generations`: those that the operator saw. It is refused if there are others. */
+  deleteSetAside: call
+    .input(z.object({ clusterId: clusterIdSchema, ...confirmed, generations: z.array(generationSchema).optional() }))
+    .output(startedSchema),
 };

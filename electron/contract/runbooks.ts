@@ -10,6 +10,7 @@ export const runbookSchema = z.enum([
   'disk-full',
   'quota-reached',
   'disk-or-host-dead',
+  'replicas-differ',
   'console-lost',
   'upgrade-gone-wrong',
 ]);
@@ -24,6 +25,7 @@ export const runbookTitles: Readonly<Record<Runbook, string>> = {
   'disk-full': 'A disk is full',
   'quota-reached': 'The quota is reached',
   'disk-or-host-dead': 'A disk or a host is dead',
+  'replicas-differ': 'Replicas differ',
   'console-lost': 'The console is lost',
   'upgrade-gone-wrong': 'An upgrade has gone wrong',
 };

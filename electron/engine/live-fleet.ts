@@ -3,51 +3,27 @@
  * report. Keeps an agent on every host that has a node. Once a second it records history and ends what has reached its
  * deadline.
  */
-import type { Logger } from 'pino';
 import type { FleetSnapshot } from '../contract/fleet.ts';
 import type { Failure, HostView } from '../contract/model.ts';
-import { type Agents, agentTarget } from './agents/agents.ts';
+import { agentTarget } from './agents/agents.ts';
+import type { LiveContext } from './changes/context.ts';
 import { failureOf } from './failures/failure.ts';
-import type { FaultLedger } from './faults/ledger.ts';
 import type { HostHealths } from './health/host-health.ts';
 import type { PortProbes } from './health/port-probes.ts';
-import type { Hosts } from './hosts/hosts.ts';
 import { latest } from './operations/latest.ts';
-import type { Operations } from './operations/operations.ts';
-import type { KeysState } from './status/keys-state.ts';
 import { clusterStatusOf } from './status/cluster-status.ts';
 import { isObstacle, type ObservedCluster } from './status/observed-cluster.ts';
 import { clusterView, type HostObservation, hostView } from './status/views.ts';
 import { generationOf, type StoredCluster } from './store/records.ts';
-import type { FleetStore } from './store/store.ts';
-import type { History } from './telemetry/history.ts';
-import type { LeaderChanges } from './telemetry/leader-changes.ts';
-import type { Observations } from './telemetry/observations.ts';
-import type { Timeline } from './telemetry/timeline.ts';
 
 const SECOND_MS = 1000;
 /** Milliseconds between two snapshots, so that a sample is on the screen within 400 ms. */
 const SNAPSHOT_INTERVAL_MS = 250;
 const ENDED_OPERATIONS_SHOWN = 20;
 
-export interface LiveFleetOptions {
-  readonly store: FleetStore;
-  readonly hosts: Hosts;
-  readonly agents: Agents;
-  readonly operations: Operations;
-  readonly observations: Observations;
-  readonly history: History;
+interface LiveFleetOptions extends LiveContext {
   readonly health: HostHealths;
   readonly probes: Pick<PortProbes, 'paths'>;
-  readonly ledger: FaultLedger;
-  readonly leaders: LeaderChanges;
-  readonly timeline: Timeline;
-  /** Milliseconds since 1970; null: unknown. */
-  readonly keysState: (clusterId: string) => KeysState | null;
-  readonly certificatesExpireAt: (clusterId: string) => number | null;
-  readonly engineVersion: string;
-  readonly log: Logger;
-  readonly clock: () => number;
 }
 
 export class LiveFleet {
@@ -208,7 +184,7 @@ export class LiveFleet {
   }
 
   #observedOf(cluster: StoredCluster): ObservedCluster {
-    const { store, agents, observations, ledger, certificatesExpireAt, clock } = this.#options;
+    const { store, agents, observations, ledger, dates, clock } = this.#options;
     const members = store.listMembers(cluster.clusterId);
     const leaving = store.listLeaving(cluster.clusterId);
     const observed: ObservedCluster = {
@@ -229,8 +205,8 @@ export class LiveFleet {
       leaderSinceUnixMs: null,
       consoleProbes: this.#options.probes.paths(cluster.clusterId),
       isNew: cluster.lifecycle === 'provisioning' && !this.#established.has(cluster.clusterId),
-      certificatesExpireAtUnixMs: certificatesExpireAt(cluster.clusterId),
-      keys: this.#options.keysState(cluster.clusterId),
+      certificatesExpireAtUnixMs: dates.expireAtUnixMs(cluster.clusterId),
+      keys: dates.keysState(cluster.clusterId),
       leaving,
     };
     return { ...observed, leaderSinceUnixMs: this.#leaderSince(observed) };
@@ -279,10 +255,10 @@ export class LiveFleet {
   }
 
   snapshot(): FleetSnapshot {
-    const { store, operations, engineVersion, clock } = this.#options;
+    const { store, operations, resources, clock } = this.#options;
     return {
       atUnixMs: clock(),
-      engineVersion,
+      engineVersion: resources.nodeBundleVersion,
       hosts: store.listHosts().map((host) => this.hostView(host.hostId)),
       clusters: store.listClusters().map((cluster) => clusterView(this.#observedOf(cluster))),
       operations: operations.recent(ENDED_OPERATIONS_SHOWN),

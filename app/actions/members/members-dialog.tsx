@@ -63,6 +63,7 @@ export function MembersDialog(props: {
         change,
         confirmName: deletes ? typed : null,
         acceptOutage: agrees,
+        consent: found?.consent,
         why: why.trim() === '' ? null : why.trim(),
       }),
     );

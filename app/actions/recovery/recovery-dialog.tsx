@@ -26,8 +26,9 @@ export function RecoveryDialog() {
   return cluster && <RecoveryOf key={cluster.clusterId} cluster={cluster} />;
 }
 
-function RecoveryOf({ cluster: { clusterId, name } }: { cluster: ClusterView }) {
-  const [without, setWithout] = useState<string[]>([]);
+function RecoveryOf({ cluster: { clusterId, name, remedies } }: { cluster: ClusterView }) {
+  const unfinished = remedies?.find(({ command }) => command)?.command;
+  const [without, setWithout] = useState(unfinished?.kind === 'recover' ? unfinished.without : []);
   const [typed, setTyped] = useState('');
   const [why, setWhy] = useState('');
   const [acceptLoss, setAcceptLoss] = useState(false);
@@ -45,7 +46,7 @@ function RecoveryOf({ cluster: { clusterId, name } }: { cluster: ClusterView }) 
       run="Recover"
       look="dangerSolid"
       mayRun={isPossible && typed === name && (acceptLoss || !found.losesAll)}
-      call={() => engine().recoveries.run(order)}
+      call={() => engine().recoveries.run({ ...order, consent: found?.consent })}
     >
       {preview.isFetching && <Busy className="justify-center py-10">Reading the disks. Nothing is changed…</Busy>}
       <FailureNote failure={preview.error} />

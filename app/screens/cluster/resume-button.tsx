@@ -6,9 +6,9 @@ import { Dialog } from '../../ui/dialog.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
 
 /** Continues provisioning at the step that failed. */
-export function ResumeButton({ clusterId }: { clusterId: string }) {
+export function ResumeButton({ name }: { name: string }) {
   const resume = useMutation(
-    calls.clusters.resume.mutationOptions({ onSuccess: ({ operationId }) => openedOperation.set(operationId) }),
+    calls.clusters.apply.mutationOptions({ onSuccess: ({ operationId }) => openedOperation.set(operationId) }),
   );
   return (
     <>
@@ -17,7 +17,7 @@ export function ResumeButton({ clusterId }: { clusterId: string }) {
         look="primary"
         disabled={resume.isPending}
         data-testid="resume"
-        onClick={() => resume.mutate({ clusterId })}
+        onClick={() => resume.mutate({ name, plan: null, why: null })}
       >
         Continue provisioning
       </Button>

@@ -11,8 +11,12 @@ const HOW = `
 A node that was to join is given up, half a move ends where the data are whole, and
 settings go back to those last applied. If nothing else is unfinished, a replacement of
 certificates is given up. No host is changed: \`cluster plan\` shows what is left to do,
-and \`cluster apply\` does it. An operation that still runs must first be stopped with
-\`cluster stop-operation\`.`;
+and \`cluster apply\` does it.
+
+A destroy can be abandoned until it has deleted something, and a restore or recovery until
+its nodes have served: they then start at once with the data from before.
+
+An operation that still runs must first be stopped with \`cluster stop-operation\`.`;
 
 export function addAbandonCommand(program: Command, cluster: Command): void {
   addConsentOption(cluster.command('abandon'))

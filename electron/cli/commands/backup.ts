@@ -3,16 +3,30 @@ import type { Command } from 'commander';
 import { type BackupContent, revisionBumpSchema, USUAL_REVISION_BUMP } from '../../contract/backup.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { commandLine } from '../again.ts';
-import { addSourceOptions, openBackup, recipientsOf, type SourceOptions, sourceOptionNames } from '../backup-source.ts';
-import { addClusterOptions, type ClusterOptions, newCluster, refuseIgnoredCas } from '../cluster-options.ts';
-import { type GlobalOptions, note, printResult, UsageError, withEngine } from '../context.ts';
-import { findCluster, findNode, parseName } from '../find.ts';
+import {
+  addSourceOptions,
+  locationOf,
+  openBackup,
+  recipientsOf,
+  type SourceOptions,
+  sourceOptionNames,
+} from '../backup-source.ts';
+import {
+  addClusterOptions,
+  type ClusterOptions,
+  newCluster,
+  refuseDifferences,
+  refuseIgnoredCas,
+} from '../cluster-options.ts';
+import { type GlobalOptions, note, printResult, UsageError, withEngine, withEngineToRead } from '../context.ts';
+import { findCluster, findNodeOrFormer, parseName } from '../find.ts';
 import { follow, waitingFor } from '../follow.ts';
 import { localPath } from '../local-path.ts';
 import { collect, joinByComma } from '../options.ts';
 import { resolveStateDir } from '../state-dir.ts';
 import { addInPlaceOptions, addSetAsideCommands, type InPlaceOptions, restoreInPlace } from './restore-in-place.ts';
 import { addScheduledBackupCommands } from './scheduled-backups.ts';
+import { wholeNumber } from './lab.ts';
 
 const KEPT = `
 The file comes from \`synod cluster backup\` or from \`etcdctl snapshot save\`.
@@ -25,11 +39,13 @@ refused before any host is changed.
 With --into, the cluster keeps its hosts, ports, certificates and settings, so
 clients go on with the files that they have. Its present data is set aside, and
 \`synod cluster undo-restore\` goes back to it. Without --confirm or --yes, it only
-shows what would change, and exits with 2. If it is interrupted, run it again.
+shows what would change, and exits with 2. If it is interrupted, run it again,
+or give it up with \`synod cluster abandon\`.
 
 With --name and --hosts, a new cluster is created, with a new id, new nodes and
 new certificates. With --bump-revision 0, its revision and history stay as in the
-backup. If it is interrupted, \`synod cluster create NAME --hosts …\` continues it.`;
+backup. If it is interrupted, run it again. Without the file,
+\`synod cluster create NAME --hosts …\` continues it.`;
 
 /** The options of `restore` that go with --into. All others describe a new cluster. */
 const IN_PLACE = new Set(['into', 'yes', 'confirm', 'why']);
@@ -44,6 +60,7 @@ interface BackupOptions {
   readonly to: string;
   readonly force?: boolean;
   readonly asKnownBy?: string;
+  readonly generation?: number;
   readonly encryptTo?: string[];
   readonly why?: string;
 }
@@ -61,17 +78,25 @@ export function addBackupCommands(program: Command, cluster: Command): void {
       '--as-known-by <node>',
       'read from this node only; works without a majority, but the last changes may be missing',
     )
+    .option(
+      '--generation <number>',
+      'save earlier data instead, from `synod cluster set-aside`',
+      wholeNumber(1, 1_000_000),
+    )
     .option('--encrypt-to <key>', 'encrypt it to this public key of age; can be repeated', collect)
     .option('--why <text>', 'the reason, for the audit')
     .action(async (name: string, given: BackupOptions) => {
       const backUp = async (client: EngineClient): Promise<void> => {
         const cluster = findCluster(await client.fleet.get(), name);
         const { clusterId } = cluster;
-        const asKnownBy = given.asKnownBy === undefined ? null : findNode(cluster, given.asKnownBy).nodeId;
+        const asKnownBy = given.asKnownBy === undefined ? null : findNodeOrFormer(cluster, given.asKnownBy).nodeId;
         const path = localPath(given.to);
         const recipients = recipientsOf(given.encryptTo ?? []);
         const order = { clusterId, path, force: given.force ?? false, asKnownBy, recipients, why: given.why ?? null };
-        const operation = await follow(client, (await client.backups.take(order)).operationId);
+        const operation = await follow(
+          client,
+          (await client.backups.take({ ...order, generation: given.generation })).operationId,
+        );
         printResult(program.opts(), { ok: true, path, operation }, () => operation.outcome ?? `Saved to ${path}.`);
       };
       await withEngine(stateDir(), backUp, { isRepeatable: true });
@@ -95,13 +120,20 @@ export function addBackupCommands(program: Command, cluster: Command): void {
       const { into } = given;
       if (into !== undefined)
         return withEngine(stateDir(), async (client) => {
-          const source = { kind: 'backup', path: await openBackup(client, file, given) } as const;
+          const source = {
+            kind: 'backup',
+            path: await openBackup(client, file, given),
+            name: locationOf(file),
+          } as const;
           await restoreInPlace(client, { name: into, source, revisionBump }, { given, options: program.opts() });
         });
       const name = parseName(given.name ?? '');
       await withEngine(stateDir(), async (client) => {
         refuseIgnoredCas(client, given);
-        const request = newCluster(await client.fleet.get(), name, given);
+        const fleet = await client.fleet.get();
+        const request = newCluster(fleet, name, given);
+        const unfinished = fleet.clusters.find((one) => one.name === name && one.lifecycle === 'incomplete');
+        if (unfinished) refuseDifferences(fleet, unfinished, given);
         const path = await openBackup(client, file, given);
         const started = await waitingFor(`reading ${file}`, client.backups.restore({ ...request, path, revisionBump }));
         note(describe(started.manifest));
@@ -123,7 +155,7 @@ export function addBackupCommands(program: Command, cluster: Command): void {
     .argument('<file>')
     .description('check that a backup is complete, and show its content')
     .action(async (file: string, given: SourceOptions) => {
-      await withEngine(stateDir(), async (client) => {
+      await withEngineToRead(stateDir(), async (client) => {
         const path = await openBackup(client, file, given);
         const manifest = await waitingFor(`reading ${file}`, client.backups.verify({ path }));
         printResult(program.opts(), { ok: true, manifest }, () => describe(manifest));

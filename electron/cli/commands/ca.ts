@@ -2,11 +2,18 @@
 import { open, rm } from 'node:fs/promises';
 import { type Command, Option } from 'commander';
 import { type CaRequest, type KeptCa, keyTypes } from '../../contract/cas.ts';
-import type { EngineClient } from '../../serve/engine-socket.ts';
 import { commandLine } from '../again.ts';
 import { readCertificateFile } from '../certificate-file.ts';
 import { addConsentOption, agree, type Consent } from '../consent.ts';
-import { failureIn, type GlobalOptions, printResult, UsageError, withEngine } from '../context.ts';
+import {
+  failureIn,
+  type GlobalOptions,
+  printResult,
+  UsageError,
+  withEngine,
+  withEngineAnew,
+  withEngineToRead,
+} from '../context.ts';
 import { parseName } from '../find.ts';
 import { localPath } from '../local-path.ts';
 import { secretFromStdin } from '../secret.ts';
@@ -23,8 +30,7 @@ export const day = (unixMs: number): string => new Date(unixMs).toISOString().sl
 
 export function addCaCommands(program: Command): void {
   const ca = program.command('ca').description("the company's intermediates, under which clusters can be created");
-  const inEngine = (work: (client: EngineClient) => Promise<void>) =>
-    withEngine(resolveStateDir(program.opts<GlobalOptions>().state), work);
+  const stateDir = () => resolveStateDir(program.opts<GlobalOptions>().state);
 
   ca.command('import')
     .argument('<name>', 'what this console calls it')
@@ -36,7 +42,7 @@ export function addCaCommands(program: Command): void {
       const asked = { name: parseName(text), files: names.map(readCertificateFile) };
       const secret = () => secretFromStdin('--passphrase-stdin', 'Passphrase of the key: ');
       const passphrase = given.passphraseStdin ? await secret() : null;
-      await inEngine(async (client) => {
+      await withEngineAnew(stateDir(), async (client) => {
         const kept = await client.cas.add({ ...asked, passphrase }).catch(async (error: unknown) => {
           if (passphrase !== null || failureIn(error).kind !== 'wrongPassphrase') throw error;
           if (!isAtTerminal()) throw new UsageError('the key is encrypted; use --passphrase-stdin');
@@ -59,7 +65,7 @@ export function addCaCommands(program: Command): void {
     .action(async (text: string, given: { out: string; subject?: string; keyType: CaRequest['keyType'] }) => {
       const { out, subject = null, keyType } = given;
       const name = parseName(text);
-      await inEngine(async (client) => {
+      await withEngineAnew(stateDir(), async (client) => {
         await writeNew(out, async () => (await client.cas.request({ name, subject, keyType })).request);
         printResult(program.opts(), { ok: true, name, path: localPath(out) }, () => [
           `Have ${out} signed as a subordinate authority.`,
@@ -71,7 +77,7 @@ export function addCaCommands(program: Command): void {
   ca.command('list')
     .description('list the intermediates, and the requests that are not answered yet')
     .action(() =>
-      inEngine(async (client) => {
+      withEngineToRead(stateDir(), async (client) => {
         const cas = await client.cas.list();
         printResult(program.opts(), { ok: true, cas }, () => (cas.length === 0 ? 'No intermediates.' : describe(cas)));
       }),
@@ -80,9 +86,10 @@ export function addCaCommands(program: Command): void {
   addConsentOption(ca.command('remove'))
     .argument('<name>')
     .description('delete an intermediate with its key; clusters that are under it keep their copy')
+    .option('--confirm <name>', "like --yes, but only if this is the intermediate's name")
     .action(async (text: string, given: Consent) => {
       const name = parseName(text);
-      await inEngine(async (client) => {
+      await withEngine(stateDir(), async (client) => {
         if ((await client.cas.list()).some((one) => one.name === name))
           await agree(given, { what: `This deletes the key of the intermediate ${name}.`, name, isTyped: true });
         await client.cas.remove({ name });

@@ -17,6 +17,7 @@ import {
   UsageError,
   withEngine,
   withEngineAnew,
+  withEngineToRead,
 } from '../context.ts';
 import { findCluster } from '../find.ts';
 import { describeOutcome, follow, waitingFor } from '../follow.ts';
@@ -24,6 +25,7 @@ import { hintsFor } from '../hints.ts';
 import { linesOf } from '../lines.ts';
 import { localPath } from '../local-path.ts';
 import { print, printJson } from '../output.ts';
+import type { ReadingClient } from '../reading-client.ts';
 import { resolveStateDir } from '../state-dir.ts';
 import { sudoPassword } from '../sudo-password.ts';
 import { confirm, confirmName, isAtTerminal } from '../terminal.ts';
@@ -61,7 +63,7 @@ export function addClusterFileCommand(program: Command, cluster: Command): void 
 
 export async function planFromFile(given: FileOptions): Promise<void> {
   const file = await readFile(given.file);
-  await withEngine(resolveStateDir(given.state), async (client) => {
+  await withEngineToRead(resolveStateDir(given.state), async (client) => {
     const plan = await planOf(client, file, given);
     const isRefused = plan.refusals.length > 0;
     const apply = applyCommand(plan, given, ['--plan', plan.hash ?? '']);
@@ -90,7 +92,12 @@ export async function applyFromFile(given: FileOptions): Promise<void> {
     }
     if (isAgreedTo(plan, given)) note(...plan.warnings.map((warning) => `  note: ${warning}`));
     else await agreeAtTerminal(plan);
-    const order = { plan: plan.hash ?? '', confirmNames: plan.deletes, acceptOutage: true, why: given.why ?? null };
+    const order = {
+      plan: plan.hash ?? '',
+      confirmNames: plan.deletes,
+      acceptOutage: plan.stopsWrites,
+      why: given.why ?? null,
+    };
     const { operationId } = await client.clusterFiles.apply({ ...file, ...order });
     // Without --plan: after some steps, the rest is a different plan.
     const operation = await follow(client, operationId, applyCommand(plan, given, ['--yes']));
@@ -114,7 +121,7 @@ async function readFile(path: string): Promise<GivenFile> {
   return { ...read, folder: dirname(localPath(path)) };
 }
 
-async function planOf(client: EngineClient, file: GivenFile, { name }: FileOptions): Promise<FilePlan> {
+async function planOf(client: ReadingClient, file: GivenFile, { name }: FileOptions): Promise<FilePlan> {
   const plan = await waitingFor('checking the hosts', client.clusterFiles.plan(file));
   if (name !== undefined && name !== plan.name)
     throw new UsageError(

@@ -1,7 +1,7 @@
 /** `synod cluster list`: all clusters, one line each. */
 import type { Command } from 'commander';
 import type { ClusterView } from '../../contract/model.ts';
-import { type GlobalOptions, printResult, withEngine } from '../context.ts';
+import { type GlobalOptions, printResult, withEngineToRead } from '../context.ts';
 import { probedClusters } from '../observed.ts';
 import { resolveStateDir } from '../state-dir.ts';
 import { table } from '../table.ts';
@@ -12,7 +12,7 @@ export function addClusterListCommand(program: Command, cluster: Command): void 
     .description('list all clusters with nodes, leader and health')
     .action(async () => {
       const options = program.opts<GlobalOptions>();
-      await withEngine(resolveStateDir(options.state), async (client) => {
+      await withEngineToRead(resolveStateDir(options.state), async (client) => {
         const clusters = await probedClusters(client, undefined);
         printResult(options, { ok: true, clusters }, () =>
           clusters.length === 0

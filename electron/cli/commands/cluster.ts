@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
 import { etcdctlCall } from '../../contract/client-call.ts';
 import type { ClusterRequest } from '../../contract/clusters.ts';
+import { consentToRestarts } from '../../contract/consent.ts';
 import { sayWhatOutlivesHosts } from '../../contract/scheduled-backups.ts';
 import { survived } from '../../contract/survival.ts';
 import { act } from '../act.ts';
@@ -60,13 +61,13 @@ export function addClusterCommands(program: Command): void {
       if (existing !== undefined) {
         refuseDifferences(fleet, existing, given);
         await refuseOtherCas(client, existing, given);
-        note(`${name} exists. Continuing with the missing steps.`);
+        if (existing.lifecycle !== 'destroying') note(`${name} exists. Continuing with the missing steps.`);
         await agreeToPlan(client, given, existing);
       }
       const started =
         existing === undefined
           ? await create(client, newCluster(fleet, name, given))
-          : { clusterId: existing.clusterId, ...(await client.clusters.resume({ clusterId: existing.clusterId })) };
+          : await client.clusters.apply({ name, plan: null, why: null, consent: consentToRestarts(existing) });
       const operation = await follow(client, started.operationId);
       const access = await client.clusters.access({ clusterId: started.clusterId });
       printResult(

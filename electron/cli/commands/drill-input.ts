@@ -3,14 +3,14 @@ import { randomInt } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { MAX_DRILL_CHARACTERS, MAX_SEED } from '../../contract/drills.ts';
 import { operationIdSchema } from '../../contract/model.ts';
-import type { EngineClient } from '../../serve/engine-socket.ts';
 import { UsageError } from '../context.ts';
 import { localPath } from '../local-path.ts';
+import type { ReadingClient } from '../reading-client.ts';
 import { readText } from '../text-input.ts';
 
 /** `seed`: that of the earlier run, if `given` names one. Throws UsageError. */
 export async function findDrill(
-  client: EngineClient,
+  client: ReadingClient,
   given: string,
 ): Promise<{ text: string; source: string; seed?: number }> {
   if (given === '-' || existsSync(localPath(given)))
@@ -27,7 +27,7 @@ export async function findDrill(
   );
 }
 
-export async function seeded(client: EngineClient, given: string, options: { readonly seed?: number }) {
+export async function seeded(client: ReadingClient, given: string, options: { readonly seed?: number }) {
   const found = await findDrill(client, given);
   return { ...found, seed: options.seed ?? found.seed ?? randomInt(MAX_SEED) };
 }

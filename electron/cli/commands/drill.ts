@@ -2,11 +2,20 @@
 import { type Command, Option } from 'commander';
 import { MAX_REPEATS, MAX_SEED, MAX_SIMULATED_NODES, seedAfter } from '../../contract/drills.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { type GlobalOptions, note, printResult, UsageError, withEngine, withEngineAnew } from '../context.ts';
+import {
+  type GlobalOptions,
+  note,
+  printResult,
+  UsageError,
+  withEngine,
+  withEngineAnew,
+  withEngineToRead,
+} from '../context.ts';
 import { findCluster } from '../find.ts';
 import { waitingFor } from '../follow.ts';
 import { observedCluster } from '../observed.ts';
 import { printData, printJson } from '../output.ts';
+import type { ReadingClient } from '../reading-client.ts';
 import { resolveStateDir } from '../state-dir.ts';
 import { table } from '../table.ts';
 import { writeJunit, writePage } from './drill-files.ts';
@@ -32,9 +41,16 @@ export function addDrillCommands(program: Command): void {
   const drill = program.command('drill').description('inject faults while test clients work, and check the results');
   const stateDir = () => resolveStateDir(program.opts<GlobalOptions>().state);
   const doing =
-    <A>(work: (client: EngineClient, argument: A, options: Options) => Promise<void>, using = withEngine) =>
+    <A>(
+      work: (client: EngineClient, argument: A, options: Options) => Promise<void>,
+      using: typeof withEngineAnew = withEngine,
+    ) =>
     (argument: A, options: Options) =>
       using(stateDir(), (client) => work(client, argument, { ...program.opts(), ...options }));
+  const reading =
+    <A>(work: (client: ReadingClient, argument: A, options: Options) => Promise<void>) =>
+    (argument: A, options: Options) =>
+      withEngineToRead(stateDir(), (client) => work(client, argument, { ...program.opts(), ...options }));
   const onCluster = (name: string, description: string) =>
     drill
       .command(name)
@@ -55,12 +71,12 @@ export function addDrillCommands(program: Command): void {
   drill
     .command('list')
     .description('list the saved drills and those that come with Synod')
-    .action(() => withEngine(stateDir(), (client) => list(client, program.opts())));
+    .action(() => withEngineToRead(stateDir(), (client) => list(client, program.opts())));
   drill
     .command('show')
     .argument('<drill>', DRILL)
     .description("print a drill's file, as a template for your own")
-    .action(doing(show));
+    .action(reading(show));
   drill
     .command('save')
     .argument('<drill>', DRILL)
@@ -94,7 +110,7 @@ export function addDrillCommands(program: Command): void {
         .argParser(wholeNumber(1, MAX_SIMULATED_NODES))
         .conflicts('cluster'),
     )
-    .action(doing(simulate));
+    .action(reading(simulate));
   onCluster('what-if', 'simulate a drill with other settings and layouts, side by side')
     .addOption(variantsOption())
     .action(doing(whatIf));
@@ -106,16 +122,16 @@ export function addDrillCommands(program: Command): void {
     .option('--drill <name>', 'only runs of this drill')
     .option('--html <file>', 'write the report as an HTML page')
     .option('--junit <file>', 'write the report as JUnit XML')
-    .action(doing(showReports));
+    .action(reading(showReports));
 }
 
-async function list(client: EngineClient, options: Options): Promise<void> {
+async function list(client: ReadingClient, options: Options): Promise<void> {
   const drills = await client.drills.list();
   const rows = drills.map(({ name, about, isSaved }) => [name, isSaved ? `(saved) ${about}` : about]);
   printResult(options, { ok: true, drills }, () => table(['drill', 'what happens'], rows));
 }
 
-async function show(client: EngineClient, name: string, options: Options): Promise<void> {
+async function show(client: ReadingClient, name: string, options: Options): Promise<void> {
   const { text } = await findDrill(client, name);
   if (options.json) printJson({ ok: true, name, text });
   else await printData(`${text.trimEnd()}\n`);
@@ -143,7 +159,7 @@ async function check(client: EngineClient, given: string, options: Options): Pro
   if (preview.refusals.length > 0) process.exitCode = 1;
 }
 
-async function simulate(client: EngineClient, given: string, options: Options): Promise<void> {
+async function simulate(client: ReadingClient, given: string, options: Options): Promise<void> {
   const file = await seeded(client, given, options);
   const hasCluster = options.cluster !== undefined || (await client.fleet.get()).clusters.length > 0;
   const on =
@@ -169,7 +185,7 @@ async function whatIf(client: EngineClient, given: string, options: Options): Pr
   printResult(options, result, () => lines);
 }
 
-async function showReports(client: EngineClient, operationId: string | undefined, options: Options): Promise<void> {
+async function showReports(client: ReadingClient, operationId: string | undefined, options: Options): Promise<void> {
   if (operationId !== undefined) {
     const report = await client.drills.report({ operationId });
     if (![undefined, report.cluster, report.clusterId].includes(options.cluster))

@@ -21,14 +21,14 @@ import {
 } from '../../contract/fault-forms.ts';
 import { partitionNames } from '../../contract/partitions.ts';
 import { targetRoles } from '../../contract/targets.ts';
-import type { EngineClient } from '../../serve/engine-socket.ts';
 import { act, actAll } from '../act.ts';
 import { addConsentOption, type Consent } from '../consent.ts';
-import { type GlobalOptions, printResult, UsageError, withEngine } from '../context.ts';
+import { type GlobalOptions, printResult, UsageError, withEngine, withEngineToRead } from '../context.ts';
 import { actionsOf, checkOrder, type FaultOrder, wordOf } from '../fault-order.ts';
 import { faultTable } from '../fault-table.ts';
 import { observedCluster, observedClusters } from '../observed.ts';
 import { collect } from '../options.ts';
+import type { ReadingClient } from '../reading-client.ts';
 import { resolveStateDir } from '../state-dir.ts';
 import { accepted } from '../values.ts';
 
@@ -109,7 +109,7 @@ export function addFaultCommands(program: Command): void {
     .option('--cluster <cluster>', 'only faults of this cluster')
     .action(async (given: { cluster?: string }) => {
       const options = program.opts<GlobalOptions>();
-      await withEngine(stateDir(), async (client) => {
+      await withEngineToRead(stateDir(), async (client) => {
         await findCommands(client);
         const clusters = await observedClusters(client, given.cluster);
         const faults = clusters.flatMap((cluster) => cluster.faults);
@@ -125,7 +125,7 @@ function addClients(text: string, before: readonly string[] = []): string[] {
 }
 
 /** Does not delay the healing of a fault that is known. */
-async function findCommands(client: EngineClient, wanted?: string): Promise<void> {
+async function findCommands(client: ReadingClient, wanted?: string): Promise<void> {
   const { clusters } = await client.fleet.get();
   if (clusters.some(({ faults }) => faults.some(({ faultId }) => faultId === wanted))) return;
   // An engine of an earlier release lacks the call.

@@ -3,12 +3,12 @@ import { writeFile } from 'node:fs/promises';
 import { type Command, Option } from 'commander';
 import { formatBytes, listed } from '../../../cluster-node/contract/wording.ts';
 import type { HistoryBatch, HistoryCatalogue, HistoryStatus } from '../../contract/history.ts';
-import type { EngineClient } from '../../serve/engine-socket.ts';
-import { type GlobalOptions, note, printResult, UsageError, withEngine, withEngineAnew } from '../context.ts';
+import { type GlobalOptions, note, printResult, UsageError, withEngineAnew, withEngineToRead } from '../context.ts';
 import { type Lines, paragraphs } from '../lines.ts';
 import { localPath } from '../local-path.ts';
-import { type PeriodOptions, keptPeriodOf, since, upTo } from '../moment.ts';
+import { keptPeriodOf, type PeriodOptions, since, upTo } from '../moment.ts';
 import { printData } from '../output.ts';
+import type { ReadingClient } from '../reading-client.ts';
 import { resolveStateDir } from '../state-dir.ts';
 import { table } from '../table.ts';
 import { wholeNumber } from './lab.ts';
@@ -22,9 +22,9 @@ interface QueryOptions extends PeriodOptions {
 
 export function addHistoryCommands(program: Command): void {
   const history = program.command('history').description('show recorded samples of hosts, disks, nodes and clusters');
-  const withClient = (work: (client: EngineClient, options: GlobalOptions) => Promise<void>) => {
+  const withClient = (work: (client: ReadingClient, options: GlobalOptions) => Promise<void>) => {
     const options = program.opts<GlobalOptions>();
-    return withEngine(resolveStateDir(options.state), (client) => work(client, options));
+    return withEngineToRead(resolveStateDir(options.state), (client) => work(client, options));
   };
 
   history

@@ -53,7 +53,12 @@ export function addHostChangeCommand(host: Command, program: Command): void {
         const { restartsNodes = given.address !== undefined && preview.runs.length > 1 } = preview;
         const isAgreed = given.yes === true || !restartsNodes;
         if (!(await tellFirst(preview, { options, isAgreed }))) return;
-        const { host: view, operationIds, waiting, remedies } = await client.hosts.change(change);
+        const {
+          host: view,
+          operationIds,
+          waiting,
+          remedies,
+        } = await client.hosts.change({ ...change, consents: preview.consents });
         const operations: Operation[] = [];
         const { clusters } = await client.fleet.get();
         for (const operationId of operationIds) {

@@ -3,10 +3,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Command } from 'commander';
 import { describeWatch, type Forecast, type HostHealth, type HostHealthSummary } from '../../contract/host-health.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { type GlobalOptions, note, printResult, UsageError, withEngine } from '../context.ts';
+import { type GlobalOptions, note, printResult, UsageError, withEngine, withEngineToRead } from '../context.ts';
 import { findHost } from '../find.ts';
 import { type Lines, labelled, paragraphs } from '../lines.ts';
 import { observedFleet } from '../observed.ts';
+import type { ReadingClient } from '../reading-client.ts';
 import { resolveStateDir } from '../state-dir.ts';
 import { table } from '../table.ts';
 
@@ -20,17 +21,20 @@ export function addHostHealthCommand(host: Command, program: Command): void {
     .action(async (names: string[], given: { acceptDrives?: boolean }) => {
       const options = program.opts<GlobalOptions>();
       if (given.acceptDrives && names.length === 0) throw new UsageError('--accept-drives needs the names of hosts');
-      await withEngine(resolveStateDir(options.state), async (client) => {
+      const stateDir = resolveStateDir(options.state);
+      const judge = async (client: ReadingClient, before?: (hostId: string) => Promise<void>): Promise<void> => {
         const fleet = await observedFleet(client);
         const hosts = new Map(fleet.hosts.map(({ hostId, name }) => [hostId, name]));
         const hostIds = names.map((name) => findHost(fleet, name).hostId);
-        if (given.acceptDrives === true) for (const hostId of hostIds) await acceptDrives(client, hostId);
+        for (const hostId of hostIds) await before?.(hostId);
         const judged =
           hostIds.length === 0
             ? await printAll(client, options, hosts)
             : await printEach(client, options, { hosts, hostIds });
         if (judged.some(({ level }) => level === 'bad')) process.exitCode = 1;
-      });
+      };
+      if (!given.acceptDrives) return await withEngineToRead(stateDir, judge);
+      await withEngine(stateDir, (client) => judge(client, (hostId) => acceptDrives(client, hostId)));
     });
 }
 
@@ -48,7 +52,7 @@ async function acceptDrives(client: EngineClient, hostId: string): Promise<void>
 
 type Names = ReadonlyMap<string, string>;
 
-async function printAll(client: EngineClient, options: GlobalOptions, names: Names): Promise<HostHealthSummary[]> {
+async function printAll(client: ReadingClient, options: GlobalOptions, names: Names): Promise<HostHealthSummary[]> {
   const hosts = await client.health.list();
   printResult(options, { ok: true, hosts }, () =>
     hosts.length === 0
@@ -69,7 +73,7 @@ async function printAll(client: EngineClient, options: GlobalOptions, names: Nam
 }
 
 async function printEach(
-  client: EngineClient,
+  client: ReadingClient,
   options: GlobalOptions,
   { hosts: names, hostIds }: { hosts: Names; hostIds: readonly string[] },
 ): Promise<HostHealth[]> {

@@ -1,11 +1,11 @@
-import { formatPercent } from '../../../cluster-node/contract/wording.ts';
 import type { Command } from 'commander';
+import { formatPercent } from '../../../cluster-node/contract/wording.ts';
 import { networkFields, networkTexts } from '../../contract/host-network.ts';
 import { showLabels } from '../../contract/labels.ts';
 import type { HostView } from '../../contract/model.ts';
 import { again } from '../again.ts';
 import { addConsentOption, agree, type Consent, refuseOtherName } from '../consent.ts';
-import { type GlobalOptions, note, printResult, withEngine, withEngineAnew } from '../context.ts';
+import { type GlobalOptions, note, printResult, withEngine, withEngineAnew, withEngineToRead } from '../context.ts';
 import { findHost, parseName } from '../find.ts';
 import { parseFingerprint } from '../fingerprint.ts';
 import type { Lines } from '../lines.ts';
@@ -53,7 +53,7 @@ export function addHostCommands(program: Command): void {
     .description('list hosts with state and load')
     .action(async () => {
       const options = program.opts<GlobalOptions>();
-      await withEngine(resolveStateDir(options.state), async (client) => {
+      await withEngineToRead(resolveStateDir(options.state), async (client) => {
         const { hosts } = await observedFleet(client);
         printResult(options, { ok: true, hosts }, () => describeHosts(hosts));
       });

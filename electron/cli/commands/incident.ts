@@ -7,7 +7,7 @@ import { concerns, type Happenings, type Incident, type Symptom, type Thresholds
 import { readDuration } from '../../contract/quantities.ts';
 import { formatTime } from '../../contract/times.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { type GlobalOptions, printResult, withEngine, withEngineAnew } from '../context.ts';
+import { type GlobalOptions, printResult, withEngine, withEngineAnew, withEngineToRead } from '../context.ts';
 import { findCluster } from '../find.ts';
 import { hintsFor } from '../hints.ts';
 import { type Lines, paragraphs } from '../lines.ts';
@@ -33,7 +33,7 @@ export function addIncidentCommands(program: Command): void {
     .description('list incidents, including those that occurred while no console was running')
     .option('--cluster <name>', 'only incidents of this cluster and its hosts')
     .action((given: { cluster?: string }) =>
-      withClient(async (client) => {
+      withEngineToRead(resolveStateDir(options().state), async (client) => {
         const fleet = await observedFleet(client);
         const only = given.cluster === undefined ? null : findCluster(fleet, given.cluster);
         const incidents = (await client.incidents.list()).filter(
@@ -88,18 +88,19 @@ export function addIncidentCommands(program: Command): void {
       'commits faster than this never count as slow',
       milliseconds({ min: 1, max: 60_000 }),
     )
-    .action((given: Partial<Thresholds>) => {
-      const isChange = Object.keys(given).length > 0;
-      return (isChange ? withEngineAnew : withEngine)(resolveStateDir(options().state), async (client) => {
-        const kept = await client.incidents.thresholds();
-        const now = isChange ? await client.incidents.setThresholds({ ...kept, ...given }) : kept;
-        const slow = `${now.slowFactor} times their usual 99th percentile, and at least ${now.slowFloorMs} ms`;
-        printResult(
-          options(),
-          { ok: true, ...now },
-          () => `An incident opens after ${now.lastsSeconds} s. Commits are slow at ${slow}.`,
-        );
-      });
+    .action(async (given: Partial<Thresholds>) => {
+      const stateDir = resolveStateDir(options().state);
+      const now = await (Object.keys(given).length === 0
+        ? withEngineToRead(stateDir, (client) => client.incidents.thresholds())
+        : withEngineAnew(stateDir, async (client) =>
+            client.incidents.setThresholds({ ...(await client.incidents.thresholds()), ...given }),
+          ));
+      const slow = `${now.slowFactor} times their usual 99th percentile, and at least ${now.slowFloorMs} ms`;
+      printResult(
+        options(),
+        { ok: true, ...now },
+        () => `An incident opens after ${now.lastsSeconds} s. Commits are slow at ${slow}.`,
+      );
     });
 }
 

@@ -178,7 +178,8 @@ async function carryOut(
     change,
     // The preview has shown both, so one confirmation covers them.
     confirmName: deleted?.name ?? null,
-    acceptOutage: true,
+    acceptOutage: preview.stopsWrites,
+    consent: preview.consent,
     why: given.why ?? null,
   });
   const operation = await follow(client, operationId);

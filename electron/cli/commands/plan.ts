@@ -2,6 +2,7 @@
 import type { Command } from 'commander';
 import type { AuditEntry } from '../../contract/audit.ts';
 import type { ClusterPlan } from '../../contract/clusters.ts';
+import { consentToRestarts } from '../../contract/consent.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { commandLine } from '../again.ts';
 import {
@@ -13,7 +14,15 @@ import {
   refuseOtherCas,
 } from '../cluster-options.ts';
 import { agreeToPlan } from '../consent.ts';
-import { type GlobalOptions, note, planExitCodes, printResult, UsageError, withEngine } from '../context.ts';
+import {
+  type GlobalOptions,
+  note,
+  planExitCodes,
+  printResult,
+  UsageError,
+  withEngine,
+  withEngineToRead,
+} from '../context.ts';
 import { parseName } from '../find.ts';
 import { follow } from '../follow.ts';
 import type { Lines } from '../lines.ts';
@@ -80,7 +89,7 @@ export function addPlanCommands(program: Command, cluster: Command): void {
     .option('--limit <n>', 'number of entries, newest first', wholeNumber(1, 10_000), 20)
     .option('--search <words>', 'only entries with all these words, also in commands')
     .action(async (given: { limit: number; search?: string }) => {
-      await inEngine(async (client) => {
+      await withEngineToRead(resolveStateDir(program.opts<GlobalOptions>().state), async (client) => {
         const entries = await client.audit.list(given);
         printResult(program.opts(), { ok: true, entries }, () => describeAudit(entries));
       });
@@ -129,6 +138,7 @@ async function apply(
     name,
     plan: given.plan ?? null,
     why: given.why ?? null,
+    consent: existing && consentToRestarts(existing),
   });
   // Without --plan: after some steps, the rest is a different plan.
   const goOn = commandLine(['cluster', 'apply', name, '--yes']);

@@ -1,10 +1,9 @@
 /** `synod cluster recover`: gives the account of the loss, then lets the nodes that are left serve again. */
 import type { Command } from 'commander';
-import type { ClusterView } from '../../contract/model.ts';
 import type { RecoveryPreview } from '../../contract/recovery.ts';
 import { addConsentOption, type Consent, refuseOtherName } from '../consent.ts';
 import { type GlobalOptions, printResult, withEngine } from '../context.ts';
-import { findCluster, findNode } from '../find.ts';
+import { findCluster, findNodeOrFormer } from '../find.ts';
 import { describeOutcome, follow, waitingFor } from '../follow.ts';
 import type { Lines } from '../lines.ts';
 import { joinByComma } from '../options.ts';
@@ -19,7 +18,8 @@ Reads every disk that is left, also of nodes that cannot start, and shows what i
 kept and what may be lost. Then the nodes whose hosts answer serve again, with the
 same endpoints and certificates. Their data is set aside, never deleted. The other
 nodes are refused from then on, and stopped as soon as their hosts answer.
-After an interruption, the same command continues.
+It stops if a lost host answers again before the recovered nodes have served.
+After an interruption, the same command continues it, and \`cluster abandon\` gives it up.
 Exit codes: 0 done, 1 refused or failed, 2 only shown.`;
 
 interface RecoverOptions extends Consent {
@@ -36,7 +36,11 @@ export function addRecoverCommand(program: Command, cluster: Command): void {
       .description('serve again after a majority of the nodes is lost for good')
       .option('--confirm <name>', "the cluster's name; like --yes, but only if it is correct"),
   )
-    .option('--without <nodes>', 'leave out these nodes, separated by commas; their disks are still read', joinByComma)
+    .option(
+      '--without <nodes>',
+      'leave out these nodes, separated by commas; disks are used unless logs differ',
+      joinByComma,
+    )
     .option(
       '--accept-loss',
       'go on even if no present data is left, or if what only a running node has cannot be saved',
@@ -49,7 +53,10 @@ export function addRecoverCommand(program: Command, cluster: Command): void {
         const found = findCluster(await client.fleet.get(), nameOrId);
         const { clusterId, name } = found;
         refuseOtherName(given, name);
-        const wish = { clusterId, without: (given.without?.split(',') ?? []).map((node) => nodeIdOf(found, node)) };
+        const wish = {
+          clusterId,
+          without: (given.without?.split(',') ?? []).map((node) => findNodeOrFormer(found, node).nodeId),
+        };
         const preview = await waitingFor('reading the disks', client.recoveries.preview(wish));
         const isAgreed = given.yes === true || given.confirm !== undefined;
         if (preview.refusals.length === 0 && (isAgreed || !options.json))
@@ -60,6 +67,7 @@ export function addRecoverCommand(program: Command, cluster: Command): void {
           ...wish,
           survivors: preview.nodes.filter(({ survives }) => survives).map(({ nodeId }) => nodeId),
           confirmName: name,
+          consent: preview.consent,
           // Who has typed the name has read the warning.
           acceptLoss: given.acceptLoss === true || (preview.losesAll && !isAgreed),
           why: given.why ?? null,
@@ -68,12 +76,6 @@ export function addRecoverCommand(program: Command, cluster: Command): void {
         printResult(options, { ok: true, clusterId, preview, operation }, () => describeOutcome(operation));
       });
     });
-}
-
-/** Also finds former members, which return if no member is left. */
-function nodeIdOf(cluster: ClusterView, text: string): string {
-  return (cluster.leaving.find(({ name, nodeId }) => name === text || nodeId === text) ?? findNode(cluster, text))
-    .nodeId;
 }
 
 function describeLoss({ nodes, account }: RecoveryPreview): Lines {

@@ -11,6 +11,7 @@ import { resolveStateDir } from '../state-dir.ts';
 import { confirmName } from '../terminal.ts';
 import { tellFirst } from '../told-first.ts';
 import { wholeNumber } from './lab.ts';
+import { commandLine } from '../again.ts';
 
 export interface InPlaceOptions extends Consent {
   readonly why?: string;
@@ -50,21 +51,23 @@ export function addSetAsideCommands(program: Command, cluster: Command): void {
     cluster
       .command('set-aside')
       .argument('<cluster>')
-      .description('list or delete the data that restores have set aside')
-      .option('--delete', 'delete all of it; afterwards there is no going back'),
+      .description('list or delete the data that restores and recoveries have set aside')
+      .option('--delete', 'delete what the members keep of it; afterwards there is no going back'),
   ).action((name: string, given: InPlaceOptions & { delete?: boolean }) => {
     if (!given.delete && (given.yes ?? given.confirm ?? given.why) !== undefined)
       throw new UsageError('--yes, --confirm and --why need --delete');
     return withClient(async (client) => {
       const found = findCluster(await client.fleet.get(), name);
       const { clusterId } = found;
-      if (!given.delete) {
-        const setAside = await waitingFor('asking the hosts', client.restores.setAside({ clusterId }));
-        return printResult(options(), { ok: true, ...setAside }, () => describeSetAside(setAside));
-      }
-      const what = `This deletes the data that was set aside in ${found.name}. You cannot go back to it afterwards.`;
+      if (given.delete) refuseOtherName(given, found.name);
+      const setAside = await waitingFor('asking the hosts', client.restores.setAside({ clusterId }));
+      if (!given.delete)
+        return printResult(options(), { ok: true, ...setAside }, () => describeSetAside(setAside, found.name));
+      const generations = setAside.generations.map(({ generation }) => generation);
+      const which = generations.length === 0 ? '' : ` (generation ${listed(generations)})`;
+      const what = `This deletes the data that was set aside in ${found.name}${which}. You cannot go back to it afterwards.`;
       await agree(given, { what, name: found.name, isTyped: true });
-      const order = { clusterId, confirmName: found.name, why: given.why ?? null };
+      const order = { clusterId, generations, confirmName: found.name, why: given.why ?? null };
       const operation = await follow(client, (await client.restores.deleteSetAside(order)).operationId);
       printResult(options(), { ok: true, operation }, () => describeOutcome(operation));
     });
@@ -85,17 +88,26 @@ export async function restoreInPlace(
   if (isAgreed && preview.refusals.length === 0) note(...preview.facts);
   const ask = () => confirmName(`This replaces the data of ${name}.`, name);
   if (!(await tellFirst(preview, { options, isAgreed, more: preview.facts, ask, confirmed: name }))) return;
-  const { operationId } = await client.restores.run({ ...request, confirmName: name, why: given.why ?? null });
+  const { operationId } = await client.restores.run({
+    ...request,
+    consent: preview.consent,
+    confirmName: name,
+    why: given.why ?? null,
+  });
   const operation = await follow(client, operationId);
   printResult(options, { ok: true, clusterId, preview, operation }, () => describeOutcome(operation));
 }
 
-function describeSetAside({ generations, unknownOn }: SetAside): string[] {
+function describeSetAside({ generations, unknownOn }: SetAside, cluster: string): string[] {
   const lines = generations.flatMap(({ generation, untilUnixMs, hasServed, copies }) => [
     `generation ${generation}${untilUnixMs === null ? '' : `, until ${new Date(untilUnixMs).toISOString()}`}${hasServed ? '' : ' (its restore was interrupted)'}`,
-    ...copies.map(({ node, host, path, bytes }) => `  ${node} on ${host}: ${path}, ${formatBytes(bytes)}`),
+    ...copies.map(
+      ({ node, host, path, bytes, isFormer }) =>
+        `  ${node} on ${host}${isFormer ? ', a former member' : ''}: ${path}, ${formatBytes(bytes)}`,
+    ),
   ]);
   const unknown = unknownOn.length === 0 ? [] : [`Unknown for ${listed(unknownOn)}: no answer.`];
-  if (lines.length > 0) return [...lines, ...unknown];
+  const save = ['cluster', 'backup', cluster, '--generation', String(generations[0]?.generation), '--to', 'FILE'];
+  if (lines.length > 0) return [...lines, ...unknown, `To save it as a backup: ${commandLine(save)}`];
   return unknown.length === 0 ? ['No data is set aside.'] : [...unknown, 'No other host has data set aside.'];
 }

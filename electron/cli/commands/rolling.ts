@@ -1,5 +1,6 @@
 /** `synod cluster restart`. */
 import type { Command } from 'commander';
+import { consentToRestarts } from '../../contract/consent.ts';
 import { addConsentOption, agreeToRestarts, type Consent } from '../consent.ts';
 import { type GlobalOptions, printResult, withEngine } from '../context.ts';
 import { findCluster } from '../find.ts';
@@ -18,7 +19,11 @@ export function addRollingCommands(program: Command, cluster: Command): void {
         const found = findCluster(await client.fleet.get(), name);
         await agreeToRestarts(given, found);
         const { clusterId } = found;
-        const started = await client.clusters.restart({ clusterId, why: given.why ?? null });
+        const started = await client.clusters.restart({
+          clusterId,
+          why: given.why ?? null,
+          consent: consentToRestarts(found),
+        });
         const operation = await follow(client, started.operationId);
         printResult(program.opts(), { ok: true, operation }, () => operation.outcome ?? `${name} was restarted.`);
       });

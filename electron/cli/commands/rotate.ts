@@ -1,5 +1,6 @@
 /** `synod cluster rotate-certificates`: replaces certificates while the cluster keeps running. */
 import { type Command, Option } from 'commander';
+import { consentToRestarts } from '../../contract/consent.ts';
 import type { ClusterView } from '../../contract/model.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { addConsentOption, agree, agreeToRestarts, type Consent, refuseOtherName } from '../consent.ts';
@@ -61,6 +62,7 @@ export function addRotateCommand(program: Command, cluster: Command): void {
           clients: given.clients ?? false,
           ca: given.ownCa ? null : given.ca,
           ...(isLost && { confirmName: found.name }),
+          consent: consentToRestarts(found),
           why: given.why ?? null,
         });
         const operation = await follow(client, operationId);

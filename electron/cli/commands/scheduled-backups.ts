@@ -24,12 +24,13 @@ import {
   type S3Options,
   s3PartsOf,
 } from '../backup-source.ts';
-import { type GlobalOptions, note, printResult, UsageError, withEngine } from '../context.ts';
+import { type GlobalOptions, note, printResult, UsageError, withEngine, withEngineToRead } from '../context.ts';
 import { findCluster } from '../find.ts';
 import { follow, waitingFor } from '../follow.ts';
 import { localPath } from '../local-path.ts';
 import { observedCluster } from '../observed.ts';
 import { collect } from '../options.ts';
+import type { ReadingClient } from '../reading-client.ts';
 import { resolveStateDir } from '../state-dir.ts';
 
 const CONFIGURE = `
@@ -53,6 +54,8 @@ interface ConfigureOptions extends S3Options {
 
 export function addScheduledBackupCommands(program: Command, backup: Command): void {
   const options = () => program.opts<GlobalOptions>();
+  const reading = (work: (client: ReadingClient) => Promise<void>) =>
+    withEngineToRead(resolveStateDir(options().state), work);
   const withClient = (work: (client: EngineClient) => Promise<void>) =>
     withEngine(resolveStateDir(options().state), work);
 
@@ -64,7 +67,7 @@ export function addScheduledBackupCommands(program: Command, backup: Command): v
       .option('--cluster <name>', 'only those of this cluster')
       .option('--from <place>', 'those in a URL of S3, in HOST:/FOLDER or in a local folder; needs no cluster'),
   ).action((name: string | undefined, given: ListOptions) =>
-    withClient(async (client) => {
+    reading(async (client) => {
       const { backups, unknown } = await listed(client, { ...given, ...(name !== undefined && { cluster: name }) });
       printResult(options(), { ok: true, backups, unknown }, () =>
         backups.length === 0 ? 'This console knows of no backup.' : backups.map((one) => describe(one, given)),
@@ -118,7 +121,7 @@ export function addScheduledBackupCommands(program: Command, backup: Command): v
       .description('copy a scheduled backup to this computer, as it is')
       .requiredOption('--to <file>', 'the file to create; only you can read it'),
   ).action((typed: string, given: S3Options & { to: string }) =>
-    withClient(async (client) => {
+    reading(async (client) => {
       const request = { from: locationOf(typed), login: await loginOf(given), to: localPath(given.to) };
       const { path } = await waitingFor('fetching the backup', client.backups.save(request));
       printResult(options(), { ok: true, path }, () => `Saved to ${path}.`);
@@ -126,7 +129,7 @@ export function addScheduledBackupCommands(program: Command, backup: Command): v
   );
 }
 
-async function listed(client: EngineClient, given: ListOptions) {
+async function listed(client: ReadingClient, given: ListOptions) {
   const { cluster, from } = given;
   const login = await loginOf(given);
   if (from === undefined && login !== undefined) throw new UsageError('a login for S3 needs --from');

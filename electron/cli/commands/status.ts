@@ -11,13 +11,13 @@ import type { ClusterView, NodeView } from '../../contract/model.ts';
 import { besideUndoing } from '../../contract/remedies.ts';
 import { describeBackupSettings } from '../../contract/scheduled-backups.ts';
 import { settingTexts } from '../../contract/settings.ts';
-import type { EngineClient } from '../../serve/engine-socket.ts';
 import { commandLine } from '../again.ts';
-import { type GlobalOptions, note, printResult, withEngine } from '../context.ts';
+import { type GlobalOptions, note, printResult, withEngineToRead } from '../context.ts';
 import { hintsFor } from '../hints.ts';
 import { type Lines, paragraphs } from '../lines.ts';
 import { probedClusters } from '../observed.ts';
 import { isTerminal, outputGone, print, printJson, printScreen } from '../output.ts';
+import type { ReadingClient } from '../reading-client.ts';
 import { interrupted } from '../signals.ts';
 import { resolveStateDir } from '../state-dir.ts';
 import { waysOut } from '../stopped.ts';
@@ -51,14 +51,14 @@ export function addStatusCommand(program: Command, cluster: Command): void {
     .addHelpText('after', EXIT_CODES)
     .action(async (name: string | undefined, given: StatusOptions) => {
       const options = program.opts<GlobalOptions>();
-      const show = async (client: EngineClient): Promise<void> => {
+      const show = async (client: ReadingClient): Promise<void> => {
         const clusters = await probedClusters(client, name);
         if (given.watch)
           return await follow(client, { options, clusterId: name === undefined ? undefined : clusters[0]?.clusterId });
         printResult(options, { ok: true, clusters }, () => describeClusters(clusters));
         if (given.exitCode) process.exitCode = exitCodeOf(clusters);
       };
-      await withEngine(resolveStateDir(options.state), show, { isRepeatable: given.watch !== true });
+      await withEngineToRead(resolveStateDir(options.state), show, { isRepeatable: given.watch !== true });
     });
 }
 
@@ -75,7 +75,7 @@ interface Followed {
 }
 
 /** Redraws the status at a terminal. Elsewhere, prints a line for each change of health. */
-async function follow(client: EngineClient, { options, clusterId }: Followed): Promise<void> {
+async function follow(client: ReadingClient, { options, clusterId }: Followed): Promise<void> {
   const ended = new AbortController();
   void interrupted().then(() => ended.abort());
   const signal = AbortSignal.any([ended.signal, outputGone]);

@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import type { HeldSlot } from '../../../cluster-node/contract/held-slots.ts';
 import type { NodeObservation } from '../status/observed-cluster.ts';
 import type { StoredMember } from '../store/records.ts';
-import { Acceptors, type AcceptorsParts } from './acceptors.ts';
+import { type AcceptorsParts, askSlotRows } from './acceptors.ts';
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
@@ -19,7 +19,7 @@ const members = [3, 1, 2].map(
 );
 
 /** Three members have accepted slots 1 to 9. The third never answers. */
-function acceptors(silentForMs: number): Acceptors {
+function acceptors(silentForMs: number): AcceptorsParts {
   const answer = (fromSlot: number, upToSlot: number) => ({
     frontiers: {
       promised: 1025,
@@ -43,17 +43,17 @@ function acceptors(silentForMs: number): Acceptors {
     hostId === 'h-test0003'
       ? new Promise(() => undefined)
       : Promise.resolve(answer(fromSlot ?? 10 - count, (fromSlot ?? 10 - count) + count - 1));
-  return new Acceptors({
+  return {
     agents: { call } as unknown as AcceptorsParts['agents'],
     store: { listMembers: () => members },
     observations: { node: () => ({ sample: {}, observedAtUnixMs: 5000 - silentForMs }) as NodeObservation },
     history: { query: () => Promise.reject(new Error('not asked')) },
     clock: () => 5000,
-  });
+  };
 }
 
 test('who hangs is unknown with the reason once the time is over, and holds nobody up for longer', async () => {
-  const asked = acceptors(800).rows({ clusterId: 'c-test0001', fromSlot: 8, count: 3 });
+  const asked = askSlotRows(acceptors(800), { clusterId: 'c-test0001', fromSlot: 8, count: 3 });
   await vi.advanceTimersByTimeAsync(3000);
   const { acceptors: told, rows } = await asked;
   expect(told.map(({ name, reason }) => [name, reason])).toEqual([
@@ -70,7 +70,7 @@ test('who hangs is unknown with the reason once the time is over, and holds nobo
 });
 
 test('the newest slots end with the last that anybody has; who was silent before is waited for only a moment', async () => {
-  const asked = acceptors(4000).rows({ clusterId: 'c-test0001', fromSlot: null, count: 4 });
+  const asked = askSlotRows(acceptors(4000), { clusterId: 'c-test0001', fromSlot: null, count: 4 });
   await vi.advanceTimersByTimeAsync(500);
   expect((await asked).rows.map(({ slot }) => slot)).toEqual([6, 7, 8, 9]);
 });

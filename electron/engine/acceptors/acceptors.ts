@@ -9,9 +9,8 @@ import type { AcceptorView, SlotDetail, SlotQuestion, SlotRow, SlotRows } from '
 import type { Agents } from '../agents/agents.ts';
 import type { StoredMember } from '../store/records.ts';
 import type { FleetStore } from '../store/store.ts';
-import type { HistoryAnswers } from '../telemetry/history-answers.ts';
 import type { Observations } from '../telemetry/observations.ts';
-import { decidedWhen } from './decided-when.ts';
+import { decidedWhen, type HistorySource } from './decided-when.ts';
 import { type AcceptorAnswer, slotRows } from './pure/slot-rows.ts';
 
 /** Timeout for a node. A healthy one answers within milliseconds. */
@@ -27,108 +26,101 @@ export interface AcceptorsParts {
   readonly agents: Pick<Agents, 'call'>;
   readonly store: Pick<FleetStore, 'listMembers'>;
   readonly observations: Pick<Observations, 'node'>;
-  readonly history: Pick<HistoryAnswers, 'query'>;
+  readonly history: HistorySource;
   readonly clock: () => number;
 }
 
-export class Acceptors {
-  readonly #parts: AcceptorsParts;
+export async function askSlotRows(parts: AcceptorsParts, { clusterId, ...window }: SlotQuestion): Promise<SlotRows> {
+  const answers = await askAll(parts, clusterId, window);
+  const acceptors = answers.map(({ acceptor }) => acceptor);
+  // Members that are behind have already returned everything they hold of these slots.
+  const fromSlot = window.fromSlot ?? Math.max(1, newestSlot(parts, acceptors) - window.count + 1);
+  const rows = slotRows({ fromSlot, upToSlot: fromSlot + window.count - 1 }, answers);
+  return { atUnixMs: parts.clock(), acceptors, rows };
+}
 
-  constructor(parts: AcceptorsParts) {
-    this.#parts = parts;
+/** One slot with its value and when it was decided. The value comes from the first member that has all of it. */
+export async function askSlotDetail(
+  parts: AcceptorsParts,
+  { clusterId, slot }: { readonly clusterId: string; readonly slot: number },
+): Promise<SlotDetail> {
+  const { atUnixMs, acceptors, rows } = await askSlotRows(parts, { clusterId, fromSlot: slot, count: 1 });
+  const row = rows[0] as SlotRow;
+  const nodeIds = acceptors.map(({ nodeId }) => nodeId);
+  const [value, decidedBetween] = await Promise.all([
+    valueIn(parts, clusterId, row),
+    row.judgement.state === 'chosen' ? decidedWhen(parts.history, { slot, nodeIds, nowUnixMs: atUnixMs }) : null,
+  ]);
+  return { atUnixMs, acceptors, row, ...value, decidedBetween };
+}
+
+/** The highest slot that any member is known to have accepted. 1: none is known. */
+function newestSlot({ observations }: AcceptorsParts, acceptors: readonly AcceptorView[]): number {
+  const heads = acceptors.map(({ frontiers, nodeId }) => frontiers ?? observations.node(nodeId)?.sample);
+  return Math.max(1, ...heads.map((head) => head?.acceptedUpTo ?? 0));
+}
+
+/** If the slot is undecided, returns the value with the highest ballot, which later ballots must keep. */
+async function valueIn(
+  parts: AcceptorsParts,
+  clusterId: string,
+  { slot, cells }: SlotRow,
+): Promise<Pick<SlotDetail, 'value' | 'valueFrom'>> {
+  const members = membersOf(parts, clusterId);
+  const holders = cells
+    .flatMap((cell, at) => (cell.state === 'value' ? [{ ballot: cell.ballot, member: members[at] }] : []))
+    .sort((left, right) => right.ballot - left.ballot);
+  for (const { member } of holders) {
+    const asked = member && (await ask(parts, member, { call: 'heldValue', params: { nodeId: member.nodeId, slot } }));
+    if (member && asked?.answer?.value) return { value: asked.answer.value, valueFrom: member.name };
   }
+  return { value: null, valueFrom: null };
+}
 
-  async rows({ clusterId, ...window }: SlotQuestion): Promise<SlotRows> {
-    const answers = await this.#askAll(clusterId, window);
-    const acceptors = answers.map(({ acceptor }) => acceptor);
-    // Members that are behind have already returned everything they hold of these slots.
-    const fromSlot = window.fromSlot ?? Math.max(1, this.#newest(acceptors) - window.count + 1);
-    const rows = slotRows({ fromSlot, upToSlot: fromSlot + window.count - 1 }, answers);
-    return { atUnixMs: this.#parts.clock(), acceptors, rows };
-  }
+function membersOf(parts: AcceptorsParts, clusterId: string): StoredMember[] {
+  return parts.store.listMembers(clusterId).sort((left, right) => left.memberSlot - right.memberSlot);
+}
 
-  /** One slot with its value and when it was decided. The value comes from the first member that has all of it. */
-  async detail({ clusterId, slot }: { readonly clusterId: string; readonly slot: number }): Promise<SlotDetail> {
-    const { atUnixMs, acceptors, rows } = await this.rows({ clusterId, fromSlot: slot, count: 1 });
-    const row = rows[0] as SlotRow;
-    const nodeIds = acceptors.map(({ nodeId }) => nodeId);
-    const [value, decidedBetween] = await Promise.all([
-      this.#value(clusterId, row),
-      row.judgement.state === 'chosen'
-        ? decidedWhen(this.#parts.history, { slot, nodeIds, nowUnixMs: atUnixMs })
-        : null,
-    ]);
-    return { atUnixMs, acceptors, row, ...value, decidedBetween };
-  }
-
-  /** The highest slot that any member is known to have accepted. 1: none is known. */
-  #newest(acceptors: readonly AcceptorView[]): number {
-    const { observations } = this.#parts;
-    const heads = acceptors.map(({ frontiers, nodeId }) => frontiers ?? observations.node(nodeId)?.sample);
-    return Math.max(1, ...heads.map((head) => head?.acceptedUpTo ?? 0));
-  }
-
-  /** If the slot is undecided, returns the value with the highest ballot, which later ballots must keep. */
-  async #value(clusterId: string, { slot, cells }: SlotRow): Promise<Pick<SlotDetail, 'value' | 'valueFrom'>> {
-    const members = this.#members(clusterId);
-    const holders = cells
-      .flatMap((cell, at) => (cell.state === 'value' ? [{ ballot: cell.ballot, member: members[at] }] : []))
-      .sort((left, right) => right.ballot - left.ballot);
-    for (const { member } of holders) {
-      const asked = member && (await this.#ask(member, 'heldValue', { nodeId: member.nodeId, slot }));
-      if (member && asked?.answer?.value) return { value: asked.answer.value, valueFrom: member.name };
-    }
-    return { value: null, valueFrom: null };
-  }
-
-  #members(clusterId: string): StoredMember[] {
-    return this.#parts.store.listMembers(clusterId).sort((left, right) => left.memberSlot - right.memberSlot);
-  }
-
-  #askAll(clusterId: string, window: SlotWindow): Promise<AcceptorAnswer[]> {
-    return Promise.all(
-      this.#members(clusterId).map(async (member) => {
-        const { nodeId, name, memberSlot } = member;
-        const { answer, reason } = await this.#ask(member, 'heldSlots', { nodeId, window });
-        const acceptor: AcceptorView = {
-          nodeId,
-          name,
-          memberSlot,
-          frontiers: answer?.frontiers ?? null,
-          reason,
-          heardAtUnixMs: answer === null ? this.#heardAtUnixMs(nodeId) : this.#parts.clock(),
-        };
-        return { acceptor, held: answer?.slots ?? [] };
-      }),
-    );
-  }
-
-  #heardAtUnixMs(nodeId: string): number | null {
-    const seen = this.#parts.observations.node(nodeId);
-    return seen?.sample ? seen.observedAtUnixMs : null;
-  }
-
-  async #ask<C extends AgentCall>(
-    member: StoredMember,
-    call: C,
-    params: AgentParams<C>,
-  ): Promise<{ readonly answer: AgentResult<C> | null; readonly reason: string | null }> {
-    const late = Promise.withResolvers<never>();
-    const isSilent = this.#parts.clock() - (this.#heardAtUnixMs(member.nodeId) ?? 0) > SILENT_AFTER_MS;
-    const patienceMs = isSilent ? PATIENCE_WITH_SILENT_MS : PATIENCE_MS;
-    const timer = setTimeout(
-      () => late.reject(new Error(`no answer within ${formatDuration(patienceMs)}`)),
-      patienceMs,
-    );
-    try {
-      return {
-        answer: await Promise.race([this.#parts.agents.call(member.hostId, call, params), late.promise]),
-        reason: null,
+function askAll(parts: AcceptorsParts, clusterId: string, window: SlotWindow): Promise<AcceptorAnswer[]> {
+  return Promise.all(
+    membersOf(parts, clusterId).map(async (member) => {
+      const { nodeId, name, memberSlot } = member;
+      const { answer, reason } = await ask(parts, member, { call: 'heldSlots', params: { nodeId, window } });
+      const acceptor: AcceptorView = {
+        nodeId,
+        name,
+        memberSlot,
+        frontiers: answer?.frontiers ?? null,
+        reason,
+        heardAtUnixMs: answer === null ? heardAtUnixMs(parts, nodeId) : parts.clock(),
       };
-    } catch (error) {
-      return { answer: null, reason: error instanceof Error ? error.message : String(error) };
-    } finally {
-      clearTimeout(timer);
-    }
+      return { acceptor, held: answer?.slots ?? [] };
+    }),
+  );
+}
+
+function heardAtUnixMs(parts: AcceptorsParts, nodeId: string): number | null {
+  const seen = parts.observations.node(nodeId);
+  return seen?.sample ? seen.observedAtUnixMs : null;
+}
+
+async function ask<C extends AgentCall>(
+  parts: AcceptorsParts,
+  member: StoredMember,
+  { call, params }: { readonly call: C; readonly params: AgentParams<C> },
+): Promise<{ readonly answer: AgentResult<C> | null; readonly reason: string | null }> {
+  const late = Promise.withResolvers<never>();
+  const isSilent = parts.clock() - (heardAtUnixMs(parts, member.nodeId) ?? 0) > SILENT_AFTER_MS;
+  const patienceMs = isSilent ? PATIENCE_WITH_SILENT_MS : PATIENCE_MS;
+  const timer = setTimeout(() => late.reject(new Error(`no answer within ${formatDuration(patienceMs)}`)), patienceMs);
+  try {
+    return {
+      answer: await Promise.race([parts.agents.call(member.hostId, call, params), late.promise]),
+      reason: null,
+    };
+  } catch (error) {
+    return { answer: null, reason: error instanceof Error ? error.message : String(error) };
+  } finally {
+    clearTimeout(timer);
   }
 }

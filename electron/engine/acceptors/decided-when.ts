@@ -3,15 +3,19 @@
  * The slot was decided between the last sample in which no node had it and the first in which one had. The search
  * begins with few points over the whole history and narrows down.
  */
+import type { HistoryBatch, HistoryQuestion } from '../../contract/history.ts';
 import type { Period } from '../../contract/period.ts';
 import { seriesKey } from '../../contract/series.ts';
 import type { SlotDetail } from '../../contract/slots.ts';
-import type { HistoryAnswers } from '../telemetry/history-answers.ts';
 
 /** Most requested slots are recent, and the last hour is stored second by second. */
 const LOOKED_BACK_MS = [3600 * 1000, 14 * 24 * 3600 * 1000];
 const POINTS = 600;
 const SAMPLE_MS = 1000;
+
+export interface HistorySource {
+  readonly query: (question: HistoryQuestion) => Promise<HistoryBatch>;
+}
 
 export type DecidedBetween = NonNullable<SlotDetail['decidedBetween']>;
 
@@ -20,7 +24,7 @@ type HowFar = (period: Period) => Promise<readonly { readonly atUnixMs: number; 
 
 /** For a slot that is already decided. null: there are no samples of these nodes. */
 export async function decidedWhen(
-  history: Pick<HistoryAnswers, 'query'>,
+  history: HistorySource,
   about: { readonly slot: number; readonly nodeIds: readonly string[]; readonly nowUnixMs: number },
 ): Promise<DecidedBetween | null> {
   const { slot, nodeIds, nowUnixMs } = about;

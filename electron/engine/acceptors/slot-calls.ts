@@ -1,25 +1,22 @@
 import { implement } from '@orpc/server';
 import { slotCalls } from '../../contract/slots.ts';
-import type { FleetStore } from '../store/store.ts';
-import type { Acceptors } from './acceptors.ts';
+import type { LiveContext } from '../changes/context.ts';
+import { answerHistory } from '../telemetry/history-answers.ts';
+import { type AcceptorsParts, askSlotDetail, askSlotRows } from './acceptors.ts';
 
 const os = implement(slotCalls);
 
-export interface SlotCallParts {
-  readonly acceptors: Acceptors;
-  readonly store: Pick<FleetStore, 'cluster'>;
-}
-
-export function slotHandlers({ acceptors, store }: SlotCallParts) {
-  const refuseUnknown = (clusterId: string) => store.cluster(clusterId);
+export function slotHandlers(parts: LiveContext) {
+  const acceptors: AcceptorsParts = { ...parts, history: { query: (question) => answerHistory(parts, question) } };
+  const refuseUnknown = (clusterId: string) => parts.store.cluster(clusterId);
   return os.router({
     window: os.window.handler(({ input }) => {
       refuseUnknown(input.clusterId);
-      return acceptors.rows(input);
+      return askSlotRows(acceptors, input);
     }),
     get: os.get.handler(({ input }) => {
       refuseUnknown(input.clusterId);
-      return acceptors.detail(input);
+      return askSlotDetail(acceptors, input);
     }),
   });
 }

@@ -8,7 +8,7 @@ import type { AuditEntry } from '../../contract/audit.ts';
 import type { TrafficReport } from '../../contract/clients.ts';
 import { EtcdCallError } from '../etcd/call-error.ts';
 import { EtcdClient } from '../etcd/client.ts';
-import { Access } from './access.ts';
+import { type AccessParts, changeAccess, getAccess, previewAccess } from './access.ts';
 
 const clusterId = 'c-aaaaaaaa';
 const enable: AccessChange = { kind: 'authEnable', hasPassword: false };
@@ -41,7 +41,7 @@ const traffic: TrafficReport = {
 };
 
 let node: SingleMachinePort;
-let access: Access;
+let access: AccessParts;
 let audit: Partial<AuditEntry>[];
 let staysRoot: boolean;
 let close: () => Promise<void>;
@@ -50,8 +50,8 @@ beforeEach(async () => {
   [node, audit, staysRoot] = [new SingleMachinePort(), [], true];
   const served = await partsFor(node, (entry) => audit.push(entry));
   ({ close } = served);
-  const clients = { traffic: () => Promise.resolve(traffic) };
-  access = new Access({ ...served.parts, clients, staysRoot: () => Promise.resolve(staysRoot), clock: () => 4e6 });
+  const trafficOf = () => Promise.resolve(traffic);
+  access = { ...served.parts, trafficOf, staysRoot: () => Promise.resolve(staysRoot), clock: () => 4e6 };
 });
 afterEach(async () => {
   vi.restoreAllMocks();
@@ -59,8 +59,8 @@ afterEach(async () => {
 });
 
 const make = (change: AccessChange, password: string | null = null) =>
-  access.change({ clusterId, change, password, why: null });
-const state = () => access.get({ clusterId, asKnownBy: null });
+  changeAccess(access, { clusterId, change, password, why: null });
+const state = () => getAccess(access, { clusterId, asKnownBy: null });
 
 async function addUser(user: string, permissions: Permission[]): Promise<void> {
   await make({ kind: 'roleAdd', role: user, permissions });
@@ -92,7 +92,7 @@ it('says who would be refused, and what it does not know, without changing anyth
   await addUser('writer', [below('app/', 'readwrite')]);
   await addUser('reader', [below('app/', 'read'), below('other/', 'write')]);
   await addUser('idle', []);
-  const { callers, runs, warnings } = await access.preview({ clusterId, change: enable });
+  const { callers, runs, warnings } = await previewAccess(access, { clusterId, change: enable });
   expect(callers.map(({ client: { certificate }, verdict }) => `${certificate} ${verdict}`)).toEqual([
     'idle refused',
     'operator refused',
@@ -178,5 +178,5 @@ it.each<[AccessChange, RegExp]>([
     /^This is one key/,
   ],
 ])('warns of a change that will not do what was meant %#', async (change, warning) => {
-  expect((await access.preview({ clusterId, change })).warnings.join('\n')).toMatch(warning);
+  expect((await previewAccess(access, { clusterId, change })).warnings.join('\n')).toMatch(warning);
 });

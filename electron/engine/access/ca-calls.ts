@@ -1,25 +1,18 @@
 import { implement } from '@orpc/server';
 import { type ClusterTrust, caCalls } from '../../contract/cas.ts';
-import type { Audit } from '../audit/audit.ts';
 import { subjectOf } from '../certificates/ca-files.ts';
 import { issuedClients } from '../certificates/client-files.ts';
 import { EMPTY_TRUST } from '../certificates/client-trust.ts';
 import { certificateOf, viewOf } from '../certificates/issuer.ts';
-import type { KeptCas } from '../certificates/kept-cas.ts';
 import { endOf, fingerprintOf } from '../certificates/validity.ts';
-import type { Clusters } from '../provision/clusters.ts';
+import { beginChange } from '../changes/runner.ts';
+import type { ProvisioningParts } from '../provision/rollout/rollout.ts';
+import { previewTrust, trustChange } from '../provision/rollout/trust-change.ts';
 
 const os = implement(caCalls);
 
-interface CaCallParts {
-  readonly cas: KeptCas;
-  readonly clusters: Pick<Clusters, 'get' | 'keysOf' | 'trust'>;
-  readonly audit: Audit;
-  readonly clock: () => number;
-}
-
-export function caHandlers(parts: CaCallParts) {
-  const { cas, clusters, audit } = parts;
+export function caHandlers(parts: ProvisioningParts) {
+  const { cas, audit } = parts;
   return os.router({
     list: os.list.handler(() => cas.list()),
     request: os.request.handler(async ({ input }) => {
@@ -37,14 +30,14 @@ export function caHandlers(parts: CaCallParts) {
       audit.act({ kind: 'caRemove', title: `Remove the intermediate ${name}` }, () => cas.remove(name)),
     ),
     ofCluster: os.ofCluster.handler(({ input }) => trustOf(parts, input.clusterId)),
-    preview: os.preview.handler(({ input }) => clusters.trust.preview(input)),
-    change: os.change.handler(({ input }) => clusters.trust.change(input)),
+    preview: os.preview.handler(({ input }) => previewTrust(parts, input)),
+    change: os.change.handler(({ input: { why, ...order } }) => beginChange(parts, trustChange, { order, why })),
   });
 }
 
-async function trustOf({ cas, clusters, clock }: CaCallParts, clusterId: string): Promise<ClusterTrust> {
-  const { clientCas, revoked } = clusters.get(clusterId).trust ?? EMPTY_TRUST;
-  const keys = clusters.keysOf(clusterId);
+async function trustOf({ cas, store, keysOf, clock }: ProvisioningParts, clusterId: string): Promise<ClusterTrust> {
+  const { clientCas, revoked } = store.cluster(clusterId).trust ?? EMPTY_TRUST;
+  const keys = keysOf(clusterId);
   const issuer = await keys.issuers.last();
   const { certificates: authorities } = await keys.authorityHere();
   return {

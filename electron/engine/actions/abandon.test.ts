@@ -37,3 +37,16 @@ it('abandons only the other change if there are two', () => {
   const warnings = [expect.stringContaining('certificates stays')];
   expect(judged(paused, 'incomplete')).toEqual({ offers: 1, instead: [], warnings });
 });
+
+it('shows the quorum that comes back with the nodes that an interrupted restore has stopped', () => {
+  const stopped = { sample: false, service: { state: 'stopped' } } as const;
+  const example = observedExample({ voters: 3, change: { 1: stopped, 2: stopped, 3: stopped } });
+  const order = {
+    command: { kind: 'undoRestore', generation: 1, revisionBump: 1 },
+    generation: { number: 2, startedAtUnixMs: 1, nextMemberSlot: 4 },
+    fenced: example.members.map(({ nodeId, memberSlot }) => ({ nodeId, didRun: memberSlot < 3 })),
+  } as const;
+  const status = clusterStatusOf({ ...example, cluster: { ...example.cluster, lifecycle: 'incomplete', order } });
+  const { refusals, after } = abandon.consequence(status, { kind: 'abandon', clusterId: example.cluster.clusterId });
+  expect([refusals, after.alive]).toEqual([[], [1, 2]]);
+});

@@ -1,16 +1,16 @@
 /**
- * Giving up what did not finish. Only the wanted state changes, so this works whatever the hosts are in. The next plan
- * shows what that means for them, and an apply does it.
+ * Giving up what did not finish. Mostly only the wanted state changes, so this works whatever the hosts are in. The next
+ * plan shows what that means for them, and an apply does it. A restore or recovery is taken back on the hosts at once.
  */
-import { advice, remediesOf } from '../status/advice.ts';
+import { remediesOf } from '../status/advice.ts';
 import { type ClusterStatus, isServing } from '../status/cluster-status.ts';
 import { connectivityNow } from '../status/connectivity.ts';
 import { type Abandoned, unfinishedKeys } from '../status/keys-state.ts';
-import { unfinishedGeneration } from '../status/generations.ts';
 import { nextStepsOf } from '../status/next-steps.ts';
 import { joiningOf, unfinishedBesideKeys, unfinishedOf } from '../status/unfinished.ts';
 import type { ActionKind, ActionOf } from './action-kind.ts';
 import type { Draft } from './draft.ts';
+import { consequenceForOrder, hasOrder, whyOrderStays } from './abandon-order.ts';
 
 const KEYS_STAY = 'The replacement of certificates stays as it is.';
 const afterKeys: Readonly<Record<Abandoned, string>> = {
@@ -27,8 +27,7 @@ export const abandon: ActionKind<ActionOf<'abandon'>> = {
   words: () => ({ run: 'Abandon' }),
   alias: 'give up cancel undo unfinished',
   offers: (status) =>
-    (unfinishedBesideKeys(status).length > 0 || keysGivenUp(status) !== null) &&
-    status.cluster.lifecycle !== 'destroying'
+    (unfinishedBesideKeys(status).length > 0 || keysGivenUp(status) !== null) && whyOrderStays(status).length === 0
       ? [{ kind: 'abandon', clusterId: status.cluster.clusterId }]
       : [],
   already: (status) =>
@@ -37,8 +36,10 @@ export const abandon: ActionKind<ActionOf<'abandon'>> = {
       : null,
   consequence,
   clashesWith: () => true,
+  endsOrders: true,
   async run(port, run, { clusterId }) {
     const status = port.nodes.status(clusterId);
+    if (hasOrder(status)) return await port.abandonOrder(clusterId, run);
     const { name: cluster } = status.cluster;
     const isOfKeys = keysGivenUp(status) !== null;
     await port.abandon(clusterId, isOfKeys ? 'certificates' : joiningOf(status).map(({ nodeId }) => nodeId));
@@ -73,21 +74,11 @@ function whyKeysStay(status: ClusterStatus): string | null {
 }
 
 function consequence(status: ClusterStatus): Draft {
-  const { name: cluster, lifecycle } = status.cluster;
+  if (hasOrder(status)) return consequenceForOrder(status);
   const refusals = [];
   const keysStay = isOnlyKeys(status) ? whyKeysStay(status) : null;
-  const generation = unfinishedGeneration(status.cluster);
-  if (lifecycle === 'destroying')
-    refusals.push(
-      advice(`${cluster} is partly deleted, which cannot be undone. Destroy it again to finish.`, {
-        kind: 'destroyCluster',
-        cluster,
-      }),
-    );
-  else if (generation !== null)
-    refusals.push('It cannot be abandoned, but it can be finished and then undone.', generation);
   // Giving up a node that has become a voter unseen could take the quorum for good.
-  else if (joiningOf(status).length > 0 && isServing(status) !== true)
+  if (joiningOf(status).length > 0 && isServing(status) !== true)
     refusals.push('Only a quorum knows whether the new node votes already.', ...nextStepsOf(status));
   else if (keysStay !== null) refusals.push(keysStay, ...unfinishedKeys(status));
   const after = connectivityNow(status);

@@ -1,18 +1,14 @@
 import { implement } from '@orpc/server';
 import { actionCalls } from '../../contract/actions.ts';
-import type { Audit } from '../audit/audit.ts';
-import type { Actions } from './actions.ts';
+import { type ActionContext, beginAction, previewAction } from './actions.ts';
+import { offersOf } from './offers.ts';
 
 const os = implement(actionCalls);
 
-export function actionHandlers({ actions, audit }: { readonly actions: Actions; readonly audit: Audit }) {
+export function actionHandlers(parts: ActionContext) {
   return os.router({
-    offers: os.offers.handler(({ input }) => actions.offers(input.clusterId)),
-    preview: os.preview.handler(({ input }) => actions.preview(input)),
-    run: os.run.handler(({ input: { why, ...action } }) => {
-      const operation = actions.run(action);
-      audit.explain(operation.operationId, why);
-      return operation;
-    }),
+    offers: os.offers.handler(({ input }) => offersOf(parts.nodes.status(input.clusterId))),
+    preview: os.preview.handler(({ input }) => previewAction(parts, input)),
+    run: os.run.handler(({ input: { why, consent, ...order } }) => beginAction(parts, { order, consent, why })),
   });
 }

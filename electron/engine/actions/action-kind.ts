@@ -5,14 +5,16 @@
 
 import type { Fault } from '../../../cluster-node/contract/fault.ts';
 import type { Action, Consequence } from '../../contract/actions.ts';
+import type { Consent } from '../../contract/consent.ts';
 import type { Operation } from '../../contract/model.ts';
+import type { Outcome } from '../changes/change.ts';
 import type { FoundAt } from '../faults/ledger.ts';
 import type { FaultNature } from '../faults/pure/fault-state.ts';
-import type { OperationBody, OperationRun } from '../operations/operations.ts';
+import type { OperationRun } from '../operations/operations.ts';
 import type { ClusterStatus } from '../status/cluster-status.ts';
 import type { Draft } from './draft.ts';
 import type { FaultPort } from './fault-port.ts';
-import type { NodePort } from './node-port.ts';
+import type { NodePort } from '../changes/node-port.ts';
 
 export interface ActionPort {
   readonly nodes: NodePort;
@@ -22,14 +24,17 @@ export interface ActionPort {
    * `provision` implements this.
    */
   readonly abandon: (clusterId: string, what: readonly string[] | 'certificates') => Promise<void>;
+  /** Abandons an unfinished destruction, restore or recovery. Returns the outcome. `provision` implements this. */
+  readonly abandonOrder: (clusterId: string, run: OperationRun) => Promise<Outcome>;
   /** Ends the activated alarms, and returns their names. `kv` implements this. */
   readonly disarm: (clusterId: string) => Promise<readonly string[]>;
   /** Starts destroying a cluster. `provision` implements this. */
-  readonly destroyCluster: (action: ActionOf<'clusterDestroy'>) => Operation;
+  readonly destroyCluster: (action: ActionOf<'clusterDestroy'>) => Promise<Operation>;
 }
 
 export type ActionOf<K extends Action['kind']> = Extract<Action, { kind: K }>;
-export type Outcome = Awaited<ReturnType<OperationBody>>;
+/** An action with what the operator has accepted of it. */
+type Accepted<A> = A & { readonly consent: Consent };
 type Words = Consequence['words'];
 
 export interface ActionKind<A extends Action = Action> {
@@ -53,12 +58,14 @@ export interface ActionKind<A extends Action = Action> {
   clashesWith?(action: A, running: Operation): boolean;
   /** The action may run even while another operation or another console is changing the cluster. */
   readonly waitsForNobody?: true;
-  readonly run: ((port: ActionPort, run: OperationRun, action: A) => Promise<Outcome>) | BeginsItself<A>;
+  /** It is a way out of an unfinished restore, recovery or destruction, beside which other actions are refused. */
+  readonly endsOrders?: true;
+  readonly run: ((port: ActionPort, run: OperationRun, action: Accepted<A>) => Promise<Outcome>) | BeginsItself<A>;
 }
 
 /** An action that starts its own operation. */
 export interface BeginsItself<A extends Action> {
-  readonly begin: (port: ActionPort, action: A) => Operation;
+  readonly begin: (port: ActionPort, action: A) => Operation | Promise<Operation>;
 }
 
 /** Implemented by actions that inject the fault of the same name. */

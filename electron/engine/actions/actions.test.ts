@@ -10,9 +10,7 @@ import { between } from '../../contract/partitions.ts';
 import { Operations } from '../operations/operations.ts';
 import { NOW, nodeIdOf, observedExample } from '../status/observed-example.ts';
 import { FleetStore } from '../store/store.ts';
-import { Actions } from './actions.ts';
-import type { FaultPort } from './fault-port.ts';
-import type { NodePort } from './node-port.ts';
+import { type ActionContext, previewAction } from './actions.ts';
 
 const clusterId = 'c-00000001';
 const nodeId = nodeIdOf(2);
@@ -46,23 +44,15 @@ describe('while an operation is under way', () => {
     rmSync(dir, { recursive: true });
   });
 
-  const refused = (action: Action) => {
+  const refused = async (...actions: Action[]) => {
     const example = observedExample({ voters: 3 });
-    const observed = () => ({ ...example, cluster: { ...example.cluster, origin } });
-    const faults = { observed } as unknown as FaultPort;
-    const never = () => {
-      throw new Error('nothing is run here');
-    };
-    const actions = new Actions({
+    const parts = {
       operations,
-      faults,
-      nodes: {} as NodePort,
-      refuseWhileHeld: never,
-      disarm: never,
-      destroyCluster: never,
-      abandon: never,
-    });
-    return actions.preview(action).refusals.some((reason) => reason.includes('is still running'));
+      faults: { observed: () => example },
+      store: { cluster: () => ({ ...example.cluster, origin }) },
+    } as unknown as ActionContext;
+    const previews = await Promise.all(actions.map((action) => previewAction(parts, action)));
+    return previews.map(({ refusals }) => refusals.some((reason) => reason.includes('is still running')));
   };
   const begin = (kind: Operation['kind'], about: { clusterId?: string; nodeId?: string } = { clusterId }) =>
     operations.begin({ kind, title: 'Something', ...about }, async (run) => {
@@ -70,36 +60,47 @@ describe('while an operation is under way', () => {
       return '';
     });
 
-  it.each<Operation['kind']>(['clusterCreate', 'clusterDestroy', 'labUp'])('%s: only healing goes on', (kind) => {
-    begin(kind);
-    expect(others.map(refused)).toEqual(others.map(() => true));
-    expect(healing.map(refused)).toEqual([false, false]);
-  });
+  it.each<Operation['kind']>(['clusterCreate', 'clusterDestroy', 'clusterRestore', 'clusterRecover', 'labUp'])(
+    '%s: only healing goes on',
+    async (kind) => {
+      begin(kind);
+      expect(await refused(...others)).toEqual(others.map(() => true));
+      expect(await refused(...healing)).toEqual([false, false]);
+    },
+  );
 
-  it('labDown: on a cluster of the lab only healing goes on', () => {
+  it('labDown: on a cluster of the lab only healing goes on', async () => {
     begin('labDown', {});
-    expect(others.map(refused)).toEqual(others.map(() => false));
+    expect(await refused(...others)).toEqual(others.map(() => false));
     origin = 'lab';
-    expect(others.map(refused)).toEqual(others.map(() => true));
-    expect(healing.map(refused)).toEqual([false, false]);
+    expect(await refused(...others)).toEqual(others.map(() => true));
+    expect(await refused(...healing)).toEqual([false, false]);
   });
 
-  it('work on one node is in the way of work on that node, and a kill of none', () => {
+  it('work on one node is in the way of work on that node, and a kill of none', async () => {
     begin('nodeRestart', { clusterId, nodeId });
-    expect(others.slice(0, 5).map(refused)).toEqual([true, true, false, false, false]);
-    expect(refused({ kind: 'nodeStop', clusterId, nodeId: nodeIdOf(3) })).toBe(false);
-    expect(refused({ kind: 'nodesStart', clusterId, nodeIds: [nodeId, nodeIdOf(3)] })).toBe(true);
-    expect(refused({ kind: 'nodesStart', clusterId, nodeIds: [nodeIdOf(3)] })).toBe(false);
+    expect(await refused(...others.slice(0, 5))).toEqual([true, true, false, false, false]);
+    expect(await refused({ kind: 'nodeStop', clusterId, nodeId: nodeIdOf(3) })).toEqual([false]);
+    expect(await refused({ kind: 'nodesStart', clusterId, nodeIds: [nodeId, nodeIdOf(3)] })).toEqual([true]);
+    expect(await refused({ kind: 'nodesStart', clusterId, nodeIds: [nodeIdOf(3)] })).toEqual([false]);
   });
 
-  it('work on several nodes is in the way of work on any', () => {
+  it('work on several nodes is in the way of work on any', async () => {
     begin('nodeStart', { clusterId });
-    expect(others.slice(0, 5).map(refused)).toEqual([true, true, false, false, false]);
-    expect(refused({ kind: 'nodesStart', clusterId, nodeIds: [nodeId] })).toBe(true);
+    expect(await refused(...others.slice(0, 5))).toEqual([true, true, false, false, false]);
+    expect(await refused({ kind: 'nodesStart', clusterId, nodeIds: [nodeId] })).toEqual([true]);
   });
 
-  it('another cluster’s work is in nobody’s way', () => {
+  it.each<Operation['kind']>(['clusterRestart', 'certificatesRotate', 'hostReboot'])(
+    '%s would undo the stop of a node',
+    async (kind) => {
+      begin(kind);
+      expect(await refused(...others.slice(0, 5))).toEqual([true, true, false, false, false]);
+    },
+  );
+
+  it('another cluster’s work is in nobody’s way', async () => {
     begin('clusterDestroy', { clusterId: 'c-00000009' });
-    expect(others.map(refused)).toEqual(others.map(() => false));
+    expect(await refused(...others)).toEqual(others.map(() => false));
   });
 });

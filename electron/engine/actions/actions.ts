@@ -1,81 +1,24 @@
-/** Previews actions on a cluster, and runs them as operations. Each is checked again right before it runs. */
-import type { Action, Consequence, Offer } from '../../contract/actions.ts';
+/** Every action is one change. Its kind (`registry.ts`) gives the consequence and the step. */
+import type { Action, Consequence } from '../../contract/actions.ts';
 import type { Operation } from '../../contract/model.ts';
-import { FailureError } from '../failures/failure.ts';
-import type { OperationBody, Operations } from '../operations/operations.ts';
-import { clusterStatusOf } from '../status/cluster-status.ts';
-import type { ObservedCluster } from '../status/observed-cluster.ts';
+import { planChange, type Request, refusedBy } from '../changes/admission.ts';
+import type { Change, Looking, Outcome, RunnerContext, Step } from '../changes/change.ts';
+import { consentOf, refuseOutdated } from '../changes/consent.ts';
+import { beginChange } from '../changes/runner.ts';
+import { advice, objections, textOf } from '../status/advice.ts';
+import { type ClusterStatus, clusterStatusOf } from '../status/cluster-status.ts';
+import { orderInTheWay } from '../status/unfinished-order.ts';
+import type { StoredCluster } from '../store/records.ts';
 import type { ActionPort } from './action-kind.ts';
-import { alreadyThere, consequenceOf } from './consequence.ts';
-import { offersOf } from './offers.ts';
+import { alreadyThere, consentToCheck, consequenceOf } from './consequence.ts';
 import { kindOf } from './registry.ts';
 
-export interface ActionsOptions extends ActionPort {
-  readonly operations: Operations;
-  /** Throws if another console is changing the cluster. */
-  readonly refuseWhileHeld: (clusterId: string) => Promise<void>;
-}
+export type ActionContext = ActionPort & RunnerContext;
 
-export class Actions {
-  readonly #options: ActionsOptions;
-
-  constructor(options: ActionsOptions) {
-    this.#options = options;
-  }
-
-  /** Actions that make sense in the cluster's present state. Throws FailureError `notFound`. */
-  offers(clusterId: string): Offer[] {
-    return offersOf(clusterStatusOf(this.#options.faults.observed(clusterId)));
-  }
-
-  /** Throws FailureError `notFound`. */
-  preview(action: Action): Consequence {
-    const observed = this.#options.faults.observed(action.clusterId);
-    const consequence = consequenceOf(observed, action);
-    return { ...consequence, refusals: [...consequence.refusals, ...this.#inTheWay(action, observed)] };
-  }
-
-  /** An action whose goal is already reached succeeds at once. Throws FailureError `refused` with the reasons, or `notFound`. */
-  run(action: Action): Operation {
-    const status = clusterStatusOf(this.#options.faults.observed(action.clusterId));
-    const { refusals, remedies } = this.preview(action);
-    if (refusals.length > 0)
-      throw new FailureError({
-        kind: 'refused',
-        message: refusals.join(' '),
-        nextStep: 'Nothing was changed. Check the state of the cluster, then try again.',
-        remedies,
-      });
-    const kind = kindOf(action);
-    const { run: runs } = kind;
-    if (typeof runs !== 'function') return runs.begin(this.#options, action);
-    const spec = {
-      kind: kind.recordedAs,
-      title: kind.title(status, action),
-      clusterId: action.clusterId,
-      nodeId: 'nodeId' in action ? action.nodeId : 'target' in action ? action.target : null,
-    };
-    const already = alreadyThere(status, action);
-    const body: OperationBody = async (run) => {
-      if (already !== null) return already;
-      if (!kind.waitsForNobody) await this.#options.refuseWhileHeld(action.clusterId);
-      return runs(this.#options, run, action);
-    };
-    return this.#options.operations.begin(spec, body);
-  }
-
-  /** Refusals because a running operation changes the same node, or the whole cluster. */
-  #inTheWay(action: Action, observed: ObservedCluster): string[] {
-    const kind = kindOf(action);
-    if (kind.waitsForNobody) return [];
-    const ofLab = observed.cluster.origin === 'lab';
-    const other = this.#options.operations.running().find((one) => {
-      if (one.kind === 'labDown') return ofLab;
-      if (one.clusterId !== action.clusterId) return false;
-      return makesOrRemoves.has(one.kind) || kind.clashesWith?.(action, one);
-    });
-    return other ? [`"${other.title}" is still running; wait for its end.`] : [];
-  }
+interface Facts {
+  readonly cluster: StoredCluster;
+  readonly status: ClusterStatus;
+  readonly consequence: Consequence;
 }
 
 /** Operations on the whole cluster, which conflict with every action. */
@@ -83,5 +26,68 @@ const makesOrRemoves: ReadonlySet<string> = new Set<Operation['kind']>([
   'clusterCreate',
   'clusterDestroy',
   'membersChange',
+  'clusterRestore',
+  'clusterRecover',
   'labUp',
+  'labDown',
 ]);
+
+const act: Change<Action, Facts, ActionContext> = {
+  name: 'action',
+  observe({ faults, store }, action) {
+    const observed = faults.observed(action.clusterId);
+    const status = clusterStatusOf(observed);
+    const { waitsForNobody, endsOrders } = kindOf(action);
+    const unfinished = waitsForNobody || endsOrders ? null : orderInTheWay(status);
+    const consequence = { ...consequenceOf(observed, action), ...(unfinished && objections([unfinished], [])) };
+    return { cluster: store.cluster(action.clusterId), status, consequence };
+  },
+  plan(action, { cluster, status, consequence }) {
+    const kind = kindOf(action);
+    const { run: runs, waitsForNobody } = kind;
+    const already = alreadyThere(status, action);
+    const checked = consentToCheck(consequence);
+    let outcome: Outcome = already ?? '';
+    const step: Step<ActionContext> = {
+      title: action.kind,
+      risk: checked === undefined ? 'changesHost' : 'stopsVoter',
+      async run({ parts, run, consent = consentOf(status, { outage: true }) }) {
+        if (typeof runs === 'function') outcome = await runs(parts, run, { ...action, consent });
+      },
+    };
+    const [first, ...more] = consequence.refusals;
+    return {
+      kind: kind.recordedAs,
+      title: kind.title(status, action),
+      cluster,
+      nodeId: 'nodeId' in action ? action.nodeId : 'target' in action ? action.target : null,
+      refusals: first === undefined ? [] : [advice(first, ...(consequence.remedies ?? [])), ...more],
+      consent: checked,
+      conflictsWith: (other) =>
+        !waitsForNobody && (makesOrRemoves.has(other.kind) || !!kind.clashesWith?.(action, other)),
+      previewsConflicts: true,
+      unfinished: 'judged',
+      lock: waitsForNobody ? 'ignore' : 'respect',
+      steps: already === null ? [step] : [],
+      outcome: () => outcome,
+    };
+  },
+};
+
+/** Throws FailureError `notFound`. */
+export async function previewAction(parts: Looking<ActionContext>, action: Action): Promise<Consequence> {
+  const { facts, plan } = await planChange(parts, act, { order: action });
+  return { ...facts.consequence, refusals: (plan.refusals ?? []).map(textOf) };
+}
+
+/** Without a consent, any outage is accepted. Throws FailureError `refused`, `consentOutdated`, `notFound`. */
+export async function beginAction(parts: ActionContext, request: Request<Action>): Promise<Operation> {
+  const { run } = kindOf(request.order);
+  if (typeof run === 'function') return beginChange(parts, act, request);
+  const preview = await previewAction(parts, request.order);
+  if (preview.refusals.length > 0) throw refusedBy(preview);
+  refuseOutdated(request.consent, parts.nodes.status(request.order.clusterId), consentToCheck(preview));
+  const operation = await run.begin(parts, request.order);
+  parts.audit.explain(operation.operationId, request.why ?? null);
+  return operation;
+}

@@ -6,24 +6,33 @@
 
 import { listed } from '../../../cluster-node/contract/wording.ts';
 import type { Action, Consequence } from '../../contract/actions.ts';
+import type { Consent } from '../../contract/consent.ts';
 import type { Survival } from '../../contract/survival.ts';
 import { objections } from '../status/advice.ts';
 import { hangingDisks } from '../status/cluster-health.ts';
 import { type ClusterStatus, clusterStatusOf } from '../status/cluster-status.ts';
 import { availabilityAt, connectivityNow, quorumFigures } from '../status/connectivity.ts';
 import { CutLinks } from '../status/links.ts';
-import { maintenanceCautions } from '../status/maintenance.ts';
+import { maintenanceCautions, maintenanceOf } from '../status/maintenance.ts';
 import type { ObservedCluster } from '../status/observed-cluster.ts';
 import { risksIn, survivalNow } from '../status/survival.ts';
+import { consentOf } from '../changes/consent.ts';
 import type { Draft } from './draft.ts';
 import { NO_CLIENT_SERVED, servesNoClient } from './faults/traffic.ts';
 import { kindOf } from './registry.ts';
 
-export function consequenceOf(observed: ObservedCluster, action: Action): Consequence {
+type Foreseen = Consequence & { readonly consent: Consent };
+
+export function consequenceOf(observed: ObservedCluster, action: Action): Foreseen {
   const status = clusterStatusOf(observed);
   const already = alreadyThere(status, action);
   const draft = already === null ? kindOf(action).consequence(status, action) : nothingToDo(status, already);
   return { ...completed(status, draft), words: wordsOf(status, action) };
+}
+
+/** The consent to compare with the given one. undefined: the action takes no voter away, so it cannot do worse than was shown. */
+export function consentToCheck({ before, after, consent }: Consequence): Consent | undefined {
+  return consent?.outage || after.working < before.working ? consent : undefined;
 }
 
 /** "node-2 leads already; nothing to do." null: there is something to do, or that is unknown. */
@@ -45,17 +54,21 @@ function nothingToDo(status: ClusterStatus, already: string): Draft {
   return { refusals: [], warnings: [already], runs: [], after, interruptionMs: 0, quorumBackMs: null, undo: null };
 }
 
-function completed(status: ClusterStatus, draft: Draft): Omit<Consequence, 'words'> {
+function completed(status: ClusterStatus, draft: Draft): Omit<Foreseen, 'words'> {
   const before = quorumFigures(connectivityNow(status), status);
   const after = quorumFigures(draft.after, status);
   const availability = availabilityAt(draft.after, status.quorumSize);
   const predicted = status.members.find((member) => member.memberSlot === availability.leader);
   const unheard = status.members.filter((member) => member.alive === null).map((member) => member.name);
   const warnings = [...draft.warnings];
+  const serving = status.working.filter((slot) => draft.after.alive.includes(slot));
   if (before.writable !== false && after.writable !== true) warnings.unshift(quorumLoss(after));
   else if (after.writable && servesNoClient(status, draft)) {
     after.writable = null;
     warnings.unshift(`Writes may stop: ${NO_CLIENT_SERVED}.`);
+  } else if (after.writable && draft.stopsVoter && draft.after.cut.length > 0 && serving.length < status.quorumSize) {
+    after.writable = null;
+    warnings.unshift('Writes may stop: not all nodes that remain reach the present leader.');
   } else if (after.writable && after.tolerates === 0 && before.tolerates > 0)
     warnings.push(`${draft.quorumBackMs === null ? 'Afterwards' : 'Until then'} no further failure is tolerated.`);
   else if (after.writable && after.tolerates > 0) warnings.push(...newRisks(status, draft));
@@ -75,6 +88,10 @@ function completed(status: ClusterStatus, draft: Draft): Omit<Consequence, 'word
     expectedUnavailabilityMs: after.writable === true ? draft.interruptionMs : draft.quorumBackMs,
     undo: draft.undo,
     cutLinks: draft.cutLinks ?? [],
+    consent: {
+      ...consentOf(status, { outage: before.writable !== false && after.writable !== true, serving }),
+      maintenance: maintenanceOf(status)?.nodeId,
+    },
   };
 }
 

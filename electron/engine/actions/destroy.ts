@@ -11,6 +11,7 @@ export const clusterDestroy: ActionKind<ActionOf<'clusterDestroy'>> = {
   words: () => ({ run: 'Destroy', tone: 'danger' }),
   alias: 'delete remove drop uninstall',
   offers: ({ cluster }) => [{ kind: 'clusterDestroy', clusterId: cluster.clusterId, confirmName: '' }],
+  endsOrders: true,
   consequence: (status, { confirmName }) => destruction(status, confirmName),
   run: { begin: (port, action) => port.destroyCluster(action) },
 };

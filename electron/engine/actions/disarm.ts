@@ -4,7 +4,7 @@ import { type ClusterStatus, isServing } from '../status/cluster-status.ts';
 import { connectivityNow } from '../status/connectivity.ts';
 import { nextStepsOf } from '../status/next-steps.ts';
 import type { ActionKind, ActionOf } from './action-kind.ts';
-import { follow } from './follow.ts';
+import { follow } from '../changes/follow.ts';
 
 const REPORTED_WITHIN_MS = 3000;
 

@@ -11,6 +11,8 @@ export interface Draft {
   readonly result?: string;
   readonly runs: Consequence['runs'];
   readonly after: Connectivity;
+  /** It runs through `stopVoter`, which counts only the nodes that work with the present leader. */
+  readonly stopsVoter?: true;
   /** How long writes stop although a quorum remains. */
   readonly interruptionMs: number;
   /** How long until a lost quorum returns by itself. null: it does not. */

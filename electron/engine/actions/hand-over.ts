@@ -6,6 +6,7 @@
 import { formatDuration } from '../../../cluster-node/contract/wording.ts';
 import { formatBallot } from '../../../cluster-node/contract/ballot.ts';
 import { isOutcomeUnknown } from '../agents/agent-error.ts';
+import { staysWithoutQuorum } from '../changes/stop-obstacles.ts';
 import { FailureError } from '../failures/failure.ts';
 import type { OperationBody, OperationRun } from '../operations/operations.ts';
 import { type Advice, advice, remediesOf, textOf } from '../status/advice.ts';
@@ -14,8 +15,8 @@ import { type ClusterStatus, isServing, type MemberStatus } from '../status/clus
 import { isInLeaderSite } from '../status/leader-site.ts';
 import { maintenanceOf } from '../status/maintenance.ts';
 import { waysBack } from '../status/ways-back.ts';
-import { follow, leaderChangeAfter, memberOf } from './follow.ts';
-import type { NodePort } from './node-port.ts';
+import { follow, leaderChangeAfter, memberOf } from '../changes/follow.ts';
+import type { NodePort } from '../changes/node-port.ts';
 
 const TRANSFER_TIMEOUT_MS = 5000;
 const MAX_ATTEMPTS = 3;
@@ -31,10 +32,15 @@ export async function runFailover(
   run: OperationRun,
   at: { clusterId: string; target: string; isChosen?: boolean },
 ): Promise<Awaited<ReturnType<OperationBody>>> {
-  const before = port.status(at.clusterId);
+  // Samples of different moments show no leader for a while after a change of members or of the ballot.
+  const settled = { clusterId: at.clusterId, timeoutMs: BELIEVED_WITHIN_MS, signal: run.signal };
+  const before =
+    (await follow(port, settled, (now) => (now.leader !== null || staysWithoutQuorum(now) ? now : null))) ??
+    port.status(at.clusterId);
   const target = memberOf(before, at.target);
   const leader = before.members.find((member) => member.memberSlot === before.leader?.memberSlot);
   if (!leader) throw noLeader(before);
+  if (leader === target) return `${target.name} leads.`;
   const host = hostNameOf(before, leader.hostId);
   const handOver = { hostId: leader.hostId, host, step: HAND_OVER };
   run.announce([handOver, CONFIRM]);

@@ -22,6 +22,7 @@ import { asFounder } from '../store/records.ts';
 import { FleetStore } from '../store/store.ts';
 import { LeaderChanges } from '../telemetry/leader-changes.ts';
 import { Observations } from '../telemetry/observations.ts';
+import { consentOf } from '../changes/consent.ts';
 import type { FaultPort } from './fault-port.ts';
 import { healEverything, healFault } from './healing.ts';
 import { kindOf, natureOf } from './registry.ts';
@@ -141,9 +142,16 @@ describe('faults', () => {
         throw new Error('nothing is destroyed here');
       };
       return runs(
-        { faults: port, nodes, destroyCluster, abandon: destroyCluster, disarm: destroyCluster },
+        {
+          faults: port,
+          nodes,
+          destroyCluster,
+          abandon: destroyCluster,
+          abandonOrder: destroyCluster,
+          disarm: destroyCluster,
+        },
         run,
-        action,
+        { ...action, consent: consentOf(nodes.status(), { outage: true }) },
       );
     });
   const inject = () => {
@@ -362,6 +370,7 @@ function seed(store: FleetStore): void {
     place: 'home',
     founders: [],
     beginnings: [],
+    order: undefined,
   });
   for (const member of members)
     store.putMember({ ...member, clusterId, nodeId: nodeIdOf(member.memberSlot), dataFolder: null, ...asFounder });

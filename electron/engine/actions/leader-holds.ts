@@ -4,7 +4,7 @@
  */
 import type { Operation } from '../../contract/model.ts';
 import type { Operations } from '../operations/operations.ts';
-import type { NodePort } from './node-port.ts';
+import type { NodePort } from '../changes/node-port.ts';
 
 const HOLD_MS = 10_000;
 const RENEW_MS = 2000;

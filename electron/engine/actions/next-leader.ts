@@ -1,7 +1,7 @@
 /** Finds out which node takes over after the leader has gone down. */
 import type { OperationRun } from '../operations/operations.ts';
-import { follow, leaderChangeAfter, sayLeaderChange } from './follow.ts';
-import type { NodePort } from './node-port.ts';
+import { follow, leaderChangeAfter, sayLeaderChange } from '../changes/follow.ts';
+import type { NodePort } from '../changes/node-port.ts';
 import { type Began, whole } from './node-service.ts';
 
 /** How long to wait for a new leader. */

@@ -15,6 +15,7 @@ import {
   runsOn,
   unaskable,
 } from './on-node.ts';
+import { stopVoter } from '../changes/stop-voter.ts';
 
 export const nodeKill: ActionKind<ActionOf<'nodeKill'>> = {
   recordedAs: 'nodeKill',
@@ -38,23 +39,25 @@ export const nodeKill: ActionKind<ActionOf<'nodeKill'>> = {
         ],
         runs: [runsOn(status, member, `kill -9 ${service?.pid ?? ''} (${name})`.replace('  ', ' '))],
         after,
+        stopsVoter: true,
         interruptionMs: interruptionMs(status, member),
         quorumBackMs: backMs(status),
         undo: null,
       };
     }),
-  run: async ({ nodes }, run, action) => {
-    const began = beginning(nodes, action);
-    const { hostId, service } = began.member;
-    run.announce([onHost(began, 'Kill'), onHost(began, 'Catch up')]);
-    let killedPid = service?.pid ?? null;
-    await run.step(onHost(began, 'Kill'), async () => {
-      markEnd(nodes, began);
-      const answer = await orUnknown(() => nodes.agents.call(hostId, 'kill', { nodeId: began.nodeId }));
-      if (answer === 'unknown') return { state: 'unknown', detail: 'no answer; checking what is running now' };
-      killedPid = answer.killedPid;
-      return { state: 'succeeded', detail: `process ${answer.killedPid} killed` };
-    });
-    return catchUp(nodes, run, { began, exceptPid: killedPid, what: 'was killed and restarted' });
-  },
+  run: ({ nodes }, run, action) =>
+    stopVoter(nodes, { ...action, verb: 'kill', signal: run.signal }, async () => {
+      const began = beginning(nodes, action);
+      const { hostId, service } = began.member;
+      run.announce([onHost(began, 'Kill'), onHost(began, 'Catch up')]);
+      let killedPid = service?.pid ?? null;
+      await run.step(onHost(began, 'Kill'), async () => {
+        markEnd(nodes, began);
+        const answer = await orUnknown(() => nodes.agents.call(hostId, 'kill', { nodeId: began.nodeId }));
+        if (answer === 'unknown') return { state: 'unknown', detail: 'no answer; checking what is running now' };
+        killedPid = answer.killedPid;
+        return { state: 'succeeded', detail: `process ${answer.killedPid} killed` };
+      });
+      return catchUp(nodes, run, { began, exceptPid: killedPid, what: 'was killed and restarted' });
+    }),
 };

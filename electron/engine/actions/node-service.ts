@@ -11,8 +11,8 @@ import type { OperationRun, StepName } from '../operations/operations.ts';
 import { asNextStep, seeLog } from '../status/advice.ts';
 import type { MemberStatus } from '../status/cluster-status.ts';
 import { adviceWhileDown } from '../status/next-steps.ts';
-import { headNow, memberOf } from './follow.ts';
-import type { NodePort, ServicePort } from './node-port.ts';
+import { headNow, memberOf } from '../changes/follow.ts';
+import type { NodePort, ServicePort } from '../changes/node-port.ts';
 
 /** How long a service is asked again after a call without an answer. */
 const READ_BACK_MS = 30_000;
@@ -50,10 +50,19 @@ export function markEnd(port: NodePort, began: Began): void {
   if (began.led) port.leaders.markEnded(began.clusterId, began.member.memberSlot, port.clock());
 }
 
+/** Operations that start or stop nodes. Those on the whole cluster would undo a stop, or count on a node that is gone. */
+const startsOrStops: ReadonlySet<string> = new Set<Operation['kind']>([
+  'nodeStart',
+  'nodeStop',
+  'nodeRestart',
+  'clusterRestart',
+  'certificatesRotate',
+  'hostReboot',
+]);
+
 /** True if the operation starts, stops or restarts one of these nodes. One without a node concerns several. Kills do not count. */
 export function isServiceWork({ kind, nodeId }: Operation, nodeIds: readonly string[]): boolean {
-  const isService = kind === 'nodeStart' || kind === 'nodeStop' || kind === 'nodeRestart';
-  return isService && (nodeId === null || nodeIds.includes(nodeId));
+  return startsOrStops.has(kind) && (nodeId === null || nodeIds.includes(nodeId));
 }
 
 type ServiceCall = Extract<AgentCall, 'start' | 'stop' | 'restart'>;

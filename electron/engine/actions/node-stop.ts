@@ -4,6 +4,7 @@ import type { ActionKind, ActionOf } from './action-kind.ts';
 import { followLeader } from './next-leader.ts';
 import { beginning, isServiceWork, markEnd, onHost, serve, whole } from './node-service.ts';
 import { goneFrom, interruptionMs, leaderWarning, nameOf, nodesNotDown, onNode, runsOn, unaskable } from './on-node.ts';
+import { stopVoter } from '../changes/stop-voter.ts';
 
 export const nodeStop: ActionKind<ActionOf<'nodeStop'>> = {
   recordedAs: 'nodeStop',
@@ -25,18 +26,20 @@ export const nodeStop: ActionKind<ActionOf<'nodeStop'>> = {
         warnings: leaderWarning(status, member, after),
         runs: [runsOn(status, member, `stop ${member.name} and its supervisor; its data stays`)],
         after,
+        stopsVoter: true,
         interruptionMs: interruptionMs(status, member),
         quorumBackMs: null,
         undo: `Start ${member.name}.`,
       };
     }),
   clashesWith: ({ nodeId }, running) => isServiceWork(running, [nodeId]),
-  run: async ({ nodes }, run, action) => {
-    const began = beginning(nodes, action);
-    run.announce([onHost(began, 'Stop'), ...(began.led ? [whole('Follow the leader')] : [])]);
-    markEnd(nodes, began);
-    await serve(nodes, run, { began, step: 'Stop', call: 'stop', wanted: 'stopped' });
-    const leader = began.led ? await followLeader(nodes, run, began) : '';
-    return `${began.member.name} is stopped.${leader}`;
-  },
+  run: ({ nodes }, run, action) =>
+    stopVoter(nodes, { ...action, verb: 'stop', signal: run.signal }, async () => {
+      const began = beginning(nodes, action);
+      run.announce([onHost(began, 'Stop'), ...(began.led ? [whole('Follow the leader')] : [])]);
+      markEnd(nodes, began);
+      await serve(nodes, run, { began, step: 'Stop', call: 'stop', wanted: 'stopped' });
+      const leader = began.led ? await followLeader(nodes, run, began) : '';
+      return `${began.member.name} is stopped.${leader}`;
+    }),
 };

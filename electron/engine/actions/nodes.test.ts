@@ -17,7 +17,8 @@ import { FleetStore } from '../store/store.ts';
 import { LeaderChanges } from '../telemetry/leader-changes.ts';
 import { Observations } from '../telemetry/observations.ts';
 import type { ActionPort } from './action-kind.ts';
-import type { NodePort } from './node-port.ts';
+import { consentOf } from '../changes/consent.ts';
+import type { NodePort } from '../changes/node-port.ts';
 import { kindOf } from './registry.ts';
 
 const clusterId = 'c-00000001';
@@ -72,7 +73,10 @@ describe('node operations', () => {
     perform((run) => {
       const runs = kindOf(action).run;
       if (typeof runs !== 'function') throw new Error(`${action.kind} begins an operation of its own`);
-      return runs({ nodes: port() } as ActionPort, run, action);
+      return runs({ nodes: port() } as ActionPort, run, {
+        ...action,
+        consent: consentOf(port().status(clusterId), { outage: true }),
+      });
     });
   const service = (kind: 'nodeStart' | 'nodeStop' | 'nodeRestart' | 'nodeKill', slot: number) =>
     act({ kind, clusterId, nodeId: nodeIdOf(slot) });

@@ -10,7 +10,8 @@ import { type ClusterStatus, clusterStatusOf, type MemberStatus } from '../statu
 import { availabilityAt, type Connectivity, connectivityNow } from '../status/connectivity.ts';
 import { CutLinks, reachOf } from '../status/links.ts';
 import { counted } from '../status/wording.ts';
-import type { ActionKind, ActionOf, ActionPort, FaultKind, Outcome } from './action-kind.ts';
+import type { Outcome } from '../changes/change.ts';
+import type { ActionKind, ActionOf, ActionPort, FaultKind } from './action-kind.ts';
 import type { Draft } from './draft.ts';
 import { holdersOf, whyIdle } from './holders.ts';
 import { injectFault } from './inject.ts';

@@ -18,6 +18,7 @@ import {
   runsOn,
   unaskable,
 } from './on-node.ts';
+import { stopVoter } from '../changes/stop-voter.ts';
 
 export const nodeRestart: ActionKind<ActionOf<'nodeRestart'>> = {
   recordedAs: 'nodeRestart',
@@ -39,19 +40,21 @@ export const nodeRestart: ActionKind<ActionOf<'nodeRestart'>> = {
         ],
         runs: runsOf(status, member),
         after,
+        stopsVoter: true,
         interruptionMs: interruptionMs(status, member),
         quorumBackMs: backMs(status),
         undo: null,
       };
     }),
   clashesWith: ({ nodeId }, running) => isServiceWork(running, [nodeId]),
-  run: async ({ nodes }, run, action) => {
-    const began = beginning(nodes, action);
-    run.announce([onHost(began, 'Restart'), onHost(began, 'Catch up')]);
-    markEnd(nodes, began);
-    await serve(nodes, run, { began, step: 'Restart', call: 'restart', wanted: 'running' });
-    return catchUp(nodes, run, { began, exceptPid: began.member.service?.pid ?? null, what: 'restarted' });
-  },
+  run: ({ nodes }, run, action) =>
+    stopVoter(nodes, { ...action, verb: 'restart', signal: run.signal }, async () => {
+      const began = beginning(nodes, action);
+      run.announce([onHost(began, 'Restart'), onHost(began, 'Catch up')]);
+      markEnd(nodes, began);
+      await serve(nodes, run, { began, step: 'Restart', call: 'restart', wanted: 'running' });
+      return catchUp(nodes, run, { began, exceptPid: began.member.service?.pid ?? null, what: 'restarted' });
+    }),
 };
 
 /** It is frozen for its peers too, or merely stopped. So the cluster has nothing more to lose, and gets it back. */

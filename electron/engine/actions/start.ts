@@ -5,12 +5,12 @@ import type { OperationRun } from '../operations/operations.ts';
 import { type Advice, advice } from '../status/advice.ts';
 import type { ClusterStatus, MemberStatus } from '../status/cluster-status.ts';
 import { connectivityNow } from '../status/connectivity.ts';
-import { unfinishedGeneration } from '../status/generations.ts';
-import type { ActionKind, ActionOf, Outcome } from './action-kind.ts';
+import type { Outcome } from '../changes/change.ts';
+import type { ActionKind, ActionOf } from './action-kind.ts';
 import { catchUp, HEARD_WITHIN_MS } from './catch-up.ts';
 import type { Draft } from './draft.ts';
-import { follow, memberOf } from './follow.ts';
-import type { NodePort } from './node-port.ts';
+import { follow, memberOf } from '../changes/follow.ts';
+import type { NodePort } from '../changes/node-port.ts';
 import { beginning, isServiceWork, onHost, serve } from './node-service.ts';
 import { nameOf, nodesThatAre, noSuchNode, refused, runsOn, unaskable } from './on-node.ts';
 
@@ -75,10 +75,7 @@ function start(status: ClusterStatus, members: readonly MemberStatus[]): Draft {
   const now = connectivityNow(status);
   const started = members.map((member) => member.memberSlot);
   return {
-    refusals: [
-      unfinishedGeneration(status.cluster) ?? [],
-      ...members.map((member) => [...unaskable(status, member), ...paused(status, member)]),
-    ].flat(),
+    refusals: members.flatMap((member) => [...unaskable(status, member), ...paused(status, member)]),
     warnings: [],
     runs: members.map((member) => runsOn(status, member, `start ${member.name} under its supervisor`)),
     after: {

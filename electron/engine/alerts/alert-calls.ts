@@ -1,46 +1,18 @@
 import { implement } from '@orpc/server';
 import { SEND_WITHIN_MS } from '../../../cluster-node/contract/alerts.ts';
 import { type AlertTested, alertCalls } from '../../contract/alerts.ts';
-import type { Agents } from '../agents/agents.ts';
-import type { Audit } from '../audit/audit.ts';
+import { beginChange } from '../changes/runner.ts';
 import { FailureError, failureOf } from '../failures/failure.ts';
-import type { Clusters } from '../provision/clusters.ts';
-import type { ClusterStatus, MemberStatus } from '../status/cluster-status.ts';
-import type { FleetStore } from '../store/store.ts';
-import { type ChangeContext, changed, receiverNamed, wordsFor } from './changes.ts';
+import type { ProvisioningParts } from '../provision/rollout/rollout.ts';
+import type { MemberStatus } from '../status/cluster-status.ts';
+import { alertSettings, receiverNamed } from './changes.ts';
 
 const os = implement(alertCalls);
 
-interface AlertParts {
-  readonly store: FleetStore;
-  readonly clusters: Clusters;
-  readonly agents: Agents;
-  readonly audit: Audit;
-  readonly status: (clusterId: string) => ClusterStatus;
-  readonly clock: () => number;
-}
-
-export function alertHandlers(parts: AlertParts) {
-  const { store, clusters, audit, clock } = parts;
+export function alertHandlers(parts: ProvisioningParts) {
+  const { store, audit, nodes } = parts;
   return os.router({
-    change: os.change.handler(async ({ input: { clusterId, changes, why } }) => {
-      const context: ChangeContext = {
-        cluster: store.cluster(clusterId).name,
-        nowUnixMs: clock(),
-        members: store.listMembers(clusterId),
-        silences: store.cluster(clusterId).duties?.alerts?.silences ?? [],
-        hostName: (hostId) => store.getHost(hostId)?.name ?? hostId,
-      };
-      const words = changes.map((change) => wordsFor(change, context));
-      const { operationId } = await clusters.duties.change({
-        clusterId,
-        why,
-        title: (words.length === 1 && words[0]?.title) || `Change the alerts of ${context.cluster}`,
-        outcome: words.map(({ outcome }) => outcome).join(' '),
-        change: (now) => changes.reduce((duties, change) => changed(duties, change, context), now),
-      });
-      return { operationId };
-    }),
+    change: os.change.handler(({ input: { why, ...order } }) => beginChange(parts, alertSettings, { order, why })),
     test: os.test.handler(async ({ input: { clusterId, receiver } }) => {
       const { name: cluster, duties } = store.cluster(clusterId);
       const all = duties?.alerts?.receivers ?? [];
@@ -52,7 +24,7 @@ export function alertHandlers(parts: AlertParts) {
           nextStep: 'Add one first.',
         });
       const test = async () => {
-        const { members } = parts.status(clusterId);
+        const { members } = nodes.status(clusterId);
         return (await Promise.all(members.map((member) => testFrom(parts, member, { receiver, names })))).flat();
       };
       const say = (results: AlertTested[]) =>
@@ -65,7 +37,7 @@ export function alertHandlers(parts: AlertParts) {
 }
 
 async function testFrom(
-  { agents }: AlertParts,
+  { agents }: Pick<ProvisioningParts, 'agents'>,
   { hostId, nodeId, name: node, sample }: MemberStatus,
   { receiver, names }: { receiver: string | null; names: readonly string[] },
 ): Promise<AlertTested[]> {

@@ -9,10 +9,12 @@ import {
 import { formatDuration, listed } from '../../../cluster-node/contract/wording.ts';
 import { type AlertChange, mailServerIn, type NewReceiver } from '../../contract/alerts.ts';
 import { certificatesIn } from '../certificates/certificates.ts';
+import type { Change } from '../changes/change.ts';
 import { FailureError } from '../failures/failure.ts';
-import type { WantedDuties } from '../provision/rollout/duties.ts';
+import { type DutiesFacts, observeDuties, planDuties, type WantedDuties } from '../provision/rollout/duties.ts';
+import type { ProvisioningParts } from '../provision/rollout/rollout.ts';
 
-export interface ChangeContext {
+interface ChangeContext {
   readonly cluster: string;
   readonly nowUnixMs: number;
   readonly members: readonly { readonly nodeId: string; readonly hostId: string }[];
@@ -21,8 +23,44 @@ export interface ChangeContext {
   readonly hostName: (hostId: string) => string;
 }
 
+interface Order {
+  readonly clusterId: string;
+  readonly changes: readonly AlertChange[];
+}
+
+interface Facts extends DutiesFacts {
+  readonly nowUnixMs: number;
+  /** All hosts of the fleet, by id. */
+  readonly hostNames: ReadonlyMap<string, string>;
+}
+
+/** Planning it throws the errors of `changed` and `observeDuties`. */
+export const alertSettings: Change<Order, Facts, ProvisioningParts> = {
+  name: 'alertSettings',
+  observe: async (parts, { clusterId }) => ({
+    ...(await observeDuties(parts, clusterId)),
+    nowUnixMs: parts.clock(),
+    hostNames: new Map(parts.store.listHosts().map(({ hostId, name }) => [hostId, name])),
+  }),
+  plan({ changes }, facts) {
+    const context: ChangeContext = {
+      cluster: facts.cluster.name,
+      nowUnixMs: facts.nowUnixMs,
+      members: facts.nodes.map(({ member }) => member),
+      silences: facts.present.duties.alerts?.silences ?? [],
+      hostName: (hostId) => facts.hostNames.get(hostId) ?? hostId,
+    };
+    const words = changes.map((change) => wordsFor(change, context));
+    return planDuties(facts, {
+      title: (words.length === 1 && words[0]?.title) || `Change the alerts of ${context.cluster}`,
+      edit: (present) => changes.reduce((duties, change) => changed(duties, change, context), present),
+      outcome: () => words.map(({ outcome }) => outcome).join(' '),
+    });
+  },
+};
+
 /** Throws FailureError `notFound`, `nameTaken`, `badInput`. */
-export function changed({ duties, secrets }: WantedDuties, change: AlertChange, context: ChangeContext): WantedDuties {
+function changed({ duties, secrets }: WantedDuties, change: AlertChange, context: ChangeContext): WantedDuties {
   const { cluster, nowUnixMs } = context;
   const before = duties.alerts ?? { receivers: [], silences: [] };
   const alerts = { ...before, silences: before.silences.filter(({ untilUnixMs }) => untilUnixMs > nowUnixMs) };

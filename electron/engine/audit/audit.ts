@@ -6,7 +6,7 @@
 import { type AuditEntry, type AuditQuestion, auditEntrySchema } from '../../contract/audit.ts';
 import type { Failure, Operation, OperationStep } from '../../contract/model.ts';
 import { failureOf } from '../failures/failure.ts';
-import type { Operations } from '../operations/operations.ts';
+import type { OperationBody, Operations } from '../operations/operations.ts';
 import { newId } from '../store/ids.ts';
 import type { FleetStore } from '../store/store.ts';
 import { CommandLog } from './command-log.ts';
@@ -81,7 +81,7 @@ export class Audit {
   }
 
   /** Runs `work` and records its commands. If the engine is killed meanwhile, the result stays `unknown`. */
-  async of<T extends string>(
+  async of<T extends Awaited<ReturnType<OperationBody>>>(
     about: Pick<AuditEntry, 'operationId' | 'kind' | 'title' | 'cluster' | 'why' | 'plan'>,
     work: (log: CommandLog) => Promise<T>,
   ): Promise<T> {
@@ -99,12 +99,14 @@ export class Audit {
         outcome,
         ...adviceOf(failure),
         steps: [],
-        commands: log.commands,
+        // A change within this one has a log of its own.
+        commands: log.commands.length > 0 ? log.commands : (this.#get(about.operationId)?.commands ?? []),
       });
     put('unknown', null);
     try {
       const outcome = await work(log);
-      put('succeeded', outcome);
+      if (typeof outcome === 'string') put('succeeded', outcome);
+      else put('unknown', outcome.outcome);
       return outcome;
     } catch (error) {
       const failure = failureOf(error);

@@ -1,9 +1,6 @@
 /** The commands that an operation ran on hosts, for the audit log. Standard input is never recorded. */
 import * as z from 'zod';
-import type { ShellCommand } from '../ssh/basics/shell-command.ts';
 import { SshError } from '../ssh/basics/ssh-error.ts';
-import type { ExecOptions } from '../ssh/command-run.ts';
-import type { Executor } from '../ssh/elevation.ts';
 
 export const loggedCommandSchema = z.object({
   host: z.string(),
@@ -24,15 +21,6 @@ export class CommandLog {
   constructor(options: { clock: () => number; onChange: () => void }) {
     this.#clock = options.clock;
     this.#onChange = options.onChange;
-  }
-
-  /** Wraps the executor so that each of its commands is recorded as `what`. */
-  watch(executor: Executor, host: string, what: string): Executor {
-    return {
-      label: executor.label,
-      exec: (command: ShellCommand, options?: ExecOptions) =>
-        this.record(host, what, () => executor.exec(command, options)),
-    };
   }
 
   /** Runs `work` on a host and records it as `command`. */

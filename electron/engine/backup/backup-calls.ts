@@ -3,16 +3,15 @@ import { type BackupContent, backupCalls, type RestoreRequest } from '../../cont
 import type { Operation } from '../../contract/model.ts';
 import type { BackupChange } from '../../contract/scheduled-backups.ts';
 import { readBackup } from './backup-file.ts';
-import type { Backups } from './backups.ts';
+import { type BackupParts, beginBackup, listTakenBackups } from './backups.ts';
 import { browseFolder } from './browse-folder.ts';
 import type { Fetched } from './fetched.ts';
 import { gathered, listAt, listEach, placesOf, type ScheduledParts } from './scheduled.ts';
-import { type TestParts, testBackup } from './test-backup.ts';
+import { testBackup } from './test-backup.ts';
 
 const os = implement(backupCalls);
 
-export interface BackupCallParts extends ScheduledParts, TestParts {
-  readonly backups: Backups;
+export interface BackupCallParts extends ScheduledParts, BackupParts {
   readonly fetched: Fetched;
   /** Creates the new cluster. This folder may not import `provision`, which does it. */
   readonly restore: (
@@ -23,10 +22,10 @@ export interface BackupCallParts extends ScheduledParts, TestParts {
 }
 
 export function backupHandlers(parts: BackupCallParts) {
-  const { backups, fetched, restore, configure } = parts;
+  const { fetched, restore, configure } = parts;
   return os.router({
-    take: os.take.handler(({ input }) => backups.begin(input)),
-    list: os.list.handler(({ input }) => backups.list(input.clusterId)),
+    take: os.take.handler(({ input }) => beginBackup(parts, input)),
+    list: os.list.handler(({ input }) => listTakenBackups(parts, input.clusterId)),
     browse: os.browse.handler(({ input }) => browseFolder(input.folder)),
     verify: os.verify.handler(({ input }) => readBackup(input.path)),
     restore: os.restore.handler(async ({ input }) => {

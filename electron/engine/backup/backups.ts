@@ -2,30 +2,35 @@
 import { stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { formatBytes } from '../../../cluster-node/contract/wording.ts';
-import { type ListedBackup, takenBackupSchema } from '../../contract/backup.ts';
+import { type BackupManifest, type ListedBackup, takenBackupSchema } from '../../contract/backup.ts';
 import type { Operation } from '../../contract/model.ts';
-import type { NodePort } from '../actions/node-port.ts';
-import type { Audit } from '../audit/audit.ts';
+import type { LiveContext } from '../changes/context.ts';
 import { failureOf } from '../failures/failure.ts';
-import type { ClientWays } from '../hosts/client-ways.ts';
-import type { Operations } from '../operations/operations.ts';
+import type { StepReport } from '../operations/operations.ts';
 import { wayWithoutQuorum } from '../status/lost-quorum.ts';
-import type { StoredMember } from '../store/records.ts';
-import type { FleetStore } from '../store/store.ts';
+import type { StoredCluster, StoredMember } from '../store/records.ts';
 import { encrypterFor } from './age.ts';
 import { refuseTaken } from './backup-place.ts';
 import { leftoversIn, sayLeftovers } from './leftovers.ts';
-import { takeBackup } from './take-backup.ts';
+import { type BackupFile, takeBackup } from './take-backup.ts';
 
 const TAKEN = { kind: 'backup', schema: takenBackupSchema, limit: 100 };
 
-export interface BackupsOptions {
-  readonly store: FleetStore;
-  readonly operations: Operations;
-  readonly audit: Audit;
-  readonly ways: ClientWays;
-  readonly nodes: Pick<NodePort, 'status'>;
-  readonly clock: () => number;
+/** Saves an earlier generation from the hosts' disks. `generation` null: the newest. `node`: only what this one has. */
+export type FromDisks = (
+  request: BackupFile & { cluster: StoredCluster; generation: number | null; node: string | null },
+  at: { signal: AbortSignal; report: StepReport },
+) => Promise<Taken>;
+
+interface Taken {
+  readonly made: BackupManifest;
+  /** Sentences on what may be missing in it. */
+  readonly doubts: readonly string[];
+}
+
+export interface BackupParts extends LiveContext {
+  /** `provision` implements this. */
+  readonly fromDisks: FromDisks;
 }
 
 export interface BackupOrder {
@@ -35,93 +40,97 @@ export interface BackupOrder {
   readonly force: boolean;
   /** Id of a node: only what this node knows. null: everything that was acknowledged. */
   readonly asKnownBy: string | null;
+  /** An earlier generation, in place of the present data. */
+  readonly generation?: number | undefined;
   /** Public keys of age. Empty: the file is not encrypted. */
   readonly recipients: readonly string[];
   readonly why: string | null;
 }
 
-export class Backups {
-  readonly #options: BackupsOptions;
-
-  constructor(options: BackupsOptions) {
-    this.#options = options;
-  }
-
-  /**
-   * Starts a backup. It changes nothing on hosts, so it may run beside another operation. Throws FailureError
-   * `notFound`, `fileExists`.
-   */
-  async begin({ clusterId, path, force, asKnownBy, recipients, why }: BackupOrder): Promise<Operation> {
-    const { store, ways, operations, audit, nodes, clock } = this.#options;
-    const cluster = store.cluster(clusterId);
-    // Checked before any data is sent, and again before the file is moved to its path.
-    await refuseTaken(path, force);
-    const isEncrypted = recipients.length > 0;
-    if (isEncrypted) await encrypterFor(recipients);
-    const kind = 'clusterBackup';
-    const title = `Back up ${cluster.name}`;
-    // Has no cluster id, because that would block other operations on the cluster.
-    return operations.begin({ kind, title }, (run) => {
-      const about = { operationId: run.operationId, kind, title, cluster: cluster.name, why, plan: null };
-      return audit.of(about, async () => {
-        let outcome = '';
-        await run.step({ hostId: null, host: null, step: 'Back up' }, async (report) => {
-          const members = this.#inOrder(clusterId).filter(({ nodeId }) => asKnownBy === null || nodeId === asKnownBy);
-          const request = {
-            cluster,
-            ways: await ways.asConsole(cluster, members),
-            isKnownOnly: asKnownBy !== null,
-            lastResort: () => wayWithoutQuorum(nodes.status(clusterId)),
-          };
-          const made = await takeBackup(
-            { ...request, path, force, recipients, nowUnixMs: clock() },
-            { signal: run.signal, report },
-          );
-          const unlisted = this.#keep({
-            ...made,
-            path,
-            isKnownOnly: request.isKnownOnly,
-            ...(isEncrypted && { isEncrypted }),
-          });
-          const size = formatBytes(made.snapshotBytes);
-          const left = sayLeftovers(await leftoversIn(dirname(path)));
-          const doubt =
-            asKnownBy === null ? '' : ` It is what ${made.nodeName} alone knew: later changes may be missing.`;
-          outcome = `${cluster.name} up to revision ${made.revision} (slot ${made.slot}) is in ${path}${isEncrypted ? ', encrypted' : ''}: ${size}, SHA-256 of the snapshot ${made.snapshotSha256}.${doubt}${left}${unlisted}`;
-          return { state: 'succeeded', detail: `from ${made.nodeName}, ${size}` };
+/**
+ * Starts a backup. It changes nothing on hosts, so it may run beside another operation. Throws FailureError
+ * `notFound`, `fileExists`.
+ */
+export async function beginBackup(parts: BackupParts, order: BackupOrder): Promise<Operation> {
+  const { clusterId, path, force, asKnownBy, generation, recipients, why } = order;
+  const { store, operations, audit } = parts;
+  const cluster = store.cluster(clusterId);
+  // Checked before any data is sent, and again before the file is moved to its path.
+  await refuseTaken(path, force);
+  const isEncrypted = recipients.length > 0;
+  if (isEncrypted) await encrypterFor(recipients);
+  const kind = 'clusterBackup';
+  const title = `Back up ${cluster.name}`;
+  // Has no cluster id, because that would block other operations on the cluster.
+  return operations.begin({ kind, title }, (run) => {
+    const about = { operationId: run.operationId, kind, title, cluster: cluster.name, why, plan: null };
+    return audit.of(about, async () => {
+      let outcome = '';
+      await run.step({ hostId: null, host: null, step: 'Back up' }, async (report) => {
+        const { made, doubts } = await take(parts, { ...order, cluster }, { signal: run.signal, report });
+        const unlisted = keepInList(parts, {
+          ...made,
+          path,
+          isKnownOnly: asKnownBy !== null,
+          ...(isEncrypted && { isEncrypted }),
         });
-        return outcome;
+        const size = formatBytes(made.snapshotBytes);
+        const left = sayLeftovers(await leftoversIn(dirname(path)));
+        const doubt =
+          asKnownBy === null ? '' : ` It is what ${made.nodeName} alone knew: later changes may be missing.`;
+        outcome = `${generation === undefined ? '' : `Generation ${generation} of `}${cluster.name} up to revision ${made.revision} (slot ${made.slot}) is in ${path}${isEncrypted ? ', encrypted' : ''}: ${size}, SHA-256 of the snapshot ${made.snapshotSha256}.${doubt}${doubts.map((one) => ` ${one}`).join('')}${left}${unlisted}`;
+        return { state: 'succeeded', detail: `from ${made.nodeName}, ${size}` };
       });
+      return outcome;
     });
-  }
+  });
+}
 
-  /** Newest first. `clusterId` null: of all clusters, also of destroyed ones. */
-  list(clusterId: string | null): Promise<ListedBackup[]> {
-    const taken = this.#options.store.findDocuments(TAKEN, (one) => clusterId === null || one.clusterId === clusterId);
-    return Promise.all(
-      taken.map(async (one) => {
-        const file = await stat(one.path).catch(() => null);
-        const isThere = file?.isFile() === true;
-        return { ...one, isThere, ...(isThere && file.size <= one.snapshotBytes && { isCutOff: true }) };
-      }),
-    );
-  }
+async function take(
+  parts: BackupParts,
+  order: BackupOrder & { readonly cluster: StoredCluster },
+  at: Parameters<FromDisks>[1],
+): Promise<Taken> {
+  const { store, ways, nodes, clock, fromDisks } = parts;
+  const { cluster, clusterId, asKnownBy, generation = null } = order;
+  const file = { ...order, nowUnixMs: clock() };
+  const node = asKnownBy === null ? null : store.getMember(asKnownBy);
+  if (generation !== null || node?.former) return fromDisks({ ...file, generation, node: node?.name ?? null }, at);
+  const members = inOrder(parts, clusterId).filter(({ nodeId }) => asKnownBy === null || nodeId === asKnownBy);
+  const request = {
+    ways: await ways.asConsole(cluster, members),
+    isKnownOnly: asKnownBy !== null,
+    lastResort: () => wayWithoutQuorum(nodes.status(clusterId)),
+  };
+  return { made: await takeBackup({ ...file, ...request }, at), doubts: [] };
+}
 
-  /** Returns a sentence if that fails. The backup itself may have filled the disk, but it is complete. */
-  #keep(taken: Omit<ListedBackup, 'isThere'>): string {
-    try {
-      this.#options.store.putDocument(TAKEN.kind, taken.path, takenBackupSchema.parse(taken));
-      return '';
-    } catch (error) {
-      return ` It is missing in the list of backups: ${failureOf(error).message}`;
-    }
-  }
+/** Newest first. `clusterId` null: of all clusters, also of destroyed ones. */
+export function listTakenBackups(parts: BackupParts, clusterId: string | null): Promise<ListedBackup[]> {
+  const taken = parts.store.findDocuments(TAKEN, (one) => clusterId === null || one.clusterId === clusterId);
+  return Promise.all(
+    taken.map(async (one) => {
+      const file = await stat(one.path).catch(() => null);
+      const isThere = file?.isFile() === true;
+      return { ...one, isThere, ...(isThere && file.size <= one.snapshotBytes && { isCutOff: true }) };
+    }),
+  );
+}
 
-  /** Working followers come first, to spare the leader. */
-  #inOrder(clusterId: string): StoredMember[] {
-    const { working, leader } = this.#options.nodes.status(clusterId);
-    const rank = ({ memberSlot }: StoredMember) =>
-      (working.includes(memberSlot) ? 0 : 2) + (leader?.memberSlot === memberSlot ? 1 : 0);
-    return this.#options.store.listMembers(clusterId).toSorted((a, b) => rank(a) - rank(b));
+/** Returns a sentence if that fails. The backup itself may have filled the disk, but it is complete. */
+function keepInList(parts: BackupParts, taken: Omit<ListedBackup, 'isThere'>): string {
+  try {
+    parts.store.putDocument(TAKEN.kind, taken.path, takenBackupSchema.parse(taken));
+    return '';
+  } catch (error) {
+    return ` It is missing in the list of backups: ${failureOf(error).message}`;
   }
+}
+
+/** Working followers come first, to spare the leader. */
+function inOrder(parts: BackupParts, clusterId: string): StoredMember[] {
+  const { working, leader } = parts.nodes.status(clusterId);
+  const rank = ({ memberSlot }: StoredMember) =>
+    (working.includes(memberSlot) ? 0 : 2) + (leader?.memberSlot === memberSlot ? 1 : 0);
+  return parts.store.listMembers(clusterId).toSorted((a, b) => rank(a) - rank(b));
 }

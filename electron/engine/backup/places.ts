@@ -6,21 +6,13 @@ import type { Writable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { finished, pipeline } from 'node:stream/promises';
 import { type BackupJob, jobLine, type ReachedStore } from '../../../cluster-node/contract/backup-jobs.ts';
-import { type BackupNote, NOTE_ENDING, noteIn } from '../../../cluster-node/contract/backups.ts';
-import { hostPlace, type PlaceName, SYSTEM_USER } from '../../../cluster-node/contract/host-layout.ts';
+import type { BackupNote } from '../../../cluster-node/contract/backups.ts';
+import { hostPlace, type PlaceName } from '../../../cluster-node/contract/host-layout.ts';
 import type { ScheduledBackup } from '../../contract/scheduled-backups.ts';
-import type { EngineResources } from '../computer/resources.ts';
-import type { Hosts } from '../hosts/hosts.ts';
-import type { Privileges } from '../hosts/privileges.ts';
-import { sh, shellQuote } from '../ssh/basics/shell-command.ts';
-import type { ExecOptions } from '../ssh/command-run.ts';
+import type { LiveContext } from '../changes/context.ts';
+import type { Login } from '../port/transport.ts';
 import type { StoredCluster, StoredHost } from '../store/records.ts';
-
-export interface PlacesParts {
-  readonly hosts: Hosts;
-  readonly privileges: Privileges;
-  readonly resources: Pick<EngineResources, 'nodeExecutable' | 'nodeBundlePath'>;
-}
+import { backupJob, LIST_LIMITS, listBackups, notesOf, READ_LIMITS, readBackupFile } from './place-scripts.ts';
 
 type Copy = ScheduledBackup['copies'][number];
 
@@ -32,8 +24,6 @@ export interface BackupPlace extends Copy {
 }
 
 const CONNECT_MS = 10_000;
-const LIST_MS = 20_000;
-const SILENT_MS = 60_000;
 
 /** Rejects with the first error if all fail. */
 export async function firstThatWorks<T>(attempts: readonly (() => Promise<T>)[]): Promise<T> {
@@ -57,12 +47,11 @@ async function into(path: string, fill: (file: Writable) => Promise<unknown>): P
   }
 }
 
-const notesOf = (lines: string) => lines.split('\n').flatMap((line) => noteIn(line) ?? []);
-
-function executorOn({ hosts, privileges }: PlacesParts, { hostId }: StoredHost, place: PlaceName) {
-  const signal = AbortSignal.timeout(CONNECT_MS);
+async function logIn({ port }: LiveContext, { hostId }: StoredHost, asRoot: boolean): Promise<Login> {
+  await port.connect({ hostId, asRoot: false }, AbortSignal.timeout(CONNECT_MS));
   // Without a limit for root, because sudo may ask for its password.
-  return hosts.connection(hostId, signal).then((login) => (place === 'system' ? privileges.root(hostId) : login));
+  if (asRoot) await port.connect({ hostId, asRoot });
+  return { hostId, asRoot };
 }
 
 interface HostFolder {
@@ -74,41 +63,29 @@ interface HostFolder {
 }
 
 /** It needs no program of Synod on the host. */
-export function folderOnHost(parts: PlacesParts, { kind, host, path, place }: HostFolder): BackupPlace {
-  const run = <T>(
-    script: string,
-    work: (exec: (options: ExecOptions) => Promise<{ stdout: string }>) => Promise<T>,
-  ) => {
-    const as =
-      (rights: PlaceName, command = sh`sh -c ${script}`) =>
-      async () => {
-        const executor = await executorOn(parts, host, rights);
-        return work((options) => executor.exec(command, options));
-      };
+export function folderOnHost(parts: LiveContext, { kind, host, path, place }: HostFolder): BackupPlace {
+  const run = <T>(work: (login: Login, asNode: boolean) => Promise<T>) => {
+    const as = (who: 'login' | 'root' | 'node') => async () =>
+      work(await logIn(parts, host, who !== 'login'), who === 'node');
     const mayBeSystem = place === null ? host.facts?.privilege !== 'none' : place === 'system';
-    // NFS often takes root's rights away.
-    const asNode = as('system', sh`runuser -u ${SYSTEM_USER} -- sh -c ${script}`);
     return firstThatWorks([
-      ...(place === 'system' ? [] : [as('home')]),
-      ...(mayBeSystem ? [as('system'), ...(kind === 'folder' ? [asNode] : [])] : []),
+      ...(place === 'system' ? [] : [as('login')]),
+      ...(mayBeSystem ? [as('root'), ...(kind === 'folder' ? [as('node')] : [])] : []),
     ]);
   };
-  const folder = shellQuote(path);
   return {
     kind,
     host: host.name,
     location: `${host.name}:${path}`,
-    list: (clusterId) => {
-      const script = [
-        ...(kind === 'host' ? [`[ -e ${folder} ] || exit 0`] : []),
-        `cd ${folder} && ls > /dev/null || exit 1`,
-        `for note in *.${clusterId ?? 'c-*'}.*.backup*${NOTE_ENDING}; do [ ! -f "\${note%${NOTE_ENDING}}" ] || head -c 4096 -- "$note" || [ ! -e "$note" ] || exit 1; echo; done`,
-      ];
-      return run(script.join('; '), async (exec) => notesOf((await exec({ timeoutMs: LIST_MS })).stdout));
-    },
+    list: (clusterId) =>
+      run((login, asNode) =>
+        parts.port.read(listBackups, { path, asNode, clusterId, mayBeMissing: kind === 'host' }, { login }),
+      ),
     read: (name, toPath) =>
-      run(`cat -- ${shellQuote(`${path}/${name}`)}`, (exec) =>
-        into(toPath, (stdoutTo) => exec({ stdoutTo, idleTimeoutMs: SILENT_MS })),
+      run((login, asNode) =>
+        into(toPath, (stdoutTo) =>
+          parts.port.read(readBackupFile, { path: `${path}/${name}`, asNode }, { login, stdoutTo }),
+        ),
       ),
   };
 }
@@ -118,7 +95,7 @@ type RunJob = (job: BackupJob, to?: Writable) => Promise<string>;
 
 /** S3, or a folder on this computer. The hosts of `through` are tried if this computer cannot read it. */
 export function storePlace(
-  parts: PlacesParts,
+  parts: LiveContext,
   store: ReachedStore,
   through?: { readonly cluster: StoredCluster; readonly hosts: readonly StoredHost[] },
 ): BackupPlace {
@@ -144,7 +121,7 @@ export function storePlace(
 }
 
 /** The job ends itself if nothing moves, or when this process ends. */
-function here({ resources }: PlacesParts): RunJob {
+function here({ resources }: LiveContext): RunJob {
   return async (job, to) => {
     const child = spawn(resources.nodeExecutable, [resources.nodeBundlePath, 'backup'], { windowsHide: true });
     child.stdin.on('error', () => undefined).end(jobLine(job));
@@ -155,12 +132,15 @@ function here({ resources }: PlacesParts): RunJob {
   };
 }
 
-function onHost(parts: PlacesParts, host: StoredHost, cluster: StoredCluster): RunJob {
+function onHost(parts: LiveContext, host: StoredHost, cluster: StoredCluster): RunJob {
   return async (job, stdoutTo) => {
     const place = hostPlace(cluster.place, host.facts?.home ?? '');
-    const command = sh`exec ${place.runtime(cluster.runtimeVersion)} ${place.release(cluster.releaseVersion)} backup`;
-    const executor = await executorOn(parts, host, 'home');
-    const limit = stdoutTo === undefined ? { timeoutMs: LIST_MS } : { idleTimeoutMs: SILENT_MS };
-    return (await executor.exec(command, { stdin: jobLine(job), stdoutTo, ...limit })).stdout;
+    const input = {
+      runtime: place.runtime(cluster.runtimeVersion),
+      release: place.release(cluster.releaseVersion),
+      job,
+    };
+    const limits = stdoutTo === undefined ? LIST_LIMITS : READ_LIMITS;
+    return parts.port.read(backupJob, input, { login: await logIn(parts, host, false), stdoutTo, limits });
   };
 }

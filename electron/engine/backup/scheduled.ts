@@ -9,13 +9,12 @@ import {
   type ScheduledBackup,
   type ScheduledBackups,
 } from '../../contract/scheduled-backups.ts';
+import type { LiveContext } from '../changes/context.ts';
 import { FailureError, failureOf } from '../failures/failure.ts';
 import type { StoredCluster } from '../store/records.ts';
-import type { FleetStore } from '../store/store.ts';
-import { folderOnHost, type BackupPlace, type PlacesParts, storePlace } from './places.ts';
+import { folderOnHost, type BackupPlace, storePlace } from './places.ts';
 
-export interface ScheduledParts extends PlacesParts {
-  readonly store: FleetStore;
+export interface ScheduledParts extends LiveContext {
   readonly dutiesOf: (clusterId: string) => Promise<DutiesFile | null>;
 }
 

@@ -78,24 +78,48 @@ async function takeFrom(
   request: BackupRequest,
   at: { signal: AbortSignal; report: StepReport },
 ): Promise<BackupManifest> {
-  const { member } = way;
-  const { path, force, recipients = [] } = request;
-  const aside = `${path}.${randomBytes(4).toString('hex')}.part`;
-  const file = await createPrivateFile(aside).catch((cause: Error) => {
-    throw notWritten(path, cause);
-  });
   const client = new EtcdClient(way, TIMEOUTS);
   const stop = () => client.close();
   at.signal.addEventListener('abort', stop);
   try {
+    return await writeBackup(request, async (writer) => ({
+      ...(await receive(client, writer, { request, report: at.report })),
+      nodeName: way.member.name,
+    }));
+  } finally {
+    at.signal.removeEventListener('abort', stop);
+    client.close();
+  }
+}
+
+export type BackupFile = Pick<BackupRequest, 'cluster' | 'path' | 'force' | 'recipients' | 'nowUnixMs'>;
+
+/** `fill` adds the snapshot, and says what it is. The file appears whole or not at all. */
+export async function writeBackup(
+  { cluster, path, force, recipients = [], nowUnixMs }: BackupFile,
+  fill: (writer: BackupWriter) => Promise<Pick<BackupManifest, 'nodeName' | 'slot' | 'revision'>>,
+): Promise<BackupManifest> {
+  const aside = `${path}.${randomBytes(4).toString('hex')}.part`;
+  const file = await createPrivateFile(aside).catch((cause: Error) => {
+    throw notWritten(path, cause);
+  });
+  try {
     const writer = new BackupWriter(file, recipients.length === 0 ? undefined : await encryptingTo(file, recipients));
-    const manifest = await receive(client, writer, { member, request, report: at.report });
+    const { nodeName, slot, revision } = await fill(writer);
+    const manifest = await writer.finish({
+      formatVersion: 1,
+      clusterId: cluster.clusterId,
+      clusterName: cluster.name,
+      nodeName,
+      nodeVersion: cluster.releaseVersion,
+      slot,
+      revision,
+      createdAtUnixMs: nowUnixMs,
+    });
     await file.close();
     await putInPlace(aside, path, force);
     return manifest;
   } finally {
-    at.signal.removeEventListener('abort', stop);
-    client.close();
     await file.close().catch(() => undefined);
     await rm(aside, { force: true });
   }
@@ -105,8 +129,8 @@ async function takeFrom(
 async function receive(
   client: EtcdClient,
   writer: BackupWriter,
-  { member, request, report }: { member: StoredMember; request: BackupRequest; report: StepReport },
-): Promise<BackupManifest> {
+  { request, report }: { request: BackupRequest; report: StepReport },
+): Promise<Pick<BackupManifest, 'slot' | 'revision'>> {
   const digest = createHash('sha256');
   const tell = transferReport(report);
   let slot: number | null = null;
@@ -133,15 +157,5 @@ async function receive(
   digest.update(proof.subarray(0, -DIGEST_BYTES));
   if (slot === null || !isWhole || !digest.digest().equals(proof.subarray(-DIGEST_BYTES)))
     throw new Error('the received data does not match the SHA-256 at its end');
-  const { cluster, nowUnixMs } = request;
-  return writer.finish({
-    formatVersion: 1,
-    clusterId: cluster.clusterId,
-    clusterName: cluster.name,
-    nodeName: member.name,
-    nodeVersion: cluster.releaseVersion,
-    slot,
-    revision,
-    createdAtUnixMs: nowUnixMs,
-  });
+  return { slot, revision };
 }

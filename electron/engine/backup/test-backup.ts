@@ -2,17 +2,9 @@
 import { locationOf } from '../../../cluster-node/contract/backups.ts';
 import { formatBytes } from '../../../cluster-node/contract/wording.ts';
 import type { Operation } from '../../contract/model.ts';
-import type { NodePort } from '../actions/node-port.ts';
+import type { LiveContext } from '../changes/context.ts';
 import { FailureError } from '../failures/failure.ts';
-import type { Operations } from '../operations/operations.ts';
 import type { ClusterStatus, MemberStatus } from '../status/cluster-status.ts';
-import type { FleetStore } from '../store/store.ts';
-
-export interface TestParts {
-  readonly store: FleetStore;
-  readonly operations: Operations;
-  readonly nodes: Pick<NodePort, 'status' | 'agents'>;
-}
 
 const ASK_AGAIN_MS = 3000;
 
@@ -60,7 +52,7 @@ export function testerIn({ cluster, members, working, leader, quorumSize }: Clus
 }
 
 /** Throws FailureError `notFound`, `backupFailed`. */
-export function testBackup({ store, operations, nodes }: TestParts, clusterId: string): Operation {
+export function testBackup({ store, operations, nodes }: LiveContext, clusterId: string): Operation {
   const { name, duties } = store.cluster(clusterId);
   const { hostId, nodeId } = testerIn(nodes.status(clusterId));
   const host = store.getHost(hostId)?.name ?? null;

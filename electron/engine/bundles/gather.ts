@@ -5,16 +5,14 @@ import { BUNDLE_FORMAT, type Bundle, type BundleRequest, MOST_EXPLANATIONS } fro
 import type { FleetSnapshot } from '../../contract/fleet.ts';
 import { networkOf } from '../../contract/host-network.ts';
 import { hasCause, periodAround } from '../../contract/incidents.ts';
-import type { Causes } from '../causes/causes.ts';
+import { gatherFacts } from '../causes/causes.ts';
 import { explain } from '../causes/pure/explain.ts';
 import { failureOf } from '../failures/failure.ts';
-import type { Hosts } from '../hosts/hosts.ts';
-import type { Privileges } from '../hosts/privileges.ts';
 import { happeningsIn, SEARCHED_ACTIONS } from '../incidents/happenings.ts';
 import type { IncidentCallParts } from '../incidents/incident-calls.ts';
 import { periodJournal } from '../incidents/period-journal.ts';
-import type { Clusters } from '../provision/clusters.ts';
-import type { HistoryAnswers } from '../telemetry/history-answers.ts';
+import type { ClusterContext } from '../provision/apply/context.ts';
+import { previewApply } from '../provision/provisioning.ts';
 import { nodeFiles } from './node-files.ts';
 import { addressReplacer, machinesIn } from './pure/addresses.ts';
 import { withoutClientNames } from './pure/client-names.ts';
@@ -22,12 +20,7 @@ import { withoutKeyNames } from './pure/key-names.ts';
 import { scrubbed } from './pure/scrub.ts';
 import { wholeHistory } from './whole-history.ts';
 
-export interface BundleParts extends IncidentCallParts {
-  readonly hosts: Hosts;
-  readonly privileges: Privileges;
-  readonly clusters: Pick<Clusters, 'plan'>;
-  readonly causes: Pick<Causes, 'facts'>;
-  readonly answers: HistoryAnswers;
+export interface BundleParts extends IncidentCallParts, ClusterContext {
   readonly fleet: { snapshot(): FleetSnapshot };
 }
 
@@ -36,12 +29,12 @@ export async function gatherBundle(parts: BundleParts, request: BundleRequest): 
   const { clusterId, ...asked } = request;
   const { fromUnixMs, toUnixMs } = asked;
   const period = { clusterId, fromUnixMs, toUnixMs };
-  const [found] = await Promise.all([parts.causes.facts(period), parts.gaps.fill(clusterId), parts.watch.catchUp()]);
+  const [found] = await Promise.all([gatherFacts(parts, period), parts.gaps.fill(clusterId), parts.watch.catchUp()]);
   const named = request.keyNames ? found : withoutKeyNames(found);
   const facts = request.replaceAddresses ? withoutClientNames(named) : named;
   const happenings = happeningsIn(parts, period);
   const [figures, journal, state] = await Promise.all([
-    wholeHistory(parts.answers, happenings.outline, period),
+    wholeHistory(parts, happenings.outline, period),
     periodJournal(parts, period),
     presentState(parts, clusterId),
   ]);
@@ -83,13 +76,13 @@ export async function gatherBundle(parts: BundleParts, request: BundleRequest): 
 }
 
 async function presentState(parts: BundleParts, clusterId: string) {
-  const { store, clusters, fleet } = parts;
+  const { store, fleet } = parts;
   const cluster = store.cluster(clusterId);
   const members = store.listMembers(clusterId);
   const wanted = new Map<string, () => Promise<unknown>>([
     ['Versions', async () => versionsIn(fleet.snapshot(), clusterId)],
     ['Cluster', async () => ({ ...cluster, members })],
-    ['Plan', () => clusters.plan({ clusterId })],
+    ['Plan', () => previewApply(parts, cluster)],
   ]);
   for (const member of members) {
     const { configuration, inspection } = nodeFiles(parts, cluster, member);

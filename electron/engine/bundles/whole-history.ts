@@ -1,14 +1,14 @@
 /** Reads every stored figure of a cluster, its nodes, hosts and disks in a period. */
 import type { Bundle } from '../../contract/bundle.ts';
 import type { ClusterPeriod, Outline } from '../../contract/incidents.ts';
-import type { HistoryAnswers } from '../telemetry/history-answers.ts';
+import { answerHistory, historyCatalogue, type HistoryParts } from '../telemetry/history-answers.ts';
 
 /** An answer has at most 600 rows, so a query for a longer period would lose resolution. */
 const SECONDS_A_QUESTION = 540;
 
-export async function wholeHistory(answers: HistoryAnswers, { clusterId, members }: Outline, period: ClusterPeriod) {
+export async function wholeHistory(parts: HistoryParts, { clusterId, members }: Outline, period: ClusterPeriod) {
   const ids = new Set([clusterId, ...members.flatMap(({ nodeId, hostId }) => [nodeId, hostId])]);
-  const { subjects, metrics } = await answers.catalogue();
+  const { subjects, metrics } = await historyCatalogue(parts);
   const keys = subjects
     .filter(({ subject }) => ids.has(subject.split(':')[0] ?? ''))
     .flatMap(({ subject, kind }) =>
@@ -19,7 +19,14 @@ export async function wholeHistory(answers: HistoryAnswers, { clusterId, members
   let { fromUnixMs } = period;
   while (fromUnixMs < period.toUnixMs) {
     const toUnixMs = Math.min(period.toUnixMs, fromUnixMs + SECONDS_A_QUESTION * 1000);
-    const batch = await answers.query({ keys, fromUnixMs, toUnixMs, maxPoints: 600, mean: false, source: 'own' });
+    const batch = await answerHistory(parts, {
+      keys,
+      fromUnixMs,
+      toUnixMs,
+      maxPoints: 600,
+      mean: false,
+      source: 'own',
+    });
     if (batch.notice !== null) missing.add(batch.notice);
     for (const [row, at] of batch.atUnixMs.entries()) {
       if (at <= (history.atUnixMs.at(-1) ?? 0)) continue;

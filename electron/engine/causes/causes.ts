@@ -1,111 +1,89 @@
-/** Gathers the facts of a period from the hosts and from this console, and explains them. */
-import type { ExplainQuestion, Explanation, Facts, NodeRecording } from '../../contract/causes.ts';
-import { type ClusterKeysView, clusterKeysViewSchema } from '../../contract/certificates.ts';
+/** Gathers the facts of a period from the hosts and from this console. */
+import type { ExplainQuestion, Facts, NodeRecording } from '../../contract/causes.ts';
+import { clusterKeysViewSchema } from '../../contract/certificates.ts';
 import type { Incident } from '../../contract/incidents.ts';
 import type { Operation } from '../../contract/model.ts';
-import type { Audit } from '../audit/audit.ts';
-import type { FaultLedger } from '../faults/ledger.ts';
+import type { LiveContext } from '../changes/context.ts';
 import { brokenPathsOf } from '../health/broken-paths.ts';
-import type { Recordings } from '../recordings/recordings.ts';
+import { readRecordings } from '../recordings/recordings.ts';
 import { FRESH_MS } from '../status/observed-cluster.ts';
-import type { FleetStore } from '../store/store.ts';
-import type { Observations } from '../telemetry/observations.ts';
 import { actsWithin } from './pure/acts.ts';
-import { explain } from './pure/explain.ts';
 import { AFTER_MS, BEFORE_MS } from './pure/facts.ts';
 import { overlap } from './pure/periods.ts';
 
 const MOST_ACTS = 10_000;
 
-interface CausesParts {
-  readonly store: FleetStore;
-  readonly recordings: Recordings;
-  readonly audit: Audit;
-  readonly ledger: FaultLedger;
+export interface CausesParts extends LiveContext {
   readonly incidents: { list(): Incident[] };
-  readonly observations: Pick<Observations, 'node' | 'host'>;
-  readonly certificatesExpireAt: (clusterId: string) => number | null;
-  readonly keysState: (clusterId: string) => ClusterKeysView | null;
-  /** Resolves when the console's probes have a result. */
-  readonly settled: () => Promise<void>;
 }
 
-export class Causes {
-  readonly #parts: CausesParts;
+/** Throws FailureError `notFound`. A record that cannot be read has a `problem`. */
+export async function gatherFacts(
+  parts: CausesParts,
+  { clusterId, fromUnixMs, toUnixMs }: Omit<ExplainQuestion, 'timeZone'>,
+  { withTraffic = true } = {},
+): Promise<Facts> {
+  const { store, ledger, incidents, dates } = parts;
+  const { name, createdAtUnixMs, heartbeatMs, electionTimeoutMs } = store.cluster(clusterId);
+  const wider = { clusterId, fromUnixMs: fromUnixMs - BEFORE_MS, toUnixMs: toUnixMs + AFTER_MS };
+  const recorded = await readRecordings(parts, { ...wider, withTraffic });
+  const nodes = recorded.map((node) => ({ ...node, present: presentState(parts, node) }));
+  // A node may have been stopped long before the period.
+  const since = nodes
+    .flatMap((node) => [...node.events, { atUnixMs: node.readAtUnixMs, lastRun: node.lastRun }])
+    .reduce((first, { atUnixMs, lastRun }) => Math.min(first, atUnixMs - (lastRun?.agoMs ?? 0)), fromUnixMs);
+  const acts = actsDuring(parts, { ...wider, fromUnixMs: since - BEFORE_MS });
+  return {
+    clusterId,
+    clusterName: name,
+    createdAtUnixMs,
+    certificatesExpireAtUnixMs: dates.expireAtUnixMs(clusterId),
+    keys: clusterKeysViewSchema.safeParse(dates.keysState(clusterId)).data,
+    fromUnixMs,
+    toUnixMs,
+    heartbeatMs,
+    electionTimeoutMs,
+    nodes,
+    acts,
+    faults: ledger.recorded(wider),
+    brokenPaths: brokenPathsOf(store, clusterId).filter((path) => overlap(path, wider)),
+    incidents: incidents.list(),
+  };
+}
 
-  constructor(parts: CausesParts) {
-    this.#parts = parts;
-  }
+/** undefined: the node's process does not run, or its host has not reported lately. */
+function presentState(
+  { observations }: CausesParts,
+  { nodeId, hostId, readAtUnixMs }: NodeRecording,
+): NodeRecording['present'] {
+  const seen = observations.node(nodeId);
+  if (seen?.service.state !== 'running' || readAtUnixMs - seen.observedAtUnixMs > FRESH_MS) return undefined;
+  const disks = observations.host(hostId)?.sample.disks.filter(({ holdsData }) => holdsData) ?? [];
+  return {
+    isSilent: seen.sample === null,
+    alarms: seen.sample?.activeAlarms ?? [],
+    writePendingMs: seen.sample?.writePendingMs ?? null,
+    isDiskReadOnly: disks.length > 0 && disks.every(({ readOnly }) => readOnly),
+    certificatesExpireAtUnixMs: seen.sample?.certificates?.expireAtUnixMs ?? null,
+  };
+}
 
-  /** Throws FailureError `notFound`. */
-  async explain(question: ExplainQuestion): Promise<Explanation> {
-    await this.#parts.settled();
-    return explain(await this.facts(question), question.timeZone);
-  }
-
-  /** Throws FailureError `notFound`. A record that cannot be read has a `problem`. */
-  async facts(
-    { clusterId, fromUnixMs, toUnixMs }: Omit<ExplainQuestion, 'timeZone'>,
-    { withTraffic = true } = {},
-  ): Promise<Facts> {
-    const { store, recordings, ledger, incidents, certificatesExpireAt, keysState } = this.#parts;
-    const { name, createdAtUnixMs, heartbeatMs, electionTimeoutMs } = store.cluster(clusterId);
-    const wider = { clusterId, fromUnixMs: fromUnixMs - BEFORE_MS, toUnixMs: toUnixMs + AFTER_MS };
-    const recorded = await recordings.read({ ...wider, withTraffic });
-    const nodes = recorded.map((node) => ({ ...node, present: this.#present(node) }));
-    // A node may have been stopped long before the period.
-    const since = nodes
-      .flatMap((node) => [...node.events, { atUnixMs: node.readAtUnixMs, lastRun: node.lastRun }])
-      .reduce((first, { atUnixMs, lastRun }) => Math.min(first, atUnixMs - (lastRun?.agoMs ?? 0)), fromUnixMs);
-    const acts = this.#acts(clusterId, since - BEFORE_MS, wider.toUnixMs);
-    return {
-      clusterId,
-      clusterName: name,
-      createdAtUnixMs,
-      certificatesExpireAtUnixMs: certificatesExpireAt(clusterId),
-      keys: clusterKeysViewSchema.safeParse(keysState(clusterId)).data,
-      fromUnixMs,
-      toUnixMs,
-      heartbeatMs,
-      electionTimeoutMs,
-      nodes,
-      acts,
-      faults: ledger.recorded(wider),
-      brokenPaths: brokenPathsOf(store, clusterId).filter((path) => overlap(path, wider)),
-      incidents: incidents.list(),
-    };
-  }
-
-  /** undefined: the node's process does not run, or its host has not reported lately. */
-  #present({ nodeId, hostId, readAtUnixMs }: NodeRecording): NodeRecording['present'] {
-    const { observations } = this.#parts;
-    const seen = observations.node(nodeId);
-    if (seen?.service.state !== 'running' || readAtUnixMs - seen.observedAtUnixMs > FRESH_MS) return undefined;
-    const disks = observations.host(hostId)?.sample.disks.filter(({ holdsData }) => holdsData) ?? [];
-    return {
-      isSilent: seen.sample === null,
-      alarms: seen.sample?.activeAlarms ?? [],
-      writePendingMs: seen.sample?.writePendingMs ?? null,
-      isDiskReadOnly: disks.length > 0 && disks.every(({ readOnly }) => readOnly),
-      certificatesExpireAtUnixMs: seen.sample?.certificates?.expireAtUnixMs ?? null,
-    };
-  }
-
-  /** The audit log knows who and why; the operation knows the node. */
-  #acts(clusterId: string, fromUnixMs: number, untilUnixMs: number): Facts['acts'] {
-    const { store, audit } = this.#parts;
-    const faults = store.listFaults(clusterId);
-    return audit
-      .during({ fromUnixMs, toUnixMs: untilUnixMs, limit: MOST_ACTS, cluster: store.cluster(clusterId).name })
-      .flatMap(({ operationId, who, why }) => {
-        const operation = store.getOperation(operationId);
-        if (operation?.clusterId !== clusterId || didNothing(operation)) return [];
-        const { kind, title, nodeId, steps, startedAtUnixMs, endedAtUnixMs } = operation;
-        const period = { fromUnixMs: startedAtUnixMs, toUnixMs: endedAtUnixMs ?? untilUnixMs };
-        const act: Facts['acts'][number] = { kind, title, nodeId, who, why, ...period };
-        return [act].concat(actsWithin(act, steps, faults));
-      });
-  }
+/** The audit log knows who and why; the operation knows the node. */
+function actsDuring(
+  { store, audit }: CausesParts,
+  { clusterId, fromUnixMs, toUnixMs: untilUnixMs }: Omit<ExplainQuestion, 'timeZone'>,
+): Facts['acts'] {
+  const faults = store.listFaults(clusterId);
+  return audit
+    .during({ fromUnixMs, toUnixMs: untilUnixMs, limit: MOST_ACTS, cluster: store.cluster(clusterId).name })
+    .flatMap(({ operationId, who, why }) => {
+      const operation = store.getOperation(operationId);
+      if (operation?.clusterId !== clusterId || didNothing(operation)) return [];
+      const { kind, title, nodeId, steps, startedAtUnixMs, endedAtUnixMs } = operation;
+      const period = { fromUnixMs: startedAtUnixMs, toUnixMs: endedAtUnixMs ?? untilUnixMs };
+      const act: Facts['acts'][number] = { kind, title, nodeId, who, why, ...period };
+      return [act].concat(actsWithin(act, steps, faults));
+    });
 }
 
 /** An operation that ended without a step touched no node: its goal was already reached, or it was refused. */

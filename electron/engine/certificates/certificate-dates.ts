@@ -75,6 +75,7 @@ function knownIn(folder: string): Known | null {
         leftOut,
         newestSinceUnixMs: Math.max(...authorities.map((one) => new X509Certificate(one).validFromDate.getTime())),
         ...(rotation && { ifAbandoned: ifAbandoned(rotation, { folder, own }) }),
+        ...(rotation?.isOrdered && { isAuthorityOrdered: true }),
         ...(damaged.length > 0 && { damaged }),
       },
     };

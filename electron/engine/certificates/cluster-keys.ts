@@ -159,6 +159,7 @@ export class ClusterKeys {
   async beginRotation(order: {
     authority: 'new' | 'own' | null;
     hold: boolean;
+    isOrdered?: boolean;
     issuer?: Issuer | null | undefined;
   }): Promise<Rotation> {
     const { authority } = order;

@@ -29,6 +29,8 @@ export const rotationSchema = z.object({
   authority: z.boolean(),
   /** It is to pause in `handOut`, also if it is interrupted before. */
   hold: z.boolean().optional(),
+  /** The operator has ordered the new authority without a pause. A mere renewal must not finish that. */
+  isOrdered: z.literal(true).optional(),
   phase: rotationPhaseSchema,
   startedAtUnixMs: z.number(),
 });
@@ -51,6 +53,7 @@ export function canGoBack(
 }
 
 interface Beginning {
+  readonly isOrdered?: boolean;
   /** The only one afterwards. null: it stays. */
   readonly authority: KeyPair | null;
   /** The intermediate that goes with that authority. null: none. Missing: the present one. */
@@ -83,7 +86,7 @@ export class KeyRotation {
   }
 
   /** Starts a replacement, in place of any that was begun. */
-  async begin({ authority, issuer, hold = false }: Beginning): Promise<Rotation> {
+  async begin({ authority, issuer, hold = false, isOrdered }: Beginning): Promise<Rotation> {
     await this.abandon();
     if (authority !== null) await savePair(this.nextDir, AUTHORITY, authority);
     if (authority !== null && issuer !== undefined)
@@ -94,6 +97,7 @@ export class KeyRotation {
       formatVersion: 1,
       authority: authority !== null,
       hold,
+      ...(isOrdered && { isOrdered }),
       phase,
       startedAtUnixMs: this.#clock(),
     });

@@ -1,12 +1,14 @@
 import { implement } from '@orpc/server';
 import { clientCalls } from '../../contract/clients.ts';
-import type { ClientLists } from './client-lists.ts';
+import type { LiveContext } from '../changes/context.ts';
+import { clientParts, clientTraffic, prefixSizes } from './client-lists.ts';
 
 const os = implement(clientCalls);
 
-export function clientHandlers(lists: ClientLists) {
+export function clientHandlers(parts: LiveContext) {
+  const lists = clientParts(parts);
   return os.router({
-    traffic: os.traffic.handler(({ input }) => lists.traffic(input)),
-    sizes: os.sizes.handler(({ input }) => lists.sizes(input)),
+    traffic: os.traffic.handler(({ input }) => clientTraffic(lists, input)),
+    sizes: os.sizes.handler(({ input }) => prefixSizes(lists, input)),
   });
 }

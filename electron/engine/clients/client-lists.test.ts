@@ -7,7 +7,7 @@ import { AgentError } from '../agents/agent-error.ts';
 import type { Agents } from '../agents/agents.ts';
 import { withoutKeyNames } from '../bundles/pure/key-names.ts';
 import type { StoredCluster, StoredMember } from '../store/records.ts';
-import { ClientLists } from './client-lists.ts';
+import { type ClientListsParts, clientTraffic, prefixSizes } from './client-lists.ts';
 
 const NOW = 1_000_000;
 const clusterId = 'c-aaaaaaaa';
@@ -41,17 +41,17 @@ function recording(at: number, traffic: Traffic[], okCalls: number | null = 10):
   return { ...member, samples: [sample], events: [], traffic, readAtUnixMs: NOW, lastRun: null, problem: null };
 }
 
-function listsOf(answer: (hostId: string) => unknown, recordings: NodeRecording[] = []) {
-  return new ClientLists({
+function listsOf(answer: (hostId: string) => unknown, recordings: NodeRecording[] = []): ClientListsParts {
+  return {
     store: {
       cluster: () => ({ name: 'orders' }) as StoredCluster,
       listMembers: () => members as unknown as StoredMember[],
     },
     agents: { call: (async (hostId: string) => answer(hostId)) as Agents['call'] },
-    recordings: { read: async () => recordings },
+    recordingsOf: async () => recordings,
     observations: { node: () => null },
     clock: () => NOW,
-  });
+  };
 }
 
 const earlierRelease = () =>
@@ -62,7 +62,7 @@ test('the last minute adds up the nodes whatever their clocks, and names one tha
     if (hostId === 'h-00000003') throw earlierRelease();
     return trafficAt(hostId === 'h-00000001' ? 7 : 9e9);
   });
-  const report = await lists.traffic({ clusterId });
+  const report = await clientTraffic(lists, { clusterId });
   expect(report).toMatchObject({ fromUnixMs: NOW - 5000, toUnixMs: NOW, countedBy: ['node-1', 'node-2'] });
   expect(report.notKnown).toEqual([expect.stringContaining('node-3 runs an earlier release')]);
   expect(trafficTables(firstOf(report, { by: 'errors', count: 1 }), String).clients.rows).toEqual([
@@ -79,7 +79,7 @@ test('a period takes its own lists only, dates requests, and says what the recor
       recording(2, [], null),
     ],
   );
-  const report = await lists.traffic({ clusterId, period: { fromUnixMs: 400_000, toUnixMs: 600_000 } });
+  const report = await clientTraffic(lists, { clusterId, period: { fromUnixMs: 400_000, toUnixMs: 600_000 } });
   expect(report.clients[0]?.calls.ok).toBe(20);
   expect(report.slowest.map(({ agoMs, tookMs }) => [report.toUnixMs - agoMs, tookMs])).toEqual([[501_000, 900]]);
   expect(report.countedBy).toEqual(['node-1']);
@@ -95,8 +95,8 @@ test('sizes come from the next node if one cannot tell, and are unknown if none 
     if (hostId !== 'h-00000002') throw earlierRelease();
     return sizes;
   });
-  expect(await lists.sizes({ clusterId })).toEqual({ sizes, notKnown: [] });
-  expect(await lists.sizes({ clusterId, nodeId: 'n-00000001' })).toEqual({
+  expect(await prefixSizes(lists, { clusterId })).toEqual({ sizes, notKnown: [] });
+  expect(await prefixSizes(lists, { clusterId, nodeId: 'n-00000001' })).toEqual({
     sizes: null,
     notKnown: [expect.any(String)],
   });

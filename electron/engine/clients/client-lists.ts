@@ -9,8 +9,9 @@ import type { SizesQuestion, SizesReport, TrafficQuestion, TrafficReport } from 
 import type { Period } from '../../contract/period.ts';
 import { AgentError } from '../agents/agent-error.ts';
 import type { Agents } from '../agents/agents.ts';
+import type { LiveContext } from '../changes/context.ts';
 import { FailureError, failureOf } from '../failures/failure.ts';
-import type { Recordings } from '../recordings/recordings.ts';
+import { readRecordings } from '../recordings/recordings.ts';
 import type { StoredMember } from '../store/records.ts';
 import type { FleetStore } from '../store/store.ts';
 import type { Observations } from '../telemetry/observations.ts';
@@ -22,12 +23,16 @@ const SCAN_MS = 30_000;
 const LIST_GAP_MS = 20_000;
 const TOO_OLD = 'runs an earlier release, which does not count calls. Apply the cluster to upgrade it.';
 
-interface ClientListsParts {
+export interface ClientListsParts {
   readonly store: Pick<FleetStore, 'cluster' | 'listMembers'>;
   readonly agents: Pick<Agents, 'call'>;
-  readonly recordings: Pick<Recordings, 'read'>;
+  readonly recordingsOf: (period: Parameters<typeof readRecordings>[1]) => Promise<NodeRecording[]>;
   readonly observations: Pick<Observations, 'node'>;
   readonly clock: () => number;
+}
+
+export function clientParts(parts: LiveContext): ClientListsParts {
+  return { ...parts, recordingsOf: (period) => readRecordings(parts, period) };
 }
 
 /** `traffic` null: unknown. */
@@ -37,85 +42,79 @@ interface Counted {
   readonly notKnown: readonly string[];
 }
 
-export class ClientLists {
-  readonly #parts: ClientListsParts;
+/** Throws FailureError `notFound`. */
+export async function clientTraffic(
+  parts: ClientListsParts,
+  { period, ...about }: TrafficQuestion,
+): Promise<TrafficReport> {
+  const members = askedMembers(parts, about);
+  const counted = await (period
+    ? recorded(parts, members, { ...period, clusterId: about.clusterId })
+    : Promise.all(members.map((member) => lastMinute(parts, member))));
+  const known = counted.flatMap(({ traffic }) => traffic ?? []);
+  const { atUnixMs, spanMs, ...lists } = mergeTraffic(known, LISTED_ROWS);
+  const nowUnixMs = parts.clock();
+  return {
+    ...(known.length > 0
+      ? { fromUnixMs: atUnixMs - spanMs, toUnixMs: atUnixMs }
+      : (period ?? { fromUnixMs: nowUnixMs, toUnixMs: nowUnixMs })),
+    ...lists,
+    countedBy: counted.flatMap(({ name, traffic }) => (traffic === null ? [] : name)),
+    notKnown: counted.flatMap(({ notKnown }) => notKnown),
+  };
+}
 
-  constructor(parts: ClientListsParts) {
-    this.#parts = parts;
-  }
-
-  /** Throws FailureError `notFound`. */
-  async traffic({ period, ...about }: TrafficQuestion): Promise<TrafficReport> {
-    const members = this.#members(about);
-    const counted = await (period
-      ? this.#recorded(members, { ...period, clusterId: about.clusterId })
-      : Promise.all(members.map((member) => this.#lastMinute(member))));
-    const parts = counted.flatMap(({ traffic }) => traffic ?? []);
-    const { atUnixMs, spanMs, ...lists } = mergeTraffic(parts, LISTED_ROWS);
-    const nowUnixMs = this.#parts.clock();
-    return {
-      ...(parts.length > 0
-        ? { fromUnixMs: atUnixMs - spanMs, toUnixMs: atUnixMs }
-        : (period ?? { fromUnixMs: nowUnixMs, toUnixMs: nowUnixMs })),
-      ...lists,
-      countedBy: counted.flatMap(({ name, traffic }) => (traffic === null ? [] : name)),
-      notKnown: counted.flatMap(({ notKnown }) => notKnown),
-    };
-  }
-
-  /** Throws FailureError `notFound`. */
-  async sizes(question: SizesQuestion): Promise<SizesReport> {
-    const { agents, observations } = this.#parts;
-    const fitness = ({ nodeId }: StoredMember) => {
-      const sample = observations.node(nodeId)?.sample;
-      if (!sample) return 0;
-      if (sample.behind !== null || !sample.quorumConnected) return 1;
-      return sample.role === 'leader' ? 2 : 3;
-    };
-    const notKnown: string[] = [];
-    for (const member of ranked(this.#members(question), fitness)) {
-      try {
-        const sizes = await agents.call(member.hostId, 'prefixSizes', { nodeId: member.nodeId, timeoutMs: SCAN_MS });
-        const doubt = `The sizes are those of ${member.name}, which may lack the newest changes.`;
-        return { sizes, notKnown: fitness(member) === 1 ? [doubt] : [] };
-      } catch (error) {
-        notKnown.push(problemOf(member, error));
-      }
-    }
-    return { sizes: null, notKnown };
-  }
-
-  #members({ clusterId, nodeId }: SizesQuestion): StoredMember[] {
-    const { store } = this.#parts;
-    const { name } = store.cluster(clusterId);
-    const members = store.listMembers(clusterId).filter((member) => member.nodeId === (nodeId ?? member.nodeId));
-    if (nodeId === undefined || members.length > 0) return members;
-    const message = `${nodeId} is no member of ${name}.`;
-    throw new FailureError({ kind: 'notFound', message, nextStep: 'Choose one of its nodes.' });
-  }
-
-  async #lastMinute(member: StoredMember): Promise<Counted> {
-    const { agents, clock } = this.#parts;
-    const { name, hostId, nodeId } = member;
-    const late = sleep(PATIENCE_MS, null, { ref: false });
+/** Throws FailureError `notFound`. */
+export async function prefixSizes(parts: ClientListsParts, question: SizesQuestion): Promise<SizesReport> {
+  const { agents, observations } = parts;
+  const fitness = ({ nodeId }: StoredMember) => {
+    const sample = observations.node(nodeId)?.sample;
+    if (!sample) return 0;
+    if (sample.behind !== null || !sample.quorumConnected) return 1;
+    return sample.role === 'leader' ? 2 : 3;
+  };
+  const notKnown: string[] = [];
+  for (const member of ranked(askedMembers(parts, question), fitness)) {
     try {
-      const traffic = await Promise.race([agents.call(hostId, 'traffic', { nodeId }), late]);
-      if (traffic !== null) return { name, traffic: [{ ...traffic, atUnixMs: clock() }], notKnown: [] };
-      return { name, traffic: null, notKnown: [`${name} did not answer within ${formatDuration(PATIENCE_MS)}.`] };
+      const sizes = await agents.call(member.hostId, 'prefixSizes', { nodeId: member.nodeId, timeoutMs: SCAN_MS });
+      const doubt = `The sizes are those of ${member.name}, which may lack the newest changes.`;
+      return { sizes, notKnown: fitness(member) === 1 ? [doubt] : [] };
     } catch (error) {
-      return { name, traffic: null, notKnown: [problemOf(member, error)] };
+      notKnown.push(problemOf(member, error));
     }
   }
+  return { sizes: null, notKnown };
+}
 
-  async #recorded(
-    members: readonly StoredMember[],
-    asked: Period & { readonly clusterId: string },
-  ): Promise<Counted[]> {
-    const recordings = await this.#parts.recordings.read({ ...asked, withTraffic: true });
-    return recordings
-      .filter((recording) => members.some(({ nodeId }) => nodeId === recording.nodeId))
-      .map((recording) => countedIn(recording, asked));
+function askedMembers({ store }: ClientListsParts, { clusterId, nodeId }: SizesQuestion): StoredMember[] {
+  const { name } = store.cluster(clusterId);
+  const members = store.listMembers(clusterId).filter((member) => member.nodeId === (nodeId ?? member.nodeId));
+  if (nodeId === undefined || members.length > 0) return members;
+  const message = `${nodeId} is no member of ${name}.`;
+  throw new FailureError({ kind: 'notFound', message, nextStep: 'Choose one of its nodes.' });
+}
+
+async function lastMinute({ agents, clock }: ClientListsParts, member: StoredMember): Promise<Counted> {
+  const { name, hostId, nodeId } = member;
+  const late = sleep(PATIENCE_MS, null, { ref: false });
+  try {
+    const traffic = await Promise.race([agents.call(hostId, 'traffic', { nodeId }), late]);
+    if (traffic !== null) return { name, traffic: [{ ...traffic, atUnixMs: clock() }], notKnown: [] };
+    return { name, traffic: null, notKnown: [`${name} did not answer within ${formatDuration(PATIENCE_MS)}.`] };
+  } catch (error) {
+    return { name, traffic: null, notKnown: [problemOf(member, error)] };
   }
+}
+
+async function recorded(
+  parts: ClientListsParts,
+  members: readonly StoredMember[],
+  asked: Period & { readonly clusterId: string },
+): Promise<Counted[]> {
+  const recordings = await parts.recordingsOf({ ...asked, withTraffic: true });
+  return recordings
+    .filter((recording) => members.some(({ nodeId }) => nodeId === recording.nodeId))
+    .map((recording) => countedIn(recording, asked));
 }
 
 /** A recording also holds the first lines after its period. */

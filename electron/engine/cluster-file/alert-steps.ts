@@ -9,11 +9,12 @@ import { receiverKinds } from '../../contract/alert-view.ts';
 import { type AlertChange, mailServerText, type NewReceiver, newReceiverSchema } from '../../contract/alerts.ts';
 import { type alertEntries, LEFT_OUT, type ReceiverEntry } from '../../contract/cluster-file-alerts.ts';
 import { decodeText } from '../../contract/text-file.ts';
-import { receiverOf } from '../alerts/changes.ts';
+import { alertSettings, receiverOf } from '../alerts/changes.ts';
 import { canonicalJson } from '../provision/plan/canonical-json.ts';
+import { storedDuties } from '../provision/rollout/duties.ts';
 import type { StoredCluster } from '../store/records.ts';
 import { pathOf } from './file-hosts.ts';
-import type { FileParts, Step } from './parts.ts';
+import { beginPart, clusterIdOf, type FileParts, type FileWork, type Step } from './parts.ts';
 import type { ReadFile } from './read-file.ts';
 
 interface Given {
@@ -27,7 +28,7 @@ interface Given {
 export async function alertSteps(parts: FileParts, given: Given): Promise<Step[]> {
   const { file, refuse } = given.read;
   if (file.alerts === undefined) return [];
-  const now = given.cluster && (await parts.clusters.duties.of(given.cluster.clusterId));
+  const now = given.cluster && (await storedDuties(parts, given.cluster.clusterId));
   const { receivers: present = [], afterMs = DEFAULT_ALERT_AFTER_MS, consoleUrl } = now?.duties.alerts ?? {};
   const wanted: NewReceiver[] = [];
   for (const [at, entry] of file.alerts.receivers.entries()) {
@@ -57,10 +58,8 @@ export async function alertSteps(parts: FileParts, given: Given): Promise<Step[]
     ...added.map(({ name = '' }) => `${removed.includes(name) ? 'change' : 'add'} ${name}`),
     ...(isConfigured ? ['change the settings'] : []),
   ];
-  const begin = async (why: string | null) => {
-    const clusterId = parts.store.listClusters().find(({ name }) => name === file.name)?.clusterId ?? '';
-    return [(await parts.calls.alerts.change({ clusterId, changes, why })).operationId];
-  };
+  const begin = (work: FileWork) =>
+    beginPart(work, alertSettings, { order: { clusterId: clusterIdOf(work, file.name), changes } });
   return [{ title: `Alerts: ${listed(said)}`, isDuty: true, begin }];
 }
 
@@ -109,7 +108,7 @@ export async function alertEntriesOf(
   parts: FileParts,
   clusterId: string,
 ): Promise<{ alerts?: z.input<typeof alertEntries> }> {
-  const now = await parts.clusters.duties.of(clusterId);
+  const now = await storedDuties(parts, clusterId);
   const { receivers = [], afterMs = DEFAULT_ALERT_AFTER_MS, consoleUrl } = now?.duties.alerts ?? {};
   if (receivers.length === 0) return {};
   const entries = receivers.map((receiver): ReceiverEntry => {

@@ -1,88 +1,88 @@
 /**
- * Carries out the plan of a file. Each step is an operation of its own that can be continued, so nothing is stored
+ * Brings a cluster to its file, by other changes under one lock. Each of them can be continued, so nothing is stored
  * here: the next plan starts from whatever was reached.
  */
 import { listed } from '../../../cluster-node/contract/wording.ts';
 import type { FileOrder, FilePlan } from '../../contract/cluster-files.ts';
 import type { FailureKind } from '../../contract/failure-kinds.ts';
 import type { Operation } from '../../contract/model.ts';
+import { awaitPart, type FleetChange, type FleetStep } from '../changes/fleet-change.ts';
 import { FailureError } from '../failures/failure.ts';
-import type { OperationRun, StepReport } from '../operations/operations.ts';
-import { refusedBy } from '../provision/rollout/planning.ts';
 import { WHOLE } from '../provision/rollout/rollout.ts';
-import type { FileParts, Step } from './parts.ts';
-import { planFile } from './plan-file.ts';
+import { advice } from '../status/advice.ts';
+import type { FileParts, FileWork, Step } from './parts.ts';
+import { type FileFacts, observeFile, showPlan } from './plan-file.ts';
 
-/** Throws FailureError `badClusterFile`, `refused`, `stalePlan`, `notConfirmed`, `notAgreed`, before any change. */
-export async function applyFile(parts: FileParts, order: FileOrder): Promise<Operation> {
-  const { plan, steps } = await planFile(parts, order);
-  refuseUnagreed(plan, order);
-  // It names no cluster, because the cluster would then be busy for its own steps.
-  const operation = parts.operations.begin(
-    { kind: 'clusterCreate', title: `Apply the file of ${plan.name}` },
-    async (run) => {
-      const named = steps.map((step, at) => ({ step, name: { ...WHOLE, step: `${at + 1}. ${step.title}` } }));
-      run.announce(named.map(({ name }) => name));
-      const done: Operation[] = [];
-      for (const { step, name } of named)
-        await run.step(name, async (report) => {
-          const isLast = steps.slice(steps.indexOf(step) + 1).every(({ isDuty }) => isDuty);
-          const ended = await carryOut(parts, step, { run, report, why: order.why, isLast });
-          done.push(...ended);
-          return { state: 'succeeded', detail: ended.map(({ outcome }) => outcome).join(' ') || null };
-        });
-      failIfHostsAreLeft(parts, done);
-      return `${plan.name} is as the file describes it.`;
-    },
-  );
-  parts.audit.explain(operation.operationId, order.why);
-  return operation;
-}
-
-function refuseUnagreed(plan: FilePlan, order: FileOrder): void {
-  const refuse = (kind: FailureKind, message: string, nextStep: string) => {
-    throw new FailureError({ kind, message: `${message} Nothing was changed.`, nextStep });
-  };
-  if (plan.refusals.length > 0) throw refusedBy(plan);
-  const missing = listed(plan.newHosts.map(({ name }) => name));
-  if (plan.newHosts.length > 0)
-    refuse('refused', `The fleet lacks ${missing}, or a trusted key.`, 'Add the hosts first.');
-  if (plan.hash !== order.plan)
-    refuse('stalePlan', `${plan.name} or its file has changed since the plan.`, 'Plan it again.');
-  const unconfirmed = listed(plan.deletes.filter((name) => !order.confirmNames.includes(name)));
-  if (plan.deletes.some((name) => !order.confirmNames.includes(name)))
-    refuse('notConfirmed', `The data of ${unconfirmed} would be deleted.`, `Type ${unconfirmed} to confirm.`);
-  if (plan.stopsWrites && !order.acceptOutage)
-    refuse('notAgreed', 'Writes would stop for a while.', 'Accept that first.');
-}
-
-interface Turn {
-  readonly run: OperationRun;
-  readonly report: StepReport;
-  readonly why: string | null;
-  readonly isLast: boolean;
-}
-
-/** Returns the step's operations when they have ended. Throws the first failure. */
-async function carryOut(parts: FileParts, step: Step, turn: Turn): Promise<Operation[]> {
-  const ended = await Promise.all(
-    (await step.begin(turn.why)).map((operationId) => followed(parts, operationId, turn)),
-  );
-  for (const { state, failure, title, remedies } of ended) {
-    if (state === 'succeeded' || isDone(parts, { failure, isLast: turn.isLast })) {
-      turn.run.recommend(remedies ?? (failure?.kind === 'notCleaned' ? failure.remedies : undefined));
-      continue;
-    }
-    turn.run.signal.throwIfAborted();
-    throw new FailureError(
-      failure ?? {
-        kind: 'unknownOutcome',
-        message: `It is unknown how "${title}" ended.`,
-        nextStep: 'Apply the file again.',
+/** The call fails with `badClusterFile`, `refused`, `stalePlan`, `notConfirmed` or `notAgreed`, before any change. */
+export const applyFile: FleetChange<FileOrder, FileFacts, FileParts> = {
+  name: 'clusterFile',
+  observe: observeFile,
+  plan(order, facts) {
+    const { cluster, steps } = facts;
+    const shown = showPlan(facts);
+    const [first, ...more] = shown.refusals;
+    const done: Operation[] = [];
+    return {
+      kind: 'clusterCreate',
+      title: `Apply the file of ${shown.name}`,
+      cluster,
+      refusals: first === undefined ? [] : [advice(first, ...(shown.remedies ?? [])), ...more],
+      obstacle: whyNotAgreed(shown, order),
+      steps: steps.map((step, at) => {
+        const isLast = steps.slice(at + 1).every(({ isDuty }) => isDuty);
+        return rowOf(step, { number: at + 1, isLast, done });
+      }),
+      outcome({ parts }) {
+        failIfHostsAreLeft(parts, done);
+        return `${shown.name} is as the file describes it.`;
       },
-    );
+    };
+  },
+};
+
+function whyNotAgreed(plan: FilePlan, order: FileOrder): FailureError | null {
+  const failure = (kind: FailureKind, message: string, nextStep: string) =>
+    new FailureError({ kind, message: `${message} Nothing was changed.`, nextStep });
+  const missing = plan.newHosts.map(({ name }) => name);
+  if (missing.length > 0)
+    return failure('refused', `The fleet lacks ${listed(missing)}, or a trusted key.`, 'Add the hosts first.');
+  if (plan.hash !== order.plan)
+    return failure('stalePlan', `${plan.name} or its file has changed since the plan.`, 'Plan it again.');
+  const unconfirmed = plan.deletes.filter((name) => !order.confirmNames.includes(name));
+  if (unconfirmed.length > 0) {
+    const names = listed(unconfirmed);
+    return failure('notConfirmed', `The data of ${names} would be deleted.`, `Type ${names} to confirm.`);
   }
-  return ended;
+  if (plan.stopsWrites && !order.acceptOutage)
+    return failure('notAgreed', 'Writes would stop for a while.', 'Accept that first.');
+  return null;
+}
+
+/** Adds the step's operations to `done`. `isLast`: no later step finishes hosts that this one leaves out. */
+function rowOf(
+  step: Step,
+  { number, isLast, done }: { number: number; isLast: boolean; done: Operation[] },
+): FleetStep<FileParts> {
+  const row = { ...WHOLE, step: `${number}. ${step.title}` };
+  return {
+    title: 'Make a change of the file',
+    rows: [row],
+    run: (work) =>
+      work.run.step(row, async (report) => {
+        const ended = await Promise.all((await step.begin(work)).map((part) => awaitPart(work, part, report)));
+        for (const part of ended) failUnlessDone(work, part, isLast);
+        done.push(...ended);
+        return { state: 'succeeded', detail: ended.map(({ outcome }) => outcome).join(' ') || null };
+      }),
+  };
+}
+
+function failUnlessDone({ parts, run }: FileWork, { state, failure, title, remedies }: Operation, isLast: boolean) {
+  if (state === 'succeeded' || isDone(parts, { failure, isLast }))
+    return run.recommend(remedies ?? (failure?.kind === 'notCleaned' ? failure.remedies : undefined));
+  run.signal.throwIfAborted();
+  const message = `It is unknown how "${title}" ended.`;
+  throw new FailureError(failure ?? { kind: 'unknownOutcome', message, nextStep: 'Apply the file again.' });
 }
 
 /** A step may leave hosts to a later one, but only an apply to that cluster finishes them. */
@@ -98,22 +98,4 @@ function isDone({ store, hosts }: FileParts, { failure, isLast }: Pick<Operation
   if (failure?.kind === 'hostsLeft') return !isLast;
   const host = store.listHosts().find(({ name }) => name === failure?.host);
   return failure?.kind === 'notCleaned' && host !== undefined && !hosts.isReachable(host.hostId);
-}
-
-/** Shows the operation's progress until it ends. It is stopped together with the file's. */
-async function followed({ operations }: FileParts, operationId: string, { run, report }: Turn): Promise<Operation> {
-  const stop = () => void operations.stop(operationId);
-  if (run.signal.aborted) stop();
-  run.signal.addEventListener('abort', stop);
-  try {
-    for await (const { steps } of operations.watch(operationId)) {
-      const running = steps.filter(({ state }) => state === 'running');
-      const doing = running.map(({ host, step }) => (host === null ? step : `${host}: ${step}`)).join(', ');
-      const done = steps.filter(({ endedAtUnixMs }) => endedAtUnixMs !== null).length;
-      if (running.length > 0) report.progress(done / steps.length, doing);
-    }
-    return await operations.settled(operationId);
-  } finally {
-    run.signal.removeEventListener('abort', stop);
-  }
 }

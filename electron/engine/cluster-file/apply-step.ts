@@ -1,8 +1,10 @@
 /** The step that stores a file's settings and applies the cluster's plan to its hosts. */
 import { type ClusterFile, settingEntriesOf } from '../../contract/cluster-file-format.ts';
 import { settingsChangeTo } from '../../contract/settings.ts';
+import { configure } from '../provision/cluster-acts.ts';
+import { apply } from '../provision/provisioning.ts';
 import type { StoredCluster } from '../store/records.ts';
-import type { FileParts, Step } from './parts.ts';
+import { beginPart, type Step } from './parts.ts';
 
 /** Such as "quota from auto to 2GiB". */
 export function settingDifferences(cluster: StoredCluster, file: ClusterFile): string[] {
@@ -14,7 +16,6 @@ export function settingDifferences(cluster: StoredCluster, file: ClusterFile): s
 
 /** `restarts`: it may restart nodes. `needsAll`: the cluster serves, and its quorum needs every node. */
 export function applyStep(
-  { calls, store }: FileParts,
   { file, cluster }: { file: ClusterFile; cluster: StoredCluster },
   { title, restarts, needsAll }: { title: string; restarts: boolean; needsAll: boolean },
 ): Step {
@@ -28,11 +29,12 @@ export function applyStep(
     ],
     stopsWrites,
     warnings: stopsWrites ? [`Writes stop while nodes restart, because the quorum of ${name} needs all of them.`] : [],
-    begin: async (why) => {
+    async begin(work) {
+      const { parts, run } = work;
       const settings = settingsChangeTo(file.settings.settings);
-      if (settingDifferences(store.cluster(clusterId), file).length > 0)
-        await calls.clusters.configure({ clusterId, ...file.settings, settings });
-      return [(await calls.clusters.apply({ name, plan: null, why })).operationId];
+      if (settingDifferences(parts.store.cluster(clusterId), file).length > 0)
+        await configure(parts, { clusterId, ...file.settings, settings }, run.operationId);
+      return beginPart(work, apply, { order: { clusterId } });
     },
   };
 }

@@ -1,15 +1,21 @@
 /** The section `backups` of a cluster file. */
 import { readFile } from 'node:fs/promises';
 import { type BackupSettings, DEFAULT_KEEP, locationOf } from '../../../cluster-node/contract/backups.ts';
-import { type BackupChange, describeBackupSettings, showKeep } from '../../contract/scheduled-backups.ts';
+import {
+  type BackupChange,
+  backupChangeSchema,
+  describeBackupSettings,
+  showKeep,
+} from '../../contract/scheduled-backups.ts';
 import { decodeText } from '../../contract/text-file.ts';
 import { failureOf } from '../failures/failure.ts';
-import { changesUnits, checkBackupChange, withBackups } from '../provision/backup-settings.ts';
+import { backupSettings, changesUnits, checkBackupChange, withBackups } from '../provision/backup-settings.ts';
 import { canonicalJson } from '../provision/plan/canonical-json.ts';
-import type { WantedDuties } from '../provision/rollout/duties.ts';
+import { apply } from '../provision/provisioning.ts';
+import { NO_DUTIES, storedDuties, type WantedDuties } from '../provision/rollout/duties.ts';
 import type { StoredCluster } from '../store/records.ts';
 import { pathOf } from './file-hosts.ts';
-import type { FileParts, Step } from './parts.ts';
+import { beginPart, clusterIdOf, type FileParts, type Step } from './parts.ts';
 import type { ReadFile } from './read-file.ts';
 
 interface Given {
@@ -25,10 +31,7 @@ export async function backupSteps(parts: FileParts, given: Given): Promise<Step[
   const { name, place } = read.file;
   const change = await changeOf(parts, given);
   if (change === null) return [];
-  const before: WantedDuties = (cluster && (await parts.clusters.duties.of(cluster.clusterId))) ?? {
-    duties: {},
-    secrets: {},
-  };
+  const before = (cluster && (await storedDuties(parts, cluster.clusterId))) ?? NO_DUTIES;
   const after = await checkBackupChange({ place }, change)
     .then(() => withBackups(before, change))
     .catch((error: unknown) => {
@@ -40,16 +43,13 @@ export async function backupSteps(parts: FileParts, given: Given): Promise<Step[
   if (stateOf(before) === stateOf(after)) return [];
   const configure: Step = {
     title: `Set the backups: ${describeBackupSettings(after.duties.backups ?? {})}`,
-    begin: async (why) => {
-      const clusterId = parts.store.listClusters().find((one) => one.name === name)?.clusterId ?? '';
-      return [(await parts.calls.backups.configure({ ...change, clusterId, why })).operationId];
-    },
+    begin: (work) => beginPart(work, backupSettings, { order: { ...change, clusterId: clusterIdOf(work, name) } }),
   };
-  const apply: Step = {
+  const restart: Step = {
     title: 'Restart the nodes one by one, with the right to write to that folder',
-    begin: async (why) => [(await parts.calls.clusters.apply({ name, plan: null, why })).operationId],
+    begin: (work) => beginPart(work, apply, { order: { clusterId: clusterIdOf(work, name) } }),
   };
-  return changesUnits(place, before.duties.backups, after.duties.backups) ? [configure, apply] : [configure];
+  return changesUnits(place, before.duties.backups, after.duties.backups) ? [configure, restart] : [configure];
 }
 
 /** null: the file has no such section. */
@@ -76,6 +76,8 @@ async function changeOf({ world }: FileParts, { read: { file, refuse }, folder }
   const store = { kind: 's3', url: to, accessKey, region: s3['s3-region'] ?? 'us-east-1', ...(ca && { ca }) } as const;
   const [secretKey] = secret?.split('\n') ?? [];
   if (secretKey === '') refuse(['backups', 's3-secret-file'], 'the file of "s3-secret-file" is empty.');
+  if (!backupChangeSchema.shape.secretKey.safeParse(secretKey).success)
+    refuse(['backups', 's3-secret-file'], 'the first line of "s3-secret-file" is too long for a key.');
   return { ...change, store, ...(secretKey !== undefined && { secretKey }) };
 }
 

@@ -9,10 +9,12 @@ import { isSameRoot } from '../certificates/issuer.ts';
 import { fingerprintOf } from '../certificates/validity.ts';
 import { failureOf } from '../failures/failure.ts';
 import { unsignable } from '../provision/rollout/planned-cas.ts';
+import { rotation } from '../provision/rollout/rotation.ts';
+import { trustChange } from '../provision/rollout/trust-change.ts';
 import { advice, objections } from '../status/advice.ts';
 import type { StoredCluster } from '../store/records.ts';
 import { type FileHost, pathOf } from './file-hosts.ts';
-import type { FileParts, Objections, Step } from './parts.ts';
+import { beginPart, type FileParts, type FileWork, type Objections, type Step } from './parts.ts';
 import type { ReadFile } from './read-file.ts';
 
 /** The certificates that `client-cas` gives or names, as PEM. Throws FailureError `badClusterFile`. */
@@ -50,7 +52,7 @@ interface Wish {
 
 /** For a new cluster there are none, but an intermediate that this console lacks is refused. */
 export async function caSteps(
-  { calls, clusters, cas, clock }: FileParts,
+  { calls, keysOf, cas, clock }: FileParts,
   { file, hosts, cluster, clientCas }: Wish,
 ): Promise<{ steps: Step[] } & Objections> {
   const wanted = (await calls.cas.list()).find(({ name }) => name === file.ca)?.signed ?? null;
@@ -66,7 +68,7 @@ export async function caSteps(
   const trustStep = async (title: string, change: TrustChange): Promise<Step> => ({
     ...(await calls.cas.preview({ clusterId, change })),
     title,
-    begin: async (why) => [(await calls.cas.change({ clusterId, change, why })).operationId],
+    begin: (work) => beginPart(work, trustChange, { order: { clusterId, change } }),
   });
   const added = clientCas.filter((one) => !present.clientCas.some(({ certificate }) => certificate === one));
   const dropped = present.clientCas.filter(({ certificate }) => !clientCas.includes(certificate));
@@ -83,7 +85,7 @@ export async function caSteps(
   ]);
   // A file cannot name an intermediate that this console does not keep, so leaving it out changes nothing.
   if (wanted === null ? !present.ca?.name : wanted.fingerprint === present.ca?.fingerprint) return { steps };
-  const keys = clusters.keysOf(clusterId);
+  const keys = keysOf(clusterId);
   const issuer = file.ca === undefined ? null : cas.get(file.ca);
   if (!isSameRoot(await keys.issuers.last(), issuer)) {
     const text = `"ca" cannot change this way: the clients of ${name} would have to trust another root. Bring it in together with a new authority, in stages.`;
@@ -99,10 +101,8 @@ export async function caSteps(
   const members = hosts.map(({ login }) => nodeAddressesOf(login));
   const refusals = await unsignable(issuer, { members, tlsSans: file.settings.settings.tlsSans, nowUnixMs: clock() });
   if (refusals.length > 0) return { steps: [], ...objections(refusals, []) };
-  const begin = async (why: string | null) => [
-    (await calls.clusters.rotateCertificates({ clusterId, authority: false, hold: false, ca: file.ca, why }))
-      .operationId,
-  ];
+  const begin = (work: FileWork) =>
+    beginPart(work, rotation, { order: { clusterId, authority: false, hold: false, ca: file.ca } });
   return {
     steps: [...steps, { title: `Have the intermediate ${file.ca} sign new certificates for the nodes`, begin }],
   };

@@ -1,9 +1,10 @@
 import { implement } from '@orpc/server';
 import { clusterFileCalls } from '../../contract/cluster-files.ts';
+import { beginFleetChange } from '../changes/fleet-change.ts';
 import { applyFile } from './apply-file.ts';
 import { addHosts, hostsOf } from './file-hosts.ts';
 import type { FileParts } from './parts.ts';
-import { planFile } from './plan-file.ts';
+import { observeFile, showPlan } from './plan-file.ts';
 import { readClusterFile } from './read-file.ts';
 import { writeFile } from './write-file.ts';
 
@@ -12,10 +13,10 @@ const os = implement(clusterFileCalls);
 export function clusterFileHandlers(parts: FileParts) {
   return os.router({
     write: os.write.handler(async ({ input }) => ({ text: await writeFile(parts, input.clusterId) })),
-    plan: os.plan.handler(async ({ input }) => (await planFile(parts, input)).plan),
+    plan: os.plan.handler(async ({ input }) => showPlan(await observeFile(parts, input))),
     addHosts: os.addHosts.handler(async ({ input: { text, source, folder } }) => ({
       waiting: await addHosts(parts, await hostsOf(parts, readClusterFile(text, source), folder)),
     })),
-    apply: os.apply.handler(({ input }) => applyFile(parts, input)),
+    apply: os.apply.handler(({ input }) => beginFleetChange(parts, applyFile, input)),
   });
 }

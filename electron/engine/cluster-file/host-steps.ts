@@ -2,9 +2,10 @@
 import type { HostChange } from '../../contract/host-change.ts';
 import { showLabels } from '../../contract/labels.ts';
 import { failureOf } from '../failures/failure.ts';
+import { beginHostChange } from '../provision/host-change.ts';
 import { failureAsAdvice, objections } from '../status/advice.ts';
 import { differences, type FileHost, hasOtherLogin } from './file-hosts.ts';
-import type { FileParts, Objections, Step } from './parts.ts';
+import type { FileParts, FileWork, Objections, Step } from './parts.ts';
 
 /** Contacts the hosts whose login stays, so that their reachability is known. Refuses a key that is not the file's. */
 export async function meetHosts({ hosts }: FileParts, wanted: readonly FileHost[]): Promise<Objections[]> {
@@ -22,10 +23,11 @@ export async function meetHosts({ hosts }: FileParts, wanted: readonly FileHost[
   return Promise.all(wanted.map(meet));
 }
 
-export async function hostSteps(parts: FileParts, wanted: readonly FileHost[]): Promise<Step[]> {
+/** `clusterId`: the file's cluster. Other clusters on a changed host follow under locks of their own. */
+export async function hostSteps(parts: FileParts, wanted: readonly FileHost[], clusterId?: string): Promise<Step[]> {
   const steps = wanted.flatMap((host) => labelSteps(parts, host));
   // One by one, because the preview of a new address listens on the ports of the host's peers.
-  for (const host of wanted) steps.push(...(await changeSteps(parts, host)));
+  for (const host of wanted) steps.push(...(await changeSteps(parts, host, clusterId)));
   return steps;
 }
 
@@ -45,7 +47,11 @@ function labelSteps({ calls }: FileParts, host: FileHost): Step[] {
   return [{ title: `Change the labels of ${login.name} from ${was} to ${is}`, begin }];
 }
 
-async function changeSteps({ calls }: FileParts, { entry, login, stored }: FileHost): Promise<Step[]> {
+async function changeSteps(
+  { calls }: FileParts,
+  { entry, login, stored }: FileHost,
+  clusterId?: string,
+): Promise<Step[]> {
   const fields = stored === null ? [] : differences(stored, login);
   if (stored === null || fields.length === 0) return [];
   const change: HostChange = {
@@ -53,6 +59,7 @@ async function changeSteps({ calls }: FileParts, { entry, login, stored }: FileH
     fingerprint: entry.fingerprint,
     ...Object.fromEntries(fields.map((field) => [field, login[field] ?? null])),
   };
-  const begin = async () => (await calls.hosts.change(change)).operationIds;
+  const begin = async ({ parts, asPart }: FileWork) =>
+    (await beginHostChange(parts, change, { clusterId, asPart })).operations;
   return [{ ...(await calls.hosts.previewChange(change)), begin }];
 }

@@ -1,12 +1,13 @@
 /** The steps that bring a cluster's nodes to the file's hosts, ports and folders, each with its usual preview. */
 import type { ClusterFile } from '../../contract/cluster-file-format.ts';
 import type { MembersChange } from '../../contract/members.ts';
-import type { AssumedQuorum } from '../provision/members/members.ts';
+import type { AssumedQuorum } from '../provision/members/facts.ts';
+import { membersChanges, previewMembers } from '../provision/members/members.ts';
 import { advice, objections } from '../status/advice.ts';
 import type { ClusterStatus } from '../status/cluster-status.ts';
 import { type FileHost, isSettled } from './file-hosts.ts';
 import { memberChanges, type NodeChange, type PresentNode, type WantedNode } from './member-changes.ts';
-import type { FileParts, Objections, Step } from './parts.ts';
+import { beginPart, type FileParts, type Objections, type Step } from './parts.ts';
 
 interface MembersWish {
   readonly file: ClusterFile;
@@ -49,7 +50,7 @@ export async function memberSteps(parts: FileParts, wish: MembersWish): Promise<
 
 function presentNodes({ store, hosts }: FileParts, { hosts: wanted, status, quorum }: MembersWish): PresentNode[] {
   const { clusterId } = status.cluster;
-  const members = [...store.listMembers(clusterId), ...store.listLeaving(clusterId)];
+  const members = store.listNodes(clusterId);
   return members
     .toSorted((a, b) => a.memberSlot - b.memberSlot)
     .map(({ nodeId, name, memberSlot, hostId, peerPort, clientPort, dataFolder, moving, former }) => ({
@@ -82,10 +83,11 @@ function after({ voters, working }: AssumedQuorum, change: NodeChange, slot: num
 }
 
 async function stepOf(
-  { calls, clusters, store }: FileParts,
+  parts: FileParts,
   at: { change: NodeChange; status: ClusterStatus; assumed: AssumedQuorum; isKnown: boolean },
 ): Promise<Step> {
   const { change, status, assumed, isKnown } = at;
+  const { store } = parts;
   const deletes = change.kind === 'remove' || change.kind === 'replace' ? change.node.name : null;
   const asked = (): MembersChange => {
     const coming = 'coming' in change ? change.coming.host : null;
@@ -93,17 +95,15 @@ async function stepOf(
     return membersChangeOf(change, status.cluster.clusterId, named?.hostId ?? '');
   };
   const isNamed = !('coming' in change) || store.listHosts().some(({ name }) => name === change.coming.host);
-  const preview = isKnown && isNamed ? await clusters.members.preview(asked(), undefined, assumed) : null;
+  const preview = isKnown && isNamed ? await previewMembers(parts, { ...asked(), assumed }) : null;
   const stopsWrites = preview?.stopsWrites ?? (change.kind === 'move' && assumed.voters.length < 3);
   return {
     ...preview,
     title: titleOf(change),
     stopsWrites,
     ...(deletes !== null && { deletes }),
-    begin: async (why) => {
-      const order = { change: asked(), confirmName: deletes, acceptOutage: stopsWrites, why };
-      return [(await calls.clusters.changeMembers(order)).operationId];
-    },
+    begin: (work) =>
+      beginPart(work, membersChanges[change.kind], { order: asked(), confirmName: deletes, acceptOutage: stopsWrites }),
   };
 }
 

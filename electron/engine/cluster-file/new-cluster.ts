@@ -1,16 +1,17 @@
 /** The step that creates a file's cluster. */
 import { listed } from '../../../cluster-node/contract/wording.ts';
 import type { ClusterFile } from '../../contract/cluster-file-format.ts';
-import type { ClusterRequest } from '../../contract/clusters.ts';
 import { settingsChangeTo } from '../../contract/settings.ts';
+import { create } from '../provision/new-cluster.ts';
+import type { ClusterRequest } from '../provision/rollout/planning.ts';
 import { type Advice, advice, objections } from '../status/advice.ts';
 import type { FileHost } from './file-hosts.ts';
 import { wantedNode } from './member-steps.ts';
-import type { FileParts, Steps } from './parts.ts';
+import { beginPart, type FileParts, type FileWork, type Steps } from './parts.ts';
 
 /** `isKnown`: the fleet has all hosts as the file describes them, so they can be examined. */
 export async function creation(
-  { calls, store, audit, hosts: known }: FileParts,
+  { calls, store, hosts: known }: FileParts,
   {
     file,
     hosts,
@@ -18,7 +19,7 @@ export async function creation(
     isKnown,
   }: { file: ClusterFile; hosts: readonly FileHost[]; clientCas: string[]; isKnown: boolean },
 ): Promise<Steps> {
-  const request = (): ClusterRequest => {
+  const request = () => {
     const fleet = new Map(store.listHosts().map(({ name, hostId }) => [name, hostId]));
     const nodes = hosts.map((host) => ({
       hostId: host.stored?.hostId ?? fleet.get(host.entry.name) ?? '',
@@ -39,14 +40,10 @@ export async function creation(
       clientCas,
       timeouts,
       settings: settingsChangeTo(settings),
-    };
+    } satisfies ClusterRequest;
   };
   const onHosts = isKnown ? await calls.clusters.plan(request()) : null;
-  const begin = async (why: string | null) => {
-    const { operationId } = await calls.clusters.create(request());
-    audit.explain(operationId, why);
-    return [operationId];
-  };
+  const begin = (work: FileWork) => beginPart(work, create, { order: request() });
   const title = `Create ${file.name} on ${listed(hosts.map(({ entry }) => entry.name))}`;
   const seen = (onHosts?.refusals.length ? onHosts.members : []).map((member) => ({
     ...member,

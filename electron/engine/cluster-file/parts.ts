@@ -3,28 +3,40 @@ import type { ContractRouterClient } from '@orpc/contract';
 import type { FileStep } from '../../contract/cluster-files.ts';
 import type { ClusterPlan } from '../../contract/clusters.ts';
 import type { Contract } from '../../contract/contract.ts';
-import type { NodePort } from '../actions/node-port.ts';
-import type { Audit } from '../audit/audit.ts';
-import type { KeptCas } from '../certificates/kept-cas.ts';
-import type { Hosts } from '../hosts/hosts.ts';
-import type { Operations } from '../operations/operations.ts';
-import type { Clusters } from '../provision/clusters.ts';
-import type { ConfigWorld } from '../ssh/config/world.ts';
+import type { Operation } from '../../contract/model.ts';
 import type { Remedy } from '../../contract/remedies.ts';
-import type { FleetStore } from '../store/store.ts';
+import type { Request } from '../changes/admission.ts';
+import type { Change } from '../changes/change.ts';
+import type { FleetWork } from '../changes/fleet-change.ts';
+import { beginChange } from '../changes/runner.ts';
+import type { HostChangeParts } from '../provision/host-change.ts';
+import type { ProvisioningParts } from '../provision/rollout/rollout.ts';
+import type { ConfigWorld } from '../ssh/config/world.ts';
 
-export interface FileParts {
-  /** A file changes things only by the calls that console and command line use, so the same guards hold. */
-  readonly calls: ContractRouterClient<Omit<Contract, 'clusterFiles'>>;
-  readonly store: FleetStore;
-  readonly hosts: Hosts;
-  readonly clusters: Clusters;
-  readonly cas: Pick<KeptCas, 'get'>;
-  readonly nodes: NodePort;
-  readonly operations: Operations;
-  readonly audit: Audit;
+export interface FileParts extends HostChangeParts {
+  /** The calls that begin no operation. They also check their input. */
+  readonly calls: ContractRouterClient<{
+    hosts: Pick<Contract['hosts'], 'add' | 'remove' | 'trustKey' | 'label' | 'previewChange'>;
+    cas: Pick<Contract['cas'], 'list' | 'ofCluster' | 'preview'>;
+    clusters: Pick<Contract['clusters'], 'plan'>;
+  }>;
   readonly world: ConfigWorld;
-  readonly clock: () => number;
+}
+
+export type FileWork = FleetWork<FileParts>;
+
+/** Begins the change that a command would begin, so the same guards hold, but under the file's lock. */
+export async function beginPart<Order, Facts>(
+  { parts, asPart }: FileWork,
+  change: Change<Order, Facts, ProvisioningParts>,
+  request: Request<Order>,
+): Promise<Operation[]> {
+  return [await beginChange(parts, change, { ...request, ...asPart })];
+}
+
+/** An earlier step may have created the cluster, after the plan was made. "": there is none. */
+export function clusterIdOf({ parts }: FileWork, name: string): string {
+  return parts.store.listClusters().find((cluster) => cluster.name === name)?.clusterId ?? '';
 }
 
 export interface Objections {
@@ -41,7 +53,7 @@ export interface Step extends Partial<FileStep>, Objections {
   /** It changes only duties, so it finishes nothing that an earlier step has left. */
   readonly isDuty?: boolean;
   /** Makes the change, and returns the operations that it has started. */
-  readonly begin: (why: string | null) => Promise<readonly string[]>;
+  readonly begin: (work: FileWork) => Promise<readonly Operation[]>;
 }
 
 export interface Steps {

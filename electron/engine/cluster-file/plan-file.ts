@@ -1,29 +1,38 @@
 /** Plans the way from the present state, whichever it is, to what a file says. Changes nothing. */
 import { createHash } from 'node:crypto';
+import type { ClusterFile } from '../../contract/cluster-file-format.ts';
 import type { FilePlan, GivenFile } from '../../contract/cluster-files.ts';
 import { canonicalJson } from '../provision/plan/canonical-json.ts';
 import { remediesOf } from '../status/advice.ts';
 import { emptySite } from '../status/leader-site.ts';
 import { plannedSurvival, risksIn } from '../status/survival.ts';
+import type { StoredCluster } from '../store/records.ts';
 import { alertSteps } from './alert-steps.ts';
 import { backupSteps } from './backup-steps.ts';
 import { caSteps, clientCasOf } from './ca-steps.ts';
 import { hasOtherLogin, hostsOf, isKeyUnknown, isSettled } from './file-hosts.ts';
 import { hasOtherLabels, hostSteps, meetHosts } from './host-steps.ts';
 import { creation } from './new-cluster.ts';
-import type { FileParts, Objections, Step } from './parts.ts';
+import type { FileParts, Objections, Steps } from './parts.ts';
 import { changes } from './present-cluster.ts';
 import { readClusterFile } from './read-file.ts';
 
-/** Throws FailureError `badClusterFile`. */
-export async function planFile(parts: FileParts, given: GivenFile): Promise<{ plan: FilePlan; steps: Step[] }> {
+export interface FileFacts extends Steps, Pick<FilePlan, 'newHosts' | 'survival'> {
+  readonly file: ClusterFile;
+  readonly clientCas: readonly string[];
+  /** null: it does not exist yet. */
+  readonly cluster: StoredCluster | null;
+}
+
+/** Previews the change of each step. Throws FailureError `badClusterFile`. */
+export async function observeFile(parts: FileParts, given: GivenFile): Promise<FileFacts> {
   const read = readClusterFile(given.text, given.source);
   const { file } = read;
   const hosts = await hostsOf(parts, read, given.folder);
   const cluster = parts.store.listClusters().find(({ name }) => name === file.name) ?? null;
   const clientCas = await clientCasOf(parts, read, { folder: given.folder, cluster });
   const met = await meetHosts(parts, hosts);
-  const ofHosts = await hostSteps(parts, hosts);
+  const ofHosts = await hostSteps(parts, hosts, cluster?.clusterId);
   const missing = hosts.filter(
     ({ stored, login }) => stored === null || (isKeyUnknown(parts, stored) && !hasOtherLogin(stored, login)),
   );
@@ -51,8 +60,18 @@ export async function planFile(parts: FileParts, given: GivenFile): Promise<{ pl
     placing,
     { warnings: risksIn(survival) },
   ];
+  const newHosts = missing.map(({ entry, login: { name, user, address, port, via } }) => ({
+    name,
+    login: `${user}@${address}, port ${port}${via === null ? '' : `, via ${via}`}`,
+    fingerprint: entry.fingerprint ?? null,
+  }));
+  return { file, clientCas, cluster, newHosts, steps, onHosts: ofCluster.onHosts, survival, objections };
+}
+
+/** Pure. */
+export function showPlan(facts: FileFacts): FilePlan {
+  const { file, clientCas, cluster, newHosts, steps, onHosts, survival, objections } = facts;
   const refusals = [...new Set(objections.flatMap((one) => one.refusals ?? []))];
-  const { onHosts } = ofCluster;
   const shown = {
     name: file.name,
     clusterId: cluster?.clusterId ?? null,
@@ -65,15 +84,13 @@ export async function planFile(parts: FileParts, given: GivenFile): Promise<{ pl
     file,
     clientCas,
     titles: steps.map(({ title }) => title),
+    outages: steps.map(({ stopsWrites = false }) => stopsWrites),
+    generation: cluster?.generation?.number,
     onHosts: cluster && onHosts?.hash,
   };
-  const plan = {
+  return {
     ...shown,
-    newHosts: missing.map(({ entry, login: { name, user, address, port, via } }) => ({
-      name,
-      login: `${user}@${address}, port ${port}${via === null ? '' : `, via ${via}`}`,
-      fingerprint: entry.fingerprint ?? null,
-    })),
+    newHosts,
     steps: steps.map(({ title, runs = [], quorums = [], stopsWrites = false }) => ({
       title,
       runs,
@@ -87,5 +104,4 @@ export async function planFile(parts: FileParts, given: GivenFile): Promise<{ pl
     ...remediesOf(objections),
     hash: refusals.length > 0 ? null : createHash('sha256').update(canonicalJson(agreed)).digest('hex').slice(0, 16),
   };
-  return { plan, steps };
 }

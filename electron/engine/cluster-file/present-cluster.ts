@@ -2,10 +2,11 @@
 import type { ClusterFile } from '../../contract/cluster-file-format.ts';
 import type { ClusterPlan } from '../../contract/clusters.ts';
 import { labelOf } from '../../contract/labels.ts';
-import { follow, isHeardSince } from '../actions/follow.ts';
+import { conflictRefusals } from '../changes/conflicts.ts';
+import { follow, isHeardSince } from '../changes/follow.ts';
+import { previewApply } from '../provision/provisioning.ts';
 import { type Advice, advice, failureAsAdvice, objections } from '../status/advice.ts';
 import { type ClusterStatus, isServing, type MemberStatus } from '../status/cluster-status.ts';
-import { unfinishedGeneration } from '../status/generations.ts';
 import { lacksItsData } from '../status/lost-quorum.ts';
 import { hasUnrecordedMembers, sayUnmanaged } from '../status/unmanaged.ts';
 import { reconfigured, type StoredCluster } from '../store/records.ts';
@@ -14,6 +15,7 @@ import { type FileHost, isSettled } from './file-hosts.ts';
 import { hasOtherLabels } from './host-steps.ts';
 import { memberSteps, wantedNode } from './member-steps.ts';
 import type { FileParts, Objections, Steps } from './parts.ts';
+import { orderBeforeApply, unfinishedGeneration } from '../status/unfinished-order.ts';
 
 /** An engine that has just started needs this long for the first samples of a slow host. */
 const HEARD_WITHIN_MS = 15_000;
@@ -54,8 +56,7 @@ export async function changes(parts: FileParts, wish: Wish): Promise<Steps> {
   // A new node joins with the present settings.
   const isForeseen = looked !== null && (differences.length === 0 || members.steps.length === 0);
   const restarts = !isForeseen || hasRestarts(looked) || placed.some(({ host }) => changesLeaderSite(file, host));
-  const apply = (title: string) =>
-    applyStep(parts, wish, { title, restarts, needsAll: !needsStart && hosts.length < 3 });
+  const apply = (title: string) => applyStep(wish, { title, restarts, needsAll: !needsStart && hosts.length < 3 });
   const title = differences.length > 0 ? `Change ${differences.join(', ')}` : 'Apply the pending changes to the hosts';
   const steps =
     needsStart && members.steps.length > 0
@@ -73,12 +74,12 @@ export async function changes(parts: FileParts, wish: Wish): Promise<Steps> {
   return { steps, onHosts: looked?.changes ? looked : null, objections: others };
 }
 
-function unchangeable({ operations, store }: FileParts, { file, hosts, cluster }: Wish): Advice[] {
-  const { name, clusterId, place, lifecycle } = cluster;
-  const running = operations.runningOn(clusterId);
-  if (running !== null) return [`"${running.title}" is still running; wait for its end.`];
-  if (lifecycle === 'destroying')
-    return [advice(`${name} is partly deleted. Destroy it again first.`, { kind: 'destroyCluster', cluster: name })];
+function unchangeable({ operations, store, nodes }: FileParts, { file, hosts, cluster }: Wish): Advice[] {
+  const { name, clusterId, place } = cluster;
+  const conflicts = conflictRefusals(operations, { cluster });
+  if (conflicts.length > 0) return conflicts;
+  const unfinished = orderBeforeApply(nodes.status(clusterId));
+  if (unfinished !== null) return [unfinished];
   const otherPlace = `"place" cannot change: ${name} has ${place}, and the file says ${file.place}. Restore a backup as a new cluster instead.`;
   const refusals = file.place === place ? [] : [advice(otherPlace, { kind: 'restoreBackup' })];
   const [[node, second], [host, other]] = [store.listMembers(clusterId), hosts];
@@ -102,9 +103,9 @@ function unchangeable({ operations, store }: FileParts, { file, hosts, cluster }
 /** The status after the hosts that answer have reported their nodes. */
 async function heard({ nodes, hosts, store }: FileParts, cluster: StoredCluster): Promise<ClusterStatus> {
   const { clusterId, lifecycle } = cluster;
-  const unasked = [...store.listMembers(clusterId), ...store.listLeaving(clusterId)].filter(
-    ({ hostId }) => hosts.view(hostId).reachability.failure === null && !hosts.isReachable(hostId),
-  );
+  const unasked = store
+    .listNodes(clusterId)
+    .filter(({ hostId }) => hosts.view(hostId).reachability.failure === null && !hosts.isReachable(hostId));
   await Promise.allSettled(unasked.map(({ hostId }) => hosts.gather(hostId, undefined, { again: true })));
   const { nowUnixMs } = nodes.status(clusterId);
   const timeoutMs = lifecycle === 'provisioned' ? HEARD_WITHIN_MS : UNFINISHED_HEARD_WITHIN_MS;
@@ -125,7 +126,8 @@ async function lookAtHosts(
   const isInTheWay = ({ standing, moving, host, answers }: Placed) =>
     standing !== 'voter' || moving || !(host || answers);
   if (placed.some(isChanging) || (!needsStart && placed.some(isInTheWay))) return null;
-  const plan = await parts.clusters.planOf(
+  const plan = await previewApply(
+    parts,
     reconfigured(cluster, file.settings),
     wanted.map(({ login }) => login),
   );

@@ -1,4 +1,4 @@
-/** The library: the drills that come with Synod, and those that operators saved. Methods throw FailureError. */
+/** The library: the drills that come with Synod, and those that operators saved. Functions throw FailureError. */
 import { type LibraryDrill, libraryDrillSchema } from '../../contract/drills.ts';
 import { FailureError } from '../failures/failure.ts';
 import type { FleetStore } from '../store/store.ts';
@@ -8,23 +8,18 @@ import { shippedDrills } from './file/library.ts';
 
 const KIND = 'savedDrill';
 
-export class DrillLibrary {
-  readonly #store: FleetStore;
+/** A later release may ship a drill under the name of a saved one. The saved one then takes its place. */
+export function listDrills(store: FleetStore): LibraryDrill[] {
+  const saved = store.listDocuments(KIND, libraryDrillSchema, Number.POSITIVE_INFINITY);
+  return [
+    ...shipped().filter(({ name }) => savedDrill(store, name) === null),
+    ...saved.toSorted((a, b) => a.name.localeCompare(b.name)),
+  ];
+}
 
-  constructor(store: FleetStore) {
-    this.#store = store;
-  }
-
-  /** A later release may ship a drill under the name of a saved one. The saved one then takes its place. */
-  list(): LibraryDrill[] {
-    const saved = this.#store.listDocuments(KIND, libraryDrillSchema, Number.POSITIVE_INFINITY);
-    return [
-      ...shipped().filter(({ name }) => this.#saved(name) === null),
-      ...saved.toSorted((a, b) => a.name.localeCompare(b.name)),
-    ];
-  }
-
-  save({
+export function saveDrill(
+  store: FleetStore,
+  {
     text,
     source,
     replace,
@@ -34,37 +29,37 @@ export class DrillLibrary {
     source: string;
     replace: boolean;
     seen?: string | undefined;
-  }): LibraryDrill {
-    const { name, about } = parseDrill(text, source);
-    const before = this.list().find((drill) => drill.name === name);
-    if (before && !before.isSaved)
-      Entries.ofFile(text, source).refuse('name', `${name} comes with Synod. Give your drill another name.`);
-    if (before && before.text !== text && before.text !== seen && !replace)
-      throw new FailureError({
-        kind: 'drillExists',
-        message: `Another drill is saved as ${name}.`,
-        nextStep: 'Give this one another name, or replace the saved one.',
-      });
-    const drill = { name, about, text, isSaved: true };
-    this.#store.putDocument(KIND, name, drill);
-    return drill;
-  }
+  },
+): LibraryDrill {
+  const { name, about } = parseDrill(text, source);
+  const before = listDrills(store).find((drill) => drill.name === name);
+  if (before && !before.isSaved)
+    Entries.ofFile(text, source).refuse('name', `${name} comes with Synod. Give your drill another name.`);
+  if (before && before.text !== text && before.text !== seen && !replace)
+    throw new FailureError({
+      kind: 'drillExists',
+      message: `Another drill is saved as ${name}.`,
+      nextStep: 'Give this one another name, or replace the saved one.',
+    });
+  const drill = { name, about, text, isSaved: true };
+  store.putDocument(KIND, name, drill);
+  return drill;
+}
 
-  delete(name: string): LibraryDrill {
-    const drill = this.#saved(name);
-    if (drill === null)
-      throw new FailureError({
-        kind: 'notFound',
-        message: `There is no saved drill "${name}".`,
-        nextStep: 'List the drills. Those that come with Synod cannot be deleted.',
-      });
-    this.#store.removeDocument(KIND, name);
-    return drill;
-  }
+export function deleteDrill(store: FleetStore, name: string): LibraryDrill {
+  const drill = savedDrill(store, name);
+  if (drill === null)
+    throw new FailureError({
+      kind: 'notFound',
+      message: `There is no saved drill "${name}".`,
+      nextStep: 'List the drills. Those that come with Synod cannot be deleted.',
+    });
+  store.removeDocument(KIND, name);
+  return drill;
+}
 
-  #saved(name: string): LibraryDrill | null {
-    return this.#store.getDocument(KIND, name, libraryDrillSchema);
-  }
+function savedDrill(store: FleetStore, name: string): LibraryDrill | null {
+  return store.getDocument(KIND, name, libraryDrillSchema);
 }
 
 export function shipped(): LibraryDrill[] {

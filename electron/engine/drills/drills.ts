@@ -10,20 +10,17 @@ import type {
 } from '../../contract/drills.ts';
 import type { FailureKind } from '../../contract/failure-kinds.ts';
 import type { Operation } from '../../contract/model.ts';
-import type { Outcome } from '../actions/action-kind.ts';
+import type { Outcome } from '../changes/change.ts';
+import { conflictRefusals } from '../changes/conflicts.ts';
 import { whole } from '../actions/node-service.ts';
-import type { Audit } from '../audit/audit.ts';
 import { holderOf, loginHere } from '../audit/this-console.ts';
-import type { EngineResources } from '../computer/resources.ts';
 import { FailureError, failureOf } from '../failures/failure.ts';
-import type { Hosts } from '../hosts/hosts.ts';
-import type { Privileges } from '../hosts/privileges.ts';
 import type { OperationRun } from '../operations/operations.ts';
-import type { Clusters } from '../provision/clusters.ts';
-import type { HistoryAnswers } from '../telemetry/history-answers.ts';
+import { beginMembersChange } from '../provision/members/members.ts';
+import type { ProvisioningParts } from '../provision/rollout/rollout.ts';
+import { prometheusUrl } from '../telemetry/history-answers.ts';
 import { Application } from './application/application.ts';
 import { type AskParts, ask } from './application/ask.ts';
-import { DrillLibrary } from './drill-library.ts';
 import type { Question } from './file/app-probes.ts';
 import { parseDrill } from './file/drill-file.ts';
 import { judgeAll } from './file/expectations.ts';
@@ -31,7 +28,7 @@ import type { Pace } from './file/pace.ts';
 import { previewOf } from './preview.ts';
 import { Probe, type ProbedNode } from './probe/probe.ts';
 import { probeCharts, writesChart } from './report/charts.ts';
-import { Reports } from './report/reports.ts';
+import { keepReport } from './report/reports.ts';
 import { changeOf } from './run/change-members.ts';
 import { ClusterWatch } from './run/cluster-watch.ts';
 import { diskReader } from './run/disk-reading.ts';
@@ -49,18 +46,9 @@ const PARTING_MS = 1500;
 const HEALING_MS = 10_000;
 const FAILURE_KINDS = { fail: 'drillFailed', aborted: 'drillAborted', notInjected: 'drillNotInjected' } as const;
 
-interface DrillsOptions extends Pick<DrillPort, 'nodes' | 'faults' | 'store' | 'operations'> {
-  readonly audit: Audit;
-  readonly clusters: Clusters;
-  readonly resources: EngineResources;
-  readonly hosts: Hosts;
-  readonly privileges: Privileges;
-  readonly answers: Pick<HistoryAnswers, 'prometheusUrl'>;
-}
+type DrillsOptions = ProvisioningParts & Pick<DrillPort, 'faults'>;
 
 export class Drills {
-  readonly library: DrillLibrary;
-  readonly reports: Reports;
   readonly #options: DrillsOptions;
   readonly #port: DrillPort;
   readonly #running = new Map<string, Running>();
@@ -68,17 +56,18 @@ export class Drills {
 
   constructor(options: DrillsOptions) {
     this.#options = options;
-    this.library = new DrillLibrary(options.store);
-    this.reports = new Reports(options.store);
     this.#port = {
       ...options,
-      members: options.clusters.members,
+      changeMembers: (request) => beginMembersChange(options, request),
       probedNodes: (clusterId) => this.#probedNodes(clusterId),
       abandon: () => {
         throw new Error('no step of a drill abandons a change');
       },
       disarm: () => {
         throw new Error('a drill disarms no alarm');
+      },
+      abandonOrder: () => {
+        throw new Error('no step of a drill abandons a change');
       },
       destroyCluster: () => {
         throw new Error('no step of a drill destroys a cluster');
@@ -105,8 +94,8 @@ export class Drills {
         return typeof change === 'string' ? change : null;
       },
     });
-    const other = operations.runningOn(clusterId);
-    return other ? { ...preview, refusals: [`"${other.title}" is still running; wait for its end.`] } : preview;
+    const refusals = conflictRefusals(operations, { cluster: store.cluster(clusterId) });
+    return refusals.length > 0 ? { ...preview, refusals } : preview;
   }
 
   /** Also throws FailureError `notSimulated`. */
@@ -128,14 +117,14 @@ export class Drills {
 
   /** Also throws FailureError `refused`, `notAgreed`, `notConfirmed`, `commandsNotAllowed`, `noAuthorityKey`. */
   async run(order: DrillOrder): Promise<Operation> {
-    const { operations, audit, clusters } = this.#options;
+    const { operations, audit, store, refuseWhileHeld } = this.#options;
     const { clusterId } = order;
     const nodes = await this.#probedNodes(clusterId);
     const preview = this.check(order);
-    refuseUnlessAllowed(preview, order, clusters.get(clusterId).name);
+    refuseUnlessAllowed(preview, order, store.cluster(clusterId).name);
     const spec = { kind: 'drillRun', title: `Drill ${preview.name}`, clusterId } as const;
     const operation = operations.begin(spec, async (run) => {
-      await clusters.refuseWhileHeld(clusterId);
+      await refuseWhileHeld(store.cluster(clusterId));
       const running = this.#start(run.operationId, order, nodes);
       this.#running.set(run.operationId, running);
       return this.#carryOut(running, run).finally(() => {
@@ -181,7 +170,7 @@ export class Drills {
     const foreignHeals = new ForeignHeals(port.faults, () => watch.status);
     const parts: AskParts = {
       folder: order.folder ?? homedir(),
-      prometheusUrl: this.#options.answers.prometheusUrl(),
+      prometheusUrl: prometheusUrl(this.#options),
       connectTo: (host, signal) => this.#options.hosts.connection(this.#idOfHost(host) ?? host, signal),
     };
     const application = new Application(drill.probes, {
@@ -201,7 +190,7 @@ export class Drills {
       ownFaults: new OwnFaults({ commands: port.faults.commands, store: port.store }),
       disks: new DiskWatch(
         {
-          ...diskReader(this.#options, this.#options.clusters.get(order.clusterId)),
+          ...diskReader(this.#options, this.#options.store.cluster(order.clusterId)),
           glance: ({ hostId, nodeId }) => port.faults.agents.call(hostId, 'glance', { nodeId }),
         },
         () => watch.status,
@@ -224,7 +213,7 @@ export class Drills {
   #flawOf(question: Question): string | null {
     if (question.kind === 'run' && question.host !== null && this.#idOfHost(question.host) === undefined)
       return `there is no host "${question.host}"; add it to the fleet first`;
-    if (question.kind === 'promql' && (question.server ?? this.#options.answers.prometheusUrl()) === null)
+    if (question.kind === 'promql' && (question.server ?? prometheusUrl(this.#options)) === null)
       return 'this console has no Prometheus server; give its URL as "server"';
     return null;
   }
@@ -234,7 +223,7 @@ export class Drills {
     const { text, seed, clusterId, why } = order;
     const { status: before, startedAtUnixMs } = watch;
     const outcome = await runDrill(running, run, this.#closed.signal);
-    this.reports.keep({
+    keepReport(this.#options.store, {
       ...outcome,
       operationId,
       drill: drill.name,
@@ -279,11 +268,11 @@ export class Drills {
   }
 
   async #probedNodes(clusterId: string): Promise<ProbedNode[]> {
-    const { clusters, store } = this.#options;
-    const cluster = clusters.get(clusterId);
+    const { store, keysOf } = this.#options;
+    const cluster = store.cluster(clusterId);
     // Refuses without the authority's key, with the steps that bring it here.
-    await clusters.access(clusterId);
-    const ways = await clusters.ways.toPorts(cluster, store.listMembers(clusterId));
+    await keysOf(clusterId).handOut(cluster.name);
+    const ways = await this.#options.ways.toPorts(cluster, store.listMembers(clusterId));
     return ways.map((way) => ({ ...way, name: way.member.name }));
   }
 }

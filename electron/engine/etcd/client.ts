@@ -62,11 +62,17 @@ const methods = {
   },
 } as const;
 
+export type EtcdChannel = Pick<GrpcChannel, 'unary' | 'stream' | 'close'>;
+
 export class EtcdClient {
-  readonly #channel: GrpcChannel;
+  /** The simulated fleet replaces this for the whole process, so that none of its calls can reach a network. */
+  static openChannel = (endpoint: EtcdEndpoint, timeouts: EtcdTimeouts): EtcdChannel =>
+    new GrpcChannel(endpoint, timeouts);
+
+  readonly #channel: EtcdChannel;
 
   constructor(endpoint: EtcdEndpoint, timeouts: EtcdTimeouts = DEFAULT_TIMEOUTS) {
-    this.#channel = new GrpcChannel(endpoint, timeouts);
+    this.#channel = EtcdClient.openChannel(endpoint, timeouts);
   }
 
   put(key: string | Uint8Array, value: string | Uint8Array): Promise<pb.PutResponse> {

@@ -2,10 +2,9 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { FaultView } from '../../contract/model.ts';
 import { FailureError, failureOf } from '../failures/failure.ts';
-import type { Hosts } from '../hosts/hosts.ts';
+import type { HostContext } from '../hosts/context.ts';
 import { type ShellCommand, scriptFromStdin } from '../ssh/basics/shell-command.ts';
 import { SshError } from '../ssh/basics/ssh-error.ts';
-import type { FleetStore } from '../store/store.ts';
 import {
   armScript,
   type CommandLease,
@@ -30,11 +29,8 @@ const ANSWER_WITHIN_MS = 15_000;
 /** A silent host that is not known to hold anything delays a list or a heal for this long. */
 const SEARCH_MS = 3000;
 
-interface CommandParts {
-  readonly store: FleetStore;
-  readonly hosts: Pick<Hosts, 'connection' | 'view'>;
+interface CommandParts extends Pick<HostContext, 'store' | 'hosts' | 'clock'> {
   readonly ledger: FaultLedger;
-  readonly clock: () => number;
 }
 
 /** `held`: the host's last answer. */

@@ -4,14 +4,12 @@
  * asks for its details. If a node no longer names a fault, it has ended there. Ended faults are listed for an hour and
  * recorded as long as history.
  */
-import type { Logger } from 'pino';
 import type { AgentResult } from '../../../cluster-node/contract/agent.ts';
 import { type ActiveFault, type Fault, faultTitle } from '../../../cluster-node/contract/fault.ts';
 import type { FaultPeriod, FaultPeriodsQuestion } from '../../contract/history.ts';
 import type { Failure, FaultView } from '../../contract/model.ts';
 import type { ReceivedSample } from '../agents/agent-session.ts';
-import type { Agents } from '../agents/agents.ts';
-import type { FleetStore } from '../store/store.ts';
+import type { HostContext } from '../hosts/context.ts';
 import {
   type FaultNature,
   type KnownFault,
@@ -35,13 +33,9 @@ const ENDED_SHOWN = 50;
  */
 const CLOCK_DOUBT_MS = 250;
 
-export interface LedgerOptions {
-  readonly store: FleetStore;
-  readonly agents: Agents;
+export interface LedgerOptions extends Pick<HostContext, 'store' | 'agents' | 'log' | 'clock'> {
   /** Describes a fault that was found on a node. */
   readonly natureOf: (fault: Fault, at: FoundAt) => FaultNature;
-  readonly log: Logger;
-  readonly clock: () => number;
 }
 
 export interface FoundAt {

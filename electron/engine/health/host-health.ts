@@ -12,12 +12,9 @@ import {
 import type { Forecast, HostHealth, HostHealthSummary, NodeWatch } from '../../contract/host-health.ts';
 import { diskSubject } from '../../contract/metrics.ts';
 import type { ReceivedSample } from '../agents/agent-session.ts';
-import type { Agents } from '../agents/agents.ts';
+import type { LiveContext } from '../changes/context.ts';
 import { latest } from '../operations/latest.ts';
 import { FRESH_MS } from '../status/observed-cluster.ts';
-import type { FleetStore } from '../store/store.ts';
-import type { History } from '../telemetry/history.ts';
-import type { Observations } from '../telemetry/observations.ts';
 import { queryHistory } from '../telemetry/query.ts';
 import { baselineOf, identityOf, judgeDrive } from '../../../cluster-node/judgement/drive-verdict.ts';
 import { DRIVES_FRESH_MS, type HostReport } from '../../../cluster-node/contract/host-report.ts';
@@ -39,16 +36,8 @@ interface Dated<T> {
   readonly value: T;
 }
 
-export interface HostHealthOptions {
-  readonly store: FleetStore;
-  readonly agents: Agents;
-  readonly observations: Observations;
-  readonly history: History;
-  readonly clock: () => number;
-}
-
 export class HostHealths {
-  readonly #options: HostHealthOptions;
+  readonly #options: LiveContext;
   readonly #hardware = new Map<string, Dated<Hardware>>();
   readonly #drives = new Map<string, Dated<Drives>>();
   /** What each node has answered when its drives were accepted. */
@@ -56,7 +45,7 @@ export class HostHealths {
   /** Cached from the fleet file. */
   readonly #baselines = new Map<string, DriveBaseline>();
 
-  constructor(options: HostHealthOptions) {
+  constructor(options: LiveContext) {
     this.#options = options;
   }
 

@@ -7,7 +7,6 @@ import { readFileSync } from 'node:fs';
 import type { Duplex } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import tls from 'node:tls';
-import type { Logger } from 'pino';
 import * as z from 'zod';
 import { clientAddressOf } from '../../../cluster-node/contract/node-addresses.ts';
 import { Prober, type ProbeTarget } from '../../../cluster-node/contract/prober.ts';
@@ -19,12 +18,9 @@ import {
 } from '../../../cluster-node/contract/probes.ts';
 import { PROBE_CURVE, probeOver } from '../../../cluster-node/formats/probe-call.ts';
 import type { ConsolePath } from '../../../cluster-node/contract/client-service.ts';
-import type { AccessFiles } from '../certificates/cluster-keys.ts';
-import type { ClientWays } from '../hosts/client-ways.ts';
+import type { LiveContext } from '../changes/context.ts';
 import { FRESH_MS } from '../status/observed-cluster.ts';
 import type { StoredMember } from '../store/records.ts';
-import type { FleetStore } from '../store/store.ts';
-import type { Observations } from '../telemetry/observations.ts';
 import { noteBrokenPaths } from './broken-paths.ts';
 
 const WATCHED = 'watchedPorts';
@@ -36,17 +32,8 @@ const SETTLE_STEP_MS = 10;
 const RELAYED_INTERVAL_MS = 60_000;
 const RELAYED_RETRY_MS = 10_000;
 
-export interface PortProbesParts {
-  readonly store: FleetStore;
-  readonly observations: Pick<Observations, 'node'>;
-  readonly accessOf: (clusterId: string) => AccessFiles;
-  readonly ways: Pick<ClientWays, 'fromHost'>;
-  readonly log: Logger;
-  readonly clock: () => number;
-}
-
 export class PortProbes {
-  readonly #parts: PortProbesParts;
+  readonly #parts: LiveContext;
   readonly #probers = new Map<string, Prober>();
   readonly #relayed = new Map<string, Prober>();
   readonly #contexts = new Map<string, { readonly texts: string; readonly context: tls.SecureContext }>();
@@ -55,7 +42,7 @@ export class PortProbes {
   readonly #stopped = new AbortController();
   #lookedAtMs = 0;
 
-  constructor(parts: PortProbesParts) {
+  constructor(parts: LiveContext) {
     this.#parts = parts;
   }
 
@@ -206,7 +193,7 @@ export class PortProbes {
 
   /** null: this console has no certificate for clients, or the files are being replaced. */
   #contextOf(clusterId: string): tls.SecureContext | null {
-    const files = this.#parts.accessOf(clusterId);
+    const files = this.#parts.keysOf(clusterId).access();
     try {
       const [ca, cert, key] = [files.ca, files.cert, files.key].map((path) => readFileSync(path, 'utf8'));
       const texts = [ca, cert, key].join();

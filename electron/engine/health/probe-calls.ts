@@ -3,26 +3,22 @@ import { isBroken } from '../../../cluster-node/contract/probes.ts';
 import { listed } from '../../../cluster-node/contract/wording.ts';
 import { CONSOLE_SLOT } from '../../../cluster-node/contract/client-service.ts';
 import { probeCalls } from '../../contract/probes.ts';
-import type { Agents } from '../agents/agents.ts';
-import type { Audit } from '../audit/audit.ts';
 import { proberName } from '../../../cluster-node/judgement/client-words.ts';
-import { type ClusterStatus, namesIn } from '../status/cluster-status.ts';
+import type { LiveContext } from '../changes/context.ts';
+import { namesIn } from '../status/cluster-status.ts';
 import type { PortProbes } from './port-probes.ts';
 
 const os = implement(probeCalls);
 
-export interface ProbeCallParts {
+interface ProbeCallParts extends LiveContext {
   readonly probes: PortProbes;
-  readonly agents: Agents;
-  readonly audit: Audit;
-  readonly status: (clusterId: string) => ClusterStatus;
 }
 
 export function probeHandlers(parts: ProbeCallParts) {
   return os.router({
     settle: os.settle.handler(() => parts.probes.settle().then(() => ({}))),
     unwatch: os.unwatch.handler(async ({ input: { clusterId } }) => {
-      const { name: cluster } = parts.status(clusterId).cluster;
+      const { name: cluster } = parts.nodes.status(clusterId).cluster;
       const act = { kind: 'portsUnwatch', title: `Stop watching the closed client ports of ${cluster}`, cluster };
       const say = (paths: string[]) => (paths.length === 0 ? 'no path was broken' : listed(paths));
       return { paths: await parts.audit.act(act, () => unwatch(parts, clusterId), say) };
@@ -30,9 +26,9 @@ export function probeHandlers(parts: ProbeCallParts) {
   });
 }
 
-async function unwatch({ probes, agents, status }: ProbeCallParts, clusterId: string): Promise<string[]> {
+async function unwatch({ probes, agents, nodes }: ProbeCallParts, clusterId: string): Promise<string[]> {
   await probes.settle();
-  const now = status(clusterId);
+  const now = nodes.status(clusterId);
   const nameOf = namesIn(now);
   const named = (from: number, slots: readonly number[]) =>
     slots.map((to) => `from ${proberName(from, nameOf)} to ${nameOf(to)}`);

@@ -42,7 +42,7 @@ export function listeningIn(gathered: Pick<GatheredFacts, 'ownAddress' | 'ownCli
 const OF_CLIENTS = 'client.';
 
 /** Facts about a login that do not change within minutes. */
-type KnownFacts = Pick<HostFacts, 'user' | 'privilege' | 'libc'>;
+export type KnownFacts = Pick<HostFacts, 'user' | 'privilege' | 'libc'>;
 
 /**
  * `known`: facts that are not asked for again. null: ask for all, which also tries sudo. The host logs it if that is

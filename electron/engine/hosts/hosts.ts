@@ -19,6 +19,7 @@ import { duplicateHost, isAtOneAddress, twinsOf } from './duplicate-host.ts';
 import { refuseOtherKey } from './expected-key.ts';
 import { factsScript, type GatheredFacts, parseFacts } from './facts.ts';
 import { hostInUse } from './host-in-use.ts';
+import type { HostLink } from './host-link.ts';
 import { HostTargets } from './host-targets.ts';
 import { type SecretSources, secretsOnTrial } from './login-secrets.ts';
 import { logInAnew, type NewLogin } from './new-login.ts';
@@ -38,6 +39,8 @@ export interface HostsOptions {
   readonly labKnownHostsPath: string | null;
   /** Path of the Node executable. */
   readonly nodePath: string;
+  /** Default: the SSH connections. */
+  readonly link?: HostLink | undefined;
   readonly log: Logger;
   readonly clock: () => number;
 }
@@ -57,6 +60,7 @@ interface LiveHost {
 export class Hosts {
   readonly #options: HostsOptions;
   readonly #pool: SshPool;
+  readonly #link: HostLink;
   readonly #secretSources: SecretSources;
   /** How to log in to each host. */
   readonly targets: HostTargets;
@@ -70,7 +74,25 @@ export class Hosts {
     this.#secretSources = { secrets: options.secrets, prompts: options.prompts, answered: new Map() };
     this.targets = new HostTargets({ ...options, secretSources: this.#secretSources });
     this.#pool = new SshPool({ knownHostsPaths: this.targets.knownHostsPaths, nodePath: options.nodePath });
+    this.#link = options.link ?? this.#sshLink();
     for (const host of options.store.listHosts()) this.#observe(host);
+  }
+
+  #sshLink(): HostLink {
+    return {
+      watch: (host, listener) => this.#pool.known(this.targets.bare(host), host.hostId).onState(listener),
+      reach: async (host, signal) => {
+        const connection = await this.connection(host.hostId, signal);
+        return {
+          state: () => connection.state,
+          facts: async (known) => {
+            const stdin = factsScript(nodeAddressesOf(host), known);
+            const { stdout } = await connection.exec(scriptFromStdin, { stdin, timeoutMs: FACTS_TIMEOUT_MS, signal });
+            return parseFacts(stdout, { host: host.name, nowUnixMs: this.#options.clock() });
+          },
+        };
+      },
+    };
   }
 
   /** Throws FailureError `notFound`. */
@@ -272,18 +294,13 @@ export class Hosts {
     const isKnown = again && this.#options.clock() < askedAllAtUnixMs + KNOWN_FOR_MS;
     const known = isKnown ? (before?.facts ?? null) : null;
     const host = this.get(hostId);
-    const connection = await this.connection(hostId, signal);
+    const reached = await this.#link.reach(host, signal);
     const askedAt = this.#options.clock();
-    const { stdout } = await connection.exec(scriptFromStdin, {
-      stdin: factsScript(nodeAddressesOf(host), known),
-      timeoutMs: FACTS_TIMEOUT_MS,
-      signal,
-    });
-    const answeredAt = this.#options.clock();
-    const gathered = parseFacts(stdout, { host: host.name, nowUnixMs: answeredAt });
+    const gathered = await reached.facts(known);
+    const answeredAt = gathered.facts.gatheredAtUnixMs;
     const live = this.#live.get(hostId);
     if (live) {
-      if (live.reachability.state !== 'reachable') this.#sees(host, connection.state);
+      if (live.reachability.state !== 'reachable') this.#sees(host, reached.state());
       live.gathered = gathered;
       if (known === null) live.askedAllAtUnixMs = answeredAt;
       // The script reads the clock at its end, so that time is closer to the answer than to the question.
@@ -334,8 +351,7 @@ export class Hosts {
       unsubscribe: () => undefined,
     };
     this.#live.set(host.hostId, live);
-    const connection = this.#pool.known(this.targets.bare(host), host.hostId);
-    live.unsubscribe = connection.onState((state) => this.#sees(host, state));
+    live.unsubscribe = this.#link.watch(host, (state) => this.#sees(host, state));
   }
 
   #sees(host: StoredHost, state: HostConnectionState): void {

@@ -6,23 +6,18 @@ import {
   MOST_HAPPENINGS,
   type Outline,
 } from '../../contract/incidents.ts';
-import type { Audit } from '../audit/audit.ts';
-import type { FleetStore } from '../store/store.ts';
-import type { Observations } from '../telemetry/observations.ts';
+import type { LiveContext } from '../changes/context.ts';
 import type { KeptIncidents } from './kept-incidents.ts';
 import { notesIn } from './notes.ts';
 
-export interface HappeningsParts {
-  readonly store: FleetStore;
+export interface IncidentParts extends LiveContext {
   readonly incidents: KeptIncidents;
-  readonly audit: Audit;
-  readonly observations: Observations;
 }
 
 export const SEARCHED_ACTIONS = 10_000;
 
 /** Throws FailureError `notFound`. */
-export function happeningsIn(parts: HappeningsParts, period: ClusterPeriod): Happenings {
+export function happeningsIn(parts: IncidentParts, period: ClusterPeriod): Happenings {
   const { store, incidents, audit } = parts;
   const { clusterId, fromUnixMs, toUnixMs } = period;
   const outline = outlineOf(parts, clusterId);
@@ -54,7 +49,7 @@ export function happeningsIn(parts: HappeningsParts, period: ClusterPeriod): Hap
   };
 }
 
-function outlineOf({ store, observations }: HappeningsParts, clusterId: string): Outline {
+function outlineOf({ store, observations }: IncidentParts, clusterId: string): Outline {
   const members = store.listMembers(clusterId).map(({ memberSlot, nodeId, name, hostId }) => {
     const disks = observations.host(hostId)?.sample.disks.slice(0, 8) ?? [];
     const mountPoints = disks.sort((a, b) => Number(b.holdsData) - Number(a.holdsData)).map((disk) => disk.mountPoint);

@@ -2,9 +2,8 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { implement } from '@orpc/server';
 import { changesOf } from '../../contract/changes.ts';
 import { incidentCalls } from '../../contract/incidents.ts';
-import type { JournalParts } from '../journal/source.ts';
 import type { GapFiller } from '../recordings/gap-filler.ts';
-import { type HappeningsParts, happeningsIn } from './happenings.ts';
+import { happeningsIn, type IncidentParts } from './happenings.ts';
 import type { IncidentWatch } from './incident-watch.ts';
 import { addNote, removeNote } from './notes.ts';
 import { periodJournal } from './period-journal.ts';
@@ -13,7 +12,7 @@ const os = implement(incidentCalls);
 /** A hung host must not delay the incidents that are already in the fleet file. */
 const FILL_PATIENCE_MS = 3000;
 
-export interface IncidentCallParts extends HappeningsParts, Omit<JournalParts, 'store'> {
+export interface IncidentCallParts extends IncidentParts {
   readonly watch: IncidentWatch;
   readonly gaps: Pick<GapFiller, 'fill'>;
 }

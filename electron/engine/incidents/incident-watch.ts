@@ -2,26 +2,19 @@
  * Opens and closes incidents. It looks at the fleet once a second. For a time in which it could not see a cluster, it
  * replays the nodes' recordings.
  */
-import type { Logger } from 'pino';
 import * as z from 'zod';
 import type { FleetSnapshot } from '../../contract/fleet.ts';
 import type { ClusterView } from '../../contract/model.ts';
-import type { Causes } from '../causes/causes.ts';
+import { gatherFacts } from '../causes/causes.ts';
 import type { HostHealths } from '../health/host-health.ts';
-import type { FleetStore } from '../store/store.ts';
-import type { KeptIncidents } from './kept-incidents.ts';
+import type { IncidentParts } from './happenings.ts';
 import { ClusterJudge } from '../../../cluster-node/judgement/cluster-judge.ts';
 import { replay } from './pure/replay.ts';
 import { judgedClusters, lookAt } from './pure/troubles.ts';
 
-export interface IncidentWatchParts {
-  readonly store: FleetStore;
-  readonly incidents: KeptIncidents;
+export interface IncidentWatchParts extends IncidentParts {
   readonly fleet: { snapshot(): FleetSnapshot };
   readonly health: Pick<HostHealths, 'list'>;
-  readonly causes: Pick<Causes, 'facts'>;
-  readonly log: Logger;
-  readonly clock: () => number;
 }
 
 /** Stored for each cluster: up to when it was searched for incidents, and its usual latency then. */
@@ -118,7 +111,7 @@ export class IncidentWatch {
   }
 
   async #replay(cluster: ClusterView): Promise<void> {
-    const { causes, incidents, store, clock, log } = this.#parts;
+    const { incidents, store, clock, log } = this.#parts;
     const { clusterId, createdAtUnixMs } = cluster;
     const { thresholds } = incidents;
     const sight = this.#sights.get(clusterId);
@@ -129,7 +122,7 @@ export class IncidentWatch {
       const toUnixMs = clock() - RECORDER_LAG_MS;
       const fromUnixMs = Math.max(upToUnixMs - 2 * overlapMs, createdAtUnixMs, toUnixMs - RECORDED_MS);
       if (fromUnixMs >= toUnixMs) return;
-      const facts = await causes.facts({ clusterId, fromUnixMs, toUnixMs }, { withTraffic: false });
+      const facts = await gatherFacts(this.#parts, { clusterId, fromUnixMs, toUnixMs }, { withTraffic: false });
       if (this.#isStopped) return;
       const judge = new ClusterJudge(cluster, usualMs);
       incidents.change((kept) =>

@@ -1,18 +1,13 @@
 import { implement } from '@orpc/server';
 import { type JournalOf, journalCalls, nodeCalls } from '../../contract/journal.ts';
 import { FailureError } from '../failures/failure.ts';
-import type { FleetStore } from '../store/store.ts';
+import type { HostContext } from '../hosts/context.ts';
 import { journalPage, watchJournal } from './journal.ts';
-import type { JournalParts } from './source.ts';
 
 const os = implement(journalCalls);
 const nodes = implement(nodeCalls);
 
-export interface JournalCallParts extends JournalParts {
-  readonly store: Pick<FleetStore, 'listMembers' | 'getMember' | 'cluster'>;
-}
-
-export function journalHandlers(parts: JournalCallParts) {
+export function journalHandlers(parts: HostContext) {
   const { hosts, store } = parts;
   const refuseUnknown = (of: JournalOf) => (of.kind === 'host' ? hosts.get(of.hostId) : store.cluster(of.clusterId));
   return os.router({
@@ -27,7 +22,7 @@ export function journalHandlers(parts: JournalCallParts) {
   });
 }
 
-export function nodeHandlers({ store, agents }: Pick<JournalCallParts, 'store' | 'agents'>) {
+export function nodeHandlers({ store, agents }: HostContext) {
   return nodes.router({
     log: nodes.log.handler(({ input }) => {
       const member = store.getMember(input.nodeId);

@@ -3,20 +3,19 @@ import { contract } from '../../contract/contract.ts';
 import { diffOfKey, versionsOfKey } from './key-history.ts';
 import { importBatch, previewImport } from './key-import.ts';
 import { exportKeys, findKeys, sizesOfKeys } from './key-search.ts';
-import { KeyValues } from './key-values.ts';
-import { Leases } from './leases.ts';
+import { deleteKey, getKey, listKeyValues, putKey, restoreKey } from './key-values.ts';
+import { getLease, listLeases, listLocks, revokeLease } from './leases.ts';
 import type { DataParts } from './nodes-to-ask.ts';
 
 export function kvHandlers(parts: DataParts) {
   const os = implement(contract.kv);
   const { nodesFor } = parts;
-  const keyValues = new KeyValues(parts);
   return os.router({
-    list: os.list.handler(({ input }) => keyValues.list(input)),
-    get: os.get.handler(({ input }) => keyValues.get(input)),
-    put: os.put.handler(({ input }) => keyValues.put(input)),
-    delete: os.delete.handler(({ input }) => keyValues.delete(input)),
-    restore: os.restore.handler(({ input }) => keyValues.restore(input)),
+    list: os.list.handler(({ input }) => listKeyValues(parts, input)),
+    get: os.get.handler(({ input }) => getKey(parts, input)),
+    put: os.put.handler(({ input }) => putKey(parts, input)),
+    delete: os.delete.handler(({ input }) => deleteKey(parts, input)),
+    restore: os.restore.handler(({ input }) => restoreKey(parts, input)),
     versions: os.versions.handler(({ input }) => versionsOfKey(nodesFor, input)),
     diff: os.diff.handler(({ input }) => diffOfKey(nodesFor, input)),
     find: os.find.handler(({ input }) => findKeys(nodesFor, input)),
@@ -29,11 +28,10 @@ export function kvHandlers(parts: DataParts) {
 
 export function leaseHandlers(parts: DataParts) {
   const os = implement(contract.leases);
-  const leases = new Leases(parts);
   return os.router({
-    list: os.list.handler(({ input }) => leases.list(input)),
-    get: os.get.handler(({ input }) => leases.get(input)),
-    revoke: os.revoke.handler(({ input }) => leases.revoke(input)),
-    locks: os.locks.handler(({ input }) => leases.locks(input)),
+    list: os.list.handler(({ input }) => listLeases(parts, input)),
+    get: os.get.handler(({ input }) => getLease(parts, input)),
+    revoke: os.revoke.handler(({ input }) => revokeLease(parts, input)),
+    locks: os.locks.handler(({ input }) => listLocks(parts, input)),
   });
 }

@@ -25,72 +25,67 @@ const MOST_LOCKS = 10;
 /** Keys that the audit names. */
 const RECORDED_KEYS = 5;
 
-export class Leases {
-  readonly #parts: DataParts;
+export async function listLeases(parts: DataParts, asked: LeaseWindow): Promise<LeaseList> {
+  const { value, member } = await askNodes(await parts.nodesFor(asked), (client) =>
+    client.inspect('Leases', { ...windowOf(asked), keysUpTo: 1 }),
+  );
+  return { ...answeredBy(member), ...value, leases: value.leases.map(shownLease) };
+}
 
-  constructor(parts: DataParts) {
-    this.#parts = parts;
-  }
+export async function listLocks(parts: DataParts, asked: LockWindow): Promise<LockList> {
+  const { value, member } = await askNodes(await parts.nodesFor(asked), (client) =>
+    client.inspect('Locks', { ...windowOf(asked), isWholeName: asked.isWholeName, placesUpTo: asked.placesUpTo }),
+  );
+  return { ...answeredBy(member), ...value, locks: value.locks.map(shownLock) };
+}
 
-  async list(asked: LeaseWindow): Promise<LeaseList> {
-    const { value, member } = await askNodes(await this.#parts.nodesFor(asked), (client) =>
-      client.inspect('Leases', { ...windowOf(asked), keysUpTo: 1 }),
-    );
-    return { ...answeredBy(member), ...value, leases: value.leases.map(shownLease) };
-  }
+export async function getLease(parts: DataParts, asked: LeaseRequest): Promise<LeaseRead> {
+  const only = { ...windowOf({ ...asked, text: '', offset: 0, limit: MOST_LEASE_ROWS }), lease: asked.lease };
+  const { value, member } = await askNodes(await parts.nodesFor(asked), (client) =>
+    Promise.all([
+      client.inspect('Leases', { ...only, keysUpTo: MOST_KEYS }),
+      client.inspect('Locks', { ...only, isWholeName: false, placesUpTo: 1 }),
+    ]),
+  );
+  const [found = null] = value[0].leases.map(shownLease);
+  const isHeld = ({ holder }: ListedLock) => Number(holder.lease === asked.lease);
+  const locks = value[1].locks
+    .toSorted((a, b) => isHeld(b) - isHeld(a))
+    .slice(0, MOST_LOCKS)
+    .map(shownLock);
+  const revocation =
+    found === null ? { runs: [], warnings: [] } : revocationOf(found, locks, value[1].total - locks.length);
+  return { ...answeredBy(member), revision: value[0].revision, found, locks, revocation };
+}
 
-  async locks(asked: LockWindow): Promise<LockList> {
-    const { value, member } = await askNodes(await this.#parts.nodesFor(asked), (client) =>
-      client.inspect('Locks', { ...windowOf(asked), isWholeName: asked.isWholeName, placesUpTo: asked.placesUpTo }),
-    );
-    return { ...answeredBy(member), ...value, locks: value.locks.map(shownLock) };
-  }
-
-  async get(asked: LeaseRequest): Promise<LeaseRead> {
-    const only = { ...windowOf({ ...asked, text: '', offset: 0, limit: MOST_LEASE_ROWS }), lease: asked.lease };
-    const { value, member } = await askNodes(await this.#parts.nodesFor(asked), (client) =>
-      Promise.all([
-        client.inspect('Leases', { ...only, keysUpTo: MOST_KEYS }),
-        client.inspect('Locks', { ...only, isWholeName: false, placesUpTo: 1 }),
-      ]),
-    );
-    const [found = null] = value[0].leases.map(shownLease);
-    const isHeld = ({ holder }: ListedLock) => Number(holder.lease === asked.lease);
-    const locks = value[1].locks
-      .toSorted((a, b) => isHeld(b) - isHeld(a))
-      .slice(0, MOST_LOCKS)
-      .map(shownLock);
-    const revocation =
-      found === null ? { runs: [], warnings: [] } : revocationOf(found, locks, value[1].total - locks.length);
-    return { ...answeredBy(member), revision: value[0].revision, found, locks, revocation };
-  }
-
-  async revoke({ clusterId, lease, confirmLease, why }: LeaseRevoke): Promise<{ revision: number }> {
-    if (confirmLease !== lease)
-      throw new FailureError({
-        kind: 'notConfirmed',
-        message: `To revoke lease ${lease}, confirm by repeating its id. Nothing was changed.`,
-        nextStep: 'Type the id as it is shown.',
-      });
-    const { found, locks } = await this.get({ clusterId, lease, asKnownBy: null });
-    if (found === null) throw ended(lease);
-    const nodes = await this.#parts.nodesFor({ clusterId });
-    const about = { operationId: newId('a'), kind: 'leaseRevoke', title: `Revoke lease ${lease}`, why, plan: null };
-    let revision = 0;
-    await this.#parts.audit.of({ ...about, cluster: nodes.cluster }, async () => {
-      const check = 'Once a majority works, check whether the lease is still there. Revoking it again is safe.';
-      const { value, isRepeated } = await askNodes({ ...nodes, mayChange: true, check }, (client) =>
-        revoke(client, lease),
-      );
-      if (value.wasGone && !isRepeated) throw ended(lease);
-      ({ revision } = value);
-      const names = found.keys.slice(0, RECORDED_KEYS).join(', ') + (found.keyCount > RECORDED_KEYS ? ', …' : '');
-      const held = locks.filter(({ holder }) => holder.lease === lease).map(({ name }) => name);
-      const keys = found.keyCount === 0 ? 'no keys' : `${counted(found.keyCount, 'key')} (${names})`;
-      return `Revoked at revision ${revision}. It had ${keys}${held.length === 0 ? '' : ` and held ${listed(held)}`}.`;
+export async function revokeLease(
+  parts: DataParts,
+  { clusterId, lease, confirmLease, why }: LeaseRevoke,
+): Promise<{ revision: number }> {
+  if (confirmLease !== lease)
+    throw new FailureError({
+      kind: 'notConfirmed',
+      message: `To revoke lease ${lease}, confirm by repeating its id. Nothing was changed.`,
+      nextStep: 'Type the id as it is shown.',
     });
-    return { revision };
-  }
+  const { found, locks } = await getLease(parts, { clusterId, lease, asKnownBy: null });
+  if (found === null) throw ended(lease);
+  const nodes = await parts.nodesFor({ clusterId });
+  const about = { operationId: newId('a'), kind: 'leaseRevoke', title: `Revoke lease ${lease}`, why, plan: null };
+  let revision = 0;
+  await parts.audit.of({ ...about, cluster: nodes.cluster }, async () => {
+    const check = 'Once a majority works, check whether the lease is still there. Revoking it again is safe.';
+    const { value, isRepeated } = await askNodes({ ...nodes, mayChange: true, check }, (client) =>
+      revoke(client, lease),
+    );
+    if (value.wasGone && !isRepeated) throw ended(lease);
+    ({ revision } = value);
+    const names = found.keys.slice(0, RECORDED_KEYS).join(', ') + (found.keyCount > RECORDED_KEYS ? ', …' : '');
+    const held = locks.filter(({ holder }) => holder.lease === lease).map(({ name }) => name);
+    const keys = found.keyCount === 0 ? 'no keys' : `${counted(found.keyCount, 'key')} (${names})`;
+    return `Revoked at revision ${revision}. It had ${keys}${held.length === 0 ? '' : ` and held ${listed(held)}`}.`;
+  });
+  return { revision };
 }
 
 async function revoke(client: EtcdClient, lease: string): Promise<{ revision: number; wasGone: boolean }> {

@@ -1,10 +1,8 @@
 /** Chooses the nodes that a request to a cluster's client API goes to. */
 import { DEFAULT_REQUEST_BYTES } from '../../../cluster-node/contract/cluster-settings.ts';
-import type { NodePort } from '../actions/node-port.ts';
+import type { LiveContext } from '../changes/context.ts';
 import type { Audit } from '../audit/audit.ts';
-import type { Clusters } from '../provision/clusters.ts';
 import type { StoredMember } from '../store/records.ts';
-import type { FleetStore } from '../store/store.ts';
 import type { NodesToAsk } from './ask-nodes.ts';
 
 /** `asKnownBy`: only this node. Throws FailureError `notFound`. */
@@ -19,16 +17,10 @@ export interface DataParts {
   readonly audit: Pick<Audit, 'of' | 'progress'>;
 }
 
-interface NodesParts {
-  readonly store: FleetStore;
-  readonly clusters: Pick<Clusters, 'get' | 'ways'>;
-  readonly nodes: Pick<NodePort, 'status'>;
-}
-
 /** The leader comes first, then its followers. */
-export function nodesOfClusters({ store, clusters, nodes }: NodesParts): NodesFor {
+export function nodesOfClusters({ store, ways, nodes }: LiveContext): NodesFor {
   return async ({ clusterId, asKnownBy = null }) => {
-    const cluster = clusters.get(clusterId);
+    const cluster = store.cluster(clusterId);
     const { working, leader } = nodes.status(clusterId);
     const rank = ({ memberSlot }: StoredMember) =>
       leader?.memberSlot === memberSlot ? 0 : working.includes(memberSlot) ? 1 : 2;
@@ -39,7 +31,7 @@ export function nodesOfClusters({ store, clusters, nodes }: NodesParts): NodesFo
       cluster: cluster.name,
       isOneNode: asKnownBy !== null,
       maxRequestBytes,
-      ways: await clusters.ways.asConsole(cluster, inOrder),
+      ways: await ways.asConsole(cluster, inOrder),
     };
   };
 }

@@ -8,19 +8,23 @@ import {
   type TurnWish,
 } from '../../../cluster-node/contract/maintenance.ts';
 import type { FailureKind } from '../../contract/failure-kinds.ts';
-import { follow } from '../actions/follow.ts';
-import type { NodePort } from '../actions/node-port.ts';
+import { askForTurn } from '../changes/ask-for-turn.ts';
+import { conflictOf } from '../changes/conflicts.ts';
+import { follow } from '../changes/follow.ts';
+import type { NodePort } from '../changes/node-port.ts';
 import { FailureError, failureOf } from '../failures/failure.ts';
 import type { Operations, StepReport } from '../operations/operations.ts';
 import type { MemberStatus } from '../status/cluster-status.ts';
 import { maintenanceOf } from '../status/maintenance.ts';
-import type { StoredMember } from '../store/records.ts';
+import type { StoredCluster, StoredMember } from '../store/records.ts';
+import type { FleetStore } from '../store/store.ts';
 
 export interface TurnParts {
+  readonly store: FleetStore;
   readonly nodes: NodePort;
-  readonly operations: Pick<Operations, 'runningOn'>;
+  readonly operations: Pick<Operations, 'running'>;
   /** Throws while another console changes the cluster. */
-  readonly refuseWhileHeld: (clusterId: string) => Promise<void>;
+  readonly refuseWhileHeld: (cluster: StoredCluster) => Promise<void>;
 }
 
 export interface Waiting {
@@ -124,33 +128,22 @@ export class HostTurns {
 
   /** What the nodes cannot know. */
   async #obstacleIn(clusterId: string): Promise<TurnRefusal | null> {
-    const { nodes, operations, refuseWhileHeld } = this.#parts;
-    const { cluster, members } = nodes.status(clusterId);
+    const { store, nodes, operations, refuseWhileHeld } = this.#parts;
+    const cluster = store.cluster(clusterId);
+    const { members } = nodes.status(clusterId);
     const old = members.find(({ sample }) => sample !== null && sample.maintenance === undefined);
     if (old)
       return { kind: 'tooOld', reason: `${old.name} of ${cluster.name} runs a release that knows no maintenance.` };
-    const running = operations.runningOn(clusterId);
+    const running = conflictOf(operations, { cluster });
     if (running) return { kind: 'held', reason: `${cluster.name} is being worked on: ${running.title}.` };
-    return refuseWhileHeld(clusterId).then(
+    return refuseWhileHeld(cluster).then(
       () => null,
       (error: unknown) => ({ kind: 'held', reason: failureOf(error).message }),
     );
   }
 
-  /** Asks the node itself if it works, or else another. The calls can be repeated, so that also reads back a lost answer. */
-  async #ask(
-    { clusterId, nodeId }: StoredMember,
-    call: (asked: MemberStatus) => Promise<TurnResult>,
-  ): Promise<TurnResult> {
-    const { cluster, members, working } = this.#parts.nodes.status(clusterId);
-    const rank = (one: MemberStatus) => 2 * Number(working.includes(one.memberSlot)) + Number(one.nodeId === nodeId);
-    const problems: string[] = [];
-    for (const asked of members.toSorted((a, b) => rank(b) - rank(a)))
-      try {
-        return await call(asked);
-      } catch (error) {
-        problems.push(failureOf(error).message);
-      }
-    return { kind: 'noAnswer', reason: `No node of ${cluster.name} can be asked. ${problems[0]}` };
+  /** Asks the node itself if it works, or else another. */
+  #ask({ clusterId, nodeId }: StoredMember, call: (asked: MemberStatus) => Promise<TurnResult>): Promise<TurnResult> {
+    return askForTurn(this.#parts.nodes.status(clusterId), call, (one) => one.nodeId === nodeId);
   }
 }

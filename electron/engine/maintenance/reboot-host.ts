@@ -1,21 +1,19 @@
-/** What a reboot does on a real host, over SSH. */
-import { follow, memberOf } from '../actions/follow.ts';
+/** What a reboot does on a host. */
+import { follow, memberOf } from '../changes/follow.ts';
 import type { Agents } from '../agents/agents.ts';
 import { type Identity, isSameInstallation } from '../computer/identity.ts';
 import { FailureError, failureOf } from '../failures/failure.ts';
 import type { Hosts } from '../hosts/hosts.ts';
-import type { Privileges } from '../hosts/privileges.ts';
-import { type ShellCommand, scriptFromStdin, sh } from '../ssh/basics/shell-command.ts';
+import type { HostPort } from '../port/host-port.ts';
 import { maintenanceOf } from '../status/maintenance.ts';
 import type { StoredMember } from '../store/records.ts';
-import type { FleetStore } from '../store/store.ts';
 import { HostTurns, type TurnParts } from './host-turns.ts';
+import { rebootOnce, runCommand } from './reboot-scripts.ts';
 import type { RebootHost } from './reboot.ts';
 
 export interface RebootHostParts extends TurnParts {
-  readonly store: FleetStore;
   readonly hosts: Hosts;
-  readonly privileges: Privileges;
+  readonly port: HostPort;
   readonly agents: Agents;
 }
 
@@ -45,12 +43,12 @@ export class SshRebootHost implements RebootHost {
   }
 
   async identify(hostId = this.hostId): Promise<Identity> {
-    const { place, facts } = await this.#parts.hosts.gather(hostId, this.#signal, { again: true });
+    const { place, facts } = await this.#parts.port.gather(hostId, this.#signal, { again: true });
     return { bootId: place.bootId, machineId: place.machineId, hostname: facts.hostname };
   }
 
   async check(): Promise<void> {
-    await this.#parts.privileges.root(this.hostId, this.#signal).catch((error: unknown) => {
+    await this.#parts.port.connect({ hostId: this.hostId, asRoot: true }, this.#signal).catch((error: unknown) => {
       const failure = failureOf(error);
       if (failure.kind !== 'sudoRefused') throw error;
       throw new FailureError({
@@ -84,40 +82,43 @@ export class SshRebootHost implements RebootHost {
   }
 
   async run(command: string, timeoutMs: number): Promise<void> {
-    const root = await this.#parts.privileges.root(this.hostId, this.#signal);
-    await root
-      .exec(scriptFromStdin, { stdin: runScript(command), timeoutMs, signal: this.#signal })
-      .catch((error: unknown) => {
-        if (this.#signal.aborted) throw error;
-        const failure = failureOf(error);
-        const [what, nextStep] =
-          failure.exitCode === null
-            ? [
-                `The end of the command on ${this.name} was not seen. ${failure.message}`,
-                'Check whether it still runs there.',
-              ]
-            : [`The command ended with ${failure.exitCode} on ${this.name}.`, 'Mend the cause.'];
-        const message = `${what} The host was not rebooted, and stays in maintenance.`;
-        throw new FailureError({
-          ...failure,
-          command,
-          message,
-          nextStep,
-          remedies: [{ kind: 'endMaintenance', host: this.name }],
-        });
+    const call = await this.#asRoot();
+    await this.#parts.port.run(runCommand, command, { ...call, limits: { timeoutMs } }).catch((error: unknown) => {
+      if (this.#signal.aborted) throw error;
+      const failure = failureOf(error);
+      const [what, nextStep] =
+        failure.exitCode === null
+          ? [
+              `The end of the command on ${this.name} was not seen. ${failure.message}`,
+              'Check whether it still runs there.',
+            ]
+          : [`The command ended with ${failure.exitCode} on ${this.name}.`, 'Mend the cause.'];
+      const message = `${what} The host was not rebooted, and stays in maintenance.`;
+      throw new FailureError({
+        ...failure,
+        command,
+        message,
+        nextStep,
+        remedies: [{ kind: 'endMaintenance', host: this.name }],
       });
+    });
   }
 
   async reboot(bootId: string): Promise<void> {
-    const root = await this.#parts.privileges.root(this.hostId, this.#signal);
-    const command = sh`[ "$(cat /proc/sys/kernel/random/boot_id)" != ${bootId} ] || PATH=$PATH:/usr/sbin:/sbin reboot`;
-    await root.exec(command, { signal: this.#signal }).catch((error: unknown) => {
+    await this.#parts.port.run(rebootOnce, bootId, await this.#asRoot()).catch((error: unknown) => {
       // The reboot may end the connection or signal the command. The boot id tells whether it happened.
       const { kind, exitCode } = failureOf(error);
       const isCutShort =
         kind === 'outcomeUnknown' || (kind === 'commandFailed' && (exitCode === null || exitCode > 128));
       if (!isCutShort) throw error;
     });
+  }
+
+  /** Connects first, so that a failure to log in is not taken for one of the command. */
+  async #asRoot() {
+    const call = { login: { hostId: this.hostId, asRoot: true }, signal: this.#signal };
+    await this.#parts.port.connect(call.login, call.signal);
+    return call;
   }
 
   async startNodes(): Promise<void> {
@@ -150,14 +151,4 @@ export class SshRebootHost implements RebootHost {
     }
     return hostIds.flatMap((hostId) => store.listMembersOnHost(hostId));
   }
-}
-
-/** The output goes to a file without a name, so that a lost connection does not break an upgrade with SIGPIPE. */
-function runScript(command: string): ShellCommand {
-  return sh`output=$(mktemp) && exec 3>"$output" 4<"$output" && rm "$output" || exit
-(eval ${command}) </dev/null >&3 2>&3 3>&- 4<&-
-status=$?
-tail -c 4000 <&4 >&2
-exit $status
-`;
 }

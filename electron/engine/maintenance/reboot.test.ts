@@ -1,19 +1,23 @@
 /** The hosts here are objects. No test may pass a host of `synod lab up` to a real reboot: it is this computer. */
 import { expect, test } from 'vitest';
+import { beginFleetChange } from '../changes/fleet-change.ts';
+import { fleetContext } from '../changes/fleet-under-test.ts';
 import type { Identity } from '../computer/identity.ts';
-import { type Progress, type RebootHost, rebootInTurn } from './reboot.ts';
+import { FailureError } from '../failures/failure.ts';
+import { type RebootHost, type RebootParts, reboot as rebootChange } from './reboot.ts';
 
 const own = { bootId: 'own-boot', machineId: 'own-machine', hostname: 'laptop' };
+
+const idOf = (name: string) => `h-0000000${name}`;
 
 function fleet(second: Partial<Identity> & { isOfLab?: boolean; isInMaintenance?: boolean } = {}) {
   const state = {
     did: [] as string[],
     fails: (_act: string): boolean => false,
-    progress: {} as Progress,
     nowMs: 0,
     boots: true,
   };
-  const hosts = ['a', 'b', 'c'].map((name): RebootHost => {
+  const hostNamed = (name: string): RebootHost => {
     const seen = {
       bootId: name,
       machineId: name,
@@ -29,7 +33,7 @@ function fleet(second: Partial<Identity> & { isOfLab?: boolean; isInMaintenance?
     };
     return {
       ...seen,
-      hostId: name,
+      hostId: idOf(name),
       name,
       identify: async () => ({ ...seen }),
       check: async () => {},
@@ -41,14 +45,23 @@ function fleet(second: Partial<Identity> & { isOfLab?: boolean; isInMaintenance?
       },
       startNodes: async () => {},
     };
-  });
-  const progress = { read: () => state.progress, write: (next: Progress) => void (state.progress = next) };
-  const reboot = () =>
-    rebootInTurn(
-      { hosts, own, progress, clock: () => state.nowMs, pause: async () => void (state.nowMs += 1000) },
-      { command: 'upgrade', forMs: 60_000, waitMs: 60_000, allowsDegraded: false },
-      { signal: new AbortController().signal, announce: () => {}, step: (_, action) => action({ progress: () => {} }) },
-    );
+  };
+  const hosts = { a: hostNamed('a'), b: hostNamed('b'), c: hostNamed('c') };
+  const parts: RebootParts = {
+    ...fleetContext(),
+    hostOf: (hostId) => hosts[hostId.at(-1) as keyof typeof hosts],
+    ownIdentity: () => own,
+    clock: () => state.nowMs,
+    pause: async () => void (state.nowMs += 1000),
+  };
+  const reboot = async (names = ['a', 'b', 'c']) => {
+    const hostIds = names.map(idOf);
+    const order = { hostIds, command: 'upgrade', forMs: 60_000, waitMs: 60_000, allowsDegraded: false, why: null };
+    const { operationId } = await beginFleetChange(parts, rebootChange, order);
+    const { failure, steps } = await parts.operations.settled(operationId);
+    if (failure !== null) throw new FailureError(failure);
+    return steps.map(({ host, step }) => `${host}: ${step}`);
+  };
   return { state, reboot };
 }
 
@@ -92,4 +105,29 @@ test('a host that does not boot keeps the turn', async () => {
   state.boots = false;
   await expect(reboot()).rejects.toMatchObject({ failure: { kind: 'notBooted' } });
   expect(state.did.at(-1)).toBe('reboot a');
+});
+
+test('all hosts are checked first, and each is rebooted once', async () => {
+  const rows = (host: string) =>
+    ['Enter maintenance', 'Run the command', 'Reboot', 'Catch up'].map((step) => `${host}: ${step}`);
+  expect(await fleet().reboot(['a', 'b', 'a'])).toEqual(['a: Check', 'b: Check', ...rows('a'), ...rows('b')]);
+});
+
+test('a day after a failed run, no host is skipped', async () => {
+  const { state, reboot } = fleet();
+  state.fails = (act) => act === 'take b';
+  await expect(reboot()).rejects.toThrow('take failed');
+  state.fails = () => false;
+  state.nowMs += 86_400_000;
+  await reboot();
+  expect(state.did).toEqual(whole('a', 'a', 'b', 'c'));
+});
+
+test('a second reboot of a host is refused while the first runs', async () => {
+  const { reboot } = fleet();
+  expect(await Promise.allSettled([reboot(['a', 'b']), reboot(['b']), reboot(['c'])])).toMatchObject([
+    { status: 'fulfilled' },
+    { reason: { failure: { kind: 'busy' } } },
+    { status: 'fulfilled' },
+  ]);
 });

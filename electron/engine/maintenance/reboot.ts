@@ -1,11 +1,11 @@
-/** Reboots hosts one after another. It reaches them only through its port, so its tests cannot reboot anything. */
-import * as z from 'zod';
+/** Reboots hosts one after another. It reaches them only through `hostOf`, so its tests cannot reboot anything. */
 import { formatDuration, listed } from '../../../cluster-node/contract/wording.ts';
 import type { RebootRequest } from '../../contract/maintenance.ts';
+import type { FleetChange, FleetContext, FleetStep } from '../changes/fleet-change.ts';
 import { type Identity, isSameInstallation } from '../computer/identity.ts';
 import { FailureError, failureOf, isAbort } from '../failures/failure.ts';
-import type { OperationRun } from '../operations/operations.ts';
 import type { HostTurns, Waiting } from './host-turns.ts';
+import { type Progress, type ProgressParts, readProgress, storeProgress } from './reboot-progress.ts';
 
 export interface RebootHost {
   readonly hostId: string;
@@ -25,163 +25,173 @@ export interface RebootHost {
   startNodes(): Promise<void>;
 }
 
-/** A host's id is in it once its command has succeeded. `bootId` is that before the reboot. */
-export const progressSchema = z.record(z.string(), z.object({ bootId: z.string(), isDone: z.boolean() }));
-export type Progress = z.infer<typeof progressSchema>;
-
-export interface RebootPort {
-  readonly hosts: readonly RebootHost[];
-  readonly own: Identity;
-  readonly progress: { read(): Progress; write(progress: Progress): void };
-  readonly clock: () => number;
-  readonly pause: () => Promise<void>;
+export interface RebootParts extends FleetContext, ProgressParts {
+  /** Contacts no host. Throws FailureError `notFound`. */
+  readonly hostOf: (hostId: string, signal?: AbortSignal) => RebootHost;
+  readonly ownIdentity: () => Identity;
+  /** Between two attempts to reach a host. */
+  readonly pause: (signal: AbortSignal) => Promise<void>;
 }
 
-type Wish = Pick<RebootRequest, 'command' | 'forMs' | 'waitMs' | 'allowsDegraded'>;
-type Run = Pick<OperationRun, 'step' | 'signal' | 'announce'>;
+type HostFacts = Pick<RebootHost, 'hostId' | 'name' | 'isInMaintenance'>;
+type RebootStep = FleetStep<RebootParts>;
 
-export async function rebootInTurn(port: RebootPort, wish: Wish, run: Run): Promise<string> {
-  const before = port.progress.read();
-  const done = port.hosts.filter(({ hostId }) => before[hostId]?.isDone);
-  // The others would wait in vain for a host that has the turn.
-  const rank = (host: RebootHost) => 2 * Number(host.hostId in before) + Number(host.isInMaintenance);
-  const left = port.hosts.filter((host) => !done.includes(host)).sort((a, b) => rank(b) - rank(a));
-  const rebootOf = (host: RebootHost) => new HostReboot(host, { port, wish, run });
-  for (const host of left) if (!(host.hostId in before)) await rebootOf(host).check();
-  for (const host of left) rebootOf(host).announce();
-  for (const [at, host] of left.entries())
-    try {
-      await rebootOf(host).carryOut();
-    } catch (error) {
-      if (isAbort(error)) throw error;
-      const failure = failureOf(error);
-      const nextStep = `${failure.nextStep} Then repeat the reboot: it continues with ${namesOf(left.slice(at))}.`;
-      throw new FailureError({ ...failure, nextStep }, { cause: error });
-    }
-  port.progress.write({});
-  const earlier = done.length === 0 ? '' : ` An earlier run had done ${namesOf(done)}.`;
-  return `Rebooted ${namesOf(port.hosts)}. All nodes there have caught up.${earlier}`;
+/** What a step on a host works with. */
+interface OnHost extends Waiting {
+  readonly parts: RebootParts;
+  readonly host: RebootHost;
 }
 
-const namesOf = (hosts: readonly RebootHost[]) => listed(hosts.map(({ name }) => name));
+export const reboot: FleetChange<RebootRequest, { hosts: HostFacts[]; before: Progress }, RebootParts> = {
+  name: 'reboot',
+  observe: (parts, order) => ({
+    hosts: [...new Set(order.hostIds)].map((hostId) => {
+      const { name, isInMaintenance } = parts.hostOf(hostId);
+      return { hostId, name, isInMaintenance };
+    }),
+    before: readProgress(parts, order),
+  }),
+  plan(order, { hosts, before }) {
+    const done = hosts.filter(({ hostId }) => before[hostId]?.isDone);
+    // The others would wait in vain for a host that has the turn.
+    const rank = (host: HostFacts) => 2 * Number(host.hostId in before) + Number(host.isInMaintenance);
+    const left = hosts.filter((host) => !done.includes(host)).sort((a, b) => rank(b) - rank(a));
+    const progress = { ...before };
+    const earlier = done.length === 0 ? '' : ` An earlier run had done ${namesOf(done)}.`;
+    return {
+      kind: 'hostReboot',
+      title: `Reboot ${hosts.length > 5 ? `${hosts.length} hosts` : namesOf(hosts)}`,
+      hostIds: hosts.map(({ hostId }) => hostId),
+      steps: [
+        ...left.filter(({ hostId }) => !(hostId in before)).map((host) => stepsOn(host, order)('Check', check)),
+        ...left.flatMap((host, at) => rebootOf(host, order, progress).map((step) => continued(step, left.slice(at)))),
+        { title: 'Forget the progress', run: ({ parts }) => storeProgress(parts, order, {}) },
+      ],
+      outcome: () => `Rebooted ${namesOf(hosts)}. All nodes there have caught up.${earlier}`,
+    };
+  },
+};
 
-class HostReboot {
-  readonly #host: RebootHost;
-  readonly #port: RebootPort;
-  readonly #wish: Wish;
-  readonly #run: Run;
+const namesOf = (hosts: readonly HostFacts[]) => listed(hosts.map(({ name }) => name));
 
-  constructor(host: RebootHost, { port, wish, run }: { port: RebootPort; wish: Wish; run: Run }) {
-    this.#host = host;
-    this.#port = port;
-    this.#wish = wish;
-    this.#run = run;
-  }
+/** Makes steps that are one row each. `action` returns the row's detail. */
+function stepsOn({ hostId, name }: HostFacts, { waitMs }: RebootRequest) {
+  return (title: string, action: (on: OnHost) => Promise<string> | Promise<void>): RebootStep => {
+    const row = { hostId, host: name, step: title };
+    return {
+      title,
+      rows: [row],
+      run: ({ parts, run }) =>
+        run.step(row, async (report) => {
+          const { signal } = run;
+          const detail = await action({ parts, host: parts.hostOf(hostId, signal), report, waitMs, signal });
+          return { state: 'succeeded', detail: detail ?? null };
+        }),
+    };
+  };
+}
 
-  check(): Promise<void> {
-    return this.#step('Check', async () => {
-      this.#bootIdOf(await this.#host.identify());
-      await this.#host.check();
-    });
-  }
+async function check(on: OnHost): Promise<void> {
+  bootIdOf(on, await on.host.identify());
+  await on.host.check();
+}
 
-  announce(): void {
-    const { hostId, name: host } = this.#host;
-    const preparing = ['Enter maintenance', ...(this.#wish.command === null ? [] : ['Run the command'])];
-    const steps = [...(hostId in this.#port.progress.read() ? [] : preparing), 'Reboot', 'Catch up'];
-    this.#run.announce(steps.map((step) => ({ hostId, host, step })));
-  }
-
-  async carryOut(): Promise<void> {
-    const host = this.#host;
-    const bootId = this.#port.progress.read()[host.hostId]?.bootId ?? (await this.#prepare());
-    await this.#step('Reboot', async (waiting) => {
-      if (this.#bootIdOf(await this.#awaitHost(null, waiting)) !== bootId) return 'it has booted since the earlier run';
+/** Its steps add to `progress`, and store it. */
+function rebootOf(of: HostFacts, order: RebootRequest, progress: Progress): RebootStep[] {
+  const { command, forMs, allowsDegraded } = order;
+  const step = stepsOn(of, order);
+  const begun = progress[of.hostId];
+  let bootId = begun?.bootId ?? '';
+  const takeTurn = async (on: OnHost) => void (await (await on.host.turns()).take({ forMs, allowsDegraded }, on));
+  const runCommand = async ({ host }: OnHost, text: string) => {
+    await host.run(text, forMs);
+    return text;
+  };
+  const note = (title: string, isDone: boolean): RebootStep => ({
+    title,
+    run: ({ parts }) => storeProgress(parts, order, Object.assign(progress, { [of.hostId]: { bootId, isDone } })),
+  });
+  const preparation = [
+    step('Enter maintenance', async (on) => {
+      await takeTurn(on);
+      bootId = bootIdOf(on, await on.host.identify());
+    }),
+    ...(command === null ? [] : [step('Run the command', (on) => runCommand(on, command))]),
+    note('Note that the host is prepared', false),
+  ];
+  return [
+    ...(begun === undefined ? preparation : []),
+    step('Reboot', async (on) => {
+      if (bootIdOf(on, await awaitHost(on, null)) !== bootId) return 'it has booted since the earlier run';
       // The cluster may have lost a node while the command ran.
-      await this.#take(waiting);
-      await host.reboot(bootId);
-      await this.#awaitHost(bootId, waiting);
+      await takeTurn(on);
+      await on.host.reboot(bootId);
+      await awaitHost(on, bootId);
       return 'it has booted';
-    });
-    await this.#step('Catch up', async (waiting) => {
-      await host.startNodes();
-      await (await host.turns()).release(false, waiting);
-    });
-    this.#note({ bootId, isDone: true });
-  }
+    }),
+    step('Catch up', async (on) => {
+      await on.host.startNodes();
+      await (await on.host.turns()).release(false, on);
+    }),
+    note('Note that the host is done', true),
+  ];
+}
 
-  /** Returns the present boot id. */
-  async #prepare(): Promise<string> {
-    const { command, forMs } = this.#wish;
-    await this.#step('Enter maintenance', (waiting) => this.#take(waiting));
-    const bootId = this.#bootIdOf(await this.#host.identify());
-    if (command !== null)
-      await this.#step('Run the command', async () => {
-        await this.#host.run(command, forMs);
-        return command;
-      });
-    this.#note({ bootId, isDone: false });
-    return bootId;
-  }
-
-  async #take(waiting: Waiting): Promise<void> {
-    const { forMs, allowsDegraded } = this.#wish;
-    await (await this.#host.turns()).take({ forMs, allowsDegraded }, waiting);
-  }
-
-  /** Refuses the console's own computer under any name or address, and a container that shows its boot id. */
-  #bootIdOf(seen: Identity): string {
-    const { name, isOfLab } = this.#host;
-    const { own } = this.#port;
-    const nextStep = 'Leave it out. To reboot it by hand, put it into maintenance first.';
-    if (seen.bootId === null)
-      throw new FailureError({
-        kind: 'badFacts',
-        message: `${name} shows no boot id, so its reboot could not be seen.`,
-        nextStep,
-      });
-    if (isOfLab || seen.bootId === own.bootId || isSameInstallation(seen, own))
-      throw new FailureError({
-        kind: 'ownComputer',
-        message: `${name} is the computer that this console runs on. Synod does not reboot it.`,
-        nextStep,
-      });
-    return seen.bootId;
-  }
-
-  /** Waits until the host answers with another boot id than `oldBootId`. */
-  async #awaitHost(oldBootId: string | null, { waitMs, report }: Waiting): Promise<Identity> {
-    const { clock, pause } = this.#port;
-    const untilMs = clock() + waitMs;
-    for (;;) {
-      let problem = 'It has not gone down.';
+/** Its failure says which hosts are left. */
+function continued(step: RebootStep, left: readonly HostFacts[]): RebootStep {
+  return {
+    ...step,
+    async run(work) {
       try {
-        const seen = await this.#host.identify();
-        if (seen.bootId !== null && seen.bootId !== oldBootId) return seen;
+        await step.run(work);
       } catch (error) {
-        problem = failureOf(error).message;
+        if (isAbort(error)) throw error;
+        const failure = failureOf(error);
+        const nextStep = `${failure.nextStep} Then repeat the reboot: it continues with ${namesOf(left)}.`;
+        throw new FailureError({ ...failure, nextStep }, { cause: error });
       }
-      if (clock() >= untilMs)
-        throw new FailureError({
-          kind: 'notBooted',
-          message: `${this.#host.name} has not booted within ${formatDuration(waitMs)}. ${problem}`,
-          nextStep: 'Look at the machine, and bring it up.',
-        });
-      report.progress(0, 'waiting for the host');
-      await pause();
-    }
-  }
+    },
+  };
+}
 
-  #note(state: Progress[string]): void {
-    const { progress } = this.#port;
-    progress.write({ ...progress.read(), [this.#host.hostId]: state });
-  }
-
-  async #step(step: string, work: (waiting: Waiting) => Promise<string> | Promise<void>): Promise<void> {
-    const { hostId, name: host } = this.#host;
-    await this.#run.step({ hostId, host, step }, async (report) => {
-      const detail = await work({ report, waitMs: this.#wish.waitMs, signal: this.#run.signal });
-      return { state: 'succeeded', detail: detail ?? null };
+/** Refuses the console's own computer under any name or address, and a container that shows its boot id. */
+function bootIdOf({ parts, host: { name, isOfLab } }: OnHost, seen: Identity): string {
+  const own = parts.ownIdentity();
+  const nextStep = 'Leave it out. To reboot it by hand, put it into maintenance first.';
+  if (seen.bootId === null)
+    throw new FailureError({
+      kind: 'badFacts',
+      message: `${name} shows no boot id, so its reboot could not be seen.`,
+      nextStep,
     });
+  if (isOfLab || seen.bootId === own.bootId || isSameInstallation(seen, own))
+    throw new FailureError({
+      kind: 'ownComputer',
+      message: `${name} is the computer that this console runs on. Synod does not reboot it.`,
+      nextStep,
+    });
+  return seen.bootId;
+}
+
+/** Waits until the host answers with another boot id than `oldBootId`. */
+async function awaitHost({ parts, host, waitMs, report, signal }: OnHost, oldBootId: string | null): Promise<Identity> {
+  const { clock, pause } = parts;
+  const untilMs = clock() + waitMs;
+  for (;;) {
+    let problem = 'It has not gone down.';
+    try {
+      const seen = await host.identify();
+      if (seen.bootId !== null && seen.bootId !== oldBootId) return seen;
+    } catch (error) {
+      problem = failureOf(error).message;
+    }
+    if (clock() >= untilMs)
+      throw new FailureError({
+        kind: 'notBooted',
+        message: `${host.name} has not booted within ${formatDuration(waitMs)}. ${problem}`,
+        nextStep: 'Look at the machine, and bring it up.',
+      });
+    report.progress(0, 'waiting for the host');
+    await pause(signal);
   }
 }

@@ -104,7 +104,7 @@ describe('operations', () => {
       expect(await operations.settled(begun.operationId)).toMatchObject({ state: 'succeeded' });
       expect(told.at(-1)).toBe('succeeded');
       expect(operations.recent(5)).toMatchObject([{ state: 'succeeded' }]);
-      expect(operations.runningOn('c-00000001')).toBeNull();
+      expect(operations.running()).toEqual([]);
     });
 
     it('do not begin, and stand in nobody’s way', () => {
@@ -113,7 +113,7 @@ describe('operations', () => {
       const begin = () =>
         operations.begin({ kind: 'nodeStop', title: 'Stop', clusterId: 'c-00000001' }, async () => '');
       expect(begin).toThrow('disk is full');
-      expect(operations.runningOn('c-00000001')).toBeNull();
+      expect(operations.running()).toEqual([]);
     });
   });
 

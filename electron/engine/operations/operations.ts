@@ -57,6 +57,19 @@ export interface OperationSpec {
   readonly title: string;
   readonly clusterId?: string | null;
   readonly nodeId?: string | null;
+  /** Ids of the hosts and clusters that it keeps other changes away from, without naming them. */
+  readonly reserves?: readonly string[];
+  /** The running operation that this one is a part of. That one reserves the cluster until its own end. */
+  readonly partOf?: string | undefined;
+}
+
+export type RunningOperation = Operation & Pick<OperationSpec, 'reserves' | 'partOf'>;
+
+interface Entry extends Pick<OperationSpec, 'partOf'> {
+  readonly operation: Operation;
+  readonly reserves: string[];
+  readonly abort: AbortController;
+  done: Promise<void>;
 }
 
 /** Returns the outcome as one sentence. `unknown`: nobody can tell how it ended. */
@@ -66,7 +79,7 @@ export class Operations {
   readonly #store: FleetStore;
   readonly #log: Logger;
   readonly #clock: () => number;
-  readonly #running = new Map<string, { operation: Operation; abort: AbortController; done: Promise<void> }>();
+  readonly #running = new Map<string, Entry>();
   /**
    * Ended operations whose end could not be stored because the disk was full. The next engine will mark them as
    * interrupted.
@@ -98,7 +111,9 @@ export class Operations {
     };
     this.#store.putOperation(operation);
     const abort = new AbortController();
-    const entry = { operation, abort, done: Promise.resolve() };
+    const { partOf, reserves = [] } = spec;
+    const entry = { operation, partOf, reserves: [...reserves], abort, done: Promise.resolve() };
+    if (partOf && spec.clusterId) this.#running.get(partOf)?.reserves.push(spec.clusterId);
     this.#running.set(operation.operationId, entry);
     this.#tell(operation);
     entry.done = this.#run(operation, abort.signal, body);
@@ -216,7 +231,7 @@ export class Operations {
 
   /** All running operations and the last `ended` ones that have ended, newest first. */
   recent(ended: number): Operation[] {
-    const running = this.running();
+    const running = [...this.#running.values()].map((entry) => structuredClone(entry.operation));
     const over = this.#store
       .listOperations(ended + running.length)
       .filter((one) => !this.#running.has(one.operationId))
@@ -225,14 +240,10 @@ export class Operations {
   }
 
   /** All running operations, oldest first. */
-  running(): Operation[] {
-    return [...this.#running.values()].map((entry) => structuredClone(entry.operation));
-  }
-
-  /** The running operation on this cluster, or null. Two operations must not change a cluster at the same time. */
-  runningOn(clusterId: string): Operation | null {
-    for (const entry of this.#running.values()) if (entry.operation.clusterId === clusterId) return entry.operation;
-    return null;
+  running(): RunningOperation[] {
+    return [...this.#running.values()].map(({ operation, reserves, partOf }) =>
+      structuredClone({ ...operation, reserves, partOf }),
+    );
   }
 
   /** Yields the operation now and after each change, until it ends. Throws FailureError `notFound`. */

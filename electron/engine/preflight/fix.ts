@@ -5,11 +5,11 @@
 import type { CheckFix, CheckItem } from '../../contract/checks.ts';
 import type { Operation } from '../../contract/model.ts';
 import { FailureError } from '../failures/failure.ts';
-import type { Privileges } from '../hosts/privileges.ts';
-import type { OperationBody, OperationRun, Operations } from '../operations/operations.ts';
+import type { HostContext } from '../hosts/context.ts';
+import type { OperationBody, OperationRun } from '../operations/operations.ts';
 import { scriptFromStdin } from '../ssh/basics/shell-command.ts';
 import { SshError } from '../ssh/basics/ssh-error.ts';
-import { oneHost, type PreflightParts, preflight } from './preflight.ts';
+import { oneHost, preflight } from './preflight.ts';
 
 export interface FixRequest {
   readonly hostId: string;
@@ -21,11 +21,6 @@ export interface FixRequest {
   readonly clientPort?: number | null | undefined;
 }
 
-export interface FixParts extends PreflightParts {
-  readonly operations: Operations;
-  readonly privileges: Privileges;
-}
-
 /** How the fix accesses the host. */
 interface FixDeeds {
   /** Repeats the check. undefined: it could not be made. */
@@ -34,7 +29,7 @@ interface FixDeeds {
   readonly execute: () => Promise<unknown>;
 }
 
-export function beginFix(parts: FixParts, request: FixRequest): Operation {
+export function beginFix(parts: HostContext, request: FixRequest): Operation {
   const { hostId, check, commands, peerPort = null, clientPort = null } = request;
   const { name: host } = parts.hosts.get(hostId);
   return parts.operations.begin({ kind: 'hostFix', title: `Fix on ${host}: ${check}` }, (run) => {

@@ -1,9 +1,9 @@
 /** Before a node moves: do the hosts of its peers reach it at the new address? */
 import { nodeAddressesOf } from '../../contract/host-network.ts';
+import type { HostContext } from '../hosts/context.ts';
 import type { GatheredFacts } from '../hosts/facts.ts';
 import type { StoredHost } from '../store/records.ts';
 import { checkLinks, type LinkHost } from './links.ts';
-import type { PreflightParts } from './preflight.ts';
 
 const WITHIN_MS = 30_000;
 
@@ -12,7 +12,7 @@ const WITHIN_MS = 30_000;
  * for with the wanted addresses.
  */
 export async function closedPathsTo(
-  { hosts, store }: PreflightParts,
+  { hosts, store }: HostContext,
   wanted: StoredHost,
   gathered: GatheredFacts,
 ): Promise<string[]> {

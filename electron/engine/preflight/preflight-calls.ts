@@ -1,16 +1,12 @@
 import { implement } from '@orpc/server';
-import type { HostView } from '../../contract/model.ts';
 import { type PreflightRequest, preflightCalls } from '../../contract/preflight.ts';
-import { beginFix, type FixParts } from './fix.ts';
+import type { HostContext } from '../hosts/context.ts';
+import { beginFix } from './fix.ts';
 import { oneHost, preflight } from './preflight.ts';
 
 const os = implement(preflightCalls);
 
-export interface PreflightCallParts extends FixParts {
-  readonly hostView: (hostId: string) => HostView;
-}
-
-export function preflightHandlers(parts: PreflightCallParts) {
+export function preflightHandlers(parts: HostContext) {
   const { hostView } = parts;
   const check = async (request: PreflightRequest, signal = new AbortController().signal) => {
     const { hosts, links } = await preflight(parts, request, signal);

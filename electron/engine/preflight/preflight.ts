@@ -8,25 +8,19 @@ import { DEFAULT_ELECTION_TIMEOUT_MS, DEFAULT_HEARTBEAT_MS } from '../../../clus
 import type { CheckItem, CheckLink } from '../../contract/checks.ts';
 import { nodeAddressesOf } from '../../contract/host-network.ts';
 import type { PreflightRequest } from '../../contract/preflight.ts';
+import type { HostContext } from '../hosts/context.ts';
 import { type GatheredFacts, listeningIn } from '../hosts/facts.ts';
-import type { Hosts } from '../hosts/hosts.ts';
 import { plannedHost } from '../provision/apply/planned-host.ts';
 import type { PlannedHost } from '../provision/plan/cluster-plan.ts';
 import { scriptFromStdin } from '../ssh/basics/shell-command.ts';
 import { SshError } from '../ssh/basics/ssh-error.ts';
 import type { HostConnection } from '../ssh/connection.ts';
 import { elevated } from '../ssh/elevation.ts';
-import type { FleetStore } from '../store/store.ts';
 import { checkLinks, type LinkHost } from './links.ts';
 import { type DiskSync, diskSyncScript, parseDiskSync } from './probes/disk-sync.ts';
 import { type HostProbe, parseProbe, probeScript } from './probes/probe.ts';
 import { type ClockReading, medianOffset } from './pure/clock-items.ts';
 import { checkItems, silentItems, unreachableItems } from './pure/host-items.ts';
-
-export interface PreflightParts {
-  readonly hosts: Hosts;
-  readonly store: FleetStore;
-}
 
 export interface PreflightReport {
   readonly hosts: { readonly hostId: string; readonly items: CheckItem[] }[];
@@ -53,7 +47,7 @@ export const oneHost = (hostId: string): PreflightRequest => ({
 
 /** A host that cannot be reached or does not answer is a result, not an error. Throws FailureError `notFound`. */
 export async function preflight(
-  parts: PreflightParts,
+  parts: HostContext,
   request: PreflightRequest,
   signal: AbortSignal,
 ): Promise<PreflightReport> {
@@ -94,7 +88,7 @@ interface LookAt {
 }
 
 /** The findings, or the final results if the host could not be examined. */
-async function lookAt(parts: PreflightParts, at: LookAt): Promise<Seen | CheckItem[]> {
+async function lookAt(parts: HostContext, at: LookAt): Promise<Seen | CheckItem[]> {
   try {
     return await look(parts, at);
   } catch (error) {
@@ -104,7 +98,7 @@ async function lookAt(parts: PreflightParts, at: LookAt): Promise<Seen | CheckIt
   }
 }
 
-async function look(parts: PreflightParts, { hostId, request, signal, machines }: LookAt): Promise<Seen> {
+async function look(parts: HostContext, { hostId, request, signal, machines }: LookAt): Promise<Seen> {
   const { hosts } = parts;
   const gathered = await hosts.gather(hostId, signal);
   const connection = await hosts.connection(hostId, signal);
@@ -161,7 +155,7 @@ async function measureSync(
 }
 
 async function itemsOf(
-  parts: PreflightParts,
+  parts: HostContext,
   of: Seen & { request: PreflightRequest; clock: ClockReading },
 ): Promise<CheckItem[]> {
   const { request } = of;

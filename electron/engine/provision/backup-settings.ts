@@ -7,37 +7,43 @@ import {
   S3_SECRET,
 } from '../../../cluster-node/contract/backups.ts';
 import { hostPlace } from '../../../cluster-node/contract/host-layout.ts';
-import type { Operation } from '../../contract/model.ts';
 import { type BackupChange, describeBackupSettings } from '../../contract/scheduled-backups.ts';
 import { encrypterFor } from '../backup/age.ts';
+import type { Change } from '../changes/change.ts';
 import { FailureError } from '../failures/failure.ts';
 import type { StoredCluster } from '../store/records.ts';
-import type { Clusters } from './clusters.ts';
 import { HIDDEN_FOLDERS } from './plan/unit.ts';
-import type { WantedDuties } from './rollout/duties.ts';
+import { type DutiesFacts, observeDuties, planDuties, type WantedDuties } from './rollout/duties.ts';
+import type { ProvisioningParts } from './rollout/rollout.ts';
 
 function badInput(message: string, nextStep: string): FailureError {
   return new FailureError({ kind: 'badInput', message, nextStep: `${nextStep} Nothing was changed.` });
 }
 
-/** Throws FailureError `badInput`, and those of a change of duties. */
-export async function configureBackups(
-  clusters: Pick<Clusters, 'get' | 'duties'>,
-  { clusterId, why, ...wanted }: BackupChange & { clusterId: string; why: string | null },
-): Promise<Operation> {
-  const cluster = clusters.get(clusterId);
-  await checkBackupChange(cluster, wanted);
-  const change = (now: WantedDuties) => withBackups(now, wanted);
-  const { backups = {} } = change((await clusters.duties.of(clusterId)) ?? { duties: {}, secrets: {} }).duties;
-  const outcome = [
-    `Backups of ${cluster.name} are ${describeBackupSettings(backups)}.`,
-    ...(cluster.settings?.backupEveryMs === undefined ? ['None is taken until you set how often.'] : []),
-    ...(changesUnits(cluster.place, cluster.duties?.backups, backups)
-      ? ["Apply the cluster's plan now: the nodes' units name the folder that they may write to."]
-      : []),
-  ].join(' ');
-  return clusters.duties.change({ clusterId, title: `Change the backups of ${cluster.name}`, why, change, outcome });
-}
+/** Planning it throws FailureError `badInput`, `s3LoginNeeded`, and the errors of `observeDuties`. */
+export const backupSettings: Change<BackupChange & { clusterId: string }, DutiesFacts, ProvisioningParts> = {
+  name: 'backupSettings',
+  async observe(parts, order) {
+    await checkBackupChange(parts.store.cluster(order.clusterId), order);
+    return observeDuties(parts, order.clusterId);
+  },
+  plan(order, facts) {
+    const { clusterId: _, ...wanted } = order;
+    const { name, settings, place, duties } = facts.cluster;
+    return planDuties(facts, {
+      title: `Change the backups of ${name}`,
+      edit: (present) => withBackups(present, wanted),
+      outcome: ({ duties: { backups = {} } }) =>
+        [
+          `Backups of ${name} are ${describeBackupSettings(backups)}.`,
+          ...(settings?.backupEveryMs === undefined ? ['None is taken until you set how often.'] : []),
+          ...(changesUnits(place, duties?.backups, backups)
+            ? ["Apply the cluster's plan now: the nodes' units name the folder that they may write to."]
+            : []),
+        ].join(' '),
+    });
+  },
+};
 
 /** In the system place, a node's unit names the folder. */
 export function changesUnits(place: StoredCluster['place'], before?: BackupSettings, after?: BackupSettings): boolean {

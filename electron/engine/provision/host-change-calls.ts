@@ -1,21 +1,18 @@
 import { implement } from '@orpc/server';
 import { hostChangeCalls } from '../../contract/host-change.ts';
-import type { HostView } from '../../contract/model.ts';
 import { remediesOf, textOf } from '../status/advice.ts';
-import { type HostChangeParts, HostChanges } from './host-change.ts';
+import { beginHostChange, type HostChangeParts, observeHostChange } from './host-change.ts';
+import { previewHostChange } from './host-change-plan.ts';
 
 const os = implement(hostChangeCalls);
 
-export interface HostChangeCallParts extends HostChangeParts {
-  readonly hostView: (hostId: string) => HostView;
-}
-
-export function hostChangeHandlers(parts: HostChangeCallParts) {
-  const changes = new HostChanges(parts);
+export function hostChangeHandlers(parts: HostChangeParts) {
   return os.router({
-    previewChange: os.previewChange.handler(({ input }) => changes.preview(input)),
+    previewChange: os.previewChange.handler(async ({ input }) =>
+      previewHostChange(await observeHostChange(parts, input)),
+    ),
     change: os.change.handler(async ({ input }) => {
-      const { operations, waiting } = await changes.begin(input);
+      const { operations, waiting } = await beginHostChange(parts, input);
       return {
         host: parts.hostView(input.hostId),
         operationIds: operations.map(({ operationId }) => operationId),

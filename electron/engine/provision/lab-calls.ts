@@ -1,15 +1,16 @@
 import { implement } from '@orpc/server';
 import { labCalls } from '../../contract/lab.ts';
-import type { LabFleet } from './lab-fleet.ts';
+import { beginLabDown, beginLabUp, beginTrial, type LabParts, viewLab } from './lab-fleet.ts';
+import { lightLoad } from './lab-load.ts';
 
 const os = implement(labCalls);
 
-export function labHandlers(lab: LabFleet) {
+export function labHandlers(parts: LabParts) {
   return os.router({
-    status: os.status.handler(() => lab.status()),
-    tryIt: os.tryIt.handler(({ input }) => lab.tryIt(input.nodes)),
-    up: os.up.handler(({ input }) => lab.up(input.hosts)),
-    load: os.load.handler(({ input, signal }) => lab.load(input.clusterId, signal)),
-    down: os.down.handler(() => lab.down()),
+    status: os.status.handler(() => viewLab(parts)),
+    tryIt: os.tryIt.handler(({ input }) => beginTrial(parts, input.nodes)),
+    up: os.up.handler(({ input }) => beginLabUp(parts, input.hosts)),
+    load: os.load.handler(({ input, signal }) => lightLoad(parts, input.clusterId, signal)),
+    down: os.down.handler(() => beginLabDown(parts)),
   });
 }

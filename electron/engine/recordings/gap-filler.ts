@@ -1,15 +1,12 @@
 /**
  * Fills gaps in the history and the timeline from the nodes' flight records. The console's own observations are kept.
  */
-import type { Logger } from 'pino';
 import * as z from 'zod';
-import type { Agents } from '../agents/agents.ts';
-import type { FleetStore } from '../store/store.ts';
-import { HISTORY_SECONDS, type History } from '../telemetry/history.ts';
-import type { Timeline } from '../telemetry/timeline.ts';
+import type { LiveContext } from '../changes/context.ts';
+import { HISTORY_SECONDS } from '../telemetry/history.ts';
 import { framesOf } from './frames.ts';
 import { tellMissedEvents } from './missed-events.ts';
-import type { Recordings } from './recordings.ts';
+import { readRecordings } from './recordings.ts';
 
 /** A document for each cluster: by node id, the time up to which the console has no gap. */
 const COMPLETE = 'completeUpTo';
@@ -24,20 +21,8 @@ const TIDY_MS = 60_000;
 /** If a record is still unreadable this long after its host connected, it is not retried until the next connection. */
 const RETRY_MS = 5 * TIDY_MS;
 
-interface GapFillerParts {
-  readonly store: FleetStore;
-  readonly agents: Agents;
-  readonly recordings: Recordings;
-  readonly history: History;
-  readonly timeline: Timeline;
-  /** Member slots. */
-  readonly votersOf: (clusterId: string) => readonly number[];
-  readonly log: Logger;
-  readonly clock: () => number;
-}
-
 export class GapFiller {
-  readonly #parts: GapFillerParts;
+  readonly #parts: LiveContext;
   /** For each host id, the latest period in which its samples came without a gap. */
   readonly #watched = new Map<string, { readonly fromUnixMs: number; toUnixMs: number }>();
   readonly #due = new Map<string, NodeJS.Timeout>();
@@ -46,7 +31,7 @@ export class GapFiller {
   #queue: Promise<void> = Promise.resolve();
   #isStopped = false;
 
-  constructor(parts: GapFillerParts) {
+  constructor(parts: LiveContext) {
     this.#parts = parts;
     parts.agents.listen({
       onSample: ({ hostId }) => this.#onSample(hostId),
@@ -118,15 +103,16 @@ export class GapFiller {
   }
 
   async #fill(clusterId: string): Promise<void> {
-    const { store, agents, recordings, history, votersOf, clock } = this.#parts;
+    const { store, agents, history, clock } = this.#parts;
     if (this.#isStopped || store.getCluster(clusterId) === null) return;
     const { complete } = this.#noteWatched(clusterId);
     const toUnixMs = clock();
     const reachable = store.listMembers(clusterId).filter(({ hostId }) => agents.stateOf(hostId)?.kind !== 'lost');
     const fromUnixMs = Math.min(toUnixMs, ...reachable.map(({ nodeId }) => complete[nodeId] ?? toUnixMs)) - GAP_MS;
-    const nodes = await recordings.read({ clusterId, fromUnixMs, toUnixMs });
+    const nodes = await readRecordings(this.#parts, { clusterId, fromUnixMs, toUnixMs });
     if (this.#isStopped || store.getCluster(clusterId) === null) return;
-    await history.fill(framesOf({ clusterId, voters: votersOf(clusterId) }, nodes, toUnixMs - HISTORY_SECONDS * 1000));
+    const { voters } = this.#parts.nodes.status(clusterId);
+    await history.fill(framesOf({ clusterId, voters }, nodes, toUnixMs - HISTORY_SECONDS * 1000));
     if (this.#isStopped || store.getCluster(clusterId) === null) return;
     for (const node of nodes.filter(({ problem }) => problem === null)) {
       tellMissedEvents(this.#parts, node, { fromUnixMs: complete[node.nodeId] ?? fromUnixMs, toUnixMs });

@@ -4,11 +4,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { type RecordingPage, type RecordingRequest, unpack } from '../../../cluster-node/contract/recording.ts';
 import type { NodeRecording } from '../../contract/causes.ts';
 import { AgentError } from '../agents/agent-error.ts';
-import type { Agents } from '../agents/agents.ts';
 import { FailureError, failureOf } from '../failures/failure.ts';
+import type { HostContext } from '../hosts/context.ts';
 import { type Advice, advice, failureAsAdvice, remediesOf, textOf } from '../status/advice.ts';
 import type { StoredMember } from '../store/records.ts';
-import type { FleetStore } from '../store/store.ts';
 import { withTrueEnds } from './true-ends.ts';
 
 /** An engine that has just started is still logging in. */
@@ -19,80 +18,69 @@ const ANSWER_MS = 4000;
 /** More than a whole record has. */
 const MOST_PAGES = 100;
 
-interface RecordingsParts {
-  readonly store: FleetStore;
-  readonly agents: Pick<Agents, 'call' | 'stateOf' | 'clockOffsetMs' | 'clockDoubtMs'>;
-  readonly clock: () => number;
+/** One recording for each member. One that cannot be read has a `problem`, and holds what came before that. */
+export async function readRecordings(
+  parts: HostContext,
+  { clusterId, ...period }: RecordingRequest & { readonly clusterId: string },
+): Promise<NodeRecording[]> {
+  const members = parts.store.listMembers(clusterId);
+  return withTrueEnds(await Promise.all(members.map((member) => readNode(parts, member, period))), period.fromUnixMs);
 }
 
-export class Recordings {
-  readonly #parts: RecordingsParts;
-
-  constructor(parts: RecordingsParts) {
-    this.#parts = parts;
-  }
-
-  /** One recording for each member. One that cannot be read has a `problem`, and holds what came before that. */
-  async read({ clusterId, ...period }: RecordingRequest & { readonly clusterId: string }): Promise<NodeRecording[]> {
-    const members = this.#parts.store.listMembers(clusterId);
-    return withTrueEnds(await Promise.all(members.map((member) => this.#readNode(member, period))), period.fromUnixMs);
-  }
-
-  async #readNode(
-    { nodeId, name, memberSlot, hostId }: StoredMember,
-    period: RecordingRequest,
-  ): Promise<NodeRecording> {
-    const { store, agents, clock } = this.#parts;
-    const hostName = store.getHost(hostId)?.name ?? hostId;
-    const pages: RecordingPage[] = [];
-    let offsetMs = 0;
-    let problem: Advice | null = null;
-    try {
-      for (let ms = 0; ms < CONNECT_MS && agents.stateOf(hostId)?.kind === 'connecting'; ms += LOOK_AGAIN_MS)
-        await sleep(LOOK_AGAIN_MS);
-      offsetMs = Math.round(await inTime(this.#offsetMs(hostId), hostName));
-      const toUnixMs = period.toUnixMs + offsetMs;
-      let fromUnixMs: number | null = period.fromUnixMs + offsetMs;
-      while (fromUnixMs !== null && pages.length < MOST_PAGES) {
-        const page: RecordingPage = await inTime(
-          agents.call(hostId, 'recording', { ...period, nodeId, fromUnixMs, toUnixMs }),
-          hostName,
-        );
-        pages.push(page);
-        fromUnixMs = page.nextUnixMs;
-      }
-    } catch (error) {
-      problem = problemOf(error, hostName);
+async function readNode(
+  parts: HostContext,
+  { nodeId, name, memberSlot, hostId }: StoredMember,
+  period: RecordingRequest,
+): Promise<NodeRecording> {
+  const { store, agents, clock } = parts;
+  const hostName = store.getHost(hostId)?.name ?? hostId;
+  const pages: RecordingPage[] = [];
+  let offsetMs = 0;
+  let problem: Advice | null = null;
+  try {
+    for (let ms = 0; ms < CONNECT_MS && agents.stateOf(hostId)?.kind === 'connecting'; ms += LOOK_AGAIN_MS)
+      await sleep(LOOK_AGAIN_MS);
+    offsetMs = Math.round(await inTime(clockOffsetMs(parts, hostId), hostName));
+    const toUnixMs = period.toUnixMs + offsetMs;
+    let fromUnixMs: number | null = period.fromUnixMs + offsetMs;
+    while (fromUnixMs !== null && pages.length < MOST_PAGES) {
+      const page: RecordingPage = await inTime(
+        agents.call(hostId, 'recording', { ...period, nodeId, fromUnixMs, toUnixMs }),
+        hostName,
+      );
+      pages.push(page);
+      fromUnixMs = page.nextUnixMs;
     }
-    return {
-      nodeId,
-      name,
-      memberSlot,
-      hostId,
-      hostName,
-      samples: pages.flatMap(({ samples }) => samples.map(([atUnixMs, packed]) => unpack(atUnixMs - offsetMs, packed))),
-      events: pages.flatMap(({ events }) => events.map((event) => ({ ...event, atUnixMs: event.atUnixMs - offsetMs }))),
-      ...(period.withTraffic && {
-        traffic: pages.flatMap(({ traffic = [] }) =>
-          traffic.map((one) => ({ ...one, atUnixMs: one.atUnixMs - offsetMs })),
-        ),
-      }),
-      readAtUnixMs: clock(),
-      lastRun: pages.at(-1)?.lastRun ?? null,
-      problem: problem === null ? null : textOf(problem),
-      ...remediesOf([problem]),
-    };
+  } catch (error) {
+    problem = problemOf(error, hostName);
   }
+  return {
+    nodeId,
+    name,
+    memberSlot,
+    hostId,
+    hostName,
+    samples: pages.flatMap(({ samples }) => samples.map(([atUnixMs, packed]) => unpack(atUnixMs - offsetMs, packed))),
+    events: pages.flatMap(({ events }) => events.map((event) => ({ ...event, atUnixMs: event.atUnixMs - offsetMs }))),
+    ...(period.withTraffic && {
+      traffic: pages.flatMap(({ traffic = [] }) =>
+        traffic.map((one) => ({ ...one, atUnixMs: one.atUnixMs - offsetMs })),
+      ),
+    }),
+    readAtUnixMs: clock(),
+    lastRun: pages.at(-1)?.lastRun ?? null,
+    problem: problem === null ? null : textOf(problem),
+    ...remediesOf([problem]),
+  };
+}
 
-  /** Host clock minus engine clock. A new session has no estimate yet. */
-  async #offsetMs(hostId: string): Promise<number> {
-    const { agents, clock } = this.#parts;
-    const known = agents.clockOffsetMs(hostId);
-    if (known !== null && agents.clockDoubtMs(hostId) !== null) return known;
-    const askedAt = clock();
-    const { unixMs } = await agents.call(hostId, 'clock', {});
-    return unixMs - (askedAt + clock()) / 2;
-  }
+/** Host clock minus engine clock. A new session has no estimate yet. */
+async function clockOffsetMs({ agents, clock }: HostContext, hostId: string): Promise<number> {
+  const known = agents.clockOffsetMs(hostId);
+  if (known !== null && agents.clockDoubtMs(hostId) !== null) return known;
+  const askedAt = clock();
+  const { unixMs } = await agents.call(hostId, 'clock', {});
+  return unixMs - (askedAt + clock()) / 2;
 }
 
 function inTime<T>(answer: Promise<T>, host: string): Promise<T> {

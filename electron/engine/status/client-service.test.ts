@@ -1,112 +1,24 @@
 import { describe, expect, test } from 'vitest';
-import type { PathState } from '../../../cluster-node/contract/probes.ts';
-import { pack, recordedSampleSchema, unpack } from '../../../cluster-node/contract/recording.ts';
-import {
-  probeFigure,
-  type Refusal,
-  type ServingReport,
-  servingFigures,
-} from '../../../cluster-node/contract/serving.ts';
-import { clientServiceOf, recordedClientService } from '../../../cluster-node/judgement/client-service.ts';
+import type { ServingReport } from '../../../cluster-node/contract/serving.ts';
 import { NOW, observedExample } from './observed-example.ts';
 import { clusterView } from './views.ts';
 
 const SLOTS = [1, 2, 3];
 const quiet: ServingReport = { probes: [], servedMsAgo: null, refusal: null, refusesPuts: false, stalledMs: 0 };
 
-/** `paths`: the state of all paths to a node. */
-function nodes(paths: Record<number, PathState> = {}, reports: Record<number, Partial<ServingReport>> = {}) {
-  return SLOTS.map((memberSlot) => {
-    const probes = SLOTS.filter((to) => to !== memberSlot).map((to) => ({ memberSlot: to, state: paths[to] ?? 'ok' }));
-    return { memberSlot, report: { ...quiet, probes, ...reports[memberSlot] } };
-  });
-}
-
-const allDropped = { 1: 'dropped', 2: 'dropped', 3: 'dropped' } as const;
-
-describe('probes', () => {
-  test('a closed port impairs, and all closed ports stop', () => {
-    expect(clientServiceOf(nodes({ 2: 'dropped' }))).toEqual({
-      state: 'impaired',
-      findings: [{ kind: 'dropped', memberSlots: [2], seenBy: [1, 3] }],
-    });
-    expect(clientServiceOf(nodes(allDropped)).state).toBe('stopped');
-  });
-
-  test('it has not stopped while a connected client is served, or the console gets through', () => {
-    expect(clientServiceOf(nodes(allDropped, { 3: { servedMsAgo: 900 } })).state).toBe('impaired');
-    expect(clientServiceOf(nodes(allDropped), [{ memberSlot: 1, state: 'ok' }]).state).toBe('impaired');
-  });
-
-  test('paths that never worked, and those to nodes that are down, are no finding', () => {
-    expect(clientServiceOf(nodes({ 1: 'notWatched', 2: 'notWatched', 3: 'notWatched' })).state).toBe('served');
-    expect(clientServiceOf(nodes({ 3: 'rejected' }).slice(0, 2)).state).toBe('served');
-    expect(clientServiceOf([])).toEqual({ state: 'served', findings: [] });
-  });
-
-  test("a single node's call to itself does not outweigh the console's", () => {
-    const single = [{ memberSlot: 1, report: { ...quiet, probes: [{ memberSlot: 1, state: 'ok' as const }] } }];
-    expect(clientServiceOf(single, [{ memberSlot: 1, state: 'dropped' }]).state).toBe('stopped');
-  });
-});
-
-describe('counted calls', () => {
-  test.each<[string, Partial<Refusal>, number | null, string]>([
-    ['authentication was enabled under working clients', { wasServed: true }, 8100, 'stopped'],
-    ['they were served a moment ago', { wasServed: true, forMs: 3500 }, 3600, 'impaired'],
-    ['another client calls every 15 s', { wasServed: true, forMs: 40_000 }, 14_000, 'impaired'],
-    ['an administrator got through once, a minute ago', { wasServed: true, forMs: 90_000 }, 61_000, 'stopped'],
-    ['every call since the start has ended with an error', { reason: 'internal' }, null, 'stopped'],
-    ['one burst of calls was too much for an idle node', { reason: 'overloaded', forMs: 900 }, null, 'impaired'],
-    ['one client lost its user among working ones', { wasServed: true }, 300, 'served'],
-    ['one that never worked, among clients that call rarely', { forMs: 90_000 }, 40_000, 'served'],
-    ['the working ones have left', { forMs: 900_000 }, 70_000, 'impaired'],
-    ['the only client never worked', {}, null, 'impaired'],
-    ['clients that reconnect are turned away', { reason: 'handshake' }, 8500, 'stopped'],
-    ['the node refuses one costly call again and again', { reason: 'overloaded', forMs: 0 }, 10, 'impaired'],
-  ])('%s', (_, change, servedMsAgo, state) => {
-    const refusal: Refusal = { reason: 'unauthenticated', forMs: 8000, wasServed: false, ...change };
-    expect(clientServiceOf(nodes({}, { 1: { refusal }, 2: { servedMsAgo } })).state).toBe(state);
-  });
-
-  test('refused puts and a stalled log count although probes and reads succeed', () => {
-    const full = { refusesPuts: true, servedMsAgo: 5 };
-    expect(clientServiceOf(nodes({}, { 1: full })).state).toBe('impaired');
-    expect(clientServiceOf(nodes({}, { 1: full, 2: full, 3: full })).state).toBe('stopped');
-    expect(clientServiceOf(nodes({}, { 1: { stalledMs: 900 } })).state).toBe('served');
-    expect(clientServiceOf(nodes({}, { 1: { stalledMs: 3000, servedMsAgo: 5 } })).state).toBe('stopped');
-  });
-});
-
-test('a flight record is judged like the live reports', () => {
-  const refusal: Refusal = { reason: 'denied', forMs: 9000, wasServed: true };
-  const live = nodes({ 3: 'expired' }, { 1: { refusal, servedMsAgo: 9100 }, 2: { refusesPuts: true } });
-  const recorded = live.map(({ memberSlot, report }) => {
-    const peers = report.probes.map((to) => ({ ...to, probe: probeFigure(report.probes, to.memberSlot) }));
-    const figures = { atUnixMs: 0, spanMs: 1000, believedLeader: 1, peers, ...servingFigures(report, memberSlot) };
-    return { memberSlot, sample: unpack(0, pack(recordedSampleSchema.parse(figures))) };
-  });
-  expect(clientServiceOf(live).findings.map(({ kind }) => kind)).toEqual(['denied', 'expired', 'putsRefused']);
-  expect(recordedClientService(recorded)).toEqual(clientServiceOf(live));
-});
-
 describe('health', () => {
   const unseen = { ageMs: 9000, isHeard: true };
 
   test('names the reason and the ways out', () => {
+    const probesOf = (from: number) =>
+      SLOTS.filter((to) => to !== from).map((memberSlot) => ({ memberSlot, state: 'dropped' as const }));
     const change = Object.fromEntries(
-      nodes(allDropped).map((one) => [one.memberSlot, { sample: { serving: one.report } }]),
+      SLOTS.map((slot) => [slot, { sample: { serving: { ...quiet, probes: probesOf(slot) } } }]),
     );
     const { health } = clusterView(observedExample({ voters: 3, change }));
     expect(health).toMatchObject({ level: 'bad', headline: 'Clients cannot connect.' });
     expect(health.detail).toContain('client port of node-1, node-2 and node-3 time out');
     expect(health.remedies?.map(({ kind }) => kind)).toEqual(['readRunbook', 'unwatchPorts']);
-  });
-
-  test('does not take a probe through SSH for an open port', () => {
-    const stateWith = (isThroughSsh: boolean) =>
-      clientServiceOf(nodes(allDropped), [{ memberSlot: 1, state: 'ok', isThroughSsh }]).state;
-    expect([stateWith(false), stateWith(true)]).toEqual(['impaired', 'stopped']);
   });
 
   test("follows the console's probes for nodes of earlier releases, whose writes show that clients are served", () => {

@@ -31,7 +31,7 @@ export function healthOf(status: ClusterStatus): Health {
   const { members, faults } = status;
   if (!members.some((member) => member.fresh)) return nothingHeard(status);
   const certificates = certificatesOf(status);
-  const warnings = [...certificates.map(textOf), ...alarmsOf(status)];
+  const warnings = [...certificates.map(textOf), ...alarmsOf(status), ...formerAtLarge(status)];
   const ofNodes = [margin(status), ...indispensable(status), ...losses(status), ...warnings];
   const isQuorate = hasQuorum(status);
   if (isQuorate !== true) {
@@ -50,6 +50,18 @@ export function healthOf(status: ClusterStatus): Health {
     detail: [...reasons, ...ofNodes].join(' '),
     ...remediesOf([...certificates, { remedies: remediesForClients(clients, status) }]),
   };
+}
+
+/** Clients that reach such a node get old data, or have writes acknowledged that the cluster never gets. */
+function formerAtLarge({ leaving, cluster }: ClusterStatus): string[] {
+  const fenced = new Set(cluster.order?.fenced.map(({ nodeId }) => nodeId));
+  const names = leaving
+    .filter(({ former, nodeId }) => former?.hasStoodDown === false && !fenced.has(nodeId))
+    .map(({ name }) => name);
+  if (names.length === 0) return [];
+  return [
+    `${names.length === 1 ? 'The former member' : 'The former members'} ${listed(names)} may still serve clients.`,
+  ];
 }
 
 function withoutQuorum(status: ClusterStatus, isQuorate: false | null): Pick<Health, 'level' | 'headline'> {

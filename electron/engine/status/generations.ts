@@ -1,12 +1,36 @@
 /** Nodes of two generations count ballots and configurations apart, so their claims must not be mixed. Pure. */
 import { type Advice, advice } from './advice.ts';
-import type { ClusterDesired, GenerationBeginning, NodeObservation, ObservedCluster } from './observed-cluster.ts';
+import type { NodeObservation, ObservedCluster } from './observed-cluster.ts';
+import { hasServed } from '../../../cluster-node/contract/generation.ts';
+import type { NodeSample } from '../../../cluster-node/contract/sample.ts';
+
+interface ServedBeginning {
+  readonly generation: number;
+  readonly hasServed: boolean;
+  readonly seed: { readonly slot: number };
+}
 
 const ownOf = ({ cluster }: ObservedCluster) => cluster.generation?.number ?? 1;
 
 function newestOf(observed: ObservedCluster): number {
   const { members, observations } = observed;
   return Math.max(ownOf(observed), ...members.map(({ nodeId }) => observations.get(nodeId)?.sample?.generation ?? 1));
+}
+
+/** The number of the newest generation that is known to have served. `samples`: those of the members. */
+export function newestServed(
+  { beginnings = [] }: { readonly beginnings?: readonly ServedBeginning[] | undefined },
+  samples: readonly Pick<NodeSample, 'generation' | 'hasServed' | 'decidedUpTo'>[],
+): number {
+  const serving = samples.filter((sample) => {
+    const own = beginnings.find(({ generation }) => generation === sample.generation);
+    // A node of an earlier release does not say so itself.
+    return sample.hasServed ?? (own !== undefined && hasServed(sample.decidedUpTo, own.seed));
+  });
+  return Math.max(
+    1,
+    ...[...beginnings.filter((one) => one.hasServed), ...serving].map(({ generation = 1 }) => generation),
+  );
 }
 
 /** A node of an earlier generation counts as one that does not answer. */
@@ -38,29 +62,4 @@ export function sayLaterGeneration(observed: ObservedCluster): Advice[] {
 /** Follows the name of a former member that another console has given a generation of its own. */
 export function sayRival(cluster: string): string {
   return `was not stopped: another console has recovered ${cluster} there too, so two clusters may acknowledge writes`;
-}
-
-const unfinished: Readonly<Record<GenerationBeginning['kind'], readonly [what: string, effect: string]>> = {
-  restore: ['A restore', 'replaces all keys with those of the backup'],
-  undoRestore: ['Going back to earlier data', 'replaces all keys with the earlier ones'],
-  recover: ['A recovery', 'starts the nodes that are left with the recovered data'],
-};
-
-/**
- * A restore or recovery that was interrupted after the step that decides. A node that is started then may acknowledge
- * writes into data that is about to be set aside. null: there is none.
- */
-export function unfinishedGeneration({
-  name,
-  lifecycle,
-  beginnings,
-}: Pick<ClusterDesired, 'name' | 'lifecycle' | 'beginnings'>): Advice | null {
-  const last = beginnings?.at(-1);
-  if (last === undefined || last.hasServed || lifecycle !== 'incomplete') return null;
-  const [what, effect] = unfinished[last.kind];
-  const at = new Date(last.beganAtUnixMs).toISOString().slice(0, 16).replace('T', ' ');
-  return advice(
-    `${what} did not finish (${at} UTC). Apply the plan to continue: it ${effect}. The data from before is set aside, and you can go back to it afterwards.`,
-    { kind: 'applyPlan', cluster: name },
-  );
 }

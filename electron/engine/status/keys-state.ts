@@ -14,6 +14,8 @@ export interface KeysState extends ClusterKeysView {
   readonly newestSinceUnixMs?: number;
   /** Missing: this console is in no replacement that it could abandon. */
   readonly ifAbandoned?: Abandoned;
+  /** The unfinished replacement is that of the authority, and only that order continues it. */
+  readonly isAuthorityOrdered?: true;
   /** Paths of certificates on this computer that cannot be read. */
   readonly damaged?: readonly string[];
 }
@@ -76,7 +78,8 @@ export function unfinishedKeys({ cluster: { name: cluster }, keys, members }: Ob
       ),
     );
   if (replacement === null) return unfinished;
-  const kind = replacement === 'interrupted' ? 'rotateCertificates' : 'finishAuthority';
+  const again = keys.isAuthorityOrdered ? 'continueAuthority' : 'rotateCertificates';
+  const kind = replacement === 'interrupted' ? again : 'finishAuthority';
   const giveUp = keys.ifAbandoned === 'oldAuthority' ? [{ kind: 'abandonChange', cluster } as const] : [];
   return [...unfinished, advice(sentences[replacement], { kind, cluster }, ...giveUp)];
 }

@@ -2,7 +2,7 @@
 
 import { type Advice, advice } from './advice.ts';
 import { type ClusterStatus, isServing, type MemberStatus } from './cluster-status.ts';
-import { unfinishedGeneration } from './generations.ts';
+import { unfinishedGeneration } from './unfinished-order.ts';
 
 /** True for a voter that was installed, and whose host reports without it. */
 export function isMissing({ cluster, hosts, vouchedFor }: ClusterStatus, member: MemberStatus): boolean {
@@ -28,10 +28,12 @@ export function hasLostMajority(status: ClusterStatus): boolean {
   const serving = isServing(status);
   if (serving === true || (serving === null && leader !== null)) return false;
   if (cluster.lifecycle === 'provisioning' || cluster.lifecycle === 'destroying') return false;
+  // Its nodes are kept from starting on purpose.
+  const isFenced = cluster.order !== undefined && unfinishedGeneration(cluster) !== null;
   const isLost = ({ fresh, hostId, service, sample, disabledBy }: MemberStatus) => {
     if (!fresh) return Boolean(hosts.get(hostId)?.failure);
     const isDown = service?.state === 'failed' || (sample === null && service?.exitReason !== undefined);
-    return disabledBy.length === 0 && isDown;
+    return disabledBy.length === 0 && isDown && !isFenced;
   };
   const lost = members.filter((member) => member.standing === 'voter' && (isLost(member) || isMissing(status, member)));
   return (

@@ -61,6 +61,13 @@ it('replaces the member that an alarm is about, not the one that raises it', () 
   expect(stepsWith(under({ kind: 'peerDisk', memberSlot: 3 }))).toEqual(['replaceNode node-3']);
 });
 
+it('has a node whose log differs saved before anything is replaced', () => {
+  const steps = (alarm: Parameters<typeof under>[0]) => stepsWith(under(alarm)).join();
+  expect(steps({ kind: 'peerLog', memberSlot: 3 })).toMatch(/replaceNode node-3.*readRunbook/);
+  for (const kind of ['logDiffers', 'logsSplit', 'peerLogDiffers'] as const)
+    expect(steps({ kind })).toBe('readRunbook replicas-differ');
+});
+
 it('raises the quota only if there is one', () => {
   const cluster = { ...observedExample({ voters: 3 }).cluster, settings: { quotaBytes: 1 << 26 } };
   const short = under({ kind: 'memoryShort' });

@@ -6,7 +6,7 @@ import type { Remedy } from '../../contract/remedies.ts';
 import type { Runbook } from '../../contract/runbooks.ts';
 import { type Advice, advice, textOf } from './advice.ts';
 import type { ClusterStatus, MemberStatus } from './cluster-status.ts';
-import { unfinishedGeneration } from './generations.ts';
+import { sayUnfinishedReseed, unfinishedGeneration, unfinishedReseed } from './unfinished-order.ts';
 import { hasLostMajority, isMissing } from './lost-quorum.ts';
 import { type Refusing, wayOut } from './refused-data.ts';
 import { waysBack } from './ways-back.ts';
@@ -20,6 +20,21 @@ const raiseLimit = ({ node, host }: Refusing) =>
   `Raise the limit on open files for ${node} on ${host}; it goes on by itself.`;
 const writeFiles = ({ cluster, node }: Refusing) =>
   advice(`Apply the plan, which writes the configuration and keys of ${node} again.`, { kind: 'applyPlan', cluster });
+
+const saveAndReplace = ({ node }: Refusing) =>
+  advice(
+    `Back up what ${node} knows, which may be the only copy of acknowledged writes. Then replace it.`,
+    runbook('replicas-differ'),
+  );
+
+function mendDisk(names: Refusing, { members }: ClusterStatus): Advice {
+  const cause = `The disk of ${names.node} on ${names.host} has lost writes that it had confirmed, or holds an older copy of its data: check the drive's write cache`;
+  // The quorum needs this node for as long as another is out.
+  const isNeeded = members.some(({ sample }) => sample?.activeAlarms.some(({ kind }) => kind === 'logDiffers'));
+  return isNeeded
+    ? advice(`${cause}, and replace this node last.`, runbook('replicas-differ'))
+    : advice(`${cause}, and replace the node.`, replace(names), runbook('replicas-differ'));
+}
 
 const recover = ({ cluster, node }: Refusing) =>
   advice(
@@ -37,6 +52,11 @@ function whenMissing(names: Refusing, status: ClusterStatus): Advice {
 
 const afterExit: Readonly<Partial<Record<ExitReason, (names: Refusing, status: ClusterStatus) => Advice>>> = {
   dataRefused: (names, status) => (hasLostMajority(status) ? recover(names) : wayOut(names)),
+  superseded: ({ cluster, node }) =>
+    advice(`Apply the plan, which gives ${node} the present data and sets its own aside.`, {
+      kind: 'applyPlan',
+      cluster,
+    }),
   badConfig: writeFiles,
   keyUnreadable: writeFiles,
   diskFull: freeSpace,
@@ -80,7 +100,14 @@ const underAlarm: Readonly<Partial<Record<AlarmKind, (names: Refusing, status: C
       runbook('quota-reached'),
     ),
   peerDisk: (names) => advice(`${names.node} has lost its data: replace it.`, replace(names)),
-  peerLog: (names) => advice(`${names.node} has an older copy of its data: replace it.`, replace(names)),
+  peerLog: mendDisk,
+  logDiffers: saveAndReplace,
+  peerLogDiffers: saveAndReplace,
+  logsSplit: () =>
+    advice(
+      'Start the nodes that are down, so that a majority takes a side. If none does, back up each side and restore the one to keep.',
+      runbook('replicas-differ'),
+    ),
   peerRelease: ({ cluster, node }) => advice(`Apply the plan, which upgrades ${node}.`, { kind: 'applyPlan', cluster }),
 };
 
@@ -98,8 +125,10 @@ export function adviceWhileDown(
       cluster: names.cluster,
     });
   const ofExit = (exit && afterExit[exit]?.(names, status)) ?? null;
-  // The apply brings the node its data.
-  return exit === 'dataRefused' || ofExit === null ? (unfinishedGeneration(status.cluster) ?? ofExit) : ofExit;
+  if (exit !== 'dataRefused' && exit !== 'superseded' && ofExit !== null) return ofExit;
+  // Continuing brings the node its data, and abandoning takes its fence away.
+  const isAbandoned = unfinishedReseed(status.cluster)?.stage === 'abandoned' && exit === 'superseded';
+  return (isAbandoned ? sayUnfinishedReseed : unfinishedGeneration)(status.cluster) ?? ofExit;
 }
 
 function namesOf(status: ClusterStatus, { name, hostId }: MemberStatus): Refusing {

@@ -15,6 +15,7 @@ import type { Labelled } from '../../contract/labels.ts';
 import type { ConsolePath } from '../../../cluster-node/contract/client-service.ts';
 import type { ClusterView, Failure, FaultView, HostFacts } from '../../contract/model.ts';
 import type { KeysState } from './keys-state.ts';
+import type { ReseedCommand } from '../../contract/reseed-command.ts';
 
 /** Maximum age of a current observation, in milliseconds. Samples arrive once a second. */
 export const FRESH_MS = 3000;
@@ -58,6 +59,17 @@ export interface ClusterDesired {
   readonly generation?: Generation | undefined;
   /** How each generation after the first began. */
   readonly beginnings?: readonly GenerationBeginning[] | undefined;
+  /** A restore or recovery that has not finished. */
+  readonly order?:
+    | {
+        readonly command: ReseedCommand;
+        readonly generation: Generation;
+        readonly fenced: readonly { readonly nodeId: string; readonly didRun: boolean }[];
+        readonly abandon?: 'abandoning' | 'abandoned' | undefined;
+      }
+    | undefined;
+  /** Set while a destruction has deleted nothing. */
+  readonly beforeDestroy?: ClusterView['lifecycle'] | undefined;
   /** Set while other timeouts or settings wait for an apply. */
   readonly lastApplied?:
     | (Pick<ClusterView, 'heartbeatMs' | 'electionTimeoutMs'> & { settings: ClusterSettings })

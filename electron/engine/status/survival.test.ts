@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { type Labels, readLabels } from '../../contract/labels.ts';
 import { consequenceOf } from '../actions/consequence.ts';
-import { previewOf } from '../provision/members/preview.ts';
+import { consequencesOf } from '../provision/members/consequences.ts';
 import { asFounder } from '../store/records.ts';
 import { clusterStatusOf } from './cluster-status.ts';
 import type { ObservedCluster } from './observed-cluster.ts';
@@ -57,7 +57,7 @@ it('says what a change of members leaves', () => {
   const status = clusterStatusOf(labelled(racks('a b c')));
   const at = { clusterId: 'c-00000001', dataFolder: null };
   const replacedIn = (rack: string) =>
-    previewOf({
+    consequencesOf({
       change: { kind: 'replace', ...at, nodeId: nodeIdOf(3), hostId: 'h-00000009', peerPort: null, clientPort: null },
       status,
       member: { ...status.members[2]!, ...asFounder, ...at },

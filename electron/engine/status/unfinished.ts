@@ -1,9 +1,10 @@
 /** Changes of a cluster that were started and not finished, each with the way to finish it. Pure. */
 import { type Advice, advice } from './advice.ts';
 import type { ClusterStatus, MemberStatus } from './cluster-status.ts';
-import { sayLaterGeneration, sayRival, unfinishedGeneration } from './generations.ts';
+import { sayLaterGeneration, sayRival } from './generations.ts';
 import { sayLaterAuthority, underLaterAuthority, unfinishedKeys } from './keys-state.ts';
 import type { MemberDesired } from './observed-cluster.ts';
+import { isUnproven, orderInTheWay, sayUnfinishedReseed, unfinishedReseed } from './unfinished-order.ts';
 
 export function unfinishedOf(status: ClusterStatus): Advice[] {
   return [...unfinishedBesideKeys(status), ...(sayBehind(status).length > 0 ? [] : unfinishedKeys(status))];
@@ -29,20 +30,18 @@ export function joiningOf({ members }: ClusterStatus): MemberStatus[] {
 
 function unfinishedSetup(status: ClusterStatus): Advice[] {
   const { name: cluster, lifecycle } = status.cluster;
-  const generation = unfinishedGeneration(status.cluster);
-  if (generation !== null) return [generation];
+  const order = orderInTheWay(status) ?? sayUnfinishedReseed(status.cluster);
+  if (order !== null && unfinishedReseed(status.cluster)?.stage !== 'abandoned') return [order];
+  const left = order === null ? [] : [order];
   // An apply would fail again on what is pending or half there.
   const mayGiveUp = status.cluster.lastApplied !== undefined || joiningOf(status).length > 0;
   const giveUp = mayGiveUp ? [{ kind: 'abandonChange', cluster } as const] : [];
   if (lifecycle === 'incomplete')
     return [
+      ...left,
       advice('The last change did not finish. Apply the plan to continue.', { kind: 'applyPlan', cluster }, ...giveUp),
     ];
-  if (lifecycle === 'destroying')
-    return [
-      advice('It is partly removed from its hosts. Destroy it again to continue.', { kind: 'destroyCluster', cluster }),
-    ];
-  return [];
+  return left;
 }
 
 function unfinishedMembers(status: ClusterStatus): Advice[] {
@@ -90,6 +89,8 @@ function unfinishedMembers(status: ClusterStatus): Advice[] {
         advice(`${on(member)} was abandoned. Apply the plan to remove it.`, { kind: 'applyPlan', cluster }),
       ),
     ...leaving
+      // Nodes are not former members for good while the recovery can be abandoned.
+      .filter(({ former }) => former?.hasStoodDown !== false || !isUnproven(status.cluster))
       .filter(({ hostId, isAbandoned }) => !isAbandoned && !replacing.some((member) => member.hostId === hostId))
       .map((member) =>
         member.former
@@ -117,7 +118,8 @@ function sayFormer(
     );
   return former?.hasStoodDown
     ? advice(
-        `${node} on ${host} is a former member, and is stopped for good. Its data may have writes that the recovery lacks. Replacing or removing the node deletes them.`,
+        `${node} on ${host} is a former member, and is stopped for good. Its data may have writes that the recovery lacks, and can be saved as a backup. Replacing or removing the node deletes them.`,
+        { kind: 'showSetAside', cluster },
         { kind: 'replaceNode', cluster, node, host },
         { kind: 'removeNode', cluster, node },
       )

@@ -126,6 +126,7 @@ export function clusterView(observed: ObservedCluster): ClusterView {
     name: cluster.name,
     origin: cluster.origin,
     createdAtUnixMs: cluster.createdAtUnixMs,
+    generationNumber: cluster.generation?.number ?? 1,
     lifecycle: cluster.lifecycle,
     place: cluster.place,
     heartbeatMs: cluster.heartbeatMs,

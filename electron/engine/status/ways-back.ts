@@ -1,7 +1,7 @@
 /** What undoes the outages that an operator caused: stopped nodes and injected faults. */
 import type { Remedy } from '../../contract/remedies.ts';
 import { type ClusterStatus, conditionOf } from './cluster-status.ts';
-import { unfinishedGeneration } from './generations.ts';
+import { unfinishedGeneration } from './unfinished-order.ts';
 import { holdingFaults } from './observed-cluster.ts';
 
 /** A node that a fault keeps down gets no start, because healing starts it. Nor does one whose data are half replaced. */

@@ -24,6 +24,7 @@ import {
   nameSchema,
   placeSchema,
 } from '../../contract/model.ts';
+import { reseedCommandSchema } from '../../contract/reseed-command.ts';
 
 export const originSchema = z.enum(['operator', 'lab']);
 
@@ -67,62 +68,10 @@ const beginningSchema = z.object({
   revision: z.number().int(),
   /** How many members the previous generation had at its end. */
   membersBefore: z.number().int(),
-  /** It was seen with a quorum. One that was interrupted before is not the one to go back to. */
+  /** It is known to have taken a write. Until then it supersedes nobody, and is not the one to go back to. */
   hasServed: z.boolean(),
 });
 export type Beginning = z.infer<typeof beginningSchema>;
-
-export const storedClusterSchema = z.object({
-  clusterId: clusterIdSchema,
-  name: nameSchema,
-  origin: originSchema,
-  createdAtUnixMs: z.number(),
-  lifecycle: z.enum(['provisioning', 'provisioned', 'incomplete', 'destroying']),
-  /** Versions that the nodes run. They are also names of folders on the hosts. */
-  runtimeVersion: z.string(),
-  releaseVersion: z.string(),
-  heartbeatMs: z.number().int(),
-  electionTimeoutMs: z.number().int(),
-  /** Absent in clusters of older releases, which therefore keep their whole history. */
-  settings: clusterSettingsSchema.optional(),
-  /** What its nodes do by themselves. Each host keeps a copy beside its node, so the record has none. */
-  duties: dutiesSchema.optional(),
-  /** Timeouts and settings as they were before a change that no apply has finished yet. */
-  lastApplied: z
-    .object({ heartbeatMs: z.number().int(), electionTimeoutMs: z.number().int(), settings: clusterSettingsSchema })
-    .optional(),
-  /** Which folders of a host it uses: see `hostPlace`. */
-  place: placeSchema.default('home'),
-  /**
-   * The cluster's first voters, which every node's configuration file names. Empty: the members have not changed since.
-   */
-  founders: z.array(memberAddressSchema).default([]),
-  /** Absent: it was never recovered or restored in place. Otherwise `founders` are those of this generation. */
-  generation: generationSchema.optional(),
-  /** Members that an etcd client has added and that no console has installed. */
-  unmanaged: z.array(memberAddressSchema).optional(),
-  /** Further authorities for clients, as PEM, and the revoked certificates. Absent: it never had any. */
-  trust: z.object({ clientCas: z.array(z.string()), revoked: z.array(revocationSchema) }).optional(),
-  /** One for each generation after the first, in order. */
-  beginnings: z.array(beginningSchema).optional(),
-});
-export type StoredCluster = z.infer<typeof storedClusterSchema>;
-
-/** What `configure` changes. */
-function configuredOf({ heartbeatMs, electionTimeoutMs, settings = {} }: StoredCluster) {
-  return { heartbeatMs, electionTimeoutMs, settings };
-}
-
-/** A change that was taken back is not pending. */
-export function reconfigured(cluster: StoredCluster, wanted: ReturnType<typeof configuredOf>): StoredCluster {
-  const { lastApplied = configuredOf(cluster) } = cluster;
-  return { ...cluster, ...wanted, lastApplied: isDeepStrictEqual(wanted, lastApplied) ? undefined : lastApplied };
-}
-
-/** The number of the cluster's present generation. */
-export function generationOf({ generation }: Pick<StoredCluster, 'generation'>): number {
-  return generation?.number ?? 1;
-}
 
 export const storedMemberSchema = memberAddressSchema.extend({
   ...listeningSchema.shape,
@@ -163,6 +112,87 @@ export const storedMemberSchema = memberAddressSchema.extend({
     .default(null),
 });
 export type StoredMember = z.infer<typeof storedMemberSchema>;
+
+const lifecycleSchema = z.enum(['provisioning', 'provisioned', 'incomplete', 'destroying']);
+
+/** A restore or recovery, from before it stops the first node until it has finished or is abandoned. */
+const oneOrderSchema = z.object({
+  command: reseedCommandSchema,
+  /** The one that it begins. */
+  generation: generationSchema,
+  /** The nodes that it has stopped and fenced, or was about to. */
+  fenced: z.array(z.object({ nodeId: z.string(), didRun: z.boolean() })),
+  /** What beginning the generation changes. */
+  before: z.object({
+    lifecycle: lifecycleSchema,
+    runtimeVersion: z.string(),
+    releaseVersion: z.string(),
+    founders: z.array(memberAddressSchema),
+    generation: generationSchema.optional(),
+    unmanaged: z.array(memberAddressSchema).optional(),
+    nodes: z.array(storedMemberSchema.omit({ clusterId: true, hostId: true })),
+  }),
+  /** See `ReseedStage`. */
+  abandon: z.enum(['abandoning', 'abandoned']).optional(),
+});
+/** `replaced`: the unfinished orders that it has taken the place of, newest first. Abandoning it returns to them. */
+const reseedOrderSchema = oneOrderSchema.extend({ replaced: z.array(oneOrderSchema).optional() });
+export type ReseedOrder = z.infer<typeof reseedOrderSchema>;
+
+export const storedClusterSchema = z.object({
+  clusterId: clusterIdSchema,
+  name: nameSchema,
+  origin: originSchema,
+  createdAtUnixMs: z.number(),
+  lifecycle: lifecycleSchema,
+  /** Versions that the nodes run. They are also names of folders on the hosts. */
+  runtimeVersion: z.string(),
+  releaseVersion: z.string(),
+  heartbeatMs: z.number().int(),
+  electionTimeoutMs: z.number().int(),
+  /** Absent in clusters of older releases, which therefore keep their whole history. */
+  settings: clusterSettingsSchema.optional(),
+  /** What its nodes do by themselves. Each host keeps a copy beside its node, so the record has none. */
+  duties: dutiesSchema.optional(),
+  /** Timeouts and settings as they were before a change that no apply has finished yet. */
+  lastApplied: z
+    .object({ heartbeatMs: z.number().int(), electionTimeoutMs: z.number().int(), settings: clusterSettingsSchema })
+    .optional(),
+  /** Which folders of a host it uses: see `hostPlace`. */
+  place: placeSchema.default('home'),
+  /**
+   * The cluster's first voters, which every node's configuration file names. Empty: the members have not changed since.
+   */
+  founders: z.array(memberAddressSchema).default([]),
+  /** Absent: it was never recovered or restored in place. Otherwise `founders` are those of this generation. */
+  generation: generationSchema.optional(),
+  /** Members that an etcd client has added and that no console has installed. */
+  unmanaged: z.array(memberAddressSchema).optional(),
+  /** Further authorities for clients, as PEM, and the revoked certificates. Absent: it never had any. */
+  trust: z.object({ clientCas: z.array(z.string()), revoked: z.array(revocationSchema) }).optional(),
+  /** One for each generation after the first, in order. */
+  beginnings: z.array(beginningSchema).optional(),
+  order: reseedOrderSchema.optional(),
+  /** While a destruction has deleted nothing: the lifecycle that abandoning it goes back to. */
+  beforeDestroy: lifecycleSchema.optional(),
+});
+export type StoredCluster = z.infer<typeof storedClusterSchema>;
+
+/** What `configure` changes. */
+function configuredOf({ heartbeatMs, electionTimeoutMs, settings = {} }: StoredCluster) {
+  return { heartbeatMs, electionTimeoutMs, settings };
+}
+
+/** A change that was taken back is not pending. */
+export function reconfigured(cluster: StoredCluster, wanted: ReturnType<typeof configuredOf>): StoredCluster {
+  const { lastApplied = configuredOf(cluster) } = cluster;
+  return { ...cluster, ...wanted, lastApplied: isDeepStrictEqual(wanted, lastApplied) ? undefined : lastApplied };
+}
+
+/** The number of the cluster's present generation. */
+export function generationOf({ generation }: Pick<StoredCluster, 'generation'>): number {
+  return generation?.number ?? 1;
+}
 
 /** All chosen data folders, including both folders of an unfinished move. */
 export function dataFoldersOf({ dataFolder, moving }: Pick<StoredMember, 'dataFolder' | 'moving'>): string[] {

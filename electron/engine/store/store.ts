@@ -165,6 +165,11 @@ export class FleetStore {
     return this.#membersOf(clusterId).filter((member) => member.isLeaving);
   }
 
+  /** Its members first, then those that it has removed. */
+  listNodes(clusterId: string): StoredMember[] {
+    return [...this.listMembers(clusterId), ...this.listLeaving(clusterId)];
+  }
+
   #membersOf(clusterId: string): StoredMember[] {
     return this.#recall(
       storedMemberSchema,

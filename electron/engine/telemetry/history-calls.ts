@@ -1,25 +1,31 @@
 import { implement } from '@orpc/server';
 import { type FaultPeriod, type FaultPeriodsQuestion, historyCalls } from '../../contract/history.ts';
-import type { History } from './history.ts';
-import type { HistoryAnswers } from './history-answers.ts';
+import {
+  answerHistory,
+  exportHistory,
+  historyCatalogue,
+  type HistoryParts,
+  historyStatus,
+  setPrometheus,
+} from './history-answers.ts';
 import { liveSeries } from './series.ts';
 
 const os = implement(historyCalls);
 
-export interface HistoryCallParts {
-  readonly history: History;
-  readonly answers: HistoryAnswers;
+export interface HistoryCallParts extends HistoryParts {
+  readonly historyPath: string;
   readonly recordedFaults: (question: FaultPeriodsQuestion) => FaultPeriod[];
 }
 
-export function historyHandlers({ history, answers, recordedFaults }: HistoryCallParts) {
+export function historyHandlers(parts: HistoryCallParts) {
+  const { history, historyPath, recordedFaults } = parts;
   return os.router({
-    catalogue: os.catalogue.handler(() => answers.catalogue()),
-    query: os.query.handler(({ input }) => answers.query(input)),
+    catalogue: os.catalogue.handler(() => historyCatalogue(parts)),
+    query: os.query.handler(({ input }) => answerHistory(parts, input)),
     faults: os.faults.handler(({ input }) => recordedFaults(input)),
     live: os.live.handler(({ input, signal }) => liveSeries({ history, ...input, signal })),
-    export: os.export.handler(({ input }) => answers.export(input)),
-    status: os.status.handler(() => answers.status()),
-    setPrometheus: os.setPrometheus.handler(({ input }) => answers.setPrometheus(input.url)),
+    export: os.export.handler(({ input }) => exportHistory(parts, input)),
+    status: os.status.handler(() => historyStatus(parts, historyPath)),
+    setPrometheus: os.setPrometheus.handler(({ input }) => setPrometheus(parts, input.url)),
   });
 }

@@ -54,6 +54,7 @@ describe('the timeline', () => {
       place: 'home',
       founders: [],
       beginnings: [],
+      order: undefined,
     });
     for (const member of members) store.putMember({ ...member, clusterId, dataFolder: null, ...asFounder });
     begin();

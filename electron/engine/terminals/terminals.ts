@@ -9,9 +9,8 @@ import type {
   TerminalResize,
   TerminalTaken,
 } from '../../contract/terminal.ts';
-import type { Audit } from '../audit/audit.ts';
 import { FailureError, failureOf } from '../failures/failure.ts';
-import type { Hosts } from '../hosts/hosts.ts';
+import type { HostContext } from '../hosts/context.ts';
 import type { HostShell } from '../ssh/host-channel.ts';
 import { newId } from '../store/ids.ts';
 import type { StoredHost } from '../store/records.ts';
@@ -23,10 +22,10 @@ interface OpenTerminal {
 }
 
 export class Terminals {
-  readonly #parts: { readonly hosts: Hosts; readonly audit: Audit };
+  readonly #parts: HostContext;
   readonly #open = new Map<string, OpenTerminal>();
 
-  constructor(parts: { readonly hosts: Hosts; readonly audit: Audit }) {
+  constructor(parts: HostContext) {
     this.#parts = parts;
   }
 

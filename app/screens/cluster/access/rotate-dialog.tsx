@@ -1,5 +1,6 @@
 import { type ReactNode, useState } from 'react';
 import type { RotateOrder } from '../../../../electron/contract/certificates.ts';
+import { consentToRestarts } from '../../../../electron/contract/consent.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { CaChoice } from '../../../actions/cas/ca-choice.tsx';
 import { WhyField } from '../../../actions/why-field.tsx';
@@ -27,7 +28,9 @@ export function RotateDialog(props: Props) {
 
 function Renew(props: Props) {
   const [clients, setClients] = useState(false);
-  const [authority, setAuthority] = useState(false);
+  const [authority, setAuthority] = useState(
+    props.cluster.remedies?.some(({ kind }) => kind === 'continueAuthority') ?? false,
+  );
   const [hold, setHold] = useState(false);
   return (
     <Rotation
@@ -132,7 +135,15 @@ function Rotation(
     <WorkDialog
       {...dialog}
       description={<span className="font-mono text-xs">{clusterId}</span>}
-      call={() => engine().clusters.rotateCertificates({ ...order, ca, clusterId, why: why.trim() || null })}
+      call={() =>
+        engine().clusters.rotateCertificates({
+          ...order,
+          ca,
+          clusterId,
+          why: why.trim() || null,
+          consent: consentToRestarts(cluster),
+        })
+      }
     >
       {children}
       <Fold title="Company CA" testId="ca-of-rotation">

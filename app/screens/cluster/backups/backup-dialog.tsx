@@ -11,11 +11,13 @@ import { CheckField } from '../../../ui/check-field.tsx';
 import { SelectField, TextField } from '../../../ui/field.tsx';
 import { formatDateTime } from '../../../words/format.ts';
 
-export function BackupDialog({ cluster, onClose }: { cluster: ClusterView; onClose: () => void }) {
+/** `generations`: it saves one of these, which are set aside, in place of the present data. */
+export function BackupDialog(props: { cluster: ClusterView; generations?: number[]; onClose: () => void }) {
+  const { cluster, generations, onClose } = props;
   const folder = useFolder();
   const [named, setFile] = useState(() => fileNameFor(cluster.name));
   const [force, setForce] = useState(false);
-  const [from, setFrom] = useState('');
+  const [from, setFrom] = useState(String(generations?.[0] ?? ''));
   const [why, setWhy] = useState('');
   const [keys, setKeys] = useState('');
   const recipients = recipientsIn(keys);
@@ -30,8 +32,8 @@ export function BackupDialog({ cluster, onClose }: { cluster: ClusterView; onClo
   return (
     <WorkDialog
       onClose={onClose}
-      title={`Back up ${name}`}
-      description="One node sends it while the cluster keeps running."
+      title={generations ? `Save earlier data of ${name}` : `Back up ${name}`}
+      description={`${generations ? 'It is read from the disks' : 'One node sends it'} while the cluster keeps running.`}
       run="Back up"
       mayRun={path !== null && recipients !== null && (!isThere || force)}
       call={() =>
@@ -39,7 +41,7 @@ export function BackupDialog({ cluster, onClose }: { cluster: ClusterView; onClo
           clusterId,
           path: path ?? '',
           force,
-          asKnownBy: from || null,
+          ...(generations ? { generation: Number(from) } : { asKnownBy: from || null }),
           recipients: recipients ?? [],
           why: why.trim() === '' ? null : why.trim(),
         })
@@ -61,13 +63,15 @@ export function BackupDialog({ cluster, onClose }: { cluster: ClusterView; onClo
       {isThere && <CheckField label={`Replace the existing ${file}`} checked={force} onChange={setForce} />}
       <SelectField
         label="Content"
-        options={[
-          { value: '', label: 'All acknowledged writes' },
-          ...cluster.nodes.map((node) => ({
-            value: node.nodeId,
-            label: `What ${node.name} knows: needs no quorum, may lack the last writes`,
-          })),
-        ]}
+        options={
+          generations?.map((one) => ({ value: String(one), label: `Generation ${one}` })) ?? [
+            { value: '', label: 'All acknowledged writes' },
+            ...cluster.nodes.map((node) => ({
+              value: node.nodeId,
+              label: `What ${node.name} knows: needs no quorum, may lack the last writes`,
+            })),
+          ]
+        }
         value={from}
         onChange={(event) => setFrom(event.target.value)}
       />

@@ -19,11 +19,12 @@ interface Opened {
   readonly onClose: () => void;
 }
 
-/** `file`: the backup that is selected at first. */
+/** `file`: the backup that is selected at first. Without it, that of an unfinished restore is. */
 export function RestoreFileDialog({ cluster, onClose, file }: Opened & { file?: string }) {
-  const chosen = useBackupSource(file);
+  const unfinished = cluster.remedies?.find(({ command }) => command)?.command;
+  const chosen = useBackupSource(file ?? (unfinished?.kind === 'restore' ? unfinished.file : undefined));
   const { path, picked } = chosen;
-  const source = path === null ? null : ({ kind: 'backup', path } as const);
+  const source = path === null ? null : ({ kind: 'backup', path, name: picked?.from } as const);
   return (
     <RestoreDialog {...{ cluster, onClose, source }} title={`Restore a backup into ${cluster.name}`} run="Restore">
       {(reset, failure) =>
@@ -93,7 +94,7 @@ function RestoreDialog(
       call={() =>
         request === null
           ? Promise.reject(new Error('nothing is selected'))
-          : engine().restores.run({ ...request, ...confirmation.order })
+          : engine().restores.run({ ...request, ...confirmation.order, consent: preview?.consent })
       }
     >
       {props.children?.(confirmation.reset, error)}

@@ -14,10 +14,11 @@ import { WorkRow } from '../../../ui/work-row.tsx';
 import { formatDateTime } from '../../../words/format.ts';
 import { useConfirmation } from './confirmation.tsx';
 import { GoBackDialog } from './restore-dialog.tsx';
+import { BackupDialog } from './backup-dialog.tsx';
 
 export function SetAsideCard({ cluster }: { cluster: ClusterView }) {
   const { clusterId } = cluster;
-  const [open, setOpen] = useState<number | 'delete' | null>(null);
+  const [open, setOpen] = useState<number | 'delete' | 'save' | null>(null);
   const ended = useOperations().filter((one) => one.clusterId === clusterId && !isRunning(one));
   const occasion = String(Math.max(0, ...ended.map(({ endedAtUnixMs }) => endedAtUnixMs ?? 0)));
   const { data: found = null, error: failure } = useQuery(
@@ -41,17 +42,26 @@ export function SetAsideCard({ cluster }: { cluster: ClusterView }) {
             key={generation}
             title={`Generation ${generation}${untilUnixMs === null ? '' : `, until ${formatDateTime(untilUnixMs)}`}`}
             verb="Go back"
-            said={`${hasServed ? '' : 'Its restore was interrupted. '}${listed(copies.map(({ host, bytes }) => `${formatBytes(bytes)} on ${host}`))}.`}
+            said={`${hasServed ? '' : 'Its restore was interrupted. '}${listed(copies.map(({ host, bytes, isFormer }) => `${formatBytes(bytes)} on ${host}${isFormer ? ' (a former member)' : ''}`))}.`}
             testId={`go-back-${generation}`}
             onClick={() => setOpen(generation)}
           />
         ))}
         {generations.length > 0 && (
           <WorkRow
+            title="Save it as a backup"
+            verb="Save"
+            said="To a file on this computer. The cluster keeps running."
+            testId="set-aside-save"
+            onClick={() => setOpen('save')}
+          />
+        )}
+        {generations.length > 0 && (
+          <WorkRow
             title="Delete all of it"
             verb="Delete"
             danger
-            said="Frees the space. Afterwards there is no going back."
+            said="Frees the space, except at former members. Afterwards there is no going back."
             testId="set-aside-delete"
             onClick={() => setOpen('delete')}
           />
@@ -61,12 +71,31 @@ export function SetAsideCard({ cluster }: { cluster: ClusterView }) {
         <p className="text-xs text-unknown">Unknown for {listed(found.unknownOn)}: no answer.</p>
       )}
       {typeof open === 'number' && <GoBackDialog cluster={cluster} generation={open} onClose={onClose} />}
-      {open === 'delete' && <DeleteDialog cluster={cluster} onClose={onClose} />}
+      {open === 'save' && (
+        <BackupDialog
+          cluster={cluster}
+          generations={generations.map(({ generation }) => generation)}
+          onClose={onClose}
+        />
+      )}
+      {open === 'delete' && (
+        <DeleteDialog
+          cluster={cluster}
+          generations={generations.map(({ generation }) => generation)}
+          onClose={onClose}
+        />
+      )}
     </Card>
   );
 }
 
-function DeleteDialog({ cluster: { clusterId, name }, onClose }: { cluster: ClusterView; onClose: () => void }) {
+function DeleteDialog(props: { cluster: ClusterView; generations: number[]; onClose: () => void }) {
+  const {
+    cluster: { clusterId, name },
+    onClose,
+  } = props;
+  // Those that were listed when the dialog opened.
+  const [generations] = useState(props.generations);
   const confirmation = useConfirmation(name, 'it is deleted');
   return (
     <WorkDialog
@@ -76,7 +105,7 @@ function DeleteDialog({ cluster: { clusterId, name }, onClose }: { cluster: Clus
       run="Delete"
       look="dangerSolid"
       mayRun={confirmation.isGiven}
-      call={() => engine().restores.deleteSetAside({ clusterId, ...confirmation.order })}
+      call={() => engine().restores.deleteSetAside({ clusterId, generations, ...confirmation.order })}
     >
       {confirmation.fields}
     </WorkDialog>

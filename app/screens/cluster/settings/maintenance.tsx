@@ -11,7 +11,10 @@ export function Maintenance({ cluster }: { cluster: ClusterView }) {
   const { clusterId } = cluster;
   // Without the key of the other authority, a replacement can only be finished.
   const mustFinish = cluster.keys?.replacement === 'keepsFormer' || cluster.keys?.replacement === 'superseded';
-  const mayAbandon = cluster.unfinished.length > (mustFinish ? 1 : 0) && cluster.lifecycle !== 'destroying';
+  const mayAbandon =
+    cluster.lifecycle === 'destroying'
+      ? cluster.remedies?.some(({ kind }) => kind === 'abandonChange')
+      : cluster.unfinished.length > (mustFinish ? 1 : 0);
   const hasLargeWrites = cluster.nodes.some(({ sample }) => sample?.hasLargeWrites);
   return (
     <Card
@@ -23,12 +26,7 @@ export function Maintenance({ cluster }: { cluster: ClusterView }) {
           <WorkRow
             title="Abandon the unfinished change"
             verb="Abandon"
-            said={
-              <>
-                <span className="font-medium text-warn">{cluster.unfinished.join(' ')}</span> Abandoning changes no
-                host: the plan then shows what is left to do.
-              </>
-            }
+            said={<span className="font-medium text-warn">{cluster.unfinished.join(' ')}</span>}
             testId="maintain-abandon"
             onClick={() => ask({ kind: 'abandon', clusterId })}
           />

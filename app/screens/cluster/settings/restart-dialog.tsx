@@ -1,4 +1,5 @@
 import { useState } from 'react';
+import { consentToRestarts } from '../../../../electron/contract/consent.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { WhyField } from '../../../actions/why-field.tsx';
 import { WorkDialog } from '../../../actions/work-dialog.tsx';
@@ -14,7 +15,9 @@ export function RestartDialog({ cluster, onClose }: { cluster: ClusterView; onCl
       title={`Restart the nodes of ${name} one by one`}
       description={<span className="font-mono text-xs">{clusterId}</span>}
       run="Restart the nodes"
-      call={() => engine().clusters.restart({ clusterId, why: why.trim() === '' ? null : why.trim() })}
+      call={() =>
+        engine().clusters.restart({ clusterId, why: why.trim() || null, consent: consentToRestarts(cluster) })
+      }
     >
       <InTurn cluster={cluster} />
       <p className="text-dim">

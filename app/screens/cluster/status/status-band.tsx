@@ -66,7 +66,9 @@ export function StatusBand({ cluster, children }: { cluster: ClusterView; childr
           </span>
         )}
         <div className="ml-auto flex gap-2">
-          {cluster.lifecycle === 'incomplete' && <ResumeButton clusterId={cluster.clusterId} />}
+          {cluster.lifecycle === 'incomplete' && cluster.remedies?.some(({ kind }) => kind === 'applyPlan') && (
+            <ResumeButton name={cluster.name} />
+          )}
           <MoveLeaderMenu cluster={cluster} />
           <ClusterMenu cluster={cluster} />
         </div>

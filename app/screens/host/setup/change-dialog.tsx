@@ -33,7 +33,7 @@ export function ChangeDialog({ host, onClose }: { host: HostView; onClose: () =>
   const found = preview.data ?? null;
   const mayRun = found !== null && found.refusals.length === 0 && (!found.stopsWrites || agrees) && !isPending;
   const run = () => {
-    if (change !== null) mutate(change);
+    if (change !== null) mutate({ ...change, consents: found?.consents });
   };
   const back = () => {
     setShown(false);

@@ -6,7 +6,7 @@ import type { DrillReport } from '../../../contract/drills.ts';
 import { FleetStore } from '../../store/store.ts';
 import { ProbeLog } from '../probe/probe-log.ts';
 import { reportPage } from './report-page.ts';
-import { Reports } from './reports.ts';
+import { getReport, keepReport, listReports } from './reports.ts';
 
 const figures = {
   ...new ProbeLog(() => 0).figures(),
@@ -96,13 +96,12 @@ it('lists a report from before there were probes, and compares a later run with 
     rmSync(dir, { recursive: true });
   });
   store.putDocument('drillRun', report.operationId, report);
-  const reports = new Reports(store);
   const outages = [{ state: 'bad' as const, fromMs: 0, toMs: 900, detail: '<script>' }];
   const times = { longestBadMs: 900, longestNotGoodMs: 900, totalBadMs: 900, slowestMs: [] };
   const probes = [{ name: 'db', ...times, attempts: 2, afterHealing: 'good' as const, outages }];
-  reports.keep({ ...report, operationId: 'o-00000002', figures: { ...figures, probes } });
-  expect(reports.list(null)).toMatchObject([{ probes: [{ longestBadMs: 900 }] }, { writeGapMs: 400 }]);
-  const { html } = reportPage(reports.get('o-00000002'));
+  keepReport(store, { ...report, operationId: 'o-00000002', figures: { ...figures, probes } });
+  expect(listReports(store, null)).toMatchObject([{ probes: [{ longestBadMs: 900 }] }, { writeGapMs: 400 }]);
+  const { html } = reportPage(getReport(store, 'o-00000002'));
   expect(html).toContain('<td>probe db, bad for<td>900 ms<td>unknown');
   expect(html).toContain('<td>bad for 900 ms<td>&#60;script&#62;');
 });

@@ -17,39 +17,31 @@ const headSchema = drillRunSchema.extend({
   figures: z.object({ writeGapMs: z.number(), probes: z.array(probeHeadSchema).optional() }),
 });
 
-export class Reports {
-  readonly #store: FleetStore;
+/** Newest first. */
+export function listReports(store: FleetStore, clusterId: string | null): DrillRun[] {
+  const about = { kind: KIND, schema: headSchema, limit: MAX_REPORTS };
+  return store
+    .findDocuments(about, (run) => clusterId === null || run.clusterId === clusterId)
+    .map(({ figures, ...run }) => Object.assign(run, figures));
+}
 
-  constructor(store: FleetStore) {
-    this.#store = store;
-  }
+/** Throws FailureError `notFound`. */
+export function getReport(store: FleetStore, operationId: string): DrillReport {
+  const report = store.getDocument(KIND, operationId, drillReportSchema);
+  if (report !== null) return report;
+  throw new FailureError({
+    kind: 'notFound',
+    message: `There is no drill report ${operationId}.`,
+    nextStep: `List the reports. The last ${MAX_REPORTS} are kept; a drill has none while it runs, or if its console was killed.`,
+  });
+}
 
-  /** Newest first. */
-  list(clusterId: string | null): DrillRun[] {
-    const about = { kind: KIND, schema: headSchema, limit: MAX_REPORTS };
-    return this.#store
-      .findDocuments(about, (run) => clusterId === null || run.clusterId === clusterId)
-      .map(({ figures, ...run }) => Object.assign(run, figures));
-  }
-
-  /** Throws FailureError `notFound`. */
-  get(operationId: string): DrillReport {
-    const report = this.#store.getDocument(KIND, operationId, drillReportSchema);
-    if (report !== null) return report;
-    throw new FailureError({
-      kind: 'notFound',
-      message: `There is no drill report ${operationId}.`,
-      nextStep: `List the reports. The last ${MAX_REPORTS} are kept; a drill has none while it runs, or if its console was killed.`,
-    });
-  }
-
-  /** Adds the figures of the last run of the same drill, so that the comparison outlives that run's report. */
-  keep(report: Omit<DrillReport, 'previous'>): void {
-    const runs = this.list(null);
-    const last = runs.find(({ drill, clusterId }) => drill === report.drill && clusterId === report.clusterId);
-    const before = last && this.get(last.operationId);
-    const previous = before ? { ...before, isSameFile: before.text === report.text } : null;
-    this.#store.putDocument(KIND, report.operationId, drillReportSchema.parse({ ...report, previous }));
-    for (const { operationId } of runs.slice(MAX_REPORTS - 1)) this.#store.removeDocument(KIND, operationId);
-  }
+/** Adds the figures of the last run of the same drill, so that the comparison outlives that run's report. */
+export function keepReport(store: FleetStore, report: Omit<DrillReport, 'previous'>): void {
+  const runs = listReports(store, null);
+  const last = runs.find(({ drill, clusterId }) => drill === report.drill && clusterId === report.clusterId);
+  const before = last && getReport(store, last.operationId);
+  const previous = before ? { ...before, isSameFile: before.text === report.text } : null;
+  store.putDocument(KIND, report.operationId, drillReportSchema.parse({ ...report, previous }));
+  for (const { operationId } of runs.slice(MAX_REPORTS - 1)) store.removeDocument(KIND, operationId);
 }

@@ -33,7 +33,7 @@ export async function changeMembers(running: Running, move: MoveOf<'members'>, s
   running.foreignHeals.release();
   const why = `drill ${drill.name} (${running.operationId})`;
   const request = { change, confirmName: leaves?.name ?? null, acceptOutage: false, why };
-  const { operationId } = await port.members.begin(request, running.operationId);
+  const { operationId } = await port.changeMembers({ ...request, askedBy: running.operationId });
   await waitUntil(() => port.operations.get(operationId).endedAtUnixMs !== null, signal);
   probe.useNodes(await port.probedNodes(order.clusterId));
   const { failure, outcome } = port.operations.get(operationId);

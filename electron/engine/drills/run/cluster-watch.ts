@@ -2,7 +2,7 @@
 import type { DrillOutcome } from '../../../contract/drills.ts';
 import type { FaultView } from '../../../contract/model.ts';
 import type { ActionPort } from '../../actions/action-kind.ts';
-import { headNow } from '../../actions/follow.ts';
+import { headNow } from '../../changes/follow.ts';
 import { type ClusterStatus, isServing, type MemberStatus } from '../../status/cluster-status.ts';
 import { holdingFaults } from '../../status/observed-cluster.ts';
 

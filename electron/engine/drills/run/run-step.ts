@@ -97,7 +97,7 @@ async function act(running: Running, action: Action, signal: AbortSignal): Promi
   await doubts.seekProofs();
   signal.throwIfAborted();
   const { status } = watch;
-  const { refusals, remedies, after } = consequenceOf(status, action);
+  const { refusals, remedies, after, consent } = consequenceOf(status, action);
   if (refusals.length > 0) throw refused(refusals.join(' '), remedies);
   if (!order.mayStopWrites && after.writable !== true) throw refused(NO_QUORUM);
   const already = alreadyThere(status, action);
@@ -113,7 +113,7 @@ async function act(running: Running, action: Action, signal: AbortSignal): Promi
   // A drill's failover is no lasting choice of a leader.
   const outcome = await (action.kind === 'failover'
     ? runFailover(port.nodes, inner, action)
-    : run(port, inner, action));
+    : run(port, inner, { ...action, consent: { ...consent, serving: [], outage: order.mayStopWrites } }));
   if (typeof outcome !== 'string') throw new Ended('unknown', outcome.outcome);
   if (inner.unknown.includes(PROVE)) doubts.addLastFault(status);
   const injected = port.faults.ledger

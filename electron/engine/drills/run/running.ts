@@ -4,7 +4,7 @@ import type { DrillOrder } from '../../../contract/drills.ts';
 import type { ActionPort } from '../../actions/action-kind.ts';
 import { FailureError, failureOf, isAbort } from '../../failures/failure.ts';
 import type { OperationRun, Operations, StepName } from '../../operations/operations.ts';
-import type { Members } from '../../provision/members/members.ts';
+import type { MembersRequest } from '../../provision/members/members.ts';
 import type { ClusterStatus } from '../../status/cluster-status.ts';
 import type { FleetStore } from '../../store/store.ts';
 import type { Application } from '../application/application.ts';
@@ -22,7 +22,7 @@ const LOOK_EVERY_MS = 100;
 export interface DrillPort extends ActionPort {
   readonly store: FleetStore;
   readonly operations: Operations;
-  readonly members: Members;
+  readonly changeMembers: (request: MembersRequest) => Promise<{ readonly operationId: string }>;
   readonly probedNodes: (clusterId: string) => Promise<ProbedNode[]>;
 }
 

@@ -5,7 +5,7 @@ import type { Facts, NodeRecording } from '../../../contract/causes.ts';
 import type { HostHealthSummary } from '../../../contract/host-health.ts';
 import { thresholdsSchema } from '../../../contract/incidents.ts';
 import type { ClusterView, HostView, NodeView, Operation } from '../../../contract/model.ts';
-import { ClusterJudge, type Vitals } from '../../../../cluster-node/judgement/cluster-judge.ts';
+import { ClusterJudge } from '../../../../cluster-node/judgement/cluster-judge.ts';
 import { replay } from './replay.ts';
 import { SymptomLog } from './symptom-log.ts';
 import { lookAt } from './troubles.ts';
@@ -185,39 +185,6 @@ describe('troubles', () => {
     expect(
       troubles.map(lookAt({ clusters: [], hosts: [], operations: [], atUnixMs: 0 }, [], judges).isUnknown),
     ).toEqual([false, false]);
-  });
-});
-
-describe('commits', () => {
-  const judged = (moments: readonly Partial<Vitals>[], given = thresholds) => {
-    const judge = new ClusterJudge(cluster(1), null);
-    const clients: Vitals['clients'] = { state: 'served', findings: [], reasons: [] };
-    const well = {
-      quorum: cluster(1).quorum,
-      clients,
-      servedMsAgo: 0,
-      hasLeader: true,
-      isWaiting: false,
-      commitP99Ms: null,
-    };
-    return moments.flatMap((moment, at) =>
-      judge.troubles({ ...well, atUnixMs: at * 1000, decidedUpTo: at, ...moment }, given),
-    );
-  };
-  const taking = (commitP99Ms: number, length: number) => Array.from({ length }, () => ({ commitP99Ms }));
-
-  it('are slow against their own usual range, which a slow spell does not raise', () => {
-    const found = judged([...taking(4, 20), ...taking(90, 300)]);
-    expect(found).toHaveLength(300);
-    expect(found.at(-1)?.text).toBe('The 99th percentile reached 90 ms; usually it is 4 ms.');
-    expect(judged([...taking(40, 20), ...taking(90, 30)])).toEqual([]);
-    expect(judged([...taking(40, 20), ...taking(90, 30)], { ...thresholds, slowFactor: 2 })).toHaveLength(30);
-    expect(judged([...taking(1, 20), ...taking(20, 30)])).toEqual([]);
-  });
-
-  it('have stopped when proposals wait and nothing is decided, but not when nobody writes', () => {
-    const still = (isWaiting: boolean) => judged([{}, { decidedUpTo: 0, isWaiting }]).map(({ title }) => title);
-    expect([still(true), still(false)]).toEqual([['orders is not committing writes'], []]);
   });
 });
 

@@ -6,32 +6,20 @@ import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Adoption, AdoptionRequest } from '../../../contract/adoption.ts';
 import { hasOwnNetwork, networkFields } from '../../../contract/host-network.ts';
-import type { Agents } from '../../agents/agents.ts';
 import { agentTarget } from '../../agents/agents.ts';
 import { dropRevokedFiles } from '../../certificates/client-files.ts';
-import type { ClusterKeys } from '../../certificates/cluster-keys.ts';
 import { keepSecrets } from '../../certificates/duty-secrets.ts';
 import { fingerprintOf } from '../../certificates/validity.ts';
+import { conflictOf } from '../../changes/conflicts.ts';
 import { FailureError, failureOf } from '../../failures/failure.ts';
-import type { Operations } from '../../operations/operations.ts';
 import type { StoredCluster, StoredHost, StoredMember } from '../../store/records.ts';
 import type { FleetStore } from '../../store/store.ts';
-import type { HostParts } from '../record/ask-host.ts';
+import type { ClusterContext } from '../apply/context.ts';
 import type { ClusterRecord } from '../record/cluster-record.ts';
-import type { KnownRecords } from '../record/known-records.ts';
+import { keepKnownRecord, knownRecord } from '../record/known-records.ts';
 import { keepAuthorities, keepNodeKeys, newestDuties } from './adopted-keys.ts';
 import { believedAuthorities, clusterIdIn, differencesIn, newestRecord, trustedAuthorities } from './found-cluster.ts';
 import { type FoundOnHost, findOnHost } from './found-on-host.ts';
-
-export interface AdoptionParts extends HostParts {
-  readonly store: FleetStore;
-  readonly agents: Agents;
-  readonly operations: Operations;
-  /** `clusters/` in the state folder. */
-  readonly clustersDir: string;
-  readonly keysOf: (clusterId: string) => ClusterKeys;
-  readonly known: KnownRecords;
-}
 
 const LOOK_WITHIN_MS = 60_000;
 
@@ -47,7 +35,7 @@ interface Looked {
  * Throws FailureError with the obstacle: `noRecord`, `whichCluster`, `recordNotOurs`, `authoritiesDiffer`,
  * `wrongAuthority`, …
  */
-export async function lookToAdopt(parts: AdoptionParts, request: AdoptionRequest): Promise<Adoption> {
+export async function lookToAdopt(parts: ClusterContext, request: AdoptionRequest): Promise<Adoption> {
   return (await look(parts, request, { withKeys: false })).view;
 }
 
@@ -55,10 +43,10 @@ export async function lookToAdopt(parts: AdoptionParts, request: AdoptionRequest
  * `digest`: digest of the approved record. Returns what was adopted. Throws the errors of `lookToAdopt`, and
  * FailureError `busy`, `recordChanged`.
  */
-export async function adopt(parts: AdoptionParts, request: AdoptionRequest & { digest: string }): Promise<Adoption> {
+export async function adopt(parts: ClusterContext, request: AdoptionRequest & { digest: string }): Promise<Adoption> {
   const looked = await look(parts, request, { withKeys: true });
   const { view, record, found, trusted } = looked;
-  const running = parts.operations.runningOn(view.clusterId);
+  const running = conflictOf(parts.operations, { cluster: view });
   if (running)
     throw new FailureError({
       kind: 'busy',
@@ -84,7 +72,7 @@ export async function adopt(parts: AdoptionParts, request: AdoptionRequest & { d
   const duties = newestDuties(nodes);
   if (duties !== null) await keepSecrets(dir, duties.secrets);
   keep(parts.store, record, { hostIds, duties: duties?.duties });
-  parts.known.put(clusterId, { sequence: view.sequence, digest: view.digest });
+  keepKnownRecord(parts.store, clusterId, { sequence: view.sequence, digest: view.digest });
   const cluster = parts.store.getCluster(clusterId);
   for (const hostId of new Set(hostIds.values())) {
     const host = parts.store.getHost(hostId);
@@ -93,7 +81,7 @@ export async function adopt(parts: AdoptionParts, request: AdoptionRequest & { d
   return (await look(parts, request, { withKeys: false })).view;
 }
 
-async function look(parts: AdoptionParts, request: AdoptionRequest, options: { withKeys: boolean }): Promise<Looked> {
+async function look(parts: ClusterContext, request: AdoptionRequest, options: { withKeys: boolean }): Promise<Looked> {
   const { store, hosts } = parts;
   const asked = request.hostIds.map((hostId) => hosts.get(hostId));
   const first = await findOn(parts, asked, options);
@@ -114,7 +102,7 @@ async function look(parts: AdoptionParts, request: AdoptionRequest, options: { w
   const trusted = trustedAuthorities(found, clusterId, certificate);
   const unreached = [...first.unreached, ...second.unreached];
   const { record, digest } = newest.signed;
-  const known = store.getCluster(clusterId) === null ? null : parts.known.get(clusterId);
+  const known = store.getCluster(clusterId) === null ? null : knownRecord(parts.store, clusterId);
   const { title, who, startedAtUnixMs, result } = record.lastOperation;
   const members = record.members.map((member) =>
     memberView(store, member, { found, unreached: unreached.map(({ host }) => host.hostId) }),
@@ -148,7 +136,7 @@ async function look(parts: AdoptionParts, request: AdoptionRequest, options: { w
   return { view, record, found, trusted };
 }
 
-async function findOn(parts: AdoptionParts, hosts: readonly StoredHost[], { withKeys }: { withKeys: boolean }) {
+async function findOn(parts: ClusterContext, hosts: readonly StoredHost[], { withKeys }: { withKeys: boolean }) {
   const signal = AbortSignal.timeout(LOOK_WITHIN_MS);
   const found: FoundOnHost[] = [];
   const unreached: { host: StoredHost; error: unknown }[] = [];
@@ -228,7 +216,7 @@ function refuseTakenName(store: FleetStore, { cluster }: ClusterRecord): void {
  * whether they can be reached, and their keys must be confirmed.
  */
 async function hostsFor(
-  parts: AdoptionParts,
+  parts: ClusterContext,
   record: ClusterRecord,
   found: readonly FoundOnHost[],
 ): Promise<Map<string, string>> {
@@ -253,7 +241,7 @@ async function hostsFor(
 }
 
 /** The host gets the addresses of its node. This console may log in at another address than the one on record. */
-async function takeNetwork(hosts: AdoptionParts['hosts'], hostId: string, member: RecordedMember): Promise<void> {
+async function takeNetwork(hosts: ClusterContext['hosts'], hostId: string, member: RecordedMember): Promise<void> {
   const host = hosts.get(hostId);
   if (!hasOwnNetwork(host) && !hasOwnNetwork(member.host)) return;
   const { address, clientAddress, listenPeer, listenClient } = member;
@@ -284,8 +272,7 @@ function keep(
   };
   store.transaction(() => {
     store.putCluster(cluster);
-    for (const { nodeId } of [...store.listMembers(clusterId), ...store.listLeaving(clusterId)])
-      if (!hostIds.has(nodeId)) store.removeMember(nodeId);
+    for (const { nodeId } of store.listNodes(clusterId)) if (!hostIds.has(nodeId)) store.removeMember(nodeId);
     for (const { host: _, ...member } of record.members) {
       const kept: StoredMember = { ...member, clusterId, hostId: hostIds.get(member.nodeId) ?? '' };
       store.putMember(kept);

@@ -7,10 +7,11 @@ import { type DutiesFile, dutiesIn } from '../../../../cluster-node/contract/dut
 import type { PlaceName } from '../../../../cluster-node/contract/host-layout.ts';
 import { type HostPlace, hostPlace, nodeLayout } from '../../../../cluster-node/contract/host-layout.ts';
 import { nodeConfigSchema } from '../../../../cluster-node/contract/node-config.ts';
-import { scriptFromStdin, sh, shellQuote } from '../../ssh/basics/shell-command.ts';
-import type { Executor } from '../../ssh/elevation.ts';
+import { loginFor } from '../../port/host-port.ts';
+import type { ReadingScript } from '../../port/script.ts';
+import { sh, shellQuote } from '../../ssh/basics/shell-command.ts';
 import type { StoredHost } from '../../store/records.ts';
-import type { HostParts } from '../record/ask-host.ts';
+import type { ClusterContext } from '../apply/context.ts';
 
 export interface FoundNode {
   readonly nodeId: string;
@@ -33,30 +34,45 @@ export interface FoundOnHost {
   readonly nodes: readonly FoundNode[];
 }
 
-const TIMEOUT_MS = 60_000;
 const certificateFiles = ['ca.pem', 'peer.pem', 'client.pem'];
 const keyFiles = ['peer.key', 'client.key'];
 
+export const findClusters: ReadingScript<
+  { place: HostPlace; withKeys: boolean },
+  Pick<FoundOnHost, 'records' | 'nodes'>
+> = {
+  name: 'findClusters',
+  effect: 'reads',
+  limits: { timeoutMs: 60_000 },
+  shell: ({ place, withKeys }) => findScript(place, withKeys),
+  read: parseFound,
+};
+
+export const hasFolder: ReadingScript<string, boolean> = {
+  name: 'hasFolder',
+  effect: 'reads',
+  limits: {},
+  shell: (path) => ({ command: sh`[ ! -d ${path} ] || echo there` }),
+  read: (stdout) => stdout.includes('there'),
+};
+
 /** Searches both places. Omits a place without files of Synod. Throws SshError, FailureError. */
 export async function findOnHost(
-  parts: HostParts,
+  { port }: ClusterContext,
   host: StoredHost,
-  options: { withKeys: boolean; signal: AbortSignal },
+  { withKeys, signal }: { withKeys: boolean; signal: AbortSignal },
 ) {
   const { hostId } = host;
-  const connection = await parts.hosts.connection(hostId, options.signal);
-  const facts = host.facts ?? (await parts.hosts.gather(hostId, options.signal)).facts;
+  const facts = host.facts ?? (await port.gather(hostId, signal)).facts;
   const found: FoundOnHost[] = [];
-  const look = async (executor: Executor, place: HostPlace) => {
-    const stdin = findScript(place, options.withKeys);
-    const { stdout } = await executor.exec(scriptFromStdin, { stdin, timeoutMs: TIMEOUT_MS, signal: options.signal });
-    const one = { host, place: place.name, ...parseFound(stdout) };
+  const look = async (place: HostPlace) => {
+    const login = loginFor({ place: place.name }, host);
+    const one = { host, place: place.name, ...(await port.read(findClusters, { place, withKeys }, { login, signal })) };
     if (one.records.size > 0 || one.nodes.length > 0) found.push(one);
   };
-  await look(connection, hostPlace('home', facts.home));
+  await look(hostPlace('home', facts.home));
   const system = hostPlace('system');
-  const { stdout } = await connection.exec(sh`[ ! -d ${system.nodesDir} ] || echo there`, { signal: options.signal });
-  if (stdout.includes('there')) await look(await parts.privileges.root(hostId, options.signal), system);
+  if (await port.read(hasFolder, system.nodesDir, { login: { hostId, asRoot: false }, signal })) await look(system);
   return found;
 }
 

@@ -4,65 +4,81 @@ import type { Adoption, AdoptionRequest } from '../../../contract/adoption.ts';
 import { noAuthorityKey } from '../../certificates/cluster-keys.ts';
 import { fingerprintOf } from '../../certificates/validity.ts';
 import { FailureError } from '../../failures/failure.ts';
-import { type AdoptionParts, adopt, lookToAdopt } from './adoption.ts';
+import type { ClusterContext } from '../apply/context.ts';
+import { adopt } from './adoption.ts';
 import { openAuthority, sealAuthority } from './sealed-keys.ts';
 
-export class Sharing {
-  readonly #options: AdoptionParts;
+export function adoptCluster(parts: ClusterContext, request: AdoptionRequest & { digest: string }): Promise<Adoption> {
+  return parts.audit.act(
+    { kind: 'clusterAdopt', title: 'Take over a cluster from its hosts' },
+    () => adopt(parts, request),
+    ({ name, sequence, authority }) => `${name}, record ${sequence}, authority ${authority}`,
+  );
+}
 
-  constructor(options: AdoptionParts) {
-    this.#options = options;
-  }
+export function exportKeys(parts: ClusterContext, request: { clusterId: string; passphrase: string }) {
+  const { name: cluster } = parts.store.cluster(request.clusterId);
+  return parts.audit.act(
+    { kind: 'keysExport', title: `Export the key of ${cluster}'s authority`, cluster },
+    () => sealKeys(parts, request),
+    ({ authority }) => `authority ${authority}`,
+  );
+}
 
-  look(request: AdoptionRequest): Promise<Adoption> {
-    return lookToAdopt(this.#options, request);
-  }
+export function importKeys(parts: ClusterContext, request: { sealed: string; passphrase: string }) {
+  return parts.audit.act(
+    { kind: 'keysImport', title: "Import the key of a cluster's authority" },
+    () => keepSealedKeys(parts, request),
+    ({ name, authority }) => `${name}, authority ${authority}`,
+  );
+}
 
-  /** Throws FailureError `busy` while an operation runs on the cluster, if this console already has it. */
-  adopt(request: AdoptionRequest & { digest: string }): Promise<Adoption> {
-    return adopt(this.#options, request);
-  }
+/** Throws FailureError `notFound`, `noAuthorityKey`. */
+async function sealKeys(
+  { store, keysOf }: ClusterContext,
+  { clusterId, passphrase }: { clusterId: string; passphrase: string },
+) {
+  const cluster = store.cluster(clusterId);
+  const { pair } = await keysOf(clusterId).authorityHere();
+  if (pair === null) throw noAuthorityKey(cluster.name);
+  const issuer = await keysOf(clusterId).issuer();
+  const sealed = await sealAuthority({ clusterId, name: cluster.name, pair, issuer }, passphrase);
+  return { sealed, authority: fingerprintOf(pair.certificate) };
+}
 
-  /** Throws FailureError `notFound`, `noAuthorityKey`. */
-  async exportKeys({ clusterId, passphrase }: { clusterId: string; passphrase: string }) {
-    const { store, keysOf } = this.#options;
-    const cluster = store.cluster(clusterId);
-    const { pair } = await keysOf(clusterId).authorityHere();
-    if (pair === null) throw noAuthorityKey(cluster.name);
-    const issuer = await keysOf(clusterId).issuer();
-    const sealed = await sealAuthority({ clusterId, name: cluster.name, pair, issuer }, passphrase);
-    return { sealed, authority: fingerprintOf(pair.certificate) };
-  }
+/** An export of a key that has been replaced since does not count. Throws FailureError `notFound`. */
+export async function noteKeysSaved(
+  parts: ClusterContext,
+  { clusterId, authority }: { clusterId: string; authority: string },
+): Promise<void> {
+  const keys = parts.keysOf(parts.store.cluster(clusterId).clusterId);
+  const { pair } = await keys.authorityHere();
+  if (pair !== null && fingerprintOf(pair.certificate) === authority) await keys.noteCopied(pair);
+}
 
-  /** An export of a key that has been replaced since does not count. Throws FailureError `notFound`. */
-  async noteKeysSaved({ clusterId, authority }: { clusterId: string; authority: string }): Promise<void> {
-    const keys = this.#options.keysOf(this.#options.store.cluster(clusterId).clusterId);
-    const { pair } = await keys.authorityHere();
-    if (pair !== null && fingerprintOf(pair.certificate) === authority) await keys.noteCopied(pair);
-  }
-
-  /** Throws FailureError `badKeyFile`, `wrongPassphrase`, `otherAuthority`. */
-  async importKeys({ sealed, passphrase }: { sealed: string; passphrase: string }) {
-    const { keysOf } = this.#options;
-    const { clusterId, name, pair, issuer } = await openAuthority(sealed, passphrase);
-    const keys = keysOf(clusterId);
-    const here = await keys.authorityHere();
-    const authority = fingerprintOf(pair.certificate);
-    // A key that is here may be the only copy, so it gives way only to that of its successor.
-    const kept = here.isSuperseded && pair.certificate === here.certificates.at(-1) ? null : here.pair;
-    const before = (kept === null ? here.certificates : [kept.certificate]).map(fingerprintOf);
-    if (before.length > 0 && !before.includes(authority))
-      throw new FailureError({
-        kind: 'otherAuthority',
-        message: `This file has the authority ${authority} of ${name}, and this console knows ${before.join(', ')} as that of ${clusterId}. Nothing was changed.`,
-        nextStep: `Find out which one is right. If the authority was replaced, first take the cluster over from its hosts with the fingerprint ${authority}.`,
-        remedies: [{ kind: 'adoptCluster', authority }],
-      });
-    await mkdir(keys.dir, { recursive: true, mode: 0o700 });
-    if (kept === null) await keys.keepKey(pair);
-    if (issuer) await keys.issuers.import(issuer, { isFirst: here.certificates.length === 0 });
-    await keys.noteCopied(pair);
-    await keys.ensure();
-    return { clusterId, name, authority };
-  }
+/** Throws FailureError `badKeyFile`, `wrongPassphrase`, `otherAuthority`. */
+async function keepSealedKeys(
+  { keysOf }: ClusterContext,
+  { sealed, passphrase }: { sealed: string; passphrase: string },
+) {
+  const { clusterId, name, pair, issuer } = await openAuthority(sealed, passphrase);
+  const keys = keysOf(clusterId);
+  const here = await keys.authorityHere();
+  const authority = fingerprintOf(pair.certificate);
+  // A key that is here may be the only copy, so it gives way only to that of its successor.
+  const kept = here.isSuperseded && pair.certificate === here.certificates.at(-1) ? null : here.pair;
+  const before = (kept === null ? here.certificates : [kept.certificate]).map(fingerprintOf);
+  if (before.length > 0 && !before.includes(authority))
+    throw new FailureError({
+      kind: 'otherAuthority',
+      message: `This file has the authority ${authority} of ${name}, and this console knows ${before.join(', ')} as that of ${clusterId}. Nothing was changed.`,
+      nextStep: `Find out which one is right. If the authority was replaced, first take the cluster over from its hosts with the fingerprint ${authority}.`,
+      remedies: [{ kind: 'adoptCluster', authority }],
+    });
+  await mkdir(keys.dir, { recursive: true, mode: 0o700 });
+  if (kept === null) await keys.keepKey(pair);
+  if (issuer) await keys.issuers.import(issuer, { isFirst: here.certificates.length === 0 });
+  await keys.noteCopied(pair);
+  await keys.ensure();
+  return { clusterId, name, authority };
 }

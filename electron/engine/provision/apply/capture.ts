@@ -6,9 +6,11 @@
  */
 import * as z from 'zod';
 import type { HostPlace } from '../../../../cluster-node/contract/host-layout.ts';
-import { scriptFromStdin, shellQuote } from '../../ssh/basics/shell-command.ts';
-import type { Executor } from '../../ssh/elevation.ts';
+import { type HostReader, loginFor } from '../../port/host-port.ts';
+import type { ReadingScript } from '../../port/script.ts';
+import { shellQuote } from '../../ssh/basics/shell-command.ts';
 import type { FleetStore } from '../../store/store.ts';
+import type { ClusterContext } from './context.ts';
 
 const CAPTURES = 'capture';
 const captureSchema = z.object({
@@ -24,7 +26,7 @@ const stat = `-exec stat -c 'file %n %F %a %U:%G' {} +`;
 /** The shadow tools leave backup copies and a lock file. */
 const notTheTools = `! -path '/etc/*-' ! -path '/etc/.pwd.lock'`;
 
-function ownPlaces({ place, home }: CaptureRequest): string {
+function ownPlaces({ place, home }: Pick<CaptureRequest, 'place' | 'home'>): string {
   return place.name === 'home'
     ? `find ${shellQuote(home)} -maxdepth 1 ${stat} 2>/dev/null
 find ${shellQuote(`${home}/.config`)} -maxdepth 4 ${stat} 2>/dev/null
@@ -63,13 +65,28 @@ function inFolders(folders: readonly string[]): string[] {
   return folders.map((folder) => `find ${shellQuote(folder)} -maxdepth 2 ${stat} 2>/dev/null`);
 }
 
-async function capture(executor: Executor, finds: readonly string[]): Promise<string[]> {
-  const stdin = captureScript(finds);
-  const { stdout } = await executor.exec(scriptFromStdin, { stdin, timeoutMs: 60_000, maxOutputBytes: 32 << 20 });
-  const lines = stdout.trimEnd().split('\n');
-  if (lines.pop() !== 'end') throw new RangeError('the host did not say everything');
-  // A login shell may print other text first.
-  return lines.filter((line) => /^(file|user|group|unit|nft|iptables|linger) /.test(line));
+export interface CaptureInput {
+  /** null: only the folders. */
+  readonly whole: Pick<CaptureRequest, 'place' | 'home'> | null;
+  readonly folders: readonly string[];
+}
+
+/** Returns sorted lines, such as `file PATH directory 755 root:root`. */
+export const captureHost: ReadingScript<CaptureInput, string[]> = {
+  name: 'capture',
+  effect: 'reads',
+  limits: { timeoutMs: 60_000, maxOutputBytes: 32 << 20 },
+  shell: ({ whole, folders }) => captureScript([...(whole === null ? [] : [ownPlaces(whole)]), ...inFolders(folders)]),
+  read: (stdout) => {
+    const lines = stdout.trimEnd().split('\n');
+    if (lines.pop() !== 'end') throw new RangeError('the host did not say everything');
+    // A login shell may print other text first.
+    return lines.filter((line) => /^(file|user|group|unit|nft|iptables|linger) /.test(line));
+  },
+};
+
+function capture(port: HostReader, request: CaptureRequest, input: CaptureInput): Promise<string[]> {
+  return port.read(captureHost, input, { login: loginFor({ place: request.place.name }, request) });
 }
 
 /**
@@ -77,28 +94,27 @@ async function capture(executor: Executor, finds: readonly string[]): Promise<st
  * host yet.
  */
 export async function takeCapture(
-  store: FleetStore,
-  executor: Executor,
+  parts: ClusterContext,
   request: CaptureRequest & { nowUnixMs: number; isUntouched: boolean },
 ): Promise<void> {
+  const { store, port } = parts;
   const { hostId, place, dataFolders, nowUnixMs: takenAtUnixMs } = request;
   const known = store.getDocument(CAPTURES, hostId, captureSchema);
-  if (known !== null) return addFolders(store, executor, { request, known });
+  if (known !== null) return addFolders(parts, { request, known });
   if (!request.isUntouched) return;
-  const lines = await capture(executor, [ownPlaces(request), ...inFolders(dataFolders)]);
+  const lines = await capture(port, request, { whole: request, folders: dataFolders });
   const taken: Capture = { takenAtUnixMs, place: place.name, lines, folders: [...dataFolders] };
   store.putDocument(CAPTURES, hostId, taken);
 }
 
 async function addFolders(
-  store: FleetStore,
-  executor: Executor,
+  { store, port }: ClusterContext,
   { request, known }: { request: CaptureRequest; known: Capture },
 ): Promise<void> {
   const covered = foldersIn(known, request);
   const added = request.dataFolders.filter((folder) => !covered.includes(folder));
   if (added.length === 0) return;
-  const lines = [...new Set([...known.lines, ...(await capture(executor, inFolders(added)))])];
+  const lines = [...new Set([...known.lines, ...(await capture(port, request, { whole: null, folders: added }))])];
   store.putDocument(CAPTURES, request.hostId, { ...known, lines, folders: [...covered, ...added] });
 }
 
@@ -116,13 +132,12 @@ export interface Proof {
 
 /** null: there is no capture, because the host was adopted from another console. */
 export async function compareWithCapture(
-  store: FleetStore,
-  executor: Executor,
+  { store, port }: ClusterContext,
   request: CaptureRequest,
 ): Promise<Proof | null> {
   const before = store.getDocument(CAPTURES, request.hostId, captureSchema);
   if (before === null || before.place !== request.place.name) return null;
-  const found = await capture(executor, [ownPlaces(request), ...inFolders(foldersIn(before, request))]);
+  const found = await capture(port, request, { whole: request, folders: foldersIn(before, request) });
   // Captures of earlier releases say nothing of lingering.
   const isLinger = (line: string) => line.startsWith('linger ');
   const now = before.lines.some(isLinger) ? found : found.filter((line) => !isLinger(line));

@@ -3,10 +3,10 @@ import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { closedFolderFinding, closedFolderLines } from './closed-folder.ts';
+import { closedFolderFinding, closedFolderLines, parseClosed } from './closed-folder.ts';
 
 const said = (folder: string) => execFileSync('sh', ['-s'], { input: closedFolderLines(folder), encoding: 'utf8' });
-const found = (folder: string) => closedFolderFinding(said(folder), folder)?.found;
+const found = (folder: string) => closedFolderFinding(parseClosed(said(folder)), folder)?.found;
 
 it.skipIf(process.platform !== 'linux')('finds folders that the unit hides or the user may not enter', () => {
   expect(found('/home/ops/data')).toContain('its unit hides /home');

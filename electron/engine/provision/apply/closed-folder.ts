@@ -1,8 +1,24 @@
 /** Finds out whether a node in the system place can get at a data folder. Its unit and its user both limit that. */
 import { SYSTEM_USER } from '../../../../cluster-node/contract/host-layout.ts';
+import type { ReadingScript } from '../../port/script.ts';
 import { shellQuote } from '../../ssh/basics/shell-command.ts';
 import { type Finding, fail, refusing } from '../plan/check-item.ts';
 import { HIDDEN_FOLDERS } from '../plan/unit.ts';
+
+/** What keeps the node out: its unit hides `path`, or the mode of `path` does not let its user in. */
+export interface Closed {
+  readonly why: 'hidden' | 'mode';
+  readonly path: string;
+}
+
+/** For root. null: the node can use the folder. */
+export const closedFolder: ReadingScript<string, Closed | null> = {
+  name: 'closedFolder',
+  effect: 'reads',
+  limits: { timeoutMs: 60_000 },
+  shell: closedFolderLines,
+  read: parseClosed,
+};
 
 /**
  * Shell lines for root. They change nothing. Links count on both sides: /data may lead into /home, and /home to
@@ -26,16 +42,20 @@ for path in "$folder" "$real"; do
 done`;
 }
 
-/** null: the node can use the folder. */
-export function closedFolderFinding(stdout: string, folder: string): Finding | null {
-  const [, why, path] = /^closed\t(hidden|mode)\t(.+)$/m.exec(stdout) ?? [];
-  if (why === undefined) return null;
+export function parseClosed(stdout: string): Closed | null {
+  const [, why, path = ''] = /^closed\t(hidden|mode)\t(.+)$/m.exec(stdout) ?? [];
+  return why === 'hidden' || why === 'mode' ? { why, path } : null;
+}
+
+export function closedFolderFinding(closed: Closed | null, folder: string): Finding | null {
+  if (closed === null) return null;
+  const { why, path } = closed;
   const [found, nextStep] =
     why === 'hidden'
       ? [`its unit hides ${path} from it`, 'Choose a folder elsewhere, such as below /srv or /var/lib.']
       : [
           `the user ${SYSTEM_USER} may not enter ${path}`,
-          `Allow that (\`chmod o+x ${shellQuote(path ?? '')}\`), or choose another folder.`,
+          `Allow that (\`chmod o+x ${shellQuote(path)}\`), or choose another folder.`,
         ];
   return refusing(
     'noRights',

@@ -6,17 +6,15 @@
 import type { HostPlace } from '../../../../cluster-node/contract/host-layout.ts';
 import type { ServiceState } from '../../../../cluster-node/contract/sample.ts';
 import { formatBytes } from '../../../../cluster-node/contract/wording.ts';
-import type { NodePort } from '../../actions/node-port.ts';
 import { askService, sayService } from '../../actions/node-service.ts';
-import { type Agents, agentTarget } from '../../agents/agents.ts';
+import { agentTarget } from '../../agents/agents.ts';
 import type { CommandLog } from '../../audit/command-log.ts';
 import { consoleIdOf } from '../../audit/this-console.ts';
 import { beforeChanges, FailureError, type FailureFacts } from '../../failures/failure.ts';
 import type { OperationRun, StepName, StepReport, StepResult } from '../../operations/operations.ts';
 import { transferReport } from '../../operations/transfer.ts';
-import { scriptFromStdin } from '../../ssh/basics/shell-command.ts';
+import { type HostCall, loginFor } from '../../port/host-port.ts';
 import { isConnectionBroken } from '../../ssh/basics/ssh-error.ts';
-import type { Executor } from '../../ssh/elevation.ts';
 import { asNextStep, seeLog } from '../../status/advice.ts';
 import type { NodeKeyFiles } from '../plan/desired.ts';
 import { isAlone, residueIn } from '../plan/gone.ts';
@@ -25,21 +23,14 @@ import { shownPath } from '../plan/obstacles.ts';
 import { absentPhases, type Phase, presentPhases } from '../plan/resources.ts';
 import { undoOf } from '../plan/undo.ts';
 import { agentReady } from './agent-ready.ts';
+import type { ApplyContext } from './context.ts';
 import type { HostWish } from './host-wish.ts';
-import { executorOn, type LookedHost, type LookParts, lookAtHost, planAgain, rememberDigest } from './look.ts';
+import type { LockFence } from './lock-fence.ts';
+import { type LookedHost, lookAtHost, planAgain, rememberDigest } from './look.ts';
 import { notAsWanted } from './not-as-wanted.ts';
 import { scriptFailure } from './script-failure.ts';
-import type { Seeds } from './seeds.ts';
-import { isScripted, stepScript, stepsDone, stopScript } from './step-script.ts';
+import { applySteps, isScripted } from './step-script.ts';
 
-export interface ApplyParts extends LookParts {
-  readonly agents: Agents;
-  /** Observations of the cluster, and its agents. */
-  readonly nodes: NodePort;
-  readonly seeds: Seeds;
-}
-
-const SCRIPT_TIMEOUT_MS = 120_000;
 /** How often to plan again after a broken connection. */
 const TRIES = 3;
 
@@ -58,14 +49,13 @@ export function stepName(host: { hostId: string; name: string }, step: string): 
 export interface ApplyRun {
   readonly run: OperationRun;
   readonly log: CommandLog;
-  /** Shell lines that prevent a script from changing the host after the operation has lost its lock. */
-  readonly fence: (place: HostPlace) => string;
+  readonly fence: (place: HostPlace) => LockFence;
   /** The operation has changed something before. */
   readonly isMidway?: boolean;
 }
 
 export class HostApply {
-  readonly #parts: ApplyParts;
+  readonly #parts: ApplyContext;
   readonly #run: OperationRun;
   readonly #at: ApplyRun;
   #wish: HostWish;
@@ -74,7 +64,7 @@ export class HostApply {
   #before: LookedHost | null = null;
   #changed = 0;
 
-  constructor(parts: ApplyParts, wish: HostWish, at: ApplyRun) {
+  constructor(parts: ApplyContext, wish: HostWish, at: ApplyRun) {
     this.#parts = parts;
     this.#wish = wish;
     this.#run = at.run;
@@ -105,7 +95,7 @@ export class HostApply {
   async check(): Promise<void> {
     const { host } = this.#wish;
     await this.#step('Connect', async () => {
-      await this.#parts.hosts.connection(host.hostId, this.#run.signal);
+      await this.#parts.port.connect({ hostId: host.hostId, asRoot: false }, this.#run.signal);
       if (this.#wish.intent === 'gone') await this.#look();
       return { state: 'succeeded', detail: `${host.user}@${host.address}` };
     });
@@ -139,7 +129,7 @@ export class HostApply {
 
   /** With new facts, because the node's ports may have become free. */
   async lookAgain(): Promise<void> {
-    const gathered = await this.#parts.hosts.gather(this.#wish.host.hostId, this.#run.signal, { again: true });
+    const gathered = await this.#parts.port.gather(this.#wish.host.hostId, this.#run.signal, { again: true });
     this.#looked = { ...this.looked, gathered };
     await this.#look();
   }
@@ -153,25 +143,12 @@ export class HostApply {
     });
   }
 
-  /** Stops the node without its agent, which needs an intact configuration. Throws FailureError. */
-  async stop(): Promise<void> {
-    const { member, host } = this.#wish;
-    const { place } = this.looked;
-    await this.#run.step({ ...stepName(host, 'Stop node'), verb: 'stop' }, async () => {
-      const stdin = stopScript(place.node(member.nodeId), { place: place.name, fence: this.#at.fence(place) });
-      const executor = await this.#executor(`stop ${member.name}`);
-      await executor
-        .exec(scriptFromStdin, { stdin, timeoutMs: SCRIPT_TIMEOUT_MS, signal: this.#run.signal })
-        .catch((error: unknown) =>
-          Promise.reject(scriptFailure(error, { host: host.name, what: `stopping ${member.name}` })),
-        );
-      return { state: 'succeeded', detail: `${member.name} is stopped` };
+  /** Starts the node with the files that it has. Needs no look. Throws FailureError. */
+  async startAsItIs(): Promise<void> {
+    await this.#startingStep('Start node', async () => {
+      await this.wakeAgent();
+      return { state: 'succeeded', detail: `${this.#wish.member.name} is ${sayService(await this.#ask('start'))}` };
     });
-  }
-
-  /** Starts the node again if it ran at the last look. */
-  async undoStop(): Promise<void> {
-    if (this.looked.observed.services.get(this.#wish.member.nodeId)?.isRunning) await this.restart();
   }
 
   /** From now on, does not start the node. */
@@ -190,9 +167,10 @@ export class HostApply {
     return phase !== 'Start node' && (phase !== 'System user' || this.#wish.cluster.place === 'system');
   }
 
-  /** Removes the node from the host. Throws FailureError. */
-  async remove(): Promise<void> {
+  /** Removes the node from the host. `beforePhase` is told of each phase first. Throws FailureError. */
+  async remove(beforePhase?: (phase: (typeof absentPhases)[number]) => void): Promise<void> {
     for (const phase of absentPhases) {
+      beforePhase?.(phase);
       if (phase === 'Remove programs') {
         // Another cluster may have started to use the same files.
         const { gone, observed } = await this.#look();
@@ -250,9 +228,9 @@ export class HostApply {
     }
   }
 
-  async #executor(what: string): Promise<Executor> {
-    const executor = await executorOn(this.#parts, this.#wish, this.#run.signal);
-    return this.#at.log.watch(executor, this.#wish.host.name, what);
+  #call(what: string): HostCall & { signal: AbortSignal } {
+    const { cluster, host } = this.#wish;
+    return { login: loginFor(cluster, host), signal: this.#run.signal, log: this.#at.log, what };
   }
 
   async #script(steps: readonly HostStep[]): Promise<void> {
@@ -260,12 +238,8 @@ export class HostApply {
     const { runDir } = place.node(this.#wish.member.nodeId);
     const at = { place: place.name, runDir, fence: this.#at.fence(place) };
     const what = steps.map((step) => `${step.change} ${shownPath(targetOfStep(step), gathered.facts.home)}`).join('; ');
-    const executor = await this.#executor(what);
-    const options = { stdin: stepScript(steps, at), timeoutMs: SCRIPT_TIMEOUT_MS, signal: this.#run.signal };
     try {
-      const { stdout } = await executor.exec(scriptFromStdin, options);
-      if (stepsDone(stdout) < steps.length)
-        throw new Error(`the host did ${stepsDone(stdout)} of ${steps.length} steps`);
+      await this.#parts.port.run(applySteps, { ...at, steps }, this.#call(what));
       this.#changed += steps.length;
     } catch (error) {
       throw scriptFailure(error, { host: this.#wish.host.name, what: steps.map(targetOfStep).slice(0, 5).join(', ') });
@@ -274,15 +248,16 @@ export class HostApply {
 
   async #ship({ resource }: HostStep, report: StepReport): Promise<void> {
     if (resource.kind !== 'shipped') return;
-    const executor = await this.#executor(`upload ${resource.source} to ${resource.path}`);
-    const { identity, sha256: digest } = await this.#parts.shipping.ship(executor, resource, {
+    const { identity } = await this.#parts.shipping.ship(this.#parts.port, resource, {
+      ...this.#call(`upload ${resource.source} to ${resource.path}`),
+      host: this.#wish.host.name,
       architecture: this.looked.gathered.facts.architecture,
       seedPath: resource.source === 'seed' ? this.#parts.seeds.fileFor(this.#wish) : null,
       consoleId: consoleIdOf(this.#parts.store),
-      signal: this.#run.signal,
       onProgress: transferReport(report),
     });
-    if (identity) rememberDigest(this.#parts.store, this.#wish.host.hostId, { path: resource.path, identity, digest });
+    const { path, digest } = resource;
+    if (identity) rememberDigest(this.#parts.store, this.#wish.host.hostId, { path, identity, digest });
     this.#changed++;
   }
 
@@ -326,18 +301,17 @@ export class HostApply {
   }
 
   /**
-   * Restores the previous version links and configuration, and restarts the node if it was already restarted. Returns
-   * false if nothing was replaced. Throws FailureError.
+   * Restores the previous version links and configuration, and returns how to restart the node with them. null: nothing
+   * was replaced. Throws FailureError.
    */
-  async goBack(wasRestarted: boolean): Promise<boolean> {
+  async goBack(): Promise<(() => Promise<void>) | null> {
     const undo = this.#before === null ? [] : undoOf(this.#before.steps, this.#before.observed);
-    if (undo.length === 0) return false;
+    if (undo.length === 0) return null;
     await this.#step('Roll back', async () => {
       await this.#script(undo);
-      if (wasRestarted) await this.#ask('restart');
       return { state: 'succeeded', detail: `${undo.map(targetOfStep).join(', ')} as before` };
     });
-    return true;
+    return () => this.restart();
   }
 
   /** Restarts the node even if its files have not changed. Throws FailureError. */

@@ -5,40 +5,24 @@
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
 import { type HostPlace, hostPlace, KNOWN_DISKS_FILE } from '../../../../cluster-node/contract/host-layout.ts';
-import { FailureError, type FailureFacts } from '../../failures/failure.ts';
+import type { FailureFacts } from '../../failures/failure.ts';
 import type { GatheredFacts } from '../../hosts/facts.ts';
-import type { Hosts } from '../../hosts/hosts.ts';
-import type { Privileges } from '../../hosts/privileges.ts';
-import { scriptFromStdin } from '../../ssh/basics/shell-command.ts';
-import type { Executor } from '../../ssh/elevation.ts';
-import {
-  dataFoldersOf,
-  loggedOf,
-  type StoredCluster,
-  type StoredHost,
-  type StoredMember,
-} from '../../store/records.ts';
+import { loginFor } from '../../port/host-port.ts';
+import { dataFoldersOf, loggedOf, type StoredCluster, type StoredMember } from '../../store/records.ts';
 import type { FleetStore } from '../../store/store.ts';
 import type { Finding } from '../plan/check-item.ts';
 import { type DesiredInput, dataDirOf, desiredOfHost } from '../plan/desired.ts';
 import { type Holding, membersMetIn } from '../plan/emptied-hosts.ts';
 import { type GoneInput, goneFromHost } from '../plan/gone.ts';
 import { type HostStep, planHost } from '../plan/host-plan.ts';
-import { type ObservedHost, parseObserved } from '../plan/observed-host.ts';
+import type { ObservedHost } from '../plan/observed-host.ts';
 import { obstacleIn } from '../plan/obstacles.ts';
 import type { Resource } from '../plan/resources.ts';
 import { keptFolders } from './capture.ts';
+import type { ClusterContext } from './context.ts';
 import type { HostWish } from './host-wish.ts';
 import { findingsFor, questionsFor } from './node-fitness.ts';
-import { type KnownDigest, observeScript } from './observe-script.ts';
-import type { Shipping } from './shipped-files.ts';
-
-export interface LookParts {
-  readonly hosts: Hosts;
-  readonly privileges: Privileges;
-  readonly store: FleetStore;
-  readonly shipping: Shipping;
-}
+import { type KnownDigest, observeHost } from './observe-script.ts';
 
 export interface LookedHost {
   readonly place: HostPlace;
@@ -52,18 +36,17 @@ export interface LookedHost {
   readonly holds: Holding;
 }
 
-const LOOK_TIMEOUT_MS = 60_000;
 const DIGESTS = 'digests';
 const digestsSchema = z.array(z.object({ path: z.string(), identity: z.string(), digest: z.string() }));
 
 /** `gathered`: recent facts. Throws SshError, FailureError. */
 export async function lookAtHost(
-  parts: LookParts,
+  parts: ClusterContext,
   wish: HostWish,
   options: { gathered?: GatheredFacts | undefined; signal?: AbortSignal | undefined } = {},
 ): Promise<LookedHost> {
   const { hostId } = wish.host;
-  const gathered = options.gathered ?? (await parts.hosts.gather(hostId, options.signal, { again: true }));
+  const gathered = options.gathered ?? (await parts.port.gather(hostId, options.signal, { again: true }));
   const place = placeOf(wish.cluster, gathered.facts.home);
   const shipped = await parts.shipping.describe(gathered.facts.architecture, wish.host.name);
   const input = { ...inputOf(wish, gathered), place, shipped };
@@ -80,7 +63,9 @@ export async function lookAtHost(
   const isGone = wish.intent === 'gone';
   const asked = isGone ? goneFromHost(gone) : desiredOfHost(input);
   const known = parts.store.getDocument(DIGESTS, hostId, digestsSchema) ?? [];
-  const script = observeScript({
+  const request = {
+    host: wish.host.name,
+    login: gathered.facts.user,
     place,
     nodeId: wish.member.nodeId,
     resources: asked,
@@ -88,20 +73,16 @@ export async function lookAtHost(
     checked: [gathered.facts.home, ...dataFoldersOf(wish.member)],
     known,
     ...(!isGone && questionsFor(wish)),
-  });
-  const executor = await executorOn(parts, wish, options.signal);
-  const { stdout } = await executor.exec(scriptFromStdin, {
-    stdin: script,
-    timeoutMs: LOOK_TIMEOUT_MS,
-    signal: options.signal,
-  });
-  const observed = parse(stdout, { host: wish.host.name, login: gathered.facts.user });
+  };
+  const login = loginFor(wish.cluster, wish.host);
+  const observation = await parts.port.read(observeHost, request, { login, signal: options.signal });
+  const { observed } = observation;
   // When a node is removed, no digests are read, so the known ones must be kept.
   if (!isGone) rememberDigests(parts.store, hostId, { observed, known });
   const desired = isGone ? goneFromHost({ ...gone, observed }) : desiredGiven(parts.store, input, observed);
   const steps = planHost(desired, observed);
   const at = { place, home: gathered.facts.home, clusterId: wish.cluster.clusterId, nodeId: wish.member.nodeId };
-  const seen = { place, gathered, observed, steps, stdout, dataDir: dataDirOf(input) };
+  const seen = { ...observation, place, gathered, steps, dataDir: dataDirOf(input) };
   const findings = isGone ? [] : findingsFor(parts.store, wish, seen);
   const problem = obstacleIn({ ...at, dataDir: seen.dataDir, desired, observed }) ?? firstRefusal(findings);
   return {
@@ -146,11 +127,7 @@ function versionsOfOthers(store: FleetStore, member: StoredMember): string[] {
 }
 
 /** Plans again for a different wanted state, without examining the host again. */
-export async function planAgain(
-  parts: Pick<LookParts, 'shipping' | 'store'>,
-  wish: HostWish,
-  looked: LookedHost,
-): Promise<LookedHost> {
+export async function planAgain(parts: ClusterContext, wish: HostWish, looked: LookedHost): Promise<LookedHost> {
   const { place, observed, gathered } = looked;
   const shipped = await parts.shipping.describe(gathered.facts.architecture, wish.host.name);
   const input = { ...inputOf(wish, gathered), place, shipped };
@@ -178,37 +155,8 @@ export function placeOf(cluster: Pick<StoredCluster, 'place'>, home: string): Ho
   return cluster.place === 'system' ? hostPlace('system') : hostPlace('home', home);
 }
 
-/** Runs commands as root if the node's place requires it. */
-export async function executorOn(
-  parts: Pick<LookParts, 'hosts' | 'privileges'>,
-  wish: { readonly cluster: Pick<StoredCluster, 'place'>; readonly host: Pick<StoredHost, 'hostId'> },
-  signal?: AbortSignal,
-): Promise<Executor> {
-  const { hostId } = wish.host;
-  return wish.cluster.place === 'system'
-    ? parts.privileges.root(hostId, signal)
-    : parts.hosts.connection(hostId, signal);
-}
-
 export function sha256(text: string): string {
   return createHash('sha256').update(text).digest('hex');
-}
-
-function parse(stdout: string, { host, login }: { host: string; login: string }): ObservedHost {
-  try {
-    return parseObserved(stdout, login);
-  } catch (cause) {
-    throw new FailureError(
-      {
-        kind: 'badObservation',
-        host,
-        command: 'sh -s (look)',
-        message: `The file listing from ${host} cannot be parsed: ${(cause as Error).message}.`,
-        nextStep: 'Check that find, stat and sha256sum work there, then run this again.',
-      },
-      { cause },
-    );
-  }
 }
 
 /**

@@ -3,9 +3,9 @@ import { isDeepStrictEqual } from 'node:util';
 import type { HostPlace } from '../../../../cluster-node/contract/host-layout.ts';
 import { listenAddressesOf } from '../../../../cluster-node/contract/node-addresses.ts';
 import { nodeAddressesOf } from '../../../contract/host-network.ts';
-import { type Disk, parseDisk } from '../../hosts/disk.ts';
+import type { Disk } from '../../hosts/disk.ts';
 import type { GatheredFacts } from '../../hosts/facts.ts';
-import { isLocalOnly, parseBadNames, peerNamesLines } from '../../hosts/own-address.ts';
+import { isLocalOnly } from '../../hosts/own-address.ts';
 import { type Advice, advice } from '../../status/advice.ts';
 import type { FleetStore } from '../../store/store.ts';
 import { addressFindings, peerNameFinding } from '../plan/address-fitness.ts';
@@ -15,10 +15,9 @@ import { judgeFitness, NEEDED_FOR_DATA_BYTES, NEEDED_FREE_BYTES } from '../plan/
 import type { HostStep } from '../plan/host-plan.ts';
 import { lifetimeFinding } from '../plan/lifetime-fitness.ts';
 import { metricsPortProblem } from '../plan/metrics-port.ts';
-import type { ObservedHost } from '../plan/observed-host.ts';
-import { closedFolderFinding, closedFolderLines } from './closed-folder.ts';
+import { closedFolderFinding } from './closed-folder.ts';
 import type { HostWish } from './host-wish.ts';
-import type { ObserveRequest } from './observe-script.ts';
+import type { Observation, ObserveRequest } from './observe-script.ts';
 import { memberPortsAt } from './planned-host.ts';
 
 const SYSTEM_PROGRAMS = '/opt/synod';
@@ -26,18 +25,19 @@ const SYSTEM_STATE = '/var/lib/synod';
 /** If the data already exists, only small files are written. */
 const NEEDED_FOR_FILES_BYTES = 2 ** 20;
 
-interface Seen {
+interface Seen extends Observation {
   readonly place: HostPlace;
   readonly gathered: GatheredFacts;
-  readonly observed: ObservedHost;
   readonly steps: readonly HostStep[];
-  /** Has the answers to `questionsFor`. */
-  readonly stdout: string;
   readonly dataDir: string;
 }
 
 /** What a look has to ask beside the node's files. */
-export function questionsFor({ cluster, member, members }: HostWish): Pick<ObserveRequest, 'disks' | 'also'> {
+export function questionsFor({
+  cluster,
+  member,
+  members,
+}: HostWish): Pick<ObserveRequest, 'disks' | 'peers' | 'mustEnter'> {
   const isSystem = cluster.place === 'system';
   const { dataFolder } = member;
   return {
@@ -45,10 +45,8 @@ export function questionsFor({ cluster, member, members }: HostWish): Pick<Obser
       ...(isSystem && { programs: [SYSTEM_PROGRAMS, '/opt', '/'], state: [SYSTEM_STATE, '/var/lib'] }),
       ...(dataFolder !== null && { data: [dataFolder] }),
     },
-    also: [
-      peerNamesLines(members.map(({ address }) => address).filter((address) => address !== member.address)),
-      isSystem && dataFolder !== null ? closedFolderLines(dataFolder) : '',
-    ],
+    peers: members.map(({ address }) => address).filter((address) => address !== member.address),
+    ...(isSystem && dataFolder !== null && { mustEnter: dataFolder }),
   };
 }
 
@@ -74,7 +72,7 @@ export function findingsFor(store: FleetStore, wish: HostWish, seen: Seen): Find
     sharesNetwork: cluster.origin === 'lab' && members.length > 1,
     runningConfig: isRunning ? (observed.contents.get(place.node(member.nodeId).config) ?? '') : null,
   });
-  const closed = isRunning || member.dataFolder === null ? null : closedFolderFinding(seen.stdout, member.dataFolder);
+  const closed = isRunning || member.dataFolder === null ? null : closedFolderFinding(seen.closed, member.dataFolder);
   return [
     ...[closed].filter((one) => one !== null),
     ...findings,
@@ -85,12 +83,13 @@ export function findingsFor(store: FleetStore, wish: HostWish, seen: Seen): Find
 }
 
 /** Only a new cluster is refused for these. One that exists must remain repairable, so its plan only warns. */
-function surroundings({ host, member }: HostWish, { place, gathered, stdout }: Seen, isNew: boolean): Finding[] {
+function surroundings({ host, member }: HostWish, seen: Seen, isNew: boolean): Finding[] {
+  const { place, gathered } = seen;
   // The facts are about the host's addresses.
   const isAsked = isDeepStrictEqual(nodeAddressesOf(host), nodeAddressesOf(member));
   // Where the node's own name means loopback on purpose, all hosts are one machine.
   const isOneMachine = gathered.ownAddress.state === 'usable' && isLocalOnly(gathered.ownAddress.resolved ?? '');
-  const badNames = parseBadNames(stdout).filter(({ resolved }) => resolved === null || !isOneMachine);
+  const badNames = seen.badNames.filter(({ resolved }) => resolved === null || !isOneMachine);
   const findings = [
     ...(isAsked ? addressFindings(member, gathered) : []),
     ...badNames.map(peerNameFinding),
@@ -107,7 +106,8 @@ interface Folders {
 }
 
 function foldersOf({ member: { dataFolder }, freed }: HostWish, seen: Seen): Folders {
-  const { place, gathered, observed, steps, stdout } = seen;
+  const { place, gathered, observed, steps } = seen;
+  const { programs: ofPrograms = null, data: chosen = null, state = null } = seen.disks;
   const uploads = steps.flatMap(({ resource }) => (resource.kind === 'shipped' ? [resource] : []));
   // The node stores a copy of the seed as its first snapshot.
   const seedBytes = uploads.find(({ source }) => source === 'seed')?.bytes ?? 0;
@@ -118,9 +118,7 @@ function foldersOf({ member: { dataFolder }, freed }: HostWish, seen: Seen): Fol
     neededBytes: steps.length === 0 ? 0 : bytes,
   });
   const withFreed = (disk: Disk | null) => disk && { ...disk, freeBytes: disk.freeBytes + (freed?.bytes ?? 0) };
-  const [path, disk] =
-    place.name === 'home' ? [gathered.facts.home, gathered.homeDisk] : [SYSTEM_PROGRAMS, parseDisk(stdout, 'programs')];
-  const [chosen, state] = [parseDisk(stdout, 'data'), parseDisk(stdout, 'state')];
+  const [path, disk] = place.name === 'home' ? [gathered.facts.home, gathered.homeDisk] : [SYSTEM_PROGRAMS, ofPrograms];
   const data =
     dataFolder === null ? null : { ...folder(dataFolder, withFreed(chosen), forData), exists: chosen !== null };
   if (state === null || state.mountPoint === disk?.mountPoint) {

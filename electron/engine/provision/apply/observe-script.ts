@@ -3,12 +3,17 @@
  * running, because commands continue after a broken connection. The whole script is one function that is called in
  * the last line. So it does nothing if it arrives incomplete.
  */
+import { FailureError } from '../../failures/failure.ts';
+import { type BadName, parseBadNames, peerNamesLines } from '../../hosts/own-address.ts';
+import type { ReadingScript } from '../../port/script.ts';
 import { DIGEST_OF_FUNCTION, IDENTITY_FORMAT } from '../../ssh/upload.ts';
 import { type HostPlace, KNOWN_DISKS_FILE } from '../../../../cluster-node/contract/host-layout.ts';
-import { diskFunction } from '../../hosts/disk.ts';
+import { type Disk, diskFunction, parseDisk } from '../../hosts/disk.ts';
 import { shellQuote } from '../../ssh/basics/shell-command.ts';
+import { type ObservedHost, parseObserved } from '../plan/observed-host.ts';
 import { recordedProcessFunctions } from '../plan/recorded-process.ts';
 import type { Resource } from '../plan/resources.ts';
+import { type Closed, closedFolderLines, parseClosed } from './closed-folder.ts';
 
 /** A known digest, and the file that it belongs to. */
 export interface KnownDigest {
@@ -26,10 +31,51 @@ export interface ObserveRequest {
   readonly known: readonly KnownDigest[];
   /** File systems to read, by their name for `parseDisk`. Of each list of folders, the first that exists counts. */
   readonly disks?: Readonly<Record<string, readonly string[]>>;
-  /** Further shell lines that change nothing. */
-  readonly also?: readonly string[];
+  /** Addresses of the other members. The names among them are resolved. */
+  readonly peers?: readonly string[];
+  /** A data folder that the system user must be able to enter. */
+  readonly mustEnter?: string;
   /** Folders in which preflight checks have written files. Only used when a node is removed. */
   readonly checked?: readonly string[];
+}
+
+export interface Observation {
+  readonly observed: ObservedHost;
+  /** The key is the name in the request. null: none of the folders exists. */
+  readonly disks: Readonly<Record<string, Disk | null>>;
+  readonly badNames: readonly BadName[];
+  readonly closed: Closed | null;
+}
+
+/** `host`: its name. `login`: the user of its login. Throws FailureError `badObservation`. */
+export const observeHost: ReadingScript<ObserveRequest & { host: string; login: string }, Observation> = {
+  name: 'observe',
+  effect: 'reads',
+  limits: { timeoutMs: 60_000 },
+  shell: observeScript,
+  read: (stdout, { disks = {}, host, login }) => ({
+    observed: parse(stdout, { host, login }),
+    disks: Object.fromEntries(Object.keys(disks).map((name) => [name, parseDisk(stdout, name)])),
+    badNames: parseBadNames(stdout),
+    closed: parseClosed(stdout),
+  }),
+};
+
+function parse(stdout: string, { host, login }: { host: string; login: string }): ObservedHost {
+  try {
+    return parseObserved(stdout, login);
+  } catch (cause) {
+    throw new FailureError(
+      {
+        kind: 'badObservation',
+        host,
+        command: 'sh -s (look)',
+        message: `The file listing from ${host} cannot be parsed: ${(cause as Error).message}.`,
+        nextStep: 'Check that find, stat and sha256sum work there, then run this again.',
+      },
+      { cause },
+    );
+  }
 }
 
 /** Output format of `stat` and `find`. */
@@ -41,7 +87,7 @@ const ODD_ENTRY = 'e\t%h/?\t0\t%u\t%g\t%s\t0\n';
 
 /** Returns a script for `sh -s`. */
 export function observeScript(request: ObserveRequest): string {
-  const { place, nodeId, resources, dataDir, known, disks = {}, checked = [], also = [] } = request;
+  const { place, nodeId, resources, dataDir, known, disks = {}, checked = [], peers = [], mustEnter } = request;
   const { unit, configDir } = place.node(nodeId);
   const paths = [...new Set([dataDir, ...resources.flatMap((one) => ('path' in one ? [one.path] : []))])];
   const files = resources.flatMap((one) => (one.kind === 'file' ? [one.path] : []));
@@ -96,7 +142,8 @@ ${Object.entries(disks)
       `for at in ${folders.map(shellQuote).join(' ')}; do [ ! -e "$at" ] || { disk ${name} "$at"; break; }; done`,
   )
   .join('\n')}
-${also.join('\n')}
+${peerNamesLines(peers)}
+${mustEnter === undefined ? '' : closedFolderLines(mustEnter)}
 printf 'end\\n'
 }
 synod_main

@@ -1,7 +1,8 @@
 /** Says why a script of `step-script.ts` failed, by its exit code. */
 import { FailureError, type FailureFacts } from '../../failures/failure.ts';
 import { SshError } from '../../ssh/basics/ssh-error.ts';
-import { LOCK_LOST, NOT_OURS } from './step-script.ts';
+import { LOCK_LOST } from './lock-fence.ts';
+import { NOT_OURS } from './step-script.ts';
 
 /** `what`: the files or the node that the script worked on. Other errors than its own are returned as they are. */
 export function scriptFailure(error: unknown, { host, what }: { host: string; what: string }): unknown {

@@ -82,7 +82,9 @@ export class Seeds {
     }
     await rename(aside, path);
     await syncFolder(dirname(path));
-    const { slot, snapshotSha256: sha256, snapshotBytes: bytes } = manifest;
+    // The nodes add a no-op to a snapshot of slot 0, so that one that joins later must fetch it.
+    const slot = Math.max(manifest.slot, 1);
+    const { snapshotSha256: sha256, snapshotBytes: bytes } = manifest;
     return { seed: { slot, sha256, bytes, revisionBump, isPlanted: false }, manifest };
   }
 

@@ -7,7 +7,7 @@ import { randomBytes } from 'node:crypto';
 import { formatDuration, listed } from '../../../../cluster-node/contract/wording.ts';
 import { wayToRenew } from '../../../contract/certificates.ts';
 import type { Remedy } from '../../../contract/remedies.ts';
-import type { ServicePort } from '../../actions/node-port.ts';
+import type { ServicePort } from '../../changes/node-port.ts';
 import { EtcdCallError } from '../../etcd/call-error.ts';
 import { EtcdClient } from '../../etcd/client.ts';
 import { FailureError } from '../../failures/failure.ts';

@@ -2,18 +2,18 @@
  * The two large files for each host: the Node runtime for its architecture, and the release. Their digests are
  * computed once.
  */
-import { open } from 'node:fs/promises';
-import { deflateSync } from 'node:zlib';
 import type { EngineResources } from '../../computer/resources.ts';
+import type { HostCall, HostPort } from '../../port/host-port.ts';
+import type { Uploaded } from '../../port/transport.ts';
 import { ConcurrencyLimit } from '../../ssh/basics/concurrency-limit.ts';
-import type { Executor } from '../../ssh/elevation.ts';
-import { type UploadResult, upload } from '../../ssh/upload.ts';
 import type { ShippedResource } from '../plan/resources.ts';
 import type { FileFacts, Runtimes } from './runtimes.ts';
 
 export type ShippedFacts = Readonly<Record<'runtime' | 'release', FileFacts>>;
 
-export interface ShipOptions {
+export interface ShipOptions extends HostCall {
+  /** The host's name. */
+  readonly host: string;
   /** Path of the snapshot for a restored cluster. null: none. */
   readonly seedPath: string | null;
   /** Output of `uname -m`. */
@@ -48,50 +48,32 @@ export class Shipping {
    * Uploads a file. Does nothing if the host has it already. If several clusters are created on a host at the same
    * time, the second one waits and then finds the files. Throws SshError, and FailureError `noRuntime`.
    */
-  async ship(executor: Executor, file: ShippedResource, options: ShipOptions): Promise<UploadResult> {
-    const place = `${executor.label} ${file.path}`;
+  async ship(port: Pick<HostPort, 'upload'>, file: ShippedResource, options: ShipOptions): Promise<Uploaded> {
+    const place = `${options.login.hostId} ${file.path}`;
     const turn = this.#turns.get(place) ?? new ConcurrencyLimit(1);
     this.#turns.set(place, turn);
     const release = await turn.enter(options.signal);
     try {
-      const localPath = await this.#pathOf(file.source, executor.label, options);
-      return await upload(executor, {
-        source: { localPath },
+      const upload = {
+        localPath: await this.#pathOf(file.source, options),
         remotePath: file.path,
         partPath: `${file.path}.part-${options.consoleId}`,
         mode: file.access.mode,
         sha256: file.digest,
+        bytes: file.bytes,
+        compress: file.source === 'seed' ? 'ifWorthIt' : 'always',
         onProgress: options.onProgress,
-        alsoAt: localPath,
-        compress: file.source !== 'seed' || (await isCompressible(localPath)),
-        signal: options.signal,
-      });
+      } as const;
+      return await port.upload(upload, options);
     } finally {
       release();
     }
   }
 
-  async #pathOf(source: ShippedResource['source'], host: string, options: ShipOptions): Promise<string> {
+  async #pathOf(source: ShippedResource['source'], options: ShipOptions): Promise<string> {
     if (source === 'release') return this.#resources.nodeBundlePath;
-    if (source === 'runtime') return this.#runtimes.pathFor(options.architecture, host);
+    if (source === 'runtime') return this.#runtimes.pathFor(options.architecture, options.host);
     if (options.seedPath === null) throw new Error('there is no seed to ship');
     return options.seedPath;
-  }
-}
-
-const SAMPLES = 8;
-const SAMPLE_BYTES = 32 * 1024;
-
-/** Values may be encrypted or compressed already. Compressing those only costs time, while the cluster may be down. */
-async function isCompressible(path: string): Promise<boolean> {
-  const file = await open(path);
-  try {
-    const { size } = await file.stat();
-    const sample = Buffer.alloc(SAMPLES * SAMPLE_BYTES);
-    for (let at = 0; at < SAMPLES; at++)
-      await file.read(sample, at * SAMPLE_BYTES, SAMPLE_BYTES, Math.floor((size * at) / SAMPLES));
-    return deflateSync(sample, { level: 1 }).length < 0.8 * sample.length;
-  } finally {
-    await file.close();
   }
 }

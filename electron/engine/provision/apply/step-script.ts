@@ -6,15 +6,16 @@
  */
 import { BACKUP_FOLDER } from '../../../../cluster-node/contract/backups.ts';
 import { type NodePlace, type PlaceName, SET_ASIDE_PREFIX } from '../../../../cluster-node/contract/host-layout.ts';
+import type { Script } from '../../port/script.ts';
 import { shellQuote } from '../../ssh/basics/shell-command.ts';
 import type { HostStep } from '../plan/host-plan.ts';
 import { recordedProcessFunctions } from '../plan/recorded-process.ts';
 import type { Access, Resource } from '../plan/resources.ts';
+import { FORMER_SUPERBLOCK } from '../../../../cluster-node/contract/salvage.ts';
+import { fenceLines, type LockFence } from './lock-fence.ts';
 
 /** Exit code if a foreign file is in the way. */
 export const NOT_OURS = 73;
-/** Exit code if the operation no longer holds the host's lock. */
-export const LOCK_LOST = 77;
 /** Message of a script that waited too long for another one. */
 export const AT_WORK = 'another Synod script has been running here for a minute';
 /** Exit code if a process survives SIGKILL, for example because its disk hangs. */
@@ -29,9 +30,25 @@ export interface ScriptPlace {
   readonly place: PlaceName;
   /** The node's `run/` folder for nodes in the home folder. It has the records of the node's processes. */
   readonly runDir: string;
-  /** Shell lines that end the script if it may not change the host any longer. */
-  readonly fence?: string;
+  readonly fence?: LockFence | null;
+  /** A file without which nothing is done, and the script ends with `NOT_OURS`. */
+  readonly onlyWith?: string;
 }
+
+export interface StepsInput extends ScriptPlace {
+  /** Only those for which `isScripted` holds. */
+  readonly steps: readonly HostStep[];
+}
+
+export const applySteps: Script<StepsInput> = {
+  name: 'applySteps',
+  effect: 'changes',
+  limits: { timeoutMs: 120_000 },
+  shell: ({ steps, ...at }) => stepScript(steps, at),
+  read: (stdout, { steps }) => {
+    if (stepsDone(stdout) < steps.length) throw new Error(`the host did ${stepsDone(stdout)} of ${steps.length} steps`);
+  },
+};
 
 /** Returns a script that prints `done<TAB><index>` after each step. */
 export function stepScript(steps: readonly HostStep[], at: ScriptPlace): string {
@@ -43,7 +60,8 @@ export function stepScript(steps: readonly HostStep[], at: ScriptPlace): string 
   // Also after a failure or a lost connection: the next plan finds the files right, and would neither reload nor sync.
   return `synod_main() {
 ${head(at.place)}
-${at.fence ?? ''}
+${fenceLines(at.fence)}
+${at.onlyWith === undefined ? '' : requireFile(at.onlyWith)}
 finish() {
   [ -z "$pending" ] || rm -f -- "$pending"
   ${steps.some(touchesUnits) ? reload : ''}
@@ -59,15 +77,19 @@ synod_main
 `;
 }
 
-/** Returns a script that stops the node, whatever state it is in. It still starts with its host. */
-export function stopScript(node: NodePlace, at: Pick<ScriptPlace, 'place' | 'fence'>): string {
+/** Returns a script of shell lines that waits for other scripts on the host, and does nothing if it arrives incomplete. */
+export function hostScript(lines: readonly string[], at: Pick<ScriptPlace, 'place' | 'fence'>): string {
   return `synod_main() {
 ${head(at.place)}
-${at.fence ?? ''}
-${stopLines(at.place, node)}
+${fenceLines(at.fence)}
+${lines.join('\n')}
 }
 synod_main
 `;
+}
+
+function requireFile(path: string): string {
+  return `[ -f ${words(path)} ] || in_the_way ${words(`${path} is missing`)}`;
 }
 
 function touchesUnits({ resource }: HostStep): boolean {
@@ -231,6 +253,7 @@ for entry in ${words(`${dataDir}/superblock`)} ${words(dataDir)}/*; do
   sync "$to.part" ${words(dataDir)}
 done
 if [ -d "$to.part" ]; then
+  [ ! -f "$to.part/${FORMER_SUPERBLOCK}" ] || mv -T -- "$to.part/${FORMER_SUPERBLOCK}" "$to.part/superblock"
   if [ -e "$to" ]; then mv -T -- "$to.part" "$to.$(date +%s%N)"; else mv -T -- "$to.part" "$to"; fi
   sync ${words(dataDir)}
 fi`;
@@ -245,7 +268,8 @@ done
 `;
 }
 
-function stopLines(place: PlaceName, { unit, runDir }: NodePlace): string {
+/** Shell lines that stop the node, whatever state it is in. It still starts with its host. */
+export function stopLines(place: PlaceName, { unit, runDir }: NodePlace): string {
   if (place === 'home') return stopRecorded(runDir, unit, 'stop');
   return `systemctl stop ${words(unit.name)} || ! systemctl is-active --quiet ${words(unit.name)}`;
 }

@@ -1,32 +1,45 @@
 /** Checks whether a new node can run in place of an old one, while the old one is still there. */
 import { dataDirOn } from '../../../../cluster-node/contract/host-layout.ts';
 import { beforeChanges, FailureError } from '../../failures/failure.ts';
-import { scriptFromStdin } from '../../ssh/basics/shell-command.ts';
+import { loginFor } from '../../port/host-port.ts';
 import { portsOf, type StoredMember } from '../../store/records.ts';
-import { executorOn, lookAtHost, placeOf } from '../apply/look.ts';
-import { parseProbed, probeScript } from './disk-probe.ts';
-import { newcomerWish } from './join.ts';
-import type { MembersWork } from './work.ts';
-
-export const CHECK_IN_PLACE = 'Check for the new node';
+import { stepName } from '../apply/host-apply.ts';
+import { lookAtHost, placeOf } from '../apply/look.ts';
+import type { ClusterStep, ClusterWork } from '../rollout/rollout.ts';
+import { probeDisks } from './disk-probe.ts';
+import { newcomerWish } from './newcomer.ts';
+import type { NamedHost } from './work.ts';
 
 const DISK_ANSWERS_WITHIN_SECONDS = 15;
-const PROBE_TIMEOUT_MS = 60_000;
+
+export function checkInPlace(host: NamedHost, leaving: StoredMember, coming: () => StoredMember): ClusterStep {
+  const row = stepName(host, 'Check for the new node');
+  return {
+    title: row.step,
+    risk: 'none',
+    rows: [row],
+    run: (work) =>
+      work.run.step(row, async () => {
+        await refuseUnfit(work, leaving, coming());
+        return { state: 'succeeded', detail: `${coming().name} can run there` };
+      }),
+  };
+}
 
 /** Throws FailureError, SshError. */
-export async function checkInPlace(work: MembersWork, leaving: StoredMember, coming: StoredMember): Promise<void> {
-  const { parts, cluster, claim, log } = work;
-  const { signal } = claim.run;
+async function refuseUnfit(work: ClusterWork, leaving: StoredMember, coming: StoredMember): Promise<void> {
+  const { parts, cluster, run, log } = work;
+  const { signal } = run;
   const wish = await newcomerWish(work, coming);
-  const host = wish.host.name;
   const gathered = await parts.hosts.gather(coming.hostId, signal, { again: true });
   const { stateDir, dataDir } = placeOf(cluster, gathered.facts.home).node(leaving.nodeId);
   const folders = { old: leaving.dataFolder ?? stateDir, new: coming.dataFolder ?? stateDir };
   const oldDataDir = leaving.dataFolder === null ? dataDir : dataDirOn(leaving.dataFolder, leaving.nodeId);
-  const executor = log.watch(await executorOn(parts, wish, signal), host, 'test the data disks');
-  const stdin = probeScript({ folders, oldDataDir, withinSeconds: DISK_ANSWERS_WITHIN_SECONDS });
-  const { stdout } = await executor.exec(scriptFromStdin, { stdin, timeoutMs: PROBE_TIMEOUT_MS, signal });
-  const { hanging, isNewWritable, freedBytes } = parseProbed(stdout);
+  const { hanging, isNewWritable, freedBytes } = await parts.port.run(
+    probeDisks,
+    { folders, oldDataDir, withinSeconds: DISK_ANSWERS_WITHIN_SECONDS },
+    { login: loginFor(cluster, wish.host), signal, log, what: 'test the data disks' },
+  );
   if (hanging !== null)
     throw new FailureError({
       kind: 'diskHangs',
@@ -48,7 +61,7 @@ export async function checkInPlace(work: MembersWork, leaving: StoredMember, com
 }
 
 /** If the node is known not to run, a listener on its ports is another program. */
-function mayListen({ parts, cluster }: MembersWork, { nodeId }: StoredMember): boolean {
+function mayListen({ parts, cluster }: ClusterWork, { nodeId }: StoredMember): boolean {
   const service = parts.nodes.status(cluster.clusterId).members.find((one) => one.nodeId === nodeId)?.service;
   return !service || service.state === 'running' || service.state === 'unknown';
 }

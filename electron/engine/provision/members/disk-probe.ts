@@ -2,6 +2,7 @@
  * Tests whether the disks that a replacement needs take a write. Each test runs in the background, because a process
  * that waits for a hanging disk cannot be ended. It deletes its empty file as soon as the disk answers.
  */
+import type { Script } from '../../port/script.ts';
 import { shellQuote } from '../../ssh/basics/shell-command.ts';
 
 export interface ProbeRequest {
@@ -18,6 +19,14 @@ export interface Probed {
   /** Size of the old data, if they are on the new node's file system. */
   readonly freedBytes: number;
 }
+
+export const probeDisks: Script<ProbeRequest, Probed> = {
+  name: 'probeDisks',
+  effect: 'changes',
+  limits: { timeoutMs: 60_000 },
+  shell: probeScript,
+  read: parseProbed,
+};
 
 /** Returns a script for `sh -s`. */
 export function probeScript({ folders, oldDataDir, withinSeconds }: ProbeRequest): string {

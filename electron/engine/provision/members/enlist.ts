@@ -1,20 +1,19 @@
 /** The first change when a node is added: it is stored, and the cluster is locked. */
 import { posix } from 'node:path';
 import { dataDirOn } from '../../../../cluster-node/contract/host-layout.ts';
-import { scriptFromStdin, shellQuote } from '../../ssh/basics/shell-command.ts';
+import { loginFor } from '../../port/host-port.ts';
 import type { StoredMember } from '../../store/records.ts';
-import { executorOn } from '../apply/look.ts';
-import { type MembersWork, putMember } from './work.ts';
-
-const TIDY_WITHIN_MS = 10_000;
+import type { ClusterWork } from '../rollout/rollout.ts';
+import { removeEmptyFolders } from './move-scripts.ts';
+import { putMember } from './work.ts';
 
 /** Stores the node first, so that its host is locked too. Throws FailureError; then the node is stored as before. */
-export async function enlist(work: MembersWork, member: StoredMember): Promise<void> {
+export async function enlist(work: ClusterWork, member: StoredMember): Promise<void> {
   const { store } = work.parts;
   const before = store.getMember(member.nodeId);
   putMember(work, member);
   try {
-    await work.claim.take();
+    await work.claim.takeWith(member);
   } catch (error) {
     if (before === null) store.removeMember(member.nodeId);
     else store.putMember(before);
@@ -24,14 +23,11 @@ export async function enlist(work: MembersWork, member: StoredMember): Promise<v
 }
 
 /** Removes the empty folders that an earlier attempt made in another data folder, if that disk allows it. */
-async function tidy({ parts, cluster, claim, log }: MembersWork, member: StoredMember, folder: string): Promise<void> {
-  const { signal } = claim.run;
-  const host = parts.hosts.get(member.hostId);
+async function tidy({ parts, cluster, run, log }: ClusterWork, member: StoredMember, folder: string): Promise<void> {
+  const { signal } = run;
   const data = dataDirOn(folder, member.nodeId);
   const paths = [data, posix.dirname(data), posix.dirname(posix.dirname(data))];
-  const executor = log.watch(await executorOn(parts, { cluster, host }, signal), host.name, `tidy ${folder}`);
-  const stdin = `rmdir -- ${paths.map(shellQuote).join(' ')} 2>/dev/null || true\n`;
-  await executor
-    .exec(scriptFromStdin, { stdin, timeoutMs: TIDY_WITHIN_MS, signal })
+  await parts.port
+    .run(removeEmptyFolders, paths, { login: loginFor(cluster, member), signal, log, what: `tidy ${folder}` })
     .catch(() => signal.throwIfAborted());
 }

@@ -6,6 +6,8 @@ import { advice, asNextStep, joined } from '../../status/advice.ts';
 import type { StoredHost, StoredMember } from '../../store/records.ts';
 import type { FleetStore } from '../../store/store.ts';
 import { rememberLeft } from './returned-host.ts';
+import { unfinishedGeneration } from '../../status/unfinished-order.ts';
+import { refuseBeside } from '../../changes/conflicts.ts';
 
 export interface GoneHostParts {
   readonly hosts: {
@@ -31,6 +33,8 @@ export async function forgetNodesOn(
   const members = store.listMembersOnHost(hostId);
   const counted = members.find((member) => !isGivenUp(store, member));
   if (counted !== undefined) throw hostInUse(store, host, counted);
+  // Abandoning a recovery makes its former members members again.
+  for (const { clusterId } of members) refuseBeside(unfinishedGeneration(store.cluster(clusterId)));
   if (confirmName !== host.name)
     throw new FailureError({
       kind: 'notConfirmed',
@@ -43,8 +47,9 @@ export async function forgetNodesOn(
   rememberLeft(store, host, members);
   for (const { nodeId, clusterId } of members) {
     store.removeMember(nodeId);
-    const isLast = store.listMembers(clusterId).length + store.listLeaving(clusterId).length === 0;
-    if (isLast) await forgetCluster(clusterId);
+    // Without this node, a destruction can no longer be abandoned.
+    store.putCluster({ ...store.cluster(clusterId), beforeDestroy: undefined });
+    if (store.listNodes(clusterId).length === 0) await forgetCluster(clusterId);
   }
 }
 

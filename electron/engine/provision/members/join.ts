@@ -2,98 +2,107 @@
  * Adds a node to a running cluster: installs it, adds it as a learner, which does not vote, and makes it a voter when
  * it has caught up. A failure on the way does not affect the cluster.
  */
-import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
-import type { Configuration } from '../../../../cluster-node/contract/configuration.ts';
-import { follow, headNow, isLevel, memberOf } from '../../actions/follow.ts';
+import { headNow } from '../../changes/follow.ts';
+import { requireCatchUp } from '../../changes/catch-up.ts';
 import { FailureError } from '../../failures/failure.ts';
-import { advice, asNextStep, seeLog } from '../../status/advice.ts';
 import { loggedOf, type StoredMember } from '../../store/records.ts';
 import { HostApply, hostStepsOf, stepName } from '../apply/host-apply.ts';
-import type { HostWish } from '../apply/host-wish.ts';
 import { capture } from '../rollout/phases.ts';
-import { WHOLE } from '../rollout/rollout.ts';
+import { type ClusterStep, type ClusterWork, rowsOn, WHOLE } from '../rollout/rollout.ts';
 import { enlist } from './enlist.ts';
-import { reconfigure } from './reconfigure.ts';
-import { clusterNow, type MembersWork, putMember, stopped } from './work.ts';
+import { comingIn, type MembersFacts } from './facts.ts';
+import { newcomerOf, newcomerWish } from './newcomer.ts';
+import { memberIn, reconfigure } from './reconfigure.ts';
+import { handedOn, putMember } from './work.ts';
 
-export const TAKE_IN = 'Take in as a learner';
-export const CATCH_UP = 'Catch up';
-export const PROMOTE = 'Make it a voter';
+const TAKE_IN = { ...WHOLE, step: 'Take in as a learner' };
+const PROMOTE = { ...WHOLE, step: 'Make it a voter' };
 
-/**
- * How long a learner may make no progress before the operation fails. As long as it makes progress, it may take any
- * time.
- */
-const PROGRESS_WITHIN_MS = 60_000;
-
-export function stepsOfJoining(host: { hostId: string; name: string }, place: 'home' | 'system') {
-  const steps = hostStepsOf('present', place);
-  return [
-    ...steps.slice(0, -2).map((step) => stepName(host, step)),
-    { ...WHOLE, step: TAKE_IN },
-    ...steps.slice(-2).map((step) => stepName(host, step)),
-    stepName(host, CATCH_UP),
-  ];
+export interface Joining
+  extends Record<'choose' | 'check' | 'enlist' | 'install' | 'takeIn' | 'start' | 'promote', ClusterStep> {
+  /** The new node. Known after `choose`. */
+  readonly node: () => StoredMember;
+  readonly needsLock: () => boolean;
 }
 
-/** Waits until the node is a learner that has caught up. Throws FailureError with how to continue. */
-export async function join(work: MembersWork, member: StoredMember): Promise<StoredMember> {
-  // Before the lock, because that is the first file that Synod creates there.
-  const apply = await checked(work, member);
-  await enlist(work, member);
-  try {
-    await bringIn(work, apply);
-    return member;
-  } catch (error) {
-    throw stopped(error, {
-      done: `${member.name} does not vote, so the cluster is as safe as before.`,
-      goOn: advice('Run this again to continue, or remove the node.', {
-        kind: 'removeNode',
-        cluster: work.cluster.name,
-        node: member.name,
-      }),
-    });
-  }
+/** The steps for the new node. `sequences.ts` puts them in order. */
+export function joining(facts: MembersFacts): Joining {
+  const { change, host } = comingIn(facts);
+  const [node, setNode] = handedOn<StoredMember>();
+  const [apply, setApply] = handedOn<HostApply>();
+  const rows = rowsOn([host], ...hostStepsOf('present', facts.cluster.place));
+  const catchUp = stepName(host, 'Catch up');
+  return {
+    node,
+    // `enlist` takes the lock itself, after it has stored the node, so that the node's host is locked too.
+    needsLock: () => false,
+    choose: {
+      title: 'Choose the new node',
+      risk: 'none',
+      run: async (work) => setNode(await newcomerOf(work, change)),
+    },
+    check: {
+      title: 'Check the host of the new node',
+      risk: 'none',
+      rows: rows.slice(0, 2),
+      run: async (work) => setApply(await checked(work, node())),
+    },
+    enlist: { title: 'Store the new node', risk: 'changesHost', run: (work) => enlist(work, node()) },
+    install: {
+      title: 'Install the new node',
+      risk: 'changesHost',
+      says: `${host.name}: put runtime, program, configuration and certificates of a new node there`,
+      rows: rows.slice(2, -2),
+      async run({ parts, cluster }) {
+        const keys = parts.keysOf(cluster.clusterId);
+        await keys.ensure();
+        await apply().useKeys(await keys.ofNode(node()));
+        await apply().put();
+      },
+    },
+    takeIn: {
+      title: TAKE_IN.step,
+      risk: 'changesHost',
+      says: 'take it into the configuration as a learner, which does not vote',
+      rows: [TAKE_IN],
+      run: (work) => takeIn(work, node()),
+    },
+    start: {
+      title: 'Start the new node',
+      risk: 'changesHost',
+      says: `${host.name}: start it, and wait until it has caught up`,
+      rows: [...rows.slice(-2), catchUp],
+      async run({ parts: { nodes }, cluster: { clusterId }, run }) {
+        await apply().start();
+        await apply().verify();
+        const wanted = { clusterId, nodeId: node().nodeId, head: headNow(nodes.status(clusterId)), signal: run.signal };
+        await run.step(catchUp, () => requireCatchUp(nodes, wanted, 'was started'));
+      },
+    },
+    promote: {
+      title: PROMOTE.step,
+      risk: 'changesHost',
+      says: 'make it a voter',
+      rows: [PROMOTE],
+      done: () => `${node().name} votes.`,
+      run: (work) => promote(work, node()),
+    },
+  };
 }
 
 /** Checks the node's host, and records its state for the comparison after a removal. Throws FailureError. */
-export async function checked(work: MembersWork, member: StoredMember): Promise<HostApply> {
-  const { parts, claim, log } = work;
-  const at = { run: claim.run, log, fence: claim.fence, isMidway: claim.isTaken };
+async function checked(work: ClusterWork, member: StoredMember): Promise<HostApply> {
+  const { parts, claim, run, log } = work;
+  const at = { run, log, fence: claim.fence, isMidway: claim.isTaken };
   const apply = new HostApply(parts, await newcomerWish(work, member), at);
   await apply.check();
   await capture(parts, [apply]);
   return apply;
 }
 
-/** Installs the node, starts it as a learner, and waits until it has caught up. Throws FailureError. */
-export async function bringIn(work: MembersWork, apply: HostApply): Promise<void> {
-  const { member } = apply.wish;
-  const keys = work.parts.keysOf(member.clusterId);
-  await keys.ensure();
-  await apply.useKeys(await keys.ofNode(member));
-  await apply.put();
-  await takeIn(work, member);
-  await apply.start();
-  await apply.verify();
-  await catchUp(work, member);
-}
-
-export async function newcomerWish(work: MembersWork, member: StoredMember): Promise<HostWish> {
-  const { store, planning } = work.parts;
-  const cluster = clusterNow(work);
-  const others = store.listMembers(cluster.clusterId).filter((one) => one.nodeId !== member.nodeId);
-  // Same as it will be stored: each node's configuration file contains the cluster's first members.
-  const founders = cluster.founders.length > 0 ? cluster.founders : others.map(loggedOf);
-  const [wish] = await planning.wishes({ ...cluster, founders }, [member]);
-  if (wish === undefined) throw new Error('one member gives one wish');
-  return { ...wish, isNewcomer: true };
-}
-
-async function takeIn(work: MembersWork, member: StoredMember): Promise<void> {
-  const { claim, parts, cluster } = work;
-  const { run } = claim;
-  await run.step({ ...WHOLE, step: TAKE_IN }, async () => {
+async function takeIn(work: ClusterWork, member: StoredMember): Promise<void> {
+  const { parts, cluster, run } = work;
+  await run.step(TAKE_IN, async () => {
     const { nodeId, name } = member;
     const { memberSlot: _, ...joining } = loggedOf(member);
     const now = await reconfigure(
@@ -118,49 +127,9 @@ async function takeIn(work: MembersWork, member: StoredMember): Promise<void> {
   });
 }
 
-export function memberIn({ members }: Configuration, nodeId: string) {
-  return members.find((member) => member.nodeId === nodeId);
-}
-
-async function catchUp({ parts, claim: { run }, cluster }: MembersWork, member: StoredMember): Promise<void> {
-  const { clusterId } = cluster;
-  const { nodes, hosts } = parts;
-  await run.step(stepName(hosts.get(member.hostId), CATCH_UP), async () => {
-    const head = headNow(nodes.status(clusterId));
-    const wait = { clusterId, timeoutMs: PROGRESS_WITHIN_MS, signal: run.signal };
-    for (let reached = -1; ; ) {
-      const seen = await follow(nodes, wait, (now) => {
-        const { sample } = memberOf(now, member.nodeId);
-        if (isLevel(memberOf(now, member.nodeId), { head, exceptPid: null })) return 'level';
-        return sample !== null && sample.decidedUpTo > reached ? sample.decidedUpTo : null;
-      });
-      if (seen === 'level') return { state: 'succeeded', detail: `decided up to ${head}` };
-      if (seen === null) {
-        const host = hosts.get(member.hostId).name;
-        throw standsStill(memberOf(nodes.status(clusterId), member.nodeId), { cluster, host, reached, head });
-      }
-      reached = seen;
-    }
-  });
-}
-
-function standsStill(
-  { name, sample, service }: ReturnType<typeof memberOf>,
-  at: { cluster: { name: string }; host: string; reached: number; head: number },
-) {
-  const why = sample?.behind ?? service?.reason ?? (sample === null ? 'it does not answer' : 'it does not say why');
-  return new FailureError({
-    kind: 'notLevel',
-    host: at.host,
-    message: `${name} has decided ${Math.max(0, at.reached)} of ${at.head} slots and stood still for ${formatDuration(PROGRESS_WITHIN_MS)}: ${why}.`,
-    ...asNextStep(seeLog({ cluster: at.cluster.name, node: name })),
-  });
-}
-
-/** Throws FailureError. */
-export async function promote({ parts, claim: { run }, cluster }: MembersWork, member: StoredMember): Promise<void> {
+async function promote({ parts, run, cluster }: ClusterWork, member: StoredMember): Promise<void> {
   const { memberSlot, nodeId, name } = member;
-  await run.step({ ...WHOLE, step: PROMOTE }, async () => {
+  await run.step(PROMOTE, async () => {
     const { configId } = await reconfigure(
       parts.nodes,
       { clusterId: cluster.clusterId, signal: run.signal },

@@ -1,35 +1,96 @@
 /** Removes a node: first from the configuration, so that the cluster no longer needs it, then from its host. */
-import { follow } from '../../actions/follow.ts';
+import { changesSince, consentOutdated, presentFacts } from '../../changes/consent.ts';
+import { follow } from '../../changes/follow.ts';
 import { heirOf, runFailover } from '../../actions/hand-over.ts';
 import { FailureError, failureOf } from '../../failures/failure.ts';
 import { wayToForget } from '../../hosts/host-in-use.ts';
-import { advice, asNextStep, joined, nextStepOf } from '../../status/advice.ts';
+import { type Advice, advice, asNextStep, failureAsAdvice, joined, nextStepOf, textOf } from '../../status/advice.ts';
+import type { ClusterStatus } from '../../status/cluster-status.ts';
 import { asSentence } from '../../status/wording.ts';
-import type { StoredMember } from '../../store/records.ts';
-import { HostApply, hostStepsOf, stepName } from '../apply/host-apply.ts';
+import type { StoredCluster, StoredMember } from '../../store/records.ts';
+import { HostApply, hostStepsOf } from '../apply/host-apply.ts';
 import { goneWish, prove } from '../rollout/removal.ts';
-import { WHOLE } from '../rollout/rollout.ts';
-import { memberIn } from './join.ts';
-import { reconfigure } from './reconfigure.ts';
-import { clusterNow, leads, type MembersWork, putMember } from './work.ts';
+import { type ClusterStep, type ClusterWork, rowsOn, WHOLE } from '../rollout/rollout.ts';
+import { type MembersFacts, presentIn } from './facts.ts';
+import { memberIn, reconfigure } from './reconfigure.ts';
+import { clusterNow, handedOn, putMember } from './work.ts';
 
 const HAND_OVERS = 10;
 const SETTLED_WITHIN_MS = 5000;
+const REMOVE = { ...WHOLE, step: 'Remove from the cluster' };
 
-export const REMOVE = 'Remove from the cluster';
+interface Cleaning {
+  /** A sentence that proves the host clean, after a space, or "". */
+  readonly proof: string;
+  /** Why files are left, and what to do. null: none are. */
+  readonly left: string | null;
+}
 
-export function stepsOfCleaning(host: { hostId: string; name: string }, place: 'home' | 'system') {
-  return hostStepsOf('gone', place).map((step) => stepName(host, step));
+interface Leaving extends Record<'handOver' | 'remove' | 'clean' | 'forget', ClusterStep> {
+  /** Known after `clean`. */
+  readonly cleaning: () => Cleaning;
+  readonly checkConsent: (work: ClusterWork, step: ClusterStep) => unknown;
+}
+
+/** The steps for the node that leaves. The host of a replaced node may be dead, which is only reported. */
+export function leaving(facts: MembersFacts, { ifNotCleaned }: { ifNotCleaned: 'fail' | 'report' }): Leaving {
+  const { member, host } = presentIn(facts);
+  const { cluster } = facts;
+  const [cleaning, setCleaning] = handedOn<Cleaning>();
+  return {
+    cleaning,
+    // Once the node is out of the configuration, the quorum does not depend on it.
+    checkConsent: (work, { risk }) => risk === 'stopsVoter' && checkConsent(work, member),
+    handOver: {
+      title: 'Hand leadership over',
+      risk: 'stopsVoter',
+      says: `hand leadership over if ${member.name} leads`,
+      run: (work) => handOver(work, member),
+    },
+    remove: {
+      title: REMOVE.step,
+      risk: 'stopsVoter',
+      says: `take ${member.name} out of the configuration`,
+      rows: [REMOVE],
+      done: `${member.name} is out of ${cluster.name}.`,
+      run: (work) => remove(work, member),
+    },
+    clean: {
+      title: 'Delete the old node',
+      risk: 'touchesData',
+      says: `${host.name}: stop ${member.name} and delete it with its data, if the host is within reach`,
+      rows: rowsOn([host], ...hostStepsOf('gone', cluster.place)),
+      async run(work) {
+        try {
+          setCleaning({ proof: await takeOff(work, { ...member, isLeaving: true }), left: null });
+        } catch (error) {
+          if (ifNotCleaned === 'fail' || work.run.signal.aborted) throw error;
+          const failure = failureOf(error);
+          work.run.recommend(failure.remedies);
+          setCleaning({ proof: '', left: textOf(failureAsAdvice(failure)) });
+        }
+      },
+    },
+    forget: {
+      title: 'Forget the old node',
+      risk: 'none',
+      applies: () => cleaning().left === null,
+      run: ({ parts }) => parts.store.removeMember(member.nodeId),
+    },
+  };
 }
 
 /** If the node leads, hands leadership over first. After a FailureError, it is still a member. */
-export async function leave(work: MembersWork, member: StoredMember): Promise<void> {
-  const { parts, claim, cluster } = work;
-  const { run } = claim;
+export async function leave(work: ClusterWork, member: StoredMember): Promise<void> {
+  await handOver(work, member);
+  await remove(work, member);
+}
+
+async function remove(work: ClusterWork, member: StoredMember): Promise<void> {
+  const { parts, run, cluster } = work;
   const { clusterId } = cluster;
   const { memberSlot, nodeId, name } = member;
-  await handOver(work, member);
-  await run.step({ ...WHOLE, step: REMOVE }, async () => {
+  await run.step(REMOVE, async () => {
     const { configId } = await reconfigure(
       parts.nodes,
       { clusterId, signal: run.signal },
@@ -44,11 +105,26 @@ export async function leave(work: MembersWork, member: StoredMember): Promise<vo
   });
 }
 
+/** It takes no turn: the node stops only once it is no voter, and the leader refuses a removal that costs the quorum. */
+async function checkConsent({ parts, run, consent }: ClusterWork, member: StoredMember) {
+  if (consent === undefined) return;
+  const { clusterId } = consent;
+  const changesIn = (now: ClusterStatus) => {
+    const facts = presentFacts(now);
+    // The members were compared at the start. Since then, only this operation has changed them.
+    return changesSince({ ...consent, members: facts.members }, facts, now);
+  };
+  const wait = { clusterId, timeoutMs: SETTLED_WITHIN_MS, signal: run.signal };
+  if (await follow(parts.nodes, wait, (now) => changesIn(now).length === 0 || null)) return;
+  const status = parts.nodes.status(clusterId);
+  throw consentOutdated(status, changesIn(status), `${member.name} was not removed.`);
+}
+
 /** Hands over again if the node has become leader again meanwhile. */
-export async function handOver({ parts, claim: { run }, cluster }: MembersWork, member: StoredMember): Promise<void> {
+export async function handOver({ parts, run, cluster }: ClusterWork, member: StoredMember): Promise<void> {
   const { clusterId } = cluster;
   const wait = { clusterId, timeoutMs: SETTLED_WITHIN_MS, signal: run.signal };
-  for (let tries = 1; leads(parts.nodes.status(clusterId), member); tries++) {
+  for (let tries = 1; parts.nodes.status(clusterId).leader?.memberSlot === member.memberSlot; tries++) {
     const before = parts.nodes.status(clusterId);
     // A node that has just become a voter may not have reported that yet.
     const heir = await follow(parts.nodes, wait, (now) => heirOf(now, member.memberSlot)?.nodeId ?? null);
@@ -75,17 +151,24 @@ function noHeir({ name }: StoredMember): FailureError {
 }
 
 /** Like `takeOff`, then forgets the node. */
-export async function clean(work: MembersWork, member: StoredMember): Promise<string> {
-  const proof = await takeOff(work, member);
+export async function clean(work: ClusterWork, member: StoredMember): Promise<void> {
+  await takeOff(work, member);
   work.parts.store.removeMember(member.nodeId);
-  return proof;
+}
+
+export function removeAgain(cluster: StoredCluster, member: StoredMember): Advice {
+  return advice('Then remove the node again, which cleans the host.', {
+    kind: 'removeNode',
+    cluster: cluster.name,
+    node: member.name,
+  });
 }
 
 /** Removes the node's files. Returns one sentence that proves it, or "". Throws FailureError `notCleaned`. */
-export async function takeOff(work: MembersWork, member: StoredMember): Promise<string> {
-  const { parts, claim, log, cluster } = work;
+async function takeOff(work: ClusterWork, member: StoredMember): Promise<string> {
+  const { parts, claim, run, log, cluster } = work;
   const wish = goneWish(parts, clusterNow(work), member);
-  const apply = new HostApply(parts, wish, { run: claim.run, log, fence: claim.fenceOfLeaving, isMidway: true });
+  const apply = new HostApply(parts, wish, { run, log, fence: claim.fenceOfLeaving, isMidway: true });
   try {
     await apply.check();
     await apply.remove();
@@ -93,21 +176,16 @@ export async function takeOff(work: MembersWork, member: StoredMember): Promise<
     const proof = await prove(parts, apply);
     return proof === null ? '' : ` ${proof}`;
   } catch (error) {
-    if (claim.run.signal.aborted) throw error;
+    if (run.signal.aborted) throw error;
     const failure = failureOf(error);
     const { hostId, name } = wish.host;
-    const again = advice('Then remove the node again, which cleans the host.', {
-      kind: 'removeNode',
-      cluster: cluster.name,
-      node: member.name,
-    });
     const otherwise = parts.hosts.isReachable(hostId) ? [] : [wayToForget(name)];
     throw new FailureError(
       {
         ...failure,
         kind: 'notCleaned',
         message: `${member.name} is out of ${cluster.name}, and ${name} is not cleaned: ${asSentence(failure.message)}`,
-        ...asNextStep(joined([nextStepOf(failure), again]), ...otherwise),
+        ...asNextStep(joined([nextStepOf(failure), removeAgain(cluster, member)]), ...otherwise),
       },
       { cause: error },
     );

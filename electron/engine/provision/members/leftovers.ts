@@ -4,18 +4,18 @@
  */
 import type { ClusterPlan } from '../../../contract/clusters.ts';
 import type { HostPlan } from '../../../contract/plan.ts';
-import { follow } from '../../actions/follow.ts';
+import { follow } from '../../changes/follow.ts';
 import type { CommandLog } from '../../audit/command-log.ts';
 import type { ClusterKeys } from '../../certificates/cluster-keys.ts';
 import type { StoredCluster, StoredMember } from '../../store/records.ts';
 import type { FleetStore } from '../../store/store.ts';
 import { failureOf } from '../../failures/failure.ts';
+import type { ClusterContext } from '../apply/context.ts';
 import { startedMembers } from '../rollout/phases.ts';
-import type { Leftovers } from '../rollout/provisioning.ts';
-import type { ProvisioningParts, Rollout } from '../rollout/rollout.ts';
+import type { Rollout } from '../rollout/rollout.ts';
 import { clean, leave } from './leave.ts';
-import { asOnHost, finishMove, undoMove, wishOf } from './move.ts';
-import { sayFolder } from './preview.ts';
+import { asOnHost, finishMove, undoMove, wishOf } from './move-folders.ts';
+import { sayFolder } from './consequences.ts';
 import { putMember } from './work.ts';
 
 const WORKS_WITHIN_MS = 20_000;
@@ -51,7 +51,7 @@ const movingIn = (store: FleetStore, clusterId: string) =>
   store.listMembers(clusterId).filter(({ moving }) => moving !== null);
 
 /** The plan with one more step for each leftover. */
-export function withLeftovers(plan: ClusterPlan, parts: ProvisioningParts, { clusterId }: StoredCluster): ClusterPlan {
+export function withLeftovers(plan: ClusterPlan, parts: ClusterContext, { clusterId }: StoredCluster): ClusterPlan {
   if (plan.refusals.length > 0) return plan;
   const left = [...movingIn(parts.store, clusterId), ...abandonedIn(parts.store, clusterId)];
   const hosts = new Map(plan.hosts.map((host) => [host.hostId, host]));
@@ -73,8 +73,14 @@ function stepFor({ name, moving, isAbandoned }: StoredMember): HostPlan['steps']
   return { ...step, change: 'update', why };
 }
 
+interface Leftovers {
+  readonly count: (rollout: Rollout) => number;
+  readonly beforeStart: (rollout: Rollout) => Promise<void>;
+  readonly afterQuorum: (rollout: Rollout) => Promise<void>;
+}
+
 export function leftoversOf(log: CommandLog): Leftovers {
-  const workOf = ({ parts, cluster, claim }: Rollout) => ({ parts, cluster, claim, log });
+  const workOf = ({ parts, cluster, claim, run }: Rollout) => ({ parts, cluster, claim, run, log });
   return {
     count: ({ parts: { store }, cluster: { clusterId } }) =>
       movingIn(store, clusterId).length + abandonedIn(store, clusterId).length,

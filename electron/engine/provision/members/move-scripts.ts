@@ -8,7 +8,9 @@
  * Once the node's configuration names the new folder, that one has the latest votes, whatever any record says.
  */
 import { diskFunction } from '../../hosts/disk.ts';
+import { noOutput, type ReadingScript, type Script } from '../../port/script.ts';
 import { shellQuote } from '../../ssh/basics/shell-command.ts';
+import { fenceLines, type LockFence } from '../apply/lock-fence.ts';
 
 /** Additional exit codes of the scripts. */
 export const NO_ROOM = 81;
@@ -21,6 +23,53 @@ export interface MoveFolders {
   readonly config: string;
   /** The new folder may contain files of an earlier attempt. */
   readonly isBegun: boolean;
+}
+
+/** `isChosen`: the folder that is given up was chosen by the operator, so its empty parents go too. */
+export type MoveAction = { readonly kind: 'copy' } | { readonly kind: 'undo' | 'delete'; readonly isChosen: boolean };
+
+export const COPY_LIMITS = { timeoutMs: 6 * 3_600_000 };
+const limits = { timeoutMs: 60_000 };
+const lastLine = (stdout: string) => stdout.trim().split('\n').at(-1) ?? '';
+
+/** Takes the path of the node's configuration. Returns "" if it has none. */
+export const configuredDataDir: ReadingScript<string, string> = {
+  name: 'configuredDataDir',
+  effect: 'reads',
+  limits,
+  shell: configuredScript,
+  read: (stdout) => stdout.trim(),
+};
+
+/** Returns the sizes, as text. */
+export const checkRoom: ReadingScript<MoveFolders, string> = {
+  name: 'checkRoom',
+  effect: 'reads',
+  limits,
+  shell: roomScript,
+  read: lastLine,
+};
+
+/** Returns what was done, as text. A copy needs `COPY_LIMITS`. */
+export const moveFolder: Script<{ folders: MoveFolders; action: MoveAction; fence: LockFence }, string> = {
+  name: 'moveFolder',
+  effect: 'changes',
+  limits,
+  shell: ({ folders, action, fence }) => `${fenceLines(fence)}\n${scriptOf(action, folders)}`,
+  read: lastLine,
+};
+
+export const removeEmptyFolders: Script<readonly string[]> = {
+  name: 'removeEmptyFolders',
+  effect: 'changes',
+  limits: { timeoutMs: 10_000 },
+  shell: (paths) => `rmdir -- ${paths.map(shellQuote).join(' ')} 2>/dev/null || true\n`,
+  read: noOutput,
+};
+
+function scriptOf(action: MoveAction, folders: MoveFolders): string {
+  if (action.kind === 'copy') return copyScript(folders);
+  return action.kind === 'undo' ? undoScript(folders, action) : deleteScript(folders.old, action);
 }
 
 /** Prints the data folder that the node is configured for, or nothing if it has no configuration. Changes nothing. */

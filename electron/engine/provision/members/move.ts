@@ -4,206 +4,144 @@
  * host could start the node with the old data, and it would forget its latest votes. The old folder is deleted when
  * the node has caught up.
  */
-import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
-import type { HostPlace } from '../../../../cluster-node/contract/host-layout.ts';
-import type { FailureKind } from '../../../contract/failure-kinds.ts';
-import { follow, headNow, isLevel, memberOf } from '../../actions/follow.ts';
 import { askService, sayService } from '../../actions/node-service.ts';
+import { requireCatchUp } from '../../changes/catch-up.ts';
+import { consentOf } from '../../changes/consent.ts';
+import { headNow } from '../../changes/follow.ts';
+import { checkStop } from '../../changes/stop-voter.ts';
 import { FailureError } from '../../failures/failure.ts';
-import { scriptFromStdin } from '../../ssh/basics/shell-command.ts';
-import { SshError } from '../../ssh/basics/ssh-error.ts';
 import { advice, asNextStep, joined, seeLog } from '../../status/advice.ts';
 import { type ClusterStatus, isServing } from '../../status/cluster-status.ts';
 import { nextStepsOf } from '../../status/next-steps.ts';
-import { dataFoldersOf, type StoredMember } from '../../store/records.ts';
+import type { StoredMember } from '../../store/records.ts';
 import { agentReady } from '../apply/agent-ready.ts';
-import { takeCapture } from '../apply/capture.ts';
-import { closedFolderFinding, closedFolderLines } from '../apply/closed-folder.ts';
 import { HostApply, hostStepsOf, stepName } from '../apply/host-apply.ts';
-import type { HostWish } from '../apply/host-wish.ts';
-import { executorOn, placeOf } from '../apply/look.ts';
-import { dataDirOf } from '../plan/desired.ts';
+import { type ClusterWork, rowsOn } from '../rollout/rollout.ts';
+import { type MembersFacts, presentIn } from './facts.ts';
 import { handOver } from './leave.ts';
-import {
-  configuredScript,
-  copyScript,
-  deleteScript,
-  type MoveFolders,
-  NO_ROOM,
-  roomScript,
-  THERE_IS_SOMETHING,
-  undoScript,
-} from './move-scripts.ts';
-import { clusterNow, type MembersWork, putMember, seeItServe, stopped } from './work.ts';
+import { checkMove, copyData, finishMove, type Move, MOVE_STEPS, wishOf } from './move-folders.ts';
+import { checkServing, handedOn, putMember, type Sequence } from './work.ts';
 
-export const MOVE_STEPS = {
-  room: 'Room for the data',
-  stop: 'Stop node',
-  copy: 'Copy the data',
-  forget: 'Delete the old copy',
-  undo: 'Put the data back',
-};
-const LEVEL = 'Catch up';
-
-const COPY_TIMEOUT_MS = 6 * 3_600_000;
-const SCRIPT_TIMEOUT_MS = 60_000;
-const LEVEL_WITHIN_MS = 60_000;
+const STOP = 'Stop node';
+const CATCH_UP = 'Catch up';
 /** A cluster without a quorum may get one by the move, for example if the node's disk was full. */
 const QUORUM_WITHIN_MS = 10_000;
 
-export function stepsOfMoving(host: { hostId: string; name: string }, place: 'home' | 'system') {
-  const { room, stop, copy, forget } = MOVE_STEPS;
-  return [room, stop, copy, ...hostStepsOf('present', place), LEVEL, forget].map((step) => stepName(host, step));
+export function moving(facts: MembersFacts): Sequence {
+  const { member, host } = presentIn(facts);
+  const { cluster, change, status } = facts;
+  if (change.kind !== 'move') throw new Error('the change moves no node');
+  const { name, nodeId } = member;
+  const to = change.dataFolder;
+  const [move, setMove] = handedOn<Move>();
+  const isNotCopied = () => !move().moving.isCopied;
+  const moved = () => ({ ...move().member, dataFolder: to, moving: { ...move().moving, isCopied: true } });
+  let isStored = false;
+  // The node was asked to stop, by this run or an earlier one.
+  let isTouched = member.moving !== null;
+  return {
+    steps: [
+      {
+        title: 'Check the folders',
+        risk: 'none',
+        says: `${host.name}: check that there is enough space`,
+        rows: rowsOn([host], MOVE_STEPS.room),
+        run: async (work) => setMove(await checkMove(work, member, to)),
+      },
+      {
+        title: 'Store the move',
+        risk: 'changesHost',
+        done: `No data of ${name} were lost. The cluster runs without it until it has caught up.`,
+        async run(work) {
+          putMember(work, { ...move().member, moving: move().moving });
+          isStored = true;
+          await work.claim.recordProgress();
+        },
+      },
+      {
+        title: 'Prepare the stop',
+        risk: 'changesHost',
+        says: `hand leadership over if ${name} leads`,
+        applies: isNotCopied,
+        run: (work) => prepareStop(work, member),
+      },
+      {
+        title: 'Stop the node',
+        risk: 'stopsVoter',
+        stops: { nodeId, verb: 'stop' },
+        rows: rowsOn([host], STOP),
+        applies: isNotCopied,
+        run(work) {
+          isTouched = true;
+          return stop(work, member);
+        },
+      },
+      {
+        title: MOVE_STEPS.copy,
+        risk: 'touchesData',
+        says: `${host.name}: stop ${name}, copy its data and compare the copy by SHA-256`,
+        rows: rowsOn([host], MOVE_STEPS.copy),
+        applies: isNotCopied,
+        run: (work) => copyData(work, move()),
+      },
+      {
+        title: 'Store that the copy is complete',
+        risk: 'changesHost',
+        applies: isNotCopied,
+        async run(work) {
+          putMember(work, moved());
+          await work.claim.recordProgress();
+        },
+      },
+      {
+        title: 'Start the node on the copy',
+        risk: 'changesHost',
+        says: `${host.name}: start it on the copy, and wait until it has caught up`,
+        rows: rowsOn([host], ...hostStepsOf('present', cluster.place), CATCH_UP),
+        run: (work) => startOnCopy(work, moved(), { wasDown: isServing(status) === false }),
+      },
+      {
+        title: MOVE_STEPS.forget,
+        risk: 'touchesData',
+        says: `${host.name}: delete the old copy`,
+        rows: rowsOn([host], MOVE_STEPS.forget),
+        run: (work) => finishMove(work, moved()),
+      },
+      checkServing(() => member),
+    ],
+    wayOn({ parts }, error) {
+      // Copying again would not help.
+      const refusesData = error instanceof FailureError && error.failure.exitReason === 'dataRefused';
+      if (!isTouched || refusesData || !parts.store.getMember(nodeId)?.moving) return null;
+      const remedy = { kind: 'moveNode', cluster: cluster.name, node: name, folder: to ?? undefined } as const;
+      return advice('To continue where it stopped, move the node again with the same folder.', remedy);
+    },
+    onFailure(work, error) {
+      if (isStored && !isTouched) putMember(work, member);
+      return error;
+    },
+    outcome: () => `${name} on ${host.name} has caught up on ${move().folders.new}; the old copy is deleted.`,
+  };
 }
 
-/** `to`: see `dataFolder`. Returns the new path. Throws FailureError with how to continue. */
-export async function moveData(work: MembersWork, stored: StoredMember, to: string | null): Promise<string> {
-  const { parts, cluster, claim } = work;
-  const member = await asOnHost(work, stored);
-  const wasDown = isServing(parts.nodes.status(cluster.clusterId)) === false;
-  const host = parts.hosts.get(member.hostId);
-  const gathered = await parts.hosts.gather(member.hostId, claim.run.signal, { again: true });
-  const place = placeOf(cluster, gathered.facts.home);
-  const moving = member.moving ?? { from: member.dataFolder, to, isCopied: false };
-  const folders = foldersOf(place, member, moving);
-  if (!moving.isCopied) await refuseClosed(work, member, moving.to);
-  if (!moving.isCopied) await seeRoom({ ...work, place }, member, folders);
-  await takeCapture(parts.store, await executorOn(parts, { cluster, host }, claim.run.signal), {
-    hostId: host.hostId,
-    place,
-    home: gathered.facts.home,
-    dataFolders: dataFoldersOf({ ...member, moving }),
-    nowUnixMs: parts.clock(),
-    isUntouched: false,
+/** Checks the stop first, so that leadership is not handed over in vain. */
+async function prepareStop(work: ClusterWork, member: StoredMember): Promise<void> {
+  const { parts, cluster, run } = work;
+  const consent = work.consent ?? consentOf(parts.nodes.status(cluster.clusterId), { outage: false });
+  const { working } = await checkStop(parts.nodes, {
+    nodeId: member.nodeId,
+    verb: 'stop',
+    consent,
+    signal: run.signal,
   });
-  await claim.take();
-  putMember(work, { ...member, moving });
-  try {
-    if (!moving.isCopied) {
-      await claim.recordProgress();
-      await stop(work, member);
-      await copy({ ...work, place }, member, folders);
-    }
-    const moved = { ...member, dataFolder: moving.to, moving: { ...moving, isCopied: true } };
-    putMember(work, moved);
-    await claim.recordProgress();
-    await startOn(work, moved, { wasDown });
-    await finishMove(work, moved);
-    await seeItServe(work, moved);
-    return folders.new;
-  } catch (error) {
-    // Copying again would not help.
-    if (error instanceof FailureError && error.failure.exitReason === 'dataRefused') throw error;
-    throw stopped(error, {
-      done: `No data of ${member.name} were lost. The cluster runs without it until it has caught up.`,
-      goOn: advice('To continue where it stopped, move the node again with the same folder.', {
-        kind: 'moveNode',
-        cluster: cluster.name,
-        node: member.name,
-        folder: moving.to ?? undefined,
-      }),
-    });
-  }
+  if (working.some((slot) => slot !== member.memberSlot)) await handOver(work, member);
+  await agentReady(parts.agents, parts.hosts.get(member.hostId), run.signal);
 }
 
-/**
- * The member with its move as far as its host shows it. A console that adopted the cluster may know less, because the
- * record does not reach every host and needs the authority's key.
- */
-export async function asOnHost({ parts, cluster, claim }: MembersWork, member: StoredMember): Promise<StoredMember> {
-  const { moving } = member;
-  if (moving === null || moving.isCopied) return member;
-  const { signal } = claim.run;
-  const { facts } = await parts.hosts.gather(member.hostId, signal);
-  const folders = foldersOf(placeOf(cluster, facts.home), member, moving);
-  const executor = await executorOn(parts, { cluster, host: parts.hosts.get(member.hostId) }, signal);
-  const stdin = configuredScript(folders.config);
-  const { stdout } = await executor.exec(scriptFromStdin, { stdin, timeoutMs: SCRIPT_TIMEOUT_MS, signal });
-  if (stdout.trim() !== folders.new) return member;
-  return { ...member, dataFolder: moving.to, moving: { ...moving, isCopied: true } };
-}
-
-function foldersOf(
-  place: HostPlace,
-  member: StoredMember,
-  { from, to }: NonNullable<StoredMember['moving']>,
-): MoveFolders {
-  const folderOf = (dataFolder: string | null) => dataDirOf({ place, member, dataFolder });
-  const { config } = place.node(member.nodeId);
-  return { old: folderOf(from), new: folderOf(to), config, isBegun: member.moving !== null };
-}
-
-/** As the store has the member now. */
-export async function wishOf(work: MembersWork, { nodeId, clusterId }: StoredMember): Promise<HostWish> {
-  const wishes = await work.parts.planning.wishes(clusterNow(work), work.parts.store.listMembers(clusterId));
-  const wish = wishes.find(({ member }) => member.nodeId === nodeId);
-  if (wish === undefined) throw new Error(`${nodeId} is no member`);
-  return wish;
-}
-
-/** The node must work with the new folder. Throws FailureError. */
-export function finishMove(work: MembersWork, member: StoredMember): Promise<void> {
-  return endMove(work, member, ({ old }) => ({
-    step: MOVE_STEPS.forget,
-    text: deleteScript(old, { isChosen: member.moving?.from !== null }),
-    what: `delete ${old}.moved`,
-  }));
-}
-
-/** The copy must not be in use yet. Throws FailureError. */
-export function undoMove(work: MembersWork, member: StoredMember): Promise<void> {
-  return endMove(work, member, (folders) => ({
-    step: MOVE_STEPS.undo,
-    text: undoScript(folders, { isChosen: member.moving?.to !== null }),
-    what: `put ${folders.old} back`,
-  }));
-}
-
-async function endMove(work: MembersWork, member: StoredMember, scriptFor: (folders: MoveFolders) => HostScript) {
-  const { moving } = member;
-  if (moving === null) return;
-  const { facts } = await work.parts.hosts.gather(member.hostId, work.claim.run.signal);
-  const place = placeOf(work.cluster, facts.home);
-  await script({ ...work, place }, member, scriptFor(foldersOf(place, member, moving)));
-  putMember(work, { ...member, moving: null });
-}
-
-type PlacedWork = MembersWork & { readonly place: HostPlace };
-
-/** Throws FailureError if the node could not start on a copy in this folder. */
-async function refuseClosed({ parts, cluster, claim }: MembersWork, member: StoredMember, to: string | null) {
-  if (cluster.place !== 'system' || to === null) return;
-  const { signal } = claim.run;
-  const host = parts.hosts.get(member.hostId);
-  const executor = await executorOn(parts, { cluster, host }, signal);
-  const stdin = closedFolderLines(to);
-  const { stdout } = await executor.exec(scriptFromStdin, { stdin, timeoutMs: SCRIPT_TIMEOUT_MS, signal });
-  const closed = closedFolderFinding(stdout, to);
-  if (closed === null) return;
-  const message = `${closed.found}. Nothing was changed.`;
-  throw new FailureError({ kind: 'noRights', host: host.name, message, nextStep: closed.nextStep ?? '' });
-}
-
-async function seeRoom(work: PlacedWork, member: StoredMember, folders: MoveFolders): Promise<void> {
-  await script(work, member, {
-    step: MOVE_STEPS.room,
-    text: roomScript(folders),
-    what: `look for room for ${folders.new}`,
-    isUnfenced: true,
-  });
-}
-
-async function stop(work: MembersWork, member: StoredMember): Promise<void> {
-  const { parts, cluster, log } = work;
-  const { run } = work.claim;
-  const { clusterId } = cluster;
-  const { nodeId, hostId, name } = member;
-  const before = parts.nodes.status(clusterId);
-  const mayHandOver = before.working.some((slot) => slot !== member.memberSlot);
-  if (mayHandOver) await handOver(work, member);
+async function stop({ parts, cluster, run, log }: ClusterWork, member: StoredMember): Promise<void> {
+  const { clusterId, nodeId, hostId, name } = member;
   const host = parts.hosts.get(hostId);
-  await run.step(stepName(host, MOVE_STEPS.stop), async () => {
-    await agentReady(parts.agents, host, run.signal);
+  await run.step(stepName(host, STOP), async () => {
     const service = await log.record(host.name, `agent: stop ${nodeId}`, () =>
       askService(parts.nodes, { clusterId, nodeId, hostId, call: 'stop', wanted: 'stopped' }, run.signal),
     );
@@ -217,96 +155,34 @@ async function stop(work: MembersWork, member: StoredMember): Promise<void> {
   });
 }
 
-async function copy(work: PlacedWork, member: StoredMember, folders: MoveFolders): Promise<void> {
-  await script(work, member, {
-    step: MOVE_STEPS.copy,
-    text: copyScript(folders),
-    what: `copy ${folders.old} to ${folders.new}`,
-    timeoutMs: COPY_TIMEOUT_MS,
-  });
-}
-
-async function startOn(work: MembersWork, member: StoredMember, { wasDown }: { wasDown: boolean }): Promise<void> {
-  const { parts, claim, log, cluster } = work;
-  const { clusterId } = cluster;
-  const { run } = claim;
+async function startOnCopy(work: ClusterWork, member: StoredMember, { wasDown }: { wasDown: boolean }): Promise<void> {
+  const { parts, claim, run, log } = work;
+  const { nodes } = parts;
+  const { clusterId, nodeId } = member;
   const wish = await wishOf(work, member);
   const apply = new HostApply(parts, wish, { run, log, fence: claim.fence });
   await apply.check();
   await apply.put();
-  const head = headNow(parts.nodes.status(clusterId));
+  const head = headNow(nodes.status(clusterId));
   await apply.start();
   await apply.verify();
-  await run.step(stepName(wish.host, LEVEL), async () => {
-    const wait = { clusterId, timeoutMs: LEVEL_WITHIN_MS, signal: run.signal };
-    const level = (now: ClusterStatus) => {
-      const at = memberOf(now, member.nodeId);
-      return isLevel(at, { head, exceptPid: null }) ? at.sample : null;
-    };
-    if (wasDown && (await follow(parts.nodes, { ...wait, timeoutMs: QUORUM_WITHIN_MS }, level)) === null)
-      refuseWithoutQuorum(parts.nodes.status(clusterId), member);
-    const seen = await follow(parts.nodes, wait, level);
-    if (seen !== null) return { state: 'succeeded', detail: `decided up to ${seen.decidedUpTo}` };
-    throw new FailureError({
-      kind: 'notLevel',
-      host: wish.host.name,
-      message: `${member.name} runs on the new folder and has not caught up with the others after ${formatDuration(LEVEL_WITHIN_MS)}.`,
-      ...asNextStep(seeLog({ cluster: cluster.name, node: member.name })),
-    });
+  await run.step(stepName(wish.host, CATCH_UP), async () => {
+    const untilUnixMs = nodes.clock() + QUORUM_WITHIN_MS;
+    let lacksQuorum = false;
+    const isPointless = (now: ClusterStatus) =>
+      (lacksQuorum = wasDown && nodes.clock() >= untilUnixMs && isServing(now) === false);
+    const wanted = { clusterId, nodeId, head, signal: run.signal, isPointless };
+    const result = await requireCatchUp(nodes, wanted, 'runs on the new folder');
+    if (lacksQuorum) throw withoutQuorum(nodes.status(clusterId), member);
+    return result;
   });
 }
 
 /** Only a quorum can show that the new folder works. Waiting for one would keep the lock from the repair. */
-function refuseWithoutQuorum(status: ClusterStatus, { nodeId, name }: StoredMember): void {
-  if (memberOf(status, nodeId).sample === null || isServing(status) !== false) return;
-  throw new FailureError({
+function withoutQuorum(status: ClusterStatus, { name }: StoredMember): FailureError {
+  return new FailureError({
     kind: 'notLevel',
     message: `${name} runs on the new folder. The old copy is kept, because ${status.cluster.name} has no quorum.`,
     ...asNextStep(joined(['Bring the quorum back first.', ...nextStepsOf(status)])),
   });
-}
-
-interface HostScript {
-  readonly step: string;
-  readonly text: string;
-  readonly what: string;
-  readonly timeoutMs?: number;
-  /** The script changes nothing and runs before the lock is taken. */
-  readonly isUnfenced?: boolean;
-}
-
-async function script(work: PlacedWork, member: StoredMember, at: HostScript): Promise<void> {
-  const { parts, cluster, claim, log, place } = work;
-  const host = parts.hosts.get(member.hostId);
-  const { run } = claim;
-  await run.step(stepName(host, at.step), async () => {
-    const executor = log.watch(await executorOn(parts, { cluster, host }, run.signal), host.name, at.what);
-    const stdin = `${at.isUnfenced ? '' : `${claim.fence(place)}\n`}${at.text}`;
-    const { timeoutMs = SCRIPT_TIMEOUT_MS } = at;
-    try {
-      const { stdout } = await executor.exec(scriptFromStdin, { stdin, timeoutMs, signal: run.signal });
-      return { state: 'succeeded', detail: stdout.trim().split('\n').at(-1) ?? '' };
-    } catch (error) {
-      throw failureOfScript(error, { host: host.name, what: at.what });
-    }
-  });
-}
-
-function failureOfScript(error: unknown, { host, what }: { host: string; what: string }): unknown {
-  if (!(error instanceof SshError) || error.kind !== 'commandFailed') return error;
-  const { exitCode, stderr } = error;
-  const said = (stderr ?? '').trim().split('\n').at(-1) ?? '';
-  const kinds: Record<number, FailureKind> = { [NO_ROOM]: 'diskFull', [THERE_IS_SOMETHING]: 'foreignFiles' };
-  return new FailureError(
-    {
-      kind: kinds[exitCode ?? 0] ?? 'stepFailed',
-      host,
-      exitCode,
-      stderr,
-      command: `sh -s (${what})`,
-      message: `${host}: ${said || 'it did not say why'}.`,
-      nextStep: 'Fix that on the host, then run this again. It continues where it stopped.',
-    },
-    { cause: error },
-  );
 }

@@ -2,17 +2,20 @@
 import { memberAddressSchema } from '../../../../cluster-node/contract/node-config.ts';
 import { nodeAddressesOf } from '../../../contract/host-network.ts';
 import type { MembersChange } from '../../../contract/members.ts';
+import { unfinishedChange } from '../../changes/conflicts.ts';
 import { FailureError } from '../../failures/failure.ts';
 import { type Advice, advice } from '../../status/advice.ts';
 import { newId } from '../../store/ids.ts';
-import type { StoredCluster, StoredMember } from '../../store/records.ts';
+import { loggedOf, type StoredCluster, type StoredMember } from '../../store/records.ts';
 import type { FleetStore } from '../../store/store.ts';
+import type { ClusterContext } from '../apply/context.ts';
+import type { HostWish } from '../apply/host-wish.ts';
 import { plannedHost } from '../apply/planned-host.ts';
 import { isSamePlace, type PlannedHost, planCluster } from '../plan/cluster-plan.ts';
-import type { ProvisioningParts } from '../rollout/rollout.ts';
-import { memberIn } from './join.ts';
-import { configurationNow } from './reconfigure.ts';
-import type { MembersWork } from './work.ts';
+import { otherPlace, unsignableNodes, wishesOf } from '../rollout/planning.ts';
+import type { ClusterWork } from '../rollout/rollout.ts';
+import { configurationNow, memberIn } from './reconfigure.ts';
+import { clusterNow } from './work.ts';
 
 export type Coming = Extract<MembersChange, { hostId: string }>;
 
@@ -20,9 +23,9 @@ export type Coming = Extract<MembersChange, { hostId: string }>;
  * The node of an interrupted change, the learner that an etcd client has registered at this address, or a new one.
  * Until a node has joined, it gets the folder and ports of the latest request.
  */
-export async function newcomerOf({ parts, cluster, claim }: MembersWork, change: Coming): Promise<StoredMember> {
+export async function newcomerOf({ parts, cluster, run }: ClusterWork, change: Coming): Promise<StoredMember> {
   const { clusterId } = cluster;
-  const at = { clusterId, signal: claim.run.signal };
+  const at = { clusterId, signal: run.signal };
   const configuration = await configurationNow(parts.nodes, at);
   const present = carriedBeside(parts.store, change);
   if (present !== null) {
@@ -41,6 +44,7 @@ export async function newcomerOf({ parts, cluster, claim }: MembersWork, change:
       clientPort === planned.clientPort,
   );
   const memberSlot = registered?.memberSlot ?? configuration.nextMemberSlot;
+  refuseTakenSlot(cluster, parts.store.listNodes(clusterId), memberSlot);
   const contacts = configuration.members
     .filter((member) => member !== registered)
     .map((member) => memberAddressSchema.parse(member));
@@ -62,6 +66,25 @@ export async function newcomerOf({ parts, cluster, claim }: MembersWork, change:
   };
 }
 
+/** A node is stored with its slot before the cluster gives that out. Throws FailureError `unfinishedChange`. */
+export function refuseTakenSlot({ name }: StoredCluster, stored: readonly StoredMember[], memberSlot: number): void {
+  const node = stored.find((one) => one.memberSlot === memberSlot)?.name;
+  if (node === undefined) return;
+  const text = `${node} was to join ${name}, and has not. Continue that change or remove ${node}, then run this again.`;
+  throw unfinishedChange(advice(text, { kind: 'removeNode', cluster: name, node }));
+}
+
+export async function newcomerWish(work: ClusterWork, member: StoredMember): Promise<HostWish> {
+  const { store } = work.parts;
+  const cluster = clusterNow(work);
+  const others = store.listMembers(cluster.clusterId).filter((one) => one.nodeId !== member.nodeId);
+  // Same as it will be stored: each node's configuration file contains the cluster's first members.
+  const founders = cluster.founders.length > 0 ? cluster.founders : others.map(loggedOf);
+  const [wish] = await wishesOf(work.parts, { ...cluster, founders }, [member]);
+  if (wish === undefined) throw new Error('one member gives one wish');
+  return { ...wish, isNewcomer: true };
+}
+
 function portsFor(present: StoredMember, change: Coming): Pick<StoredMember, 'peerPort' | 'clientPort'> {
   return { peerPort: change.peerPort ?? present.peerPort, clientPort: change.clientPort ?? present.clientPort };
 }
@@ -72,9 +95,8 @@ export function hasOtherPorts(present: StoredMember, change: Coming): boolean {
 }
 
 /** Reasons why the host cannot get a node of this cluster now. */
-export async function unfitFor(parts: ProvisioningParts, cluster: StoredCluster, change: Coming): Promise<Advice[]> {
-  const { hosts, store, planning } = parts;
-  const { resources } = planning;
+export async function unfitFor(parts: ClusterContext, cluster: StoredCluster, change: Coming): Promise<Advice[]> {
+  const { hosts, store, resources } = parts;
   const host = hosts.get(change.hostId);
   const present = carriedBeside(store, change);
   if (present?.isLeaving)
@@ -110,11 +132,11 @@ export async function unfitFor(parts: ProvisioningParts, cluster: StoredCluster,
   const members = store.listMembers(cluster.clusterId).filter(({ hostId }) => hostId !== change.hostId);
   const others = await Promise.all(members.map((member) => plannedHost(parts, member.hostId, member)));
   const same = others.filter((other) => isSamePlace(other, planned));
-  const elsewhere = planning.otherPlace(change.hostId, cluster.place);
+  const elsewhere = otherPlace(parts, change.hostId, cluster.place);
   return [
     ...refusals.map((text) => ({ text, remedies })),
     ...elsewhere,
-    ...(await planning.unsignable(cluster, [nodeAddressesOf(host)])),
+    ...(await unsignableNodes(parts, cluster, [nodeAddressesOf(host)])),
     ...same.map(
       ({ view }) =>
         `${host.name} and ${view.name} are the same machine and the same login: one failure would take both nodes.`,
@@ -130,7 +152,7 @@ export function withKeptDisk(store: FleetStore, change: MembersChange): MembersC
 }
 
 /** The node on the same host that is replaced. null: the new node is on another host. */
-export function replacedOn(store: FleetStore, change: MembersChange): StoredMember | null {
+function replacedOn(store: FleetStore, change: MembersChange): StoredMember | null {
   const replaced = change.kind === 'replace' ? store.getMember(change.nodeId) : null;
   return change.kind === 'replace' && replaced?.hostId === change.hostId ? replaced : null;
 }
@@ -148,7 +170,7 @@ export function carriedBeside(store: FleetStore, change: Coming): StoredMember |
 }
 
 /** Uses the requested ports. Otherwise those of an earlier attempt, of the replaced node, or of all other nodes. */
-async function hostFor(parts: ProvisioningParts, change: Coming): Promise<PlannedHost> {
+async function hostFor(parts: ClusterContext, change: Coming): Promise<PlannedHost> {
   const { store } = parts;
   const here = [carriedBeside(store, change), replacedOn(store, change)].filter((one) => one !== null);
   const members = here.length === 0 ? store.listMembers(change.clusterId) : here.slice(0, 1);

@@ -3,8 +3,8 @@
  * that was already done, for example by an engine that was killed.
  */
 import type { Configuration, ConfigurationChange } from '../../../../cluster-node/contract/configuration.ts';
-import { follow } from '../../actions/follow.ts';
-import type { NodePort } from '../../actions/node-port.ts';
+import { follow } from '../../changes/follow.ts';
+import type { NodePort } from '../../changes/node-port.ts';
 import { AgentError } from '../../agents/agent-error.ts';
 import { FailureError } from '../../failures/failure.ts';
 import { asNextStep, joined } from '../../status/advice.ts';
@@ -54,6 +54,10 @@ export async function reconfigure(port: NodePort, at: Asked, step: Configuration
   const wait = { ...at, timeoutMs: SEEN_WITHIN_MS };
   await follow(port, wait, (now) => (now.configId >= reached.configId ? now : null));
   return reached;
+}
+
+export function memberIn({ members }: Configuration, nodeId: string) {
+  return members.find((member) => member.nodeId === nodeId);
 }
 
 type Heard = { readonly configuration: Configuration } | { readonly reason: string };

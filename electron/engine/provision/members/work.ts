@@ -1,31 +1,46 @@
-/** Shared by all changes of members: their parts, and two kinds of failures. */
-import { follow } from '../../actions/follow.ts';
-import type { CommandLog } from '../../audit/command-log.ts';
-import { FailureError, failureOf, isAbort } from '../../failures/failure.ts';
-import { type Advice, asNextStep, joined, nextStepOf, remediesOf, textOf } from '../../status/advice.ts';
+/** What the steps of all changes of members share. */
+import type { Plan } from '../../changes/change.ts';
+import { follow } from '../../changes/follow.ts';
 import type { ClusterStatus } from '../../status/cluster-status.ts';
-import { asSentence, counted } from '../../status/wording.ts';
-import { loggedOf, type StoredCluster, type StoredMember } from '../../store/records.ts';
+import { counted } from '../../status/wording.ts';
+import { loggedOf, type StoredCluster, type StoredHost, type StoredMember } from '../../store/records.ts';
 import { verifyServing, waitForQuorum } from '../apply/serving.ts';
-import type { Claim } from '../record/claim.ts';
-import { type ProvisioningParts, WHOLE } from '../rollout/rollout.ts';
+import { type ClusterStep, type ClusterWork, type ProvisioningParts, WHOLE } from '../rollout/rollout.ts';
 
 /** How long to wait for the voters before reporting how many work. */
 const HEARD_WITHIN_MS = 5000;
+const QUORUM = { ...WHOLE, step: 'Quorum' };
+const WRITE_AND_READ = { ...WHOLE, step: 'Write and read' };
 
-export interface MembersWork {
-  readonly parts: ProvisioningParts;
-  readonly cluster: StoredCluster;
-  /** Taken before the first change. */
-  readonly claim: Claim;
-  readonly log: CommandLog;
+export type NamedHost = Pick<StoredHost, 'hostId' | 'name'>;
+
+/** The part of a plan that differs between the kinds of changes. */
+export type Sequence = Pick<
+  Plan<ProvisioningParts>,
+  'steps' | 'needsLock' | 'checkConsent' | 'outcome' | 'wayOn' | 'onFailure'
+>;
+
+/** A value that one step finds for later ones. Reading it earlier throws Error. */
+export function handedOn<T>(): [get: () => T, set: (value: T) => void] {
+  let found: { value: T } | undefined;
+  const get = () => {
+    if (found === undefined) throw new Error('the step that finds this has not run');
+    return found.value;
+  };
+  return [get, (value) => void (found = { value })];
 }
+
+export const readRecord: ClusterStep = {
+  title: "Read the cluster's record",
+  risk: 'none',
+  run: ({ claim }) => claim.look(),
+};
 
 /**
  * Stores the member. From now on, also stores the cluster's first members, because configuration files always name
  * those.
  */
-export function putMember({ parts: { store }, cluster }: MembersWork, member: StoredMember): void {
+export function putMember({ parts: { store }, cluster }: ClusterWork, member: StoredMember): void {
   const { clusterId } = cluster;
   store.transaction(() => {
     const now = store.getCluster(clusterId);
@@ -38,62 +53,35 @@ export function putMember({ parts: { store }, cluster }: MembersWork, member: St
 }
 
 /** The cluster's current record in the store. */
-export function clusterNow({ parts, cluster }: MembersWork): StoredCluster {
+export function clusterNow({ parts, cluster }: ClusterWork): StoredCluster {
   return parts.store.getCluster(cluster.clusterId) ?? cluster;
 }
 
-/**
- * Waits for a leader that a majority follows, including the node `including`. Then tests that a write can be read
- * from all working voters. Throws FailureError.
- */
-export async function seeItServe(
-  { parts, cluster, claim: { run } }: MembersWork,
-  including?: Pick<StoredMember, 'memberSlot'>,
-): Promise<void> {
-  const { clusterId } = cluster;
-  const wanted = including === undefined ? { clusterId } : { clusterId, including };
-  await run.step({ ...WHOLE, step: 'Quorum' }, () => waitForQuorum(parts.nodes, wanted, run.signal));
-  await run.step({ ...WHOLE, step: 'Write and read' }, async () => {
-    const status = parts.nodes.status(clusterId);
-    const members = parts.store.listMembers(clusterId).filter(({ memberSlot }) => status.working.includes(memberSlot));
-    return verifyServing(await parts.ways.toPorts(cluster, members), status, run.signal);
-  });
-}
-
-export function leads(status: ClusterStatus, member: StoredMember): boolean {
-  return status.leader?.memberSlot === member.memberSlot;
-}
-
-/** Adds to a failure what was already done and how to continue. */
-export function stopped(error: unknown, at: { done: string; goOn: Advice }): unknown {
-  // Keeps an abort as it is, because then the operation ends as unknown.
-  if (isAbort(error))
-    return Object.assign(new Error(at.done, { cause: error }), {
-      name: 'AbortError',
-      kind: 'stoppedMidway',
-      nextStep: textOf(at.goOn),
-      ...remediesOf([at.goOn]),
-    });
-  const failure = failureOf(error);
-  return new FailureError(
-    {
-      ...failure,
-      message: `${asSentence(failure.message)} ${at.done}`,
-      ...asNextStep(joined([nextStepOf(failure), at.goOn])),
+/** `including`: a node that must be among those that follow the leader. */
+export function checkServing(including?: () => Pick<StoredMember, 'memberSlot'>): ClusterStep {
+  return {
+    title: 'Check that the cluster serves',
+    risk: 'none',
+    says: 'check that a leader has a quorum, and that every working node reads a test write',
+    rows: [QUORUM, WRITE_AND_READ],
+    async run({ parts, cluster, run }) {
+      const { clusterId } = cluster;
+      const wanted = including === undefined ? { clusterId } : { clusterId, including: including() };
+      await run.step(QUORUM, () => waitForQuorum(parts.nodes, wanted, run.signal));
+      await run.step(WRITE_AND_READ, async () => {
+        const status = parts.nodes.status(clusterId);
+        const members = parts.store
+          .listMembers(clusterId)
+          .filter(({ memberSlot }) => status.working.includes(memberSlot));
+        return verifyServing(await parts.ways.toPorts(cluster, members), status, run.signal);
+      });
     },
-    { cause: error },
-  );
+  };
 }
-
-/** Names of the steps of `seeItServe`. */
-export const seen = [
-  { ...WHOLE, step: 'Quorum' },
-  { ...WHOLE, step: 'Write and read' },
-];
 
 /** Waits for a while until all voters work, then reports how many more may fail. */
-export async function sayTolerance({ parts: { nodes }, cluster, claim }: MembersWork): Promise<string> {
-  const wait = { clusterId: cluster.clusterId, timeoutMs: HEARD_WITHIN_MS, signal: claim.run.signal };
+export async function sayTolerance({ parts: { nodes }, cluster, run }: ClusterWork): Promise<string> {
+  const wait = { clusterId: cluster.clusterId, timeoutMs: HEARD_WITHIN_MS, signal: run.signal };
   const isWhole = (now: ClusterStatus) => (now.working.length === now.voters.length ? now : null);
   const { voters, working, quorumSize } = (await follow(nodes, wait, isWhole)) ?? nodes.status(cluster.clusterId);
   const spare = Math.max(0, working.length - quorumSize);

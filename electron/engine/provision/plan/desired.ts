@@ -252,7 +252,7 @@ function setAside(input: DesiredInput): Resource[] {
   ];
 }
 
-function seedPath(place: HostPlace, nodeId: string): string {
+export function seedPath(place: HostPlace, nodeId: string): string {
   return `${place.node(nodeId).stateDir}/seed.snapshot`;
 }
 

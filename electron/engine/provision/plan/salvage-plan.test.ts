@@ -83,3 +83,28 @@ it.each([
   const witness = disk(1, '1..5', { peerMarks: { 2: { incarnation: 'b', syncedUpTo: 20 } } });
   expect(plan(witness, disk(2, '1..3', { mark: { incarnation, syncedUpTo } })).isComplete).toBe(isComplete);
 });
+
+describe('logs that are known to differ', () => {
+  const odd = disk(1, '1..9', { differsAt: 4 });
+  const unusedIn = ({ unused }: Pick<ReturnType<typeof plan>, 'unused'>) =>
+    unused.map((one) => `${one.disk.memberSlot} ${one.why}`);
+
+  it('leave out the odd one, and are never complete', () => {
+    const made = plan(odd, disk(2, '1..5'), disk(3, '1..5'));
+    expect(made).toMatchObject({ takes: ['1..5', ''], upTo: 5, isComplete: false });
+    expect(unusedIn(made)).toEqual(['1 odd']);
+  });
+
+  it('give the odd one, and only it, if no other has data', () => {
+    expect(plan(odd, disk(2, '8..12'))).toMatchObject({ takes: ['1..9'], upTo: 9, isComplete: false });
+    const seed = disk(0, '', { snapshot: { slot: 2, file: '' } });
+    expect(planSalvage([odd, seed], configurationOf([1, 2, 3]), { seedSlot: 2 }).upTo).toBe(9);
+  });
+
+  it('are undecided without a majority, until one side is left out', () => {
+    const sides = [disk(1, '1..9'), disk(2, '1..5', { differsFrom: [1] })];
+    const without = (...slots: number[]) => planSalvage(sides, configurationOf([1, 2, 3]), { without: slots });
+    expect([unusedIn(without()), unusedIn(without(1, 2))]).toEqual([['2 undecided'], ['2 undecided']]);
+    expect([unusedIn(without(1)), without(1).upTo, without(1).isComplete]).toEqual([['1 leftOut'], 5, false]);
+  });
+});

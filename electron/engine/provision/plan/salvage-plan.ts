@@ -9,12 +9,23 @@
 import type { Slot } from '../../../../cluster-node/contract/ballot.ts';
 import { type Configuration, quorumSizesOf, votersOf } from '../../../../cluster-node/contract/configuration.ts';
 import { addSlot, type DiskSurvey, type SlotRange } from '../../../../cluster-node/contract/salvage.ts';
+import { isOdd, type Unused, unusedOf } from './one-side.ts';
 
 export interface SalvagedDisk {
   readonly memberSlot: number;
   readonly survey: Pick<
     DiskSurvey,
-    'snapshot' | 'chosenUpTo' | 'chosen' | 'accepted' | 'damaged' | 'isWhole' | 'configurations' | 'mark' | 'peerMarks'
+    | 'snapshot'
+    | 'chosenUpTo'
+    | 'chosen'
+    | 'accepted'
+    | 'damaged'
+    | 'isWhole'
+    | 'configurations'
+    | 'mark'
+    | 'peerMarks'
+    | 'differsAt'
+    | 'differsFrom'
   >;
 }
 
@@ -33,13 +44,38 @@ export interface SalvagePlan<Disk> {
   readonly knownUpTo: Slot;
   /** The disks are a quorum and have lost nothing, so the log has every chosen value. */
   readonly isComplete: boolean;
+  /** Logs are known to differ, so acknowledged writes of any age may be on another side. */
+  readonly isOneSide: boolean;
+  /** The disks that are left out for that reason. */
+  readonly unused: readonly Unused<Disk>[];
+}
+
+export interface Choice {
+  /** Member slots whose disks give way where logs differ and no majority has taken a side. */
+  readonly without?: readonly number[];
+  /** The slot that the generation began with. All sides have that much. */
+  readonly seedSlot?: Slot;
 }
 
 /** `first`: the configuration that the generation began with. */
 export function planSalvage<Disk extends SalvagedDisk>(
   disks: readonly Disk[],
   first: Configuration,
+  { without = [], seedSlot = 0 }: Choice = {},
 ): SalvagePlan<Disk> {
+  const unused = unusedOf(disks, { without, haveData: (some) => combine(some, first).upTo > seedSlot });
+  const plan = combine(
+    disks.filter((disk) => !unused.some((one) => one.disk === disk)),
+    first,
+  );
+  const isOneSide = unused.length > 0 || disks.some(isOdd);
+  return { ...plan, isComplete: plan.isComplete && !isOneSide, isOneSide, unused };
+}
+
+function combine<Disk extends SalvagedDisk>(
+  disks: readonly Disk[],
+  first: Configuration,
+): Omit<SalvagePlan<Disk>, 'isOneSide' | 'unused'> {
   const slotOf = (disk: Disk | null) => disk?.survey.snapshot?.slot ?? 0;
   const base = disks.reduce<Disk | null>((best, disk) => (slotOf(disk) > slotOf(best) ? disk : best), null);
   const knownUpTo = Math.max(0, ...disks.map(({ survey }) => survey.chosenUpTo));

@@ -2,14 +2,22 @@
 import * as z from 'zod';
 import type { CommandLog } from '../../audit/command-log.ts';
 import { FailureError } from '../../failures/failure.ts';
-import { scriptFromStdin } from '../../ssh/basics/shell-command.ts';
+import { loginFor } from '../../port/host-port.ts';
+import type { ReadingScript, Script } from '../../port/script.ts';
 import { SshError } from '../../ssh/basics/ssh-error.ts';
 import type { StoredCluster, StoredHost, StoredMember } from '../../store/records.ts';
-import { executorOn, type LookParts, placeOf } from '../apply/look.ts';
-import { NO_FLOCK, type RecordPlace } from './host-scripts.ts';
+import type { ApplyContext, ClusterContext } from '../apply/context.ts';
+import { placeOf } from '../apply/look.ts';
+import {
+  lookScript,
+  NO_FLOCK,
+  type RecordPlace,
+  recordScript,
+  releaseScript,
+  renewScript,
+  takeScript,
+} from './host-scripts.ts';
 import { type LockOwner, ownerIn } from './lock-file.ts';
-
-export type HostParts = Pick<LookParts, 'hosts' | 'privileges'>;
 
 export interface MemberHost {
   readonly cluster: Pick<StoredCluster, 'clusterId' | 'name' | 'place'>;
@@ -40,37 +48,72 @@ export interface HostAnswer {
   readonly done: 'taken' | 'renewed' | 'written' | 'released' | null;
 }
 
-export interface HostAsk {
-  /** Description for the audit log. */
-  readonly what: string;
-  readonly script: (at: RecordPlace) => string;
+/** `lines`: output of `lockLines`. `made`: folders that are removed if they are empty. See `host-scripts.ts`. */
+export type RecordChange =
+  | { readonly kind: 'take' | 'renew'; readonly lines: string; readonly ttlSeconds: number }
+  | { readonly kind: 'write'; readonly text: string; readonly sequence: number }
+  | { readonly kind: 'release'; readonly made: readonly string[] };
+
+const limits = { timeoutMs: 90_000 };
+
+export const readRecord: ReadingScript<RecordPlace, HostAnswer> = {
+  name: 'readRecord',
+  effect: 'reads',
+  limits,
+  shell: lookScript,
+  read: parseAnswer,
+};
+
+export const changeRecord: Script<RecordPlace & { readonly change: RecordChange }, HostAnswer> = {
+  name: 'changeRecord',
+  effect: 'changes',
+  limits,
+  shell: ({ change, ...at }) => {
+    if (change.kind === 'write') return recordScript(at, change);
+    if (change.kind === 'release') return releaseScript(at, change.made);
+    return change.kind === 'take' ? takeScript(at, change) : renewScript(at, change);
+  },
+  read: parseAnswer,
+};
+
+interface HostRead {
   readonly holder: string;
-  readonly token: string;
   readonly signal: AbortSignal;
   readonly log: CommandLog | null;
 }
 
-const TIMEOUT_MS = 90_000;
+export interface HostAsk extends HostRead {
+  /** Description for the audit log. */
+  readonly what: string;
+  readonly change: RecordChange;
+  readonly token: string;
+}
 
 /** Throws SshError, FailureError. */
-export async function askHost(parts: HostParts, at: MemberHost, ask: HostAsk): Promise<HostAnswer> {
-  const { host, cluster } = at;
-  const plain = await executorOn(parts, at, ask.signal);
-  const executor = ask.log === null ? plain : ask.log.watch(plain, host.name, ask.what);
-  const facts = host.facts ?? (await parts.hosts.gather(host.hostId, ask.signal)).facts;
-  const { clusterId } = cluster;
-  const stdin = ask.script({
-    place: placeOf(cluster, facts.home),
-    clusterId,
-    holder: ask.holder,
-    token: ask.token,
-  });
-  try {
-    const { stdout } = await executor.exec(scriptFromStdin, { stdin, timeoutMs: TIMEOUT_MS, signal: ask.signal });
-    return parseAnswer(stdout);
-  } catch (error) {
-    throw scriptFailure(error, { host: host.name, what: ask.what });
-  }
+export async function readHost(
+  parts: ClusterContext,
+  at: MemberHost,
+  { holder, signal, log }: HostRead,
+): Promise<HostAnswer> {
+  const what = 'read the lock and the record';
+  const input = { ...(await whereOn(parts, at, signal)), holder, token: '' };
+  return parts.port
+    .read(readRecord, input, { login: loginFor(at.cluster, at.host), signal, log, what })
+    .catch((error: unknown) => Promise.reject(scriptFailure(error, { host: at.host.name, what })));
+}
+
+/** Throws SshError, FailureError. */
+export async function askHost(parts: ApplyContext, at: MemberHost, ask: HostAsk): Promise<HostAnswer> {
+  const { holder, token, change, what, signal, log } = ask;
+  const input = { ...(await whereOn(parts, at, signal)), holder, token, change };
+  return parts.port
+    .run(changeRecord, input, { login: loginFor(at.cluster, at.host), signal, log, what })
+    .catch((error: unknown) => Promise.reject(scriptFailure(error, { host: at.host.name, what })));
+}
+
+async function whereOn({ port }: ClusterContext, { cluster, host }: MemberHost, signal: AbortSignal) {
+  const { home } = host.facts ?? (await port.gather(host.hostId, signal)).facts;
+  return { place: placeOf(cluster, home), clusterId: cluster.clusterId };
 }
 
 const lockStateSchema = z.enum(['free', 'own', 'held', 'expired', 'foreign']);

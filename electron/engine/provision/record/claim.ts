@@ -5,28 +5,18 @@
 import type { HostPlace } from '../../../../cluster-node/contract/host-layout.ts';
 import type { CommandLog } from '../../audit/command-log.ts';
 import { consoleIdOf, holderOf, loginHere } from '../../audit/this-console.ts';
+import type { ClaimPlace, ClaimRequest, Lock } from '../../changes/change.ts';
 import { FailureError } from '../../failures/failure.ts';
 import type { OperationRun } from '../../operations/operations.ts';
-import { generationOf, type StoredCluster } from '../../store/records.ts';
-import { askHost, type HostAnswer, type MemberHost } from './ask-host.ts';
+import { generationOf } from '../../store/records.ts';
+import type { ApplyContext } from '../apply/context.ts';
+import type { LockFence } from '../apply/lock-fence.ts';
+import { askHost, type MemberHost } from './ask-host.ts';
 import { digestOf, type RecordedOperation, recordOf, signRecord } from './cluster-record.ts';
-import { type AskOptions, HostLocks } from './host-locks.ts';
-import { fenceLines, type RecordPlace, recordScript } from './host-scripts.ts';
 import { type Judging, refuseOthersRecords, type SeenOn } from './judge.ts';
-import { lockLines } from './lock-file.ts';
-import { askedHostsOf, hostsOf, judgingOf, lookAtRecord, type SharedParts, seenIn } from './look-at-record.ts';
-
-export interface ClaimRequest {
-  readonly cluster: StoredCluster;
-  readonly kind: string;
-  readonly title: string;
-  /**
-   * `majority`: needs the lock of a majority of the members' hosts. `reachable`: only of those that answer, to
-   * destroy a cluster. `nodeIds`: of the hosts of all these nodes, and asks no other, because the majority is lost.
-   * `some`: of at least one, for repairs that cannot wait for a majority.
-   */
-  readonly needs: 'majority' | 'some' | 'reachable' | { readonly nodeIds: readonly string[] };
-}
+import { keepKnownRecord, knownRecord } from './known-records.ts';
+import { askedHostsOf, hostsOf, judgingOf, lookAtRecord, seenIn } from './look-at-record.ts';
+import { OperationLock } from './operation-lock.ts';
 
 /** Maximum time to write the record of a failed operation. */
 const FAILURE_WITHIN_MS = 10_000;
@@ -34,35 +24,28 @@ const FAILURE_WITHIN_MS = 10_000;
 const RECORDS_PER_GENERATION = 1_000_000;
 const WHOLE = { hostId: null, host: null };
 
-export class Claim {
+export class Claim implements Lock {
   /** Like the operation's own `run`, but its signal also aborts when the lock is lost. */
   readonly run: OperationRun;
-  readonly #parts: SharedParts;
+  readonly #parts: ApplyContext;
   readonly #request: ClaimRequest;
   readonly #log: CommandLog;
   readonly #startedAtUnixMs: number;
-  readonly #locks: HostLocks;
-  readonly #lost = new AbortController();
-  #loss: FailureError | null = null;
+  readonly #lock: OperationLock;
+  /** A larger operation releases the lock. */
+  readonly #isPart: boolean;
+  #leastSequence = 0;
   #state: 'free' | 'taken' | 'recorded' = 'free';
 
-  constructor(parts: SharedParts, request: ClaimRequest, at: { run: OperationRun; log: CommandLog }) {
+  constructor(parts: ApplyContext, request: ClaimRequest, at: ClaimPlace) {
     this.#parts = parts;
     this.#request = request;
     this.#log = at.log;
     this.#startedAtUnixMs = parts.clock();
-    this.run = { ...at.run, signal: AbortSignal.any([at.run.signal, this.#lost.signal]) };
-    this.#locks = new HostLocks({
-      store: parts.store,
-      log: parts.log,
-      lock: { lines: this.#lockLines(), ttlSeconds: parts.lockSeconds },
-      ask: (host, what, script, options) => this.#ask(host, what, script, options),
-      mayVanish: this.#mayVanish,
-      onLost: (failure) => {
-        this.#loss ??= failure;
-        this.#lost.abort();
-      },
-    });
+    const outer = at.outer instanceof OperationLock ? at.outer : null;
+    this.#isPart = outer !== null;
+    this.#lock = outer ?? new OperationLock(parts, { title: request.title, mayVanish: this.#mayVanish }, at);
+    this.run = { ...at.run, signal: AbortSignal.any([at.run.signal, this.#lock.lost]) };
   }
 
   get #mayVanish(): boolean {
@@ -76,31 +59,23 @@ export class Claim {
 
   /** Why the operation lost its lock. null: it has not. */
   get loss(): FailureError | null {
-    return this.#loss;
+    return this.#lock.loss;
   }
 
-  #lockLines(): string {
-    const { store, lockSeconds } = this.#parts;
-    const { operationId } = this.run;
-    const owner = {
-      who: loginHere(),
-      consoleId: consoleIdOf(store),
-      operationId,
-      title: this.#request.title,
-      sinceUnixMs: this.#startedAtUnixMs,
-    };
-    return lockLines({ ttlSeconds: lockSeconds, holder: holderOf(store), token: operationId, owner });
+  /** For scripts that change a host. */
+  readonly fence = (place: HostPlace): LockFence => this.#fence(place, this.#mayVanish);
+
+  /** For scripts that remove a node from its host together with the lock. */
+  readonly fenceOfLeaving = (place: HostPlace): LockFence => this.#fence(place, true);
+
+  /** Like `fence`, but null on a host that was not locked, such as that of a node which a recovery leaves out. */
+  guardOn({ host, place }: { host: { hostId: string }; place: HostPlace }): LockFence | null {
+    return this.#lock.hosts.held.some(({ at }) => at.host.hostId === host.hostId) ? this.fence(place) : null;
   }
 
-  /** Shell lines for scripts that change a host. */
-  readonly fence = (place: HostPlace): string => this.#fence(place, this.#mayVanish);
-
-  /** Shell lines for scripts that remove a node from its host together with the lock. */
-  readonly fenceOfLeaving = (place: HostPlace): string => this.#fence(place, true);
-
-  #fence(place: HostPlace, mayVanish: boolean): string {
+  #fence(place: HostPlace, mayVanish: boolean): LockFence {
     const { clusterId } = this.#request.cluster;
-    return fenceLines({ place, clusterId, token: this.run.operationId }, { mayVanish });
+    return { path: place.operationLock(clusterId), token: this.#lock.token, mayVanish };
   }
 
   /** See `lookAtRecord`. */
@@ -120,7 +95,7 @@ export class Claim {
       const hosts = askedHostsOf(this.#parts, this.#request.cluster).filter(
         ({ member }) => typeof needs === 'string' || needs.nodeIds.includes(member.nodeId),
       );
-      const { said, unreached } = await this.#locks.take(hosts);
+      const { said, unreached } = await this.#lock.hosts.take(hosts);
       refuseOthersRecords(said, await this.#judging());
       const lasting = new Set(hosts.filter(({ member }) => !member.isLeaving).map(({ host }) => host.name));
       const held = [...lasting].filter((name) => said.some(({ host }) => host === name)).length;
@@ -144,6 +119,17 @@ export class Claim {
     });
   }
 
+  /** Like `take`, after this node was stored. A lock that is held already is extended to its host. */
+  async takeWith({ nodeId }: { nodeId: string }): Promise<void> {
+    if (this.#state === 'free') return this.take();
+    const isHeld = this.#lock.hosts.held.some(({ at }) => at.member.nodeId === nodeId);
+    const hosts = isHeld ? [] : this.#hosts().filter(({ member }) => member.nodeId === nodeId);
+    const { said, unreached } = await this.#lock.hosts.take(hosts);
+    if (unreached.length > 0) throw notLocked(unreached);
+    refuseOthersRecords(said, await this.#judging());
+    await this.recordProgress();
+  }
+
   #noMajority(all: number, held: number, unreached: readonly string[]): FailureError {
     const { name } = this.#request.cluster;
     return new FailureError({
@@ -158,13 +144,20 @@ export class Claim {
     await this.#write('inProgress', null);
   }
 
+  /** Like `recordProgress`, after a generation has begun. An abandoned one may have used its numbers. */
+  async recordGeneration(): Promise<void> {
+    const known = knownRecord(this.#parts.store, this.#request.cluster.clusterId)?.sequence ?? 0;
+    this.#leastSequence = (Math.floor(known / RECORDS_PER_GENERATION) + 1) * RECORDS_PER_GENERATION;
+    await this.recordProgress();
+  }
+
   /** Records the success on the hosts, then releases the lock. Throws FailureError `notRecorded`, `behind`. */
   async succeed(outcome: string): Promise<void> {
     if (this.#state === 'free') return;
     const members = this.#hosts().filter(({ member }) => !member.isLeaving).length;
     if (members > 0) await this.run.step({ ...WHOLE, step: 'Record' }, () => this.#recordEnd(outcome, members));
     this.#state = 'free';
-    await this.#locks.release();
+    if (!this.#isPart) await this.#lock.release();
   }
 
   async #recordEnd(outcome: string, members: number) {
@@ -187,19 +180,19 @@ export class Claim {
     if (this.#state === 'free') return;
     try {
       const signal = AbortSignal.timeout(FAILURE_WITHIN_MS);
-      if (this.#state === 'recorded' && this.#loss === null) await this.#write('failed', reason, signal);
+      if (this.#state === 'recorded' && this.loss === null) await this.#write('failed', reason, signal);
     } catch (error) {
       log.warn({ err: error }, 'failure of the operation not recorded');
     }
-    await this.#locks.release();
+    if (!this.#isPart) await this.#lock.release();
   }
 
   /**
    * Writes the record, if this console has the key to sign it. Returns the number of remaining members' hosts that
    * have it. Throws FailureError `behind` if another console was faster.
    */
-  async #write(result: RecordedOperation['result'], outcome: string | null, signal?: AbortSignal): Promise<number> {
-    const { known, store, keysOf } = this.#parts;
+  async #write(result: RecordedOperation['result'], outcome: string | null, signal = this.run.signal): Promise<number> {
+    const { store, keysOf } = this.#parts;
     const { clusterId } = this.#request.cluster;
     const { pair } = await keysOf(clusterId).authorityHere();
     const issuer = (await keysOf(clusterId).issuer())?.chain;
@@ -207,15 +200,18 @@ export class Claim {
     const members = this.#hosts();
     if (pair === null || cluster === null || members.length === 0) return 0;
     const first = (generationOf(cluster) - 1) * RECORDS_PER_GENERATION;
-    const sequence = Math.max(known.get(clusterId)?.sequence ?? 0, first) + 1;
-    const record = recordOf({ cluster, members, issuer, sequence, lastOperation: this.#operation(result, outcome) });
+    const sequence = Math.max(knownRecord(store, clusterId)?.sequence ?? 0, first, this.#leastSequence) + 1;
+    const order = result === 'succeeded' && this.#request.endsOrder ? undefined : cluster.order;
+    const lastOperation = this.#operation(result, outcome);
+    const record = recordOf({ cluster: { ...cluster, order }, members, issuer, sequence, lastOperation });
     const text = signRecord(record, pair);
     // Uses up the number even if writing fails, so that two records of a console never have the same one.
-    known.put(clusterId, { sequence, digest: digestOf(text) });
-    const script = (place: RecordPlace) => recordScript(place, { text, sequence });
+    keepKnownRecord(store, clusterId, { sequence, digest: digestOf(text) });
+    const change = { kind: 'write', text, sequence } as const;
+    const ask = { what: 'write the record', change, holder: holderOf(store), token: this.#lock.token, signal };
     const answers = await Promise.allSettled(
-      this.#locks.held.map(async ({ at, made }) => {
-        const answer = await this.#ask(at, 'write the record', script, signal ? { signal } : {});
+      this.#lock.hosts.held.map(async ({ at, made }) => {
+        const answer = await askHost(this.#parts, at, { ...ask, log: this.#log });
         for (const path of answer.made) made.add(path);
         // A recovery may have made a former member a member again since its host was locked.
         const isMember = !at.member.isLeaving || store.getMember(at.member.nodeId)?.isLeaving === false;
@@ -252,17 +248,6 @@ export class Claim {
 
   #judging(): Promise<Judging> {
     return judgingOf(this.#parts, this.#request.cluster);
-  }
-
-  #ask(
-    at: MemberHost,
-    what: string,
-    script: (place: RecordPlace) => string,
-    { signal = this.run.signal, isLogged = true }: AskOptions = {},
-  ): Promise<HostAnswer> {
-    const log = isLogged ? this.#log : null;
-    const token = this.run.operationId;
-    return askHost(this.#parts, at, { what, script, holder: holderOf(this.#parts.store), token, signal, log });
   }
 }
 

@@ -45,7 +45,7 @@ export const clusterRecordSchema = z.object({
   formatVersion: z.literal([1, 2]),
   /** Increases with each write by any console. */
   sequence: z.number().int().min(1),
-  cluster: storedClusterSchema.omit({ origin: true, lifecycle: true, duties: true }),
+  cluster: storedClusterSchema.omit({ origin: true, lifecycle: true, beforeDestroy: true, duties: true }),
   /** Without host ids, because each console has its own. */
   members: z
     .array(storedMemberSchema.omit({ clusterId: true, hostId: true }).extend({ host: recordedHostSchema }))
@@ -88,6 +88,7 @@ function hasLaterFields({ cluster, members }: Pick<RecordParts, 'cluster' | 'mem
   const everyMs = cluster.settings?.backupEveryMs;
   const later = [
     cluster.trust,
+    cluster.order,
     cluster.duties?.backups,
     // Not the usual schedule, or earlier releases could take over no new cluster at all.
     everyMs === newClusterSettings.backupEveryMs ? undefined : everyMs,

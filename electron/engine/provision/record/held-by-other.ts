@@ -5,30 +5,23 @@
 import { majorityOf } from '../../../../cluster-node/contract/configuration.ts';
 import { holderOf } from '../../audit/this-console.ts';
 import type { StoredCluster } from '../../store/records.ts';
-import { askHost } from './ask-host.ts';
-import { lookScript } from './host-scripts.ts';
+import type { ClusterContext } from '../apply/context.ts';
+import { readHost } from './ask-host.ts';
 import type { SeenOn } from './judge.ts';
-import { hostsOf, type SharedParts, seenIn } from './look-at-record.ts';
+import { hostsOf, seenIn } from './look-at-record.ts';
 
 /** null: no lock was found on the hosts that answer. Waits for the others until the signal aborts. */
 export async function heldByOther(
-  parts: SharedParts,
+  parts: ClusterContext,
   cluster: StoredCluster,
   signal: AbortSignal,
 ): Promise<SeenOn | null> {
   const hosts = hostsOf(parts, cluster);
-  const ask = {
-    what: 'read the lock and the record',
-    script: lookScript,
-    holder: holderOf(parts.store),
-    token: '',
-    signal,
-    log: null,
-  };
+  const ask = { holder: holderOf(parts.store), signal, log: null };
   const { promise, resolve } = Promise.withResolvers<SeenOn | null>();
   let answers = 0;
   const asked = hosts.map(async (at) => {
-    const seen = seenIn(at, await askHost(parts, at, ask));
+    const seen = seenIn(at, await readHost(parts, at, ask));
     const held = seen.find(({ kept }) => kept.lock === 'held');
     if (held) resolve(held);
     answers += 1;

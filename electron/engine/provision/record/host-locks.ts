@@ -7,23 +7,17 @@ import type { Logger } from 'pino';
 import { FailureError, failureOf } from '../../failures/failure.ts';
 import { SshError } from '../../ssh/basics/ssh-error.ts';
 import type { FleetStore } from '../../store/store.ts';
-import type { HostAnswer, MemberHost } from './ask-host.ts';
-import { type RecordPlace, releaseScript, renewScript, takeScript } from './host-scripts.ts';
+import type { HostAnswer, MemberHost, RecordChange } from './ask-host.ts';
 import { lockedByOther, lockLost, type SeenOn } from './judge.ts';
 
-export interface AskOptions {
+interface AskOptions {
   readonly signal?: AbortSignal;
   /** false: not recorded in the audit log. */
   readonly isLogged?: boolean;
 }
 
 export interface LocksOptions {
-  readonly ask: (
-    at: MemberHost,
-    what: string,
-    script: (place: RecordPlace) => string,
-    options?: AskOptions,
-  ) => Promise<HostAnswer>;
+  readonly ask: (at: MemberHost, what: string, change: RecordChange, options?: AskOptions) => Promise<HostAnswer>;
   readonly lock: { readonly lines: string; readonly ttlSeconds: number };
   readonly store: FleetStore;
   readonly log: Logger;
@@ -33,7 +27,7 @@ export interface LocksOptions {
 }
 
 interface Held {
-  readonly at: MemberHost;
+  at: MemberHost;
   /** Folders that were created for the operation. Empty ones are deleted at the end. */
   readonly made: Set<string>;
 }
@@ -85,7 +79,7 @@ export class HostLocks {
       }
     };
     // Starts with the first lock, because waiting for a host may take longer than a lock lasts.
-    this.#renewing = setInterval(this.#renewer(), (this.#options.lock.ttlSeconds * 1000) / 4);
+    this.#renewing ??= setInterval(this.#renewer(), (this.#options.lock.ttlSeconds * 1000) / 4);
     const rest = [...all];
     for (let next = rest.shift(); next !== undefined; next = said.length === 0 ? rest.shift() : undefined)
       await takeOn(next);
@@ -97,7 +91,7 @@ export class HostLocks {
   async #takeOn(at: MemberHost): Promise<SeenOn> {
     const { ask, lock } = this.#options;
     const host = at.host.name;
-    const { done, made, kept } = await ask(at, 'take the operation lock', (place) => takeScript(place, lock));
+    const { done, made, kept } = await ask(at, 'take the operation lock', { kind: 'take', ...lock });
     if (kept === null)
       throw new FailureError({
         kind: 'recordFailed',
@@ -106,7 +100,10 @@ export class HostLocks {
         nextStep: 'Run it again; if it fails again, check that base64 and flock work there.',
       });
     if (done !== 'taken') throw lockedByOther({ host, kept }, at.cluster);
-    this.#held.push({ at, made: new Set(made) });
+    // An earlier part of the operation may have locked it.
+    const before = this.#held.find((one) => one.at.member.nodeId === at.member.nodeId);
+    if (before === undefined) this.#held.push({ at, made: new Set(made) });
+    else before.at = at;
     return { host, kept };
   }
 
@@ -127,8 +124,7 @@ export class HostLocks {
     const { ask, lock, log, mayVanish, onLost } = this.#options;
     const { at } = held;
     try {
-      const script = (place: RecordPlace) => renewScript(place, lock);
-      const { kept } = await ask(at, 'renew the operation lock', script, { isLogged: false });
+      const { kept } = await ask(at, 'renew the operation lock', { kind: 'renew', ...lock }, { isLogged: false });
       const isExpected = mayVanish || this.#options.store.getMember(at.member.nodeId)?.isLeaving === true;
       const isLost = kept !== null && (kept.lock !== 'free' || !isExpected);
       if (isLost && this.#isMember(held)) onLost(lockLost({ host: at.host.name, kept }, at.cluster));
@@ -147,7 +143,7 @@ export class HostLocks {
     await Promise.all(
       left.map(async ({ at, made }) => {
         try {
-          await ask(at, 'release the operation lock', (place) => releaseScript(place, [...made]), { signal });
+          await ask(at, 'release the operation lock', { kind: 'release', made: [...made] }, { signal });
         } catch (error) {
           const failure = failureOf(error).message;
           log.warn({ host: at.host.name, failure }, 'operation lock not released: it expires by itself');

@@ -18,8 +18,8 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { hostPlace } from '../../../../cluster-node/contract/host-layout.ts';
-import { LOCK_LOST } from '../apply/step-script.ts';
-import { fenceLines, lookScript, recordScript, releaseScript, renewScript, takeScript } from './host-scripts.ts';
+import { fenceLines, LOCK_LOST } from '../apply/lock-fence.ts';
+import { lookScript, recordScript, releaseScript, renewScript, takeScript } from './host-scripts.ts';
 import { lockLines, ownerIn } from './lock-file.ts';
 
 const run = promisify(execFile);
@@ -138,8 +138,9 @@ describe.skipIf(process.platform !== 'linux')('lock and record on a host', () =>
   });
 
   it('keeps the scripts of an operation that has lost it from changing the host', async () => {
+    const lockOf = ({ place, clusterId }: ReturnType<typeof at>) => place.operationLock(clusterId);
     const fenced = (token: string, mayVanish = false) =>
-      shell(`${fenceLines(at('k-1/a', token), { mayVanish })}\necho changed`);
+      shell(`${fenceLines({ path: lockOf(at('k-1/a', token)), token, mayVanish })}\necho changed`);
     await expect(fenced('o-1')).rejects.toMatchObject({ code: LOCK_LOST, stdout: '' });
     expect(await fenced('o-1', true)).toBe('changed\n');
     await take('k-1/a', 'o-1');

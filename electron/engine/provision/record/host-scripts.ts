@@ -6,7 +6,7 @@
  */
 import type { HostPlace } from '../../../../cluster-node/contract/host-layout.ts';
 import { shellQuote } from '../../ssh/basics/shell-command.ts';
-import { AT_WORK, LOCK_LOST, NOT_OURS } from '../apply/step-script.ts';
+import { AT_WORK, NOT_OURS } from '../apply/step-script.ts';
 
 /** Exit code if flock(1) is missing, because comparing and changing in one step needs it. */
 export const NO_FLOCK = 76;
@@ -79,18 +79,6 @@ export function releaseScript(at: RecordPlace, made: readonly string[]): string 
 for folder in ${folders.join(' ')}; do rmdir -- "$folder" 2>/dev/null || :; done
 printf 'released\\n'`,
   );
-}
-
-/**
- * Shell lines that end a script if the operation does not hold the lock. `mayVanish`: the script may continue without
- * any lock, because removing a node from its host deletes the lock first.
- */
-export function fenceLines(at: Omit<RecordPlace, 'holder'>, { mayVanish }: { mayVanish: boolean }): string {
-  const lock = shellQuote(at.place.operationLock(at.clusterId));
-  const isThere = mayVanish ? `[ -f ${lock} ] && ` : '';
-  return `if ${isThere}! grep -q ${shellQuote(`^  "token": "${at.token}",$`)} ${lock} 2>/dev/null; then
-  echo 'this operation does not hold the lock of this host any more' >&2; exit ${LOCK_LOST}
-fi`;
 }
 
 function base64(text: string): string {

@@ -7,23 +7,15 @@ export type KnownRecord = z.infer<typeof knownRecordSchema>;
 
 const KNOWN = 'sharedRecord';
 
-export class KnownRecords {
-  readonly #store: FleetStore;
+/** null: no record was written or adopted yet. */
+export function knownRecord(store: FleetStore, clusterId: string): KnownRecord | null {
+  return store.getDocument(KNOWN, clusterId, knownRecordSchema);
+}
 
-  constructor(store: FleetStore) {
-    this.#store = store;
-  }
+export function keepKnownRecord(store: FleetStore, clusterId: string, known: KnownRecord): void {
+  store.putDocument(KNOWN, clusterId, known);
+}
 
-  /** null: no record was written or adopted yet. */
-  get(clusterId: string): KnownRecord | null {
-    return this.#store.getDocument(KNOWN, clusterId, knownRecordSchema);
-  }
-
-  put(clusterId: string, known: KnownRecord): void {
-    this.#store.putDocument(KNOWN, clusterId, known);
-  }
-
-  forget(clusterId: string): void {
-    this.#store.removeDocument(KNOWN, clusterId);
-  }
+export function forgetKnownRecord(store: FleetStore, clusterId: string): void {
+  store.removeDocument(KNOWN, clusterId);
 }

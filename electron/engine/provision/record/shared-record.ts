@@ -1,46 +1,39 @@
 /** Reads the record and lock on a cluster's hosts for this console. */
-import type { SharedRecord as SharedRecordView } from '../../../contract/adoption.ts';
+import type { SharedRecord } from '../../../contract/adoption.ts';
 import { failureOf } from '../../failures/failure.ts';
 import { type Advice, failureAsAdvice } from '../../status/advice.ts';
 import type { StoredCluster } from '../../store/records.ts';
+import type { ClusterContext } from '../apply/context.ts';
 import { heldByOther } from './held-by-other.ts';
 import { lockedByOther } from './judge.ts';
-import { judgingOf, lookAtRecord, type SharedParts, seeRecords } from './look-at-record.ts';
+import { judgingOf, lookAtRecord, seeRecords } from './look-at-record.ts';
 import { recordView } from './record-view.ts';
 
 const LOOK_WITHIN_MS = 60_000;
 const HELD_WITHIN_MS = 3000;
 
-export class SharedRecord {
-  readonly #parts: SharedParts;
+/**
+ * For short actions that do not take a lock. Throws FailureError `lockedByOther`. Hosts that do not answer do not
+ * prevent the action, because it may be an emergency.
+ */
+export async function refuseWhileHeld(parts: ClusterContext, cluster: StoredCluster): Promise<void> {
+  const held = await heldByOther(parts, cluster, AbortSignal.timeout(HELD_WITHIN_MS));
+  if (held !== null) throw lockedByOther(held, cluster);
+}
 
-  constructor(parts: SharedParts) {
-    this.#parts = parts;
-  }
+/** The record and the operation lock, for people. */
+export async function viewSharedRecord(parts: ClusterContext, cluster: StoredCluster): Promise<SharedRecord> {
+  const signal = AbortSignal.timeout(LOOK_WITHIN_MS);
+  const seen = await seeRecords(parts, cluster, { signal, log: null });
+  return recordView(seen, await judgingOf(parts, cluster));
+}
 
-  /**
-   * For short actions that do not take a lock. Throws FailureError `lockedByOther`. Hosts that do not answer do not
-   * prevent the action, because it may be an emergency.
-   */
-  async refuseWhileHeld(cluster: StoredCluster): Promise<void> {
-    const held = await heldByOther(this.#parts, cluster, AbortSignal.timeout(HELD_WITHIN_MS));
-    if (held !== null) throw lockedByOther(held, cluster);
-  }
-
-  /** The view for people. */
-  async view(cluster: StoredCluster): Promise<SharedRecordView> {
-    const signal = AbortSignal.timeout(LOOK_WITHIN_MS);
-    const seen = await seeRecords(this.#parts, cluster, { signal, log: null });
-    return recordView(seen, await judgingOf(this.#parts, cluster));
-  }
-
-  /** Like `lookAtRecord`, but returns the reason as one sentence. null: up to date, as far as the hosts answer. */
-  async whyBehind(cluster: StoredCluster): Promise<Advice | null> {
-    try {
-      await lookAtRecord(this.#parts, cluster, { signal: AbortSignal.timeout(LOOK_WITHIN_MS), log: null });
-      return null;
-    } catch (error) {
-      return failureAsAdvice(failureOf(error));
-    }
+/** Like `lookAtRecord`, but returns the reason as one sentence. null: up to date, as far as the hosts answer. */
+export async function whyBehind(parts: ClusterContext, cluster: StoredCluster): Promise<Advice | null> {
+  try {
+    await lookAtRecord(parts, cluster, { signal: AbortSignal.timeout(LOOK_WITHIN_MS), log: null });
+    return null;
+  } catch (error) {
+    return failureAsAdvice(failureOf(error));
   }
 }

@@ -11,6 +11,8 @@ type Facts = Pick<Remains, 'cluster' | 'nodes' | 'status' | 'generation' | 'disk
 type Figures = Omit<LossAccount, 'entries'>;
 
 const LISTED_AT_MOST = 10;
+const OTHER_SIDE =
+  'The logs of the nodes differ, and only one side is kept. Writes that only the other side acknowledged are lost, and they may be of any age.';
 
 export function accountOf(facts: Facts): LossAccount {
   const { generation, plan } = facts;
@@ -23,7 +25,7 @@ export function accountOf(facts: Facts): LossAccount {
     emptySlots,
     lostSlots: Math.max(0, chosenAnywhere(facts) - upTo),
     isComplete,
-    knownUntilUnixMs: isComplete ? null : knownUntil(facts),
+    knownUntilUnixMs: isComplete || plan.isOneSide ? null : knownUntil(facts),
   };
   const entry = (label: string, text: string, details: string[] = []) => ({ label, text, details });
   const unread = facts.nodes.flatMap(({ trouble, host }) => (trouble === null ? [] : host));
@@ -32,7 +34,7 @@ export function accountOf(facts: Facts): LossAccount {
     entry('Certainly chosen', sayChosen(facts)),
     entry('Perhaps acknowledged', sayAccepted(figures), acceptedWrites(facts, figures)),
     ...(figures.lostSlots > 0 ? [entry(lostLabel, sayLost(figures, upTo, unread))] : []),
-    entry('Unknown', sayUnknown(figures, facts.status.nowUnixMs)),
+    entry('Unknown', plan.isOneSide ? OTHER_SIDE : sayUnknown(figures, facts.status.nowUnixMs)),
   ];
   return { ...figures, entries };
 }
@@ -46,22 +48,28 @@ export function inShort({ chosenUpTo, acceptedSlots, lostSlots, isComplete, know
 
 /** The last samples of lost nodes count too, and what the survivors have heard from them. */
 function chosenAnywhere({ cluster, generation, status, plan }: Facts): number {
-  if (generation !== generationOf(cluster)) return plan.knownUpTo;
+  // The slots of another side say nothing about this one.
+  if (generation !== generationOf(cluster) || plan.isOneSide) return plan.knownUpTo;
   const samples = status.members.flatMap(({ observation }) => observation?.sample ?? []);
   const heard = samples.flatMap((sample) => [sample, ...sample.peers]).map(({ decidedUpTo }) => decidedUpTo ?? 0);
   return Math.max(plan.knownUpTo, ...heard);
 }
 
-function knownUntil({ disks, plan, status }: Facts): number | null {
-  const kept = disks.flatMap(({ survey }) => survey.inTouch).filter(({ decidedUpTo }) => decidedUpTo <= plan.upTo);
-  const times = kept.map(({ atUnixMs }) => atUnixMs);
-  return times.length === 0 ? null : Math.min(status.nowUnixMs, Math.max(...times));
+/** No write that was acknowledged before this time is missing. */
+function knownUntil({ cluster, generation, disks, plan, status }: Facts): number | null {
+  // A value that was only accepted may not be the one that the node executed.
+  const kept = disks.flatMap(({ survey }) => survey.caughtUp).filter((one) => one.decidedUpTo <= plan.chosenUpTo);
+  // Former members may have served beside a later generation, whose writes are all lost.
+  const next = cluster.beginnings?.find((one) => one.generation > generation);
+  const latestUnixMs = generation === generationOf(cluster) ? status.nowUnixMs : next?.beganAtUnixMs;
+  if (kept.length === 0 || latestUnixMs === undefined) return null;
+  return Math.min(latestUnixMs, Math.max(...kept.map(({ atUnixMs }) => atUnixMs)));
 }
 
-function sayChosen({ plan: { chosenUpTo }, status }: Facts): string {
+function sayChosen({ plan: { chosenUpTo, isOneSide }, status }: Facts): string {
   if (chosenUpTo === 0) return 'The disks that were read have nothing.';
   const there = status.members.find(({ sample }) => sample?.appliedUpTo === chosenUpTo)?.sample;
-  const content = there ? ` (revision ${there.revision}, ${counted(there.keys, 'key')})` : '';
+  const content = there && !isOneSide ? ` (revision ${there.revision}, ${counted(there.keys, 'key')})` : '';
   return `Everything up to slot ${chosenUpTo}${content}. It is kept.`;
 }
 
@@ -80,9 +88,9 @@ function sayLost({ lostSlots }: Figures, upTo: number, unread: readonly string[]
 function sayUnknown({ isComplete, knownUntilUnixMs }: Figures, nowUnixMs: number): string {
   if (isComplete) return 'Nothing: the disks that were read are a quorum, so no acknowledged write is lost.';
   if (knownUntilUnixMs === null)
-    return 'Whatever the other nodes acknowledged after that is lost. No flight record says since when.';
+    return 'Whatever the other nodes acknowledged after that is lost, and it may be of any age: no flight record shows when a node with this data had every acknowledged write. Earlier releases do not record that.';
   const ago = formatDuration(Math.max(1000, roughly(nowUnixMs - knownUntilUnixMs)));
-  return `Everything after ${utcTime(knownUntilUnixMs)} (${ago} ago), when a node with this data last followed a leader. Writes that the other nodes acknowledged later, or had not yet sent to it, are lost.`;
+  return `Everything after ${utcTime(knownUntilUnixMs)} (${ago} ago). All writes that were acknowledged before then are kept. Later ones that reached only the other nodes are lost.`;
 }
 
 function acceptedWrites({ plan }: Facts, { acceptedSlots }: Figures): string[] {

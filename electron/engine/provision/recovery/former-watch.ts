@@ -1,26 +1,29 @@
 /**
- * Makes nodes of earlier generations stand down as soon as their hosts answer. It also acts in a console that did not
- * do the recovery: there, a sample of a later generation tells.
+ * Makes nodes of earlier generations stand down as soon as their hosts answer, but only for a generation that has served.
+ * Until then they may be the only cluster there is. It also acts in a console that did not do the recovery: there, a
+ * sample of a later generation tells.
  */
+import type { Operation } from '../../../contract/model.ts';
+import { conflictOf } from '../../changes/conflicts.ts';
 import { failureOf } from '../../failures/failure.ts';
-import type { Operations } from '../../operations/operations.ts';
-import { sayRival } from '../../status/generations.ts';
+import { newestServed, sayRival } from '../../status/generations.ts';
 import { generationOf, type StoredCluster } from '../../store/records.ts';
 import type { ProvisioningParts } from '../rollout/rollout.ts';
-import { type Outdated, standDown } from './stand-down.ts';
+import { isOutdated, type Outdated, standDown } from '../reseed/stand-down.ts';
+import { isUnproven } from '../../status/unfinished-order.ts';
 
 const AGAIN_AFTER_MS = 10_000;
 const ignore = () => undefined;
 
 export class FormerWatch {
-  readonly #parts: ProvisioningParts & { readonly operations: Operations };
+  readonly #parts: ProvisioningParts;
   readonly #closed = new AbortController();
   readonly #stops: readonly (() => void)[];
   /** Both are keyed by node id. */
   readonly #underWay = new Map<string, Promise<void>>();
   readonly #notBeforeUnixMs = new Map<string, number>();
 
-  constructor(parts: ProvisioningParts & { readonly operations: Operations }) {
+  constructor(parts: ProvisioningParts) {
     this.#parts = parts;
     this.#stops = [
       parts.hosts.onChange((hostId) => this.#look(hostId)),
@@ -44,7 +47,7 @@ export class FormerWatch {
       const cluster = store.getCluster(clusterId);
       if (cluster === null || this.#underWay.has(nodeId) || clock() < (this.#notBeforeUnixMs.get(nodeId) ?? 0))
         continue;
-      const outdated = { cluster, member, generation: this.#newestOf(cluster) };
+      const outdated = { cluster, member, generation: this.#servedOf(cluster) };
       if (!this.#mustStandDown(outdated)) continue;
       const work = this.#standDown(outdated).finally(() => {
         this.#underWay.delete(nodeId);
@@ -54,20 +57,32 @@ export class FormerWatch {
     }
   }
 
-  #newestOf(cluster: StoredCluster): number {
-    const { store, nodes } = this.#parts;
-    const seen = store.listMembers(cluster.clusterId).map(({ nodeId }) => nodes.observations.node(nodeId)?.sample);
-    return Math.max(generationOf(cluster), ...seen.map((sample) => sample?.generation ?? 1));
+  /** The console that began the generation may have been killed before it saw that. */
+  #noteServed(cluster: StoredCluster, generation: number): void {
+    const { operations, seeds, log } = this.#parts;
+    if (!isUnproven(cluster) || generation !== generationOf(cluster) || conflictOf(operations, { cluster })) return;
+    seeds
+      .planted(cluster.clusterId, { isEverywhere: false })
+      .catch((err: unknown) => log.warn({ err }, 'it was not noted that the generation has served'));
   }
 
-  #mustStandDown({ cluster, member, generation }: Outdated): boolean {
+  #servedOf(cluster: StoredCluster): number {
+    const { store, nodes } = this.#parts;
+    const samples = store
+      .listMembers(cluster.clusterId)
+      .flatMap(({ nodeId }) => nodes.observations.node(nodeId)?.sample ?? []);
+    const generation = newestServed(cluster, samples);
+    this.#noteServed(cluster, generation);
+    return generation;
+  }
+
+  #mustStandDown(outdated: Outdated): boolean {
     const { nodes, operations } = this.#parts;
-    if (generation === 1) return false;
-    const running = operations.runningOn(cluster.clusterId);
+    const { cluster, member } = outdated;
+    if (!isOutdated(outdated, nodes.observations.node(member.nodeId)?.sample ?? null)) return false;
     // An operation may be giving this node its new data, or removing it.
-    if (running && (member.former === undefined || running.nodeId === member.nodeId)) return false;
-    const sample = nodes.observations.node(member.nodeId)?.sample ?? null;
-    return member.former?.hasStoodDown === false || (sample !== null && (sample.generation ?? 1) < generation);
+    const conflictsWith = ({ nodeId }: Operation) => member.former === undefined || nodeId === member.nodeId;
+    return conflictOf(operations, { cluster, conflictsWith }) === null;
   }
 
   async #standDown(outdated: Outdated): Promise<void> {

@@ -1,17 +1,23 @@
 /** Everything that is left of a cluster, and the log that can be made of it. Changes nothing. */
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { generationIdOf, parseGenerationId, supersedes } from '../../../../cluster-node/contract/generation.ts';
+import {
+  generationIdOf,
+  hasServed,
+  parseGenerationId,
+  supersedes,
+} from '../../../../cluster-node/contract/generation.ts';
 import type { NodeSample } from '../../../../cluster-node/contract/sample.ts';
-import { follow } from '../../actions/follow.ts';
+import { follow } from '../../changes/follow.ts';
 import { readBackup } from '../../backup/backup-file.ts';
 import type { ClusterStatus } from '../../status/cluster-status.ts';
 import { generationOf, type StoredCluster, type StoredMember } from '../../store/records.ts';
-import type { SalvagePlan } from '../plan/salvage-plan.ts';
-import type { ProvisioningParts } from '../rollout/rollout.ts';
+import type { ClusterContext } from '../apply/context.ts';
+import type { Choice, SalvagePlan } from '../plan/salvage-plan.ts';
 import type { Reading } from '../salvage/read-folder.ts';
 import { type Disk, planOf } from '../salvage/salvage.ts';
 import { type FoundNode, findNode, notRead } from './find-disks.ts';
+import { isUnproven } from '../../status/unfinished-order.ts';
 
 export interface Remains {
   readonly cluster: StoredCluster;
@@ -24,6 +30,8 @@ export interface Remains {
   readonly plan: SalvagePlan<Disk>;
   /** A running node whose memory has more than the disks. The plan counts on a backup of it at `rescuePath`. */
   readonly toRescue: StoredMember | null;
+  /** An interrupted recovery has taken no write as far as known, so the data of its former members is used. */
+  readonly isOvertaken?: boolean;
   /** A disk is of a generation that this console does not know. */
   readonly isBehind: boolean;
 }
@@ -33,25 +41,27 @@ export interface Look extends Reading {
   readonly asks: (member: StoredMember) => boolean;
   /** The nodes were just stopped, so their last samples say nothing about what they hold. */
   readonly isStopped?: boolean;
+  /** Ids of the nodes that the operator has left out. */
+  readonly without?: readonly string[];
 }
 
 const HEARD_WITHIN_MS = 5000;
 
 /** The state of a running node is saved here before it is stopped, if its disk lacks some of it. */
 export function rescuePath(
-  { seeds }: ProvisioningParts,
+  { seeds }: ClusterContext,
   cluster: StoredCluster,
   generation = generationOf(cluster),
 ): string {
   return join(dirname(seeds.pathOf(cluster.clusterId)), `rescued-${generation}.backup`);
 }
 
-export function candidatesOf({ store }: ProvisioningParts, { clusterId }: StoredCluster): StoredMember[] {
+export function candidatesOf({ store }: ClusterContext, { clusterId }: StoredCluster): StoredMember[] {
   const former = store.listLeaving(clusterId).filter((member) => member.former !== undefined);
   return [...store.listMembers(clusterId), ...former].toSorted((a, b) => a.memberSlot - b.memberSlot);
 }
 
-export async function findRemains(parts: ProvisioningParts, cluster: StoredCluster, look: Look): Promise<Remains> {
+export async function findRemains(parts: ClusterContext, cluster: StoredCluster, look: Look): Promise<Remains> {
   const search = (asks: Look['asks'], withSetAside: boolean) =>
     Promise.all(
       candidatesOf(parts, cluster).map(async (member) =>
@@ -65,8 +75,11 @@ export async function findRemains(parts: ProvisioningParts, cluster: StoredClust
   const status = await statusOf(parts, cluster, { nodeIds: answered, signal: look.signal });
   const running = look.isStopped ? [] : status.members.flatMap(({ sample }) => sample ?? []);
   const own = [...disksOf(nodes, generationIdOf(cluster)), ...(await seedOf(parts, cluster))];
-  const present = await withMemory(parts, { cluster, running, disks: own });
-  const hasData = present.plan.upTo > 0 || generationOf(cluster) === 1;
+  const without = nodes.flatMap(({ member }) => (look.without?.includes(member.nodeId) ? member.memberSlot : []));
+  const choice = { without, seedSlot: parts.seeds.of(cluster)?.slot ?? 0 };
+  const present = await withMemory(parts, { cluster, running, disks: own, choice });
+  const isOvertaken = isGenerationUnused(cluster, nodes) && hasFormerGoneOn(cluster, nodes);
+  const hasData = !isOvertaken && (present.plan.upTo > 0 || generationOf(cluster) === 1);
   if (!hasData) {
     const again = await search(({ nodeId }) => answered.has(nodeId), true);
     nodes = nodes.map((node, at) => (answered.has(node.member.nodeId) ? (again[at] ?? node) : node));
@@ -74,12 +87,35 @@ export async function findRemains(parts: ProvisioningParts, cluster: StoredClust
   const ids = [...new Set(nodes.flatMap(({ disks }) => disks.flatMap(({ survey }) => survey.generationId ?? [])))];
   const isBehind = ids.some((id) => supersedes(id, generationIdOf(cluster)));
   const found = { cluster, nodes, status, isBehind, generation: generationOf(cluster), ...present };
-  for (const id of hasData ? [] : ids.toSorted((a, b) => (supersedes(a, b) ? -1 : 1))) {
+  const others = ids.filter((id) => !isOvertaken || id !== generationIdOf(cluster));
+  for (const id of hasData ? [] : others.toSorted((a, b) => (supersedes(a, b) ? -1 : 1))) {
     const disks = disksOf(nodes, id);
-    const plan = { ...planOf(parts, cluster, disks), isComplete: false };
-    if (plan.upTo > 0) return { ...found, generation: parseGenerationId(id).number, disks, plan };
+    const plan = { ...planOf(parts, cluster, disks, { without }), isComplete: false };
+    if (plan.upTo > 0) return { ...found, generation: parseGenerationId(id).number, disks, plan, isOvertaken };
   }
   return found;
+}
+
+/** True if the present generation is not known to have served, and no disk that was read has a write of it. */
+export function isGenerationUnused(cluster: StoredCluster, nodes: readonly FoundNode[]): boolean {
+  const seed = cluster.beginnings?.at(-1)?.seed;
+  const isUsed = ({ survey }: Disk) => hasServed(survey.chosenUpTo, seed) || survey.accepted.length > 0;
+  return isUnproven(cluster) && !disksOf(nodes, generationIdOf(cluster)).some(isUsed);
+}
+
+/** True if the members that an interrupted recovery left behind have more than its seed, or are a quorum and so have all. */
+function hasFormerGoneOn({ beginnings, generation }: StoredCluster, nodes: readonly FoundNode[]): boolean {
+  const { seed, membersBefore = 0 } = beginnings?.at(-1) ?? {};
+  const former = nodes
+    .filter(({ member }) => member.former?.hasStoodDown === false)
+    .flatMap(({ disks }) => disks.map(({ survey }) => survey))
+    .filter(
+      ({ generationId }) => generationId !== null && parseGenerationId(generationId).number + 1 === generation?.number,
+    );
+  return (
+    former.some(({ chosenUpTo }) => hasServed(chosenUpTo, seed)) ||
+    former.filter(({ isWhole }) => isWhole).length > membersBefore / 2
+  );
 }
 
 /** A log that names no generation may be of any, so it is used only while there was never another than the first. */
@@ -93,13 +129,13 @@ function disksOf(nodes: readonly FoundNode[], generationId: string): Disk[] {
 }
 
 /** Until a node has started with it, the seed may be the only copy of what a lost disk gave to an interrupted recovery. */
-async function seedOf({ seeds }: ProvisioningParts, cluster: StoredCluster): Promise<Disk[]> {
+async function seedOf({ seeds }: ClusterContext, cluster: StoredCluster): Promise<Disk[]> {
   const seed = await seeds.here(cluster);
   return seed === null ? [] : [snapshotOnly({ seed: seed.path, revisionBump: seed.revisionBump }, seed.slot)];
 }
 
 async function statusOf(
-  { nodes }: ProvisioningParts,
+  { nodes }: ClusterContext,
   { clusterId }: StoredCluster,
   { nodeIds, signal }: { nodeIds: ReadonlySet<string>; signal: AbortSignal },
 ): Promise<ClusterStatus> {
@@ -110,28 +146,45 @@ async function statusOf(
 
 /** Adds what an interrupted recovery has saved from a node's memory, and what is still only in a node's memory. */
 async function withMemory(
-  parts: ProvisioningParts,
+  parts: ClusterContext,
   {
     cluster,
     running,
-    disks: found,
-  }: { cluster: StoredCluster; running: readonly NodeSample[]; disks: readonly Disk[] },
+    disks: all,
+    choice,
+  }: { cluster: StoredCluster; running: readonly NodeSample[]; disks: readonly Disk[]; choice: Choice },
 ): Promise<Pick<Remains, 'disks' | 'plan' | 'toRescue'>> {
+  const { unused, isOneSide } = planOf(parts, cluster, all, choice);
+  const found = all.filter((disk) => !unused.some((one) => one.disk === disk));
   const backup = rescuePath(parts, cluster);
-  const saved = existsSync(backup) ? [snapshotOnly({ backup }, (await readBackup(backup)).slot)] : [];
-  const disks = [...found, ...saved];
-  const plan = planOf(parts, cluster, disks);
+  // The memory of a node is of the same side as its disk.
+  const sided = found.flatMap((disk) => ('on' in disk.source ? [{ disk, member: disk.source.on.member }] : []));
+  const memoryOf = (slot: number, isOf: (member: StoredMember) => boolean): Disk[] => {
+    const own = sided.find(({ member }) => isOf(member))?.disk.survey;
+    if (isOneSide && own === undefined) return [];
+    const memory = snapshotOnly({ backup }, slot);
+    return [{ ...memory, survey: { ...memory.survey, differsAt: own?.differsAt } }];
+  };
+  const planWith = (memory: readonly Disk[]) => {
+    const disks = [...found, ...memory];
+    const plan = planOf(parts, cluster, disks, choice);
+    return { disks, plan: { ...plan, unused, isOneSide, isComplete: plan.isComplete && !isOneSide } };
+  };
+  const saved = existsSync(backup) ? await readBackup(backup) : null;
+  const savedFrom = saved !== null && 'nodeName' in saved ? saved.nodeName : null;
+  const { disks, plan } = planWith(saved === null ? [] : memoryOf(saved.slot, ({ name }) => name === savedFrom));
   const intactUpTo = (plan.empty[0]?.from ?? plan.upTo + 1) - 1;
-  const [furthest] = running
+  const furthest = running
     .filter(({ appliedUpTo }) => appliedUpTo > intactUpTo)
-    .toSorted((a, b) => b.appliedUpTo - a.appliedUpTo);
+    .toSorted((a, b) => b.appliedUpTo - a.appliedUpTo)
+    .map(({ nodeId, appliedUpTo }) => ({ nodeId, memory: memoryOf(appliedUpTo, (one) => one.nodeId === nodeId) }))
+    .find(({ memory }) => memory.length > 0);
   if (furthest === undefined) return { disks, plan, toRescue: null };
-  const all = [...found, snapshotOnly({ backup }, furthest.appliedUpTo)];
-  return { disks: all, plan: planOf(parts, cluster, all), toRescue: parts.store.getMember(furthest.nodeId) };
+  return { ...planWith(furthest.memory), toRescue: parts.store.getMember(furthest.nodeId) };
 }
 
 function snapshotOnly(source: Disk['source'], slot: number): Disk {
-  const nothing = { chosen: [], accepted: [], damaged: [], configurations: [], shown: [], inTouch: [], troubles: [] };
+  const nothing = { chosen: [], accepted: [], damaged: [], configurations: [], shown: [], caughtUp: [], troubles: [] };
   const survey = { ...nothing, generationId: null, nodeId: null, chosenUpTo: slot, isWhole: false, nowUnixMs: 0 };
   return { memberSlot: 0, source, survey: { ...survey, snapshot: { slot, file: '' } } };
 }

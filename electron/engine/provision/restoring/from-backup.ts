@@ -6,20 +6,57 @@ import { keysOfBackup } from '../../backup/backup-keys.ts';
 import { type Advice, advice } from '../../status/advice.ts';
 import { utcTime } from '../../status/wording.ts';
 import { generationOf, type StoredCluster } from '../../store/records.ts';
-import type { ProvisioningParts } from '../rollout/rollout.ts';
+import type { ClusterContext } from '../apply/context.ts';
 import type { Source } from './source.ts';
+import { outdated } from './consent.ts';
+import { unfinishedReseed } from '../../status/unfinished-order.ts';
+
+interface BackupFile {
+  readonly path: string;
+  readonly name?: string | undefined;
+}
+
+/** A restore that has begun its generation has its seed, so it can be continued after its file is gone. */
+export async function fromBackupOrOrder(
+  parts: ClusterContext,
+  cluster: StoredCluster,
+  file: BackupFile,
+): Promise<Source> {
+  const { command, stage } = unfinishedReseed(cluster) ?? {};
+  if (command?.kind !== 'restore' || command.file !== (file.name ?? file.path)) return fromBackup(parts, cluster, file);
+  const ordered: Source = {
+    command: (revisionBump) => ({ ...command, revisionBump }),
+    title: `Restore a backup into ${cluster.name}`,
+    name: `the backup ${command.file}`,
+    about: 'The hosts have the backup as it was when the restore began.',
+    ageMs: null,
+    backup: null,
+    warnings: [],
+    keys: () => Promise.resolve(null),
+    makeSeed: () => Promise.reject(new Error('the seed of a begun generation is not made again')),
+  };
+  if (stage === 'begun') return ordered;
+  // Once it has served, another backup under the same name is a new order.
+  return fromBackup(parts, cluster, file).catch((error: unknown) =>
+    stage === 'served' ? ordered : Promise.reject(error),
+  );
+}
 
 /** Verifies the whole file. Throws FailureError `badBackup`. */
-export async function fromBackup(parts: ProvisioningParts, cluster: StoredCluster, path: string): Promise<Source> {
+async function fromBackup(
+  parts: ClusterContext,
+  cluster: StoredCluster,
+  { path, name: file = path }: BackupFile,
+): Promise<Source> {
   const backup = await readBackup(path);
   const isDated = 'createdAtUnixMs' in backup;
   const atUnixMs = isDated ? backup.createdAtUnixMs : (await stat(path)).mtimeMs;
   const ageMs = Math.max(0, parts.clock() - atUnixMs);
   const [age, at] = [formatDuration(Math.max(1000, roughly(ageMs))), utcTime(atUnixMs)];
   return {
-    kind: 'restore',
+    command: (revisionBump) => ({ kind: 'restore', file, sha256: backup.snapshotSha256, revisionBump }),
     title: `Restore a backup into ${cluster.name}`,
-    name: `the backup ${path}`,
+    name: `the backup ${file}`,
     about: isDated
       ? `The backup is ${age} old: it was taken from ${backup.clusterName} at ${at}, at revision ${backup.revision}.`
       : `The backup is at least ${age} old: it has no date, and its file was written at ${at}. It ends at revision ${backup.revision}.`,
@@ -30,6 +67,7 @@ export async function fromBackup(parts: ProvisioningParts, cluster: StoredCluste
     async makeSeed() {
       const order = { path, revisionBump: 0 };
       const { seed, manifest } = await parts.seeds.take(cluster.clusterId, order, generationOf(cluster) + 1);
+      if (seed.sha256 !== backup.snapshotSha256) throw outdated(cluster.name, `${file} was replaced`);
       return { seed, revision: manifest.revision };
     },
   };

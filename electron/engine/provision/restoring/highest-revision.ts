@@ -2,11 +2,10 @@
  * The highest revision that a cluster's clients can have seen, as far as anything tells. The bump covers what is missed
  * here: the writes until the nodes stop, or those in a log since its last snapshot.
  */
-import { snapshotRevisionIn } from '../../../../cluster-node/contract/snapshot-preamble.ts';
-import { scriptFromStdin, shellQuote } from '../../ssh/basics/shell-command.ts';
 import type { StoredMember } from '../../store/records.ts';
 import type { Rollout } from '../rollout/rollout.ts';
 import { reachNode } from '../salvage/read-folder.ts';
+import { snapshotRevisions } from '../salvage/salvage-scripts.ts';
 import { answeringNodes } from './present-data.ts';
 
 interface Found {
@@ -15,7 +14,6 @@ interface Found {
   readonly from: string;
 }
 
-const HEAD_BYTES = 32 * 1024;
 const READ_WITHIN_MS = 20_000;
 /** A damaged header may say anything. */
 const MOST_BELIEVED = 2 ** 51;
@@ -40,13 +38,9 @@ export async function highestRevision(rollout: Rollout): Promise<Found> {
 
 async function onDisk({ parts, cluster, run }: Rollout, member: StoredMember): Promise<Found[]> {
   const signal = AbortSignal.any([run.signal, AbortSignal.timeout(READ_WITHIN_MS)]);
-  const { executor, dataDir } = await reachNode(parts, { cluster, member }, signal);
-  const stdin = `for file in ${shellQuote(dataDir)}/snapshots/*.snapshot; do
-  [ ! -f "$file" ] || { head -c ${HEAD_BYTES} -- "$file" | base64 -w 0; echo; }
-done\n`;
-  const { stdout } = await executor.exec(scriptFromStdin, { stdin, timeoutMs: READ_WITHIN_MS, signal });
-  return stdout.split('\n').flatMap((line) => {
-    const revision = snapshotRevisionIn(Buffer.from(line, 'base64'));
-    return revision === null || revision > MOST_BELIEVED ? [] : { revision, from: `in a snapshot of ${member.name}` };
-  });
+  const { login, dataDir } = await reachNode(parts, { cluster, member }, signal);
+  const revisions = await parts.port.read(snapshotRevisions, dataDir, { login, signal });
+  return revisions
+    .filter((revision) => revision <= MOST_BELIEVED)
+    .map((revision) => ({ revision, from: `in a snapshot of ${member.name}` }));
 }

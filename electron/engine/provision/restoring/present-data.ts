@@ -3,7 +3,7 @@ import { changesTo, type Present, type Restored } from '../../backup/backup-keys
 import { EtcdClient } from '../../etcd/client.ts';
 import type { ClientWay } from '../../hosts/client-ways.ts';
 import type { StoredCluster } from '../../store/records.ts';
-import type { ProvisioningParts } from '../rollout/rollout.ts';
+import type { ClusterContext } from '../apply/context.ts';
 
 const TIMEOUTS = { callMs: 5000, connectMs: 2000 };
 
@@ -13,7 +13,7 @@ export interface Answering {
 }
 
 /** The nodes that answer, the most advanced first. */
-export async function answeringNodes({ store, ways }: ProvisioningParts, cluster: StoredCluster): Promise<Answering[]> {
+export async function answeringNodes({ store, ways }: ClusterContext, cluster: StoredCluster): Promise<Answering[]> {
   const answers = await Promise.all(
     store.listMembers(cluster.clusterId).map(async (member) => {
       for (const way of await ways.asConsole(cluster, [member])) {

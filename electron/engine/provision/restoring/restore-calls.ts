@@ -1,14 +1,31 @@
 import { implement } from '@orpc/server';
 import { restoreCalls } from '../../../contract/restore.ts';
-import type { Restores } from './restores.ts';
+import { planChange } from '../../changes/admission.ts';
+import { refuseConflict } from '../../changes/conflicts.ts';
+import { beginChange } from '../../changes/runner.ts';
+import { beginSlowChange } from '../../changes/slow-change.ts';
+import type { ProvisioningParts } from '../rollout/rollout.ts';
+import { setAsideDeletion } from './delete-set-aside.ts';
+import { previewOf, restore } from './restore.ts';
+import { findSetAside } from './set-aside-data.ts';
 
 const os = implement(restoreCalls);
 
-export function restoreHandlers(restores: Restores) {
+export function restoreHandlers(parts: ProvisioningParts) {
   return os.router({
-    preview: os.preview.handler(({ input }) => restores.preview(input)),
-    run: os.run.handler(({ input }) => restores.begin(input)),
-    setAside: os.setAside.handler(({ input }) => restores.setAside(input.clusterId)),
-    deleteSetAside: os.deleteSetAside.handler(({ input }) => restores.deleteSetAside(input)),
+    preview: os.preview.handler(async ({ input }) => {
+      const order = { ...input, isPreview: true } as const;
+      return previewOf(order, (await planChange(parts, restore, { order })).facts);
+    }),
+    run: os.run.handler(({ input: { confirmName, why, ...order } }) => {
+      // A running change would otherwise be reported by its traces, such as data that is not set aside yet.
+      refuseConflict(parts.operations, { cluster: parts.store.cluster(order.clusterId) });
+      return beginChange(parts, restore, { order, confirmName, why });
+    }),
+    setAside: os.setAside.handler(({ input }) => findSetAside(parts, parts.store.cluster(input.clusterId))),
+    deleteSetAside: os.deleteSetAside.handler(({ input: { confirmName, why, ...order } }) => {
+      refuseConflict(parts.operations, { cluster: parts.store.cluster(order.clusterId) });
+      return beginSlowChange(parts, setAsideDeletion, { order, confirmName, why });
+    }),
   });
 }

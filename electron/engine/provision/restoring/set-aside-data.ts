@@ -1,24 +1,22 @@
-/** Finds and deletes the data of earlier generations in the nodes' data folders. */
+/** Finds and deletes the data of earlier generations in the nodes' data folders. All that former members have is such data. */
 import { SET_ASIDE_PREFIX, setAsideIn } from '../../../../cluster-node/contract/host-layout.ts';
-import { formatBytes, listed } from '../../../../cluster-node/contract/wording.ts';
 import type { SetAside } from '../../../contract/restore.ts';
-import type { CommandLog } from '../../audit/command-log.ts';
-import { scriptFromStdin, shellQuote } from '../../ssh/basics/shell-command.ts';
 import type { StoredCluster, StoredMember } from '../../store/records.ts';
+import type { ClusterContext } from '../apply/context.ts';
 import { stepName } from '../apply/host-apply.ts';
-import type { Claim } from '../record/claim.ts';
-import { allHosts } from '../rollout/all-hosts.ts';
-import type { ProvisioningParts } from '../rollout/rollout.ts';
+import type { ClusterWork } from '../rollout/rollout.ts';
 import { reachNode } from '../salvage/read-folder.ts';
+import { candidatesOf } from '../recovery/remains.ts';
+import { listSetAside, removeSetAside } from './set-aside-scripts.ts';
 
 const LIST_WITHIN_MS = 30_000;
-const DELETE_WITHIN_MS = 600_000;
-const LISTED = new RegExp(`^(\\d+)\\t${SET_ASIDE_PREFIX}([1-9]\\d{0,5})$`, 'gm');
+/** The host of a former member is often gone for good. */
+const FORMER_WITHIN_MS = 8000;
 
-export async function findSetAside(parts: ProvisioningParts, cluster: StoredCluster): Promise<SetAside> {
+export async function findSetAside(parts: ClusterContext, cluster: StoredCluster): Promise<SetAside> {
   const { beginnings = [] } = cluster;
   if (cluster.generation === undefined) return { generations: [], unknownOn: [] };
-  const members = parts.store.listMembers(cluster.clusterId);
+  const members = candidatesOf(parts, cluster).filter(({ former }) => !former?.isRival);
   const answers = await Promise.allSettled(members.map((member) => copiesOf(parts, cluster, member)));
   const copies = answers.flatMap((one) => (one.status === 'fulfilled' ? one.value : []));
   const beginningOf = (wanted: number) => beginnings.find(({ generation }) => generation === wanted);
@@ -36,43 +34,28 @@ export async function findSetAside(parts: ProvisioningParts, cluster: StoredClus
   };
 }
 
-async function copiesOf(parts: ProvisioningParts, cluster: StoredCluster, member: StoredMember) {
+async function copiesOf(parts: ClusterContext, cluster: StoredCluster, member: StoredMember) {
   const signal = AbortSignal.timeout(LIST_WITHIN_MS);
-  const { host, dataDir, executor } = await reachNode(parts, { cluster, member }, signal);
-  const stdin = `cd ${shellQuote(dataDir)} 2>/dev/null || exit 0\ndu -sk -- ${SET_ASIDE_PREFIX}* 2>/dev/null || true\n`;
-  const { stdout } = await executor.exec(scriptFromStdin, { stdin, timeoutMs: LIST_WITHIN_MS, signal });
-  return [...stdout.matchAll(LISTED)].map(([, kibibytes, number]) => {
-    const generation = Number(number);
-    const path = setAsideIn(dataDir, generation);
-    return { generation, copy: { node: member.name, host: host.name, path, bytes: Number(kibibytes) * 1024 } };
+  const isFormer = member.former !== undefined;
+  const on = await reachNode(parts, { cluster, member }, isFormer ? AbortSignal.timeout(FORMER_WITHIN_MS) : signal);
+  const { host, dataDir, place, login } = on;
+  const config = isFormer ? place.node(member.nodeId).config : null;
+  const found = await parts.port.read(listSetAside, { dataDir, config }, { login, signal });
+  return found.map(({ generation, isOwn, bytes }) => {
+    const copy = { node: member.name, host: host.name, path: isOwn ? dataDir : setAsideIn(dataDir, generation), bytes };
+    return { generation, copy: { ...copy, ...(isFormer && { isFormer }) } };
   });
 }
 
-/** Deletes it on the hosts that answer. Returns the outcome. */
-export async function deleteSetAside(
-  parts: ProvisioningParts,
-  { cluster, claim }: { cluster: StoredCluster; claim: Claim },
-  log: CommandLog,
-): Promise<string> {
-  const { run } = claim;
-  const { generations, unknownOn } = await findSetAside(parts, cluster);
-  const copies = generations.flatMap((one) => one.copies);
-  const left = unknownOn.length === 0 ? '' : ` ${listed(unknownOn)} did not answer, and may still have some.`;
-  if (copies.length === 0) return `No data of ${cluster.name} is set aside.${left}`;
-  await claim.take();
-  const members = parts.store
-    .listMembers(cluster.clusterId)
-    .filter(({ name }) => copies.some(({ node }) => node === name));
-  await allHosts(members, async (member) => {
-    const { host, place, dataDir, executor } = await reachNode(parts, { cluster, member }, run.signal);
-    await run.step(stepName(host, 'Delete the data that was set aside'), async () => {
-      const stdin = `set -eu\n${claim.fence(place)}\nrm -rf -- ${shellQuote(`${dataDir}/${SET_ASIDE_PREFIX}`)}[1-9]*\n`;
-      await log
-        .watch(executor, host.name, `delete ${dataDir}/${SET_ASIDE_PREFIX}*`)
-        .exec(scriptFromStdin, { stdin, timeoutMs: DELETE_WITHIN_MS, signal: run.signal });
-      return { state: 'succeeded', detail: `in ${dataDir}` };
-    });
+/** Deletes all that this member has set aside. */
+export async function deleteCopies(
+  { parts, cluster, claim, run, log }: ClusterWork,
+  member: StoredMember,
+): Promise<void> {
+  const { host, place, dataDir, login } = await reachNode(parts, { cluster, member }, run.signal);
+  await run.step(stepName(host, 'Delete the data that was set aside'), async () => {
+    const call = { login, signal: run.signal, log, what: `delete ${dataDir}/${SET_ASIDE_PREFIX}*` };
+    await parts.port.run(removeSetAside, { dataDir, fence: claim.fence(place) }, call);
+    return { state: 'succeeded', detail: `in ${dataDir}` };
   });
-  const bytes = copies.reduce((sum, copy) => sum + copy.bytes, 0);
-  return `The data that was set aside in ${cluster.name} is deleted: ${formatBytes(bytes)}.${left}`;
 }

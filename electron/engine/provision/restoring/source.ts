@@ -4,12 +4,13 @@ import type { CommandLog } from '../../audit/command-log.ts';
 import type { Restored } from '../../backup/backup-keys.ts';
 import type { StepReport } from '../../operations/operations.ts';
 import type { Advice } from '../../status/advice.ts';
-import type { Beginning } from '../../store/records.ts';
 import type { SeedFile } from '../plan/desired.ts';
 import type { Rollout } from '../rollout/rollout.ts';
+import type { RestoreCommand } from './consent.ts';
 
 export interface Source {
-  readonly kind: Beginning['kind'];
+  /** The order that restores it. */
+  readonly command: (revisionBump: number) => RestoreCommand;
   readonly title: string;
   /** For the middle of a sentence: "the backup /tmp/orders.backup". */
   readonly name: string;

@@ -6,18 +6,18 @@ import { namesForClients, namesInEffect } from '../../certificates/names.ts';
 import type { Round } from '../../certificates/next-round.ts';
 import { FailureError } from '../../failures/failure.ts';
 import { objections } from '../../status/advice.ts';
-import type { CertificateWork } from './certificate-hosts.ts';
-import { refusedBy } from './planning.ts';
+import type { ClusterWork } from './rollout.ts';
+import { refusedBy } from '../../changes/admission.ts';
 import { earlierReleases } from './trust-change.ts';
 
 interface Asked {
-  readonly order: RotateOrder;
+  readonly order: Pick<RotateOrder, 'authority' | 'ca'>;
   readonly round: Round;
   readonly hasKey: boolean;
 }
 
 /** null: the cluster's own authority. Changes nothing. Throws FailureError `notFound`, `caCannotSign`, `refused`. */
-export async function nextIssuer(work: CertificateWork, asked: Asked): Promise<Issuer | null> {
+export async function nextIssuer(work: ClusterWork, asked: Asked): Promise<Issuer | null> {
   const { parts, cluster } = work;
   const { ca } = asked.order;
   const keys = parts.keysOf(cluster.clusterId);
@@ -56,7 +56,7 @@ function refuseOtherRoot(cluster: string, { order, round, hasKey, hasExpired }: 
 }
 
 /** Under the same root, or in place of an expired one, it signs at once. Otherwise it comes with the new authority. */
-export async function bringIssuer({ parts, cluster }: CertificateWork, issuer: Issuer | null): Promise<void> {
+export async function bringIssuer({ parts, cluster }: ClusterWork, issuer: Issuer | null): Promise<void> {
   const { store, keysOf, clock } = parts;
   const stored = store.cluster(cluster.clusterId);
   if (issuer !== null && stored.trust === undefined) store.putCluster({ ...stored, trust: EMPTY_TRUST });

@@ -1,71 +1,75 @@
-/** The phases that operations on a whole cluster are made of. See `provisioning.ts` for their order. */
-import { follow, memberOf } from '../../actions/follow.ts';
+/** The steps that changes of a whole cluster are made of. See `../provisioning.ts` for their order. */
+import { follow, memberOf } from '../../changes/follow.ts';
 import { FailureError, failureOf } from '../../failures/failure.ts';
 import { objections } from '../../status/advice.ts';
 import { isServing } from '../../status/cluster-status.ts';
 import { dataFoldersOf, type StoredCluster, type StoredMember } from '../../store/records.ts';
 import { takeCapture } from '../apply/capture.ts';
+import type { ClusterContext } from '../apply/context.ts';
 import type { HostApply } from '../apply/host-apply.ts';
 import type { HostWish } from '../apply/host-wish.ts';
-import { executorOn } from '../apply/look.ts';
 import { verifyServing, waitForQuorum } from '../apply/serving.ts';
 import { emptiedMajority } from '../plan/emptied-hosts.ts';
 import type { HostStep } from '../plan/host-plan.ts';
 import { type PlanRecord, plannedOnHost, whatChanged } from '../plan/plan-record.ts';
 import { allHosts } from './all-hosts.ts';
-import { LOADED_WITHIN_MS, loadedDigestOf } from './certificate-hosts.ts';
+import { loadedDigestOf } from './certificate-hosts.ts';
+import { LOADED_WITHIN_MS } from './node-files.ts';
 import { hostsLeft } from './hosts-away.ts';
-import { refusedBy } from './planning.ts';
+import { refusedBy } from '../../changes/admission.ts';
 import { restartInTurn, type Turn } from './rolling.ts';
-import { type ProvisioningParts, type Rollout, type RolloutPhase, WHOLE } from './rollout.ts';
-import { isAboveQuota, isMajority, stoppedOnPurpose } from './some-hosts.ts';
+import { type Rollout, type ClusterStep, onAllHosts, WHOLE } from './rollout.ts';
+import { stoppedOnPurpose } from '../../changes/stopped-nodes.ts';
+import { isAboveQuota, isMajority } from './some-hosts.ts';
 import { recordUnmanaged } from './unmanaged-members.ts';
 
 /** Comes first, because changes by another console would look like pending changes. */
-export const readRecord: RolloutPhase = {
+export const readRecord = onAllHosts('none', {
   title: "Read the cluster's record",
   run: async (rollout) => (rollout.isRecorded = await rollout.claim.look()),
-};
-
-/** `agreed`: null if any plan will do. */
-export const refuseStalePlan = (agreed: PlanRecord | null): RolloutPhase => ({
-  title: 'Compare with the agreed plan',
-  run({ hosts }) {
-    const now = hosts.map((one) => plannedOnHost(one.wish.host, one.looked));
-    if (agreed === null || JSON.stringify(now) === JSON.stringify(agreed.hosts)) return;
-    throw new FailureError({
-      kind: 'stalePlan',
-      message: `The plan ${agreed.hash} is no longer what would be done: ${whatChanged(agreed.hosts, now)}. Nothing was changed.`,
-      nextStep: 'Plan again, review the new plan, and apply it.',
-    });
-  },
 });
+
+export const refuseStalePlan = (agreed: PlanRecord): ClusterStep =>
+  onAllHosts('none', {
+    title: 'Compare with the agreed plan',
+    run({ hosts }) {
+      const now = hosts.map((one) => plannedOnHost(one.wish.host, one.looked));
+      if (JSON.stringify(now) === JSON.stringify(agreed.hosts)) return;
+      throw new FailureError({
+        kind: 'stalePlan',
+        message: `The plan ${agreed.hash} is no longer what would be done: ${whatChanged(agreed.hosts, now)}. Nothing was changed.`,
+        nextStep: 'Plan again, review the new plan, and apply it.',
+      });
+    },
+  });
 
 /** `before`: the cluster before this operation. */
-export const refuseEmptyMajority = (before: StoredCluster): RolloutPhase => ({
-  title: 'Refuse to start a majority without its data',
-  run({ hosts, away }) {
-    const named = ({ wish }: HostApply) => ({ ...wish.member, host: wish.host.name });
-    const seen = [...hosts.map((one) => ({ ...named(one), holds: one.looked.holds })), ...away.map(named)];
-    const refusal = emptiedMajority(before, seen);
-    if (refusal !== null) throw refusedBy(objections([refusal], []));
-  },
-});
+export const refuseEmptyMajority = (before: StoredCluster): ClusterStep =>
+  onAllHosts('none', {
+    title: 'Refuse to start a majority without its data',
+    run({ hosts, away }) {
+      const named = ({ wish }: HostApply) => ({ ...wish.member, host: wish.host.name });
+      const seen = [...hosts.map((one) => ({ ...named(one), holds: one.looked.holds })), ...away.map(named)];
+      const refusal = emptiedMajority(before, seen);
+      if (refusal !== null) throw refusedBy(objections([refusal], []));
+    },
+  });
 
 /** For operations that must not apply a plan on the way. `say` gets the names of the hosts. `isOwn`: expected steps. */
 export const refusePending = (
   say: (hosts: string) => { message: string; nextStep: string },
   isOwn: (step: HostStep) => boolean = () => false,
-): RolloutPhase => ({
-  title: 'Refuse pending changes',
-  run({ cluster, hosts }) {
-    const pending = hosts.filter((one) => !one.looked.steps.every(isOwn)).map((one) => one.wish.host.name);
-    const remedies = [{ kind: 'showPlan', cluster: cluster.name } as const];
-    if (pending.length > 0) throw new FailureError({ kind: 'pendingChanges', ...say(pending.join(', ')), remedies });
-  },
-});
+): ClusterStep =>
+  onAllHosts('none', {
+    title: 'Refuse pending changes',
+    run({ cluster, hosts }) {
+      const pending = hosts.filter((one) => !one.looked.steps.every(isOwn)).map((one) => one.wish.host.name);
+      const remedies = [{ kind: 'showPlan', cluster: cluster.name } as const];
+      if (pending.length > 0) throw new FailureError({ kind: 'pendingChanges', ...say(pending.join(', ')), remedies });
+    },
+  });
 
-export const leaveStopped: RolloutPhase = {
+export const leaveStopped = onAllHosts('none', {
   title: 'Leave nodes alone that were stopped on purpose',
   async run(rollout) {
     // A restore or recovery starts every node, and so does what finishes it.
@@ -74,61 +78,59 @@ export const leaveStopped: RolloutPhase = {
     rollout.stopped = rollout.hosts.filter((one) => one.mustStart && purpose.has(one.wish.member.nodeId));
     await allHosts(rollout.stopped, (one) => one.leaveStopped());
   },
-};
+});
 
-export const countChanges: RolloutPhase = {
+export const countChanges = onAllHosts('none', {
   title: 'Count the changes',
   run: (rollout) => (rollout.changes = rollout.hosts.reduce((sum, one) => sum + one.looked.steps.length, 0)),
-};
+});
 
 /** Comes before the lock, which is the first file that Synod creates on a host. */
-export const captureHosts: RolloutPhase = {
+export const captureHosts = onAllHosts('none', {
   title: 'Note the state of the hosts before the first change',
   run: ({ parts, hosts }) => capture(parts, hosts),
-};
+});
 
-export const ensureAuthority: RolloutPhase = {
+export const ensureAuthority = onAllHosts('none', {
   title: 'Create the certificate authority if there is none',
   run: ({ parts, cluster }) => parts.keysOf(cluster.clusterId).ensure(),
-};
+});
 
-export const takeLock: RolloutPhase = { title: 'Take the lock', run: ({ claim }) => claim.take() };
-
-export const issueCertificates: RolloutPhase = {
+export const issueCertificates = onAllHosts('none', {
   title: "Issue the nodes' certificates",
   run({ parts, cluster, hosts }) {
     const keys = parts.keysOf(cluster.clusterId);
     return allHosts(hosts, async (one) => one.useKeys(await keys.ofNode(one.wish.member)));
   },
-};
+});
 
-export const installFiles: RolloutPhase = {
+export const installFiles = onAllHosts('changesHost', {
   title: 'Install the files',
   async run({ parts, cluster, hosts }) {
     await allHosts(hosts, (one) => one.put());
     await parts.keysOf(cluster.clusterId).noteInstalled(hosts.map(({ wish }) => wish.member.nodeId));
   },
-};
+});
 
-export const startNodes: RolloutPhase = {
+export const startNodes = onAllHosts('stopsVoter', {
   title: 'Start stopped nodes, and restart one by one those whose files have changed',
   run: (rollout) =>
     startAll(rollout).catch((error: unknown) => {
       const { kind, message } = failureOf(error);
       throw isPartial(rollout) && kind === 'wouldLoseQuorum' ? hostsLeft(rollout, message) : error;
     }),
-};
+});
 
-export const restartNodes: RolloutPhase = {
+export const restartNodes = onAllHosts('stopsVoter', {
   title: 'Restart the nodes one by one',
-  run({ parts, cluster: { clusterId }, hosts, away, run }) {
+  run({ parts, cluster: { clusterId }, hosts, away, consent, run }) {
     const turns = hosts.map((one) => turnOf(one, () => one.restart()));
-    return restartInTurn(parts.nodes, { clusterId, turns, away: slotsOf(away) }, run);
+    return restartInTurn(parts.nodes, { clusterId, turns, consent, away: slotsOf(away) }, run);
   },
-};
+});
 
 /** Comes before the hosts are checked again, which forgets the steps. Nodes that stay behind do not fail a repair. */
-export const awaitCertificates: RolloutPhase = {
+export const awaitCertificates = onAllHosts('none', {
   title: 'Wait until the nodes that were not restarted have read their new certificates',
   async run(rollout) {
     const {
@@ -154,21 +156,26 @@ export const awaitCertificates: RolloutPhase = {
       return rollout.behind.length > 0 ? null : true;
     });
   },
-};
+});
 
-export const verifyHosts: RolloutPhase = {
+export const verifyHosts = onAllHosts('none', {
   title: 'Check the hosts again',
   run: ({ hosts }) => allHosts(hosts, (one) => one.verify()),
-};
+});
 
-export const awaitQuorum: RolloutPhase = {
+export const awaitQuorum = onAllHosts('none', {
   title: 'Wait for a quorum',
   applies: shouldServe,
   run: ({ parts, cluster: { clusterId }, run }) =>
     run.step({ ...WHOLE, step: 'Quorum' }, () => waitForQuorum(parts.nodes, { clusterId }, run.signal)),
-};
+});
 
-export const testWrite: RolloutPhase = {
+export const noteServing = onAllHosts('none', {
+  title: 'Note that the generation serves',
+  run: ({ parts, cluster, away }) => parts.seeds.planted(cluster.clusterId, { isEverywhere: away.length === 0 }),
+});
+
+export const testWrite = onAllHosts('touchesData', {
   title: 'Write a key and read it from every node',
   applies: shouldServe,
   run(rollout) {
@@ -181,15 +188,15 @@ export const testWrite: RolloutPhase = {
       ),
     );
   },
-};
+});
 
-export const recordOtherMembers: RolloutPhase = {
+export const recordOtherMembers = onAllHosts('changesHost', {
   title: 'Record members that an etcd client has added',
   applies: shouldServe,
   async run(rollout) {
     if (await recordUnmanaged(rollout.parts, rollout.cluster.clusterId, rollout.claim)) rollout.changes++;
   },
-};
+});
 
 export function startedMembers({ hosts, stopped }: Rollout): StoredMember[] {
   return hosts.filter((one) => !stopped.includes(one)).map((one) => one.wish.member);
@@ -224,10 +231,14 @@ async function startAll(rollout: Rollout): Promise<void> {
   const turns = running.map((one) => ({
     ...turnOf(one, () => one.start()),
     // Changes are not undone, because they may be needed to restore the rest of the cluster.
-    ...(isPartial(rollout) && { goBack: () => Promise.resolve(false) }),
+    ...(isPartial(rollout) && { goBack: () => Promise.resolve(null) }),
   }));
   const isRepair = isAboveQuota(parts.nodes.status(clusterId));
-  await restartInTurn(parts.nodes, { clusterId, turns, isRepair, away: slotsOf(rollout.away) }, run);
+  await restartInTurn(
+    parts.nodes,
+    { clusterId, turns, consent: rollout.consent, isRepair, away: slotsOf(rollout.away) },
+    run,
+  );
 }
 
 function slotsOf(hosts: readonly HostApply[]): number[] {
@@ -236,13 +247,13 @@ function slotsOf(hosts: readonly HostApply[]): number[] {
 
 function turnOf(one: HostApply, restart: () => Promise<void>): Turn {
   const { member, host } = one.wish;
-  return { member, host, restart, goBack: (wasRestarted) => one.goBack(wasRestarted) };
+  return { member, host, restart, goBack: () => one.goBack() };
 }
 
-export async function capture(parts: ProvisioningParts, work: readonly HostApply[]): Promise<void> {
+export async function capture(parts: ClusterContext, work: readonly HostApply[]): Promise<void> {
   await allHosts(work, async ({ wish, looked }) => {
     if (looked.steps.length === 0) return;
-    await takeCapture(parts.store, await executorOn(parts, wish), {
+    await takeCapture(parts, {
       ...captureOf(wish, looked),
       nowUnixMs: parts.clock(),
       isUntouched: !looked.place.roots.some((root) => looked.observed.entries.has(root)),

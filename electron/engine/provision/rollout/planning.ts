@@ -9,25 +9,21 @@ import type { ClusterPlan } from '../../../contract/clusters.ts';
 import { nodeAddressesOf } from '../../../contract/host-network.ts';
 import type { HostAddress } from '../../../contract/model.ts';
 import { changedSettings, newClusterSettings, type SettingsChange } from '../../../contract/settings.ts';
-import type { NodePort } from '../../actions/node-port.ts';
-import { type CertificateDates, certificateWarnings } from '../../certificates/certificate-dates.ts';
-import type { ClusterKeys } from '../../certificates/cluster-keys.ts';
+import { certificateWarnings } from '../../certificates/certificate-dates.ts';
 import { dutiesOf } from '../../certificates/duty-secrets.ts';
-import type { KeptCas } from '../../certificates/kept-cas.ts';
-import type { EngineResources } from '../../computer/resources.ts';
 import { FailureError, type FailureFacts, failureOf } from '../../failures/failure.ts';
 import { wayWithout } from '../../hosts/host-in-use.ts';
 import { type Advice, failureAsAdvice, joined, objections, remediesOf, textOf } from '../../status/advice.ts';
 import { isServing } from '../../status/cluster-status.ts';
-import { unfinishedGeneration } from '../../status/generations.ts';
+import { unfinishedGeneration } from '../../status/unfinished-order.ts';
 import { emptySite } from '../../status/leader-site.ts';
 import { plannedSurvival, risksIn } from '../../status/survival.ts';
 import { newId } from '../../store/ids.ts';
 import { addressOf, asFounder, hasMoved, type StoredCluster, type StoredMember } from '../../store/records.ts';
+import type { ClusterContext } from '../apply/context.ts';
 import type { HostWish } from '../apply/host-wish.ts';
-import { type LookedHost, type LookParts, lookAtHost, sha256 } from '../apply/look.ts';
+import { type LookedHost, lookAtHost, sha256 } from '../apply/look.ts';
 import { plannedHost, type WantedPorts } from '../apply/planned-host.ts';
-import type { Seeds } from '../apply/seeds.ts';
 import { type JudgedPlan, planCluster } from '../plan/cluster-plan.ts';
 import { emptiedMajority } from '../plan/emptied-hosts.ts';
 import { firewallHints } from '../plan/firewall.ts';
@@ -61,316 +57,310 @@ export interface ClusterRequest {
   readonly clientCas?: readonly string[] | undefined;
 }
 
-export interface PlanningOptions extends LookParts {
-  readonly resources: EngineResources;
-  readonly clock: () => number;
-  readonly keysOf: (clusterId: string) => ClusterKeys;
-  readonly cas: KeptCas;
-  readonly dates: CertificateDates;
-  readonly seeds: Seeds;
-  readonly nodes: NodePort;
-}
-
 const PLANS = 'plan';
 const PLANS_SEARCHED = 50;
 const LOOK_WITHIN_MS = 60_000;
 
-export class Planning {
-  readonly #options: PlanningOptions;
+/** Plans a new cluster. */
+export async function planRequest(parts: ClusterContext, request: ClusterRequest): Promise<ClusterPlan> {
+  const judged = await judge(parts, request);
+  if (judged.refusals.length > 0) return refusedPlan(judged, []);
+  const plain = draftOf(parts, request, judged);
+  const nodes = { members: plain.members, tlsSans: plain.settings?.tlsSans, nowUnixMs: parts.clock() };
+  const cas = await plannedCas(parts.cas, request, nodes);
+  if (cas.refusals.length > 0) return refusedPlan(judged, cas.refusals);
+  const draft = { ...plain, ...cas.draft };
+  const { cluster, members } = clusterOfDraft(parts, draft);
+  const warnings = [...judged.warnings, ...cas.warnings];
+  return planOnHosts(parts, { ...judged, warnings }, { draft, wishes: await wishesOf(parts, cluster, members) });
+}
 
-  constructor(options: PlanningOptions) {
-    this.#options = options;
-  }
+/** Plans changes of an existing cluster. `wanted`: the hosts by which to judge its racks and sites, if not its own. */
+export async function planStoredCluster(
+  parts: ClusterContext,
+  cluster: StoredCluster,
+  wanted?: readonly HostAddress[],
+): Promise<ClusterPlan> {
+  const { hosts, store, dates, clock } = parts;
+  const members = store.listMembers(cluster.clusterId);
+  const placed = wanted ?? members.map(({ hostId }) => hosts.get(hostId));
+  const survival = plannedSurvival(placed);
+  const judged = {
+    ...(survival.length > 0 && { survival }),
+    name: cluster.name,
+    members: members.map((member) => ({
+      hostId: member.hostId,
+      host: hosts.get(member.hostId).name,
+      nodeName: member.name,
+      ...nodeAddressesOf(member),
+      peerPort: member.peerPort,
+      clientPort: member.clientPort,
+    })),
+    puts: [],
+    ...objections(
+      [],
+      [
+        (cluster.order ? null : unfinishedGeneration(cluster)) ?? [],
+        certificateWarnings(cluster, { dates, nowUnixMs: clock() }),
+        droppedNames(cluster),
+        risksIn(survival),
+        emptySite(cluster.settings?.leaderSite, placed),
+      ].flat(),
+    ),
+  };
+  const wishes = await wishesOf(parts, withVersions(parts, cluster), members);
+  const refusals = await unsignableNodes(
+    parts,
+    cluster,
+    wishes.flatMap(({ keys, member }) => (keys === null ? member : [])),
+  );
+  return refusals.length > 0 ? refusedPlan(judged, refusals) : planOnHosts(parts, judged, { draft: null, wishes });
+}
 
-  get resources(): EngineResources {
-    return this.#options.resources;
-  }
+/** Why the cluster's intermediate cannot sign for nodes with these addresses. */
+export async function unsignableNodes(
+  { keysOf, clock }: ClusterContext,
+  { clusterId, name, settings }: StoredCluster,
+  members: readonly NodeAddresses[],
+): Promise<Advice[]> {
+  const nodes = { members, tlsSans: settings?.tlsSans, cluster: name, nowUnixMs: clock() };
+  return unsignable(await keysOf(clusterId).issuer(), nodes);
+}
 
-  /** Plans a new cluster. */
-  async ofRequest(request: ClusterRequest): Promise<ClusterPlan> {
-    const judged = await this.#judge(request);
-    if (judged.refusals.length > 0) return refusedPlan(judged, []);
-    const plain = this.#draftOf(request, judged);
-    const nodes = { members: plain.members, tlsSans: plain.settings?.tlsSans, nowUnixMs: this.#options.clock() };
-    const cas = await plannedCas(this.#options.cas, request, nodes);
-    if (cas.refusals.length > 0) return refusedPlan(judged, cas.refusals);
-    const draft = { ...plain, ...cas.draft };
-    const { cluster, members } = this.clusterOf(draft);
-    const warnings = [...judged.warnings, ...cas.warnings];
-    return this.#planned({ ...judged, warnings }, { draft, wishes: await this.wishes(cluster, members) });
-  }
+/** Uses the versions of this build. So a cluster that was started with an older build continues with this one. */
+export function withVersions(parts: ClusterContext, cluster: StoredCluster): StoredCluster {
+  const { runtimeVersion, nodeBundleVersion } = parts.resources;
+  return { ...cluster, runtimeVersion, releaseVersion: nodeBundleVersion };
+}
 
-  /** Plans changes of an existing cluster. `wanted`: the hosts by which to judge its racks and sites, if not its own. */
-  async ofCluster(cluster: StoredCluster, wanted?: readonly HostAddress[]): Promise<ClusterPlan> {
-    const { hosts, store, dates, clock } = this.#options;
-    const members = store.listMembers(cluster.clusterId);
-    const placed = wanted ?? members.map(({ hostId }) => hosts.get(hostId));
-    const survival = plannedSurvival(placed);
-    const judged = {
-      ...(survival.length > 0 && { survival }),
-      name: cluster.name,
-      members: members.map((member) => ({
-        hostId: member.hostId,
-        host: hosts.get(member.hostId).name,
-        nodeName: member.name,
-        ...nodeAddressesOf(member),
-        peerPort: member.peerPort,
-        clientPort: member.clientPort,
-      })),
-      puts: [],
-      ...objections(
-        [],
-        [
-          unfinishedGeneration(cluster) ?? [],
-          certificateWarnings(cluster, { dates, nowUnixMs: clock() }),
-          droppedNames(cluster),
-          risksIn(survival),
-          emptySite(cluster.settings?.leaderSite, placed),
-        ].flat(),
-      ),
-    };
-    const wishes = await this.wishes(this.withVersions(cluster), members);
-    const refusals = await this.unsignable(
+/** The wanted state of each host, with existing keys. */
+export async function wishesOf(
+  { hosts, store, keysOf, seeds }: ClusterContext,
+  cluster: StoredCluster,
+  members: readonly StoredMember[],
+): Promise<HostWish[]> {
+  const keys = keysOf(cluster.clusterId);
+  const duties = await dutiesOf(keys.dir, cluster);
+  const moved = store.listMembers(cluster.clusterId).filter(hasMoved);
+  return Promise.all(
+    members.map(async (member) => ({
+      intent: 'present' as const,
+      host: hosts.get(member.hostId),
       cluster,
-      wishes.flatMap(({ keys, member }) => (keys === null ? member : [])),
-    );
-    return refusals.length > 0 ? refusedPlan(judged, refusals) : this.#planned(judged, { draft: null, wishes });
-  }
+      member,
+      members,
+      moved: moved.map(addressOf),
+      keys: await keys.known(member, cluster.settings?.tlsSans ?? []),
+      duties: duties === null ? undefined : dutiesText(duties),
+      // Nodes that were added later get the data from the others.
+      seed: member.joined ? null : seeds.of(cluster),
+    })),
+  );
+}
 
-  /** Why the cluster's intermediate cannot sign for nodes with these addresses. */
-  async unsignable({ clusterId, name, settings }: StoredCluster, members: readonly NodeAddresses[]): Promise<Advice[]> {
-    const { keysOf, clock } = this.#options;
-    const nodes = { members, tlsSans: settings?.tlsSans, cluster: name, nowUnixMs: clock() };
-    return unsignable(await keysOf(clusterId).issuer(), nodes);
-  }
-
-  /** Uses the versions of this build. So a cluster that was started with an older build continues with this one. */
-  withVersions(cluster: StoredCluster): StoredCluster {
-    const { runtimeVersion, nodeBundleVersion } = this.#options.resources;
-    return { ...cluster, runtimeVersion, releaseVersion: nodeBundleVersion };
-  }
-
-  /** The wanted state of each host, with existing keys. */
-  async wishes(cluster: StoredCluster, members: readonly StoredMember[]): Promise<HostWish[]> {
-    const { hosts, store, keysOf, seeds } = this.#options;
-    const keys = keysOf(cluster.clusterId);
-    const duties = await dutiesOf(keys.dir, cluster);
-    const moved = store.listMembers(cluster.clusterId).filter(hasMoved);
-    return Promise.all(
-      members.map(async (member) => ({
-        intent: 'present' as const,
-        host: hosts.get(member.hostId),
-        cluster,
-        member,
-        members,
-        moved: moved.map(addressOf),
-        keys: await keys.known(member, cluster.settings?.tlsSans ?? []),
-        duties: duties === null ? undefined : dutiesText(duties),
-        // Nodes that were added later get the data from the others.
-        seed: member.joined ? null : seeds.of(cluster),
-      })),
-    );
-  }
-
-  /**
-   * Without a hash, the newest plan for a new cluster of this name. Otherwise the plan whose hash starts with `hash`.
-   * null: there is none. Throws FailureError `noPlan` if there are several.
-   */
-  find(name: string, hash: string | null): PlanRecord | null {
-    const plans = this.#options.store
-      .listDocuments(PLANS, planRecordSchema, PLANS_SEARCHED)
-      .filter((plan) => plan.name === name && plan.hash.startsWith(hash ?? ''));
-    if (hash !== null && new Set(plans.map((plan) => plan.hash)).size > 1)
-      throw new FailureError({
-        kind: 'noPlan',
-        message: `Several plans of ${name} begin with ${hash}.`,
-        nextStep: 'Nothing was changed. Give more of it.',
-      });
-    return plans[0] ?? null;
-  }
-
-  async #judge(request: ClusterRequest) {
-    const { hosts, store, resources } = this.#options;
-    for (const hostId of request.hostIds) hosts.get(hostId);
-    // A failure appears in the host's reachability, which is then the reason for the refusal.
-    await Promise.allSettled(
-      [...new Set(request.hostIds)].map((hostId) => hosts.gather(hostId, undefined, { again: true })),
-    );
-    const planned = [];
-    for (const hostId of request.hostIds)
-      planned.push(await plannedHost(this.#options, hostId, request.ports?.[hostId] ?? request));
-    const elsewhere = request.hostIds.flatMap((hostId) => this.otherPlace(hostId, request.place));
-    const judged = planCluster({
-      name: request.name,
-      hosts: planned,
-      place: request.place,
-      settings: changedSettings(newClusterSettings, request.settings),
-      takenNames: store.listClusters().map((cluster) => cluster.name),
-      runtimeVersion: resources.runtimeVersion,
-      releaseVersion: resources.nodeBundleVersion,
+/**
+ * Without a hash, the newest plan for a new cluster of this name. Otherwise the plan whose hash starts with `hash`.
+ * null: there is none. Throws FailureError `noPlan` if there are several.
+ */
+export function findPlan(parts: ClusterContext, name: string, hash: string | null): PlanRecord | null {
+  const plans = parts.store
+    .listDocuments(PLANS, planRecordSchema, PLANS_SEARCHED)
+    .filter((plan) => plan.name === name && plan.hash.startsWith(hash ?? ''));
+  if (hash !== null && new Set(plans.map((plan) => plan.hash)).size > 1)
+    throw new FailureError({
+      kind: 'noPlan',
+      message: `Several plans of ${name} begin with ${hash}.`,
+      nextStep: 'Nothing was changed. Give more of it.',
     });
-    return { ...judged, refusals: [...judged.refusals, ...elsewhere] };
-  }
+  return plans[0] ?? null;
+}
 
-  /** A host has one agent, which only manages one place. */
-  otherPlace(hostId: string, place: ClusterRequest['place']): string[] {
-    const { hosts, store } = this.#options;
-    return store.listMembersOnHost(hostId).flatMap((member) => {
-      const other = store.getCluster(member.clusterId);
-      if (!other || other.place === place) return [];
-      const { name } = hosts.get(hostId);
-      return [`${name} carries a node of ${other.name} in the ${other.place} place; use that place here, too.`];
+async function judge(parts: ClusterContext, request: ClusterRequest) {
+  const { hosts, store, resources } = parts;
+  for (const hostId of request.hostIds) hosts.get(hostId);
+  // A failure appears in the host's reachability, which is then the reason for the refusal.
+  await Promise.allSettled(
+    [...new Set(request.hostIds)].map((hostId) => hosts.gather(hostId, undefined, { again: true })),
+  );
+  const planned = [];
+  for (const hostId of request.hostIds)
+    planned.push(await plannedHost(parts, hostId, request.ports?.[hostId] ?? request));
+  const elsewhere = request.hostIds.flatMap((hostId) => otherPlace(parts, hostId, request.place));
+  const judged = planCluster({
+    name: request.name,
+    hosts: planned,
+    place: request.place,
+    settings: changedSettings(newClusterSettings, request.settings),
+    takenNames: store.listClusters().map((cluster) => cluster.name),
+    runtimeVersion: resources.runtimeVersion,
+    releaseVersion: resources.nodeBundleVersion,
+  });
+  return { ...judged, refusals: [...judged.refusals, ...elsewhere] };
+}
+
+/** A host has one agent, which only manages one place. */
+export function otherPlace({ hosts, store }: ClusterContext, hostId: string, place: ClusterRequest['place']): string[] {
+  return store.listMembersOnHost(hostId).flatMap((member) => {
+    const other = store.getCluster(member.clusterId);
+    if (!other || other.place === place) return [];
+    const { name } = hosts.get(hostId);
+    return [`${name} carries a node of ${other.name} in the ${other.place} place; use that place here, too.`];
+  });
+}
+
+/** Repeated requests get the same ids, so that equal plans have equal hashes. */
+function draftOf(parts: ClusterContext, request: ClusterRequest, judged: Pick<ClusterPlan, 'members'>): ClusterDraft {
+  const { store } = parts;
+  const before = findPlan(parts, request.name, null)?.draft ?? null;
+  const isFree = before !== null && store.getCluster(before.clusterId) === null;
+  const nodeIdOf = (hostId: string) => {
+    const known = isFree ? before.members.find((member) => member.hostId === hostId)?.nodeId : undefined;
+    return known !== undefined && store.getMember(known) === null ? known : newId('n');
+  };
+  return {
+    name: request.name,
+    clusterId: isFree ? before.clusterId : newId('c'),
+    place: request.place,
+    settings: changedSettings(newClusterSettings, request.settings),
+    ...(request.timeouts && { timeouts: request.timeouts }),
+    members: judged.members.map(({ hostId, nodeName, peerPort, clientPort, ...member }) => ({
+      hostId,
+      nodeId: nodeIdOf(hostId),
+      name: nodeName,
+      ...nodeAddressesOf(member),
+      peerPort,
+      clientPort,
+      dataFolder: request.dataFolders[hostId] ?? null,
+    })),
+  };
+}
+
+/** The records of a cluster after its plan was approved. */
+export function clusterOfDraft(
+  parts: ClusterContext,
+  draft: ClusterDraft,
+): { cluster: StoredCluster; members: StoredMember[] } {
+  const { hosts, clock } = parts;
+  const { clusterId, name, place } = draft;
+  const isLab = draft.members.every((member) => hosts.get(member.hostId).origin === 'lab');
+  const cluster = withVersions(parts, {
+    clusterId,
+    name,
+    origin: isLab ? 'lab' : 'operator',
+    createdAtUnixMs: clock(),
+    lifecycle: 'provisioning',
+    runtimeVersion: '',
+    releaseVersion: '',
+    heartbeatMs: DEFAULT_HEARTBEAT_MS,
+    electionTimeoutMs: DEFAULT_ELECTION_TIMEOUT_MS,
+    ...draft.timeouts,
+    settings: draft.settings ?? {},
+    place,
+    founders: [],
+    ...((draft.ca ?? draft.clientCas) && { trust: { clientCas: draft.clientCas ?? [], revoked: [] } }),
+  });
+  return {
+    cluster,
+    members: draft.members.map((member, at) => ({ ...member, ...asFounder, clusterId, memberSlot: at + 1 })),
+  };
+}
+
+async function planOnHosts(
+  parts: ClusterContext,
+  judged: JudgedPlan,
+  { draft, wishes }: { draft: ClusterDraft | null; wishes: readonly HostWish[] },
+): Promise<ClusterPlan> {
+  const looked: { wish: HostWish; found: LookedHost | null; refusal: Advice | null }[] = [];
+  await allHosts(wishes, async (wish) => {
+    looked.push(await lookOrRefuse(parts, wish, draft === null));
+  });
+  const foundOf = (wish: HostWish) => looked.find((one) => one.wish === wish);
+  const left = draft === null ? await leftForLater(parts, looked) : [];
+  const refusalsOf = (some: readonly HostWish[]) =>
+    some.flatMap((wish) => {
+      const refusal = foundOf(wish)?.refusal ?? null;
+      return refusal === null ? [] : [joined([refusal, ...(draft === null ? wayWithoutHost(parts, wish) : [])])];
     });
-  }
+  const refusals = refusalsOf(wishes.filter((wish) => !left.includes(wish)));
+  if (refusals.length > 0) return refusedPlan(judged, refusals);
+  const seen = wishes.map((wish) => ({ ...wish.member, host: wish.host.name, holds: foundOf(wish)?.found?.holds }));
+  const emptied = wishes[0] && emptiedMajority(wishes[0].cluster, seen);
+  if (emptied) return refusedPlan(judged, [emptied]);
+  const inOrder = wishes.flatMap((wish) => {
+    const found = foundOf(wish)?.found;
+    return found ? [{ wish, found }] : [];
+  });
+  const planned = inOrder.map(({ wish, found }) => plannedOnHost(wish.host, found));
+  const record = planRecordOf(judged.name, draft, planned);
+  parts.store.putDocument(PLANS, record.hash, record);
+  const later = refusalsOf(left);
+  const doubts = inOrder.flatMap(({ wish, found }) => objectionsTo(wish.host.name, found.findings).warnings);
+  return {
+    ...judged,
+    warnings: [
+      ...judged.warnings,
+      ...doubts.map(textOf),
+      ...later.map((why) => `Left for a later apply: ${textOf(why)}`),
+    ],
+    ...remediesOf([judged, ...later]),
+    puts:
+      judged.puts.length > 0
+        ? judged.puts
+        : inOrder.flatMap(({ wish, found }) =>
+            found.steps.map((step) => `${wish.host.name}: ${step.change} ${targetOfStep(step)}`),
+          ),
+    hash: record.hash,
+    hosts: inOrder.map(({ wish, found }, at) => ({
+      hostId: wish.host.hostId,
+      host: wish.host.name,
+      steps: planned[at]?.steps ?? [],
+      hints: firewallHints(found.observed.firewalls, wish),
+    })),
+    changes: planned.reduce((sum, host) => sum + host.steps.length, 0),
+  };
+}
 
-  /** Repeated requests get the same ids, so that equal plans have equal hashes. */
-  #draftOf(request: ClusterRequest, judged: Pick<ClusterPlan, 'members'>): ClusterDraft {
-    const { store } = this.#options;
-    const before = this.find(request.name, null)?.draft ?? null;
-    const isFree = before !== null && store.getCluster(before.clusterId) === null;
-    const nodeIdOf = (hostId: string) => {
-      const known = isFree ? before.members.find((member) => member.hostId === hostId)?.nodeId : undefined;
-      return known !== undefined && store.getMember(known) === null ? known : newId('n');
-    };
-    return {
-      name: request.name,
-      clusterId: isFree ? before.clusterId : newId('c'),
-      place: request.place,
-      settings: changedSettings(newClusterSettings, request.settings),
-      ...(request.timeouts && { timeouts: request.timeouts }),
-      members: judged.members.map(({ hostId, nodeName, peerPort, clientPort, ...member }) => ({
-        hostId,
-        nodeId: nodeIdOf(hostId),
-        name: nodeName,
-        ...nodeAddressesOf(member),
-        peerPort,
-        clientPort,
-        dataFolder: request.dataFolders[hostId] ?? null,
-      })),
-    };
-  }
+/** Advice for a host that does not answer and may never return, if the cluster works without it. */
+function wayWithoutHost({ hosts, nodes }: ClusterContext, { cluster, member, host }: HostWish): Advice[] {
+  if (hosts.isReachable(host.hostId) || isServing(nodes.status(cluster.clusterId)) !== true) return [];
+  return [wayWithout({ cluster: cluster.name, node: member.name, host: host.name })];
+}
 
-  /** The records of a cluster after its plan was approved. */
-  clusterOf(draft: ClusterDraft): { cluster: StoredCluster; members: StoredMember[] } {
-    const { hosts, clock } = this.#options;
-    const { clusterId, name, place } = draft;
-    const isLab = draft.members.every((member) => hosts.get(member.hostId).origin === 'lab');
-    const cluster = this.withVersions({
-      clusterId,
-      name,
-      origin: isLab ? 'lab' : 'operator',
-      createdAtUnixMs: clock(),
-      lifecycle: 'provisioning',
-      runtimeVersion: '',
-      releaseVersion: '',
-      heartbeatMs: DEFAULT_HEARTBEAT_MS,
-      electionTimeoutMs: DEFAULT_ELECTION_TIMEOUT_MS,
-      ...draft.timeouts,
-      settings: draft.settings ?? {},
-      place,
-      founders: [],
-      ...((draft.ca ?? draft.clientCas) && { trust: { clientCas: draft.clientCas ?? [], revoked: [] } }),
-    });
-    return {
-      cluster,
-      members: draft.members.map((member, at) => ({ ...member, ...asFounder, clusterId, memberSlot: at + 1 })),
-    };
-  }
+/**
+ * Hosts that do not answer, if the cluster has lost its quorum and the others can restore it. Same rule as in
+ * `checkHosts`.
+ */
+async function leftForLater(
+  { hosts, nodes }: ClusterContext,
+  looked: readonly { wish: HostWish; found: LookedHost | null }[],
+): Promise<HostWish[]> {
+  const away = looked.flatMap(({ wish, found }) =>
+    found === null && !hosts.isReachable(wish.host.hostId) ? [wish] : [],
+  );
+  const [first] = away;
+  if (first === undefined || !isMajority(looked.length - away.length, looked.length)) return [];
+  return (await hasStoppedWriting(nodes, first.cluster.clusterId, AbortSignal.timeout(LOOK_WITHIN_MS))) ? away : [];
+}
 
-  async #planned(
-    judged: JudgedPlan,
-    { draft, wishes }: { draft: ClusterDraft | null; wishes: readonly HostWish[] },
-  ): Promise<ClusterPlan> {
-    const looked: { wish: HostWish; found: LookedHost | null; refusal: Advice | null }[] = [];
-    await allHosts(wishes, async (wish) => {
-      looked.push(await this.#lookOrRefuse(wish, draft === null));
-    });
-    const foundOf = (wish: HostWish) => looked.find((one) => one.wish === wish);
-    const left = draft === null ? await this.#leftForLater(looked) : [];
-    const refusalsOf = (some: readonly HostWish[]) =>
-      some.flatMap((wish) => {
-        const refusal = foundOf(wish)?.refusal ?? null;
-        return refusal === null ? [] : [joined([refusal, ...(draft === null ? this.#wayWithout(wish) : [])])];
-      });
-    const refusals = refusalsOf(wishes.filter((wish) => !left.includes(wish)));
-    if (refusals.length > 0) return refusedPlan(judged, refusals);
-    const seen = wishes.map((wish) => ({ ...wish.member, host: wish.host.name, holds: foundOf(wish)?.found?.holds }));
-    const emptied = wishes[0] && emptiedMajority(wishes[0].cluster, seen);
-    if (emptied) return refusedPlan(judged, [emptied]);
-    const inOrder = wishes.flatMap((wish) => {
-      const found = foundOf(wish)?.found;
-      return found ? [{ wish, found }] : [];
-    });
-    const planned = inOrder.map(({ wish, found }) => plannedOnHost(wish.host, found));
-    const record = this.record(judged.name, draft, planned);
-    this.#options.store.putDocument(PLANS, record.hash, record);
-    const later = refusalsOf(left);
-    const doubts = inOrder.flatMap(({ wish, found }) => objectionsTo(wish.host.name, found.findings).warnings);
-    return {
-      ...judged,
-      warnings: [
-        ...judged.warnings,
-        ...doubts.map(textOf),
-        ...later.map((why) => `Left for a later apply: ${textOf(why)}`),
-      ],
-      ...remediesOf([judged, ...later]),
-      puts:
-        judged.puts.length > 0
-          ? judged.puts
-          : inOrder.flatMap(({ wish, found }) =>
-              found.steps.map((step) => `${wish.host.name}: ${step.change} ${targetOfStep(step)}`),
-            ),
-      hash: record.hash,
-      hosts: inOrder.map(({ wish, found }, at) => ({
-        hostId: wish.host.hostId,
-        host: wish.host.name,
-        steps: planned[at]?.steps ?? [],
-        hints: firewallHints(found.observed.firewalls, wish),
-      })),
-      changes: planned.reduce((sum, host) => sum + host.steps.length, 0),
-    };
+/** `isStale`: the host's facts are not recent. */
+async function lookOrRefuse(
+  parts: ClusterContext,
+  wish: HostWish,
+  isStale: boolean,
+): Promise<{ wish: HostWish; found: LookedHost | null; refusal: Advice | null }> {
+  const { hosts } = parts;
+  try {
+    const gathered = (isStale ? null : hosts.gathered(wish.host.hostId)) ?? undefined;
+    const found = await lookAtHost(parts, wish, { gathered });
+    return { wish, found, refusal: found.obstacle && sayRefusal(wish.host.name, found.obstacle) };
+  } catch (error) {
+    return { wish, found: null, refusal: sayRefusal(wish.host.name, failureOf(error)) };
   }
+}
 
-  /** Advice for a host that does not answer and may never return, if the cluster works without it. */
-  #wayWithout({ cluster, member, host }: HostWish): Advice[] {
-    const { hosts, nodes } = this.#options;
-    if (hosts.isReachable(host.hostId) || isServing(nodes.status(cluster.clusterId)) !== true) return [];
-    return [wayWithout({ cluster: cluster.name, node: member.name, host: host.name })];
-  }
-
-  /**
-   * Hosts that do not answer, if the cluster has lost its quorum and the others can restore it. Same rule as in
-   * `checkHosts`.
-   */
-  async #leftForLater(looked: readonly { wish: HostWish; found: LookedHost | null }[]): Promise<HostWish[]> {
-    const { hosts, nodes } = this.#options;
-    const away = looked.flatMap(({ wish, found }) =>
-      found === null && !hosts.isReachable(wish.host.hostId) ? [wish] : [],
-    );
-    const [first] = away;
-    if (first === undefined || !isMajority(looked.length - away.length, looked.length)) return [];
-    return (await hasStoppedWriting(nodes, first.cluster.clusterId, AbortSignal.timeout(LOOK_WITHIN_MS))) ? away : [];
-  }
-
-  /** `isStale`: the host's facts are not recent. */
-  async #lookOrRefuse(
-    wish: HostWish,
-    isStale: boolean,
-  ): Promise<{ wish: HostWish; found: LookedHost | null; refusal: Advice | null }> {
-    const { hosts } = this.#options;
-    try {
-      const gathered = (isStale ? null : hosts.gathered(wish.host.hostId)) ?? undefined;
-      const found = await lookAtHost(this.#options, wish, { gathered });
-      return { wish, found, refusal: found.obstacle && sayRefusal(wish.host.name, found.obstacle) };
-    } catch (error) {
-      return { wish, found: null, refusal: sayRefusal(wish.host.name, failureOf(error)) };
-    }
-  }
-
-  record(name: string, draft: ClusterDraft | null, hosts: readonly PlannedOnHost[]): PlanRecord {
-    const plan = { name, draft, hosts: [...hosts] };
-    return { ...plan, hash: sha256(canonicalPlan(plan)).slice(0, 16) };
-  }
+export function planRecordOf(name: string, draft: ClusterDraft | null, hosts: readonly PlannedOnHost[]): PlanRecord {
+  const plan = { name, draft, hosts: [...hosts] };
+  return { ...plan, hash: sha256(canonicalPlan(plan)).slice(0, 16) };
 }
 
 function droppedNames({ settings, lastApplied }: StoredCluster): string[] {
@@ -387,14 +377,4 @@ function sayRefusal(host: string, failure: FailureFacts): Advice {
 export function refusedPlan(plan: JudgedPlan, more: readonly Advice[]): ClusterPlan {
   const refusals = [...plan.refusals, ...more.map(textOf)];
   return { ...plan, refusals, ...remediesOf([plan, ...more]), hash: null, hosts: [], changes: 0 };
-}
-
-/** Converts the refusals of a plan or preview to one failure. */
-export function refusedBy({ refusals, remedies }: Pick<ClusterPlan, 'refusals' | 'remedies'>): FailureError {
-  return new FailureError({
-    kind: 'refused',
-    message: refusals.join(' '),
-    nextStep: 'Nothing was changed. Fix the problem, then run it again.',
-    remedies,
-  });
 }

@@ -1,66 +1,147 @@
-/** Removes a cluster from its hosts. Each host goes its own way, so that one that fails does not hold up the others. */
-import type { CommandLog } from '../../audit/command-log.ts';
+/** Destroys a cluster, or continues that. Members leave the store as soon as their hosts are clean, and the keys last. */
+import type { Change } from '../../changes/change.ts';
 import { FailureError, failureOf } from '../../failures/failure.ts';
 import { wayToForget } from '../../hosts/host-in-use.ts';
-import { asNextStep, joined, nextStepOf } from '../../status/advice.ts';
-import type { StoredCluster, StoredMember } from '../../store/records.ts';
+import { advice, asNextStep, joined, nextStepOf } from '../../status/advice.ts';
+import type { StoredCluster, StoredHost, StoredMember } from '../../store/records.ts';
 import { compareWithCapture, forgetCapture } from '../apply/capture.ts';
-import { HostApply, hostStepsOf, stepName } from '../apply/host-apply.ts';
+import type { ClusterContext } from '../apply/context.ts';
+import { HostApply, hostStepsOf } from '../apply/host-apply.ts';
 import type { HostWish } from '../apply/host-wish.ts';
-import { executorOn } from '../apply/look.ts';
 import { isAlone } from '../plan/gone.ts';
-import type { Claim } from '../record/claim.ts';
+import { forgetKnownRecord } from '../record/known-records.ts';
 import { allHosts } from './all-hosts.ts';
 import { captureOf } from './phases.ts';
-import type { ProvisioningParts } from './rollout.ts';
+import { type ClusterWork, type ProvisioningParts, rowsOn, WHOLE } from './rollout.ts';
+
+interface Facts {
+  readonly before: StoredCluster;
+  /** One for each node, also for those that were removed and still have files. */
+  readonly hosts: readonly Pick<StoredHost, 'hostId' | 'name'>[];
+}
+
+export const destroy: Change<{ clusterId: string }, Facts, ProvisioningParts> = {
+  name: 'destroy',
+  observe: (parts, { clusterId }) => ({
+    before: parts.store.cluster(clusterId),
+    hosts: parts.store.listNodes(clusterId).map(({ hostId }) => parts.hosts.get(hostId)),
+  }),
+  plan(_, { before, hosts }) {
+    const { name, clusterId, place, lifecycle } = before;
+    const beforeDestroy = lifecycle === 'destroying' ? before.beforeDestroy : lifecycle;
+    const cluster: StoredCluster = { ...before, lifecycle: 'destroying', beforeDestroy };
+    const count = new Set(hosts.map(({ hostId }) => hostId)).size;
+    const gone = `${name} is gone from ${count === 1 ? 'its host' : `all ${count} hosts`}.`;
+    const proofs: string[] = [];
+    let isBegun = false;
+    return {
+      kind: 'clusterDestroy',
+      title: `Destroy ${name}`,
+      cluster,
+      confirms: { name, refusal: `Destroying ${name} deletes its data; its name was not repeated.` },
+      unfinished: 'judged',
+      lock: 'reachable',
+      steps: [
+        {
+          title: 'Mark the cluster as being destroyed',
+          risk: 'none',
+          run: ({ parts }) => parts.store.putCluster(cluster),
+        },
+        {
+          title: 'Take the nodes off their hosts',
+          risk: 'touchesData',
+          rows: [{ ...WHOLE, step: 'Lock' }, ...hosts.flatMap((host) => rowsOn([host], ...hostStepsOf('gone', place)))],
+          run(work) {
+            isBegun = true;
+            return takeAllOff(work, proofs);
+          },
+        },
+        { title: 'Forget the cluster and its keys', risk: 'none', run: ({ parts }) => forgetCluster(parts, clusterId) },
+      ],
+      outcome: () => [gone, ...proofs.toSorted()].join(' '),
+      onFailure({ parts }, error) {
+        if (!isBegun) parts.store.putCluster(before);
+        return error;
+      },
+    };
+  },
+};
+
+/** For a destruction that has deleted nothing. Changes no host. */
+export const abandonDestruction: Change<{ clusterId: string }, StoredCluster, ProvisioningParts> = {
+  name: 'abandonDestruction',
+  observe: ({ store }, { clusterId }) => store.cluster(clusterId),
+  plan(_, cluster) {
+    const { name, beforeDestroy = 'incomplete' } = cluster;
+    const kept = { ...cluster, lifecycle: beforeDestroy, beforeDestroy: undefined };
+    return {
+      kind: 'membersChange',
+      title: `Abandon the unfinished change of ${name}`,
+      cluster,
+      unfinished: 'judged',
+      lock: 'ignore',
+      steps: [{ title: 'Keep the cluster', risk: 'none', run: ({ parts }) => parts.store.putCluster(kept) }],
+      outcome({ run }) {
+        if (beforeDestroy === 'provisioned') return `${name} stays as it is.`;
+        run.recommend([{ kind: 'applyPlan', cluster: name }]);
+        return `${name} stays. Apply the plan: it starts nodes that were stopped, and tells other consoles.`;
+      },
+    };
+  },
+};
+
+/** Removes all that this console keeps of a cluster. */
+export async function forgetCluster({ store, seeds, keysOf }: ClusterContext, clusterId: string): Promise<void> {
+  store.removeCluster(clusterId);
+  seeds.forget(clusterId);
+  await keysOf(clusterId).remove();
+  forgetKnownRecord(store, clusterId);
+}
 
 /**
- * Removes a cluster. Members are deleted from the store as soon as their hosts are clean, and the keys at the end.
- * Throws FailureError `incomplete` with what remains.
+ * Each host goes its own way, so that one that fails does not hold up the others. Adds to `proofs`. Throws FailureError
+ * `incomplete` with what remains.
  */
-export async function removeFromHosts(
-  parts: ProvisioningParts,
-  { cluster, claim }: { cluster: StoredCluster; claim: Claim },
-  log: CommandLog,
-): Promise<string> {
-  const { store } = parts;
-  const { run } = claim;
-  const membersLeft = () => [...store.listMembers(cluster.clusterId), ...store.listLeaving(cluster.clusterId)];
-  const wishes = membersLeft().map((member) => goneWish(parts, cluster, member));
-  run.announce(wishes.flatMap(({ host }) => hostStepsOf('gone', cluster.place).map((step) => stepName(host, step))));
-  const work = wishes.map((wish) => new HostApply(parts, wish, { run, log, fence: claim.fence }));
-  // If a host has two nodes, the second one also removes the files that both used.
-  const byHost = [...Map.groupBy(work, (one) => one.wish.host.hostId).values()];
-  const proofs: string[] = [];
-  const takeOff = async (one: HostApply) => {
-    await one.check();
-    await one.remove();
-    await one.verify();
-    const proof = await prove(parts, one);
-    if (proof !== null) proofs.push(proof);
-    store.removeMember(one.wish.member.nodeId);
-  };
+async function takeAllOff({ parts, cluster, claim, run, log }: ClusterWork, proofs: string[]): Promise<void> {
+  const { clusterId } = cluster;
+  const nodes = parts.store
+    .listNodes(clusterId)
+    .map((member) => new HostApply(parts, goneWish(parts, cluster, member), { run, log, fence: claim.fence }));
   try {
-    await allHosts(byHost, async (onHost) => {
-      for (const one of onHost) await takeOff(one);
+    await allHosts([...Map.groupBy(nodes, (one) => one.wish.host.hostId).values()], async (onHost) => {
+      // If a host has two nodes, the second one also removes the files that both used.
+      for (const one of onHost) proofs.push(...(await takeOff(parts, one)));
     });
   } catch (error) {
-    const kept = new Set(membersLeft().map((member) => member.nodeId));
-    const left = work.filter((one) => kept.has(one.wish.member.nodeId));
+    const left = nodes.filter((one) => parts.store.getMember(one.wish.member.nodeId) !== null);
     const away = [...new Set(left.map(({ wish }) => wish.host))].filter(
-      (host) => !parts.hosts.isReachable(host.hostId),
+      ({ hostId }) => !parts.hosts.isReachable(hostId),
     );
     throw incomplete(
-      cluster,
+      parts.store.cluster(clusterId),
       { left: await Promise.all(left.map(sayLeft)), away: away.map(({ name }) => name) },
       error,
     );
   }
-  const gone = `${cluster.name} is gone from ${byHost.length === 1 ? 'its host' : `all ${byHost.length} hosts`}.`;
-  return [gone, ...proofs.toSorted()].join(' ');
 }
 
-export function goneWish(parts: ProvisioningParts, cluster: StoredCluster, member: StoredMember): HostWish {
+/** Returns the proof, if there is one. */
+async function takeOff(parts: ClusterContext, one: HostApply): Promise<string[]> {
+  const { store } = parts;
+  await one.check();
+  await one.remove((phase) => {
+    const now = store.cluster(one.wish.cluster.clusterId);
+    // Stopped nodes need an apply. Deleted data leaves no way back.
+    if (now.beforeDestroy)
+      store.putCluster({ ...now, beforeDestroy: phase === 'Stop node' ? 'incomplete' : undefined });
+  });
+  await one.verify();
+  const proof = await prove(parts, one);
+  store.removeMember(one.wish.member.nodeId);
+  return proof === null ? [] : [proof];
+}
+
+export function goneWish(parts: ClusterContext, cluster: StoredCluster, member: StoredMember): HostWish {
   return {
     intent: 'gone',
     cluster,
@@ -76,10 +157,10 @@ export function goneWish(parts: ProvisioningParts, cluster: StoredCluster, membe
 /**
  * Compares the host with its state before Synod, in one sentence. null: other nodes remain, or that state is unknown.
  */
-export async function prove(parts: ProvisioningParts, { wish, looked }: HostApply): Promise<string | null> {
+export async function prove(parts: ClusterContext, { wish, looked }: HostApply): Promise<string | null> {
   if (!isAlone(looked.gone, looked.observed)) return null;
   const request = captureOf(wish, looked);
-  const proof = await compareWithCapture(parts.store, await executorOn(parts, wish), request);
+  const proof = await compareWithCapture(parts, request);
   if (proof === null) return null;
   forgetCapture(parts.store, wish.host.hostId);
   const since = new Date(proof.takenAtUnixMs).toISOString();
@@ -104,6 +185,7 @@ function incomplete(
   cause: unknown,
 ): FailureError {
   const failure = failureOf(cause);
+  const abandon = { kind: 'abandonChange', cluster: cluster.name } as const;
   return new FailureError(
     {
       ...failure,
@@ -111,6 +193,7 @@ function incomplete(
       message: `${cluster.name} is not gone everywhere: ${failure.message.replace(/\.?$/, '.')} Left on the hosts: ${left.join('; ')}.`,
       ...asNextStep(
         joined([nextStepOf(failure), 'Then destroy it again, which removes the rest.']),
+        ...(cluster.beforeDestroy ? [advice('Nothing was deleted yet, so you can also abandon it.', abandon)] : []),
         ...away.map(wayToForget),
       ),
     },

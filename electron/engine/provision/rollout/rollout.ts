@@ -1,32 +1,26 @@
-/** An operation on all hosts of a cluster is a list of phases. They run in order and share one `Rollout`. */
-import type { Logger } from 'pino';
-import type { CommandLog } from '../../audit/command-log.ts';
-import type { ClusterKeys } from '../../certificates/cluster-keys.ts';
-import type { KeptCas } from '../../certificates/kept-cas.ts';
-import type { ClientWays } from '../../hosts/client-ways.ts';
-import type { OperationRun } from '../../operations/operations.ts';
-import type { StoredCluster } from '../../store/records.ts';
-import { type ApplyParts, HostApply, stepName } from '../apply/host-apply.ts';
+/** The context of changes that work on a cluster's hosts, and the `Rollout` that their steps share. */
+import type { ClaimPlace, ClaimRequest, RunnerContext, Step, Work } from '../../changes/change.ts';
+import type { FleetContext } from '../../changes/fleet-change.ts';
+import type { StepName } from '../../operations/operations.ts';
+import type { StoredCluster, StoredHost, StoredMember } from '../../store/records.ts';
+import type { ApplyContext } from '../apply/context.ts';
+import { HostApply, stepName } from '../apply/host-apply.ts';
 import type { Claim } from '../record/claim.ts';
-import type { Planning } from './planning.ts';
+import { wishesOf } from './planning.ts';
 
 export const WHOLE = { hostId: null, host: null };
 
-export interface ProvisioningParts extends ApplyParts {
-  readonly planning: Planning;
-  readonly ways: ClientWays;
-  readonly cas: KeptCas;
-  readonly keysOf: (clusterId: string) => ClusterKeys;
-  readonly clock: () => number;
-  readonly log: Logger;
+export interface ProvisioningParts extends ApplyContext {
+  readonly newClaim: (request: ClaimRequest, at: ClaimPlace) => Claim;
+  readonly newLock: FleetContext['newLock'];
+  readonly refuseWhileHeld: RunnerContext['refuseWhileHeld'];
 }
 
-export interface Rollout {
-  readonly parts: ProvisioningParts;
-  readonly cluster: StoredCluster;
-  /** Taken before the first change. */
-  readonly claim: Claim;
-  readonly run: OperationRun;
+export type ClusterWork = Work<ProvisioningParts>;
+export type ClusterStep = Step<ProvisioningParts>;
+
+/** What the steps of one change share about its hosts. */
+export interface Rollout extends ClusterWork {
   /** The hosts that are worked on. Invariant: with `away`, one for each member. */
   hosts: readonly HostApply[];
   /** Hosts that do not answer, and are left for later. */
@@ -40,34 +34,48 @@ export interface Rollout {
   changes: number;
 }
 
-export interface RolloutPhase {
-  /** For the engine's log. The operation's steps are named by the phases that run them. */
-  readonly title: string;
-  /** Asked when its turn comes. Missing: always. */
+/** The desired state that the hosts are compared with. Missing: the planned cluster, and its stored members. */
+interface Target {
+  readonly cluster?: StoredCluster;
+  readonly members?: readonly StoredMember[];
+}
+
+const rollouts = new WeakMap<ClusterWork, Rollout>();
+
+/** Contacts no host. The first step on all hosts calls it, unless an earlier step has, with another target. */
+export async function openRollout(work: ClusterWork, target: Target = {}): Promise<Rollout> {
+  const { parts, run, log, claim } = work;
+  const { cluster = work.cluster, members = parts.store.listMembers(cluster.clusterId) } = target;
+  const wishes = await wishesOf(parts, cluster, members);
+  const hosts = wishes.map((wish) => new HostApply(parts, wish, { run, log, fence: claim.fence }));
+  const rollout = { ...work, cluster, hosts, away: [], stopped: [], behind: [], isRecorded: false, changes: 0 };
+  rollouts.set(work, rollout);
+  return rollout;
+}
+
+/** Throws Error before the first step on all hosts. */
+export function rolloutOf(work: ClusterWork): Rollout {
+  const rollout = rollouts.get(work);
+  if (rollout === undefined) throw new Error('no step has opened the rollout yet');
+  return rollout;
+}
+
+interface RolloutStep extends Omit<ClusterStep, 'risk' | 'applies' | 'run'> {
+  /** Not for a change's first step. */
   readonly applies?: (rollout: Rollout) => boolean;
-  /** An error ends the rollout. */
   readonly run: (rollout: Rollout) => unknown;
 }
 
-/** Contacts no host. */
-export async function newRollout(
-  parts: ProvisioningParts,
-  { cluster, claim, run = claim.run }: { cluster: StoredCluster; claim: Claim; run?: OperationRun },
-  log: CommandLog,
-): Promise<Rollout> {
-  const wishes = await parts.planning.wishes(cluster, parts.store.listMembers(cluster.clusterId));
-  const hosts = wishes.map((wish) => new HostApply(parts, wish, { run, log, fence: claim.fence }));
-  return { parts, cluster, claim, run, hosts, away: [], stopped: [], behind: [], isRecorded: false, changes: 0 };
+export function onAllHosts(risk: ClusterStep['risk'], { applies, run, ...step }: RolloutStep): ClusterStep {
+  return {
+    ...step,
+    risk,
+    ...(applies && { applies: (work) => applies(rolloutOf(work)) }),
+    run: async (work) => run(rollouts.get(work) ?? (await openRollout(work))),
+  };
 }
 
-export function announceOnHosts({ run, hosts }: Rollout, steps: readonly string[]): void {
-  run.announce(steps.flatMap((step) => hosts.map(({ wish }) => stepName(wish.host, step))));
-}
-
-export async function runPhases(rollout: Rollout, phases: readonly RolloutPhase[]): Promise<void> {
-  for (const { title, applies, run } of phases) {
-    if (applies?.(rollout) === false) continue;
-    rollout.parts.log.debug({ cluster: rollout.cluster.name }, title);
-    await run(rollout);
-  }
+/** The rows of these steps for all hosts, step by step. */
+export function rowsOn(hosts: readonly Pick<StoredHost, 'hostId' | 'name'>[], ...steps: string[]): StepName[] {
+  return steps.flatMap((step) => hosts.map((host) => stepName(host, step)));
 }

@@ -2,8 +2,8 @@
 import { readFile } from 'node:fs/promises';
 import { listed } from '../../../../cluster-node/contract/wording.ts';
 import { RENEW_CERTIFICATES_BEFORE_MS } from '../../../contract/certificates.ts';
-import { follow } from '../../actions/follow.ts';
-import type { ClusterKeys, ConsoleTls } from '../../certificates/cluster-keys.ts';
+import { follow, memberOf } from '../../changes/follow.ts';
+import type { ConsoleTls } from '../../certificates/cluster-keys.ts';
 import { endOfChain } from '../../certificates/issuer.ts';
 import type { KeysCondition } from '../../certificates/next-round.ts';
 import { endOf, fingerprintOf, isDue } from '../../certificates/validity.ts';
@@ -14,57 +14,76 @@ import { FailureError, failureOf } from '../../failures/failure.ts';
 import type { StepResult } from '../../operations/operations.ts';
 import { type Advice, advice, asNextStep, joined, remediesOf, seeLog, textOf } from '../../status/advice.ts';
 import { type ClusterStatus, isServing } from '../../status/cluster-status.ts';
-import { asSentence } from '../../status/wording.ts';
 import { stepName } from '../apply/host-apply.ts';
 import { allHosts } from './all-hosts.ts';
-import type { CertificateHosts, CertificateWork, NodeOnHost } from './certificate-hosts.ts';
+import { type NodeOnHost, reachedOf, sayLeftOut } from './node-files.ts';
 import { sayIssuer } from './planned-cas.ts';
-import { WHOLE } from './rollout.ts';
+import { type ClusterStep, type ClusterWork, WHOLE } from './rollout.ts';
+import type { Progress } from './rotation-round.ts';
 import { isMajority } from './some-hosts.ts';
 
-/** `keptFormer`: the nodes trust this console's authority beside one whose key is not here. */
-export type Ending = 'renewed' | 'replaced' | 'paused' | 'keptFormer';
-
-interface Done extends CertificateWork {
-  readonly keys: ClusterKeys;
-  readonly hosts: CertificateHosts;
-  readonly renewed: ReadonlySet<string>;
+interface Done extends ClusterWork, Progress {
   readonly before: KeysCondition;
-  readonly ending: Ending;
 }
 
 const QUORUM_WITHIN_MS = 20_000;
 const NEXT_SAMPLES_MS = 1500;
 
-/** Returns the outcome. Throws FailureError `notServing`. */
-export async function reportRotation(done: Done): Promise<string> {
-  const { cluster, hosts, keys, claim } = done;
-  const { run } = claim;
-  const { running } = hosts;
-  const files = keys.access();
-  const [ca = '', cert = '', key = ''] = await Promise.all(
-    [files.ca, files.cert, files.key].map((path) => readFile(path, 'utf8')),
+/** A sample that was taken during a start that failed still says "running", so it does not decide alone. */
+function runningNodes({ parts, cluster }: ClusterWork, { hosts }: Progress): NodeOnHost[] {
+  const status = parts.nodes.status(cluster.clusterId);
+  return reachedOf(hosts).filter(
+    (one) => !hosts.down.has(one) && memberOf(status, one.member.nodeId).service?.state === 'running',
   );
-  await allHosts(running, async (one) => {
-    await run.step(stepName(one.host, 'Connect as a client'), () => connect(done, one, { ca, cert, key }));
-  });
-  const { state } = await run.step({ ...WHOLE, step: 'Quorum' }, () => awaitQuorum(done, running.length));
+}
+
+/** Fails with `notServing`. */
+export const connectAsClient = (progress: Progress): ClusterStep => ({
+  title: 'Connect as a client',
+  risk: 'none',
+  async run(work) {
+    const files = work.parts.keysOf(work.cluster.clusterId).access();
+    const [ca = '', cert = '', key = ''] = await Promise.all(
+      [files.ca, files.cert, files.key].map((path) => readFile(path, 'utf8')),
+    );
+    await allHosts(runningNodes(work, progress), async (one) => {
+      await work.run.step(stepName(one.host, 'Connect as a client'), () => connect(work, one, { ca, cert, key }));
+    });
+  },
+});
+
+/** The certificates are in place either way, so a missing quorum is reported and is no failure. */
+export const awaitQuorum = (progress: Progress): ClusterStep => ({
+  title: 'Wait for a quorum',
+  risk: 'none',
+  async run(work) {
+    const { state } = await work.run.step({ ...WHOLE, step: 'Quorum' }, () => seeQuorum(work, progress));
+    progress.hasQuorum = state === 'succeeded';
+  },
+});
+
+export async function sayRotation(done: Done): Promise<string> {
+  const { cluster, run, hasQuorum } = done;
   const noQuorum = advice(`${cluster.name} is not seen to have a quorum.`, {
     kind: 'showStatus',
     cluster: cluster.name,
   });
   const said = joined([
-    ...(await sayEnding(done, cert)),
+    ...(await sayEnding(done)),
     ...(await sayIntermediate(done)),
     ...sayHosts(done),
-    ...(state === 'succeeded' ? [] : [noQuorum]),
+    ...(hasQuorum ? [] : [noQuorum]),
   ]);
   run.recommend(remediesOf([said]).remedies);
   return textOf(said);
 }
 
 /** Needs no quorum and no right to write: any answer shows that both sides accept each other's certificates. */
-async function connect({ parts, cluster }: Done, { member, host }: NodeOnHost, tls: ConsoleTls): Promise<StepResult> {
+async function connect(
+  { parts, cluster }: ClusterWork,
+  { member, host }: NodeOnHost,
+  tls: ConsoleTls,
+): Promise<StepResult> {
   const way = parts.ways.toPort(cluster, member, tls);
   const reason = await whyNotConnected(way);
   const where = way.routeTaken() === 'tunnel' ? ', from its host but not from this computer' : '';
@@ -92,11 +111,13 @@ async function whyNotConnected(way: EtcdEndpoint): Promise<string | null> {
   }
 }
 
-/** The certificates are in place either way, so a missing quorum is reported and is no failure. */
-async function awaitQuorum({ parts, cluster, claim, hosts }: Done, running: number): Promise<StepResult> {
+async function seeQuorum(work: ClusterWork, progress: Progress): Promise<StepResult> {
+  const { parts, cluster, run } = work;
+  const { hosts } = progress;
+  const running = runningNodes(work, progress).length;
   const isExpected = isMajority(running, hosts.all.length);
   const timeoutMs = isExpected ? QUORUM_WITHIN_MS : NEXT_SAMPLES_MS;
-  const wait = { clusterId: cluster.clusterId, timeoutMs, signal: claim.run.signal };
+  const wait = { clusterId: cluster.clusterId, timeoutMs, signal: run.signal };
   // The last samples of hosts that have just failed still show a quorum.
   const sinceUnixMs = isExpected ? 0 : parts.nodes.clock();
   const heardOf = ({ members }: ClusterStatus) =>
@@ -110,9 +131,10 @@ async function awaitQuorum({ parts, cluster, claim, hosts }: Done, running: numb
 
 const dateOf = (certificate: string) => new Date(endOf(certificate)).toISOString().slice(0, 10);
 
-async function sayEnding(done: Done, ofClients: string): Promise<Advice[]> {
-  const { parts, keys, ending, before, renewed } = done;
-  const { name: cluster } = done.cluster;
+async function sayEnding(done: Done): Promise<Advice[]> {
+  const { parts, ending, before, renewed } = done;
+  const { name: cluster, clusterId } = done.cluster;
+  const keys = parts.keysOf(clusterId);
   const { ca, cert, key } = keys.access();
   const files = `${ca}, ${cert}, ${key}${renewed.size > 1 ? ", and the users' certificates beside them" : ''}`;
   const pair = await keys.clientsAuthority();
@@ -140,14 +162,14 @@ async function sayEnding(done: Done, ofClients: string): Promise<Advice[]> {
   return [
     `${cluster} runs on new certificates.`,
     renewed.size === 0
-      ? `The clients' files stay as they are; their certificate is valid until ${dateOf(ofClients)}.`
+      ? `The clients' files stay as they are; their certificate is valid until ${dateOf(await readFile(cert, 'utf8'))}.`
       : `Clients with copies need these new certificates, each with the key beside it: ${[...renewed].join(', ')}.`,
     ...(isDue(authority, parts.clock()) ? [advice(ends, { kind: 'replaceAuthority', cluster })] : []),
   ];
 }
 
-async function sayIntermediate({ parts, keys, cluster }: Done): Promise<Advice[]> {
-  const issuer = await keys.issuers.last();
+async function sayIntermediate({ parts, cluster }: Done): Promise<Advice[]> {
+  const issuer = await parts.keysOf(cluster.clusterId).issuers.last();
   if (issuer === null) return [];
   const kept = ' Its key is not on this console, so the nodes keep what it has signed.';
   const text = `${sayIssuer(issuer, parts.clock())}${issuer.key === null ? kept : ''}`;
@@ -157,9 +179,7 @@ async function sayIntermediate({ parts, keys, cluster }: Done): Promise<Advice[]
 
 function sayHosts({ cluster, hosts, ending }: Done): Advice[] {
   const restarted = listed([...hosts.restarted].map(({ member }) => member.name));
-  const left = [...hosts.left].map(
-    ([{ member }, error]) => `${member.name} was left out: ${asSentence(failureOf(error).message)}`,
-  );
+  const left = sayLeftOut(hosts);
   const again = advice('Run this again once that is mended.', {
     kind: ending === 'paused' ? 'replaceAuthority' : 'rotateCertificates',
     cluster: cluster.name,

@@ -1,6 +1,6 @@
 /** When an apply may go on without a host that does not answer. */
 import { expect, it } from 'vitest';
-import type { NodePort } from '../../actions/node-port.ts';
+import type { NodePort } from '../../changes/node-port.ts';
 import { clusterStatusOf } from '../../status/cluster-status.ts';
 import type { GenerationBeginning } from '../../status/observed-cluster.ts';
 import { type Change, NOW, observedExample } from '../../status/observed-example.ts';

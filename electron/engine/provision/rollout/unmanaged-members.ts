@@ -1,14 +1,18 @@
 /** Learns of members that an etcd client has added. Nodes cannot put them into the cluster's record, because only a console can sign it. */
 import { hasUnrecordedMembers } from '../../status/unmanaged.ts';
 import { addressOf } from '../../store/records.ts';
-import type { ApplyParts } from '../apply/host-apply.ts';
+import type { ApplyContext } from '../apply/context.ts';
 import type { Claim } from '../record/claim.ts';
 
 /**
  * If it finds changes, takes the claim so that the operation writes the record at its end. Returns whether it found
  * any.
  */
-export async function recordUnmanaged({ store, nodes }: ApplyParts, clusterId: string, claim: Claim): Promise<boolean> {
+export async function recordUnmanaged(
+  { store, nodes }: ApplyContext,
+  clusterId: string,
+  claim: Claim,
+): Promise<boolean> {
   const status = nodes.status(clusterId);
   const witness = status.members.find(({ sample }) => sample?.configuration.configId === status.configId);
   if (witness === undefined || !hasUnrecordedMembers(status)) return false;

@@ -17,8 +17,8 @@ import { FailureError, isAbort } from '../../failures/failure.ts';
 import type { StepReport } from '../../operations/operations.ts';
 import { transferReport } from '../../operations/transfer.ts';
 import { loggedOf, type StoredCluster } from '../../store/records.ts';
-import { planSalvage, type SalvagePlan } from '../plan/salvage-plan.ts';
-import type { ProvisioningParts } from '../rollout/rollout.ts';
+import type { ClusterContext } from '../apply/context.ts';
+import { type Choice, planSalvage, type SalvagePlan } from '../plan/salvage-plan.ts';
 import { download, type Folder, type Reading } from './read-folder.ts';
 
 export interface Disk {
@@ -30,17 +30,18 @@ export interface Disk {
 
 /** The disks must be of one generation. `isComplete` holds only for the cluster's present one. */
 export function planOf(
-  { store }: ProvisioningParts,
+  { store }: ClusterContext,
   cluster: StoredCluster,
   disks: readonly Disk[],
+  choice: Choice = {},
 ): SalvagePlan<Disk> {
   const founders = cluster.founders.length > 0 ? cluster.founders : store.listMembers(cluster.clusterId).map(loggedOf);
-  return planSalvage(disks, firstConfiguration(founders));
+  return planSalvage(disks, firstConfiguration(founders), choice);
 }
 
 /** The file `to` appears whole or not at all. Throws SshError, FailureError `notSalvaged`. */
 export async function writeSalvaged(
-  parts: ProvisioningParts,
+  parts: ClusterContext,
   { plan, to }: { plan: SalvagePlan<Disk>; to: string },
   at: Reading & { readonly report: StepReport },
 ): Promise<Salvaged> {
@@ -60,7 +61,7 @@ export async function writeSalvaged(
 }
 
 async function fetchInputs(
-  parts: ProvisioningParts,
+  parts: ClusterContext,
   { plan: { base, takes }, work }: { plan: SalvagePlan<Disk>; work: string },
   at: Reading & { readonly report: StepReport },
 ): Promise<Pick<BuildOrder, 'snapshot' | 'revisionBump' | 'entries'>> {
@@ -97,8 +98,8 @@ async function extract(backup: string, to: string): Promise<void> {
 }
 
 /** A process of its own, because it holds all keys in memory and the engine does not link the node's state machine. */
-async function build({ planning }: ProvisioningParts, order: BuildOrder, signal: AbortSignal): Promise<Salvaged> {
-  const { nodeExecutable, nodeBundlePath } = planning.resources;
+export async function build({ resources }: ClusterContext, order: BuildOrder, signal: AbortSignal): Promise<Salvaged> {
+  const { nodeExecutable, nodeBundlePath } = resources;
   const ran = promisify(execFile)(nodeExecutable, [nodeBundlePath, ...salvageArguments.build(order)], {
     signal,
     windowsHide: true,
@@ -122,4 +123,9 @@ async function build({ planning }: ProvisioningParts, order: BuildOrder, signal:
       { cause },
     );
   }
+}
+
+/** The name of the node that has this disk. null: it is a file on this computer. */
+export function nodeNameOf({ source }: Disk): string | null {
+  return 'on' in source ? source.on.member.name : null;
 }

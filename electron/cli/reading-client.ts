@@ -1,0 +1,21 @@
+/**
+ * The calls of the engine that leave nothing to keep in the state folder. Only these can be made where the folder is
+ * thrown away afterwards. A call that is not listed counts as one that writes.
+ */
+import type { EngineClient } from '../serve/engine-socket.ts';
+
+type Only<Group extends keyof EngineClient, Call extends keyof EngineClient[Group]> = {
+  readonly [_ in Group]: Pick<EngineClient[Group], Call>;
+};
+
+export type ReadingClient = Only<'audit', 'list'> &
+  // `save` writes a file of the user's, and what `open` fetches lasts only as long as the engine.
+  Only<'backups', 'list' | 'scheduled' | 'stored' | 'open' | 'verify' | 'save'> &
+  Only<'cas', 'list'> &
+  Only<'clusterFiles', 'plan'> &
+  Only<'drills', 'list' | 'report' | 'reports' | 'page' | 'simulate' | 'findCommands'> &
+  Only<'fleet', 'get' | 'changes'> &
+  Only<'health', 'list' | 'get'> &
+  Only<'history', 'catalogue' | 'query' | 'export' | 'status'> &
+  Only<'incidents', 'list' | 'thresholds'> &
+  Only<'probes', 'settle'>;

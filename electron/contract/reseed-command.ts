@@ -1,0 +1,21 @@
+/** The commands that begin a cluster's next generation, with the arguments that tell one order from another. */
+import * as z from 'zod';
+
+export const reseedCommandSchema = z.discriminatedUnion('kind', [
+  /** `file`: as the operator named it. `sha256`: of its snapshot, so that a copy counts as the same backup. */
+  z.object({ kind: z.literal('restore'), file: z.string(), sha256: z.string(), revisionBump: z.number().int() }),
+  z.object({ kind: z.literal('undoRestore'), generation: z.number().int(), revisionBump: z.number().int() }),
+  /** `without`: ids of the nodes that are left out. */
+  z.object({ kind: z.literal('recover'), without: z.array(z.string()) }),
+]);
+export type ReseedCommand = z.infer<typeof reseedCommandSchema>;
+
+export function isSameCommand(one: ReseedCommand, other: ReseedCommand): boolean {
+  return identityOf(one) === identityOf(other);
+}
+
+function identityOf(command: ReseedCommand): string {
+  if (command.kind === 'recover') return [command.kind, ...new Set(command.without.toSorted())].join();
+  const source = command.kind === 'restore' ? command.sha256 : command.generation;
+  return [command.kind, source, command.revisionBump].join();
+}

@@ -1,0 +1,68 @@
+/** The one answer to "is something else changing this cluster?". Commands share the engine, so ask right before the change. */
+import type { Operation } from '../../contract/model.ts';
+import { FailureError } from '../failures/failure.ts';
+import type { Operations, RunningOperation } from '../operations/operations.ts';
+import { type Advice, asNextStep } from '../status/advice.ts';
+import type { StoredCluster } from '../store/records.ts';
+
+export interface Claimant {
+  readonly cluster: Pick<StoredCluster, 'clusterId' | 'name'> & Partial<Pick<StoredCluster, 'origin'>>;
+  /** Missing: every operation on the cluster. */
+  readonly conflictsWith?: ((running: Operation) => boolean) | undefined;
+  /** The operation that asks. Neither it nor the one that it is a part of is a conflict. */
+  readonly askedBy?: string | undefined;
+}
+
+export function isConflict({ cluster, conflictsWith, askedBy }: Claimant, other: RunningOperation): boolean {
+  const isOnCluster = other.clusterId === cluster.clusterId || other.reserves?.includes(cluster.clusterId) === true;
+  const isSameCluster = other.kind === 'labDown' ? cluster.origin === 'lab' : isOnCluster;
+  return isSameCluster && other.operationId !== askedBy && (conflictsWith?.(other) ?? true);
+}
+
+/** The oldest running operation that is in the way. */
+export function conflictOf(operations: Pick<Operations, 'running'>, claimant: Claimant): Operation | null {
+  const running = operations.running();
+  const whole = running.find(({ operationId }) => operationId === claimant.askedBy)?.partOf;
+  return running.find((other) => other.operationId !== whole && isConflict(claimant, other)) ?? null;
+}
+
+/** For the refusals of a preview. */
+export function conflictRefusals(operations: Pick<Operations, 'running'>, claimant: Claimant): string[] {
+  const other = conflictOf(operations, claimant);
+  return other === null ? [] : [`"${other.title}" is still running; wait for its end.`];
+}
+
+/** Throws FailureError `busy`. */
+export function refuseConflict(operations: Pick<Operations, 'running'>, claimant: Claimant): void {
+  const other = conflictOf(operations, claimant);
+  if (other === null) return;
+  throw new FailureError({
+    kind: 'busy',
+    message: `${claimant.cluster.name} is being worked on: ${other.title}.`,
+    nextStep: 'Wait until that has ended.',
+  });
+}
+
+/** Throws FailureError `busy` if a running operation has reserved one of the hosts. */
+export function refuseReservedHosts(operations: Pick<Operations, 'running'>, hostIds: readonly string[]): void {
+  const other = operations.running().find(({ reserves }) => reserves?.some((id) => hostIds.includes(id)));
+  if (other === undefined) return;
+  throw new FailureError({
+    kind: 'busy',
+    message: `An operation is running: ${other.title}.`,
+    nextStep: 'Wait until it has ended, or stop it.',
+  });
+}
+
+/** `unfinished`: what is in the way, with the ways on. Throws FailureError `unfinishedChange` unless it is null. */
+export function refuseBeside(unfinished: Advice | null): void {
+  if (unfinished !== null) throw unfinishedChange(unfinished);
+}
+
+export function unfinishedChange(unfinished: Advice): FailureError {
+  return new FailureError({
+    kind: 'unfinishedChange',
+    message: 'Another change of the cluster is unfinished. Nothing was changed.',
+    ...asNextStep(unfinished),
+  });
+}

@@ -1,0 +1,23 @@
+/** The context of a `FleetChange` for one test, with a real store, operations and audit log. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { pino } from 'pino';
+import { onTestFinished } from 'vitest';
+import { Audit } from '../audit/audit.ts';
+import { Operations } from '../operations/operations.ts';
+import { FleetStore } from '../store/store.ts';
+
+export function fleetContext() {
+  const dir = mkdtempSync(join(tmpdir(), 'synod-change-'));
+  const services = { clock: () => 1, log: pino({ enabled: false }) };
+  const store = new FleetStore({ ...services, path: join(dir, 'fleet.db') });
+  const operations = new Operations({ ...services, store });
+  onTestFinished(async () => {
+    await operations.close();
+    store.close();
+    rmSync(dir, { recursive: true });
+  });
+  const newLock = () => ({ release: async () => {} });
+  return { ...services, store, operations, audit: new Audit({ ...services, store }), newLock };
+}

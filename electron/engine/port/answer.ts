@@ -1,0 +1,11 @@
+import { sh } from '../ssh/basics/shell-command.ts';
+import { noOutput, type ReadingScript } from './script.ts';
+
+/** Shows that the host answers now. An open connection does not: it may be to a host that has just vanished. */
+export const answer: ReadingScript<null, void> = {
+  name: 'answer',
+  effect: 'reads',
+  limits: {},
+  shell: () => ({ command: sh`true` }),
+  read: noOutput,
+};

@@ -1,0 +1,64 @@
+/**
+ * A script is one thing that can be done on a host, with typed input and output. Over SSH it is shell text. A simulated
+ * host acts on the input alone, so the input is data and never shell lines.
+ */
+import type { ShellCommand } from '../ssh/basics/shell-command.ts';
+
+/** The simulated host has one implementation for each, and does not compile without it. */
+export type ScriptName =
+  | 'answer'
+  | 'observe'
+  | 'applySteps'
+  | 'capture'
+  | 'closedFolder'
+  | 'readRecord'
+  | 'changeRecord'
+  | 'findClusters'
+  | 'hasFolder'
+  | 'probeDisks'
+  | 'removeEmptyFolders'
+  | 'configuredDataDir'
+  | 'checkRoom'
+  | 'moveFolder'
+  | 'listDataFolders'
+  | 'surveyData'
+  | 'readFile'
+  | 'readEntries'
+  | 'snapshotRevisions'
+  | 'listSetAside'
+  | 'deleteSetAside'
+  | 'fenceData'
+  | 'takeBackData'
+  | 'stopGeneration'
+  | 'runCommand'
+  | 'reboot'
+  | 'listBackups'
+  | 'readBackup'
+  | 'backupJob';
+
+/** Text is a script for `sh -s`, which does not appear in the host's process list. */
+export type Shell = string | { readonly command: ShellCommand; readonly stdin?: string };
+
+export interface ScriptLimits {
+  /** For the whole script. Default: 30,000. */
+  readonly timeoutMs?: number;
+  /** Instead of `timeoutMs`, for transfers: the longest time without data. */
+  readonly idleTimeoutMs?: number;
+  readonly maxOutputBytes?: number;
+}
+
+interface ScriptWith<Effect, Input, Output> {
+  readonly name: ScriptName;
+  readonly effect: Effect;
+  readonly limits: ScriptLimits;
+  readonly shell: (input: Input) => Shell | Promise<Shell>;
+  /** Only called if the script has ended with 0. */
+  readonly read: (stdout: string, input: Input) => Output;
+}
+
+/** Changes nothing on the host. */
+export type ReadingScript<Input, Output> = ScriptWith<'reads', Input, Output>;
+export type Script<Input, Output = void> = ScriptWith<'reads' | 'changes', Input, Output>;
+
+/** `read` of a script that has no output. */
+export const noOutput = (): void => undefined;

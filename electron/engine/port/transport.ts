@@ -1,0 +1,42 @@
+/** What carries the port's calls to a host: SSH (`ssh-transport.ts`), or a simulated fleet. */
+import type { Writable } from 'node:stream';
+import type { Script, ScriptLimits } from './script.ts';
+
+export interface Login {
+  readonly hostId: string;
+  readonly asRoot: boolean;
+}
+
+export interface Upload {
+  readonly localPath: string;
+  /** Absolute. Its folder is created if it is missing. */
+  readonly remotePath: string;
+  /** The temporary file. Only one upload at a time may use it. */
+  readonly partPath: string;
+  readonly mode: number;
+  readonly sha256: string;
+  readonly bytes: number;
+  /** `ifWorthIt`: decided by samples of the file. */
+  readonly compress: 'always' | 'ifWorthIt';
+  readonly onProgress?: (progress: { sentBytes: number; totalBytes: number }) => void;
+}
+
+export interface Uploaded {
+  /** While the host reports this for the file, its content is the same. null: the host had it already. */
+  readonly identity: string | null;
+}
+
+export interface RunOptions extends ScriptLimits {
+  readonly signal?: AbortSignal | undefined;
+  readonly stdoutTo?: Writable | undefined;
+}
+
+export interface HostSession {
+  run<Input, Output>(script: Script<Input, Output>, input: Input, options: RunOptions): Promise<Output>;
+  upload(file: Upload, signal?: AbortSignal): Promise<Uploaded>;
+}
+
+export interface HostTransport {
+  /** Connects if necessary. Throws SshError. */
+  open(login: Login, signal?: AbortSignal): Promise<HostSession>;
+}

@@ -1,0 +1,18 @@
+/** The contexts of `provision` below its changes. */
+import type { LiveContext } from '../../changes/context.ts';
+import type { HostPort } from '../../port/host-port.ts';
+import type { Seeds } from './seeds.ts';
+import type { Shipping } from './shipped-files.ts';
+
+/** For previews, and for everything else that only looks at a cluster's hosts. */
+export interface ClusterContext extends LiveContext {
+  readonly shipping: Shipping;
+  readonly seeds: Seeds;
+}
+
+/** For code that changes hosts. */
+export interface ApplyContext extends ClusterContext {
+  readonly port: HostPort;
+  /** Seconds until an operation lock on a host expires, unless it is renewed. */
+  readonly lockSeconds: number;
+}

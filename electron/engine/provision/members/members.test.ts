@@ -1,0 +1,191 @@
+import { describe, expect, it } from 'vitest';
+import type { MembersChange } from '../../../contract/members.ts';
+import { previewOfPlan } from '../../changes/admission.ts';
+import { FailureError } from '../../failures/failure.ts';
+import { clusterStatusOf } from '../../status/cluster-status.ts';
+import { type Example, nodeIdOf, observedExample } from '../../status/observed-example.ts';
+import { asFounder, type StoredCluster, type StoredMember } from '../../store/records.ts';
+import type { MembersFacts } from './facts.ts';
+import { membersChanges } from './members.ts';
+
+const clusterId = 'c-00000001';
+const down = { service: { state: 'stopped', pid: null }, sample: false } as const;
+const newNode = (host: number) => ({ hostId: `h-0000000${host}`, dataFolder: null, peerPort: null, clientPort: null });
+
+const add: MembersChange = { kind: 'add', clusterId, ...newNode(9) };
+const remove = (slot: number): MembersChange => ({ kind: 'remove', clusterId, nodeId: nodeIdOf(slot) });
+const replace = (slot: number, host: number): MembersChange => ({
+  kind: 'replace',
+  clusterId,
+  nodeId: nodeIdOf(slot),
+  ...newNode(host),
+});
+const move = (dataFolder: string | null): MembersChange => ({
+  kind: 'move',
+  clusterId,
+  nodeId: nodeIdOf(1),
+  dataFolder,
+});
+
+function planOf(
+  change: MembersChange,
+  example: Example = { voters: 3 },
+  { stored, ...other }: Partial<MembersFacts> & { stored?: Partial<StoredMember> } = {},
+) {
+  const status = clusterStatusOf(observedExample(example));
+  const node = status.members.find(({ nodeId }) => 'nodeId' in change && nodeId === change.nodeId);
+  const hostName = (hostId: string) => `host-${hostId.at(-1)}`;
+  return membersChanges[change.kind].plan(change, {
+    change,
+    status,
+    cluster: status.cluster as StoredCluster,
+    member: node ? { ...node, ...asFounder, clusterId, dataFolder: null, ...stored } : null,
+    begun: null,
+    hosts: {
+      coming: 'hostId' in change ? hostName(change.hostId) : null,
+      present: node ? hostName(node.hostId) : null,
+    },
+    unfit: [],
+    behind: null,
+    missingKey: null,
+    ...other,
+  });
+}
+
+const previewOf = (...given: Parameters<typeof planOf>) => previewOfPlan(planOf(...given));
+const refusalsOf = (...given: Parameters<typeof planOf>) => previewOf(...given).refusals.join(' ');
+const changingSteps = (...given: Parameters<typeof planOf>) =>
+  planOf(...given).steps.flatMap(({ risk, title }) => (risk === 'none' ? [] : [title]));
+
+describe('the steps', () => {
+  const learn = ['Install the new node', 'Take in as a learner', 'Start the new node'];
+  const leave = ['Hand leadership over', 'Remove from the cluster'];
+  const [store, promote, clean] = ['Store the new node', 'Make it a voter', 'Delete the old node'];
+
+  it.each([
+    ['let a new node vote only after it has caught up', add, 3, [store, ...learn, promote]],
+    ['delete a node only after it has left', remove(1), 3, [...leave, clean]],
+    ['remove a replaced node before the new one votes', replace(1, 9), 3, [store, ...learn, ...leave, promote, clean]],
+    [
+      'let the new node vote first if it replaces the only one',
+      replace(1, 9),
+      1,
+      [store, ...learn, promote, ...leave, clean],
+    ],
+    ['free the ports first on the same host', replace(1, 1), 3, [store, ...leave, clean, ...learn, promote]],
+  ])('%s', (_, change, voters, titles) => expect(changingSteps(change, { voters })).toEqual(titles));
+
+  it.each([
+    ['Check the host of the new node', store, add],
+    ['Check for the new node', store, replace(1, 1)],
+    ['Check that the cluster serves', clean, remove(1)],
+    ['Check that the cluster serves', clean, replace(1, 9)],
+    ['Check the folders', 'Store the move', move('/srv')],
+    ['Store the move', 'Stop the node', move('/srv')],
+    ['Stop the node', 'Copy the data', move('/srv')],
+    ['Store that the copy is complete', 'Start the node on the copy', move('/srv')],
+    ['Start the node on the copy', 'Delete the old copy', move('/srv')],
+  ])('have "%s" before "%s"', (first, second, change) => {
+    const titles = planOf(change).steps.map(({ title }) => title);
+    expect(titles.filter((title) => title === first || title === second)).toEqual([first, second]);
+  });
+
+  it('stop a node that moves through the runner', () => {
+    expect(planOf(move('/srv')).steps.flatMap(({ stops }) => stops ?? [])).toEqual([
+      { nodeId: nodeIdOf(1), verb: 'stop' },
+    ]);
+  });
+
+  it.each([remove(1), replace(1, 9), replace(1, 1)])('check the consent again before a node leaves: %j', (change) => {
+    const { steps, checkConsent } = planOf(change);
+    expect(steps.filter(({ risk }) => risk === 'stopsVoter').map(({ title }) => title)).toEqual(leave);
+    expect(checkConsent).toBeDefined();
+  });
+
+  it('are the lines of the preview', () => {
+    expect(previewOf(remove(2)).steps).toEqual([
+      'hand leadership over if node-2 leads',
+      'take node-2 out of the configuration',
+      'check that a leader has a quorum, and that every working node reads a test write',
+      'host-2: stop node-2 and delete it with its data, if the host is within reach',
+    ]);
+  });
+});
+
+describe('what the operator accepts', () => {
+  it('includes the name of a node whose data are deleted', () => {
+    const names = [add, remove(2), replace(3, 9), move('/srv')].map((change) => planOf(change).confirms?.name);
+    expect(names).toEqual([undefined, 'node-2', 'node-3', undefined]);
+  });
+
+  it('rests on the other nodes', () => {
+    expect(planOf(remove(2)).consent).toMatchObject({ serving: [nodeIdOf(1), nodeIdOf(3)], outage: false });
+  });
+
+  it('is an outage only if the quorum needs the node that moves', () => {
+    expect(planOf(move('/srv')).consent?.outage).toBe(false);
+    expect(planOf(move('/srv'), { voters: 3, change: { 3: down } }).consent?.outage).toBe(true);
+  });
+});
+
+describe('a change is refused', () => {
+  it('without a quorum, except for a move', () => {
+    const lost = { voters: 3, change: { 2: down, 3: down } };
+    expect(refusalsOf(add, lost)).toContain('has no quorum now');
+    expect(refusalsOf(move('/srv'), lost)).toBe('');
+  });
+
+  it('if it would cost the quorum', () => {
+    const degraded = { voters: 3, change: { 3: down } };
+    expect(refusalsOf(remove(2), degraded)).toContain('1 of 2 voters working');
+    expect(refusalsOf(replace(2, 9), degraded)).toContain('1 of 2 voters working');
+    expect(refusalsOf(replace(3, 9), degraded)).toBe('');
+  });
+
+  it('if it would delete the last voter', () => {
+    expect(refusalsOf(remove(1), { voters: 1 })).toContain('last voter');
+    expect(refusalsOf(replace(1, 1), { voters: 1 })).toContain('last voter');
+    expect(refusalsOf(replace(1, 9), { voters: 1 })).toBe('');
+  });
+
+  it('while a move to another folder is unfinished', () => {
+    const stored = { moving: { from: null, to: '/srv', isCopied: false } };
+    expect(refusalsOf(move('/mnt'), undefined, { stored })).toContain('half moved to /srv');
+    expect(refusalsOf(move('/srv'), undefined, { stored })).toBe('');
+  });
+
+  it('if there is nothing to move', () => {
+    expect(refusalsOf(move(null))).toContain('already');
+    expect(refusalsOf(move('/srv'), undefined, { stored: { isLeaving: true } })).toContain('was removed');
+  });
+
+  it('only for being behind, if another console has changed the cluster', () => {
+    expect(refusalsOf(add, undefined, { unfit: ['No disk.'] })).toBe('No disk.');
+    expect(refusalsOf(add, undefined, { unfit: ['No disk.'], behind: 'Adopt it again.' })).toBe('Adopt it again.');
+  });
+
+  it("without the authority's key, except for a move", () => {
+    const missingKey = new FailureError({ kind: 'noAuthorityKey', message: 'No key.', nextStep: 'Import it.' });
+    expect(planOf(remove(1), undefined, { missingKey }).obstacle).toBe(missingKey);
+    expect(planOf(move('/srv'), undefined, { missingKey }).obstacle).toBeNull();
+  });
+});
+
+describe('beside a host in maintenance', () => {
+  const maintenance = { turnId: 't', nodeId: nodeIdOf(2), remainingMs: 600_000 };
+  const removing = (slot: number, { voters, change }: Example) =>
+    previewOf(remove(slot), { voters, change: { 1: { sample: { maintenance } }, ...change } });
+
+  it('writes must not come to depend on that host', () => {
+    expect(removing(3, { voters: 3 })).toMatchObject({
+      refusals: [expect.stringContaining('Writes would depend on node-2')],
+      remedies: [{ kind: 'endMaintenance' }],
+    });
+  });
+
+  it('its node, a dead one or a spare one may leave', () => {
+    expect(removing(2, { voters: 3 }).refusals).toEqual([]);
+    expect(removing(3, { voters: 3, change: { 3: down } }).refusals).toEqual([]);
+    expect(removing(3, { voters: 5 }).refusals).toEqual([]);
+  });
+});

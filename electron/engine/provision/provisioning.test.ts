@@ -1,0 +1,144 @@
+import { describe, expect, it } from 'vitest';
+import { clusterStatusOf } from '../status/cluster-status.ts';
+import { NOW, observedExample } from '../status/observed-example.ts';
+import { type StoredCluster, storedClusterSchema } from '../store/records.ts';
+import { followHost } from './host-change.ts';
+import { create } from './new-cluster.ts';
+import { type ApplyFacts, planApply } from './provisioning.ts';
+import { abandonDestruction, destroy } from './rollout/removal.ts';
+import type { ClusterWork } from './rollout/rollout.ts';
+
+const example = clusterStatusOf(observedExample({ voters: 3 })).cluster;
+const orders = storedClusterSchema.parse({ ...example, runtimeVersion: '24', releaseVersion: 'earlier' });
+const { clusterId } = orders;
+const hosts = [1, 2].map((at) => ({ hostId: `h-0000000${at}`, name: `db${at}` }));
+const agreed = { name: 'orders', hash: 'abcd', draft: null, hosts: [] };
+const error = new Error('no');
+
+function factsOf(changed: Partial<StoredCluster> = {}): ApplyFacts {
+  const before = { ...orders, ...changed };
+  return { before, wanted: { ...before, releaseVersion: 'now' }, hosts, inTheWay: null, nowUnixMs: NOW };
+}
+
+/** Work whose store holds one cluster. */
+function workOn(cluster: StoredCluster, { isTaken = false } = {}) {
+  const store = {
+    stored: cluster,
+    cluster: () => store.stored,
+    putCluster: (one: StoredCluster) => void (store.stored = one),
+  };
+  return { store, work: { parts: { store }, cluster, claim: { isTaken } } as unknown as ClusterWork };
+}
+
+const titlesOf = ({ steps }: { steps: readonly { title: string }[] }) => steps.map(({ title }) => title);
+
+describe('an apply', () => {
+  it('makes all its checks before the first step that needs the lock of a majority', () => {
+    const plan = planApply({ agreed }, factsOf());
+    const firstChange = plan.steps.findIndex(({ risk }) => risk !== 'none');
+    expect(plan).toMatchObject({ lock: 'majority', hash: 'abcd', obstacle: null });
+    expect(titlesOf(plan).slice(0, firstChange)).toEqual(
+      expect.arrayContaining([
+        "Read the cluster's record",
+        'Check the hosts',
+        'Refuse to start a majority without its data',
+        'Compare with the agreed plan',
+        'Note the state of the hosts before the first change',
+      ]),
+    );
+  });
+
+  it("upgrades to this build's release", () => {
+    expect(planApply({}, factsOf()).cluster.releaseVersion).toBe('now');
+  });
+
+  it('is kept out by an unfinished order', () => {
+    const { obstacle } = planApply({}, { ...factsOf(), inTheWay: 'Destroy it again.' });
+    expect(obstacle?.failure).toMatchObject({ kind: 'unfinishedChange', nextStep: 'Destroy it again.' });
+  });
+
+  it.for([
+    [true, 'ends'],
+    [false, 'judged'],
+  ] as const)('finishes a stored order only if its generation has served: %s', ([hasServed, unfinished]) => {
+    const generation = { number: 2, startedAtUnixMs: NOW };
+    const begun = { generation, order: { generation, command: { kind: 'recover' } }, beginnings: [{ hasServed }] };
+    expect(planApply({}, factsOf(begun as Partial<StoredCluster>)).unfinished).toBe(unfinished);
+  });
+
+  it.for([
+    ['provisioned', false, { lifecycle: 'provisioned', releaseVersion: 'earlier' }],
+    ['provisioned', true, { lifecycle: 'incomplete', releaseVersion: 'now' }],
+    ['provisioning', false, { lifecycle: 'incomplete' }],
+  ] as const)('that fails on a cluster that was %s, with the lock: %s', ([lifecycle, isTaken, left]) => {
+    const plan = planApply({}, factsOf({ lifecycle }));
+    const { store, work } = workOn(plan.cluster, { isTaken });
+    expect(plan.onFailure?.(work, error)).toBe(error);
+    expect(store.stored).toMatchObject(left);
+  });
+
+  it('starts stopped nodes, unless it only follows a host', () => {
+    const leaves = 'Leave nodes alone that were stopped on purpose';
+    expect(titlesOf(planApply({}, factsOf()))).not.toContain(leaves);
+    expect(titlesOf(followHost.plan({ clusterId, title: 'Move', moves: true }, factsOf()))).toContain(leaves);
+  });
+
+  it('is not needed for a host whose nodes keep their addresses', () => {
+    const { steps } = followHost.plan({ clusterId, title: 'Rename', moves: false }, factsOf());
+    expect(steps.map(({ risk }) => risk)).toEqual(['changesHost']);
+  });
+});
+
+describe('a creation', () => {
+  const facts = { ...factsOf(), members: [], ca: undefined };
+
+  it.for([
+    [true, 'abcd'],
+    [false, null],
+  ] as const)('is held to an earlier plan only if that was agreed: %s', ([isAgreed, hash]) => {
+    expect(create.plan({ planned: agreed, isAgreed }, facts).hash).toBe(hash);
+  });
+
+  it('stores nothing if another command has taken the name meanwhile', () => {
+    const parts = { store: { listClusters: () => [orders] } } as unknown as ClusterWork['parts'];
+    const plan = create.plan({ planned: agreed, isAgreed: false }, facts);
+    expect(() => plan.admit?.(parts)).toThrow(
+      expect.objectContaining({ failure: expect.objectContaining({ kind: 'busy' }) }),
+    );
+  });
+});
+
+describe('a destruction', () => {
+  const planOf = (changed: Partial<StoredCluster>) =>
+    destroy.plan({ clusterId }, { before: { ...orders, ...changed }, hosts });
+
+  it("needs the cluster's name, and the lock of the hosts that answer", () => {
+    expect(planOf({})).toMatchObject({ confirms: { name: 'orders' }, lock: 'reachable' });
+    expect(planOf({}).steps.map(({ risk }) => risk)).toEqual(['none', 'touchesData', 'none']);
+  });
+
+  it.for([
+    [{ lifecycle: 'provisioned' }, 'provisioned'],
+    [{ lifecycle: 'destroying', beforeDestroy: 'incomplete' }, 'incomplete'],
+    [{ lifecycle: 'destroying' }, undefined],
+  ] as const)('of %o keeps the way back to %s', ([before, beforeDestroy]) => {
+    expect(planOf(before).cluster).toMatchObject({ lifecycle: 'destroying', beforeDestroy });
+  });
+
+  it('that does not get the lock leaves the cluster as it was', () => {
+    const plan = planOf({});
+    const { store, work } = workOn(plan.cluster);
+    plan.onFailure?.(work, error);
+    expect(store.stored).toEqual(orders);
+  });
+
+  it.for([
+    ['provisioned', 'provisioned'],
+    [undefined, 'incomplete'],
+  ] as const)('that began at %s is abandoned to %s', ([beforeDestroy, lifecycle]) => {
+    const plan = abandonDestruction.plan({ clusterId }, { ...orders, lifecycle: 'destroying', beforeDestroy });
+    const { store, work } = workOn(plan.cluster);
+    for (const step of plan.steps) step.run(work);
+    expect(store.stored).toEqual({ ...orders, lifecycle });
+  });
+});

@@ -1,0 +1,183 @@
+/**
+ * The apply: brings a cluster's hosts to the desired state. Creating, resuming and upgrading are applies too. All hosts
+ * are examined before the first change. They are examined again at the end, and only that decides about success.
+ */
+import type { ClusterPlan } from '../../contract/clusters.ts';
+import type { HostAddress } from '../../contract/model.ts';
+import type { Change, Plan } from '../changes/change.ts';
+import { unfinishedChange } from '../changes/conflicts.ts';
+import type { Advice } from '../status/advice.ts';
+import { orderBeforeApply, unfinishedReseed } from '../status/unfinished-order.ts';
+import { counted } from '../status/wording.ts';
+import type { StoredCluster, StoredHost } from '../store/records.ts';
+import type { ClusterContext } from './apply/context.ts';
+import { hostStepsOf } from './apply/host-apply.ts';
+import { leftoversOf, withLeftovers } from './members/leftovers.ts';
+import type { PlanRecord } from './plan/plan-record.ts';
+import { whyBehind } from './record/shared-record.ts';
+import { checkHosts, hostsLeft, namesOf, reportHostsAway } from './rollout/hosts-away.ts';
+import * as phase from './rollout/phases.ts';
+import { planStoredCluster, refusedPlan, withVersions } from './rollout/planning.ts';
+import {
+  type ClusterStep,
+  type ClusterWork,
+  onAllHosts,
+  type ProvisioningParts,
+  rolloutOf,
+  rowsOn,
+  WHOLE,
+} from './rollout/rollout.ts';
+
+export interface ApplyOptions {
+  /** Missing: "Apply to" the cluster. */
+  readonly title?: string;
+  /** Apply exactly this plan. Missing: whatever is necessary. */
+  readonly agreed?: PlanRecord | null;
+  /** A host has moved. Nodes that were stopped on purpose stay stopped, and hosts that do not answer are left for later. */
+  readonly follows?: boolean;
+}
+
+export interface ApplyFacts {
+  /** As it is stored, or will be once the change is admitted. */
+  readonly before: StoredCluster;
+  /** With the versions of this build. */
+  readonly wanted: StoredCluster;
+  readonly hosts: readonly Pick<StoredHost, 'hostId' | 'name'>[];
+  /** An unfinished order that an apply cannot finish. */
+  readonly inTheWay: Advice | null;
+  readonly nowUnixMs: number;
+}
+
+export const apply: Change<ApplyOptions & { readonly clusterId: string }, ApplyFacts, ProvisioningParts> = {
+  name: 'apply',
+  observe: (parts, { clusterId }) => observeStored(parts, clusterId),
+  plan: planApply,
+};
+
+/** Throws FailureError `notFound`. */
+export function observeStored(parts: ClusterContext, clusterId: string): ApplyFacts {
+  const before = parts.store.cluster(clusterId);
+  return {
+    before,
+    wanted: withVersions(parts, before),
+    hosts: parts.store.listMembers(clusterId).map(({ hostId }) => parts.hosts.get(hostId)),
+    inTheWay: orderBeforeApply(parts.nodes.status(clusterId)),
+    nowUnixMs: parts.clock(),
+  };
+}
+
+export function planApply(options: ApplyOptions, facts: ApplyFacts): Plan<ProvisioningParts> {
+  const { before, wanted, hosts, inTheWay } = facts;
+  const usualTitle = `Apply to ${before.name}`;
+  const { title = usualTitle, agreed = null, follows = false } = options;
+  const hostRows = hosts.flatMap((host) => rowsOn([host], ...hostStepsOf('present', before.place)));
+  return {
+    kind: 'clusterCreate',
+    title,
+    recordedAs: follows ? title : usualTitle,
+    cluster: { ...wanted, lifecycle: 'provisioning' },
+    hash: agreed?.hash ?? null,
+    obstacle: inTheWay === null ? null : unfinishedChange(inTheWay),
+    unfinished: unfinishedReseed(before)?.stage === 'served' ? 'ends' : 'judged',
+    lock: 'majority',
+    needsLock: (work) => rolloutOf(work).changes > 0 || !rolloutOf(work).isRecorded,
+    steps: [
+      markProvisioning,
+      phase.readRecord,
+      { ...checkHosts(follows ? 'majority' : 'allWhileServing'), rows: hostRows },
+      phase.refuseEmptyMajority(before),
+      ...(agreed === null ? [] : [phase.refuseStalePlan(agreed)]),
+      ...(follows ? [phase.leaveStopped] : []),
+      phase.countChanges,
+      countLeftovers,
+      phase.captureHosts,
+      phase.ensureAuthority,
+      putMovedDataBack,
+      phase.issueCertificates,
+      phase.installFiles,
+      phase.startNodes,
+      phase.awaitCertificates,
+      phase.verifyHosts,
+      { ...phase.awaitQuorum, rows: [{ ...WHOLE, step: 'Quorum' }] },
+      removeLeftovers,
+      { ...phase.testWrite, rows: [{ ...WHOLE, step: 'Write and read' }] },
+      { ...phase.noteServing, applies: (work) => rolloutOf(work).away.length > 0 },
+      reportHostsAway(hostsLeft),
+      phase.recordOtherMembers,
+      markProvisioned,
+    ],
+    outcome: (work) => outcomeOf(work, facts.nowUnixMs),
+    onFailure(work, error) {
+      // Before the lock no host was changed, so a whole cluster stays as it was.
+      if (before.lifecycle === 'provisioned' && !work.claim.isTaken) work.parts.store.putCluster(before);
+      else markIncomplete(work);
+      return error;
+    },
+    onUnrecorded: markIncomplete,
+  };
+}
+
+const markProvisioning: ClusterStep = {
+  title: 'Mark the cluster as being provisioned',
+  risk: 'none',
+  async run({ parts, cluster, run }) {
+    run.concerns(cluster.clusterId);
+    await parts.keysOf(cluster.clusterId).refuseWithoutKey(cluster.name);
+    parts.store.putCluster(cluster);
+  },
+};
+
+const countLeftovers = onAllHosts('none', {
+  title: 'Count the leftovers',
+  run: (rollout) => (rollout.changes += leftoversOf(rollout.log).count(rollout)),
+});
+
+const putMovedDataBack = onAllHosts('touchesData', {
+  title: 'Put half moved data back',
+  run: (rollout) => leftoversOf(rollout.log).beforeStart(rollout),
+});
+
+const removeLeftovers = onAllHosts('touchesData', {
+  title: 'Remove abandoned nodes and old copies',
+  applies: phase.shouldServe,
+  run: (rollout) => leftoversOf(rollout.log).afterQuorum(rollout),
+});
+
+const markProvisioned: ClusterStep = {
+  title: 'Mark the cluster as provisioned',
+  risk: 'none',
+  async run({ parts: { store, seeds }, cluster: { clusterId } }) {
+    store.putCluster({ ...store.cluster(clusterId), lifecycle: 'provisioned', lastApplied: undefined });
+    await seeds.planted(clusterId);
+  },
+};
+
+function markIncomplete({ parts: { store }, cluster: { clusterId } }: ClusterWork): void {
+  store.putCluster({ ...store.cluster(clusterId), lifecycle: 'incomplete' });
+}
+
+function outcomeOf(work: ClusterWork, startedAtUnixMs: number): string {
+  const rollout = rolloutOf(work);
+  const { parts, cluster, changes, stopped, behind } = rollout;
+  const serves = `serves on ${counted(phase.startedMembers(rollout).length, 'node')}`;
+  const staying = stopped.length === 0 ? '' : ` (${namesOf(stopped)} stopped before, and left so)`;
+  const state = `${cluster.name} ${phase.shouldServe(rollout) ? serves : 'is ready and has no quorum'}${staying}`;
+  if (changes === 0) return `Nothing to do: ${state}.`;
+  const note =
+    behind.length === 0
+      ? ''
+      : ` ${namesOf(behind)} ${behind.length === 1 ? 'was' : 'were'} not seen to load the new certificates. Check the cluster's status.`;
+  return `${state} after ${((parts.clock() - startedAtUnixMs) / 1000).toFixed(1)} s.${note}`;
+}
+
+/** What an apply would do on each host. `placed`: the hosts by which to judge racks and sites, if not the cluster's own. */
+export async function previewApply(
+  parts: ClusterContext,
+  cluster: StoredCluster,
+  placed?: readonly HostAddress[],
+): Promise<ClusterPlan> {
+  // A console that is behind would plan to undo the changes of another one.
+  const [plan, behind] = await Promise.all([planStoredCluster(parts, cluster, placed), whyBehind(parts, cluster)]);
+  const refusal = behind ?? orderBeforeApply(parts.nodes.status(cluster.clusterId));
+  return refusal === null ? withLeftovers(plan, parts, cluster) : refusedPlan(plan, [refusal]);
+}

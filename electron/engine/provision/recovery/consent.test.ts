@@ -1,0 +1,29 @@
+import { expect, it } from 'vitest';
+import type { RecoveryConsent } from '../../../contract/recovery.ts';
+import { changedSince } from './consent.ts';
+
+const accepted: RecoveryConsent = {
+  generation: 2,
+  keptUpTo: 80,
+  lostSlots: 3,
+  isComplete: true,
+  away: ['db3'],
+  continues: false,
+};
+const said = (change: Partial<RecoveryConsent>) => changedSince(accepted, { ...accepted, ...change }, String);
+
+it('holds while the loss is no greater', () => {
+  expect([said({}), said({ keptUpTo: 83, lostSlots: 0 })]).toEqual([null, null]);
+});
+
+it.each([
+  [{ away: [] }, 'db3 answers again'],
+  [{ away: ['db2', 'db3'] }, 'db2 no longer answers'],
+  [{ generation: 1 }, 'of generation 1, not 2'],
+  [{ keptUpTo: 79 }, 'reach slot 79, not 80'],
+  [{ lostSlots: 4 }, '4 slots are lost, not 3'],
+  [{ isComplete: false }, 'no longer a quorum'],
+  [{ continues: true }, 'another recovery has begun'],
+])('ends with %j', (change, words) => {
+  expect(said(change)).toContain(words);
+});

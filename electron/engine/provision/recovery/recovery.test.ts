@@ -1,0 +1,307 @@
+import { describe, expect, it } from 'vitest';
+import { firstConfiguration } from '../../../../cluster-node/contract/configuration.ts';
+import type { DiskSurvey } from '../../../../cluster-node/contract/salvage.ts';
+import type { RecoveryOrder } from '../../../contract/recovery.ts';
+import { clusterStatusOf } from '../../status/cluster-status.ts';
+import { type Change, NOW, nodeIdOf, observedExample } from '../../status/observed-example.ts';
+import { storedClusterSchema, storedMemberSchema } from '../../store/records.ts';
+import { planSalvage } from '../plan/salvage-plan.ts';
+import type { ClusterWork } from '../rollout/rollout.ts';
+import type { RecoveryFacts } from './facts.ts';
+import type { FoundNode } from './find-disks.ts';
+import { previewOf, recovery } from './recovery.ts';
+import { seedOf } from './recovery-steps.ts';
+
+const text = (word: string) => ({ text: word, form: 'text', byteCount: word.length }) as const;
+const operation = { kind: 'put', key: text('jobs/7'), value: text('a secret') } as const;
+const request = { origin: 1, boot: 1, sequence: 1 };
+
+const survey: DiskSurvey = {
+  generationId: 'c-00000001',
+  nodeId: nodeIdOf(1),
+  snapshot: null,
+  chosenUpTo: 100,
+  chosen: [{ from: 1, upTo: 100 }],
+  accepted: [{ from: 101, upTo: 102, ballot: 1025 }],
+  damaged: [],
+  isWhole: true,
+  configurations: [],
+  shown: [
+    {
+      slot: 101,
+      ballot: 1025,
+      value: {
+        kind: 'command',
+        request,
+        condition: null,
+        operations: [{ branch: 'always', operation }],
+        operationCount: 1,
+      },
+    },
+  ],
+  caughtUp: [
+    { atUnixMs: NOW - 60_000, decidedUpTo: 100 },
+    { atUnixMs: NOW - 120_000, decidedUpTo: 40 },
+  ],
+  nowUnixMs: NOW,
+  troubles: [],
+};
+
+/** `surveys`: what each member's disk holds; null: its host does not answer. */
+function factsOf(surveys: readonly (Partial<DiskSurvey> | null)[], last: Change = { never: true }): RecoveryFacts {
+  const failed: Change = { sample: false, service: { state: 'failed' } };
+  const change = Object.fromEntries(surveys.map((one, at) => [at + 1, one === null ? last : failed]));
+  const status = clusterStatusOf(observedExample({ voters: surveys.length, change }));
+  const cluster = storedClusterSchema.parse({ ...status.cluster, runtimeVersion: '24', releaseVersion: 'now' });
+  const nodes = status.members.map((desired, at): FoundNode => {
+    const member = storedMemberSchema.parse({ ...desired, clusterId: cluster.clusterId });
+    const own = surveys[at];
+    const disks = own ? [{ memberSlot: at + 1, survey: { ...survey, ...own }, source: { backup: '' } }] : [];
+    return { member, host: `db${at + 1}`, trouble: own ? null : { kind: 'away', text: '' }, isWritable: true, disks };
+  });
+  const disks = nodes.flatMap((node) => node.disks);
+  const plan = planSalvage(disks, firstConfiguration(status.members));
+  const nothingSpecial = { toRescue: null, isBehind: false, isBegun: false, without: [], serving: [] };
+  const certificates = { expired: [], unasked: [] };
+  return {
+    cluster,
+    status,
+    nodes,
+    disks,
+    plan,
+    generation: 1,
+    releaseVersion: 'now',
+    ...nothingSpecial,
+    ...certificates,
+  };
+}
+
+const said = (facts: RecoveryFacts) =>
+  previewOf(facts).account?.entries.map(({ label, text: words }) => `${label}: ${words}`);
+
+describe('the account of the loss', () => {
+  it('says what is chosen, what was accepted, and from when nothing is known', () => {
+    const facts = factsOf([{}, null, null]);
+    expect(said(facts)).toEqual([
+      'Certainly chosen: Everything up to slot 100. It is kept.',
+      'Perhaps acknowledged: 2 later slots were accepted and may have been acknowledged. They are kept.',
+      expect.stringMatching(/^Unknown: Everything after 2023-11-14T22:12:20Z \(60 s ago\)/),
+    ]);
+    expect(previewOf(facts).account?.entries[1]?.details).toEqual(['slot 101: put "jobs/7"', 'and 1 more']);
+  });
+
+  it('counts what a lost node was last seen to have decided', () => {
+    const facts = factsOf([{}, null, null], { ageMs: 60_000, sample: { decidedUpTo: 130, peers: [] } });
+    expect(previewOf(facts).account?.lostSlots).toBe(28);
+    expect(said(facts)?.[2]).toMatch(/^Given up: .* may still be on db2 and db3/);
+  });
+
+  it('goes back in time with a log that ends at a lost value', () => {
+    const chosen = [{ from: 1, upTo: 50 }];
+    expect(previewOf(factsOf([{ chosen }, null, null])).account).toMatchObject({
+      chosenUpTo: 50,
+      acceptedSlots: 0,
+      lostSlots: 50,
+      knownUntilUnixMs: NOW - 120_000,
+    });
+  });
+
+  it('names no time that rests on a value that was only accepted', () => {
+    const caughtUp = [{ atUnixMs: NOW - 1000, decidedUpTo: 102 }, ...survey.caughtUp];
+    expect(previewOf(factsOf([{ caughtUp }, null, null])).account?.knownUntilUnixMs).toBe(NOW - 60_000);
+  });
+
+  it('names no time after the beginning of a generation that is lost', () => {
+    const facts = factsOf([{}, null, null]);
+    const seed = { slot: 100, sha256: '', bytes: 1, revisionBump: 0, isPlanted: true };
+    const beginning = { kind: 'recover', generation: 2, revision: 1, membersBefore: 3, hasServed: true, seed } as const;
+    const cluster = {
+      ...facts.cluster,
+      generation: { number: 2, startedAtUnixMs: NOW - 90_000, nextMemberSlot: 4 },
+      beginnings: [{ ...beginning, beganAtUnixMs: NOW - 90_000 }],
+    };
+    expect(previewOf({ ...facts, cluster }).account?.knownUntilUnixMs).toBe(NOW - 90_000);
+  });
+
+  it('says so if it cannot date the loss', () => {
+    const facts = factsOf([{ caughtUp: [] }, null, null]);
+    expect(previewOf(facts).account?.knownUntilUnixMs).toBeNull();
+    expect(said(facts)?.at(-1)).toContain('may be of any age');
+  });
+
+  it('says that nothing is lost only if a quorum of the disks is whole', () => {
+    expect(said(factsOf([{}, {}, null]))?.at(-1)).toMatch(/no acknowledged write is lost/);
+    expect(said(factsOf([{}, { isWhole: false }, null]))?.at(-1)).toMatch(/are lost\.$/);
+  });
+});
+
+describe('the preview of a recovery', () => {
+  it('warns of a second cluster only if the hosts that do not answer are a quorum', () => {
+    const warnings = (facts: RecoveryFacts) => previewOf(facts).warnings.join(' ');
+    expect(warnings(factsOf([{}, null, null]))).toMatch(/can form a quorum.*also stands down by itself/);
+    expect(warnings(factsOf([{}, {}, null]))).toMatch(/can answer serializable reads/);
+    expect(warnings({ ...factsOf([{}, null, null]), releaseVersion: 'later' })).toMatch(
+      /does not stand down by itself/,
+    );
+  });
+
+  it('says that leases end, unless no write is lost', () => {
+    expect(previewOf(factsOf([{}, null, null])).runs.join()).toContain('No lease from before can be renewed');
+    expect(previewOf(factsOf([{}, {}, null])).runs.join()).toContain('Leases begin their time again');
+  });
+
+  it('reads the disk of a node that is left out', () => {
+    const { nodes, account } = previewOf({
+      ...factsOf([{}, { chosenUpTo: 200, chosen: [{ from: 1, upTo: 200 }] }, null]),
+      without: [nodeIdOf(2)],
+    });
+    expect([nodes.map(({ survives }) => survives), account?.chosenUpTo]).toEqual([[true, false, false], 200]);
+  });
+
+  it('refuses while a node serves clients, after another console, and without a survivor', () => {
+    const facts = factsOf([{}, null, null]);
+    const refusal = (more: Partial<RecoveryFacts>) => previewOf({ ...facts, ...more }).refusals.join();
+    expect(refusal({})).toBe('');
+    expect(refusal({ serving: ['node-2'] })).toMatch(/not lost.*node-2 serves clients/);
+    expect(refusal({ isBehind: true })).toMatch(/^Another console/);
+    expect(refusal({ without: [nodeIdOf(1)] })).toMatch(/^No node of orders can go on/);
+  });
+
+  it('refuses if a survivor has expired certificates, or a lost node runs and cannot be asked', () => {
+    const facts = factsOf([{}, null, null]);
+    const refusal = (more: Partial<RecoveryFacts>) => previewOf({ ...facts, ...more }).refusals.join();
+    expect(refusal({ expired: [nodeIdOf(1)] })).toMatch(/have expired.*Renew them first/);
+    expect(refusal({ unasked: ['node-1', 'node-2'] })).toMatch(/may not be lost: the client port on db2 is open/);
+    expect(refusal({ expired: [nodeIdOf(2)], unasked: ['node-1'] })).toBe('');
+  });
+
+  it('does not demand a renewal that would reach no member', () => {
+    const facts = factsOf([{}, null, null]);
+    const nodes = facts.nodes.map((node, at) => ({ ...node, member: { ...node.member, isLeaving: at === 0 } }));
+    const { refusals, warnings } = previewOf({ ...facts, nodes, expired: [nodeIdOf(1)] });
+    expect([refusals, warnings.at(-1)]).toEqual([[], expect.stringContaining('Renew them afterwards')]);
+  });
+
+  it('asks for more than the name if a generation has served and only its seed is left', () => {
+    const facts = factsOf([{}, null, null]);
+    const disks = facts.disks.map((disk) => ({ ...disk, source: { seed: '', revisionBump: 0 } }));
+    const seed = { slot: 100, sha256: '', bytes: 1, revisionBump: 0, isPlanted: false };
+    const beginning = {
+      generation: 2,
+      kind: 'restore',
+      beganAtUnixMs: 0,
+      seed,
+      revision: 1,
+      membersBefore: 3,
+    } as const;
+    const losesAll = (hasServed: boolean) =>
+      previewOf({ ...facts, disks, cluster: { ...facts.cluster, beginnings: [{ ...beginning, hasServed }] } }).losesAll;
+    expect([losesAll(false), losesAll(true)]).toEqual([false, true]);
+  });
+
+  it('asks for more than the name if nothing is left', () => {
+    expect(previewOf(factsOf([{}, null, null])).losesAll).toBe(false);
+    expect(previewOf(factsOf([{ chosen: [] }, null, null])).losesAll).toBe(true);
+  });
+});
+
+describe('logs that differ', () => {
+  it('names the disk that is not used, and does not say that nothing is lost', () => {
+    const facts = factsOf([{ differsAt: 40 }, {}, null]);
+    const { nodes, warnings, account, consent } = previewOf(facts);
+    expect(nodes[0]?.found).toMatch(/not used: its log differs from the majority's$/);
+    expect(warnings[0]).toMatch(/^The disk of node-1 is not used/);
+    expect(account).toMatchObject({ isComplete: false, knownUntilUnixMs: null });
+    expect(said(facts)?.at(-1)).toMatch(/only one side is kept/);
+    expect(consent?.unused).toEqual([1]);
+  });
+
+  it('refuses while no side is chosen, and goes on as the refusal says', () => {
+    const facts = factsOf([{ differsFrom: [2] }, { differsFrom: [1] }, null]);
+    expect(previewOf(facts).refusals).toEqual([expect.stringMatching(/^The logs of node-1 and node-2 .*--without/)]);
+    const plan = planSalvage(facts.disks, firstConfiguration(facts.status.members), { without: [1] });
+    const { refusals, nodes } = previewOf({ ...facts, plan, without: [nodeIdOf(1)] });
+    expect([refusals, nodes[0]?.found]).toEqual([[], expect.stringContaining('not used')]);
+  });
+});
+
+describe('the plan of a recovery', () => {
+  const alone = factsOf([{}, null, null]);
+  const planOf = (facts: RecoveryFacts, agreed: Partial<RecoveryOrder> = {}) =>
+    recovery.plan(
+      {
+        clusterId: facts.cluster.clusterId,
+        without: [],
+        agreed: { survivors: [nodeIdOf(1)], acceptLoss: false, ...agreed },
+      },
+      facts,
+    );
+  const obstacleOf = (...given: Parameters<typeof planOf>) => planOf(...given).obstacle?.failure.kind ?? null;
+  const riskyIn = (facts: RecoveryFacts) =>
+    planOf(facts).steps.flatMap(({ risk, title }) => (risk === 'stopsVoter' || risk === 'touchesData' ? title : []));
+
+  it('asks for the name, locks the survivors, and ends the stored order', () => {
+    expect(planOf(alone)).toMatchObject({
+      obstacle: null,
+      confirms: { name: 'orders' },
+      lock: { nodeIds: [nodeIdOf(1)] },
+      unfinished: 'ends',
+    });
+  });
+
+  it('gives up all data only if that loss is accepted', () => {
+    const empty = factsOf([{ chosen: [] }, null, null]);
+    expect([obstacleOf(empty), obstacleOf(empty, { acceptLoss: true })]).toEqual(['lossNotAccepted', null]);
+  });
+
+  it('goes on only with the survivors of the preview', () => {
+    const others = [[2], [1, 2]].map((slots) => obstacleOf(alone, { survivors: slots.map(nodeIdOf) }));
+    expect([...others, obstacleOf(factsOf([{}, {}, null]))]).toEqual(['stale', 'stale', 'stale']);
+  });
+
+  it('stops if the loss is greater than in the preview, even with any loss accepted', () => {
+    const agreed = { consent: previewOf(alone).consent, acceptLoss: true };
+    const less = factsOf([{ chosen: [{ from: 1, upTo: 50 }] }, null, null]);
+    expect([obstacleOf(alone, agreed), obstacleOf(less, agreed)]).toEqual([null, 'consentOutdated']);
+  });
+
+  it('checks the consent before the stop, the decision, the move of the data, the start and the first write', () => {
+    const afterDecision = ['Install the files', expect.stringMatching(/^Start/), expect.stringMatching(/^Write a key/)];
+    expect(riskyIn(alone)).toEqual([
+      'Store the order, stop the nodes and fence their data',
+      'Store and record the next generation',
+      ...afterDecision,
+    ]);
+    expect(riskyIn({ ...alone, isBegun: true, nodes: alone.nodes.slice(0, 1) })).toEqual(afterDecision);
+  });
+
+  it('has lost its consent when the cluster has a quorum again', async () => {
+    const facts = factsOf([{}, {}, {}]);
+    const { checkConsent, steps } = planOf(facts);
+    const check = (status: RecoveryFacts['status']) => {
+      const keysOf = () => ({ consoleTls: () => Promise.resolve({}) });
+      const parts = { store: { cluster: () => facts.cluster }, nodes: { status: () => status }, keysOf };
+      const work = { parts, cluster: facts.cluster, run: { signal: new AbortController().signal } };
+      return Promise.all(steps.slice(0, 1).map((step) => checkConsent?.(work as unknown as ClusterWork, step)));
+    };
+    await expect(check(facts.status)).resolves.toEqual([undefined]);
+    await expect(check(clusterStatusOf(observedExample({ voters: 3 })))).rejects.toMatchObject({
+      failure: { kind: 'consentOutdated' },
+    });
+  });
+
+  it('saves the memory of a node before it stops that node', () => {
+    const { runs } = previewOf({ ...alone, toRescue: alone.nodes[0]?.member ?? null });
+    expect(runs.slice(0, 2)).toEqual([
+      expect.stringMatching(/^Save the state of node-1/),
+      expect.stringMatching(/^Stop node-1/),
+    ]);
+  });
+
+  it('goes on above the revision that a lost node was last seen at', () => {
+    const facts = factsOf([{}, null, null], { ageMs: 60_000, sample: { revision: 900 } });
+    const made = (revision: number) => seedOf({ slot: 100, sha256: '', bytes: 1, revision }, facts);
+    expect(made(70)).toMatchObject({ revision: 1_000_000_900, seed: { revisionBump: 1_000_000_830 } });
+    expect(made(2000).revision).toBe(1_000_002_000);
+  });
+});

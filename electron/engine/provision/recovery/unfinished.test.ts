@@ -1,0 +1,94 @@
+import { describe, expect, it } from 'vitest';
+import { remediesOf, textOf } from '../../status/advice.ts';
+import type { StoredCluster } from '../../store/records.ts';
+import type { FoundNode } from './find-disks.ts';
+import { laterWrites, orderRefusals, unreadMembers } from './unfinished.ts';
+
+const generation = { number: 2, startedAtUnixMs: 1, nextMemberSlot: 6 };
+const beginnings = [{ kind: 'recover', generation: 2, hasServed: false, beganAtUnixMs: 1, seed: { slot: 40 } }];
+const before = { nodes: [1, 2, 3, 4, 5].map((slot) => ({ nodeId: `n-${slot}`, isLeaving: false })) };
+const fenced = [{ nodeId: 'n-1' }, { nodeId: 'n-2' }];
+const order = { command: { kind: 'recover', without: [] }, generation, fenced, before };
+
+/** A recovery on the first two of five nodes has begun its generation. */
+const begun = { clusterId: 'c-1', name: 'orders', lifecycle: 'incomplete', generation, beginnings, order };
+
+interface Situation {
+  readonly cluster?: object;
+  /** Slots of the nodes whose hosts answer. */
+  readonly answer: readonly number[];
+  readonly serving?: readonly string[];
+  readonly without?: readonly string[];
+  readonly formerUpTo?: number;
+}
+
+function nodesIn({ answer, formerUpTo = 40 }: Situation): FoundNode[] {
+  return [1, 2, 3, 4, 5].map((slot) => {
+    const former = slot > 2 ? { hasStoodDown: false } : undefined;
+    const isThere = answer.includes(slot);
+    const survey = { generationId: 'c-1', chosenUpTo: former ? formerUpTo : 40, accepted: [] };
+    return {
+      member: { nodeId: `n-${slot}`, name: `node-${slot}`, isLeaving: slot > 2, former },
+      trouble: isThere ? null : { kind: 'away' },
+      isWritable: isThere,
+      disks: isThere ? [{ survey, source: { backup: '' } }] : [],
+    } as unknown as FoundNode;
+  });
+}
+
+/** The ways on that the refusal names. null: it may run. */
+function waysOf(situation: Situation) {
+  const { cluster = begun, answer, serving = [], without = [] } = situation;
+  const nodes = nodesIn(situation);
+  const continues = [1, 2].every((slot) => answer.includes(slot) && !without.includes(`n-${slot}`));
+  const refusals = orderRefusals({ cluster: cluster as StoredCluster, nodes, serving, without }, continues);
+  return (
+    remediesOf(refusals).remedies?.map(({ kind, command }) => (command?.kind === 'recover' ? command.without : kind)) ??
+    null
+  );
+}
+
+describe('a recovery beside an interrupted one', () => {
+  it('finishes it while the others are still lost', () => {
+    expect(waysOf({ answer: [1, 2] })).toBeNull();
+  });
+
+  it('is refused with other arguments', () => {
+    expect(waysOf({ answer: [1, 2], without: ['n-2'] })).toEqual([[], 'abandonChange']);
+  });
+
+  it('is to be abandoned once a lost host answers, or its node serves', () => {
+    expect(waysOf({ answer: [1, 2, 3] })).toEqual(['abandonChange']);
+    expect(waysOf({ answer: [1, 2], serving: ['node-3'] })).toEqual(['abandonChange']);
+  });
+
+  it('goes on with the returned majority if one of its own nodes is lost', () => {
+    const back = { answer: [1, 3, 4, 5], serving: ['node-3'] };
+    expect(waysOf(back)).toEqual([['n-1', 'n-2']]);
+    expect(waysOf({ ...back, without: ['n-1', 'n-2'] })).toBeNull();
+  });
+
+  it('of an earlier release is not finished over later writes of former members', () => {
+    const cluster = { ...begun, order: undefined };
+    expect(waysOf({ cluster, answer: [1, 2, 3] })).toBeNull();
+    expect(waysOf({ cluster, answer: [1, 2, 3], formerUpTo: 41 })).toEqual([['n-1', 'n-2']]);
+  });
+
+  it('names later writes that finishing gives up', () => {
+    const said = (formerUpTo: number) =>
+      laterWrites({
+        cluster: begun as unknown as StoredCluster,
+        nodes: nodesIn({ answer: [1, 2, 3], formerUpTo }),
+      }).map(textOf);
+    expect([said(40), said(41)]).toEqual([[], [expect.stringContaining('later writes at node-3')]]);
+  });
+
+  it('doubts only those of its nodes that cannot be read', () => {
+    expect(unreadMembers({ nodes: nodesIn({ answer: [1, 3] }) })).toEqual(['node-2']);
+  });
+
+  it('waits for data that an abandoned one can still put back', () => {
+    const cluster = { name: 'orders', lifecycle: 'provisioned', order: { ...order, abandon: 'abandoned' } };
+    expect([waysOf({ cluster, answer: [1] }), waysOf({ cluster, answer: [3] })]).toEqual([['abandonChange'], null]);
+  });
+});

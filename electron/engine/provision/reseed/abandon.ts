@@ -1,0 +1,200 @@
+/**
+ * Abandons a restore or recovery that did not finish. Once its generation has begun, only the disks of all its nodes
+ * can show that it has acknowledged nothing, and they show it for good only after these nodes can no longer start.
+ */
+import { listed } from '../../../../cluster-node/contract/wording.ts';
+import type { Change } from '../../changes/change.ts';
+import { FailureError } from '../../failures/failure.ts';
+import { advice, asNextStep } from '../../status/advice.ts';
+import { unfinishedReseed } from '../../status/unfinished-order.ts';
+import { addressOf, hasMoved, type ReseedOrder, type StoredCluster, type StoredMember } from '../../store/records.ts';
+import { stepName } from '../apply/host-apply.ts';
+import { lookAtHost } from '../apply/look.ts';
+import type { HostStep } from '../plan/host-plan.ts';
+import { generationIn } from '../plan/set-aside.ts';
+import { allHosts } from '../rollout/all-hosts.ts';
+import { wishesOf } from '../rollout/planning.ts';
+import { type ClusterStep, type ClusterWork, type ProvisioningParts, WHOLE } from '../rollout/rollout.ts';
+import { type NodeOnHost, reachNode, surveyFolder } from '../salvage/read-folder.ts';
+import { runOnNode, stopGeneration as stopOnHost } from './fence.ts';
+import { beforeOrder, generationIdOfOrder } from './order.ts';
+import { continueGeneration, markAs, markIncomplete } from './phases.ts';
+import { takingBack } from './take-back.ts';
+
+interface Abandon {
+  readonly clusterId: string;
+  /** The cluster's stored order. */
+  readonly order: ReseedOrder;
+  readonly signal: AbortSignal;
+}
+
+export interface AbandonFacts {
+  readonly cluster: StoredCluster;
+  readonly members: readonly StoredMember[];
+  /** Both are empty unless the generation has begun. `away`: names of the hosts that do not answer. */
+  readonly nodes: readonly NodeOnHost[];
+  readonly away: readonly string[];
+}
+
+const CONNECT_WITHIN_MS = 20_000;
+
+/** Fails with `refused` if the generation has served or may have. */
+export const abandonment: Change<Abandon, AbandonFacts, ProvisioningParts> = {
+  name: 'abandonReseed',
+  async observe(parts, { clusterId, signal }) {
+    const cluster = parts.store.cluster(clusterId);
+    const members = parts.store.listMembers(clusterId);
+    const asked = hasBegun(cluster) ? members : [];
+    const within = AbortSignal.any([signal, AbortSignal.timeout(CONNECT_WITHIN_MS)]);
+    const ends = await Promise.allSettled(asked.map((member) => reachNode(parts, { cluster, member }, within)));
+    signal.throwIfAborted();
+    const nodes = ends.flatMap((end) => (end.status === 'fulfilled' ? end.value : []));
+    const away = asked.filter((_, at) => ends[at]?.status === 'rejected');
+    return { cluster, members, nodes, away: away.map(({ hostId }) => parts.hosts.get(hostId).name) };
+  },
+  plan({ order }, facts) {
+    const { cluster, members, nodes, away } = facts;
+    const isBegun = hasBegun(cluster);
+    const back = takingBack(isBegun ? withAllFenced(order, members) : order);
+    const what = order.command.kind === 'recover' ? 'recovery' : 'restore';
+    return {
+      kind: 'membersChange',
+      title: `Abandon the unfinished change of ${cluster.name}`,
+      cluster,
+      obstacle: away.length === 0 ? null : cannotTell(order, facts),
+      // It is always part of an operation that keeps other changes out.
+      conflictsWith: () => false,
+      unfinished: 'judged',
+      lock: 'some',
+      steps: [...(isBegun ? stopGeneration(order, nodes) : []), ...back.steps],
+      outcome: (work) =>
+        `The ${what} of ${cluster.name} is abandoned. The nodes have the data from before.${back.sayLeft(work)}`,
+      onFailure(work, error) {
+        if (work.claim.isTaken) markIncomplete(work);
+        return error;
+      },
+    };
+  },
+};
+
+function hasBegun(cluster: StoredCluster): boolean {
+  const stage = unfinishedReseed(cluster)?.stage;
+  return stage === 'begun' || stage === 'served';
+}
+
+/** A node whose host was away has stood down if it has met the generation. */
+function withAllFenced(order: ReseedOrder, members: readonly StoredMember[]): ReseedOrder {
+  const others = members.filter(({ nodeId }) => !order.fenced.some((one) => one.nodeId === nodeId));
+  return { ...order, fenced: [...order.fenced, ...others.map(({ nodeId }) => ({ nodeId, didRun: true }))] };
+}
+
+function cannotTell({ command }: ReseedOrder, { cluster, members, away }: AbandonFacts): FailureError {
+  const otherwise =
+    command.kind === 'recover' || away.length >= members.length / 2
+      ? advice('Otherwise recover the cluster from the nodes that are left.', {
+          kind: 'recoverCluster',
+          cluster: cluster.name,
+        })
+      : advice('Otherwise continue it, and then go back to the data from before.', {
+          kind: 'continueChange',
+          cluster: cluster.name,
+          command,
+        });
+  return new FailureError({
+    kind: 'refused',
+    message: `It is unknown whether the new data of ${cluster.name} has taken writes: ${listed(away)} cannot be reached. Nothing was changed.`,
+    ...asNextStep(
+      advice(`Bring ${listed(away)} back, then abandon it again.`, { kind: 'checkHosts', hosts: [...away] }),
+      otherwise,
+    ),
+  });
+}
+
+/** Looks before and after the stop. If a write came in between, the nodes go on with the new data. */
+function stopGeneration(order: ReseedOrder, nodes: readonly NodeOnHost[]): ClusterStep[] {
+  let isUsed = false;
+  const look = (title: string): ClusterStep => ({
+    title,
+    risk: 'none',
+    run: async (work) => (isUsed = await mayHaveServed(work, order, nodes)),
+  });
+  const ifUsed = (step: ClusterStep): ClusterStep => ({
+    ...step,
+    applies: (work) => isUsed && step.applies?.(work) !== false,
+  });
+  const refuse = ifUsed({
+    title: 'Refuse to lose new writes',
+    risk: 'none',
+    run: (work) => Promise.reject(hasServed(work, order)),
+  });
+  const stop = (work: ClusterWork, on: NodeOnHost) =>
+    work.run.step({ ...stepName(on.host, 'Stop node'), verb: 'stop' }, () => stopForGood(work, order, on));
+  return [
+    look('Look for new writes'),
+    refuse,
+    markAs('provisioning'),
+    {
+      title: 'Stop the nodes of the new generation',
+      risk: 'stopsVoter',
+      run: (work) => allHosts(nodes, async (on) => void (await stop(work, on))),
+    },
+    look('Look for writes that came before the stop'),
+    ...[...continueGeneration('majority'), markAs('provisioned')].map(ifUsed),
+    refuse,
+  ];
+}
+
+/** A write is on the disks of a majority before it is acknowledged, in a slot after the seed's. */
+async function mayHaveServed(work: ClusterWork, order: ReseedOrder, nodes: readonly NodeOnHost[]): Promise<boolean> {
+  const { parts, cluster, claim, log } = work;
+  const { seed, hasServed: isKnown } = cluster.beginnings?.at(-1) ?? {};
+  if (isKnown || seed === undefined) return true;
+  const { found } = await claim.run.step({ ...WHOLE, step: 'Look for new writes' }, async () => {
+    const reading = { signal: claim.run.signal, log };
+    const surveys = await Promise.all(nodes.map((on) => surveyFolder(parts, { on, path: on.dataDir }, reading)));
+    const some = surveys
+      .filter(({ generationId }) => generationId === generationIdOfOrder(cluster, order))
+      .some(({ chosenUpTo, accepted, damaged }) => chosenUpTo > seed.slot || accepted.length + damaged.length > 0);
+    return { state: 'succeeded', detail: some ? 'there are some' : 'there are none', found: some };
+  });
+  return found;
+}
+
+function hasServed({ cluster: { name } }: ClusterWork, { command }: ReseedOrder): FailureError {
+  return new FailureError({
+    kind: 'refused',
+    message: `The new data of ${name} has taken writes, which abandoning would lose. They are kept.`,
+    ...asNextStep(
+      advice('Continue the change. Afterwards you can go back to the data from before.', {
+        kind: 'continueChange',
+        cluster: name,
+        command,
+      }),
+    ),
+  });
+}
+
+/** With its configuration from before, a node refuses the new generation's data. Continuing writes the new one again. */
+async function stopForGood({ parts, cluster, claim, log }: ClusterWork, order: ReseedOrder, on: NodeOnHost) {
+  const { member, place } = on;
+  const reading = { signal: claim.run.signal, log };
+  const node = place.node(member.nodeId);
+  const before = beforeOrder(parts.store, cluster, order);
+  const members = before.nodes.filter(({ isLeaving }) => !isLeaving);
+  const wish = (await wishesOf(parts, before.cluster, members)).find((one) => one.member.nodeId === member.nodeId);
+  // A former member that the recovery has brought back has no configuration to return to.
+  let configure: HostStep[] | null = null;
+  if (wish) {
+    const { steps, observed } = await lookAtHost(
+      parts,
+      { ...wish, moved: members.filter(hasMoved).map(addressOf) },
+      reading,
+    );
+    if (generationIn(observed.contents.get(node.config)) !== order.generation.number)
+      return { state: 'unchanged', detail: `${member.name} has not got the new data` } as const;
+    configure = steps.filter(({ resource }) => resource.kind === 'file' && resource.path === node.config);
+  }
+  const input = { node: on, steps: configure, fence: claim.fence(place) };
+  await runOnNode(parts, { script: stopOnHost, input }, { ...reading, on, what: `stop ${member.name}` });
+  return { state: 'succeeded', detail: `${member.name} is stopped` } as const;
+}

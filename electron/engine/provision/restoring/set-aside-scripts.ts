@@ -1,0 +1,48 @@
+/** Scripts that list and delete the data of earlier generations in a data folder. */
+import { SET_ASIDE_PREFIX } from '../../../../cluster-node/contract/host-layout.ts';
+import { noOutput, type ReadingScript, type Script } from '../../port/script.ts';
+import { shellQuote } from '../../ssh/basics/shell-command.ts';
+import { fenceLines, type LockFence } from '../apply/lock-fence.ts';
+import { configuredGeneration } from '../reseed/fence.ts';
+
+export interface ListedCopy {
+  readonly generation: number;
+  /** The data folder itself, not a folder in it. */
+  readonly isOwn: boolean;
+  readonly bytes: number;
+}
+
+/** Marks the line for the data folder itself. */
+const OWN = 'own-';
+const LISTED = new RegExp(`^(\\d+)\\t(${SET_ASIDE_PREFIX}|${OWN})([1-9]\\d{0,5})$`, 'gm');
+
+/** `config`: also lists the data folder itself, with the generation of this configuration file. */
+export const listSetAside: ReadingScript<{ dataDir: string; config: string | null }, ListedCopy[]> = {
+  name: 'listSetAside',
+  effect: 'reads',
+  limits: { timeoutMs: 30_000 },
+  shell: ({ dataDir, config }) => `cd ${shellQuote(dataDir)} 2>/dev/null || exit 0
+du -sk -- ${SET_ASIDE_PREFIX}* 2>/dev/null || true
+${config === null ? '' : listOwn(config)}
+`,
+  read: (stdout) =>
+    [...stdout.matchAll(LISTED)].map(([, kibibytes, prefix, number]) => ({
+      generation: Number(number),
+      isOwn: prefix === OWN,
+      bytes: Number(kibibytes) * 1024,
+    })),
+};
+
+function listOwn(config: string): string {
+  return `own=$(${configuredGeneration(config)})
+[ ! -d log ] && [ ! -d snapshots ] || printf '%s\\t${OWN}%s\\n' "$(du -skc log snapshots 2>/dev/null | tail -n 1 | cut -f 1)" "\${own:-1}"`;
+}
+
+export const removeSetAside: Script<{ dataDir: string; fence: LockFence }> = {
+  name: 'deleteSetAside',
+  effect: 'changes',
+  limits: { timeoutMs: 600_000 },
+  shell: ({ dataDir, fence }) =>
+    `set -eu\n${fenceLines(fence)}\nrm -rf -- ${shellQuote(`${dataDir}/${SET_ASIDE_PREFIX}`)}[1-9]*\n`,
+  read: noOutput,
+};

@@ -1,0 +1,32 @@
+import { expect, it } from 'vitest';
+import { clusterStatusOf, hasQuorum, isServing } from './cluster-status.ts';
+import { type Change, observedExample } from './observed-example.ts';
+
+const stopped: Change = { service: { state: 'stopped', pid: null }, sample: false };
+const unheard: Change = { ageMs: 60_000 };
+
+/** The working nodes still believe in node 1, so only the count can tell. */
+function statusOf(working: number, voters: number, others: Change) {
+  const slots = Array.from({ length: voters - working }, (_, at) => working + at + 1);
+  return clusterStatusOf(observedExample({ voters, change: Object.fromEntries(slots.map((slot) => [slot, others])) }));
+}
+
+it.each([
+  [1, 1, true],
+  [1, 2, false],
+  [2, 2, true],
+  [1, 3, false],
+  [2, 3, true],
+  [2, 4, false],
+  [3, 4, true],
+  [2, 5, false],
+  [3, 5, true],
+])('%i nodes of %i are a quorum: %s', (working, voters, isQuorum) => {
+  const status = statusOf(working, voters, stopped);
+  expect([isServing(status), hasQuorum(status)]).toEqual([isQuorum, isQuorum]);
+});
+
+it('does not know whether one node of three has a quorum with those that do not report', () => {
+  const status = statusOf(1, 3, unheard);
+  expect([isServing(status), hasQuorum(status)]).toEqual([null, null]);
+});

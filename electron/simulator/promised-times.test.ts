@@ -1,0 +1,31 @@
+/**
+ * The times that Synod promises, held to their limits in virtual time. Tests of real nodes share their machine, so they only
+ * guard against a stall (test/fixtures/measured.ts). simulate-drill.test.ts holds the shipped drills to theirs.
+ */
+import { expect, it } from 'vitest';
+import { defaultModel } from '../engine/drills/simulator.ts';
+import { simulateDrill } from './simulate-drill.ts';
+
+const SEEDS = [1, 2, 3];
+const FOUR_ELECTION_TIMEOUTS_MS = 4 * defaultModel(5).electionTimeoutMs;
+const restartOf = (node: string) => [`restart: ${node}`, 'until: healthy'];
+
+it.each([
+  {
+    name: 'a rolling restart',
+    nodes: 3,
+    steps: [...restartOf('node-2'), ...restartOf('node-3'), 'failover: node-2', ...restartOf('node-1')],
+    limitMs: 1000,
+  },
+  { name: 'changes of members', nodes: 3, steps: ['add: spare', 'remove: leader', 'replace: node-4'], limitMs: 1000 },
+  { name: 'a stop of the leader', nodes: 3, steps: ['stop: leader, for: 3 s'], limitMs: 1000 },
+  { name: 'a kill of the leader', nodes: 3, steps: ['kill: leader, for: 3 s'], limitMs: 1000 },
+  { name: 'a chain', nodes: 5, steps: ['chain: leader, for: 3 s'], limitMs: FOUR_ELECTION_TIMEOUTS_MS },
+  { name: 'a bridge', nodes: 5, steps: ['bridge: follower, for: 3 s'], limitMs: FOUR_ELECTION_TIMEOUTS_MS },
+])('writes wait less than $limitMs ms in $name', { timeout: 120_000 }, ({ nodes, steps, limitMs }) => {
+  const text = `name: mine\nsteps: [${steps.map((step) => `{${step}}`).join(', ')}]\nexpect: {write gap: ${limitMs} ms}`;
+  for (const seed of SEEDS) {
+    const { verdict, summary } = simulateDrill({ text, seed, model: defaultModel(nodes) });
+    expect(verdict, `seed ${seed}: ${summary}`).toBe('pass');
+  }
+});
