@@ -12,6 +12,8 @@ export interface Arguments {
   readonly control: ControlName | null;
   /** Simulate recoveries from a lost majority, in place of the protocol alone. */
   readonly recovery: boolean;
+  /** Likewise, disks that forget what they have confirmed. */
+  readonly forgetting: boolean;
   /** Only these of the seed's faults happen. */
   readonly only: readonly number[] | null;
   readonly json: boolean;
@@ -23,6 +25,8 @@ export const USAGE = `use: --seeds N [--seed FIRST] [--minutes M] [--json]     r
      --control NAME                                     with a known bug
      --controls [--seeds N] [--json]                    finds every known bug
      --recovery [--controls] [--seeds N] [--seed FIRST] [--json]   the same for recoveries from a lost majority
+     --forgetting [--controls] [--seeds N] [--seed FIRST] [--json] the same for disks that forget confirmed writes
+     fleet --help                                       operators who change a simulated fleet
 known bugs: ${Object.keys(CONTROLS).join(', ')}
 `;
 
@@ -38,6 +42,7 @@ export function parseArguments(argv: readonly string[]): Arguments | string {
         controls: { type: 'boolean', default: false },
         control: { type: 'string' },
         recovery: { type: 'boolean', default: false },
+        forgetting: { type: 'boolean', default: false },
         only: { type: 'string' },
         json: { type: 'boolean', default: false },
         trace: { type: 'boolean', default: false },
@@ -53,10 +58,10 @@ export function parseArguments(argv: readonly string[]): Arguments | string {
     if (only?.some((index) => !Number.isSafeInteger(index))) return '--only takes numbers of faults';
     const control = values.control ?? null;
     if (control !== null && !isControl(control)) return `there is no known bug "${control}"`;
-    const { controls, recovery, json, trace } = values;
-    if (recovery && (trace || (control ?? only ?? minutes) !== null))
-      return '--recovery takes only --controls, --seeds, --seed and --json';
-    return { seeds, firstSeed, minutes, controls, control, recovery, only, json, trace };
+    const { controls, recovery, forgetting, json, trace } = values;
+    if ((recovery || forgetting) && ((recovery && forgetting) || trace || (control ?? only ?? minutes) !== null))
+      return `--${recovery ? 'recovery' : 'forgetting'} takes only --controls, --seeds, --seed and --json`;
+    return { seeds, firstSeed, minutes, controls, control, recovery, forgetting, only, json, trace };
   } catch (error) {
     return error instanceof Error ? error.message : String(error);
   }

@@ -6,10 +6,15 @@
 import { type Arguments, parseArguments, USAGE } from './arguments.ts';
 import { CONTROLS, CORRECT, type ControlName } from './controls.ts';
 import { inWords } from './fault-schedule.ts';
+import { runFleet } from './fleet/fleet-command.ts';
+import { FORGETTING_CONTROLS } from './forgetting/controls.ts';
+import { simulateForgetting } from './forgetting/simulate-forgetting.ts';
 import { minimise } from './minimise.ts';
-import { runRecoveries } from './recovery/run-recoveries.ts';
+import { RECOVERY_CONTROLS } from './recovery/controls.ts';
+import { simulateRecovery } from './recovery/simulate-recovery.ts';
 import { type SeedResults, SeedRunner } from './seeds.ts';
 import { faultsOf, type Outcome, simulate } from './simulation.ts';
+import { runStories } from './stories.ts';
 
 const DEFAULT_SEEDS = 200;
 const MAX_FAILURES = 5;
@@ -20,6 +25,7 @@ process.exitCode = await main();
 
 async function main(): Promise<number> {
   const args = process.argv.slice(2);
+  if (args[0] === 'fleet') return await runFleet(args.slice(1), write);
   if (args.includes('--help')) {
     process.stdout.write(USAGE);
     return 0;
@@ -29,7 +35,9 @@ async function main(): Promise<number> {
     process.stderr.write(`${given}\n${USAGE}`);
     return 2;
   }
-  if (given.recovery) return runRecoveries(given, write);
+  if (given.recovery) return runStories({ simulate: simulateRecovery, controls: RECOVERY_CONTROLS }, given, write);
+  if (given.forgetting)
+    return runStories({ simulate: simulateForgetting, controls: FORGETTING_CONTROLS }, given, write);
   if (given.controls) return await findControls(given);
   return await runSeeds(given);
 }

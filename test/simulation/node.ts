@@ -7,6 +7,7 @@ import { MORE_ON_REQUEST, type PeerMessage } from '../../cluster-node/contract/p
 import { PaxosCore } from '../../cluster-node/paxos/core.ts';
 import type { Effect, Input, RecoveredState } from '../../cluster-node/paxos/interface.ts';
 import { APPLY_MS, SimulatedRuntime } from '../../cluster-node/simulator/runtime.ts';
+import { Violation } from '../../cluster-node/simulator/violation.ts';
 import { Bounds, boundsOf } from './bounds.ts';
 import { Clients } from './clients.ts';
 import { Disk } from './disk.ts';
@@ -224,6 +225,8 @@ export class SeededNode extends SimulatedRuntime {
       case 'lost':
         return this.clients.onLost(effect.request);
       case 'event':
+        if (effect.event.kind === 'contradicted')
+          throw new Violation('a chosen value binds higher ballots', `slot ${effect.event.slot}`);
         if (effect.event.kind === 'becameLeader') checker.onLeader(effect.event);
         if (effect.event.kind === 'configurationChanged') this.#isUnchecked = true;
         if (effect.event.kind === 'handingOver') this.#world.count('handOver');

@@ -1,20 +1,20 @@
 import { describe, expect, it } from 'vitest';
+import { outcomesOf, seenIn } from '../stories.ts';
 import { RECOVERY_CONTROLS } from './controls.ts';
-import { recoveries, seenIn } from './run-recoveries.ts';
 import { simulateRecovery } from './simulate-recovery.ts';
 
 const SEEDS = 20;
 
 describe('a simulated recovery', { timeout: 60_000 }, () => {
   it(`keeps its promises in ${SEEDS} seeds, in some of which former members serve beside it until they are told`, () => {
-    const outcomes = recoveries({ firstSeed: 1, seeds: SEEDS });
+    const outcomes = outcomesOf(simulateRecovery, { firstSeed: 1, seeds: SEEDS });
     expect(outcomes.filter(({ violation }) => violation !== null)).toEqual([]);
     expect(Object.entries(seenIn(outcomes)).filter(([, seeds]) => seeds === 0)).toEqual([]);
     expect(simulateRecovery(1)).toEqual(outcomes[0]);
   });
 
   it.each(Object.entries(RECOVERY_CONTROLS))('is caught if it %s', (name, control) => {
-    const outcomes = recoveries({ firstSeed: 1, seeds: SEEDS }, control);
+    const outcomes = outcomesOf((seed) => simulateRecovery(seed, control), { firstSeed: 1, seeds: SEEDS });
     expect(outcomes.at(-1)?.violation).not.toBeNull();
   });
 });

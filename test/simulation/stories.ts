@@ -1,22 +1,33 @@
-/** `npm run sim -- --recovery`. */
-import type { Arguments } from '../arguments.ts';
-import { RECOVERY_CONTROLS, type RecoveryControl } from './controls.ts';
-import { type RecoveryOutcome, simulateRecovery } from './simulate-recovery.ts';
+/** Runs the simulations that play one kind of story: `npm run sim -- --recovery`, and `--forgetting`. */
+import type { Arguments } from './arguments.ts';
 
 const DEFAULT_SEEDS = 500;
 
-type Seeds = Pick<Arguments, 'firstSeed' | 'seeds'>;
+export interface StoryOutcome {
+  readonly seed: number;
+  /** How often each thing happened. */
+  readonly seen: Readonly<Record<string, number>>;
+  readonly violation: { readonly invariant: string; readonly detail: string } | null;
+}
+
+export interface Stories<Control> {
+  readonly simulate: (seed: number, control?: Control) => StoryOutcome;
+  readonly controls: Readonly<Record<string, Control>>;
+}
 
 /** Ends with the first violation. */
-export function recoveries({ firstSeed, seeds }: Seeds, control?: RecoveryControl): RecoveryOutcome[] {
-  const outcomes: RecoveryOutcome[] = [];
+export function outcomesOf(
+  simulate: (seed: number) => StoryOutcome,
+  { firstSeed, seeds }: Pick<Arguments, 'firstSeed' | 'seeds'>,
+): StoryOutcome[] {
+  const outcomes: StoryOutcome[] = [];
   while (outcomes.length < (seeds ?? DEFAULT_SEEDS) && !outcomes.at(-1)?.violation)
-    outcomes.push(simulateRecovery(firstSeed + outcomes.length, control));
+    outcomes.push(simulate(firstSeed + outcomes.length));
   return outcomes;
 }
 
 /** In how many seeds each thing happened. */
-export function seenIn(outcomes: readonly RecoveryOutcome[]): Record<string, number> {
+export function seenIn(outcomes: readonly StoryOutcome[]): Record<string, number> {
   const seeds: Record<string, number> = {};
   for (const { seen } of outcomes)
     for (const [name, count] of Object.entries(seen)) seeds[name] = (seeds[name] ?? 0) + Number(count > 0);
@@ -24,10 +35,14 @@ export function seenIn(outcomes: readonly RecoveryOutcome[]): Record<string, num
 }
 
 /** Returns the exit code. */
-export function runRecoveries(given: Arguments, write: (line: string) => void): number {
+export function runStories<Control>(
+  stories: Stories<Control>,
+  given: Arguments,
+  write: (line: string) => void,
+): number {
   if (given.controls) {
-    const controls = Object.entries(RECOVERY_CONTROLS).map(([name, control]) => {
-      const outcomes = recoveries(given, control);
+    const controls = Object.entries(stories.controls).map(([name, control]) => {
+      const outcomes = outcomesOf((seed) => stories.simulate(seed, control), given);
       const invariant = outcomes.at(-1)?.violation?.invariant ?? null;
       return { name, found: invariant !== null, seeds: outcomes.length, invariant };
     });
@@ -37,7 +52,7 @@ export function runRecoveries(given: Arguments, write: (line: string) => void): 
         write(`${found ? 'found' : 'NOT FOUND'} ${name}: ${seeds} seeds (${invariant})`);
     return controls.every(({ found }) => found) ? 0 : 1;
   }
-  const outcomes = recoveries(given);
+  const outcomes = outcomesOf(stories.simulate, given);
   const violations = outcomes.flatMap(({ seed, violation }) => (violation ? { seed, ...violation } : []));
   const summary = { seeds: outcomes.length, seed: given.firstSeed, seen: seenIn(outcomes), violations };
   if (given.json) write(JSON.stringify(summary));

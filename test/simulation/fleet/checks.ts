@@ -1,0 +1,139 @@
+/** Holds what really happens on the hosts to what operators have accepted. It believes nothing that a console says. */
+import { hasServed } from '../../../cluster-node/contract/generation.ts';
+import type { AcknowledgedWrite, LockHold } from './node/clients.ts';
+import type { NodeProcess } from './node/process.ts';
+import type { Loss, Preview } from './order.ts';
+import { inSeconds } from './story.ts';
+import type { World } from './world.ts';
+
+/** No console can know at once that a host is back. */
+const UNNOTICED_MS = 6000;
+/** A host may fail between the nodes' consent to a stop and the stop, which first hands over the lead. */
+const STOP_WITHIN_MS = 2000;
+/** What a killed console has sent may still be carried out. */
+const AFTERMATH_MS = 5000;
+const LOOK_EVERY_MS = 500;
+
+interface AcceptedLoss extends Loss {
+  readonly shownAtMs: number;
+  untilMs: number;
+}
+
+export class Checks {
+  readonly #world: World;
+  readonly #losses: AcceptedLoss[] = [];
+  /** When each generation was first seen to have served. */
+  readonly #servedAtMs = new Map<string, { generation: number; atMs: number }>();
+  #outagesAccepted = 0;
+  #withQuorum = new Set<string>();
+  #seen: { readonly running: readonly NodeProcess[]; readonly atMs: number } = { running: [], atMs: 0 };
+  /** Ids of the clusters whose destruction was accepted. */
+  readonly #destroyed = new Set<string>();
+
+  constructor(world: World) {
+    this.#world = world;
+  }
+
+  /** The operator says yes. Returns a function to call when the command has ended. */
+  accept({ outage, loss }: Preview, { shownAtMs, clusterId }: { shownAtMs: number; clusterId: string | undefined }) {
+    const { scheduler } = this.#world;
+    const accepted = typeof loss === 'object' ? { ...loss, shownAtMs, untilMs: Number.POSITIVE_INFINITY } : null;
+    if (accepted !== null) this.#losses.push(accepted);
+    if (loss === 'cluster' && clusterId !== undefined) this.#destroyed.add(clusterId);
+    const count = Number(outage === true);
+    this.#outagesAccepted += count;
+    return () =>
+      scheduler.after(AFTERMATH_MS, () => {
+        this.#outagesAccepted -= count;
+        if (accepted !== null && !accepted.needsLostMajority) accepted.untilMs = scheduler.nowMs;
+      });
+  }
+
+  get generationsServed(): number {
+    this.#noteServed();
+    return this.#servedAtMs.size;
+  }
+
+  /** Whoever sees former members may fence them, but only for a generation that has served. */
+  get mayFence(): boolean {
+    this.#noteServed();
+    return [...this.#servedAtMs.values()].some(({ generation }) => generation > 1);
+  }
+
+  /** Call it after each event. */
+  watch(): void {
+    const { scheduler, nodes, story, hostFailedAtMs } = this.#world;
+    const { nowMs } = scheduler;
+    if (nodes.world.network.processes.size === this.#seen.running.length && nowMs < this.#seen.atMs + LOOK_EVERY_MS)
+      return;
+    this.#noteServed();
+    this.#seen = { running: nodes.running(), atMs: nowMs };
+    const before = this.#withQuorum;
+    this.#withQuorum = this.#world.generationsWithQuorum();
+    const newest = [...this.#servedAtMs.keys()].at(-1) ?? '';
+    const isExcused = this.#outagesAccepted > 0 || nowMs < hostFailedAtMs + STOP_WITHIN_MS;
+    const hasClients = this.#world.clients.acknowledged.at(-1)?.generationId === newest;
+    if (before.has(newest) && !this.#withQuorum.has(newest) && hasClients && !isExcused)
+      story.fail('no outage without consent', 'too few voters run for a quorum, and no preview said so');
+  }
+
+  /** A node that has the last acknowledged write must have all earlier ones. */
+  checkWrites(): void {
+    const { clients, nodes, story } = this.#world;
+    const last = clients.acknowledged.at(-1);
+    const witness = nodes.running().find((process) => last !== undefined && process.valueOf(last.key) !== null);
+    if (last === undefined || witness === undefined) return;
+    const missing = clients
+      .missingAt(witness)
+      .filter(({ atMs, generation }) => atMs < last.calledAtMs && generation <= witness.generation);
+    const lost = missing.filter((write) => !this.#mayBeLost(write, witness.generation));
+    story.count('checks of the writes');
+    if (missing.length > lost.length) story.count('checks with an accepted loss');
+    const [first] = lost;
+    if (first === undefined) return;
+    const detail = `generation ${witness.generation} lacks ${lost.length} writes; the first was acknowledged at ${inSeconds(first.atMs)} in generation ${first.generation}`;
+    story.fail('acknowledged writes are kept', detail);
+  }
+
+  /** Each node of a new cluster must have the writes that were acknowledged before its backup was ordered. */
+  checkRestored(orderedAtMs: number): void {
+    const { clients, nodes, story } = this.#world;
+    for (const process of nodes.running())
+      if (clients.missingAt(process).some(({ atMs }) => atMs < orderedAtMs))
+        story.fail('acknowledged writes are kept', `${process.node.self.name} lacks writes of the backup`);
+  }
+
+  checkLock(): void {
+    // Where writes were given up, a holder learns of that only when it next asks a node of the new generation.
+    const isExcused = (...both: LockHold[]) =>
+      this.#losses.some(({ upToGeneration }) => both.filter((one) => one.generation > upToGeneration).length === 1);
+    const [earlier, later] = this.#world.clients.doubleHold(isExcused) ?? [];
+    if (earlier === undefined || later === undefined) return;
+    const detail = `${earlier.client} and ${later.client} both hold it at ${inSeconds(later.fromMs)}`;
+    this.#world.story.fail('one holder of the lock', detail);
+  }
+
+  /** A process that has just ended may have been the only one to know. */
+  #noteServed(): void {
+    const { nodes, scheduler } = this.#world;
+    for (const { node, parts, generation } of [...this.#seen.running, ...nodes.running()])
+      if (!this.#servedAtMs.has(node.generationId) && hasServed(parts.loop.status().decidedUpTo, node.config.seed))
+        this.#servedAtMs.set(node.generationId, { generation, atMs: scheduler.nowMs });
+  }
+
+  #mayBeLost(write: AcknowledgedWrite, generation: number): boolean {
+    if ([...this.#destroyed].some((clusterId) => write.generationId.startsWith(clusterId))) return true;
+    return this.#losses.some((loss) => {
+      const { upToGeneration, afterGeneration = 0, sinceMs = 0 } = loss;
+      const isNamed = write.generation > afterGeneration && write.generation <= upToGeneration && write.atMs >= sinceMs;
+      const isTaken = generation > upToGeneration && write.atMs < loss.untilMs;
+      return isNamed && isTaken && !(loss.needsLostMajority && this.#wasBack(write, loss));
+    });
+  }
+
+  /** The lost majority served again, within the consoles' reach, well before the recovered data did. */
+  #wasBack({ atMs, generation }: AcknowledgedWrite, { shownAtMs }: AcceptedLoss): boolean {
+    const next = [...this.#servedAtMs.values()].find((served) => served.generation > generation)?.atMs ?? 0;
+    return atMs > shownAtMs && atMs < next - UNNOTICED_MS && this.#world.wasCalm({ fromMs: atMs, toMs: next });
+  }
+}

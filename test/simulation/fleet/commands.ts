@@ -1,0 +1,108 @@
+/** What operators choose from. A new change is one row here, and gets kills, faults and all checks from that. */
+import type { Random } from '../../../cluster-node/basics/random.ts';
+import { type Backup, deleteSetAside, recover, restore, undoRestore } from './data-orders.ts';
+import type { Order } from './order.ts';
+import * as order from './orders.ts';
+import * as setting from './setting-orders.ts';
+
+export interface Theme {
+  /** A command that stands twice is drawn twice as often. */
+  readonly commands: readonly Draw[];
+  /** The chances that the majority is lost before a command, and that another command is given beside it. */
+  readonly disaster: number;
+  readonly beside: number;
+  /** Kills and faults come at a step within one of these ranges. One covers the longest command, and one favours its risky part. */
+  readonly steps: readonly (readonly [from: number, to: number])[];
+}
+
+const OFF_THEME_CHANCE = 0.2;
+
+/** The arguments that a command may take, already drawn. */
+export interface Choice {
+  readonly random: Random;
+  readonly node: order.NamedNode;
+  /** The host of `node`. */
+  readonly host: string;
+  /** A host without a node, if there is one. */
+  readonly freeHost: string;
+  readonly backup: Backup;
+}
+
+type Draw = (choice: Choice) => Order;
+
+const USUAL = { disaster: 0.05, beside: 0.2 };
+const ANY = [1, 24] as const;
+
+/** A seed draws most of its commands from one theme, so that those which bear on each other meet. */
+const THEMES: readonly Theme[] = [
+  {
+    ...USUAL,
+    beside: 0.9,
+    steps: [[1, 4], ANY],
+    commands: [
+      ({ node }) => order.onNode('nodeStop', node),
+      ({ node }) => order.onNode('nodeStop', node),
+      ({ node }) => order.onNode('nodeStart', node),
+      ({ node }) => order.onNode('nodeRestart', node),
+      ({ node }) => order.onNode('nodeKill', node),
+      ({ node }) => order.failover(node),
+      ({ random }) => order.configure(random.integer(200, 900)),
+      () => order.restart,
+      ({ host }) => setting.reboot(host),
+    ],
+  },
+  {
+    ...USUAL,
+    steps: [[1, 12]],
+    commands: [
+      ({ freeHost }) => order.addNode(freeHost),
+      ({ node }) => order.removeNode(node),
+      ({ node, freeHost }) => order.replaceNode(node, freeHost),
+      ({ node, host }) => order.replaceNode(node, host),
+      ({ node }) => order.moveNode(node, `/srv/${node.name}`),
+    ],
+  },
+  {
+    ...USUAL,
+    steps: [
+      [1, 17],
+      [7, 13],
+    ],
+    commands: [
+      ({ backup }) => restore(backup),
+      ({ backup }) => restore(backup),
+      ({ backup }) => restore(backup),
+      () => undoRestore(null),
+      () => deleteSetAside,
+    ],
+  },
+  {
+    ...USUAL,
+    disaster: 0.7,
+    steps: [ANY, [7, 17]],
+    commands: [() => recover(), () => order.abandon, () => order.look, () => order.apply, () => undoRestore(null)],
+  },
+  {
+    ...USUAL,
+    steps: [[1, 4], ANY],
+    commands: [
+      () => order.rotate({}),
+      () => order.rotate({ authority: true }),
+      () => order.rotate({ authority: true, hold: true }),
+      () => order.destroy,
+      ({ random }) => setting.revoke(random.integer(0x1000, 0x7fff)),
+      ({ random }) => setting.keepBackups(random.integer(1, 20)),
+      ({ random }) => setting.alertAfter(random.integer(20, 60)),
+    ],
+  },
+];
+
+/** Seeds take the themes in turn. */
+export function themeOf(seed: number): Theme {
+  return THEMES.at(seed % THEMES.length) as Theme;
+}
+
+export function drawCommand(theme: Theme, choice: Choice): Order {
+  const { random } = choice;
+  return random.pick((random.chance(OFF_THEME_CHANCE) ? random.pick(THEMES) : theme).commands)(choice);
+}

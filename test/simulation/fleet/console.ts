@@ -1,0 +1,168 @@
+/** A console: the engine's real store, status, runner and changes on a state folder, reaching only simulated hosts. */
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { createRouterClient, os } from '@orpc/server';
+import { pino } from 'pino';
+import { VERSION } from '../../../cluster-node/basics/version.ts';
+import type { Operation } from '../../../electron/contract/model.ts';
+import { caHandlers } from '../../../electron/engine/access/ca-calls.ts';
+import type { OpenAgentChannel } from '../../../electron/engine/agents/agent-session.ts';
+import { Agents } from '../../../electron/engine/agents/agents.ts';
+import type { EngineResources } from '../../../electron/engine/computer/resources.ts';
+import { composeControl } from '../../../electron/engine/control.ts';
+import { answerFailures } from '../../../electron/engine/failures/failed-calls.ts';
+import { Hosts } from '../../../electron/engine/hosts/hosts.ts';
+import { Privileges } from '../../../electron/engine/hosts/privileges.ts';
+import { Prompts } from '../../../electron/engine/hosts/prompts.ts';
+import { memorySecretStore } from '../../../electron/engine/hosts/secrets.ts';
+import { hostPort } from '../../../electron/engine/port/host-port.ts';
+import { LOCK_SECONDS } from '../../../electron/engine/provision/record/lock-file.ts';
+import { realWorld } from '../../../electron/engine/ssh/config/world.ts';
+import { FleetStore } from '../../../electron/engine/store/store.ts';
+import { History } from '../../../electron/engine/telemetry/history.ts';
+import { inWorld, VirtualProcess } from './virtual/virtual-time.ts';
+import type { OnCall, World } from './world.ts';
+
+export type Calls = ReturnType<typeof startEngine>['calls'];
+
+/** The points at which a console may be killed. */
+export interface Watcher {
+  /** The runner begins this step, as "change: step". */
+  readonly onStep: (step: string) => void;
+  readonly onScript: OnCall;
+  readonly onError: (error: unknown) => void;
+}
+
+interface ConsoleParts {
+  readonly name: string;
+  readonly world: World;
+  readonly watcher: Watcher;
+}
+
+export class ConsoleKilled extends Error {}
+
+/** One run of a console. The next one of the same name opens what it has stored. */
+export class SimulatedConsole {
+  readonly name: string;
+  readonly #process = new VirtualProcess();
+  readonly #engine: ReturnType<typeof startEngine>;
+  readonly #death = Promise.withResolvers<never>();
+
+  constructor(parts: ConsoleParts) {
+    this.name = parts.name;
+    this.#death.promise.catch(() => undefined);
+    this.#engine = this.#process.run(() => startEngine(parts, this.#process));
+  }
+
+  get isAlive(): boolean {
+    return this.#process.isAlive;
+  }
+
+  /** Throws ConsoleKilled, and what the calls throw. */
+  async use<T>(work: (calls: Calls) => T | Promise<T>): Promise<T> {
+    const result = this.isAlive ? this.#process.run(() => work(this.#engine.calls)) : this.#death.promise;
+    return Promise.race([this.#death.promise, result]);
+  }
+
+  /** Resolves when the operation has ended. Throws ConsoleKilled. */
+  follow(operationId: string): Promise<Operation> {
+    return this.use(async (calls) => {
+      const { promise, resolve } = Promise.withResolvers<Operation>();
+      const take = (one: Operation) => one.operationId === operationId && one.endedAtUnixMs !== null && resolve(one);
+      const stop = this.#engine.operations.onChange(take);
+      take(await calls.operations.get({ operationId }));
+      return promise.finally(stop);
+    });
+  }
+
+  /** Its timers, files and hosts never answer again, and its store takes nothing more. */
+  kill(): void {
+    if (!this.isAlive) return;
+    this.#process.kill();
+    this.#death.reject(new ConsoleKilled());
+    this.#engine.store.close();
+  }
+}
+
+function startEngine({ name, world, watcher }: ConsoleParts, process: VirtualProcess) {
+  const path = join(world.folder, name);
+  mkdirSync(path, { recursive: true });
+  const folder = { file: (...names: string[]) => join(path, ...names) };
+  const clock = Date.now;
+  const log = logTo(watcher, process);
+  const store = new FleetStore({ path: folder.file('fleet.db'), clock });
+  const asking = { secrets: memorySecretStore(), prompts: new Prompts() };
+  const link = world.transportFor(process, watcher.onScript);
+  const hosts = new Hosts({
+    ...asking,
+    store,
+    link,
+    world: realWorld({ home: path, files: [], addresses: [] }),
+    knownHostsPath: folder.file('known_hosts'),
+    labKnownHostsPath: null,
+    nodePath: '',
+    log,
+    clock,
+  });
+  const open: OpenAgentChannel = async (target, signal) => {
+    await link.open(target, signal);
+    return world.agentChannel(target, process, watcher.onScript);
+  };
+  const control = composeControl({
+    folder,
+    store,
+    hosts,
+    port: hostPort(hosts, link),
+    privileges: new Privileges({ ...asking, hosts: { get: (id) => hosts.get(id), connection: noSsh } }),
+    agents: new Agents({ open, log, clock }),
+    history: new Unrecorded(),
+    probes: { paths: () => [] },
+    resources: resourcesIn(world.folder),
+    lockSeconds: LOCK_SECONDS,
+    log,
+    clock,
+  });
+  control.start();
+  const handlers = { ...control.handlers, cas: caHandlers(control.shared) };
+  const calls = createRouterClient(os.use(answerFailures).router(handlers));
+  return { calls, store, operations: control.shared.operations };
+}
+
+function noSsh(): never {
+  throw new Error('a simulated console has no SSH');
+}
+
+/** No change reads the history. */
+class Unrecorded extends History {
+  override record(): void {}
+}
+
+function logTo(watcher: Watcher, process: VirtualProcess) {
+  const write = (line: string) => {
+    const { level, change, step, err } = JSON.parse(line) as Record<string, unknown>;
+    if (!process.isAlive) return;
+    if (typeof change === 'string' && typeof step === 'string') inWorld(() => watcher.onStep(`${change}: ${step}`));
+    if (level === pino.levels.values['error']) watcher.onError(err);
+    // The step must not begin.
+    if (!process.isAlive) throw new ConsoleKilled();
+  };
+  return pino({ level: 'debug', base: null, timestamp: false }, { write });
+}
+
+function resourcesIn(folder: string): EngineResources {
+  const [runtime, nodeBundlePath] = [join(folder, 'runtime'), join(folder, 'release')];
+  writeFileSync(runtime, 'runtime');
+  writeFileSync(nodeBundlePath, 'release');
+  return {
+    runtimeVersion: 'v24.0.0',
+    runtimes: { x64: runtime },
+    runtimePackages: {},
+    runtimeCacheDir: folder,
+    nodeBundlePath,
+    nodeBundleVersion: VERSION,
+    labServerPath: null,
+    historyThreadPath: null,
+    simulatorPath: '',
+    nodeExecutable: '',
+  };
+}

@@ -1,0 +1,59 @@
+/**
+ * The guards that keep commands from losing writes or stopping a cluster, each switched off. The simulator must find the
+ * harm of each by itself. Where several guards cover one another, a control switches all of them off.
+ */
+import { ClientPort } from '../../../cluster-node/runtime/clients/client-port.ts';
+import { FormerQuorum } from '../../../cluster-node/runtime/members/former-quorum.ts';
+import { checkSupersededNote } from '../../../cluster-node/storage/superseded.ts';
+import { isConflict } from '../../../electron/engine/changes/conflicts.ts';
+import { refuseOutdated } from '../../../electron/engine/changes/consent.ts';
+import { obstacleTo } from '../../../electron/engine/changes/stop-obstacles.ts';
+import { checkStop, type Stopping, stopVoter } from '../../../electron/engine/changes/stop-voter.ts';
+import { accountOf } from '../../../electron/engine/provision/recovery/account.ts';
+import { refuseReturned } from '../../../electron/engine/provision/recovery/majority-lost.ts';
+import { orderRefusals } from '../../../electron/engine/provision/recovery/unfinished.ts';
+import { fenceData } from '../../../electron/engine/provision/reseed/fence.ts';
+import { judgeCommand, orderedGeneration } from '../../../electron/engine/provision/restoring/consent.ts';
+import { newestServed } from '../../../electron/engine/status/generations.ts';
+import { unfinishedReseed } from '../../../electron/engine/status/unfinished-order.ts';
+import { exclusive } from './host/script-run.ts';
+import { simulatedScripts } from './host/scripts.ts';
+import { swap, swapProperty } from './virtual/swap.ts';
+
+type Port = Parameters<typeof stopVoter>[0];
+
+const stopAtOnce = <T>(_port: Port, _stop: Stopping, work: () => Promise<T>) => work();
+const stopWithoutTurn = <T>(port: Port, stop: Stopping, work: () => Promise<T>) => checkStop(port, stop).then(work);
+const onlyStop = exclusive(fenceData, ({ stopNode }, { node }) => stopNode(node.member.nodeId).then(() => true));
+
+/** Each returns the functions that switch the guards on again. */
+export const FLEET_CONTROLS: Readonly<Record<string, () => (() => void)[]>> = {
+  consentUnchecked: () => [
+    swap(refuseOutdated, () => () => undefined),
+    swap(obstacleTo, () => () => null),
+    swap<typeof stopVoter>(stopVoter, () => stopAtOnce),
+  ],
+  stopsWithoutTurn: () => [swap<typeof stopVoter>(stopVoter, () => stopWithoutTurn)],
+  conflictsIgnored: () => [swap(isConflict, () => () => false)],
+  returnedMajorityIgnored: () => [
+    swap(refuseReturned, () => async () => undefined),
+    swap(orderRefusals, () => () => []),
+    swapProperty(FormerQuorum.prototype, 'isBack', () => false),
+  ],
+  supersededDataStarts: () => [
+    swap(checkSupersededNote, () => () => undefined),
+    swapProperty(simulatedScripts, 'fenceData', onlyStop),
+  ],
+  unservedSupersedes: () => [swap(newestServed, () => (cluster) => cluster.beginnings?.at(-1)?.generation ?? 1)],
+  servedRestoreBeginsAnew: () => [
+    swap(judgeCommand, (real) => (cluster, command) => {
+      const judged = real(cluster, command);
+      return { ...judged, continues: judged.continues && unfinishedReseed(cluster)?.stage !== 'served' };
+    }),
+  ],
+  undoChoosesAnew: () => [swap(orderedGeneration, () => () => null)],
+  lossDatedTooLate: () => [
+    swap(accountOf, (real) => (facts) => ({ ...real(facts), knownUntilUnixMs: facts.status.nowUnixMs })),
+  ],
+  leasesOutliveRestore: () => [swapProperty(ClientPort.prototype, 'takenBackTo', 0)],
+};

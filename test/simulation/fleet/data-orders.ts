@@ -1,0 +1,86 @@
+/** The commands that save or replace a cluster's data, each with the loss that its preview names. */
+import type { RestoreSource } from '../../../electron/contract/restore.ts';
+import { atCluster, differsBy, type Loss, type Order, type Preview, type SeatAtCluster } from './order.ts';
+import { BEGIN_UNIX_MS } from './virtual/timers.ts';
+import { CLUSTER } from './world.ts';
+
+const confirmed = { confirmName: CLUSTER, why: null };
+
+export interface Backup {
+  readonly path: string;
+  /** It has every write of its generation that was acknowledged before this virtual time. */
+  readonly orderedAtMs: number;
+}
+
+export function backUp({ path }: Backup): Order {
+  return {
+    title: 'back up',
+    preview: atCluster(({ calls, clusterId }) => ({
+      run: () => calls.backups.take({ clusterId, path, force: true, why: null }),
+    })),
+  };
+}
+
+export function restore({ path, orderedAtMs }: Backup): Order {
+  return {
+    title: 'restore the backup',
+    replacesDataOnce: true,
+    hasEnded: differsBy({ generations: 1 }),
+    preview: atCluster((seat) => previewRestore(seat, { kind: 'backup', path }, () => ({ sinceMs: orderedAtMs }))),
+  };
+}
+
+export function undoRestore(generation: number | null): Order {
+  return {
+    title: `go back to ${generation === null ? 'the data from before' : `generation ${generation}`}`,
+    replacesDataOnce: true,
+    hasEnded: differsBy({ generations: 1 }),
+    preview: atCluster((seat) =>
+      previewRestore(seat, { kind: 'setAside', generation }, (source) => ({ afterGeneration: Number(source) })),
+    ),
+  };
+}
+
+async function previewRestore(
+  { calls, clusterId }: SeatAtCluster,
+  source: RestoreSource,
+  keeps: (source: string) => Partial<Loss>,
+): Promise<Preview> {
+  const { refusals, remedies, consent } = await calls.restores.preview({ clusterId, source });
+  return {
+    refusals,
+    remedies,
+    outage: true,
+    loss: consent?.continues === false ? { upToGeneration: consent.generation, ...keeps(consent.source) } : undefined,
+    run: () => calls.restores.run({ clusterId, source, consent, ...confirmed }),
+  };
+}
+
+export function recover(without: readonly string[] = []): Order {
+  return {
+    title: 'recover',
+    preview: atCluster(async ({ calls, cluster, clusterId }) => {
+      const wish = { clusterId, without: [...without] };
+      const { refusals, remedies, consent, nodes, account, losesAll } = await calls.recoveries.preview(wish);
+      const survivors = nodes.filter(({ survives }) => survives).map(({ nodeId }) => nodeId);
+      const knownUntilUnixMs = account?.isComplete ? Date.now() : (account?.knownUntilUnixMs ?? BEGIN_UNIX_MS);
+      const upToGeneration = cluster.generationNumber ?? 1;
+      const loss = { upToGeneration, sinceMs: knownUntilUnixMs - BEGIN_UNIX_MS, needsLostMajority: true } as const;
+      return {
+        refusals,
+        remedies,
+        outage: true,
+        loss: account === null ? undefined : loss,
+        run: () => calls.recoveries.run({ ...wish, survivors, consent, acceptLoss: losesAll, ...confirmed }),
+      };
+    }),
+  };
+}
+
+export const deleteSetAside: Order = {
+  title: 'delete what was set aside',
+  preview: atCluster(async ({ calls, clusterId }) => {
+    const generations = (await calls.restores.setAside({ clusterId })).generations.map((one) => one.generation);
+    return { run: () => calls.restores.deleteSetAside({ clusterId, generations, ...confirmed }) };
+  }),
+};

@@ -1,0 +1,128 @@
+/** `npm run sim -- fleet`. */
+import { availableParallelism } from 'node:os';
+import { parseArgs } from 'node:util';
+import * as z from 'zod';
+import { type FleetOutcome, type FleetSeeds, startFleetSeeds } from './fleet-seeds.ts';
+
+const USAGE = `use: fleet [--seeds N] [--seed FIRST] [--minutes M] [--threads T] [--failures F] [--json]   plays seeds
+     fleet --seeds 1 --seed S --trace     one seed, with every step and script
+     fleet --control NAME                 with one guard switched off
+     fleet --controls [--seeds N]         finds the harm of switching each guard off
+`;
+
+const positive = z.coerce.number().int().positive();
+const optionsSchema = z.object({
+  seeds: positive.optional(),
+  seed: z.coerce.number().int().default(1),
+  minutes: z.coerce.number().positive().optional(),
+  threads: positive.default(availableParallelism()),
+  failures: positive.default(3),
+  control: z.string().nullable().default(null),
+  controls: z.boolean().default(false),
+  trace: z.boolean().default(false),
+  json: z.boolean().default(false),
+});
+type Options = z.infer<typeof optionsSchema>;
+type Write = (line: string) => void;
+
+const DEFAULT_SEEDS = 100;
+/** The harm of each control must be found within this many seeds. */
+const CONTROL_SEEDS = 2000;
+
+/** Returns the exit code. */
+export async function runFleet(args: readonly string[], write: Write): Promise<number> {
+  if (args.includes('--help')) return refuse(USAGE, 0);
+  const given = readOptions(args);
+  if (typeof given === 'string') return refuse(`${given}\n${USAGE}`);
+  const seeds = await startFleetSeeds(Math.min(given.threads, given.seeds ?? given.threads));
+  try {
+    if (given.control !== null && !seeds.controls.includes(given.control))
+      return refuse(`there is no control "${given.control}", only: ${seeds.controls.join(', ')}\n`);
+    return await (given.controls ? findControls : playSeeds)(seeds, given, write);
+  } finally {
+    await seeds.close();
+  }
+}
+
+function refuse(text: string, exitCode = 2): number {
+  (exitCode === 0 ? process.stdout : process.stderr).write(text);
+  return exitCode;
+}
+
+function readOptions(args: readonly string[]): Options | string {
+  const typeOf = (name: string) => (['controls', 'trace', 'json'].includes(name) ? 'boolean' : 'string');
+  const options = Object.fromEntries(
+    Object.keys(optionsSchema.shape).map((name) => [name, { type: typeOf(name) }] as const),
+  );
+  try {
+    return optionsSchema.parse(parseArgs({ args: [...args], options }).values);
+  } catch (error) {
+    return error instanceof z.ZodError ? z.prettifyError(error) : (error as Error).message;
+  }
+}
+
+async function playSeeds(seeds: FleetSeeds, given: Options, write: Write): Promise<number> {
+  const { seed, control, minutes, trace: hasTrace, failures: maxFailures } = given;
+  const count = given.seeds ?? (minutes === undefined ? DEFAULT_SEEDS : Number.POSITIVE_INFINITY);
+  const [startedMs, cpuBefore] = [performance.now(), process.cpuUsage()];
+  const forMs = (minutes ?? Number.POSITIVE_INFINITY) * 60_000;
+  const outcomes = await seeds.run({ seed, count, control, hasTrace, maxFailures, forMs });
+  const { user, system } = process.cpuUsage(cpuBefore);
+  const failed = outcomes.filter(({ violation }) => violation !== null);
+  const { steps, seen } = totalsOf(outcomes);
+  const figures = {
+    seeds: outcomes.length,
+    seconds: Math.round((performance.now() - startedMs) / 1000),
+    seedsPerCoreMinute: Math.round((outcomes.length * 60e6) / (user + system)),
+    simulatedMinutes: Math.round(outcomes.reduce((sum, { virtualMs }) => sum + virtualMs, 0) / 60_000),
+    ...seen,
+  };
+  if (given.json) write(JSON.stringify({ ...figures, steps, violations: failed }));
+  else {
+    for (const outcome of hasTrace ? outcomes : failed) tell(outcome, given, write);
+    write('interrupted  begun  step');
+    for (const { step, begun, interrupted } of steps)
+      write(`${`${interrupted}`.padStart(11)} ${`${begun}`.padStart(6)}  ${step}`);
+    for (const [name, figure] of Object.entries({ ...figures, violations: failed.length })) write(`${name}: ${figure}`);
+  }
+  return failed.length === 0 ? 0 : 1;
+}
+
+function tell({ seed, lines }: FleetOutcome, { control }: Options, write: Write): void {
+  write(`seed ${seed}`);
+  for (const line of lines) write(line);
+  write(`npm run sim -- fleet --seeds 1 --seed ${seed}${control === null ? '' : ` --control "${control}"`} --trace\n`);
+}
+
+function totalsOf(outcomes: readonly FleetOutcome[]) {
+  const totals = new Map<string, number>();
+  for (const outcome of outcomes)
+    for (const [name, count] of Object.entries(outcome.seen)) totals.set(name, (totals.get(name) ?? 0) + count);
+  const sorted = [...totals].toSorted(([one], [other]) => one.localeCompare(other));
+  const steps = sorted.flatMap(([name, begun]) => {
+    const step = /^begun (.*)/.exec(name)?.[1];
+    return step === undefined ? [] : { step, begun, interrupted: totals.get(`interrupted ${step}`) ?? 0 };
+  });
+  return { steps, seen: Object.fromEntries(sorted.filter(([name]) => !/^(begun|interrupted) /.test(name))) };
+}
+
+/** A seed counts only if it passes with the guard on. */
+async function findControls(seeds: FleetSeeds, given: Options, write: Write): Promise<number> {
+  const end = given.seed + (given.seeds ?? CONTROL_SEEDS);
+  const controls = [];
+  for (const name of given.control === null ? seeds.controls : [given.control]) {
+    let found: FleetOutcome | undefined;
+    for (let seed = given.seed; seed < end && found === undefined; ) {
+      const failed = (await seeds.run({ seed, count: end - seed, control: name })).find(({ violation }) => violation);
+      if (failed === undefined) break;
+      const [guarded] = await seeds.run({ seed: failed.seed, count: 1 });
+      if (guarded?.violation === null) found = failed;
+      seed = failed.seed + 1;
+    }
+    controls.push({ name, found: found !== undefined, seed: found?.seed, invariant: found?.violation?.invariant });
+    if (!given.json)
+      write(found ? `found ${name}: seed ${found.seed} (${found.violation?.invariant})` : `NOT FOUND ${name}`);
+  }
+  if (given.json) write(JSON.stringify({ controls }));
+  return controls.every(({ found }) => found) ? 0 : 1;
+}

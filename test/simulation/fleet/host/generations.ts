@@ -1,0 +1,94 @@
+/** The simulated scripts of restores and recoveries, as `reseed/fence.ts` and `set-aside-scripts.ts` have them. */
+import { parseGenerationId } from '../../../../cluster-node/contract/generation.ts';
+import { birthOf, SET_ASIDE_PREFIX, setAsideIn } from '../../../../cluster-node/contract/host-layout.ts';
+import { FORMER_SUPERBLOCK, SUPERSEDED_FILE } from '../../../../cluster-node/contract/salvage.ts';
+import { seedPath } from '../../../../electron/engine/provision/plan/desired.ts';
+import { generationIn } from '../../../../electron/engine/provision/plan/set-aside.ts';
+import { fenceData, stopGeneration, takeBackData } from '../../../../electron/engine/provision/reseed/fence.ts';
+import { listSetAside, removeSetAside } from '../../../../electron/engine/provision/restoring/set-aside-scripts.ts';
+import type { HostFiles } from './files.ts';
+import { checkFence, exclusive, type ScriptRun, simulated } from './script-run.ts';
+import { doSteps, outlastsGenerations } from './steps.ts';
+
+const generationAt = (files: HostFiles, config: string) => generationIn(files.text(config)) ?? 1;
+const noteIn = (files: HostFiles, folder: string) => files.text(`${folder}/${SUPERSEDED_FILE}`)?.trim();
+
+function renameIfThere(files: HostFiles, from: string, to: string): void {
+  if (files.exists(from)) files.rename(from, to);
+}
+
+function hideSuperblock(files: HostFiles, dataDir: string): void {
+  renameIfThere(files, `${dataDir}/superblock`, `${dataDir}/${FORMER_SUPERBLOCK}`);
+}
+
+export const fence = exclusive(fenceData, async ({ files, stopNode }, { node, generationId, ...guards }) => {
+  const { place, member, dataDir } = node;
+  checkFence(files, guards.fence);
+  if (generationAt(files, place.node(member.nodeId).config) >= (guards.onlyBelow ?? Number.POSITIVE_INFINITY))
+    return false;
+  if (files.isFolder(dataDir)) files.write(`${dataDir}/${SUPERSEDED_FILE}`, `${generationId}\n`, { mode: 0o644 });
+  await stopNode(member.nodeId);
+  hideSuperblock(files, dataDir);
+  return true;
+});
+
+export const stop = exclusive(stopGeneration, async (run, { node: { place, member }, steps, fence: lock }) => {
+  const { config, runDir } = place.node(member.nodeId);
+  await doSteps(run, { steps: steps ?? [], place: place.name, runDir, fence: lock });
+  if (steps === null) run.files.remove(config);
+  await run.stopNode(member.nodeId);
+});
+
+export const takeBack = exclusive(takeBackData, async (run, { node, generationId, fence: lock, staysFenced }) => {
+  const { files, pause } = run;
+  const { place, member, dataDir } = node;
+  checkFence(files, lock);
+  if (!files.isFolder(dataDir)) return;
+  const { number } = parseGenerationId(generationId);
+  const folders = files.list(dataDir).filter((name) => name.startsWith(SET_ASIDE_PREFIX));
+  const noted = folders.map((name) => `${dataDir}/${name}`).findLast((one) => noteIn(files, one) === generationId);
+  const aside = (noted ?? setAsideIn(dataDir, number - 1)).replace(/\.part$/, '');
+  const isOnlyAside = () =>
+    files.isFolder(aside) &&
+    !['superblock', FORMER_SUPERBLOCK, SUPERSEDED_FILE].some((name) => files.exists(`${dataDir}/${name}`));
+  if (files.text(`${dataDir}/superblock`)?.includes(`"${generationId}"`) || isOnlyAside()) {
+    for (const name of files.list(dataDir))
+      if (name !== 'superblock' && !outlastsGenerations(name)) files.remove(`${dataDir}/${name}`);
+    await pause();
+    files.remove(`${dataDir}/superblock`);
+  }
+  files.remove(birthOf(place.node(member.nodeId), number));
+  files.remove(seedPath(place, member.nodeId));
+  if (isOnlyAside()) files.rename(aside, `${aside}.part`);
+  await putBack(run, `${aside}.part`, dataDir);
+  if (staysFenced) return hideSuperblock(files, dataDir);
+  if ((noteIn(files, dataDir) || generationId) !== generationId) return;
+  renameIfThere(files, `${dataDir}/${FORMER_SUPERBLOCK}`, `${dataDir}/superblock`);
+  files.remove(`${dataDir}/${SUPERSEDED_FILE}`);
+});
+
+async function putBack({ files, pause }: ScriptRun, part: string, dataDir: string): Promise<void> {
+  if (!files.isFolder(part)) return;
+  const last = ['superblock', SUPERSEDED_FILE];
+  for (const name of [...files.list(part).filter((one) => !last.includes(one)), ...last]) {
+    renameIfThere(files, `${part}/${name}`, `${dataDir}/${name}`);
+    await pause();
+  }
+  files.removeEmpty(part);
+}
+
+export const list = simulated(listSetAside, ({ files }, { dataDir, config }) => {
+  const copies = files.list(dataDir).flatMap((name) => {
+    const [, number] = new RegExp(`^${SET_ASIDE_PREFIX}([1-9]\\d*)$`).exec(name) ?? [];
+    return number ? [{ generation: Number(number), isOwn: false, bytes: files.bytes(`${dataDir}/${name}`) }] : [];
+  });
+  const own = ['log', 'snapshots'].map((name) => `${dataDir}/${name}`).filter((path) => files.isFolder(path));
+  if (config === null || own.length === 0) return copies;
+  const bytes = own.reduce((sum, path) => sum + files.bytes(path), 0);
+  return [...copies, { generation: generationAt(files, config), isOwn: true, bytes }];
+});
+
+export const remove = simulated(removeSetAside, ({ files }, { dataDir, fence: lock }) => {
+  checkFence(files, lock);
+  for (const name of files.list(dataDir)) if (name.startsWith(SET_ASIDE_PREFIX)) files.remove(`${dataDir}/${name}`);
+});

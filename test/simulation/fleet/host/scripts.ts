@@ -1,0 +1,108 @@
+/** Each script of the engine on a simulated host. A new script does not compile until it is listed here. */
+import { NOTE_ENDING, noteIn } from '../../../../cluster-node/contract/backups.ts';
+import { SET_ASIDE_PREFIX } from '../../../../cluster-node/contract/host-layout.ts';
+import { FORMER_SUPERBLOCK } from '../../../../cluster-node/contract/salvage.ts';
+import { backupJob, listBackups, readBackupFile } from '../../../../electron/engine/backup/place-scripts.ts';
+import { rebootOnce, runCommand } from '../../../../electron/engine/maintenance/reboot-scripts.ts';
+import { answer } from '../../../../electron/engine/port/answer.ts';
+import type { ScriptName } from '../../../../electron/engine/port/script.ts';
+import { hasFolder } from '../../../../electron/engine/provision/adoption/found-on-host.ts';
+import { closedFolder } from '../../../../electron/engine/provision/apply/closed-folder.ts';
+import { applySteps } from '../../../../electron/engine/provision/apply/step-script.ts';
+import { probeDisks } from '../../../../electron/engine/provision/members/disk-probe.ts';
+import { configuredDataDir, removeEmptyFolders } from '../../../../electron/engine/provision/members/move-scripts.ts';
+import {
+  listDataFolders,
+  readEntries,
+  readHostFile,
+  type SalvageInput,
+  snapshotRevisions,
+  surveyData,
+} from '../../../../electron/engine/provision/salvage/salvage-scripts.ts';
+import * as salvage from '../node/salvage.ts';
+import type { HostFiles } from './files.ts';
+import * as generations from './generations.ts';
+import * as looking from './looking.ts';
+import * as moving from './moving.ts';
+import * as record from './record.ts';
+import { exclusive, ScriptExit, type ScriptRun, type SimulatedScript, simulated } from './script-run.ts';
+import { doSteps } from './steps.ts';
+
+export const simulatedScripts: Readonly<Record<ScriptName, SimulatedScript>> = {
+  answer: simulated(answer, () => undefined),
+  observe: looking.observe,
+  applySteps: exclusive(applySteps, doSteps),
+  capture: looking.capture,
+  closedFolder: simulated(closedFolder, () => null),
+  readRecord: record.read,
+  changeRecord: record.change,
+  findClusters: looking.clusters,
+  hasFolder: simulated(hasFolder, ({ files }, path) => files.isFolder(path)),
+  probeDisks: simulated(probeDisks, ({ files }, { folders, oldDataDir }) => ({
+    hanging: null,
+    isNewWritable: true,
+    freedBytes: files.exists(folders.new) ? files.bytes(oldDataDir) : 0,
+  })),
+  removeEmptyFolders: simulated(removeEmptyFolders, ({ files }, paths) => {
+    for (const path of paths) files.removeEmpty(path);
+  }),
+  configuredDataDir: simulated(configuredDataDir, ({ files }, config) => moving.configuredIn(files, config)),
+  checkRoom: moving.room,
+  moveFolder: moving.move,
+  listDataFolders: simulated(listDataFolders, ({ files }, { dataDir, withSetAside }) => {
+    const aside = files.list(dataDir).filter((name) => withSetAside && name.startsWith(SET_ASIDE_PREFIX));
+    const paths = [dataDir, `${dataDir}.moved`, ...aside.map((name) => `${dataDir}/${name}`)].filter((folder) =>
+      ['superblock', FORMER_SUPERBLOCK, 'log', 'snapshots'].some((name) => files.exists(`${folder}/${name}`)),
+    );
+    return { paths, isWritable: true };
+  }),
+  surveyData: simulated(surveyData, ({ files }, input) =>
+    withRuntime(files, input, () => salvage.survey(files, input.source)),
+  ),
+  readEntries: simulated(readEntries, ({ files, print }, input) =>
+    withRuntime(files, input, () => print(salvage.entries(files, input.source, input.slots))),
+  ),
+  readFile: simulated(readHostFile, printFile),
+  snapshotRevisions: simulated(snapshotRevisions, ({ files }, dataDir) => salvage.snapshotRevisions(files, dataDir)),
+  listSetAside: generations.list,
+  deleteSetAside: generations.remove,
+  fenceData: generations.fence,
+  takeBackData: generations.takeBack,
+  stopGeneration: generations.stop,
+  // The only command that fails here is the one that always does.
+  runCommand: simulated(runCommand, (_, command) => {
+    if (command === 'false') throw new ScriptExit(1, '');
+  }),
+  reboot: simulated(rebootOnce, ({ host }, bootId) => {
+    if (bootId === host.bootId) host.reboot();
+  }),
+  listBackups: simulated(listBackups, ({ files }, { path, clusterId, mayBeMissing }) => {
+    if (!files.isFolder(path) && !mayBeMissing) throw new ScriptExit(1, `sh: cd: can't cd to ${path}`);
+    return files
+      .list(path)
+      .filter((name) => name.includes(clusterId === null ? '.c-' : `.${clusterId}.`))
+      .flatMap((name) => noteIn(files.text(`${path}/${name}${NOTE_ENDING}`) ?? '') ?? []);
+  }),
+  readBackup: simulated(readBackupFile, (run, { path }) => printFile(run, path)),
+  backupJob: simulated(backupJob, () => {
+    throw new ScriptExit(1, 'a simulated host reaches no store of backups');
+  }),
+};
+
+function printFile({ files, print }: ScriptRun, path: string): void {
+  const content = files.read(path);
+  if (content === undefined) throw new ScriptExit(1, `cat: ${path}: No such file or directory`);
+  print(content);
+}
+
+/** Runs a program that the console has sent. What it throws is its last words. */
+function withRuntime<T>(files: HostFiles, { place }: SalvageInput, program: () => T): T {
+  const runtimes = `${place.roots[0]}/runtime`;
+  if (!files.list(runtimes).some((version) => files.exists(place.runtime(version))))
+    throw new ScriptExit(1, `the Node runtime is missing in ${runtimes}`);
+  try {
+    return program();
+  } catch (error) {
+    throw new ScriptExit(1, (error as Error).message);
+  }
+}

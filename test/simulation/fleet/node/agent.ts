@@ -1,0 +1,133 @@
+/** The agent of a simulated host: the calls of contract/agent.ts, and what it reports each second. */
+import { posix } from 'node:path';
+import type { AgentCall, AgentMessage, AgentParams, AgentResult } from '../../../../cluster-node/contract/agent.ts';
+import { type PlaceName, wantsOf } from '../../../../cluster-node/contract/host-layout.ts';
+import type { HostSample } from '../../../../cluster-node/contract/sample.ts';
+import { failCall } from '../../../../cluster-node/supervisor/socket-call.ts';
+import { readInstalled } from './data-folder.ts';
+import type { Keeper } from './keeper.ts';
+import type { NodeProcess } from './process.ts';
+
+type Actions = { readonly [C in AgentCall]: (params: AgentParams<C>) => AgentResult<C> | Promise<AgentResult<C>> };
+export type Push = Extract<AgentMessage, { kind: 'sample' | 'nodeEvents' }>;
+
+const IDLE_HOST: HostSample = {
+  uptimeSeconds: null,
+  cpuRatio: 0.05,
+  cpuCount: 4,
+  load1: 0.1,
+  memoryTotalBytes: 8 * 2 ** 30,
+  memoryAvailableBytes: 6 * 2 ** 30,
+  pressure: { cpu: null, memory: null, io: null },
+  networkReceiveBytesPerSecond: null,
+  networkSendBytesPerSecond: null,
+  disks: [],
+  hardware: null,
+  drives: null,
+};
+
+export class SimulatedAgent {
+  readonly #keeper: Keeper;
+  readonly #place: PlaceName;
+  readonly #actions: Actions;
+  /** The last event that was sent of each run. */
+  readonly #sent = new WeakMap<NodeProcess, number>();
+
+  constructor(keeper: Keeper, place: PlaceName) {
+    this.#keeper = keeper;
+    this.#place = place;
+    this.#actions = this.#createActions();
+  }
+
+  /** Call it from an event of the scheduler. Rejects with CallFailedError. */
+  async call<C extends AgentCall>(call: C, params: AgentParams<C>): Promise<AgentResult<C>> {
+    return this.#actions[call](params);
+  }
+
+  /** The nodes' new events, and a sample. */
+  round(): Push[] {
+    const pushes: Push[] = [];
+    const nodes = this.#keeper.nodeIdsIn(this.#place).map((nodeId) => {
+      const process = this.#keeper.process(nodeId);
+      const events = process?.parts.eventLog.after(this.#sent.get(process) ?? 0) ?? [];
+      if (process && events.length > 0) {
+        this.#sent.set(process, events.at(-1)?.sequence ?? 0);
+        pushes.push({ kind: 'nodeEvents', nodeId, boot: process.boot, events });
+      }
+      const node = process && { ...process.glance(), ...process.parts.meters.takePercentiles() };
+      return { service: this.#keeper.state(nodeId), node, hostFaults: [] };
+    });
+    return [...pushes, { kind: 'sample', sample: { capturedAtUnixMs: Date.now(), host: IDLE_HOST, nodes } }];
+  }
+
+  #createActions(): Actions {
+    const keeper = this.#keeper;
+    const ofNode =
+      <Params extends { nodeId: string }, Result>(
+        ask: (process: NodeProcess, params: Params) => Result | Promise<Result>,
+      ) =>
+      (params: Params): Promise<Result> => {
+        const { process } = keeper.service(params.nodeId);
+        if (process === null) throw failCall('notRunning', `node ${params.nodeId} is not running`);
+        return process.whileAlive(ask(process, params), () => failCall('failed', 'the node ended before it answered'));
+      };
+    const notSimulated = () => {
+      throw failCall('failed', 'a simulated host does not have this call');
+    };
+    return {
+      clock: () => ({ unixMs: Date.now() }),
+      nodes: () => ({ nodes: keeper.nodeIdsIn(this.#place).map((nodeId) => keeper.state(nodeId)) }),
+      start: ({ nodeId }) => keeper.service(nodeId).start(),
+      stop: ({ nodeId }) => keeper.service(nodeId).stop(),
+      restart: ({ nodeId }) => keeper.service(nodeId).restart(),
+      kill: ({ nodeId }) => keeper.service(nodeId).kill(),
+      remove: ({ nodeId }) => ({ removed: this.#remove(nodeId) }),
+      logTail: () => ({ lines: [] }),
+      logPage: () => ({ entries: [], skippedLines: 0 }),
+      recording: () => ({ samples: [], events: [], nextUnixMs: null, lastRun: null }),
+      sourceAddresses: () => ({ sources: [...keeper.machine.addresses] }),
+      listFaults: ({ nodeId }) => ({ faults: [], isComplete: keeper.isRunning(nodeId) }),
+      healFault: () => ({ healed: false }),
+      glance: ofNode((process) => process.glance()),
+      transferLeadership: ofNode(({ parts }, { target, timeoutMs, isPassing }) => {
+        if (!parts.membership.slots.includes(target)) throw failCall('notFound', `there is no member ${target}`);
+        if (!isPassing) parts.placement.choose(target);
+        return parts.handover.to(target, timeoutMs);
+      }),
+      holdLeader: ofNode(({ parts }, { ms }) => {
+        parts.placement.hold(ms);
+        return {};
+      }),
+      configuration: ofNode(({ parts }) => ({ configuration: parts.membership.configuration })),
+      reconfigure: ofNode(({ parts }, { change, timeoutMs }) => parts.reconfiguring.change(change, timeoutMs)),
+      takeTurn: ofNode(({ parts }, wish) => parts.turns.take(wish.forNodeId, wish)),
+      releaseTurn: ofNode(({ parts }, { forNodeId, isForced, turnId }) =>
+        parts.turns.release(forNodeId, isForced, turnId),
+      ),
+      unwatchPorts: ofNode(() => ({ memberSlots: [] })),
+      traffic: ofNode(({ parts }) => parts.port.meter.traffic(Date.now())),
+      testAlerts: notSimulated,
+      testBackup: notSimulated,
+      injectFault: notSimulated,
+      acceptDrives: notSimulated,
+      heldSlots: notSimulated,
+      heldValue: notSimulated,
+      prefixSizes: notSimulated,
+    };
+  }
+
+  #remove(nodeId: string): boolean {
+    const keeper = this.#keeper;
+    if (!keeper.nodeIdsIn(this.#place).includes(nodeId)) return false;
+    const { state } = keeper.state(nodeId);
+    if (state !== 'stopped' && state !== 'failed')
+      throw failCall('refused', `node ${nodeId} is not stopped (${state})`, 'stop it first');
+    const { files } = keeper.machine;
+    const { config, configDir, stateDir, runDir, versionLinks, unit } = keeper.place(this.#place).node(nodeId);
+    const { dataDir } = readInstalled(files, config);
+    for (const path of [wantsOf(unit), unit.path, dataDir, stateDir, runDir, versionLinks.dir, configDir])
+      files.remove(path);
+    if (files.list(posix.dirname(configDir)).length === 0) files.remove(posix.dirname(configDir));
+    return true;
+  }
+}

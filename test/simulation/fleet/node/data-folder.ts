@@ -1,0 +1,155 @@
+/**
+ * Opens a data folder in the order of the real start (start-node.ts), with the same refusals: superseded data, another
+ * generation's or node's, an emptied folder, a missing seed.
+ */
+import { createHash } from 'node:crypto';
+import { posix } from 'node:path';
+import type { Random } from '../../../../cluster-node/basics/random.ts';
+import {
+  type Configuration,
+  decodeConfiguration,
+  firstConfiguration,
+} from '../../../../cluster-node/contract/configuration.ts';
+import { generationIdOf } from '../../../../cluster-node/contract/generation.ts';
+import {
+  type MemberAddress,
+  namedIn,
+  type NodeConfig,
+  nodeConfigSchema,
+} from '../../../../cluster-node/contract/node-config.ts';
+import { SUPERSEDED_FILE } from '../../../../cluster-node/contract/salvage.ts';
+import { KeyValueMachine } from '../../../../cluster-node/machine/machine.ts';
+import type { RecoveredState } from '../../../../cluster-node/paxos/interface.ts';
+import { ConfigError } from '../../../../cluster-node/runtime/birth/load-config.ts';
+import { refuseLessThanSeed } from '../../../../cluster-node/runtime/birth/seed.ts';
+import { asSeed, leaveSlotZero } from '../../../../cluster-node/runtime/birth/seed-content.ts';
+import { configurationAfter } from '../../../../cluster-node/runtime/members/membership.ts';
+import type { InstalledState } from '../../../../cluster-node/runtime/state/snapshots.ts';
+import { type Birth, checkBirth } from '../../../../cluster-node/storage/birth.ts';
+import { DataDamagedError } from '../../../../cluster-node/storage/errors.ts';
+import { MARK_FILE } from '../../../../cluster-node/storage/log/commands.ts';
+import { checkIdentity, STORAGE_FORMAT, type Superblock } from '../../../../cluster-node/storage/superblock.ts';
+import { checkSupersededNote } from '../../../../cluster-node/storage/superseded.ts';
+import { LOG_FILE, LogContent } from './log-file.ts';
+import { bytesAt, type Files, textAt } from './machine.ts';
+import { encodeSnapshot, parseSnapshot, type Snapshot, snapshotFile, snapshotsIn } from './snapshot-bytes.ts';
+
+/** A node as its configuration file describes it. */
+export interface Installed {
+  readonly files: Files;
+  readonly config: NodeConfig;
+  readonly self: MemberAddress;
+  readonly generationId: string;
+  readonly dataDir: string;
+  readonly birthPath: string;
+  /** Resolves a path of the configuration. */
+  readonly at: (path: string) => string;
+}
+
+export interface Recovered extends InstalledState {
+  readonly superblock: Superblock;
+  readonly log: LogContent;
+  readonly snapshot: Snapshot | null;
+  readonly configurationFrom: number;
+  readonly core: RecoveredState;
+}
+
+/** Throws ConfigError. */
+export function readInstalled(files: Files, configPath: string): Installed {
+  const config = nodeConfigSchema.safeParse(jsonAt(files, configPath)).data;
+  if (config === undefined) throw new ConfigError(`${configPath} is no node configuration`);
+  const folder = posix.dirname(configPath);
+  const at = (path: string) => (path.startsWith('/') ? path : `${folder}/${path}`);
+  const self = namedIn(config).find(({ nodeId }) => nodeId === config.nodeId) as MemberAddress;
+  const paths = { at, dataDir: at(config.dataDir), birthPath: at(config.birthFile) };
+  return { files, config, self, generationId: generationIdOf(config), ...paths };
+}
+
+/** null: the file is missing or no JSON. */
+export function jsonAt(files: Files, path: string): unknown {
+  const text = textAt(files, path);
+  try {
+    return text === null ? null : JSON.parse(text);
+  } catch {
+    return null;
+  }
+}
+
+/** Throws SupersededError, DataMismatchError or DataDamagedError. */
+export async function openDataFolder(node: Installed, random: Random): Promise<Recovered> {
+  const { files, config, dataDir } = node;
+  checkSupersededNote(textAt(files, `${dataDir}/${SUPERSEDED_FILE}`), node.generationId);
+  const superblock = openIdentity(node, random);
+  const text = textAt(files, `${dataDir}/${LOG_FILE}`);
+  if (text === null) throw new DataDamagedError(`${dataDir} has lost its log`);
+  const log = new LogContent(text);
+  await plantSeed(node, log);
+  const snapshot = snapshotsIn(files, dataDir).at(-1) ?? null;
+  const state = replay(await stateOf(snapshot, config), log);
+  refuseLessThanSeed(config.seed ? { ...config.seed, path: config.seed.file } : null, state.machine.appliedUpTo);
+  return { ...state, superblock, log, snapshot, core: log.recover(state.machine.appliedUpTo) };
+}
+
+export async function stateOf(snapshot: Snapshot | null, config: NodeConfig): Promise<InstalledState> {
+  const rule = config.snapshotRule ?? undefined;
+  if (snapshot === null)
+    return { machine: new KeyValueMachine(rule), configuration: firstConfiguration(config.members) };
+  const machine = await KeyValueMachine.restore(snapshot.chunks, rule);
+  return { machine, configuration: decodeConfiguration(snapshot.configuration) };
+}
+
+function openIdentity({ files, self, dataDir, birthPath, generationId }: Installed, random: Random): Superblock {
+  const path = `${dataDir}/superblock`;
+  const identity = { clusterId: generationId, nodeId: self.nodeId, memberSlot: self.memberSlot };
+  let superblock = jsonAt(files, path) as Superblock | null;
+  if (superblock !== null) checkIdentity(path, superblock, identity);
+  const birth = jsonAt(files, birthPath) as Birth | null;
+  if (birth !== null) checkBirth(birth, dataDir, superblock);
+  if (superblock === null) {
+    if (textAt(files, `${dataDir}/${LOG_FILE}`))
+      throw new DataDamagedError(`${dataDir} has a log with records but no superblock`);
+    const incarnation = random
+      .integer(0, 2 ** 32 - 1)
+      .toString(16)
+      .padStart(16, '0');
+    superblock = { formatVersion: STORAGE_FORMAT, ...identity, incarnation, createdAtUnixMs: Date.now() };
+    files.write(`${dataDir}/${LOG_FILE}`, '');
+    files.write(`${dataDir}/${MARK_FILE}`, '');
+    files.write(path, JSON.stringify(superblock));
+  }
+  const { nodeId, incarnation, createdAtUnixMs: bornAtUnixMs } = superblock;
+  if (birth === null) files.write(birthPath, `${JSON.stringify({ nodeId, incarnation, bornAtUnixMs })}\n`);
+  return superblock;
+}
+
+async function plantSeed({ files, config, dataDir, generationId, at }: Installed, log: LogContent): Promise<void> {
+  const { seed } = config;
+  if (seed === undefined) return;
+  const path = at(seed.file);
+  if (log.acceptedUpTo === 0 && snapshotsIn(files, dataDir).length === 0) {
+    const bytes = bytesAt(files, path);
+    const unusable = (what: string) => new DataDamagedError(`this node must begin with ${path}, and ${what}`);
+    if (bytes === null) throw unusable('it cannot be read');
+    if (createHash('sha256').update(bytes).digest('hex') !== seed.sha256) throw unusable('its SHA-256 is another');
+    const machine = asSeed(await KeyValueMachine.restore(parseSnapshot(bytes).chunks), seed.revisionBump);
+    if (seed.slot === 1) leaveSlotZero(machine);
+    if (machine.appliedUpTo !== seed.slot) throw unusable(`it is of slot ${machine.appliedUpTo}, not ${seed.slot}`);
+    const first = firstConfiguration(config.members);
+    const nextMemberSlot = Math.max(first.nextMemberSlot, config.generation?.nextMemberSlot ?? 0);
+    const of = { clusterId: generationId, configuration: { ...first, nextMemberSlot } };
+    files.write(`${dataDir}/${snapshotFile(seed.slot)}`, encodeSnapshot(machine, of));
+  }
+  files.remove(path);
+}
+
+function replay({ machine, configuration: first }: InstalledState, log: LogContent) {
+  let configuration: Configuration = first;
+  let configurationFrom = machine.appliedUpTo + 1;
+  for (const { slot, value } of log.read(machine.appliedUpTo + 1, Number.POSITIVE_INFINITY)) {
+    machine.apply(slot, value);
+    const next = configurationAfter(configuration, value);
+    if (next !== configuration) configurationFrom = slot + 1;
+    configuration = next;
+  }
+  return { machine, configuration, configurationFrom };
+}

@@ -1,0 +1,163 @@
+/** Stands in for the engine's gRPC channel. It calls the real methods of a simulated node's client API, without HTTP/2. */
+import { alarmMethods } from '../../../../cluster-node/api/alarm-service.ts';
+import { Caller } from '../../../../cluster-node/api/caller.ts';
+import { clusterMethods } from '../../../../cluster-node/api/cluster-service.ts';
+import { GrpcError } from '../../../../cluster-node/api/grpc-frame.ts';
+import { guarded } from '../../../../cluster-node/api/guard.ts';
+import { inspectionMethods } from '../../../../cluster-node/api/inspection/inspection-service.ts';
+import { defaultClientBounds } from '../../../../cluster-node/api/client-server.ts';
+import { kvMethods } from '../../../../cluster-node/api/kv-service.ts';
+import { leaseMethods } from '../../../../cluster-node/api/lease-service.ts';
+import { memberMethods } from '../../../../cluster-node/api/member-service.ts';
+import { snapshotMethods } from '../../../../cluster-node/api/snapshot-service.ts';
+import { Tokens } from '../../../../cluster-node/api/tokens.ts';
+import { CONSOLE_USER } from '../../../../cluster-node/contract/console-user.ts';
+import { ETCD_SNAPSHOT, OWN_SNAPSHOT } from '../../../../cluster-node/contract/snapshot-preamble.ts';
+import { grpcCode } from '../../../../cluster-node/machine/errors.ts';
+import { CountedCall } from '../../../../cluster-node/metrics/clients/counted-call.ts';
+import { MethodMeter } from '../../../../cluster-node/metrics/clients/method-meter.ts';
+import { EtcdCallError, errorOfStatus } from '../../../../electron/engine/etcd/call-error.ts';
+import type { EtcdChannel } from '../../../../electron/engine/etcd/client.ts';
+import type { EtcdTimeouts } from '../../../../electron/engine/etcd/grpc-channel.ts';
+import type { EtcdEndpoint } from '../../../../electron/engine/etcd/open-session.ts';
+import { clientTlsErrorOf, commonNameOf } from './certificates.ts';
+import type { Location } from './machine.ts';
+import { reaches } from './network.ts';
+import type { NodeProcess, World } from './process.ts';
+
+const DELAY_MS = 1;
+const STREAM_SILENCE_MS = 20_000;
+const NOT_COUNTED = new CountedCall(null, new MethodMeter('/', { type: 'unary', isTimed: false }), {
+  key: '',
+  client: { address: '', certificate: null, user: null },
+});
+
+/** The console that calls. */
+export interface Origin extends Location {
+  readonly isAlive: () => boolean;
+}
+
+type Service = ReturnType<typeof guarded> & { readonly caller: Caller };
+
+interface Connection {
+  readonly process: NodeProcess;
+  readonly service: Service;
+}
+
+export class SimulatedEtcdChannel implements EtcdChannel {
+  readonly #world: World;
+  readonly #origin: Origin;
+  readonly #to: EtcdEndpoint & EtcdTimeouts;
+  readonly #running = new Set<(error: Error) => void>();
+  #connection: Connection | null = null;
+  #isClosed = false;
+
+  constructor(world: World, origin: Origin, to: EtcdEndpoint & EtcdTimeouts) {
+    this.#world = world;
+    this.#origin = origin;
+    this.#to = to;
+  }
+
+  unary(path: string, message: Uint8Array): Promise<Uint8Array> {
+    const timeoutMs = this.#to.callMs;
+    return this.#call(timeoutMs, async ({ methods, caller }) => {
+      const method = methods.get(path) ?? unknownMethod;
+      const answer = await method(message, { caller, counted: NOT_COUNTED, timeoutMs, keepAnswer: () => true });
+      if (answer instanceof Uint8Array) return answer;
+      throw new Error(`the answer to ${path} is too long for a simulated channel`);
+    });
+  }
+
+  async *stream(path: string, message: Uint8Array): AsyncGenerator<Uint8Array, void, void> {
+    yield* await this.#call(STREAM_SILENCE_MS, async ({ streams, caller }) => {
+      const source = await (streams.get(path === ETCD_SNAPSHOT ? OWN_SNAPSHOT : path) ?? unknownMethod)(
+        message,
+        caller,
+      );
+      const answers: Uint8Array[] = [];
+      for (let next = source.next(); next !== null; next = source.next()) if (next.length > 0) answers.push(next);
+      source.close();
+      return answers;
+    });
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    for (const fail of this.#running) fail(this.#error('timeout', 'the client was closed'));
+  }
+
+  #call<T>(timeoutMs: number, work: (service: Service) => Promise<T>): Promise<T> {
+    const { scheduler } = this.#world;
+    if (this.#isClosed) return Promise.reject(this.#error('notSent', 'the client was closed'));
+    const { promise, resolve, reject } = Promise.withResolvers<T>();
+    // A dead console hears nothing.
+    const after = (ms: number, settle: () => void) =>
+      scheduler.after(ms, () => this.#origin.isAlive() && this.#running.delete(reject) && settle());
+    if (!this.#origin.isAlive()) return promise;
+    this.#running.add(reject);
+    scheduler.after(DELAY_MS, () => {
+      const found = this.#connect();
+      if ('code' in found)
+        return after(found.afterMs, () => reject(this.#error('notSent', 'cannot connect', found.code)));
+      const { process, service } = found;
+      after(timeoutMs, () => reject(this.#error('timeout', `no answer within ${timeoutMs} ms`)));
+      const answer = (settle: () => void) => reaches(this.#origin, process.machine) && after(DELAY_MS, settle);
+      if (!reaches(this.#origin, process.machine)) return;
+      void process
+        .whileAlive(work(service), () => this.#error('timeout', 'the connection was lost'))
+        .then(
+          (result) => answer(() => resolve(result)),
+          (error: unknown) => answer(() => reject(this.#asCallError(error))),
+        );
+    });
+    return promise;
+  }
+
+  /** A console without a key, or one that asks for the tunnel, comes through SSH to the node's own socket. */
+  #connect(): Connection | { readonly code: string; readonly afterMs: number } {
+    if (this.#connection?.process.isAlive) return this.#connection;
+    const { endpoint, tls, tunnel, connectMs } = this.#to;
+    const { hostname, port } = new URL(endpoint);
+    const address = hostname.replace(/^\[|\]$/g, '');
+    const process = this.#world.network.connect(this.#origin, 'client', { address, port: Number(port) });
+    if (process === 'silent') return { code: 'ETIMEDOUT', afterMs: connectMs };
+    if (process === 'refused') return { code: 'ECONNREFUSED', afterMs: DELAY_MS };
+    const isDirect = tls !== null && tunnel?.onlyRoute() !== 'tunnel';
+    const code = isDirect ? clientTlsErrorOf(process.certificates, tls, address) : null;
+    if (code !== null) return { code, afterMs: DELAY_MS };
+    tunnel?.onRoute(isDirect ? 'direct' : 'tunnel');
+    this.#connection = { process, service: serviceOf(process, () => (isDirect ? commonNameOf(tls) : CONSOLE_USER)) };
+    return this.#connection;
+  }
+
+  #asCallError(error: unknown): unknown {
+    if (!(error instanceof GrpcError)) return error;
+    const trailers = { 'grpc-status': String(error.code), 'grpc-message': encodeURIComponent(error.message) };
+    return errorOfStatus(trailers, this.#to.endpoint);
+  }
+
+  #error(kind: EtcdCallError['kind'], text: string, code?: string): EtcdCallError {
+    const cause = code === undefined ? undefined : Object.assign(new Error(code), { code });
+    return new EtcdCallError(kind, `${this.#to.endpoint}: ${text}${code ? `: ${code}` : ''}`, { cause });
+  }
+}
+
+function serviceOf({ parts: { port } }: NodeProcess, commonName: () => string): Service {
+  const methods = guarded(port, {
+    methods: new Map([
+      ...kvMethods(port, defaultClientBounds),
+      ...leaseMethods(port),
+      ...clusterMethods(port),
+      ...memberMethods(port, 'https'),
+      ...alarmMethods(port),
+      ...inspectionMethods(port),
+    ]),
+    streams: new Map(snapshotMethods(port)),
+    conversations: new Map(),
+  });
+  return { ...methods, caller: new Caller({ port, tokens: new Tokens(port, Date.now), commonName }, null) };
+}
+
+function unknownMethod(): never {
+  throw new GrpcError(grpcCode.unimplemented, 'a simulated node does not have this method');
+}

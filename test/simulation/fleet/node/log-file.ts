@@ -1,0 +1,147 @@
+/** A node's log: the simulator's disk, whose synced records are also the lines of a file in the data folder. */
+import type { Random } from '../../../../cluster-node/basics/random.ts';
+import type { DurableRecord } from '../../../../cluster-node/paxos/interface.ts';
+import type { CoreParts } from '../../../../cluster-node/runtime/loop/core-loop.ts';
+import { MemoryDisk } from '../../../../cluster-node/simulator/memory-disk.ts';
+import type { Scheduler } from '../../../../cluster-node/simulator/scheduler.ts';
+import { segmentFile } from '../../../../cluster-node/storage/log/commands.ts';
+import { type Files, textAt } from './machine.ts';
+
+export const LOG_FILE = segmentFile(1);
+const MEAN_SYNC_MS = 2;
+
+/** What a log's text holds. */
+export class LogContent extends MemoryDisk {
+  text: string;
+  /** The number of records. */
+  syncedUpTo = 0;
+
+  constructor(text: string) {
+    super();
+    this.text = text;
+    for (const line of text.split('\n').slice(0, -1)) {
+      super.keep(recordIn(line));
+      this.syncedUpTo += 1;
+    }
+  }
+
+  get acceptedUpTo(): number {
+    return Math.max(0, this.entries.length - 1);
+  }
+
+  get knownDecidedUpTo(): number {
+    return this.decidedUpTo;
+  }
+
+  protected override keep(record: DurableRecord): void {
+    super.keep(record);
+    this.text += `${lineOf(record)}\n`;
+    this.syncedUpTo += 1;
+  }
+}
+
+function lineOf(record: DurableRecord): string {
+  if (record.kind === 'promised') return `promised ${record.ballot}`;
+  if (record.kind === 'decided') return `decided ${record.upTo}`;
+  const { slot, ballot, digest, value } = record.entry;
+  return `accepted ${slot} ${ballot} ${digest} ${Buffer.from(value).toString('base64')}`;
+}
+
+function recordIn(line: string): DurableRecord {
+  const [kind, first, ballot, digest, value = ''] = line.split(' ');
+  if (kind === 'promised') return { kind, ballot: Number(first) };
+  if (kind === 'decided') return { kind, upTo: Number(first) };
+  const entry = { slot: Number(first), ballot: Number(ballot), digest: Number(digest) };
+  return { kind: 'accepted', entry: { ...entry, value: Buffer.from(value, 'base64') } };
+}
+
+interface LogFileParts {
+  readonly scheduler: Scheduler;
+  readonly random: Random;
+  readonly files: Files;
+  readonly dataDir: string;
+  readonly content: LogContent;
+  readonly snapshotSlot: () => number;
+  readonly onDurable: (upTo: number) => void;
+  /** The file was moved or deleted under the running node. */
+  readonly onLost: () => void;
+}
+
+type Log = CoreParts['log'];
+
+/** Syncs one batch at a time, as the real disk thread does. */
+export class LogFile implements Log {
+  readonly damages = [];
+  readonly unsyncedBytes = 0;
+  readonly foundUpTo: number;
+  readonly #parts: LogFileParts;
+  readonly #path: string;
+  #isSyncing = false;
+  #isClosed = false;
+
+  constructor(parts: LogFileParts) {
+    this.#parts = parts;
+    this.#path = `${parts.dataDir}/${LOG_FILE}`;
+    this.foundUpTo = parts.content.syncedUpTo;
+  }
+
+  get syncedUpTo(): number {
+    return this.#parts.content.syncedUpTo;
+  }
+
+  get unsyncedRecords(): number {
+    return this.#parts.content.unsyncedCount;
+  }
+
+  get dataBytes(): number {
+    return this.#parts.content.text.length;
+  }
+
+  writingForMs(): number {
+    return 0;
+  }
+
+  attend(): void {}
+
+  append(records: Parameters<Log['append']>[0]): void {
+    if (this.#isClosed) return;
+    for (const { sequence, record } of records) this.#parts.content.write(sequence, record);
+  }
+
+  flush(): void {
+    const { scheduler, random, content, onDurable, onLost } = this.#parts;
+    const count = content.unsyncedCount;
+    if (this.#isSyncing || this.#isClosed || count === 0) return;
+    this.#isSyncing = true;
+    scheduler.after(random.gap(MEAN_SYNC_MS), () => {
+      if (this.#isClosed) return;
+      this.#isSyncing = false;
+      const upTo = content.sync(count).at(-1)?.sequence ?? 0;
+      if (!this.#save()) return onLost();
+      onDurable(upTo);
+      this.flush();
+    });
+  }
+
+  readEntries(fromSlot: number, maxBytes: number): ReturnType<Log['readEntries']> {
+    const { content, snapshotSlot } = this.#parts;
+    return Promise.resolve(fromSlot <= snapshotSlot() ? [] : content.read(fromSlot, maxBytes));
+  }
+
+  /** After a `crash`, records that were not synced are kept only by luck. */
+  close(how: 'sync' | 'crash'): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    const { content, random } = this.#parts;
+    if (how === 'sync') content.sync(content.unsyncedCount);
+    else content.crash(random);
+    this.#save();
+  }
+
+  #save(): boolean {
+    const { files, content } = this.#parts;
+    const isThere = textAt(files, this.#path) !== null;
+    if (isThere) files.write(this.#path, content.text);
+    return isThere;
+  }
+}

@@ -1,0 +1,43 @@
+/** Who listens at which address and port, and who reaches whom. */
+import { isWildcard } from '../../../../cluster-node/contract/node-addresses.ts';
+import type { Location, Machine } from './machine.ts';
+
+export interface Binding {
+  readonly address: string;
+  readonly port: number;
+}
+
+export interface Listener {
+  readonly machine: Machine;
+  readonly ports: Readonly<Record<'peer' | 'client', Binding>>;
+}
+
+export function reaches(from: Location, to: Machine): boolean {
+  return to.isUp && (from === to || (from.isReachable && to.isReachable && (from.zone ?? 0) === (to.zone ?? 0)));
+}
+
+export class Network<Process extends Listener> {
+  readonly machines = new Set<Machine>();
+  readonly processes = new Set<Process>();
+
+  /** `refused`: the host answers, and nothing listens there. `silent`: nothing answers. */
+  connect(from: Location, kind: 'peer' | 'client', { address, port }: Binding): Process | 'refused' | 'silent' {
+    const isThere = (machine: Machine) => machine.addresses.includes(address) && reaches(from, machine);
+    for (const process of this.processes) {
+      const bound = process.ports[kind];
+      if (bound.port === port && (bound.address === address || isWildcard(bound.address)) && isThere(process.machine))
+        return process;
+    }
+    return [...this.machines].some(isThere) ? 'refused' : 'silent';
+  }
+
+  /** False if the machine lacks the address, or one of its processes has the port. */
+  isFree(machine: Machine, { address, port }: Binding): boolean {
+    const overlaps = (bound: Binding) =>
+      bound.port === port && (bound.address === address || isWildcard(bound.address) || isWildcard(address));
+    const isTaken = [...this.processes].some(
+      (one) => one.machine === machine && Object.values(one.ports).some(overlaps),
+    );
+    return !isTaken && (isWildcard(address) || machine.addresses.includes(address));
+  }
+}

@@ -1,0 +1,226 @@
+/** One run of a simulated node, from its start to its exit. */
+import type { Random } from '../../../../cluster-node/basics/random.ts';
+import { VERSION } from '../../../../cluster-node/basics/version.ts';
+import { dutiesIn } from '../../../../cluster-node/contract/duties.ts';
+import { RangeRequest } from '../../../../cluster-node/contract/etcd/rpc.ts';
+import type { ExitReason } from '../../../../cluster-node/contract/exit-codes.ts';
+import { nodeLayout } from '../../../../cluster-node/contract/host-layout.ts';
+import { listenAddressesOf } from '../../../../cluster-node/contract/node-addresses.ts';
+import { SUPERSEDED_FILE } from '../../../../cluster-node/contract/salvage.ts';
+import type { NodeGlance } from '../../../../cluster-node/contract/sample.ts';
+import { CertificateError } from '../../../../cluster-node/runtime/birth/node-certificates.ts';
+import { nodeGlance } from '../../../../cluster-node/runtime/telemetry/sample.ts';
+import type { Scheduler } from '../../../../cluster-node/simulator/scheduler.ts';
+import { noteCaughtUp } from './caught-up.ts';
+import { type Certificates, readCertificates } from './certificates.ts';
+import type { Installed, Recovered } from './data-folder.ts';
+import type { Links, Peer } from './links.ts';
+import { type Machine, textAt } from './machine.ts';
+import type { Listener, Network } from './network.ts';
+import { HANDOVER_ON_STOP_MS, Wiring } from './wiring.ts';
+
+const TICKS_PER_HEARTBEAT = 5;
+const LOOK_EVERY_MS = 1000;
+const FAILED_LOOKS_TOLERATED = 2;
+const RESIDENT_BYTES = 80 << 20;
+
+export interface World {
+  readonly scheduler: Scheduler;
+  readonly random: Random;
+  readonly network: Network<NodeProcess>;
+}
+
+interface ProcessParts extends World {
+  readonly machine: Machine;
+  readonly node: Installed;
+  readonly recovered: Recovered;
+  readonly certificates: Certificates;
+  readonly pid: number;
+  /** The process has ended by itself. */
+  readonly onExit: (reason: ExitReason) => void;
+}
+
+export function portsOf({ config, self }: Installed): Listener['ports'] {
+  const { peer, client } = listenAddressesOf({ ...config, ...self });
+  return { peer: { address: peer, port: self.peerPort }, client: { address: client, port: self.clientPort } };
+}
+
+export class NodeProcess implements Peer {
+  readonly machine: Machine;
+  readonly node: Installed;
+  readonly ports: Listener['ports'];
+  readonly pid: number;
+  readonly boot: number;
+  readonly parts: Wiring;
+  certificates: Certificates;
+  isAlive = true;
+  readonly #given: ProcessParts;
+  /** Rejects the calls that wait for an answer. */
+  readonly #waiting = new Set<() => void>();
+  #isStopping = false;
+  #lookAtMs = 0;
+  #failedLooks = 0;
+  #duties: { readonly text: string | null; readonly revision: number } = { text: null, revision: 0 };
+
+  constructor(given: ProcessParts) {
+    const { node, random, network, recovered } = given;
+    this.#given = given;
+    this.machine = given.machine;
+    this.node = node;
+    this.ports = portsOf(node);
+    this.pid = given.pid;
+    this.boot = random.integer(1, 2 ** 32 - 1);
+    this.certificates = given.certificates;
+    this.parts = new Wiring({
+      ...given,
+      boot: this.boot,
+      tls: () => this.certificates.peer,
+      isAlive: () => this.isAlive,
+      isStopping: () => this.#isStopping,
+      onSuperseded: (generationId) => {
+        node.files.write(`${node.dataDir}/${SUPERSEDED_FILE}`, `${generationId}\n`);
+        this.#exit('superseded');
+      },
+      exit: (reason) => this.#exit(reason),
+    });
+    network.processes.add(this);
+    const text = `started ${VERSION} with ${recovered.core.decidedUpTo} decided slots`;
+    this.parts.eventLog.record({ kind: 'started', text });
+    this.#tick();
+  }
+
+  get links(): Links {
+    return this.parts.links;
+  }
+
+  get snapshotBytes(): Buffer | null {
+    return this.parts.snapshot?.bytes ?? null;
+  }
+
+  /** From 1. */
+  get generation(): number {
+    return this.parts.port.generation;
+  }
+
+  /** The value that this node has applied. null: it has no such key. */
+  valueOf(key: string): string | null {
+    const { machine } = this.parts.state;
+    const read = machine.range(RangeRequest.fromPartial({ key: Buffer.from(key) }));
+    const value = read.kind === 'error' ? undefined : read.response.kvs[0]?.value;
+    return value === undefined ? null : Buffer.from(value).toString();
+  }
+
+  /** The work's result, or the rejection with `lost()` if the process ends first. */
+  whileAlive<T>(work: T | Promise<T>, lost: () => Error): Promise<T> {
+    return new Promise((resolve, reject) => {
+      const fail = () => reject(lost());
+      this.#waiting.add(fail);
+      void Promise.resolve(work)
+        .then(resolve, reject)
+        .finally(() => this.#waiting.delete(fail));
+    });
+  }
+
+  glance(): NodeGlance {
+    const { meters, loop, state, log, alarms, pending, links, turns, placement, snapshot } = this.parts;
+    const { config, self } = this.node;
+    const glance = nodeGlance({
+      loaded: { config, certificates: this.certificates },
+      self,
+      version: VERSION,
+      process: { pid: this.pid, memoryUsage: { rss: () => RESIDENT_BYTES } },
+      core: loop.status(),
+      machine: state.machine,
+      storage: log,
+      meters,
+      largeWrites: { wereMade: false },
+      duties: this.#duties,
+      alerts: undefined,
+      host: { report: undefined },
+      snapshotSlot: snapshot?.slot ?? 0,
+      alarms: alarms.list(),
+      pendingCalls: pending.size,
+      watchers: 0,
+      isConnected: (member) => links.isConnected(member),
+      faults: [],
+      serving: { probes: [], servedMsAgo: null, refusal: null, refusesPuts: false, stalledMs: 0 },
+      leaderSite: placement.report(),
+      maintenance: turns.turn,
+      quotaBytes: null,
+    });
+    // No call of a simulated client is counted, and the zeros would be a good part of each sample.
+    return { ...glance, clients: undefined };
+  }
+
+  /** SIGTERM: hands over leadership, and syncs the log. */
+  async stop(): Promise<void> {
+    this.#isStopping = true;
+    await this.parts.handOverToBest(HANDOVER_ON_STOP_MS);
+    this.end('stopped');
+  }
+
+  end(how: 'stopped' | 'killed' | 'vanished'): void {
+    if (!this.isAlive) return;
+    const { log, loop, links, pending, port } = this.parts;
+    this.isAlive = false;
+    port.isStopping = true;
+    this.#given.network.processes.delete(this);
+    if (how !== 'stopped') log.close('crash');
+    loop.stop();
+    log.close('sync');
+    links.close(how);
+    for (const fail of this.#waiting) fail();
+    pending.stop();
+  }
+
+  #exit(reason: ExitReason): void {
+    if (!this.isAlive) return;
+    this.end('killed');
+    this.#given.onExit(reason);
+  }
+
+  readonly #tick = (): void => {
+    const { links, loop, port, placement, turns } = this.parts;
+    const nowMs = performance.now();
+    // A peer's hello may end the process.
+    links.tick(nowMs);
+    if (!this.isAlive) return;
+    loop.submit({ kind: 'tick' });
+    port.tick(nowMs);
+    placement.tick(nowMs);
+    turns.tick(nowMs);
+    if (nowMs >= this.#lookAtMs) {
+      this.#lookAtMs = nowMs + LOOK_EVERY_MS;
+      this.#followCertificates();
+      this.#followDuties();
+      this.#record();
+    }
+    this.#given.scheduler.after(this.node.config.heartbeatMs / TICKS_PER_HEARTBEAT, this.#tick);
+  };
+
+  #followCertificates(): void {
+    const { alarms } = this.parts;
+    const kind = 'certificatesUnusable';
+    try {
+      this.certificates = readCertificates(this.node, this.certificates);
+      this.#failedLooks = 0;
+      alarms.clear({ kind, text: 'its certificate files are usable again' });
+    } catch (error) {
+      if (!(error instanceof CertificateError)) throw error;
+      if (++this.#failedLooks > FAILED_LOOKS_TOLERATED) alarms.raise({ kind, text: error.message });
+    }
+  }
+
+  #followDuties(): void {
+    const text = textAt(this.node.files, this.node.at(nodeLayout.duties));
+    if (text === this.#duties.text) return;
+    this.#duties = { text, revision: text === null ? 0 : (dutiesIn(text)?.duties.revision ?? this.#duties.revision) };
+  }
+
+  #record(): void {
+    const { files, dataDir } = this.node;
+    const { caughtUpAtUnixMs: atUnixMs, generation } = this.parts.port.takeFigures();
+    const { decidedUpTo } = this.parts.port.status();
+    if (atUnixMs !== null) noteCaughtUp(files, dataDir, { generation, atUnixMs, decidedUpTo });
+  }
+}

@@ -1,0 +1,183 @@
+/** The service manager's care for one node: it starts the process, and starts it again by the real restart policy. */
+import { type ExitReason, nodeExitCodes } from '../../../../cluster-node/contract/exit-codes.ts';
+import type { ServiceState } from '../../../../cluster-node/contract/sample.ts';
+import { ConfigError } from '../../../../cluster-node/runtime/birth/load-config.ts';
+import { CertificateError, KeyUnreadableError } from '../../../../cluster-node/runtime/birth/node-certificates.ts';
+import { DataDamagedError, DataMismatchError } from '../../../../cluster-node/storage/errors.ts';
+import { SupersededError } from '../../../../cluster-node/storage/superseded.ts';
+import { decideRestart, defaultRestartPolicy } from '../../../../cluster-node/supervisor/restart-policy.ts';
+import { CallFailedError, failCall } from '../../../../cluster-node/supervisor/socket-call.ts';
+import { readCertificates } from './certificates.ts';
+import { openDataFolder, readInstalled } from './data-folder.ts';
+import type { Machine } from './machine.ts';
+import { NodeProcess, portsOf, type World } from './process.ts';
+
+const START_MS = { from: 100, end: 400 };
+const STOP_MS = 20;
+
+interface ServiceParts extends World {
+  readonly machine: Machine;
+  readonly nodeId: string;
+  readonly configPath: () => string;
+}
+
+export class Service {
+  process: NodeProcess | null = null;
+  readonly #parts: ServiceParts;
+  #state: Omit<ServiceState, 'nodeId' | 'pid'> = { state: 'stopped', restarts: 0, reason: null };
+  #fastExits = 0;
+  #isFailing = false;
+  /** Grows when a start that is under way must not happen. */
+  #attempt = 0;
+  #launchedAtMs = 0;
+  /** Calls that wait for the outcome of a start. */
+  #starting: (() => void)[] = [];
+  /** Changes are carried out in the order of their requests. */
+  #queue: Promise<unknown> = Promise.resolve();
+
+  constructor(parts: ServiceParts) {
+    this.#parts = parts;
+  }
+
+  get state(): ServiceState {
+    return { nodeId: this.#parts.nodeId, pid: this.process?.pid ?? null, ...this.#state };
+  }
+
+  /** Rejects with CallFailedError if the node does not come up. */
+  start(): Promise<ServiceState> {
+    return this.#inTurn(() => this.#start());
+  }
+
+  stop(): Promise<ServiceState> {
+    return this.#inTurn(() => this.#stop());
+  }
+
+  restart(): Promise<ServiceState> {
+    return this.#inTurn(() => this.#stop().then(() => this.#start()));
+  }
+
+  kill(): { killedPid: number } {
+    const { process } = this;
+    if (process === null) throw failCall('notRunning', `node ${this.#parts.nodeId} is not running`, 'start it first');
+    process.end('killed');
+    this.#onExit('signal', null);
+    return { killedPid: process.pid };
+  }
+
+  powerOff(): void {
+    const wasStopped = this.#state.state === 'stopped';
+    this.#attempt += 1;
+    this.process?.end('vanished');
+    this.process = null;
+    const reason = 'the host was restarted without the node having been stopped; start it again';
+    if (!wasStopped) this.#state = { state: 'failed', restarts: 0, reason };
+    this.#tellStarters();
+  }
+
+  launch(): void {
+    this.#state = { state: 'restarting', restarts: 0, reason: null };
+    this.#fastExits = 0;
+    this.#isFailing = false;
+    this.#launchAfter(0);
+  }
+
+  /** The work begins in an event of its own, so that the timers which it sets do not belong to the caller's console. */
+  #inTurn<T>(work: () => Promise<T>): Promise<T> {
+    const { scheduler, machine } = this.#parts;
+    const begin = () => (machine.isUp ? work() : Promise.reject(failCall('failed', `${machine.name} has lost power`)));
+    const done = this.#queue.then(() => new Promise<T>((resolve) => scheduler.after(0, () => resolve(begin()))));
+    this.#queue = done.catch(() => undefined);
+    return done;
+  }
+
+  async #start(): Promise<ServiceState> {
+    if (this.process !== null) return this.state;
+    if (this.#state.state !== 'restarting' || this.#isFailing) this.launch();
+    await new Promise<void>((resolve) => this.#starting.push(resolve));
+    const { state } = this;
+    if (state.state === 'running') return state;
+    const message = `node ${state.nodeId} did not start: ${state.reason}`;
+    const nextStep = 'look at its log, fix the cause, then start the node again';
+    throw new CallFailedError({ kind: 'failed', message, nextStep, exitReason: state.exitReason });
+  }
+
+  async #stop(): Promise<ServiceState> {
+    const { process } = this;
+    this.#attempt += 1;
+    await process?.stop();
+    // The process may have ended by itself meanwhile, or the host may have booted.
+    this.#attempt += 1;
+    this.process?.end('stopped');
+    this.process = null;
+    this.#state = { state: 'stopped', restarts: 0, reason: null };
+    await new Promise<void>((resolve) => this.#parts.scheduler.after(STOP_MS, resolve));
+    return this.state;
+  }
+
+  #launchAfter(pauseMs: number): void {
+    const { scheduler, random } = this.#parts;
+    const attempt = ++this.#attempt;
+    this.#launchedAtMs = scheduler.nowMs + pauseMs;
+    scheduler.after(pauseMs + random.between(START_MS.from, START_MS.end), () => {
+      if (attempt === this.#attempt) void this.#run().catch((error: unknown) => this.#onStartFailed(error));
+    });
+  }
+
+  /** Takes no virtual time. */
+  async #run(): Promise<void> {
+    const { machine, network, random, configPath } = this.#parts;
+    const node = readInstalled(machine.files, configPath());
+    const certificates = readCertificates(node);
+    const recovered = await openDataFolder(node, random);
+    if (!Object.values(portsOf(node)).every((port) => network.isFree(machine, port)))
+      return this.#onExit('portUnavailable', 'one of its ports or addresses is unavailable');
+    this.#state = { state: 'running', restarts: this.#state.restarts, reason: null };
+    const own = { node, recovered, certificates, pid: random.integer(100, 4_000_000) };
+    const process = new NodeProcess({ ...this.#parts, ...own, onExit: (reason) => this.#onExit(reason, null) });
+    if (!process.isAlive) return;
+    this.process = process;
+    this.#tellStarters();
+  }
+
+  #onStartFailed(error: unknown): void {
+    const reason = exitReasonFor(error);
+    if (reason !== null) return this.#onExit(reason, (error as Error).message);
+    // A bug must end the simulation, not look like a node that crashes.
+    this.#parts.scheduler.after(0, () => {
+      throw error;
+    });
+  }
+
+  #onExit(exitReason: ExitReason, lastWords: string | null): void {
+    const isKill = exitReason === 'signal';
+    const decision = decideRestart(defaultRestartPolicy, this.#fastExits, {
+      code: isKill ? null : nodeExitCodes[exitReason as keyof typeof nodeExitCodes],
+      signal: isKill ? 'SIGKILL' : null,
+      livedMs: this.#parts.scheduler.nowMs - this.#launchedAtMs,
+      onRequest: isKill,
+    });
+    const reason = lastWords === null ? decision.why : `${decision.why}: ${lastWords}`;
+    const { restarts } = this.#state;
+    this.process = null;
+    if (decision.kind === 'giveUp') {
+      this.#state = { state: 'failed', restarts, reason, exitReason };
+      return this.#tellStarters();
+    }
+    this.#state = { state: 'restarting', restarts: restarts + 1, reason, exitReason };
+    this.#fastExits = decision.fastExits;
+    this.#isFailing = decision.isFailing;
+    this.#launchAfter(decision.afterMs);
+    if (decision.isFailing) this.#tellStarters();
+  }
+
+  #tellStarters(): void {
+    for (const resolve of this.#starting.splice(0)) resolve();
+  }
+}
+
+function exitReasonFor(error: unknown): ExitReason | null {
+  if (error instanceof KeyUnreadableError) return 'keyUnreadable';
+  if (error instanceof ConfigError || error instanceof CertificateError) return 'badConfig';
+  if (error instanceof DataDamagedError || error instanceof DataMismatchError) return 'dataRefused';
+  return error instanceof SupersededError ? 'superseded' : null;
+}

@@ -1,0 +1,278 @@
+/**
+ * Connects the real parts of a node, as node.ts does, to a simulated disk and network. Left out are faults, alerts,
+ * scheduled backups, probes, the comparison of replicas and the node's own snapshots: no simulated log gets long enough.
+ */
+import { posix } from 'node:path';
+import { pino } from 'pino';
+import type { Random } from '../../../../cluster-node/basics/random.ts';
+import { firstConfiguration } from '../../../../cluster-node/contract/configuration.ts';
+import type { ExitReason } from '../../../../cluster-node/contract/exit-codes.ts';
+import { hasServed } from '../../../../cluster-node/contract/generation.ts';
+import { nodeLayout } from '../../../../cluster-node/contract/host-layout.ts';
+import { namedIn } from '../../../../cluster-node/contract/node-config.ts';
+import { ANSWER_WITHIN_MS, TurnKeeper } from '../../../../cluster-node/maintenance/turn-keeper.ts';
+import { TurnNote } from '../../../../cluster-node/maintenance/turn-note.ts';
+import type { CoreEvent, Input } from '../../../../cluster-node/paxos/interface.ts';
+import { createCore } from '../../../../cluster-node/runtime/birth/create-core.ts';
+import { ClientPort } from '../../../../cluster-node/runtime/clients/client-port.ts';
+import { PendingCalls } from '../../../../cluster-node/runtime/clients/pending.ts';
+import { Alarms } from '../../../../cluster-node/runtime/events/alarms.ts';
+import { EventLog } from '../../../../cluster-node/runtime/events/event-log.ts';
+import { CoreLoop } from '../../../../cluster-node/runtime/loop/core-loop.ts';
+import { LogDisk } from '../../../../cluster-node/runtime/loop/log-disk.ts';
+import { bestSuccessor, Handover } from '../../../../cluster-node/runtime/members/handover.ts';
+import { LeaderPlacement } from '../../../../cluster-node/runtime/members/leader-placement.ts';
+import { MemberChanges } from '../../../../cluster-node/runtime/members/member-changes.ts';
+import { Membership } from '../../../../cluster-node/runtime/members/membership.ts';
+import { Reconfiguring } from '../../../../cluster-node/runtime/members/reconfiguring.ts';
+import { StateKeeper } from '../../../../cluster-node/runtime/state/state-keeper.ts';
+import { NodeMeters } from '../../../../cluster-node/runtime/telemetry/sample.ts';
+import type { Scheduler } from '../../../../cluster-node/simulator/scheduler.ts';
+import type { Tls } from './certificates.ts';
+import { type Installed, type Recovered, stateOf } from './data-folder.ts';
+import { Links, type Peer } from './links.ts';
+import { LogFile } from './log-file.ts';
+import { type Machine, textAt } from './machine.ts';
+import type { Network } from './network.ts';
+import { parseSnapshot, type Snapshot, snapshotFile } from './snapshot-bytes.ts';
+
+export const HANDOVER_ON_STOP_MS = 1000;
+const logger = pino({ enabled: false });
+const nothing = () => undefined;
+
+export interface WiringParts {
+  readonly scheduler: Scheduler;
+  readonly random: Random;
+  readonly network: Network<Peer>;
+  readonly machine: Machine;
+  readonly node: Installed;
+  readonly recovered: Recovered;
+  readonly boot: number;
+  readonly tls: () => Tls;
+  readonly isAlive: () => boolean;
+  readonly isStopping: () => boolean;
+  readonly onSuperseded: (generationId: string) => void;
+  readonly exit: (reason: ExitReason) => void;
+}
+
+export class Wiring {
+  readonly meters = new NodeMeters();
+  readonly membership: Membership;
+  readonly eventLog: EventLog;
+  readonly alarms: Alarms;
+  readonly log: LogFile;
+  readonly links: Links;
+  readonly pending: PendingCalls;
+  readonly state: StateKeeper;
+  readonly loop: CoreLoop;
+  readonly handover: Handover;
+  readonly placement: LeaderPlacement;
+  readonly reconfiguring: Reconfiguring;
+  readonly port: ClientPort;
+  readonly turns: TurnKeeper;
+  snapshot: Snapshot | null;
+  readonly #parts: WiringParts;
+  readonly #submit = (input: Input) => this.loop.submit(input);
+
+  constructor(parts: WiringParts) {
+    const { node, recovered, boot } = parts;
+    const { config, self } = node;
+    const { meters } = this;
+    this.#parts = parts;
+    this.snapshot = recovered.snapshot;
+    const membership = new Membership(firstConfiguration(config.members), {
+      named: namedIn(config),
+      contacts: config.contacts,
+    });
+    membership.change({ ...recovered, fromSlot: recovered.configurationFrom }, performance.now());
+    const nameOf = (member: number) => membership.nameOf(member);
+    const eventLog = new EventLog({ logger, meters, nameOf });
+    const alarms = new Alarms(eventLog);
+    [this.membership, this.eventLog, this.alarms] = [membership, eventLog, alarms];
+    this.log = new LogFile({
+      ...parts,
+      ...node,
+      content: recovered.log,
+      snapshotSlot: () => this.snapshot?.slot ?? 0,
+      onDurable: (upTo) => this.#submit({ kind: 'durable', upTo }),
+      onLost: () => parts.exit('diskFailed'),
+    });
+    this.links = this.#createLinks();
+    this.pending = new PendingCalls({
+      nowMs: () => performance.now(),
+      abandon: (sequence) => this.#submit({ kind: 'abandon', request: this.port.requestId(sequence) }),
+      startRead: (sequence) => this.#submit({ kind: 'read', request: this.port.requestId(sequence) }),
+      onWriteFailed: nothing,
+      mayAnswer: () => true,
+    });
+    this.state = new StateKeeper(recovered.machine, {
+      membership,
+      alarms,
+      snapshots: { take: nothing },
+      hasOlderMember: () => false,
+      check: { onApplied: nothing, onInstalled: nothing, onSnapshotDue: nothing, onSnapshot: nothing },
+      onConfiguration: (configuration, fromSlot) => this.links.onConfiguration(configuration, fromSlot),
+    });
+    this.loop = this.#createLoop();
+    const following = {
+      self: self.memberSlot,
+      status: () => this.loop.status(),
+      configuration: () => membership.configuration,
+      submit: this.#submit,
+      onEvent: (listener: (event: CoreEvent) => void) => eventLog.listen(listener),
+      nameOf,
+    };
+    this.handover = new Handover(following);
+    this.placement = new LeaderPlacement({
+      ...following,
+      config,
+      eventLog,
+      handover: this.handover,
+      send: (to, call) => this.links.sendCall(to, call),
+      hasFault: () => false,
+      isStrained: () => parts.isStopping() || this.turns.holder === self.memberSlot,
+    });
+    this.reconfiguring = new Reconfiguring(following);
+    const stepDown = () => this.handOverToBest(config.electionTimeoutMs + HANDOVER_ON_STOP_MS);
+    const { pending, state, loop, links, handover, placement, reconfiguring, log: storage } = this;
+    this.port = new ClientPort({
+      config,
+      self,
+      boot,
+      meters,
+      pending,
+      membership,
+      state,
+      loop,
+      storage,
+      handover,
+      placement,
+      links,
+      alarms,
+      check: { isOdd: () => false },
+      gate: { isShut: false, admission: () => null },
+      logDisk: new LogDisk({ dataDir: node.dataDir, storage, alarms, logger }),
+      memory: { isShort: false, quotaBytes: null },
+      largeWrites: { wereMade: false },
+      memberChanges: new MemberChanges({ ...following, reconfiguring, links, stepDown }),
+      metricSources: () => {
+        throw new Error('a simulated node has no metrics');
+      },
+    });
+    this.turns = this.#createTurns(stepDown);
+  }
+
+  async handOverToBest(timeoutMs: number): Promise<void> {
+    const { scheduler, node } = this.#parts;
+    const { underWay } = this.handover;
+    if (underWay) await Promise.race([underWay, new Promise<void>((resolve) => scheduler.after(timeoutMs, resolve))]);
+    const status = this.loop.status();
+    const target = bestSuccessor(status, node.config.electionTimeoutMs, {
+      isPreferred: (member) => this.placement.isInSite(member),
+      inMaintenance: this.turns.holder,
+    });
+    if (status.role === 'leader' && target !== undefined) await this.handover.to(target, timeoutMs);
+  }
+
+  #createLinks(): Links {
+    const { node, recovered, random } = this.#parts;
+    const { membership, eventLog, alarms } = this;
+    return new Links({
+      ...this.#parts,
+      membership,
+      alarms,
+      delayMs: random.between(0.2, 2),
+      disk: () => ({ incarnation: recovered.superblock.incarnation, syncedUpTo: this.log.syncedUpTo }),
+      hasServed: () => hasServed(this.loop.status().decidedUpTo, node.config.seed),
+      onLink: (member, up) => {
+        const text = `${up ? 'connected to' : 'lost the connection to'} ${membership.nameOf(member)}`;
+        eventLog.record({ kind: up ? 'peerUp' : 'peerDown', memberSlot: member, text });
+        this.#submit({ kind: 'link', member, up });
+      },
+      onMessage: (from, message) => this.#submit({ kind: 'message', from, message }),
+      onCall: (from, call) => {
+        if ('maintenance' in call) this.turns.hear(from, call.maintenance);
+        else if (!('id' in call || 'log' in call)) this.placement.onCall(from, call);
+      },
+    });
+  }
+
+  #createLoop(): CoreLoop {
+    const { node, recovered, boot } = this.#parts;
+    const { pending, state } = this;
+    return new CoreLoop(createCore(node, recovered, boot), {
+      nowMs: () => performance.now(),
+      log: this.log,
+      peers: this.links,
+      apply: (slot, value) => state.apply(slot, value),
+      decidesAlone: () => false,
+      onApplied: ({ request, result }) => {
+        if (request.origin === node.self.memberSlot && request.boot === boot) pending.applied(request.sequence, result);
+      },
+      onAppliedUpTo: (slot) => this.port.onApplied(slot),
+      onReadTaken: () => pending.readTaken(),
+      onReadReady: ({ sequence }, readSlot) => {
+        pending.readReady(sequence, readSlot);
+        pending.appliedUpTo(state.machine.appliedUpTo);
+      },
+      onRefused: ({ sequence }, reason) => pending.refused(sequence, reason),
+      onLost: ({ sequence }) => pending.lost(sequence),
+      onEvent: (event) => this.eventLog.onCoreEvent(event),
+      onLogUnreadable: nothing,
+      onEntryDamaged: nothing,
+      onTicked: nothing,
+      snapshotSlot: () => this.snapshot?.slot ?? 0,
+      offersSnapshot: () => false,
+      onFetchSnapshot: (from, slot) => void this.#fetchSnapshot(from, slot),
+      onInstall: (slot) => {
+        state.install(slot);
+        this.port.onApplied(state.machine.appliedUpTo);
+      },
+    });
+  }
+
+  async #fetchSnapshot(from: number, minSlot: number): Promise<void> {
+    const { files, dataDir, config } = this.#parts.node;
+    const bytes = this.links.peerOf(from)?.snapshotBytes;
+    if (!bytes) return this.#submit({ kind: 'snapshotFailed', slot: minSlot });
+    const snapshot = (this.snapshot = parseSnapshot(bytes));
+    files.write(`${dataDir}/${snapshotFile(snapshot.slot)}`, bytes);
+    const fetched = await stateOf(snapshot, config);
+    this.state.prepare(fetched);
+    this.#submit({
+      kind: 'snapshotInstalled',
+      slot: snapshot.slot,
+      configuration: fetched.configuration,
+      restFrom: from,
+    });
+  }
+
+  #createTurns(stepDown: () => Promise<void>): TurnKeeper {
+    const { node, random, isAlive } = this.#parts;
+    const { membership, links } = this;
+    const path = `${posix.dirname(node.birthPath)}/${nodeLayout.maintenance}`;
+    const note = new TurnNote({
+      kept: textAt(node.files, path),
+      write: async (text) => (isAlive() ? node.files.write(path, text) : undefined),
+      isMember: (nodeId) => membership.members.some((member) => member.nodeId === nodeId),
+      monotonicMs: () => performance.now(),
+      unixMs: () => Date.now(),
+    });
+    return new TurnKeeper({
+      cluster: node.config.clusterName,
+      self: node.self,
+      note,
+      configuration: () => membership.configuration,
+      isConnected: (member) => links.isConnected(member),
+      send: (to, maintenance) => links.sendCall(to, { maintenance }),
+      works: () =>
+        this.port.readBarrier((ANSWER_WITHIN_MS * 2) / 3).then(
+          () => true,
+          () => false,
+        ),
+      leader: () => this.loop.status().believedLeader,
+      stepDown: () => void stepDown(),
+      newId: () => `turn-${random.integer(0, 2 ** 32 - 1)}`,
+    });
+  }
+}

@@ -1,0 +1,189 @@
+/** Gives orders at consoles, with whatever goes wrong meanwhile: a late answer, a fault, a kill. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { ORPCError } from '@orpc/server';
+import { type ClusterView, type Failure, failureSchema } from '../../../electron/contract/model.ts';
+import type { Remedy } from '../../../electron/contract/remedies.ts';
+import type { Checks } from './checks.ts';
+import { type Calls, ConsoleKilled, SimulatedConsole, type Watcher } from './console.ts';
+import { type Order, type Seat } from './order.ts';
+import { CLUSTER, type World } from './world.ts';
+
+const COMMAND_WITHIN_MS = 30 * 60_000;
+const SAMPLES_WITHIN_MS = 5000;
+
+/** The n-th step or script of a command, counted from 1. */
+export type Point = { readonly step: number } | { readonly script: number };
+
+export interface Mishaps {
+  /** Runs while the question is open. */
+  readonly beforeAnswer?: () => Promise<void>;
+  readonly declinesOutage?: boolean;
+  readonly killAt?: Point | undefined;
+  /** The chance of a kill at each step that this seed has not interrupted yet. Repetitions thus get ever further. */
+  readonly killsAtNewSteps?: number | undefined;
+  readonly event?: { readonly at: Point; readonly happen: () => void } | undefined;
+}
+
+interface Result {
+  readonly state: 'succeeded' | 'refused' | 'declined' | 'failed' | 'killed';
+  readonly text: string;
+  readonly remedies?: readonly Remedy[] | undefined;
+}
+
+interface UnderWay {
+  readonly mishaps: Mishaps;
+  steps: number;
+  scripts: number;
+  step: string | null;
+  readonly ended: Promise<void>;
+}
+
+/** One person, with one state folder. */
+export class Operator {
+  readonly name: string;
+  /** What the last command has recommended. */
+  advice: readonly Remedy[] = [];
+  readonly #world: World;
+  readonly #checks: Checks;
+  /** The commands to which the operator has said yes. */
+  readonly #underWay = new Set<UnderWay>();
+  #console: SimulatedConsole | null = null;
+
+  constructor(name: string, { world, checks }: { world: World; checks: Checks }) {
+    this.name = name;
+    this.#world = world;
+    this.#checks = checks;
+  }
+
+  /** Starts the console again if it was killed. Throws ConsoleKilled, and what the calls throw. */
+  async use<T>(work: (calls: Calls) => T | Promise<T>): Promise<T> {
+    return (await this.#open()).use(work);
+  }
+
+  /** The ends of the commands that were accepted and still run. */
+  get running(): Promise<void>[] {
+    return [...this.#underWay].map(({ ended }) => ended);
+  }
+
+  look(): Promise<Seat> {
+    return this.use(seatAt);
+  }
+
+  async give(order: Order, mishaps: Mishaps = {}): Promise<Result> {
+    const { story, scheduler } = this.#world;
+    let hasEnded = false;
+    scheduler.after(COMMAND_WITHIN_MS, () => hasEnded || story.fail('every command ends', order.title));
+    const result = await this.#give(order, mishaps).catch((error: unknown): Result => {
+      if (error instanceof ConsoleKilled) return { state: 'killed', text: '' };
+      if (!(error instanceof ORPCError) || error.code !== 'FAILED') throw error;
+      return { ...this.#failed(failureSchema.parse(error.data), error.cause), state: 'refused' };
+    });
+    hasEnded = true;
+    this.advice = result.remedies ?? [];
+    story.tell(`${this.name}:   ${result.state} ${result.text}`.trimEnd());
+    story.count(`commands ${result.state}`);
+    this.#checks.checkWrites();
+    return result;
+  }
+
+  close(): void {
+    this.#console?.kill();
+  }
+
+  async #give(order: Order, mishaps: Mishaps): Promise<Result> {
+    const { story, scheduler } = this.#world;
+    const console = await this.#open();
+    story.tell(`${this.name}: ${order.title}`);
+    const seat = await console.use(seatAt);
+    const preview = await console.use(() => order.preview(seat));
+    const shownAtMs = scheduler.nowMs;
+    if (preview.refusals?.length)
+      return { state: 'refused', text: preview.refusals.join(' '), remedies: preview.remedies };
+    if (preview.outage && mishaps.declinesOutage) return { state: 'declined', text: 'the outage' };
+    await mishaps.beforeAnswer?.();
+    if (mishaps.beforeAnswer || preview.outage)
+      story.tell(`${this.name}:   yes${preview.outage ? ', to an outage' : ''}`);
+    const { promise: ended, resolve } = Promise.withResolvers<void>();
+    const underWay = { mishaps, steps: 0, scripts: 0, step: null, ended };
+    const end = this.#checks.accept(preview, { shownAtMs, clusterId: seat.found?.clusterId });
+    this.#underWay.add(underWay);
+    try {
+      const started = await console.use(preview.run);
+      if (started === null) return { state: 'succeeded', text: '' };
+      const { failure, outcome, remedies } = await console.follow(started.operationId);
+      return failure === null ? { state: 'succeeded', text: outcome ?? '', remedies } : this.#failed(failure);
+    } finally {
+      this.#underWay.delete(underWay);
+      end();
+      resolve();
+    }
+  }
+
+  #failed({ kind, message, remedies }: Failure, cause?: unknown): Result {
+    if (kind === 'internal')
+      this.#world.story.fail('no internal error', cause instanceof Error ? stackOf(cause) : message);
+    return { state: 'failed', text: `(${kind}) ${message}`, remedies };
+  }
+
+  async #open(): Promise<SimulatedConsole> {
+    if (this.#console?.isAlive) return this.#console;
+    const { story } = this.#world;
+    const watcher: Watcher = {
+      onStep: (step) => this.#reach(step),
+      onScript: ({ name, effect, host }) => {
+        story.note(`${this.name}:       ${name} on ${host}`);
+        if (effect === 'changes' && this.#underWay.size === 0 && !(name === 'fenceData' && this.#checks.mayFence))
+          story.fail('looking changes nothing', `${this.name} ran ${name} on ${host} without an order`);
+        this.#reach(null);
+      },
+      onError: (error) => story.fail('no internal error', stackOf(error)),
+    };
+    const console = new SimulatedConsole({ name: this.name, world: this.#world, watcher });
+    this.#console = console;
+    // Like a command, it waits for the first reports of the hosts.
+    const isObserved = ({ nodes }: ClusterView) => nodes.every(({ observedAtUnixMs }) => observedAtUnixMs !== null);
+    for (let waitedMs = 0; waitedMs < SAMPLES_WITHIN_MS; waitedMs += 250) {
+      if ((await console.use((calls) => calls.fleet.get())).clusters.every(isObserved)) break;
+      await sleep(250);
+    }
+    return console;
+  }
+
+  /** `step` null: a script is sent. */
+  #reach(step: string | null): void {
+    const { story, scheduler, random } = this.#world;
+    if (step !== null) story.note(`${this.name}:     ${step}`);
+    if (step !== null) story.count(`begun ${step}`);
+    for (const underWay of this.#underWay) {
+      const point = step === null ? { script: ++underWay.scripts } : { step: ++underWay.steps };
+      underWay.step = step ?? underWay.step;
+      const { killAt, killsAtNewSteps = 0, event } = underWay.mishaps;
+      if (event && isSame(event.at, point)) scheduler.after(0, event.happen);
+      const isNew = step !== null && story.seen[`interrupted ${step}`] === undefined;
+      if (!(killAt && isSame(killAt, point)) && !(isNew && random.chance(killsAtNewSteps))) continue;
+      if (step !== null && random.chance(0.7)) this.#kill(underWay);
+      else scheduler.after(random.gap(step === null ? 5 : 300), () => this.#kill(underWay));
+    }
+  }
+
+  #kill(underWay: UnderWay): void {
+    if (!this.#underWay.has(underWay) || !this.#console?.isAlive) return;
+    const { story } = this.#world;
+    story.tell(`${this.name}'s console is killed${underWay.step === null ? '' : ` at "${underWay.step}"`}`);
+    if (underWay.step !== null) story.count(`interrupted ${underWay.step}`);
+    this.#console.kill();
+  }
+}
+
+async function seatAt(calls: Calls): Promise<Seat> {
+  const { hosts, clusters } = await calls.fleet.get();
+  return { calls, hosts, found: clusters.find(({ name }) => name === CLUSTER) ?? null };
+}
+
+function isSame(one: Point, other: Point): boolean {
+  return JSON.stringify(one) === JSON.stringify(other);
+}
+
+export function stackOf(error: unknown): string {
+  return typeof error === 'object' && error !== null && 'stack' in error ? String(error.stack) : String(error);
+}

@@ -1,0 +1,82 @@
+/** An order is a command with its arguments. It can be given again, and at another console. */
+import type { ClusterView, HostView } from '../../../electron/contract/model.ts';
+import type { Remedy } from '../../../electron/contract/remedies.ts';
+import type { Calls } from './console.ts';
+
+/** What the operator has in front of them at one console. */
+export interface Seat {
+  readonly calls: Calls;
+  readonly hosts: readonly HostView[];
+  /** null: this console does not know the cluster. */
+  readonly found: ClusterView | null;
+}
+
+export interface SeatAtCluster extends Seat {
+  readonly cluster: ClusterView;
+  readonly clusterId: string;
+}
+
+/** The acknowledged writes that the operator gives up, should a later generation serve. */
+export interface Loss {
+  readonly upToGeneration: number;
+  /** The writes of this generation and of earlier ones stay. */
+  readonly afterGeneration?: number;
+  /** Writes that were acknowledged before this virtual time stay. */
+  readonly sinceMs?: number;
+  /**
+   * It is accepted only because the majority is lost, whose nodes may go on serving out of reach. Other losses include
+   * no write from after the command's end.
+   */
+  readonly needsLostMajority?: true;
+}
+
+export interface Preview {
+  readonly refusals?: readonly string[];
+  readonly remedies?: readonly Remedy[] | undefined;
+  /** It says that writes stop. */
+  readonly outage?: boolean | undefined;
+  /** `cluster`: all of it. */
+  readonly loss?: Loss | 'cluster' | undefined;
+  /** Says yes, with the preview's consent. Returns the operation to follow, if there is one. */
+  readonly run: () => Promise<{ readonly operationId: string } | null>;
+}
+
+export interface Order {
+  readonly title: string;
+  readonly preview: (seat: Seat) => Preview | Promise<Preview>;
+  /** The id of the node that it stops until somebody starts it. */
+  readonly stops?: string | undefined;
+  /** Whatever happens between its repetitions, at most one new generation serves. */
+  readonly replacesDataOnce?: true;
+  /** Whether a healthy cluster is as one run leaves it. Missing: the same voters work, in the same generation. */
+  readonly hasEnded?: (now: ClusterView | null, before: ClusterView | null) => boolean;
+}
+
+/** The command line ends like this before it asks the engine. */
+export function refused(why: string): Preview {
+  return { refusals: [why], run: async () => null };
+}
+
+export function atCluster(preview: (seat: SeatAtCluster) => Preview | Promise<Preview>): Order['preview'] {
+  return (seat) => {
+    const { found: cluster } = seat;
+    return cluster === null ? refused('no such cluster') : preview({ ...seat, cluster, clusterId: cluster.clusterId });
+  };
+}
+
+export function hostIdOf({ hosts }: Seat, name: string): string {
+  const host = hosts.find((one) => one.name === name);
+  if (host === undefined) throw new Error(`the console has no host ${name}`);
+  return host.hostId;
+}
+
+/** Whether the cluster has changed by exactly this, and nothing is left unfinished. */
+export function differsBy({ voters = 0, down = 0, generations = 0 }): NonNullable<Order['hasEnded']> {
+  return (now, before) =>
+    now !== null &&
+    before !== null &&
+    now.unfinished.length === 0 &&
+    now.quorum.voters === before.quorum.voters + voters &&
+    now.quorum.working === now.quorum.voters - down &&
+    now.generationNumber === (before.generationNumber ?? 1) + generations;
+}

@@ -1,0 +1,195 @@
+/** The operator's commands, each as the command line gives it: the preview's calls, then the call that says yes. */
+import type { Action } from '../../../electron/contract/actions.ts';
+import type { RotateOrder } from '../../../electron/contract/certificates.ts';
+import { consentToRestarts } from '../../../electron/contract/consent.ts';
+import type { MembersChange } from '../../../electron/contract/members.ts';
+import type { NodeView } from '../../../electron/contract/model.ts';
+import { atCluster, differsBy, hostIdOf, type Order, type Preview, type Seat, type SeatAtCluster } from './order.ts';
+import { CLUSTER } from './world.ts';
+
+export type NamedNode = Pick<NodeView, 'nodeId' | 'name'>;
+
+/** Slow heartbeats make idle time cheap. */
+const TIMEOUTS = { heartbeatMs: 500, electionTimeoutMs: 1500 };
+const why = null;
+
+export function create(hosts: readonly string[]): Order {
+  return {
+    title: `create on ${hosts.join(', ')}`,
+    hasEnded: worksOn(hosts),
+    preview: (seat) =>
+      seat.found === null ? { run: () => seat.calls.clusters.create(newCluster(seat, hosts)) } : apply.preview(seat),
+  };
+}
+
+export function restoreAsNew(hosts: readonly string[], path: string): Order {
+  return {
+    title: `restore the backup as a new cluster on ${hosts.join(', ')}`,
+    hasEnded: worksOn(hosts),
+    preview: (seat) =>
+      seat.found === null || seat.found.lifecycle === 'incomplete'
+        ? { run: () => seat.calls.backups.restore({ ...newCluster(seat, hosts), path }) }
+        : apply.preview(seat),
+  };
+}
+
+function newCluster(seat: Seat, hosts: readonly string[]) {
+  const hostIds = hosts.map((name) => hostIdOf(seat, name));
+  return { name: CLUSTER, hostIds, peerPort: null, clientPort: null, timeouts: TIMEOUTS };
+}
+
+function worksOn(hosts: readonly string[]): NonNullable<Order['hasEnded']> {
+  return (now) => now?.unfinished.length === 0 && now.quorum.working === hosts.length;
+}
+
+export const apply: Order = {
+  title: 'apply',
+  preview: atCluster(async ({ calls, cluster, clusterId }) => {
+    const { refusals, remedies, hash: plan } = await calls.clusters.plan({ clusterId });
+    const consent = consentToRestarts(cluster);
+    return {
+      refusals,
+      remedies,
+      outage: consent?.outage,
+      run: () => calls.clusters.apply({ name: CLUSTER, plan, why, consent }),
+    };
+  }),
+};
+
+/** A setting that restarts the nodes. */
+export function configure(maxTxnOps: number): Order {
+  return {
+    title: `set max-txn-ops to ${maxTxnOps} and apply`,
+    hasEnded: (now, before) => differsBy({})(now, before) && now?.settings?.maxTxnOps === maxTxnOps,
+    preview: atCluster(({ calls, cluster, clusterId }) => {
+      const consent = consentToRestarts(cluster);
+      const run = async () => {
+        await calls.clusters.configure({ clusterId, ...TIMEOUTS, settings: { maxTxnOps } });
+        return calls.clusters.apply({ name: CLUSTER, plan: null, why, consent });
+      };
+      return { outage: consent?.outage, run };
+    }),
+  };
+}
+
+export const restart: Order = {
+  title: 'restart',
+  preview: atCluster(({ calls, cluster, clusterId }) => {
+    const consent = consentToRestarts(cluster);
+    return { outage: consent?.outage, run: () => calls.clusters.restart({ clusterId, why, consent }) };
+  }),
+};
+
+export function rotate(order: Partial<RotateOrder>): Order {
+  return {
+    title: `rotate certificates ${Object.keys(order).join(', ')}`.trim(),
+    ...(order.hold && { hasEnded: (now) => now?.unfinished.length === 1 && now.quorum.working === now.quorum.voters }),
+    preview: atCluster(({ calls, cluster, clusterId }) => {
+      const consent = consentToRestarts(cluster);
+      const request = { clusterId, authority: false, hold: false, confirmName: CLUSTER, why, consent, ...order };
+      return { outage: consent?.outage, run: () => calls.clusters.rotateCertificates(request) };
+    }),
+  };
+}
+
+async function previewAction({ calls }: SeatAtCluster, action: Action): Promise<Preview> {
+  const { refusals, remedies, consent } = await calls.actions.preview(action);
+  return { refusals, remedies, outage: consent?.outage, run: () => calls.actions.run({ ...action, consent }) };
+}
+
+export function onNode(kind: 'nodeStart' | 'nodeStop' | 'nodeRestart' | 'nodeKill', node: NamedNode): Order {
+  return {
+    title: `${kind.slice('node'.length).toLowerCase()} ${node.name}`,
+    stops: kind === 'nodeStop' ? node.nodeId : undefined,
+    hasEnded: differsBy({ down: Number(kind === 'nodeStop') }),
+    preview: atCluster((seat) => previewAction(seat, { kind, clusterId: seat.clusterId, nodeId: node.nodeId })),
+  };
+}
+
+export function failover({ name, nodeId: target }: NamedNode): Order {
+  return {
+    title: `move the leader to ${name}`,
+    preview: atCluster((seat) => previewAction(seat, { kind: 'failover', clusterId: seat.clusterId, target })),
+  };
+}
+
+export const abandon: Order = {
+  title: 'abandon',
+  preview: atCluster((seat) => previewAction(seat, { kind: 'abandon', clusterId: seat.clusterId })),
+};
+
+export const destroy: Order = {
+  title: 'destroy',
+  hasEnded: (now) => now === null,
+  preview: atCluster(async (seat) => {
+    const action = { kind: 'clusterDestroy', clusterId: seat.clusterId, confirmName: CLUSTER } as const;
+    return { ...(await previewAction(seat, action)), outage: true, loss: 'cluster' };
+  }),
+};
+
+async function previewMembers({ calls }: SeatAtCluster, change: MembersChange, confirmName: string | null) {
+  const { refusals, remedies, consent, stopsWrites } = await calls.clusters.previewMembers(change);
+  const run = () => calls.clusters.changeMembers({ change, confirmName, acceptOutage: stopsWrites, consent, why });
+  return { refusals, remedies, outage: stopsWrites, run };
+}
+
+function newNode(seat: SeatAtCluster, host: string) {
+  return {
+    clusterId: seat.clusterId,
+    hostId: hostIdOf(seat, host),
+    dataFolder: null,
+    peerPort: null,
+    clientPort: null,
+  };
+}
+
+export function addNode(host: string): Order {
+  return {
+    title: `add a node on ${host}`,
+    hasEnded: differsBy({ voters: 1 }),
+    preview: atCluster((seat) => previewMembers(seat, { kind: 'add', ...newNode(seat, host) }, null)),
+  };
+}
+
+export function removeNode({ name, nodeId }: NamedNode): Order {
+  return {
+    title: `remove ${name}`,
+    hasEnded: differsBy({ voters: -1 }),
+    preview: atCluster((seat) => previewMembers(seat, { kind: 'remove', clusterId: seat.clusterId, nodeId }, name)),
+  };
+}
+
+export function replaceNode({ name, nodeId }: NamedNode, host: string): Order {
+  return {
+    title: `replace ${name} on ${host}`,
+    preview: atCluster((seat) => previewMembers(seat, { kind: 'replace', nodeId, ...newNode(seat, host) }, name)),
+  };
+}
+
+export function moveNode({ name, nodeId }: NamedNode, dataFolder: string | null): Order {
+  return {
+    title: `move ${name} to ${dataFolder ?? 'its usual folder'}`,
+    preview: atCluster((seat) =>
+      previewMembers(seat, { kind: 'move', clusterId: seat.clusterId, nodeId, dataFolder }, null),
+    ),
+  };
+}
+
+export const look: Order = {
+  title: 'look',
+  preview: atCluster(async ({ calls, clusterId }) => {
+    await calls.clusters.shared({ clusterId });
+    await calls.restores.setAside({ clusterId });
+    await calls.clusters.plan({ clusterId });
+    return { run: async () => null };
+  }),
+};
+
+export const adopt: Order = {
+  title: 'adopt',
+  preview: async ({ calls, hosts }) => {
+    const request = { hostIds: hosts.map(({ hostId }) => hostId), cluster: CLUSTER, authority: null };
+    const { digest } = await calls.clusters.lookToAdopt(request);
+    return { run: () => calls.clusters.adopt({ ...request, digest }).then(() => null) };
+  },
+};

@@ -1,0 +1,57 @@
+/** What happens in one seed, in words and in figures, and the first promise that is broken. */
+import type { Scheduler } from '../../../cluster-node/simulator/scheduler.ts';
+
+export type Invariant =
+  | 'acknowledged writes are kept'
+  | 'no outage without consent'
+  | 'one holder of the lock'
+  | 'looking changes nothing'
+  | 'run again ends like one run'
+  | 'a stopped node stays stopped'
+  | 'the remedies lead to a serving cluster'
+  | 'every command ends'
+  | 'no internal error';
+
+export interface Broken {
+  readonly invariant: Invariant;
+  readonly detail: string;
+}
+
+export class Story {
+  /** Commands and events. */
+  readonly lines: string[] = [];
+  /** The same, with every step and every script between them. */
+  readonly trace: string[] = [];
+  /** How often each thing happened. */
+  readonly seen: Record<string, number> = {};
+  violation: Broken | null = null;
+  readonly #scheduler: Scheduler;
+
+  constructor(scheduler: Scheduler) {
+    this.#scheduler = scheduler;
+  }
+
+  tell(text: string): void {
+    if (this.violation === null) this.lines.push(this.note(text));
+  }
+
+  note(text: string): string {
+    const line = `${inSeconds(this.#scheduler.nowMs).padStart(10)}  ${text}`;
+    if (this.violation === null) this.trace.push(line);
+    return line;
+  }
+
+  count(name: string, times = 1): void {
+    this.seen[name] = (this.seen[name] ?? 0) + times;
+  }
+
+  /** Ends the seed. */
+  fail(invariant: Invariant, detail: string): void {
+    this.tell(`BROKEN: ${invariant}: ${detail}`);
+    this.violation ??= { invariant, detail };
+  }
+}
+
+export function inSeconds(ms: number): string {
+  return `${(ms / 1000).toFixed(3)} s`;
+}

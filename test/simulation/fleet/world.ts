@@ -1,0 +1,251 @@
+/** The hosts, their nodes and clients, and what befalls them. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Random } from '../../../cluster-node/basics/random.ts';
+import type { AgentCall } from '../../../cluster-node/contract/agent.ts';
+import { type Configuration, votersOf } from '../../../cluster-node/contract/configuration.ts';
+import type { Scheduler } from '../../../cluster-node/simulator/scheduler.ts';
+import type { NewHost } from '../../../electron/contract/model.ts';
+import type { AgentChannel } from '../../../electron/engine/agents/agent-link.ts';
+import type { AgentTarget } from '../../../electron/engine/agents/agent-session.ts';
+import { EtcdClient } from '../../../electron/engine/etcd/client.ts';
+import type { Caller, Fate } from './host/connection.ts';
+import type { SimulatedHost } from './host/host.ts';
+import { type SimulatedCall, SimulatedHosts } from './host/hosts.ts';
+import { Clients } from './node/clients.ts';
+import { reaches } from './node/network.ts';
+import { SimulatedNodes } from './node/nodes.ts';
+import type { NodeProcess } from './node/process.ts';
+import type { Story } from './story.ts';
+import { currentProcess, inWorld, type VirtualProcess } from './virtual/virtual-time.ts';
+
+export const CLUSTER = 'main';
+
+/** `apart`: in a network of its own with the others that are apart, and with some clients. */
+type Absence = 'loses power' | 'is cut off' | 'is apart';
+const ABSENCES: readonly Absence[] = ['loses power', 'is cut off', 'is apart'];
+const CHANGING_CALLS = new Set<AgentCall>([
+  'start',
+  'stop',
+  'restart',
+  'kill',
+  'remove',
+  'reconfigure',
+  'transferLeadership',
+]);
+const FAR_ZONE = 1;
+const SERVED_WITHIN_MS = 2500;
+
+/** Is told of each script, and of each call to an agent that changes a node. */
+export type OnCall = (call: Pick<SimulatedCall, 'host' | 'effect'> & { readonly name: string }) => void;
+
+export class World {
+  readonly scheduler: Scheduler;
+  readonly story: Story;
+  /** For the consoles' files. */
+  readonly folder: string;
+  readonly random: Random;
+  readonly nodes: SimulatedNodes;
+  readonly hosts: SimulatedHosts;
+  readonly clients: Clients;
+  /** The hosts' names. The last host is spare. */
+  readonly names: readonly string[];
+  readonly farSide = { isReachable: true, zone: FAR_ZONE };
+  readonly #disturbances: { readonly atMs: number; readonly hostsAway: number }[] = [];
+  /** Each absence has its own object, so that a planned return ends no later one. */
+  readonly #away = new Map<string, { readonly how: Absence }>();
+  readonly #watchers = new WeakMap<Caller, OnCall>();
+  /** The newest of each generation. A node that was removed while it was away still counts itself. */
+  readonly #configurations = new Map<string, Configuration>();
+  /** The chance that the answer to a script is late or lost. */
+  flakiness = 0;
+  /** When a host last went away or lost its disk. */
+  hostFailedAtMs = Number.NEGATIVE_INFINITY;
+  #lostDisks = 0;
+  #isCalm = false;
+
+  constructor({ scheduler, story, folder }: Pick<World, 'scheduler' | 'story' | 'folder'>) {
+    this.scheduler = scheduler;
+    this.story = story;
+    this.folder = folder;
+    this.random = scheduler.stream(1);
+    this.nodes = new SimulatedNodes({ scheduler, random: scheduler.stream(2) });
+    this.hosts = new SimulatedHosts({ scheduler, random: scheduler.stream(3), nodes: this.nodes });
+    this.clients = new Clients(this.nodes, CLUSTER);
+    this.names = Array.from({ length: this.random.chance(0.15) ? 6 : 4 }, (_, at) => `host-${at + 1}`);
+    for (const name of this.names) this.hosts.add(name);
+    this.hosts.onCall = (call) => {
+      inWorld(() => this.#watchers.get(call.caller)?.(call));
+      return this.#fate();
+    };
+    EtcdClient.openChannel = (endpoint, timeouts) => {
+      const process = currentProcess();
+      return this.nodes.etcdChannel({ isReachable: true, isAlive: () => process?.isAlive ?? true }, endpoint, timeouts);
+    };
+  }
+
+  loginOf(name: string): NewHost {
+    const { address, user } = this.#host(name);
+    return { name, address, port: 22, user, auth: { kind: 'agent' } };
+  }
+
+  transportFor(process: VirtualProcess, onCall: OnCall) {
+    const caller = { isAlive: () => process.isAlive };
+    this.#watchers.set(caller, onCall);
+    return this.hosts.transportFor(caller);
+  }
+
+  /** The console has connected to the host. */
+  agentChannel({ host, asRoot }: AgentTarget, process: VirtualProcess, onCall: OnCall): AgentChannel {
+    const machine = this.#host(host);
+    return inWorld(() =>
+      this.nodes.agentChannel(machine, {
+        place: asRoot ? 'system' : 'home',
+        isAlive: () => process.isAlive,
+        carries: () => reaches({ isReachable: true }, machine),
+        asConsole: (receive) => process.run(receive),
+        onCall: (name) => CHANGING_CALLS.has(name) && inWorld(() => onCall({ name, host, effect: 'changes' })),
+        delayMs: (name) => (name !== null && CHANGING_CALLS.has(name) ? this.#agentDelayMs() : 1),
+      }),
+    );
+  }
+
+  /** Something happens to one host. */
+  disturb(): void {
+    const { random } = this;
+    if (this.#isCalm) return;
+    if (this.#away.size > 0 && random.chance(0.5)) return this.returnAll();
+    const name = random.pick(this.names);
+    if (this.#away.has(name)) return this.#return(name);
+    if (random.chance(0.15) && this.#mayLoseDisk()) return this.#loseDisk(name);
+    this.#leave(name, random.pick(ABSENCES), random.gap(40_000));
+  }
+
+  /** Just enough of the hosts with nodes go away, together and in the same way, or lose their disks. */
+  loseMajority(): void {
+    const { random } = this;
+    const used = [...new Set(this.nodes.running().map(({ machine }) => machine.name))];
+    const [how, forMs] = [random.pick(ABSENCES), 20_000 + random.gap(60_000)];
+    const areDisksLost = random.chance(0.2) && used.length > 1;
+    for (const name of random.shuffled(used).slice(0, Math.ceil(used.length / 2)))
+      if (areDisksLost && this.#lostDisks < used.length - 1) this.#loseDisk(name);
+      else if (!this.#away.has(name)) this.#leave(name, how, forMs);
+  }
+
+  /** All hosts lose power for a moment. */
+  cutPower(): void {
+    if (!this.#isCalm) for (const name of this.names) this.#leave(name, 'loses power', this.random.gap(1000));
+  }
+
+  /** No host is away. */
+  get isWhole(): boolean {
+    return this.#away.size === 0;
+  }
+
+  /** All hosts return, and stay. */
+  calmDown(): void {
+    this.returnAll();
+    this.#isCalm = true;
+  }
+
+  /** No host was away, and none lost its disk. */
+  wasCalm({ fromMs, toMs }: { fromMs: number; toMs: number }): boolean {
+    const last = this.#disturbances.findLast(({ atMs }) => atMs <= toMs);
+    return last === undefined || (last.atMs <= fromMs && last.hostsAway === 0);
+  }
+
+  /** Whether a client's write is acknowledged soon. */
+  async isServing(): Promise<boolean> {
+    const sinceMs = this.scheduler.nowMs;
+    await sleep(SERVED_WITHIN_MS);
+    return (this.clients.acknowledged.at(-1)?.calledAtMs ?? 0) > sinceMs;
+  }
+
+  /** The ids of the generations of which a majority of the voters runs, and is connected. */
+  generationsWithQuorum(): Set<string> {
+    const running = this.nodes.running();
+    for (const { node, parts } of running) {
+      const { configuration } = parts.loop.status();
+      if (configuration.configId >= (this.#configurations.get(node.generationId)?.configId ?? 0))
+        this.#configurations.set(node.generationId, configuration);
+    }
+    const hasQuorum = ({ node, machine }: NodeProcess) => {
+      const configuration = this.#configurations.get(node.generationId);
+      const voters = configuration === undefined ? [] : votersOf(configuration);
+      const isPeer = (one: NodeProcess) => one.node.generationId === node.generationId && reaches(machine, one.machine);
+      return (
+        running.filter((one) => isPeer(one) && voters.includes(one.node.self.memberSlot)).length > voters.length / 2
+      );
+    };
+    return new Set(running.filter(hasQuorum).map(({ node }) => node.generationId));
+  }
+
+  #host(name: string): SimulatedHost {
+    const host = this.hosts.all.find((one) => one.name === name);
+    if (host === undefined) throw new Error(`there is no host ${name}`);
+    return host;
+  }
+
+  #fate(): Partial<Fate> | undefined {
+    const { random } = this;
+    if (this.#isCalm || !random.chance(this.flakiness)) return undefined;
+    const isAnswerLost = random.chance(0.5);
+    this.#happen(
+      isAnswerLost ? 'an answer is lost' : 'an answer is late',
+      isAnswerLost ? 'loses an answer' : 'answers late',
+    );
+    return isAnswerLost ? { isAnswerLost } : { answersAfterMs: random.gap(5000) };
+  }
+
+  /** Shorter than the time that the checks allow for a stop. */
+  #agentDelayMs(): number {
+    return this.flakiness > 0 && !this.#isCalm ? this.random.between(1, 300) : 1;
+  }
+
+  #leave(name: string, how: Absence, forMs: number): void {
+    const absence = { how };
+    this.hostFailedAtMs = this.scheduler.nowMs;
+    this.#away.set(name, absence);
+    this.#happen(`${name} ${how}`, how);
+    const host = this.#host(name);
+    if (how === 'loses power') host.powerOff();
+    else host.unplug();
+    if (how === 'is apart') {
+      host.zone = FAR_ZONE;
+      host.plugIn();
+    }
+    this.scheduler.after(forMs, () => this.#away.get(name) === absence && this.#return(name));
+  }
+
+  #return(name: string): void {
+    this.#away.delete(name);
+    this.#happen(`${name} returns`, 'returns');
+    const host = this.#host(name);
+    host.zone = 0;
+    host.plugIn();
+    host.powerOn();
+  }
+
+  returnAll(): void {
+    for (const name of this.#away.keys()) this.#return(name);
+  }
+
+  /** Some copy of the data must be left, or nothing could bring it back. */
+  #mayLoseDisk(): boolean {
+    return this.#lostDisks === 0 && this.nodes.running().length >= 3;
+  }
+
+  #loseDisk(name: string): void {
+    this.#lostDisks += 1;
+    this.hostFailedAtMs = this.scheduler.nowMs;
+    this.#happen(`${name} loses its disk`, 'loses its disk');
+    const host = this.#host(name);
+    host.loseDisk();
+    if (this.#away.get(name)?.how !== 'loses power') host.powerOn();
+  }
+
+  #happen(text: string, kind: string): void {
+    this.#disturbances.push({ atMs: this.scheduler.nowMs, hostsAway: this.#away.size });
+    this.story.tell(text);
+    this.story.count(`a host ${kind}`);
+  }
+}
