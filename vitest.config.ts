@@ -5,11 +5,11 @@ import { DEADLINE_MS } from './test/fixtures/until.ts';
 import { testFiles } from './test/groups.ts';
 import { CORES } from './test/turns.ts';
 
-const unit = { maxWorkers: CORES };
+const unit = { maxWorkers: CORES, setupFiles: ['./test/costs/meter-worker.ts'] };
 
 export default defineConfig({
   test: {
-    reporters: ['default', './test/count-reporter.ts'],
+    reporters: ['default', './test/costs/reporter.ts', './test/count-reporter.ts'],
     testTimeout: 60_000,
     hookTimeout: 120_000,
     setupFiles: ['./test/equal-bytes.ts'],

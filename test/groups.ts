@@ -6,9 +6,9 @@ const root = join(import.meta.dirname, '..');
 
 /** Tests in test/ that run within one process. */
 const WITHIN_ONE_PROCESS =
-  /^test\/(docs\/|scenarios\/|etcd\/model|released\/recordings|bench\/clients\/results|bench\/node\/(figures|http2-frames))/;
+  /^test\/(costs\/|docs\/|scenarios\/|simulation\/fleet\/(?!host\/)|etcd\/model|released\/(recordings|notes)|bench\/clients\/results|bench\/node\/(figures|http2-frames))/;
 const STARTS_PROCESSES = /from 'node:child_process'/;
-const REPLACES_MODULES_OR_GLOBALS = /vi\.(mock|stubGlobal|useFakeTimers)\(/;
+const REPLACES_MODULES_OR_GLOBALS = /vi\.(mock|stubGlobal|useFakeTimers)\(|virtual-time\.ts'/;
 
 /** `unit` files share their workers and loaded modules. Each file of the other groups gets a fresh worker. */
 type Group = 'unit' | 'unit-isolated' | 'processes';

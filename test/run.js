@@ -10,6 +10,7 @@ import { userInfo } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { condaFolder, condaPackages, GO_CLIENT, goSettings } from './clients/programs.js';
+import { installElectron } from './desktop/install-electron.js';
 import { installEtcd } from './etcd/install-etcd.js';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
@@ -127,6 +128,14 @@ async function prepareEtcd() {
   );
 }
 
+async function prepareElectron() {
+  try {
+    process.env.ELECTRON_OVERRIDE_DIST_PATH ||= await installElectron(root);
+  } catch ({ message }) {
+    process.stdout.write(`Tests of the desktop application are skipped, because there is no Electron: ${message}\n`);
+  }
+}
+
 /** Built before the tests, whose time is limited. Where it cannot be, the tests that stand on it are skipped with that reason. */
 async function prepareLab() {
   if ((await run('node', ['test/lab/main.ts', 'prepare'])) !== 0)
@@ -159,7 +168,10 @@ async function prepare() {
   if (status === 0)
     await Promise.all([
       isWanted(/lab|hosts/) && prepareLab(),
-      isWanted(/clients/) && prepareClients(),
+      // One after the other, because both may use micromamba, which locks its cache.
+      Promise.resolve(isWanted(/desktop|packaging/) && prepareElectron()).then(
+        () => isWanted(/clients/) && prepareClients(),
+      ),
       isWanted(/etcd|bench/) && prepareEtcd(),
     ]);
   return status;

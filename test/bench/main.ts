@@ -7,10 +7,12 @@
  *   clients    the same, at what Kubernetes and service discovery do: watches, leases, lists
  *   recovery   five nodes beside five of etcd, after all went at once or had full disks
  *   lost-majority  `cluster recover` with 100 MB, after two hosts of three lost power
+ *   changes    whether create, failover, restore and recover keep every write, also when they are killed
  *   backups    what a scheduled backup of 500 MB costs clients and the node
  *   site-lost  encrypted backups go to SeaweedFS, all hosts and the console are lost, and a new console restores
  *   memory     resident memory of one node beside one of etcd, for millions of versions
  *   hosts      provisioning on five hosts of the lab, and plans over a hundred
+ *   killed     whether apply, upgrade and destroy end well on hosts of the lab, wherever the engine is killed
  *   import     whether the time of `host import --all` grows faster than the number of hosts
  *   incidents  how many incidents on real hosts are explained with the right cause
  *   alerts     how soon real receivers hear that two hosts of three lost power
@@ -34,12 +36,14 @@ import { benchDeadEnds } from '../dead-ends/suite.ts';
 import { benchAlerts } from './alerts.ts';
 import { benchBackups } from './backups/cost.ts';
 import { benchSiteLost } from './backups/site-lost.ts';
+import { benchChanges } from './changes/suite.ts';
 import { benchClients } from './clients/suite.ts';
 import { benchConsole } from './console/suite.ts';
 import { benchCounting } from './counting.ts';
 import { benchDemo } from './demo.ts';
 import { benchDrill } from './drill.ts';
 import { benchImport } from './hosts/import.ts';
+import { benchKilled } from './hosts/killed.ts';
 import { benchHosts } from './hosts/suite.ts';
 import { benchIncidents } from './incidents/suite.ts';
 import { benchLimits } from './limits.ts';
@@ -68,10 +72,12 @@ const suites: Readonly<Record<string, Suite>> = {
   clients: { run: benchClients, file: 'clients/suite.ts' },
   recovery: { run: benchRecovery, file: 'recovery/suite.ts' },
   'lost-majority': { run: benchLostMajority, file: 'lost-majority.ts' },
+  changes: { run: benchChanges, file: 'changes/suite.ts' },
   backups: { run: benchBackups, file: 'backups/cost.ts' },
   'site-lost': { run: benchSiteLost, file: 'backups/site-lost.ts' },
   memory: { run: benchMemory, file: 'memory/suite.ts' },
   hosts: { run: benchHosts, file: 'hosts/suite.ts' },
+  killed: { run: benchKilled, file: 'hosts/killed.ts' },
   import: { run: benchImport, file: 'hosts/import.ts' },
   incidents: { run: benchIncidents, file: 'incidents/suite.ts' },
   alerts: { run: benchAlerts, file: 'alerts.ts' },

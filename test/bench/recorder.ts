@@ -42,6 +42,8 @@ const look = () => ({
   dataBytes: 2 ** 26,
   isDiskFull: false,
   inMaintenance: 0,
+  generation: 1,
+  caughtUpAtUnixMs: Date.now(),
   isMemoryShort: false,
   serving: { probes: [], servedMsAgo: 1, refusal: null, refusesPuts: false, stalledMs: 0 },
 });

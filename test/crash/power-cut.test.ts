@@ -2,6 +2,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { Random } from '../../cluster-node/basics/random.ts';
+import type { AlarmKind } from '../../cluster-node/contract/alarms.ts';
 import { nodeExitCodes } from '../../cluster-node/contract/exit-codes.ts';
 import { measured } from '../fixtures/measured.ts';
 import { createTestCluster, type TestCluster } from '../fixtures/test-cluster.ts';
@@ -11,6 +12,9 @@ import { cutPower, killInWrite, noteWrites } from './power-cut.ts';
 import { expectNothingWrong } from './verdict.ts';
 
 vi.setConfig({ testTimeout: longRunMs * 2 + 300_000, hookTimeout: 90_000 });
+
+/** A peer's log is shorter than it was, or holds other values. */
+const ALARMS_OF_FORGETTING = new Set<AlarmKind>(['peerLog', 'peerLogDiffers', 'logDiffers', 'logsSplit']);
 
 let cluster: TestCluster;
 
@@ -62,11 +66,19 @@ test('disks that forget what they called written are found out', async () => {
     expect(cutPower(node, random, { forget: 12 }).sectorsLost).toBeGreaterThan(0);
     node.start();
   }
-  const found = await eventually('the nodes to refuse, or to have lost what was acknowledged', async () => {
-    const ended = await Promise.race([cluster.node(2).exited(), pause(10)]);
-    if (ended === nodeExitCodes.dataRefused) return 'refused';
-    return (await client.get('key', { timeoutMs: 500 })) === 'value 40' ? false : 'lost';
+  const found = await eventually('a node to refuse its data or a peer, or the loss to show', async () => {
+    const ended = cluster.nodes.find(({ hasEnded }) => hasEnded);
+    if (ended !== undefined) return { sign: 'exit', code: await ended.exited() };
+    const alarms = (await Promise.all(cluster.nodes.map((node) => node.sample()))).flatMap((one) => one.activeAlarms);
+    if (alarms.some(({ kind }) => ALARMS_OF_FORGETTING.has(kind))) return { sign: 'alarm' };
+    return { sign: 'read', value: await client.get('key', { timeoutMs: 500 }) };
   });
   client.close();
-  measured(`a lying disk: ${found}`, 1, 'time');
+  measured(`a lying disk shows by: ${found.sign}`, 1, 'time');
+  expect([
+    { sign: 'exit', code: nodeExitCodes.dataRefused },
+    { sign: 'alarm' },
+    // All disks have forgotten at once, and no node had noted how long the others' logs were. Only the client can tell.
+    ...Array.from({ length: 39 }, (_, at) => ({ sign: 'read', value: `value ${at + 1}` })),
+  ]).toContainEqual(found);
 });

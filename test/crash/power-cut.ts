@@ -8,6 +8,7 @@ import { closeSync, openSync, readdirSync, readFileSync, rmSync, statSync, write
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Random } from '../../cluster-node/basics/random.ts';
+import { testProgram } from '../fixtures/built.ts';
 import type { TestNode } from '../fixtures/test-cluster.ts';
 import { type JournalLine, LAST_WRITE } from './write-journal.ts';
 
@@ -26,7 +27,7 @@ export interface Damage {
 
 /** Has the node's writes noted from its next start on. */
 export function noteWrites(node: TestNode): void {
-  node.nodeOptions = ['--require', join(import.meta.dirname, 'write-journal.ts')];
+  node.nodeOptions = ['--require', testProgram('write-journal')];
   node.startsWith = ['env', `SYNOD_JOURNAL_OF=${join(node.dir, 'data')}`];
 }
 

@@ -17,6 +17,7 @@ const NO_WAY_BACK: ReadonlySet<Remedy['kind']> = new Set([
   'showLog',
   'showClients',
   'showPlan',
+  'showSetAside',
   'checkHosts',
   'readRunbook',
   'unwatchPorts',

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
 import { plainLine } from '../../electron/cli/log.ts';
+import { Company } from '../fixtures/company-ca.ts';
 import { CTRL_D, noTerminals, synodAtTerminal } from './at-terminal.ts';
 import { isBuilt, root } from './synod.ts';
 
@@ -81,6 +82,20 @@ describe.runIf(isBuilt && process.platform !== 'win32')(
       const begun = await inShell('"$@"', '--state', typo, 'lab', 'status');
       expect(begun.said).toContain(`Creating the state folder ${typo}`);
       expect(existsSync(typo)).toBe(true);
+    }, 60_000);
+
+    it('keeps the key of a request and of an intermediate in a state folder that was not there', async () => {
+      const company = new Company(join(folder, 'company')).make('root').make('own', { by: 'root' });
+      const ca = async (state: string, ...words: string[]) => {
+        const { code, said } = await inShell('"$@"', '--state', join(folder, state), 'ca', ...words);
+        expect(code, said).toBe(0);
+      };
+      await ca('one', 'request', 'corp', '--out', company.path('corp.csr'));
+      company.sign('corp', { by: 'root' });
+      await ca('one', 'import', 'corp', company.path('corp.pem'), company.path('root.pem'));
+      await ca('two', 'import', 'own', ...['own.pem', 'own.key', 'root.pem'].map((file) => company.path(file)));
+      // It fails for an intermediate that is not kept.
+      await ca('two', 'remove', 'own', '--confirm', 'own');
     }, 60_000);
 
     it.skipIf(!existsSync('/dev/full'))(

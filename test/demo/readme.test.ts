@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { HostView } from '../../electron/contract/model.ts';
 import { asOrdinaryUser, linkedInto, ownFolder } from '../desktop/ordinary-user.ts';
-import { expectDrillPassed } from '../fixtures/measured.ts';
+import { expectDrillPassed, wasOnlySlow } from '../fixtures/measured.ts';
 import { isBuilt, root } from './synod.ts';
 
 /** What runs an installed Synod. */
@@ -23,6 +23,7 @@ const PARTS = [
   `node_modules/node-linux-${process.arch}`,
 ];
 /** Hosts that the pages name: db1 to db4. */
+const DRILL_RUNS = 6;
 const HOSTS = 4;
 
 /** As the pages tell them, or the command's own help; the others end with 0. */
@@ -30,8 +31,6 @@ const EXIT_CODES: Readonly<Record<string, readonly number[]>> = {
   // 1: something fails, which may be this machine's disk.
   'host check': [0, 1],
   'host health': [0, 1],
-  // 1: this machine is too busy for the drill's limit. Its report is checked instead.
-  'drill run': [0, 1],
   // 2: changes are pending.
   'cluster plan orders --hosts': [2],
   'cluster add-node': [2],
@@ -69,11 +68,16 @@ describe.runIf(isBuilt)("the manual's commands", () => {
     return stdout;
   }
 
-  async function checkDrill(exitCode: number): Promise<void> {
-    const { reports } = JSON.parse(await succeeds('synod --json drill report'));
-    const { report } = JSON.parse((await run(`synod --json drill report ${reports[0].operationId}`)).stdout);
-    expectDrillPassed(report);
-    expect(exitCode).toBe(report.verdict === 'pass' ? 0 : 1);
+  /** The line is run as written, with the drill's own limit on the write gap, so a busy machine gets further runs. */
+  async function passDrill(line: string): Promise<void> {
+    for (let runs = 1; ; runs++) {
+      const { code, said } = await run(line);
+      const { reports } = JSON.parse(await succeeds('synod --json drill report'));
+      expect(reports, said).toHaveLength(runs);
+      const { report } = JSON.parse((await run(`synod --json drill report ${reports[0].operationId}`)).stdout);
+      expect(code, said).toBe(report.verdict === 'pass' ? 0 : 1);
+      if (runs === DRILL_RUNS || !wasOnlySlow(report)) return expectDrillPassed(report);
+    }
   }
 
   beforeAll(async () => {
@@ -99,10 +103,13 @@ describe.runIf(isBuilt)("the manual's commands", () => {
         : [atHand(command, planned)];
       for (const line of lines) {
         expect(line).not.toMatch(/…|192\.0\.2/);
+        if (line.startsWith('synod drill run')) {
+          await passDrill(line);
+          continue;
+        }
         const { code, stdout, said } = await run(line);
         const known = Object.entries(EXIT_CODES).find(([words]) => line.startsWith(`synod ${words}`));
         expect(known?.[1] ?? [0], `${code}: ${said}`).toContain(code);
-        if (line.startsWith('synod drill run')) await checkDrill(code);
         planned = /--plan (\w+)/.exec(stdout)?.[1] ?? planned;
       }
     }

@@ -1,21 +1,77 @@
-/** What the released version stored, on the operator's computer and on hosts, opens whole in this one. */
-import { cpSync, mkdtempSync, rmSync } from 'node:fs';
+/** What the releases stored, on the operator's computer and on hosts, opens whole in this one. */
+import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import { buildReleasedCommand, hasReleased, PREVIOUS_RELEASE } from '../fixtures/released-bundle.ts';
-import { startSynod } from './synod.ts';
+import { filledIn } from '../released/calls.ts';
+import { prepareFiles } from '../released/prepare.ts';
+import { Synod } from '../released/synod.ts';
+import { root, startSynod } from './synod.ts';
 
 const VALUE = 'from-the-release';
 
+/** `{folder}` and `{recipient}` are filled in. */
+const SHOP = `name: shop
+hosts: [host-1, host-2, host-3]
+peer-port: 12380
+client-port: 12379
+ca: issuing
+client-cas: [company/clients.pem]
+settings:
+  quota: 1GiB
+backups:
+  keep: 12h
+  encrypt-to: [{recipient}]
+  to: {folder}
+`;
+
+const WRITES = [
+  'host label host-1 rack=r1',
+  'ca import issuing company/issuing.pem company/issuing.key company/root.pem',
+  'ca request waiting --out waiting.csr',
+  'cluster apply --file shop.yaml --yes',
+  `kv put config/limits ${VALUE}`,
+  'kv export --out shop.json',
+  'auth user add app --yes',
+  'cluster access shop --user app',
+  'auth revoke --user app --yes',
+  'alert silence shop --for 1h',
+  'backup test shop',
+  'cluster backup shop --to shop.backup',
+  'kv put config/set-aside 1',
+  'cluster restore shop.backup --into shop --yes',
+  'drill save short.yaml',
+  'incident thresholds --slow-factor 7',
+];
+
+/** Their results depend only on what is stored. */
+const READS = [
+  'ca list',
+  'cluster file shop',
+  'auth trust',
+  'cluster set-aside shop',
+  'backup list --from {folder}',
+  'drill show short',
+  'incident thresholds',
+];
+
 describe.skipIf(!hasReleased())('an upgrade (skipped: where this copy of the repository lacks the release)', () => {
   let place = '';
+  let previous = '';
 
   async function run(line: string, script?: string, state = 'state'): Promise<string> {
     const command = startSynod(['--state', join(place, state), '--json', ...line.split(' ')], {}, script);
     const result = JSON.stringify(await command.firstObject);
     expect(await command.exited, `${line}: ${result} ${command.said()}`).toBe(0);
     return result;
+  }
+
+  /** Another console with the same hosts and clusters. */
+  function copyState(to: string): void {
+    const isOfConsole = (path: string) => path !== join(place, 'state', 'lab');
+    cpSync(join(place, 'state'), join(place, to), { recursive: true, filter: isOfConsole });
+    cpSync(join(place, 'state/lab/known_hosts'), join(place, to, 'lab/known_hosts'));
   }
 
   afterAll(async () => {
@@ -27,13 +83,12 @@ describe.skipIf(!hasReleased())('an upgrade (skipped: where this copy of the rep
     place = mkdtempSync(join(tmpdir(), 'sy-rel-'));
     const backup = join(place, 'orders.backup');
     const released = buildReleasedCommand(place);
-    await run('lab up --hosts 2', released);
+    await run('lab up --hosts 3', released);
+    copyState('previous/state');
     await run('cluster create orders --hosts host-1', released);
     await run(`kv put config/limits ${VALUE}`, released);
     await run(`cluster backup orders --to ${backup}`, released);
-    const isOfConsole = (path: string) => path !== join(place, 'state', 'lab');
-    cpSync(join(place, 'state'), join(place, 'before'), { recursive: true, filter: isOfConsole });
-    cpSync(join(place, 'state/lab/known_hosts'), join(place, 'before/lab/known_hosts'));
+    copyState('before');
 
     expect(await run('host list')).toMatch(/host-1.*host-2/);
     expect(await run('audit')).toContain('config/limits');
@@ -46,10 +101,10 @@ describe.skipIf(!hasReleased())('an upgrade (skipped: where this copy of the rep
   });
 
   test('can be taken back by the release before, with what was written since', { timeout: 300_000 }, async () => {
-    const earlier = buildReleasedCommand(mkdtempSync(join(place, 'earlier-')), PREVIOUS_RELEASE);
+    previous = buildReleasedCommand(mkdtempSync(join(place, 'earlier-')), PREVIOUS_RELEASE);
     await run('kv put config/since upgrade --cluster orders');
-    // As in the runbook: that release refuses the converted state folder, so it gets the copy.
-    const back = (line: string) => run(line, earlier, 'before');
+    // As in the runbook: that release may refuse the converted state folder, so it gets the copy.
+    const back = (line: string) => run(line, previous, 'before');
     await back('cluster adopt --host host-1 --cluster orders --yes');
     expect(await back('cluster apply orders --yes')).toContain('"state":"succeeded"');
     expect(await back('cluster plan orders')).toContain('"changes":0');
@@ -57,4 +112,63 @@ describe.skipIf(!hasReleased())('an upgrade (skipped: where this copy of the rep
     // This release opens what that one has stored.
     expect(await run('kv get config/since', undefined, 'before')).toContain(btoa('upgrade'));
   });
+
+  test('reads all that the release before has stored, and replaces its nodes in turn', {
+    timeout: 300_000,
+  }, async () => {
+    const folder = join(place, 'previous');
+    const values = { folder, recipient: await prepareFiles(folder) };
+    writeFileSync(join(folder, 'shop.yaml'), filledIn(SHOP, values));
+    writeFileSync(join(folder, 'short.yaml'), 'name: short\nsteps:\n - wait: 100 ms\n');
+    const reads = READS.map((line) => filledIn(line, values));
+    const readAll = async (call: Call) => {
+      const results: Record<string, object> = {};
+      for (const line of reads) results[line] = await call(line);
+      return results;
+    };
+
+    const stored = await withConsole(previous, folder, async (call) => {
+      for (const line of WRITES) await call(line);
+      writeFileSync(join(folder, 'written.yaml'), filledIn('{text}', await call('cluster file shop')));
+      return readAll(call);
+    });
+
+    await withConsole(join(root, 'dist/cli/synod.js'), folder, async (call) => {
+      expect(await readAll(call)).toMatchObject(stored);
+      expect(await call('cluster apply shop --yes')).toMatchObject({ operation: { state: 'succeeded' } });
+      expect(await readAll(call)).toMatchObject(stored);
+      expect(await call('kv get config/limits')).toMatchObject({ found: { value: btoa(VALUE) } });
+      expect(await call('auth status')).toMatchObject({ users: [{ name: 'app' }] });
+      expect(await call('alert list shop')).toMatchObject({ silences: [{ host: null }] });
+      // Exit code 0 says that there is nothing to do.
+      await call('cluster plan --file shop.yaml');
+      await call('cluster plan --file written.yaml');
+      expect(await call('kv import shop.json --yes')).toMatchObject({ tallies: { same: 1 } });
+      const scheduled = filledIn('{backups.0.path}', await call(`backup list --from ${folder}`));
+      await call(`backup verify ${scheduled} --identity age.key`);
+      await call('cluster undo-restore shop --yes');
+      await call('kv get config/set-aside');
+    });
+  });
 });
+
+/** Returns the result of a command, which must succeed. */
+type Call = (line: string) => Promise<object>;
+
+/** All commands share one engine of `script`, which saves connecting to the hosts for each. */
+async function withConsole<T>(script: string, folder: string, work: (call: Call) => Promise<T>): Promise<T> {
+  const synod = new Synod(script, folder);
+  const engine = synod.start(['serve']);
+  const call: Call = async (line) => {
+    const { exitCode, stdout, stderr } = await synod.callQuickly(['--json', ...line.split(' ')]);
+    expect(exitCode, `${line}: ${stdout} ${stderr}`).toBe(0);
+    return JSON.parse(stdout) as object;
+  };
+  try {
+    await engine.printed;
+    return await work(call);
+  } finally {
+    synod.close();
+    await engine.stop();
+  }
+}

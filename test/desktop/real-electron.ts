@@ -1,6 +1,6 @@
 /**
  * The desktop application with a real Electron: on a display of its own, sandboxed, as an ordinary user. The binary is Electron's npm
- * package's own, or one in ELECTRON_OVERRIDE_DIST_PATH.
+ * package's own, or one in ELECTRON_OVERRIDE_DIST_PATH, which `npm test` sets (install-electron.js).
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync, readFileSync, rmSync } from 'node:fs';

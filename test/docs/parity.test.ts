@@ -52,6 +52,7 @@ const onlyOnTheCommandLine: Readonly<Record<string, string>> = {
 };
 
 const inNeither = {
+  'clusters.resume': 'released; it also continues a destruction, so the shells call clusters.apply',
   'clusters.series': 'released; replaced by history.live',
   'events.list': 'released; replaced by events.watch',
 };

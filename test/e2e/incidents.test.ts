@@ -146,11 +146,12 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
     await expect.poll(named, PATIENCE).toContainEqual(expect.stringMatching(/node-[23]/));
     await screen.at('cause').locator('a[href*="series="]').first().click();
     await screen.at('evidence-chart').first().waitFor(PATIENCE);
-    const scrubbed = async () => {
+    // The period may still change with the cause, so both are read at once.
+    const afterBeginMs = async () => {
       await page.getByLabel('Scrubber').press('Home');
-      return setting('at');
+      return Date.parse(setting('at') ?? '') - Date.parse(setting('from') ?? '');
     };
-    await expect.poll(scrubbed, PATIENCE).toBe(setting('from'));
+    await expect.poll(afterBeginMs, PATIENCE).toBe(0);
 
     const [from, to, at] = [cluster.createdAtUnixMs, outage.seenAtUnixMs, outage.beganAtUnixMs].map((unixMs) =>
       new Date(unixMs).toISOString(),

@@ -189,7 +189,9 @@ describe.skipIf(process.platform !== 'linux')('backup and restore', { timeout: 2
     await under.engine.close();
     const moved = join(stateDir, 'moved.backup');
     copyFileSync(file, moved);
-    await killAtStep({ stateDir, resources, work: ['restore', 'late', moved] }, 'Start node');
+    // The second run is the same command, and continues the first.
+    for (const step of ['Configuration', 'Start node'])
+      await killAtStep({ stateDir, resources, work: ['restore', 'late', moved] }, step);
     writeFileSync(moved, 'gone');
     under = await startEngine(stateDir, resources);
     const late = (await under.client.fleet.get()).clusters.find((cluster) => cluster.name === 'late');

@@ -99,7 +99,15 @@ it('creates, writes and changes a cluster', { timeout: 240_000 }, async () => {
   const agreed = { ...order, confirmNames: ['node-1'] };
   await expect(apply({ ...agreed, acceptOutage: false })).rejects.toMatchObject(failure('notAgreed'));
   await expect(apply({ ...agreed, plan: 'abcd' })).rejects.toMatchObject(failure('stalePlan'));
-  await apply(agreed);
+  await apply({ ...agreed, why: 'the second file' });
+
+  const entries = await client.audit.list({ limit: 50, search: 'the second file' });
+  const releasing = entries.filter(({ commands }) =>
+    commands.some(({ command }) => command.includes('release the operation lock')),
+  );
+  expect(entries.map(({ kind }) => kind)).toEqual(expect.arrayContaining(['membersChange', 'clusterCreate']));
+  expect(releasing.map(({ title }) => title)).toEqual(['Apply the file of orders']);
+  expect(consoles.namesAt('locks').flat()).toEqual([]);
 
   expect(hasNothingToDo(await client.clusterFiles.plan(given(second)))).toBe(true);
   expect(parse((await client.clusterFiles.write({ clusterId })).text).hosts).toEqual([

@@ -1,7 +1,7 @@
 /**
  * An engine that is meant to be killed: works on the cluster of its state folder and tells each step on stdout as it begins.
  * Arguments: state folder, resources as JSON, and what to do: `tryIt`, `apply NAME`, `restart NAME`, `destroy NAME`, `rotate NAME`,
- * `recover NAME`, `drill NAME TEXT`, `restore NAME FILE`, `restoreInPlace NAME FILE`, `members NAME CHANGE` with the change as JSON, or `move HOST PLACE` with address and port as JSON.
+ * `recover NAME`, `drill NAME TEXT`, `restore NAME FILE`, `restoreInPlace NAME FILE` (without a file, it goes back), `members NAME CHANGE` with the change as JSON, or `move HOST PLACE` with address and port as JSON.
  */
 import { membersChangeSchema } from '../../electron/contract/members.ts';
 import type { EngineResources } from '../../electron/engine/engine.ts';
@@ -23,7 +23,8 @@ async function begin(client: Client, [what = '', name = '', path = '']: string[]
   const cluster = (await client.fleet.get()).clusters.find((one) => one.name === name);
   const clusterId = cluster?.clusterId ?? '';
   if (what === 'restoreInPlace') {
-    const source = { kind: 'backup', path } as const;
+    const source =
+      path === '' ? ({ kind: 'setAside', generation: null } as const) : ({ kind: 'backup', path } as const);
     return (await client.restores.run({ clusterId, source, confirmName: name, why: 'killed' })).operationId;
   }
   if (what === 'drill') {

@@ -153,8 +153,9 @@ describe.skipIf(process.platform !== 'linux')('a host with a new address', { tim
   });
 
   const switchOff = async () => {
-    await endLabProcesses(labRootFor(stateDir), 0);
+    // In this order, or the engine starts new agents while the old ones are ended.
     addresses.close();
+    await endLabProcesses(labRootFor(stateDir), 0);
   };
 
   it('waits for the others where all have moved, until most of them answer', async () => {

@@ -134,7 +134,7 @@ describe.skipIf(!runs)('a lost majority (skipped without Linux and the released 
       ['away', false],
       ['away', false],
     ]);
-    expect(account).toMatchObject({ isComplete: false, lostSlots: 0, emptySlots: 0 });
+    expect(account).toMatchObject({ isComplete: false, lostSlots: 0, emptySlots: 0, knownUntilUnixMs: null });
     expect(warnings.join()).toMatch(/can form a quorum[^]*earlier release does not stand down by itself/);
 
     rmSync(join(placeOf(1, survivor.nodeId).dataDir, 'log'), { recursive: true });
@@ -158,7 +158,7 @@ describe.skipIf(!runs)('a lost majority (skipped without Linux and the released 
     expect(header?.revision).toBeGreaterThan((before?.revision ?? 0n) + 1_000_000_000n);
     expect(header?.raftTerm).toBeGreaterThan(10n ** 12n);
     expect(readdirSync(join(placeOf(1, survivor.nodeId).dataDir, 'generation-1'))).toContain('superblock');
-    const cluster = await clusterWhere(({ health }) => health.level === 'ok');
+    const cluster = await clusterWhere(({ quorum }) => quorum.working === 1);
     expect(cluster.unfinished.join()).toMatch(/node-2 on host-2 is a former member that was not reached/);
   });
 
@@ -209,6 +209,7 @@ describe.skipIf(!runs)('a lost majority (skipped without Linux and the released 
   it('is recovered from an expired node that cannot start, and a former member of this release stands down by itself', async () => {
     const cluster = await clusterWhere(() => true);
     const [, lost] = cluster.nodes;
+    const lease = await survivor.client.grantLease(3600);
     const lastWriteAtUnixMs = Date.now();
     await survivor.client.put('second', 'generation');
     for (const host of ['host-2', 'host-1']) await addresses.cutPower(host);
@@ -237,6 +238,7 @@ describe.skipIf(!runs)('a lost majority (skipped without Linux and the released 
     expect(preview.account?.knownUntilUnixMs).toBeLessThan(lastWriteAtUnixMs + 2000);
     await succeeded(under.client, operationId);
     expect(await until('a read', () => survivor.client.get('second'))).not.toBeNull();
+    expect(await survivor.client.renewLease(lease)).toBe(false);
     await expectAllWrites();
 
     const place = placeOf(2, lost?.nodeId ?? '');

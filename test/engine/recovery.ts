@@ -6,5 +6,14 @@ export async function beginRecovery(client: Client, { clusterId, name }: Pick<Cl
   const preview = await client.recoveries.preview({ clusterId });
   if (preview.refusals.length > 0) throw new Error(preview.refusals.join(' '));
   const survivors = preview.nodes.filter(({ survives }) => survives).map(({ nodeId }) => nodeId);
-  return { preview, ...(await client.recoveries.run({ clusterId, survivors, confirmName: name, why: 'a test' })) };
+  return {
+    preview,
+    ...(await client.recoveries.run({
+      clusterId,
+      survivors,
+      consent: preview.consent,
+      confirmName: name,
+      why: 'a test',
+    })),
+  };
 }

@@ -1,7 +1,9 @@
 /** One cluster is restored in place again and again, while it is sick or its console is killed. Its clients never get new files. */
-import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { spawnSync } from 'node:child_process';
+import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { PutRequest } from '../../cluster-node/contract/etcd/rpc.ts';
 import type { RestoreSource } from '../../electron/contract/restore.ts';
 import type { EngineResources } from '../../electron/engine/engine.ts';
 import { EtcdClient } from '../../electron/engine/etcd/client.ts';
@@ -18,6 +20,8 @@ import {
 } from './engine-under-test.ts';
 import { killAtStep } from './kill-engine.ts';
 import { LabAddresses } from './lab-addresses.ts';
+import { nodeExitCodes } from '../../cluster-node/contract/exit-codes.ts';
+import { beginRecovery } from './recovery.ts';
 
 const BACKED_UP = { 'k/changed': 'old', 'k/deleted': 'old', 'k/same': 'old' };
 
@@ -34,6 +38,8 @@ describe.skipIf(process.platform !== 'linux')('a restore in place', { timeout: 2
   let clients: [EtcdClient, ...EtcdClient[]];
   let nodeDirs: string[] = [];
   let third: { address: string; port: number };
+  /** Granted before the backup, with the key `held`. */
+  let lease = 0n;
 
   beforeAll(async () => {
     const dist = join(stateDir, 'dist');
@@ -55,6 +61,9 @@ describe.skipIf(process.platform !== 'linux')('a restore in place', { timeout: 2
       return join(home, '.synod/nodes', readdirSync(join(home, '.synod/nodes'))[0] ?? '');
     });
     for (const [key, value] of Object.entries(BACKED_UP)) await put(key, value);
+    lease = await clients[0].grantLease(3600);
+    const held = PutRequest.create({ key: Buffer.from('held'), lease });
+    await clients[0].txn({ compare: [], success: [{ request: { $case: 'requestPut', value: held } }], failure: [] });
     await succeeded(client, (await client.backups.take({ clusterId, path, force: false, why: null })).operationId);
   });
   afterAll(async () => {
@@ -81,14 +90,21 @@ describe.skipIf(process.platform !== 'linux')('a restore in place', { timeout: 2
       expect(found.revision).toBeGreaterThan(above);
     }
   };
+  const expectLeaseLeftToExpire = async () => {
+    for (const client of clients) expect(await client.renewLease(lease)).toBe(false);
+    expect((await clients[0].get('held'))?.lease).toBe(lease);
+    expect(await clients[0].renewLease(await clients[0].grantLease(60))).toBe(true);
+  };
   const begin = (source: RestoreSource, confirmName = 'orders') =>
     under.client.restores.run({ clusterId, source, confirmName, why: null });
   const restore = async (source: RestoreSource) => succeeded(under.client, (await begin(source)).operationId);
   const apply = async () =>
     succeeded(under.client, (await under.client.clusters.apply({ name: 'orders', plan: null, why: null })).operationId);
-  const killedAt = async (step: string) => {
+  const abandon = async () =>
+    succeeded(under.client, (await under.client.actions.run({ kind: 'abandon', clusterId })).operationId);
+  const killedAt = async (step: string, file = path) => {
     await under.engine.close();
-    await killAtStep({ stateDir, resources, work: ['restoreInPlace', 'orders', path] }, step);
+    await killAtStep({ stateDir, resources, work: ['restoreInPlace', 'orders', file] }, step);
     under = await startEngine(stateDir, resources);
   };
   const MISTAKEN = { 'k/added': 'new', 'k/added too': 'new', 'k/changed': 'new', 'k/same': 'old' };
@@ -97,7 +113,7 @@ describe.skipIf(process.platform !== 'linux')('a restore in place', { timeout: 2
     for (const [key, value] of Object.entries(MISTAKEN)) await put(key, value);
     await clients[0].deleteRange({ key: Buffer.from('k/deleted') });
     expect(await under.client.restores.preview({ clusterId, source: backup })).toMatchObject({
-      keys: { added: 1, changed: 1, removed: 2, unchanged: 1 },
+      keys: { added: 1, changed: 1, removed: 2, unchanged: 2 },
       refusals: [],
       warnings: [],
     });
@@ -105,26 +121,71 @@ describe.skipIf(process.platform !== 'linux')('a restore in place', { timeout: 2
     await expect(begin(before)).rejects.toMatchObject({ data: { kind: 'nothingSetAside' } });
   });
 
-  it('keeps the data when the console is killed before the new generation begins', async () => {
+  it('keeps the data when it is abandoned before the new generation begins', async () => {
     await killedAt('Stop node');
-    await apply();
+    await abandon();
     await expectServed(MISTAKEN, { above: 1 });
+    expect(await clients[0].renewLease(lease)).toBe(true);
   });
 
-  it('serves the backup after it was killed halfway and run again, and goes back to the data from before both', async () => {
+  it('lets no node start on the data that it has superseded, and refuses other commands', async () => {
+    await killedAt('Begin the generation');
+    const config = join(nodeDirs[0] ?? '', 'config.json');
+    const { status } = spawnSync(process.execPath, [resources.nodeBundlePath, 'run', '--config', config], {
+      timeout: 60_000,
+    });
+    expect(status).toBe(nodeExitCodes.superseded);
+    const { clusters, actions, fleet } = under.client;
+    const remedies = [{ kind: 'continueChange', command: { kind: 'restore', file: path } }, { kind: 'abandonChange' }];
+    const nodeId = (await fleet.get()).clusters[0]?.nodes[0]?.nodeId ?? '';
+    for (const other of [
+      () => clusters.rotateCertificates({ clusterId, authority: false, hold: false, why: null }),
+      () => clusters.restart({ clusterId, why: null }),
+      () => actions.run({ kind: 'nodeStart', clusterId, nodeId }),
+      () => begin(before),
+      apply,
+    ])
+      await expect(other()).rejects.toMatchObject({ data: { remedies } });
+    await abandon();
+  });
+
+  it('puts the data back when it is abandoned after the data was set aside', async () => {
+    await expectServed(MISTAKEN, { above: 1 });
+    await killedAt('Start node');
+    await abandon();
+    await expectServed(MISTAKEN, { above: 1 });
+    expect(await under.client.clusters.plan({ clusterId })).toMatchObject({ changes: 0, refusals: [] });
+    expect(await under.client.restores.setAside({ clusterId })).toMatchObject({ generations: [] });
+  });
+
+  it('ends like one run when it is killed and run again, and so does going back', async () => {
     const seen = await put('k/same', 'old');
     await killedAt('Configuration');
+    await killedAt('Verify');
+    await put('k/meanwhile', 'new');
+    const refused = under.client.actions.run({ kind: 'abandon', clusterId });
+    const failure = await refused.then(
+      async ({ operationId }) => (await ended(under.client, operationId)).failure,
+      (error: { data: unknown }) => error.data,
+    );
+    expect(failure).toMatchObject({ kind: 'refused', remedies: [{ kind: 'continueChange' }] });
+    renameSync(path, `${path}.away`);
     await restore(backup);
-    await expectServed(BACKED_UP, { above: seen });
+    renameSync(`${path}.away`, path);
+    await expectServed({ ...BACKED_UP, 'k/meanwhile': 'new' }, { above: seen });
     await expect(clients[0].range({ key: Buffer.from('k/same'), revision: BigInt(seen) })).rejects.toThrow('compacted');
     expect(await under.client.clusters.plan({ clusterId })).toMatchObject({ changes: 0 });
     expect(readdirSync(join(stateDir, 'clusters', clusterId)).filter((name) => name.startsWith('seed'))).toEqual([]);
+    await expectLeaseLeftToExpire();
     const later = await put('k/later', 'new');
+    await killedAt('Verify', '');
+    await put('k/same', 'old');
     await restore(before);
     await expectServed(MISTAKEN, { above: later });
+    await expectLeaseLeftToExpire();
   });
 
-  it('restores nodes that cannot start, and an apply finishes what a killed console began', async () => {
+  it('restores nodes that cannot start', async () => {
     const seen = await put('k/same', 'old');
     await addresses.cutPower('host-1');
     await addresses.cutPower('host-2');
@@ -132,11 +193,11 @@ describe.skipIf(process.platform !== 'linux')('a restore in place', { timeout: 2
     await addresses.answersAt('host-3', third.address, third);
     rmSync(join(nodeDirs[0] ?? '', 'data/superblock'));
     writeFileSync(join(nodeDirs[1] ?? '', 'config.json'), '{"damaged');
-    await killedAt('Start node');
-    await apply();
+    await under.engine.close();
+    under = await startEngine(stateDir, resources);
+    const { steps } = await restore(backup);
     await expectServed(BACKED_UP, { above: seen });
-    const killed = (await under.client.fleet.get()).operations.find(({ kind }) => kind === 'clusterRestore');
-    expect(killed?.steps.map(({ detail }) => detail)).toContainEqual(expect.stringContaining('in a snapshot of node-'));
+    expect(steps.map(({ detail }) => detail)).toContainEqual(expect.stringContaining('in a snapshot of node-'));
   });
 
   it('goes on without a host that is away, whose node follows with the next apply', async () => {
@@ -155,12 +216,28 @@ describe.skipIf(process.platform !== 'linux')('a restore in place', { timeout: 2
     await expectServed({ ...BACKED_UP, 'k/since': 'new' }, { above: since - 1 });
   });
 
+  it('keeps leases through a recovery that loses nothing, and does not revive those from before the restore', async () => {
+    const since = await clients[0].grantLease(3600);
+    for (const host of ['host-1', 'host-2', 'host-3']) await addresses.cutPower(host);
+    await addresses.answersAt('host-3', third.address, third);
+    await until('an account without loss', async () => {
+      const { account, nodes } = await under.client.recoveries.preview({ clusterId });
+      return account?.isComplete && nodes.every(({ survives }) => survives);
+    });
+    await succeeded(under.client, (await beginRecovery(under.client, { clusterId, name: 'orders' })).operationId);
+    await expectServed({ ...BACKED_UP, 'k/since': 'new' }, { above: 1 });
+    expect(await clients[0].renewLease(since)).toBe(true);
+    await expectLeaseLeftToExpire();
+  });
+
   it('deletes what was set aside, and nothing else', async () => {
     const { generations } = await under.client.restores.setAside({ clusterId });
     const paths = generations.flatMap(({ copies }) => copies.map((copy) => copy.path));
     expect(generations.at(-1)).toMatchObject({ generation: 1, copies: { length: 3 } });
     expect(paths.filter(existsSync)).toEqual(paths);
     const order = { clusterId, confirmName: 'orders', why: null };
+    const unseen = await under.client.restores.deleteSetAside({ ...order, generations: [1] });
+    expect((await ended(under.client, unseen.operationId)).failure?.kind).toBe('consentOutdated');
     await succeeded(under.client, (await under.client.restores.deleteSetAside(order)).operationId);
     expect(paths.filter(existsSync)).toEqual([]);
     for (const dir of nodeDirs) expect(readdirSync(join(dir, 'data'))).toContain('superblock');

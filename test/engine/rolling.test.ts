@@ -19,6 +19,7 @@ import {
   type EngineUnderTest,
   ended,
   makeStateDir,
+  snapshotWhere,
   startEngine,
   succeeded,
   withSmallRuntime,
@@ -97,6 +98,31 @@ describe.skipIf(process.platform !== 'linux')('changing a cluster that serves', 
     expect(stopped).toMatchObject({ state: 'unknown', failure: { kind: 'aborted' } });
     expect(turnsOf(stopped.steps).length).toBeLessThan(3);
     await succeeded(under.client, (await clusters.restart({ clusterId, why: null })).operationId);
+  });
+
+  it('stops only one of two nodes that were each shown as one to spare, and moves none by an old preview', async () => {
+    const { actions, clusters, fleet } = under.client;
+    const { nodes = [] } =
+      (await snapshotWhere(under.client, ({ clusters: [one] }) => one?.health.level === 'ok')).clusters[0] ?? {};
+    const followers = nodes.filter(({ condition }) => condition === 'follower').map(({ nodeId }) => nodeId);
+    const shown = await Promise.all(
+      followers.map(async (nodeId) => {
+        const stop = { kind: 'nodeStop', clusterId, nodeId } as const;
+        const change = { kind: 'move', clusterId, nodeId, dataFolder: join(stateDir, 'other-disk') } as const;
+        const [ofStop, ofMove] = await Promise.all([actions.preview(stop), clusters.previewMembers(change)]);
+        return { stop: { ...stop, consent: ofStop.consent }, move: { change, consent: ofMove.consent } };
+      }),
+    );
+    const begun = await Promise.all(shown.map(({ stop }) => actions.run(stop)));
+    const ends = await Promise.all(begun.map(({ operationId }) => ended(under.client, operationId)));
+    expect(new Set(ends.map(({ failure }) => failure?.kind))).toEqual(new Set([undefined, 'consentOutdated']));
+    const spared = ends.findIndex(({ state }) => state === 'failed');
+    const move = { ...shown[spared]!.move, confirmName: null, acceptOutage: true, why: null };
+    await expect(clusters.changeMembers(move)).rejects.toThrow(/node-\d no longer serves. Writes would stop/);
+    expect((await fleet.get()).clusters[0]?.maintenance).toBeUndefined();
+    const start = { kind: 'nodeStart', clusterId, nodeId: followers[1 - spared] ?? '' } as const;
+    await succeeded(under.client, (await actions.run(start)).operationId);
+    await snapshotWhere(under.client, ({ clusters: [one] }) => one?.health.level === 'ok');
   });
 
   it('names the fault that cuts a node off, and restarts all once that is healed', async () => {

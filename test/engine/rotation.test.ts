@@ -107,6 +107,22 @@ describe.skipIf(process.platform !== 'linux')('replacing certificates', { timeou
     expectShortGap(gapMs);
   };
 
+  /** A file in place of the folder keeps the hosts from writing theirs. */
+  const withTwoHostsUnwritable = async <T>(work: () => Promise<T>) => {
+    const homes = (await under.client.lab.status()).hosts.slice(1).map(({ home }) => home);
+    const folders = homes.flatMap((home) => globSync(join(home, '.synod/nodes/*/tls')));
+    for (const path of folders) {
+      renameSync(path, `${path}.aside`);
+      writeFileSync(path, '');
+    }
+    const result = await work();
+    for (const path of folders) {
+      rmSync(path);
+      renameSync(`${path}.aside`, path);
+    }
+    return result;
+  };
+
   const filesNow = () => copyClientFiles(under.client, clusterId);
 
   it("gives every node new ones without a restart, and leaves the clients' files and a pending change alone", async () => {
@@ -131,18 +147,9 @@ describe.skipIf(process.platform !== 'linux')('replacing certificates', { timeou
     const [old, before] = [await filesNow(), await pids()];
     const { failure } = await ended(under.client, await rotate({ hold: true }));
     expect(failure).toMatchObject({ kind: 'refused', message: expect.stringContaining('no point to pause at') });
-    // A file in place of the folder keeps two hosts from writing theirs.
-    const homes = (await under.client.lab.status()).hosts.slice(1).map(({ home }) => home);
-    const folders = homes.flatMap((home) => globSync(join(home, '.synod/nodes/*/tls')));
-    for (const path of folders) {
-      renameSync(path, `${path}.aside`);
-      writeFileSync(path, '');
-    }
-    const few = await ended(under.client, await rotate({ authority: true, hold: true }));
-    for (const path of folders) {
-      rmSync(path);
-      renameSync(`${path}.aside`, path);
-    }
+    const few = await withTwoHostsUnwritable(async () =>
+      ended(under.client, await rotate({ authority: true, hold: true })),
+    );
     expect(few.failure?.message).toContain('Only 1 of 3 nodes trust the new authority');
     expect(printed(few.failure)).toContain('--authority --hold');
     expect((await filesNow()).cert).toBe(old.cert);
@@ -165,6 +172,15 @@ describe.skipIf(process.platform !== 'linux')('replacing certificates', { timeou
     expect(await admitted(old)).toEqual(NONE);
     expect(await onHosts('tls/ca.pem')).toEqual([now.ca, now.ca, now.ca]);
     expect(await pids()).toEqual(before);
+  });
+
+  it('keeps both authorities if most hosts are lost between two stages', async () => {
+    await succeeded(under.client, await rotate({ authority: true, hold: true }));
+    const few = await withTwoHostsUnwritable(async () => ended(under.client, await rotate({ finish: true })));
+    expect(few.failure?.message).toContain('Only 1 of 3 nodes have certificates of the new authority');
+    expect((await onHosts('tls/ca.pem')).map((text) => text.match(/BEGIN/g)?.length)).toEqual([2, 2, 2]);
+    expect(await admitted(await filesNow())).toEqual(ALL);
+    await succeeded(under.client, await rotate({ finish: true }));
   });
 
   it('goes on where an engine was killed, in each phase', async () => {
@@ -206,7 +222,9 @@ describe.skipIf(process.platform !== 'linux')('replacing certificates', { timeou
     const { failure } = await ended(under.client, await rotate({ authority: true }));
     expect(failure?.message).toContain('node-3 works with the others');
     await powerOn('host-3');
-    await succeeded(under.client, await rotate({}));
+    const renewal = await ended(under.client, await rotate({}));
+    expect(renewal.failure).toMatchObject({ kind: 'unfinishedChange', remedies: [{ kind: 'continueAuthority' }, {}] });
+    await succeeded(under.client, await rotate({ authority: true }));
     expect(await admitted(await filesNow())).toEqual(ALL);
   });
 

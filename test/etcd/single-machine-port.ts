@@ -32,17 +32,23 @@ export class SingleMachinePort implements NodePort {
   };
   readonly nextMemberSlot = 3;
   readonly minLeaseSeconds = 2;
+  readonly takenBackTo = 0;
   readonly #leases = new LeaseWarden(this);
   readonly leaderBallot = 1025;
   /** Set: proposals and barriers are refused with it. */
   failure: NodeUnavailableError | null = null;
   hasLeader = true;
+  readonly isShut = false;
   peerRelease: PeerRelease | null = OWN_RELEASE;
   barriers = 0;
   scrapes = 0;
   trouble: { noSpace: boolean; corrupt: boolean } | null = null;
   readonly meter = new ClientMeter();
   readonly observed = { write: 0, read: 0 };
+
+  admission(): null {
+    return null;
+  }
 
   isConnected(): boolean {
     return true;

@@ -5,6 +5,7 @@ import tls from 'node:tls';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { encodeFrame, type Hello, PEER_PROTOCOL_VERSION } from '../../cluster-node/peer/codec.ts';
 import { OutboundLink } from '../../cluster-node/peer/outbound-link.ts';
+import { ToldLength } from '../../cluster-node/peer/told-length.ts';
 import { createAuthority, issue, peerLeaf } from '../../electron/engine/certificates/certificates.ts';
 
 const member = { memberSlot: 2, nodeId: 'n-peer0001', address: '127.0.0.1', peerPort: 1 };
@@ -41,6 +42,7 @@ test.each([
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
   const outcome = new Promise<string>((resolve) => {
     const link = new OutboundLink({
+      length: new ToldLength({ foundUpTo: 0, votedUpTo: 0 }),
       peer: { ...member, name: 'node-2', clientPort: 1, peerPort: (server.address() as AddressInfo).port },
       hello: { ...hello, nodeId: 'n-self0001', memberSlot: 1 },
       flawOf: () => null,

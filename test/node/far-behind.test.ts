@@ -1,6 +1,8 @@
+import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { surveyDisk } from '../../cluster-node/inspect/salvage/survey.ts';
 import { measured } from '../fixtures/measured.ts';
-import { createTestCluster, type TestCluster } from '../fixtures/test-cluster.ts';
+import { createTestCluster, type TestCluster, type TestNode } from '../fixtures/test-cluster.ts';
 import { until } from '../fixtures/until.ts';
 
 // Real processes on a machine that may be busy.
@@ -55,4 +57,31 @@ test('a node that missed thousands of writes catches up from the log of its peer
   const sample = await absent.ready();
   expect(sample.appliedUpTo).toBeGreaterThan(WRITES / 2);
   await cluster.level();
+});
+
+test('a node that follows a leader from behind records no time at which it had the writes that it lacks', async () => {
+  const leader = await cluster.leader();
+  const behind = cluster.nodes.find((node) => node !== leader) as TestNode;
+  const dataDir = join(behind.dir, 'data');
+  const caughtUp = async () => (await surveyDisk({ dataDir, stateDir: null })).caughtUp;
+  const levelAtUnixMs = Date.now();
+  await until('a record of being caught up', async () => ((await caughtUp())[0]?.atUnixMs ?? 0) >= levelAtUnixMs);
+
+  const others = cluster.nodes.filter((node) => node !== behind);
+  const links = others.map(({ member }) => ({ from: member.memberSlot, to: behind.member.memberSlot }));
+  // Well below the time after which the core refuses a read for want of a leader. Without a read there is no record.
+  const fault = { kind: 'slowLinks' as const, links, delayMs: 400, jitterMs: 0 };
+  for (const node of others) await node.admin('injectFault', { faultId: 'f-late0001', fault, ttlMs: 60_000 });
+  const client = cluster.client(leader);
+  const slowAtUnixMs = Date.now();
+  const writes: { slot: number; atUnixMs: number }[] = [];
+  await until('a record of being caught up over the slow links', async () => {
+    await client.put('late', 'write');
+    const atUnixMs = Date.now();
+    writes.push({ atUnixMs, slot: (await leader.sample()).decidedUpTo });
+    return ((await caughtUp())[0]?.atUnixMs ?? 0) > slowAtUnixMs + 1000;
+  });
+  client.close();
+  for (const { atUnixMs, decidedUpTo } of await caughtUp())
+    expect(writes.filter((write) => write.atUnixMs < atUnixMs && write.slot > decidedUpTo)).toEqual([]);
 });

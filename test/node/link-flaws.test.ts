@@ -5,6 +5,7 @@ import { afterEach, beforeAll, expect, test } from 'vitest';
 import type { LinkFlaw } from '../../cluster-node/contract/recording.ts';
 import { encodeFrame, type Frame, type Hello, PEER_PROTOCOL_VERSION } from '../../cluster-node/peer/codec.ts';
 import { OutboundLink } from '../../cluster-node/peer/outbound-link.ts';
+import { ToldLength } from '../../cluster-node/peer/told-length.ts';
 import { smallPacketsPass } from '../../cluster-node/peer/small-packets.ts';
 import { createAuthority, issue, peerLeaf } from '../../electron/engine/certificates/certificates.ts';
 
@@ -53,6 +54,7 @@ async function flawAt(peerPort: number, flawOfData: string | null = null): Promi
   const keys = await keysOf({ nodeId: 'n-self0001' });
   return await new Promise((onFlaw) => {
     const link = new OutboundLink({
+      length: new ToldLength({ foundUpTo: 0, votedUpTo: 0 }),
       peer: { memberSlot: 2, nodeId: hello.nodeId, name: 'node-2', address: host, clientPort: 1, peerPort },
       hello: { ...hello, nodeId: 'n-self0001', memberSlot: 1 },
       flawOf: () => flawOfData,

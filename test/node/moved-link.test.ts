@@ -4,6 +4,7 @@ import tls from 'node:tls';
 import { afterEach, expect, test } from 'vitest';
 import { encodeFrame, type Hello, PEER_PROTOCOL_VERSION } from '../../cluster-node/peer/codec.ts';
 import { OutboundLink } from '../../cluster-node/peer/outbound-link.ts';
+import { ToldLength } from '../../cluster-node/peer/told-length.ts';
 import { createAuthority, issue, peerLeaf } from '../../electron/engine/certificates/certificates.ts';
 
 const servers: Server[] = [];
@@ -53,6 +54,7 @@ test('a dropped connection comes back at the present address', async () => {
   };
   let onUp = () => {};
   const link = new OutboundLink({
+    length: new ToldLength({ foundUpTo: 0, votedUpTo: 0 }),
     peer,
     hello: { ...hello, nodeId: 'n-self0001', memberSlot: 1 },
     flawOf: () => null,

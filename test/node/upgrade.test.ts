@@ -3,7 +3,7 @@ import { cpSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, it, vi } from 'vitest';
 import { nodeBundle } from '../fixtures/built.ts';
-import { buildReleasedBundle, hasReleased } from '../fixtures/released-bundle.ts';
+import { BEFORE_LOG_REPORTS, buildReleasedBundle, hasReleased, PREVIOUS_RELEASE } from '../fixtures/released-bundle.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../fixtures/test-cluster.ts';
 import { until } from '../fixtures/until.ts';
 
@@ -63,6 +63,58 @@ it.for(hasReleased() ? directions : [])(
     });
   },
 );
+
+it.runIf(hasReleased())(
+  'nodes that compare logs and nodes that do not raise no alarm, and one can go back',
+  async () => {
+    const mixed = await createTestCluster(3, { snapshotRule: { slotInterval: 1024, minBytes: 0, maxSlots: 1024 } });
+    cluster = mixed;
+    const earlier = await buildReleasedBundle(mixed.root, BEFORE_LOG_REPORTS);
+    const [first, second] = mixed.nodes as [TestNode, TestNode];
+    const passSnapshot = async (node: TestNode, bundle: string) => {
+      await node.kill();
+      node.start(node.configPath, bundle);
+      const { appliedUpTo } = await node.ready();
+      const writer = mixed.write(node, `after-${appliedUpTo}`, 64);
+      await until('a snapshot', async () => (await node.sample()).snapshotSlot > appliedUpTo, 120_000);
+      await writer.stop();
+      await mixed.level();
+    };
+    for (const node of mixed.nodes) node.start(node.configPath, earlier);
+    await passSnapshot(first, nodeBundle);
+    await passSnapshot(second, nodeBundle);
+    await passSnapshot(first, earlier);
+    for (const node of mixed.nodes) expect(node.log).not.toMatch(/differs|older copy/);
+  },
+);
+
+it.runIf(hasReleased())('each node leads the others, while those of the release before are replaced', async () => {
+  cluster = await createTestCluster(3);
+  const mixed = cluster;
+  const released = await buildReleasedBundle(mixed.root, PREVIOUS_RELEASE);
+  for (const node of mixed.nodes) node.start(node.configPath, released);
+  const acknowledged = new Map<string, string>();
+  for (const [at, upgraded] of mixed.nodes.slice(0, 2).entries()) {
+    await mixed.level();
+    await upgraded.kill();
+    upgraded.start();
+    await mixed.level();
+    for (const node of mixed.nodes) {
+      await until(`${node.member.name} to lead`, async () => {
+        const leader = await mixed.leader();
+        if (leader === node) return true;
+        await leader.admin('transferLeadership', { target: node.member.memberSlot, timeoutMs: 2000 });
+        return false;
+      });
+      const key = `${at}/${node.member.name}`;
+      const client = mixed.client(upgraded);
+      await client.put(key, 'kept', 30_000).finally(() => client.close());
+      acknowledged.set(key, 'kept');
+    }
+    expect((await mixed.level()).flatMap(({ activeAlarms }) => activeAlarms)).toEqual([]);
+    for (const node of mixed.nodes) expect(await mixed.missingWrites(node, acknowledged)).toEqual([]);
+  }
+});
 
 /** Everybody accepts writes whose acceptance the leader never hears of; then all are killed. */
 async function leaveUndecided(of: TestCluster): Promise<void> {

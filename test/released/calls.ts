@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { RELEASES } from '../fixtures/released-bundle.ts';
 
-const MARKS = [...RELEASES, 'settled', 'incident', 'measured', 'judges', 'stays', 'elsewhere'] as const;
+const MARKS = [...RELEASES, 'settled', 'incident', 'leased', 'measured', 'judges', 'stays', 'elsewhere'] as const;
 type Mark = (typeof MARKS)[number];
 
 export interface Call {
@@ -16,7 +16,8 @@ export interface Call {
 
 export interface Writing {
   readonly file: string;
-  readonly text: string;
+  /** null: it is deleted, with all below it. */
+  readonly text: string | null;
 }
 
 /** The calls that a release can make. null: those that today's program makes here. */
@@ -30,6 +31,7 @@ export function readCalls(release: string | null): (Call | Writing)[] {
     .map((line): Call | Writing => {
       const [, file, text] = /^> (\S+) (.*)$/.exec(line) ?? [];
       if (file !== undefined && text !== undefined) return { file, text: `${text.replaceAll('\\n', '\n')}\n` };
+      if (line.startsWith('- ')) return { file: line.slice(2), text: null };
       const [typed = '', marks] = line.split(/ +# /);
       const [command = '', stdin = null] = typed.split(/ < ?/);
       seen.push(typed);

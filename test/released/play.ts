@@ -9,6 +9,7 @@ import type { ClusterView } from '../../electron/contract/model.ts';
 import { until } from '../fixtures/until.ts';
 import { type Call, filledIn, readCalls } from './calls.ts';
 import { firstObjectIn } from './outcome.ts';
+import { prepareFiles, takeLock } from './prepare.ts';
 import { KILLED, type Output, Synod } from './synod.ts';
 
 const WAIT_MS = 120_000;
@@ -26,6 +27,7 @@ export async function* play(script: string, release: string | null): AsyncGenera
   const standIn = await startStandIn();
   const results = {
     folder,
+    recipient: await prepareFiles(folder),
     standIn: standIn.address() as AddressInfo,
     /** The host keys of the lab, whose folder also has the key for logins. */
     get knownHosts(): string {
@@ -39,6 +41,7 @@ export async function* play(script: string, release: string | null): AsyncGenera
       Object.assign(results, await until('every node leads or follows', () => settled(run), WAIT_MS));
     if (marks.includes('incident'))
       Object.assign(results, await until('an incident opens', () => incidents(run), WAIT_MS));
+    if (marks.includes('leased')) Object.assign(results, { lease: await takeLock(results) });
     const words = ['--json', ...typed.map((word) => filledIn(word, results))];
     if (stdin !== null) return synod.start(words, stdin).ended;
     if (!marks.includes('stays')) return run(words);
@@ -54,8 +57,10 @@ export async function* play(script: string, release: string | null): AsyncGenera
     await engine.printed;
     for (const step of readCalls(release)) {
       if ('file' in step) {
-        mkdirSync(dirname(join(folder, step.file)), { recursive: true });
-        writeFileSync(join(folder, step.file), filledIn(step.text, results));
+        const path = join(folder, step.file);
+        mkdirSync(dirname(path), { recursive: true });
+        if (step.text === null) rmSync(path, { recursive: true });
+        else writeFileSync(path, filledIn(step.text, results));
         continue;
       }
       const output = await make(step);
@@ -84,7 +89,7 @@ async function incidents(run: Run): Promise<object | null> {
   return listed.incidents.length > 0 ? listed : null;
 }
 
-/** Tells its version as Prometheus does. To an SSH client it is a server of the wrong kind. */
+/** Tells its version as Prometheus does, and takes any alert. To an SSH client it is a server of the wrong kind. */
 async function startStandIn(): Promise<Server> {
   const server = createServer((_, response) => {
     response.writeHead(200, { connection: 'close' });

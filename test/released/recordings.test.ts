@@ -32,8 +32,11 @@ describe.for(RELEASES)('%s', (release) => {
     expect(newlyNeededIn(contract, without)).toEqual(['actions.run(faultId)']);
   });
 
-  test('is recorded for the calls of calls.txt, and they cover each of its commands', () => {
+  test('is recorded for the calls of calls.txt', () => {
     expect(outcomes.map(({ call }) => call)).toEqual(calls.map(({ name }) => name));
+  });
+
+  test('has no command without a line in calls.txt', () => {
     const commands = surface.filter((entry) => /^synod( [a-z][a-z-]*)+$/.test(entry));
     const lines = calls.map(({ words }) => `synod ${words.join(' ')} `);
     expect(commands.filter((command) => !lines.some((line) => line.startsWith(`${command} `)))).toEqual([]);

@@ -3,6 +3,7 @@ import { closeSync, cpSync, openSync, readFileSync, rmSync, symlinkSync, writeFi
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { nodeExitCodes } from '../../cluster-node/contract/exit-codes.ts';
+import { KNOWN_DISKS_FILE } from '../../cluster-node/contract/host-layout.ts';
 import type { ClusterView } from '../../electron/contract/model.ts';
 import type { Runbook } from '../../electron/contract/runbooks.ts';
 import type { EtcdClient } from '../../electron/engine/etcd/client.ts';
@@ -72,6 +73,36 @@ function brokenRelease(folder: string): string {
   edit('build.json', (text) => text.replace(/-[0-9a-f]{12}"/, '-broken"'));
   return dist;
 }
+
+/**
+ * While `absent` is down, the disk of `forgetful` loses writes that it has confirmed. Then `keeper`, which has them, is down
+ * while the other two write something else. It has also forgotten what it knew of their disks, as after a power cut.
+ */
+async function diverge({ site }: Testbed, [keeper, forgetful, absent]: readonly [Place, Place, Place]): Promise<void> {
+  const dataOf = ([, host]: Place) => site.dataDirOn(host);
+  const stop = ([node]: Place) => site.succeeds(`synod node stop ${node} --yes`);
+  const start = ([node]: Place) => site.run(`synod node start ${node}`);
+  const write = (owner: string) => until(`a put of ${owner}`, () => site.succeeds(`etcdctl put owner ${owner}`));
+  const platter = join(site.dir, 'platter');
+  await site.useAccess();
+  await stop(absent);
+  await stop(forgetful);
+  cpSync(dataOf(forgetful), platter, { recursive: true });
+  await start(forgetful);
+  await write('alice');
+  await stop(forgetful);
+  await stop(keeper);
+  for (const folder of ['log', 'synced']) {
+    rmSync(join(dataOf(forgetful), folder), { recursive: true });
+    cpSync(join(platter, folder), join(dataOf(forgetful), folder), { recursive: true });
+  }
+  rmSync(platter, { recursive: true });
+  rmSync(join(dataOf(keeper), KNOWN_DISKS_FILE));
+  await Promise.all([start(forgetful), start(absent)]);
+  await write('bob');
+}
+
+type Place = readonly [node: string, host: string];
 
 let stopCalling = () => {};
 
@@ -171,6 +202,35 @@ export const cases: Readonly<Record<Runbook, RunbookCase>> = {
         testbed.client.close();
         testbed.client = await testbed.site.newClient();
       },
+    },
+  },
+  'replicas-differ': {
+    before: {
+      async [LOOKS](testbed) {
+        await diverge(testbed, [
+          ['node-1', 'db1'],
+          ['node-2', 'db2'],
+          ['node-3', 'db3'],
+        ]);
+        await testbed.site.run('synod node start node-1');
+        const said = /node-1: its log differs from the majority.*synod runbook replicas-differ/s;
+        await until('the finding', async () => said.test(await testbed.site.succeeds('synod status')));
+      },
+      async 'No side has a majority'(testbed) {
+        const { site } = testbed;
+        await diverge(testbed, [
+          ['node-2', 'db2'],
+          ['node-3', 'db3'],
+          ['node-4', 'db1'],
+        ]);
+        await site.succeeds('synod node stop node-4 --yes');
+        await site.run('synod node start node-2');
+        await until('the finding', async () => /no majority agrees/.test(await site.succeeds('synod status')));
+      },
+    },
+    after: {
+      'One node differs from the majority': has('owner', 'bob'),
+      'No side has a majority': has('owner', 'alice'),
     },
   },
   'disk-or-host-dead': {

@@ -4,7 +4,7 @@
  */
 import { execFile, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, readFileSync, truncateSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, resolve as resolvePath } from 'node:path';
 import { EtcdClient } from '../../electron/engine/etcd/client.ts';
 import { labStatus } from '../../electron/engine/lab/lab.ts';
 import { labRootFor } from '../../electron/engine/lab/lab-place.ts';
@@ -159,6 +159,13 @@ export class Site {
     const nodes = join(this.#host(name).home, '.synod/nodes');
     const [nodeId = ''] = existsSync(nodes) ? readdirSync(nodes) : [];
     return join(nodes, nodeId);
+  }
+
+  dataDirOn(name: string): string {
+    const folder = this.nodeDirOn(name);
+    const { dataDir } = JSON.parse(readFileSync(join(folder, 'config.json'), 'utf8')) as { dataDir: string };
+    const small = join(this.dir, 'small');
+    return resolvePath(folder, dataDir).replace(small, this.smallDisk ?? small);
   }
 
   run(line: string): Promise<Ran> {

@@ -147,6 +147,8 @@ export function eventWords(event: CoreEvent): string {
       return `hands over to ${event.target}: ${HAND_OVER[event.reason]}`;
     case 'absurdPromise':
       return `drops a promise of ${event.from} that reaches to slot ${event.slot}`;
+    case 'contradicted':
+      return `does not learn slot ${event.slot} from ${event.from}: it has accepted another value since`;
     case 'digestMismatch':
       return `drops a broken value of slot ${event.slot} from ${event.from}`;
   }

@@ -4,6 +4,8 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import type { EngineResources } from '../../electron/engine/computer/resources.ts';
+import { sshSession } from '../../electron/engine/port/ssh-transport.ts';
+import type { Upload } from '../../electron/engine/port/transport.ts';
 import { Runtimes } from '../../electron/engine/provision/apply/runtimes.ts';
 import { Shipping } from '../../electron/engine/provision/apply/shipped-files.ts';
 import { SshPool } from '../../electron/engine/ssh/pool.ts';
@@ -31,7 +33,9 @@ it('sends them once, however many clusters want them at the same time', async ()
     const shipping = new Shipping({ resources, runtimes: new Runtimes(resources) });
     const architecture = process.arch === 'x64' ? 'x86_64' : 'aarch64';
     const { digest, bytes } = (await shipping.describe(architecture, 'here')).release;
-    const connection = await pool.connection(place.target);
+    const session = sshSession(await pool.connection(place.target));
+    const port = { upload: (file: Upload) => session.upload(file) };
+    const at = { host: 'here', login: { hostId: 'h-1', asRoot: false } };
     const path = join(place.folder, 'releases/0/synod-node.cjs');
     const access = { owner: null, group: null, mode: 0o755 };
     const sent = await Promise.all(
@@ -47,7 +51,7 @@ it('sends them once, however many clusters want them at the same time', async ()
           digest,
           bytes,
         } as const;
-        await shipping.ship(connection, file, { ...options, onProgress: () => steps++ });
+        await shipping.ship(port, file, { ...at, ...options, onProgress: () => steps++ });
         return steps > 0;
       }),
     );

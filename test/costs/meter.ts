@@ -1,0 +1,23 @@
+/** Measures what a test file costs, from before its imports to after its last hook. reporter.ts collects the figures. */
+import { afterAll, TestRunner } from 'vitest';
+
+export interface Cost {
+  readonly cpuSeconds: number;
+  readonly wallSeconds: number;
+}
+
+declare module 'vitest' {
+  interface TaskMeta {
+    cost?: Cost;
+  }
+}
+
+/** Call this in a setup file. */
+export function meterFile(cpuSeconds: () => number): void {
+  // Unlike `performance.now`, `uptime` is not replaced by fake timers.
+  const before = { cpu: cpuSeconds(), wall: process.uptime() };
+  const { file } = TestRunner.getCurrentSuite();
+  afterAll(() => {
+    file.meta.cost = { cpuSeconds: cpuSeconds() - before.cpu, wallSeconds: process.uptime() - before.wall };
+  });
+}
