@@ -3,8 +3,11 @@ import type { LogPage, LogPageRequest } from '../contract/log-page.ts';
 import type { ServiceState } from '../contract/sample.ts';
 
 export interface NodeService {
-  /** Never throws: a state that cannot be determined is `unknown`, with the reason. */
-  state(): Promise<ServiceState>;
+  /**
+   * Never throws: a state that cannot be determined is `unknown`, with the reason. Only a sample, which must be on
+   * time, gives a timeout. Whoever acts on the state waits as long as for any other request.
+   */
+  state(timeoutMs?: number): Promise<ServiceState>;
   /**
    * Starts the node if it is not running, and waits until it answers. A node that stayed alive and busy for the whole
    * wait without answering is `running`, with a reason. Throws CallFailedError with the reason and the last log lines.

@@ -6,11 +6,13 @@ import type { NodeService } from './node-service.ts';
 import { supervisedService } from './supervised-service.ts';
 import { systemdService } from './systemd-service.ts';
 
+const SAMPLE_TIMEOUT_MS = 600;
+
 export function serviceOf(folder: NodeFolder): NodeService {
   return folder.keeper === 'systemd' ? systemdService(folder) : supervisedService(folder);
 }
 
-/** A folder that cannot be used is shown as `unknown` with the reason rather than left out. */
+/** For samples. A folder that cannot be used is shown as `unknown` with the reason rather than left out. */
 export async function stateOfFound({ nodeId, ...found }: FoundFolder): Promise<ServiceState> {
-  return found.folder ? serviceOf(found.folder).state() : unknownState(nodeId, found.why);
+  return found.folder ? serviceOf(found.folder).state(SAMPLE_TIMEOUT_MS) : unknownState(nodeId, found.why);
 }

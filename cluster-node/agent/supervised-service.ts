@@ -31,7 +31,7 @@ import type { NodeService } from './node-service.ts';
 import { isStillWorking } from './still-working.ts';
 import { runSystemctl } from './systemctl.ts';
 
-/** For a sample, which is due every second. */
+/** While a node starts, when a late answer is asked for again. */
 const STATUS_TIMEOUT_MS = 500;
 /** Timeout before a change: a supervisor on a busy host may answer late. */
 const ASK_TIMEOUT_MS = 5_000;
@@ -46,7 +46,7 @@ const SUPERVISOR_LEFT = 'its supervisor ended meanwhile: somebody else stopped i
 
 export function supervisedService(folder: SupervisedFolder): NodeService {
   return {
-    state: () => serviceState(folder),
+    state: (timeoutMs) => serviceState(folder, timeoutMs),
     start: () => startNode(folder),
     restart: () => restartNode(folder),
     stop: () => stopNode(folder),
@@ -66,9 +66,9 @@ async function askIfThere<C extends SupervisorCall>(folder: SupervisedFolder, ca
   }
 }
 
-async function serviceState(folder: SupervisedFolder): Promise<ServiceState> {
+async function serviceState(folder: SupervisedFolder, timeoutMs = ASK_TIMEOUT_MS): Promise<ServiceState> {
   try {
-    const status = await askIfThere(folder, 'status', STATUS_TIMEOUT_MS);
+    const status = await askIfThere(folder, 'status', timeoutMs);
     return status ? stateOfStatus(folder, status) : await stateWithoutSupervisor(folder);
   } catch (error) {
     return unknownState(folder.nodeId, `the supervisor cannot be asked: ${(error as Error).message}`);

@@ -18,7 +18,6 @@ import { isStillWorking } from './still-working.ts';
 import { runSystemctl } from './systemctl.ts';
 import { parseUnitStatus, SHOWN_PROPERTIES, serviceStateOf, type UnitStatus } from './unit-status.ts';
 
-const SHOW_TIMEOUT_MS = 600;
 const ASK_TIMEOUT_MS = 5_000;
 /** Longer than the unit's TimeoutStopSec, after which systemd kills. */
 const STOP_TIMEOUT_MS = 15_000;
@@ -39,7 +38,7 @@ const FAILURE_LINES = 12;
 
 export function systemdService(folder: UnitFolder): NodeService {
   return {
-    state: () => serviceState(folder),
+    state: (timeoutMs) => serviceState(folder, timeoutMs),
     start: () => startNode(folder),
     restart: () => restartNode(folder),
     stop: () => stopNode(folder),
@@ -62,12 +61,12 @@ const running = new Map<string, SeenRunning>();
 /** Units last seen between two tries. systemd forgets how a run ended as soon as it starts the next. */
 const failing = new Map<string, Omit<SeenRunning, 'process'>>();
 
-async function serviceState(folder: UnitFolder): Promise<ServiceState> {
+async function serviceState(folder: UnitFolder, timeoutMs = ASK_TIMEOUT_MS): Promise<ServiceState> {
   const known = running.get(folder.unit);
   if (known && performance.now() - known.atMs < ASK_OF_RUNNING_EVERY_MS && isAlive(known.process)) return known.state;
   running.delete(folder.unit);
   try {
-    const status = await showUnit(folder, SHOW_TIMEOUT_MS);
+    const status = await showUnit(folder, timeoutMs);
     const state = serviceStateOf(folder.nodeId, folder.unit, status);
     const process = status.state === 'running' && status.mainPid !== null ? identify(status.mainPid) : null;
     if (process !== null) running.set(folder.unit, { process, state, atMs: performance.now() });

@@ -41,7 +41,8 @@ describe.skipIf(!isBuilt)('synod, one command after another', () => {
   it('makes hosts and a cluster on them', async () => {
     await succeeds('lab', 'up', '--hosts', '3');
     expect((await succeeds('host', 'list'))['hosts']).toHaveLength(3);
-    expect(await succeeds('host', 'check', 'host-2')).toMatchObject({ ok: true });
+    // The limit on a sync follows from the timeout, and other tests write to the same disk.
+    expect(await succeeds('host', 'check', 'host-2', '--election-timeout', '60000')).toMatchObject({ ok: true });
     const created = await succeeds('cluster', 'create', 'orders', '--hosts', 'host-1,host-2,host-3');
     expect(created['endpoints']).toHaveLength(3);
   }, 90_000);

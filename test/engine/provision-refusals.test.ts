@@ -13,6 +13,7 @@ import type { EngineResources } from '../../electron/engine/engine.ts';
 import { labUp } from '../../electron/engine/lab/lab.ts';
 import type { LabState } from '../../electron/engine/lab/lab-state.ts';
 import { newKeyPair } from '../../electron/engine/ssh/keys/key-pair.ts';
+import { failedChecks } from '../fixtures/measured.ts';
 import {
   buildResources,
   cleanUp,
@@ -89,7 +90,7 @@ describe.skipIf(process.platform !== 'linux')('bad input', { timeout: 180_000 },
       hosts.set(at, trusted);
     }
     const { items } = await under.client.hosts.check({ hostId: hostOf(0).hostId });
-    expect(items.filter((item) => item.verdict === 'fail')).toEqual([]);
+    expect(failedChecks(items)).toEqual([]);
     expect(items.map((item) => item.check)).toEqual(
       expect.arrayContaining(['reachable', 'architecture', 'free space', 'clock']),
     );

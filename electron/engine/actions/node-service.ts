@@ -106,7 +106,7 @@ export async function askService(
   ).catch((error: unknown) => {
     throw error instanceof AgentError ? withAdvice(port, request, error) : error;
   });
-  if (answer === 'unknown') return await readBack(port, request, signal);
+  if (answer === 'unknown' || answer.state === 'unknown') return await readBack(port, request, signal);
   // An older sample would show the node's previous state, and the next action would be judged by it.
   port.observations.takeAnswer(answer, port.clock());
   return answer;

@@ -107,6 +107,14 @@ describe('node operations', () => {
     expect(await stopping).toMatchObject({ state: 'succeeded', outcome: 'node-2 is stopped.' });
   });
 
+  it('a stop whose result the agent could not read is read back', async () => {
+    answer = () => ({ nodeId: nodeIdOf(2), state: 'unknown', pid: null, restarts: 0, reason: 'systemd is slow' });
+    const stopping = service('nodeStop', 2);
+    await asked();
+    becomes({ voters: 3, change: { 2: stopped } });
+    expect(await stopping).toMatchObject({ state: 'succeeded', outcome: 'node-2 is stopped.' });
+  });
+
   it('a stop that certainly did not happen fails with the agent’s reason', async () => {
     answer = fails('refused', false);
     expect(await service('nodeStop', 2)).toMatchObject({
