@@ -5,9 +5,8 @@
 
 import type { Fault } from '../../../cluster-node/contract/fault.ts';
 import type { Action, Consequence } from '../../contract/actions.ts';
-import type { Consent } from '../../contract/consent.ts';
 import type { Operation } from '../../contract/model.ts';
-import type { Outcome } from '../changes/change.ts';
+import type { Outcome, RunnerContext, Step } from '../changes/change.ts';
 import type { FoundAt } from '../faults/ledger.ts';
 import type { FaultNature } from '../faults/pure/fault-state.ts';
 import type { OperationRun } from '../operations/operations.ts';
@@ -33,11 +32,11 @@ export interface ActionPort {
 }
 
 export type ActionOf<K extends Action['kind']> = Extract<Action, { kind: K }>;
-/** An action with what the operator has accepted of it. */
-type Accepted<A> = A & { readonly consent: Consent };
 type Words = Consequence['words'];
 
-export interface ActionKind<A extends Action = Action> {
+export type ActionKind<A extends Action = Action> = Description<A> & (InSteps<A> | InOneStep<A> | BeginsItself<A>);
+
+interface Description<A extends Action> {
   /** The kind under which its operation is recorded. */
   readonly recordedAs: Operation['kind'];
   /** Title of its operation: "Stop node-2". */
@@ -60,11 +59,27 @@ export interface ActionKind<A extends Action = Action> {
   readonly waitsForNobody?: true;
   /** It is a way out of an unfinished restore, recovery or destruction, beside which other actions are refused. */
   readonly endsOrders?: true;
-  readonly run: ((port: ActionPort, run: OperationRun, action: Accepted<A>) => Promise<Outcome>) | BeginsItself<A>;
 }
 
-/** An action that starts its own operation. */
-export interface BeginsItself<A extends Action> {
+/** The preview shows these steps. Several run under the hosts' lock, so that no other console acts between them. */
+interface InSteps<A extends Action> {
+  /** Pure. Leaves out what is done already, so that the same action continues an interrupted one. */
+  steps(status: ClusterStatus, action: A): readonly ActionStep[];
+}
+
+export interface ActionStep extends Pick<Step<RunnerContext>, 'title' | 'stops'> {
+  /** Its lines in the preview. */
+  readonly says: Consequence['runs'];
+  readonly run: (port: ActionPort, run: OperationRun) => Promise<Outcome>;
+}
+
+/** The step stops no node. The action's consequence describes it. */
+interface InOneStep<A extends Action> {
+  readonly run: (port: ActionPort, run: OperationRun, action: A) => Promise<Outcome>;
+}
+
+/** Another change does the work. */
+interface BeginsItself<A extends Action> {
   readonly begin: (port: ActionPort, action: A) => Operation | Promise<Operation>;
 }
 

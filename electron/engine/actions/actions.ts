@@ -1,10 +1,10 @@
-/** Every action is one change. Its kind (`registry.ts`) gives the consequence and the step. */
+/** Every action is one change. Its kind (`registry.ts`) gives the consequence and the steps. */
 import type { Action, Consequence } from '../../contract/actions.ts';
 import type { Operation } from '../../contract/model.ts';
 import { planChange, type Request, refusedBy } from '../changes/admission.ts';
 import type { Change, Looking, Outcome, RunnerContext, Step } from '../changes/change.ts';
-import { consentOf, refuseOutdated } from '../changes/consent.ts';
-import { beginChange } from '../changes/runner.ts';
+import { refuseOutdated } from '../changes/consent.ts';
+import { beginChange, joinOutcomes, resultOf } from '../changes/runner.ts';
 import { advice, objections, textOf } from '../status/advice.ts';
 import { type ClusterStatus, clusterStatusOf } from '../status/cluster-status.ts';
 import { orderInTheWay } from '../status/unfinished-order.ts';
@@ -12,6 +12,7 @@ import type { StoredCluster } from '../store/records.ts';
 import type { ActionPort } from './action-kind.ts';
 import { alreadyThere, consentToCheck, consequenceOf } from './consequence.ts';
 import { kindOf } from './registry.ts';
+import { stepsOf } from './steps.ts';
 
 export type ActionContext = ActionPort & RunnerContext;
 
@@ -44,17 +45,19 @@ const act: Change<Action, Facts, ActionContext> = {
   },
   plan(action, { cluster, status, consequence }) {
     const kind = kindOf(action);
-    const { run: runs, waitsForNobody } = kind;
+    const { waitsForNobody } = kind;
     const already = alreadyThere(status, action);
     const checked = consentToCheck(consequence);
-    let outcome: Outcome = already ?? '';
-    const step: Step<ActionContext> = {
-      title: action.kind,
-      risk: checked === undefined ? 'changesHost' : 'stopsVoter',
-      async run({ parts, run, consent = consentOf(status, { outage: true }) }) {
-        if (typeof runs === 'function') outcome = await runs(parts, run, { ...action, consent });
-      },
-    };
+    const outcomes: Outcome[] = [];
+    const steps = (already === null ? stepsOf(status, action) : []).map(
+      ({ title, stops, run }): Step<ActionContext> => ({
+        title,
+        risk: stops || checked ? 'stopsVoter' : 'changesHost',
+        ...(stops && { stops }),
+        done: () => resultOf(joinOutcomes(outcomes)).detail ?? '',
+        run: async (work) => outcomes.push(await run(work.parts, work.run)),
+      }),
+    );
     const [first, ...more] = consequence.refusals;
     return {
       kind: kind.recordedAs,
@@ -67,9 +70,10 @@ const act: Change<Action, Facts, ActionContext> = {
         !waitsForNobody && (makesOrRemoves.has(other.kind) || !!kind.clashesWith?.(action, other)),
       previewsConflicts: true,
       unfinished: 'judged',
-      lock: waitsForNobody ? 'ignore' : 'respect',
-      steps: already === null ? [step] : [],
-      outcome: () => outcome,
+      lock: waitsForNobody ? 'ignore' : steps.length > 1 ? 'majority' : 'respect',
+      steps,
+      wayOn: 'To continue, run it again.',
+      outcome: () => already ?? joinOutcomes(outcomes),
     };
   },
 };
@@ -82,12 +86,12 @@ export async function previewAction(parts: Looking<ActionContext>, action: Actio
 
 /** Without a consent, any outage is accepted. Throws FailureError `refused`, `consentOutdated`, `notFound`. */
 export async function beginAction(parts: ActionContext, request: Request<Action>): Promise<Operation> {
-  const { run } = kindOf(request.order);
-  if (typeof run === 'function') return beginChange(parts, act, request);
+  const kind = kindOf(request.order);
+  if (!('begin' in kind)) return beginChange(parts, act, { ...request, acceptOutage: true });
   const preview = await previewAction(parts, request.order);
   if (preview.refusals.length > 0) throw refusedBy(preview);
   refuseOutdated(request.consent, parts.nodes.status(request.order.clusterId), consentToCheck(preview));
-  const operation = await run.begin(parts, request.order);
+  const operation = await kind.begin(parts, request.order);
   parts.audit.explain(operation.operationId, request.why ?? null);
   return operation;
 }

@@ -20,6 +20,7 @@ import { consentOf } from '../changes/consent.ts';
 import type { Draft } from './draft.ts';
 import { NO_CLIENT_SERVED, servesNoClient } from './faults/traffic.ts';
 import { kindOf } from './registry.ts';
+import { stepsOf } from './steps.ts';
 
 type Foreseen = Consequence & { readonly consent: Consent };
 
@@ -27,7 +28,8 @@ export function consequenceOf(observed: ObservedCluster, action: Action): Forese
   const status = clusterStatusOf(observed);
   const already = alreadyThere(status, action);
   const draft = already === null ? kindOf(action).consequence(status, action) : nothingToDo(status, already);
-  return { ...completed(status, draft), words: wordsOf(status, action) };
+  const runs = draft.runs ?? stepsOf(status, action).flatMap(({ says }) => says);
+  return { ...completed(status, draft), runs, words: wordsOf(status, action) };
 }
 
 /** The consent to compare with the given one. undefined: the action takes no voter away, so it cannot do worse than was shown. */
@@ -54,7 +56,7 @@ function nothingToDo(status: ClusterStatus, already: string): Draft {
   return { refusals: [], warnings: [already], runs: [], after, interruptionMs: 0, quorumBackMs: null, undo: null };
 }
 
-function completed(status: ClusterStatus, draft: Draft): Omit<Foreseen, 'words'> {
+function completed(status: ClusterStatus, draft: Draft): Omit<Foreseen, 'words' | 'runs'> {
   const before = quorumFigures(connectivityNow(status), status);
   const after = quorumFigures(draft.after, status);
   const availability = availabilityAt(draft.after, status.quorumSize);
@@ -81,7 +83,6 @@ function completed(status: ClusterStatus, draft: Draft): Omit<Foreseen, 'words'>
   return {
     ...objections(draft.refusals, warnings),
     ...(draft.result !== undefined && { result: draft.result }),
-    runs: draft.runs,
     before,
     after,
     predictedLeader: predicted?.nodeId ?? null,

@@ -13,7 +13,7 @@ export const clusterDestroy: ActionKind<ActionOf<'clusterDestroy'>> = {
   offers: ({ cluster }) => [{ kind: 'clusterDestroy', clusterId: cluster.clusterId, confirmName: '' }],
   endsOrders: true,
   consequence: (status, { confirmName }) => destruction(status, confirmName),
-  run: { begin: (port, action) => port.destroyCluster(action) },
+  begin: (port, action) => port.destroyCluster(action),
 };
 
 function destruction(status: ClusterStatus, confirmName: string): Draft {

@@ -9,7 +9,8 @@ export interface Draft {
   readonly warnings: readonly string[];
   /** What it mends, beyond what the figures show. */
   readonly result?: string;
-  readonly runs: Consequence['runs'];
+  /** Missing: what its steps say. */
+  readonly runs?: Consequence['runs'];
   readonly after: Connectivity;
   /** It runs through `stopVoter`, which counts only the nodes that work with the present leader. */
   readonly stopsVoter?: true;

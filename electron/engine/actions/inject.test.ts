@@ -25,7 +25,8 @@ import { Observations } from '../telemetry/observations.ts';
 import { consentOf } from '../changes/consent.ts';
 import type { FaultPort } from './fault-port.ts';
 import { healEverything, healFault } from './healing.ts';
-import { kindOf, natureOf } from './registry.ts';
+import { natureOf } from './registry.ts';
+import { runInDrill } from './steps.ts';
 
 const clusterId = 'c-00000001';
 const links = isolate(1, [1, 2, 3]);
@@ -134,14 +135,12 @@ describe('faults', () => {
     operations.settled(operations.begin({ kind: 'faultInject', title: 'Cut', clusterId }, body).operationId);
   const act = (action: Action) =>
     perform((run) => {
-      const runs = kindOf(action).run;
-      if (typeof runs !== 'function') throw new Error(`${action.kind} begins an operation of its own`);
       const status = () => clusterStatusOf(port.observed(clusterId));
       const nodes = { ...port, leaders: new LeaderChanges(port.clock), status };
       const destroyCluster = () => {
         throw new Error('nothing is destroyed here');
       };
-      return runs(
+      return runInDrill(
         {
           faults: port,
           nodes,
@@ -151,7 +150,7 @@ describe('faults', () => {
           disarm: destroyCluster,
         },
         run,
-        { ...action, consent: consentOf(nodes.status(), { outage: true }) },
+        { action, consent: consentOf(nodes.status(), { outage: true }) },
       );
     });
   const inject = () => {

@@ -1,6 +1,7 @@
 /** Kills a node's process with SIGKILL. Its supervisor or systemd restarts it. */
+import type { ClusterStatus, MemberStatus } from '../status/cluster-status.ts';
 import { connectivityNow } from '../status/connectivity.ts';
-import type { ActionKind, ActionOf } from './action-kind.ts';
+import type { ActionKind, ActionOf, ActionStep } from './action-kind.ts';
 import { catchUp } from './catch-up.ts';
 import { beginning, markEnd, onHost, orUnknown } from './node-service.ts';
 import {
@@ -11,11 +12,11 @@ import {
   leaderWarning,
   nameOf,
   nodesNotDown,
+  nodeWithId,
   onNode,
   runsOn,
   unaskable,
 } from './on-node.ts';
-import { stopVoter } from '../changes/stop-voter.ts';
 
 export const nodeKill: ActionKind<ActionOf<'nodeKill'>> = {
   recordedAs: 'nodeKill',
@@ -37,7 +38,6 @@ export const nodeKill: ActionKind<ActionOf<'nodeKill'>> = {
           ...leaderWarning(status, member, after),
           `The supervisor of ${name} restarts it automatically. It is back after about ${backSeconds(status)} s; until then the cluster tolerates fewer failures.`,
         ],
-        runs: [runsOn(status, member, `kill -9 ${service?.pid ?? ''} (${name})`.replace('  ', ' '))],
         after,
         stopsVoter: true,
         interruptionMs: interruptionMs(status, member),
@@ -45,9 +45,17 @@ export const nodeKill: ActionKind<ActionOf<'nodeKill'>> = {
         undo: null,
       };
     }),
-  run: ({ nodes }, run, action) =>
-    stopVoter(nodes, { ...action, verb: 'kill', signal: run.signal }, async () => {
-      const began = beginning(nodes, action);
+  steps: (status, { nodeId }) => nodeWithId(status, nodeId).map((member) => killStep(status, member)),
+};
+
+function killStep(status: ClusterStatus, member: MemberStatus): ActionStep {
+  const { nodeId } = member;
+  return {
+    title: 'Kill the node',
+    says: [runsOn(status, member, `kill -9 ${member.service?.pid ?? ''} (${member.name})`.replace('  ', ' '))],
+    stops: { nodeId, verb: 'kill' },
+    async run({ nodes }, run) {
+      const began = beginning(nodes, { clusterId: status.cluster.clusterId, nodeId });
       const { hostId, service } = began.member;
       run.announce([onHost(began, 'Kill'), onHost(began, 'Catch up')]);
       let killedPid = service?.pid ?? null;
@@ -59,5 +67,6 @@ export const nodeKill: ActionKind<ActionOf<'nodeKill'>> = {
         return { state: 'succeeded', detail: `process ${answer.killedPid} killed` };
       });
       return catchUp(nodes, run, { began, exceptPid: killedPid, what: 'was killed and restarted' });
-    }),
-};
+    },
+  };
+}

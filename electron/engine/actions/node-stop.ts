@@ -1,10 +1,20 @@
 /** Stops a node gracefully. It stays stopped. */
+import type { ClusterStatus, MemberStatus } from '../status/cluster-status.ts';
 import { connectivityNow } from '../status/connectivity.ts';
-import type { ActionKind, ActionOf } from './action-kind.ts';
+import type { ActionKind, ActionOf, ActionStep } from './action-kind.ts';
 import { followLeader } from './next-leader.ts';
 import { beginning, isServiceWork, markEnd, onHost, serve, whole } from './node-service.ts';
-import { goneFrom, interruptionMs, leaderWarning, nameOf, nodesNotDown, onNode, runsOn, unaskable } from './on-node.ts';
-import { stopVoter } from '../changes/stop-voter.ts';
+import {
+  goneFrom,
+  interruptionMs,
+  leaderWarning,
+  nameOf,
+  nodesNotDown,
+  nodeWithId,
+  onNode,
+  runsOn,
+  unaskable,
+} from './on-node.ts';
 
 export const nodeStop: ActionKind<ActionOf<'nodeStop'>> = {
   recordedAs: 'nodeStop',
@@ -24,7 +34,6 @@ export const nodeStop: ActionKind<ActionOf<'nodeStop'>> = {
       return {
         refusals: unaskable(status, member),
         warnings: leaderWarning(status, member, after),
-        runs: [runsOn(status, member, `stop ${member.name} and its supervisor; its data stays`)],
         after,
         stopsVoter: true,
         interruptionMs: interruptionMs(status, member),
@@ -33,13 +42,22 @@ export const nodeStop: ActionKind<ActionOf<'nodeStop'>> = {
       };
     }),
   clashesWith: ({ nodeId }, running) => isServiceWork(running, [nodeId]),
-  run: ({ nodes }, run, action) =>
-    stopVoter(nodes, { ...action, verb: 'stop', signal: run.signal }, async () => {
-      const began = beginning(nodes, action);
+  steps: (status, { nodeId }) => nodeWithId(status, nodeId).map((member) => stopStep(status, member)),
+};
+
+function stopStep(status: ClusterStatus, member: MemberStatus): ActionStep {
+  const { nodeId } = member;
+  return {
+    title: 'Stop the node',
+    says: [runsOn(status, member, `stop ${member.name} and its supervisor; its data stays`)],
+    stops: { nodeId, verb: 'stop' },
+    async run({ nodes }, run) {
+      const began = beginning(nodes, { clusterId: status.cluster.clusterId, nodeId });
       run.announce([onHost(began, 'Stop'), ...(began.led ? [whole('Follow the leader')] : [])]);
       markEnd(nodes, began);
       await serve(nodes, run, { began, step: 'Stop', call: 'stop', wanted: 'stopped' });
       const leader = began.led ? await followLeader(nodes, run, began) : '';
       return `${began.member.name} is stopped.${leader}`;
-    }),
-};
+    },
+  };
+}

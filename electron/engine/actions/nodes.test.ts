@@ -19,7 +19,7 @@ import { Observations } from '../telemetry/observations.ts';
 import type { ActionPort } from './action-kind.ts';
 import { consentOf } from '../changes/consent.ts';
 import type { NodePort } from '../changes/node-port.ts';
-import { kindOf } from './registry.ts';
+import { runInDrill } from './steps.ts';
 
 const clusterId = 'c-00000001';
 const stopped: Change = { service: { state: 'stopped', pid: null }, sample: false };
@@ -71,10 +71,8 @@ describe('node operations', () => {
     operations.settled(operations.begin({ kind: 'nodeStop', title: 't', clusterId }, body).operationId);
   const act = (action: Action) =>
     perform((run) => {
-      const runs = kindOf(action).run;
-      if (typeof runs !== 'function') throw new Error(`${action.kind} begins an operation of its own`);
-      return runs({ nodes: port() } as ActionPort, run, {
-        ...action,
+      return runInDrill({ nodes: port() } as ActionPort, run, {
+        action,
         consent: consentOf(port().status(clusterId), { outage: true }),
       });
     });

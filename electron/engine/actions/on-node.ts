@@ -1,6 +1,7 @@
 /** Shared by the actions on one node: finds the node, checks that its host answers, and predicts the effect of its loss. */
 
 import { listed } from '../../../cluster-node/contract/wording.ts';
+import type { Consequence } from '../../contract/actions.ts';
 import type { NodeView } from '../../contract/model.ts';
 import { type Advice, failureAsAdvice, joined } from '../status/advice.ts';
 import { type ClusterStatus, conditionOf, type MemberStatus } from '../status/cluster-status.ts';
@@ -14,6 +15,11 @@ const RESTART_MS = 1500;
 export function onNode(status: ClusterStatus, nodeId: string, draft: (member: MemberStatus) => Draft): Draft {
   const member = status.members.find((one) => one.nodeId === nodeId);
   return member ? draft(member) : refused(status, noSuchNode(status, nodeId));
+}
+
+/** Empty if there is no such node. */
+export function nodeWithId({ members }: ClusterStatus, nodeId: string): MemberStatus[] {
+  return members.filter((member) => member.nodeId === nodeId);
 }
 
 export function noSuchNode(status: ClusterStatus, nodeId: string): string {
@@ -94,6 +100,6 @@ export function unaskable(status: ClusterStatus, member: MemberStatus): Advice[]
 }
 
 /** The line that says what is run on a member's host. */
-export function runsOn(status: ClusterStatus, member: MemberStatus, what: string): Draft['runs'][number] {
+export function runsOn(status: ClusterStatus, member: MemberStatus, what: string): Consequence['runs'][number] {
   return { host: status.hosts.get(member.hostId)?.name ?? member.hostId, what };
 }

@@ -2,7 +2,7 @@
 import { type ClusterStatus, isSilent, isSilentPeer, type MemberStatus } from '../status/cluster-status.ts';
 import { connectivityNow } from '../status/connectivity.ts';
 import { adviceWhileDown } from '../status/next-steps.ts';
-import type { ActionKind, ActionOf } from './action-kind.ts';
+import type { ActionKind, ActionOf, ActionStep } from './action-kind.ts';
 import { catchUp } from './catch-up.ts';
 import type { Draft } from './draft.ts';
 import { beginning, isServiceWork, markEnd, onHost, serve } from './node-service.ts';
@@ -14,11 +14,11 @@ import {
   leaderWarning,
   nameOf,
   nodesNotDown,
+  nodeWithId,
   onNode,
   runsOn,
   unaskable,
 } from './on-node.ts';
-import { stopVoter } from '../changes/stop-voter.ts';
 
 export const nodeRestart: ActionKind<ActionOf<'nodeRestart'>> = {
   recordedAs: 'nodeRestart',
@@ -38,7 +38,6 @@ export const nodeRestart: ActionKind<ActionOf<'nodeRestart'>> = {
           ...leaderWarning(status, member, after),
           `${member.name} is back after about ${backSeconds(status)} s; until then the cluster tolerates fewer failures.`,
         ],
-        runs: runsOf(status, member),
         after,
         stopsVoter: true,
         interruptionMs: interruptionMs(status, member),
@@ -47,15 +46,24 @@ export const nodeRestart: ActionKind<ActionOf<'nodeRestart'>> = {
       };
     }),
   clashesWith: ({ nodeId }, running) => isServiceWork(running, [nodeId]),
-  run: ({ nodes }, run, action) =>
-    stopVoter(nodes, { ...action, verb: 'restart', signal: run.signal }, async () => {
-      const began = beginning(nodes, action);
+  steps: (status, { nodeId }) => nodeWithId(status, nodeId).map((member) => restartStep(status, member)),
+};
+
+function restartStep(status: ClusterStatus, member: MemberStatus): ActionStep {
+  const { nodeId } = member;
+  return {
+    title: 'Restart the node',
+    says: [runsOn(status, member, `stop ${member.name}, then start it again`)],
+    stops: { nodeId, verb: 'restart' },
+    async run({ nodes }, run) {
+      const began = beginning(nodes, { clusterId: status.cluster.clusterId, nodeId });
       run.announce([onHost(began, 'Restart'), onHost(began, 'Catch up')]);
       markEnd(nodes, began);
       await serve(nodes, run, { began, step: 'Restart', call: 'restart', wanted: 'running' });
       return catchUp(nodes, run, { began, exceptPid: began.member.service?.pid ?? null, what: 'restarted' });
-    }),
-};
+    },
+  };
+}
 
 /** It is frozen for its peers too, or merely stopped. So the cluster has nothing more to lose, and gets it back. */
 function isMendedByRestart(status: ClusterStatus, member: MemberStatus): boolean {
@@ -75,14 +83,9 @@ function mended(status: ClusterStatus, member: MemberStatus): Draft {
     refusals: unaskable(status, member),
     warnings: [],
     result: `${member.name} works again after it has restarted and caught up.`,
-    runs: runsOf(status, member),
     after: { ...gone, alive },
     interruptionMs: 0,
     quorumBackMs: null,
     undo: null,
   };
-}
-
-function runsOf(status: ClusterStatus, member: MemberStatus): Draft['runs'] {
-  return [runsOn(status, member, `stop ${member.name}, then start it again`)];
 }

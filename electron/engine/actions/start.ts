@@ -11,6 +11,7 @@ import { catchUp, HEARD_WITHIN_MS } from './catch-up.ts';
 import type { Draft } from './draft.ts';
 import { follow, memberOf } from '../changes/follow.ts';
 import type { NodePort } from '../changes/node-port.ts';
+import { joinOutcomes } from '../changes/runner.ts';
 import { beginning, isServiceWork, onHost, serve } from './node-service.ts';
 import { nameOf, nodesThatAre, noSuchNode, refused, runsOn, unaskable } from './on-node.ts';
 
@@ -107,6 +108,5 @@ async function startSeveral(
     started.map((began) => catchUp(port, run, { began, exceptPid: null, what: 'runs' })),
   );
   for (const start of starts) if (start.status === 'rejected') throw start.reason;
-  const outcome = outcomes.map((one) => (typeof one === 'string' ? one : one.outcome)).join(' ');
-  return outcomes.every((one) => typeof one === 'string') ? outcome : { state: 'unknown', outcome };
+  return joinOutcomes(outcomes);
 }

@@ -68,6 +68,12 @@ export function resultOf(outcome: Outcome): StepResult {
     : { state: 'unknown', detail: outcome.outcome };
 }
 
+/** Unknown if one of them is. */
+export function joinOutcomes(outcomes: readonly Outcome[]): Outcome {
+  const outcome = outcomes.map((one) => (typeof one === 'string' ? one : one.outcome)).join(' ');
+  return outcomes.every((one) => typeof one === 'string') ? outcome : { state: 'unknown', outcome };
+}
+
 function underLock<Context extends RunnerContext>(
   parts: Context,
   { name, plan, consent, why, outer }: Admitted<Context>,

@@ -8,7 +8,7 @@ import { type Remedy } from '../../../contract/remedies.ts';
 import { alreadyThere, consequenceOf } from '../../actions/consequence.ts';
 import { runFailover } from '../../actions/hand-over.ts';
 import { PROVE } from '../../actions/prove-cut.ts';
-import { kindOf } from '../../actions/registry.ts';
+import { runInDrill } from '../../actions/steps.ts';
 import { FailureError, failureOf } from '../../failures/failure.ts';
 import {
   type DrillEvent,
@@ -102,8 +102,6 @@ async function act(running: Running, action: Action, signal: AbortSignal): Promi
   if (!order.mayStopWrites && after.writable !== true) throw refused(NO_QUORUM);
   const already = alreadyThere(status, action);
   if (already !== null) return already;
-  const { run } = kindOf(action);
-  if (typeof run !== 'function') throw new Error(`${action.kind} is no step of a drill`);
   watch.noteLeader();
   if (action.kind === 'nodeRestart') foreignHeals.release([action.nodeId]);
   if ('ttlMs' in action && endsProcess(action.kind))
@@ -113,7 +111,7 @@ async function act(running: Running, action: Action, signal: AbortSignal): Promi
   // A drill's failover is no lasting choice of a leader.
   const outcome = await (action.kind === 'failover'
     ? runFailover(port.nodes, inner, action)
-    : run(port, inner, { ...action, consent: { ...consent, serving: [], outage: order.mayStopWrites } }));
+    : runInDrill(port, inner, { action, consent: { ...consent, serving: [], outage: order.mayStopWrites } }));
   if (typeof outcome !== 'string') throw new Ended('unknown', outcome.outcome);
   if (inner.unknown.includes(PROVE)) doubts.addLastFault(status);
   const injected = port.faults.ledger
