@@ -2,12 +2,15 @@
 import type { HostConnectionState } from '../ssh/connection.ts';
 import type { StoredHost } from '../store/records.ts';
 import type { GatheredFacts, KnownFacts } from './facts.ts';
+import type { NewLogin } from './new-login.ts';
 
 export interface HostLink {
   /** Calls the listener when the state of the host's connection changes. Returns a function that unsubscribes. */
   watch(host: StoredHost, listener: (state: HostConnectionState) => void): () => void;
   /** Connects if necessary. Throws SshError. */
   reach(host: StoredHost, signal?: AbortSignal): Promise<ReachedHost>;
+  /** Like `logInAnew`, on a connection of its own. */
+  tryOut(login: NewLogin): Promise<GatheredFacts>;
 }
 
 export interface ReachedHost {

@@ -92,6 +92,17 @@ export class Hosts {
           },
         };
       },
+      tryOut: async (login) => {
+        const { wanted, secret } = login;
+        const key = `${wanted.hostId}, trial ${++this.#trials}`;
+        const secrets = secretsOnTrial(this.#secretSources.secrets, { hostId: wanted.hostId, secret });
+        return logInAnew(login, {
+          target: await this.targets.of(wanted, { ...this.#secretSources, secrets }),
+          connect: (to) => this.#pool.connection(to, { key }),
+          targets: this.targets,
+          clock: this.#options.clock,
+        }).finally(() => this.#pool.remove(key));
+      },
     };
   }
 
@@ -206,27 +217,14 @@ export class Hosts {
 
   /** Like `logInAnew`, while the present connection stays open. Also throws FailureError `duplicateHost`. */
   async tryOut(login: Omit<NewLogin, 'before'>): Promise<GatheredFacts> {
-    const { wanted, secret } = login;
+    const { wanted } = login;
     const before = this.get(wanted.hostId);
     await this.#refuseOthersAt(wanted, before);
-    const key = `${wanted.hostId}, trial ${++this.#trials}`;
-    const secrets = secretsOnTrial(this.#secretSources.secrets, { hostId: wanted.hostId, secret });
-    const target = await this.targets.of(wanted, { ...this.#secretSources, secrets });
     try {
-      return await logInAnew(
-        { ...login, before },
-        {
-          target,
-          connect: (to) => this.#pool.connection(to, { key }),
-          targets: this.targets,
-          clock: this.#options.clock,
-        },
-      );
+      return await this.#link.tryOut({ ...login, before });
     } catch (error) {
       const [twin] = twinsOf(wanted, this.#othersThan(before));
       throw twin !== undefined && failureOf(error).kind === 'otherMachine' ? duplicateHost(wanted, twin) : error;
-    } finally {
-      this.#pool.remove(key);
     }
   }
 

@@ -1,5 +1,6 @@
-/** What operators choose from. A new change is one row here, and gets kills, faults and all checks from that. */
+/** What operators choose from. Actions are drawn from the console's offers. Any other change is one row here. */
 import type { Random } from '../../../cluster-node/basics/random.ts';
+import type { Offer } from '../../../electron/contract/actions.ts';
 import { type Backup, deleteSetAside, recover, restore, undoRestore } from './data-orders.ts';
 import type { Order } from './order.ts';
 import * as order from './orders.ts';
@@ -25,7 +26,10 @@ export interface Choice {
   readonly host: string;
   /** A host without a node, if there is one. */
   readonly freeHost: string;
+  /** An address of `host` that the console does not use. */
+  readonly otherAddress: string;
   readonly backup: Backup;
+  readonly offers: readonly Offer[];
 }
 
 type Draw = (choice: Choice) => Order;
@@ -48,7 +52,8 @@ const THEMES: readonly Theme[] = [
       ({ node }) => order.failover(node),
       ({ random }) => order.configure(random.integer(200, 900)),
       () => order.restart,
-      ({ host }) => setting.reboot(host),
+      drawOffered,
+      drawOffered,
     ],
   },
   {
@@ -95,7 +100,27 @@ const THEMES: readonly Theme[] = [
       ({ random }) => setting.alertAfter(random.integer(20, 60)),
     ],
   },
+  {
+    ...USUAL,
+    steps: [[1, 8], ANY],
+    commands: [
+      () => order.upgrade,
+      ({ host }) => setting.reboot(host),
+      ({ host }) => setting.enterMaintenance(host),
+      ({ host }) => setting.endMaintenance(host),
+      ({ host, otherAddress }) => setting.changeHost(host, { address: otherAddress }),
+      ({ host, random }) => setting.changeHost(host, { port: random.integer(2200, 2299) }),
+      ({ host, freeHost, random }) =>
+        setting.applyFile({ from: host, to: freeHost, maxTxnOps: random.integer(200, 900) }),
+    ],
+  },
 ];
+
+/** Simulated nodes hold no faults, and a deletion needs its own order, which names the loss. */
+function drawOffered({ offers, random }: Choice): Order {
+  const plain = offers.filter(({ tone }) => tone === 'plain');
+  return plain.length === 0 ? order.look : order.offered(random.pick(plain));
+}
 
 /** Seeds take the themes in turn. */
 export function themeOf(seed: number): Theme {

@@ -8,6 +8,7 @@ import type { Operation } from '../../../electron/contract/model.ts';
 import { caHandlers } from '../../../electron/engine/access/ca-calls.ts';
 import type { OpenAgentChannel } from '../../../electron/engine/agents/agent-session.ts';
 import { Agents } from '../../../electron/engine/agents/agents.ts';
+import { clusterFileHandlers } from '../../../electron/engine/cluster-file/cluster-file-calls.ts';
 import type { EngineResources } from '../../../electron/engine/computer/resources.ts';
 import { composeControl } from '../../../electron/engine/control.ts';
 import { answerFailures } from '../../../electron/engine/failures/failed-calls.ts';
@@ -37,6 +38,8 @@ interface ConsoleParts {
   readonly name: string;
   readonly world: World;
   readonly watcher: Watcher;
+  /** Tells the nodes' programs apart. They all behave alike. */
+  readonly release: number;
 }
 
 export class ConsoleKilled extends Error {}
@@ -84,7 +87,7 @@ export class SimulatedConsole {
   }
 }
 
-function startEngine({ name, world, watcher }: ConsoleParts, process: VirtualProcess) {
+function startEngine({ name, world, watcher, release }: ConsoleParts, process: VirtualProcess) {
   const path = join(world.folder, name);
   mkdirSync(path, { recursive: true });
   const folder = { file: (...names: string[]) => join(path, ...names) };
@@ -93,11 +96,12 @@ function startEngine({ name, world, watcher }: ConsoleParts, process: VirtualPro
   const store = new FleetStore({ path: folder.file('fleet.db'), clock });
   const asking = { secrets: memorySecretStore(), prompts: new Prompts() };
   const link = world.transportFor(process, watcher.onScript);
+  const sshConfig = realWorld({ home: path, files: [], addresses: [] });
   const hosts = new Hosts({
     ...asking,
     store,
     link,
-    world: realWorld({ home: path, files: [], addresses: [] }),
+    world: sshConfig,
     knownHostsPath: folder.file('known_hosts'),
     labKnownHostsPath: null,
     nodePath: '',
@@ -117,14 +121,19 @@ function startEngine({ name, world, watcher }: ConsoleParts, process: VirtualPro
     agents: new Agents({ open, log, clock }),
     history: new Unrecorded(),
     probes: { paths: () => [] },
-    resources: resourcesIn(world.folder),
+    resources: resourcesIn(world.folder, release),
     lockSeconds: LOCK_SECONDS,
     log,
     clock,
   });
   control.start();
   const handlers = { ...control.handlers, cas: caHandlers(control.shared) };
-  const calls = createRouterClient(os.use(answerFailures).router(handlers));
+  const clusterFiles = clusterFileHandlers({
+    ...control.changing,
+    world: sshConfig,
+    calls: createRouterClient(handlers),
+  });
+  const calls = createRouterClient(os.use(answerFailures).router({ ...handlers, clusterFiles }));
   return { calls, store, operations: control.shared.operations };
 }
 
@@ -149,17 +158,17 @@ function logTo(watcher: Watcher, process: VirtualProcess) {
   return pino({ level: 'debug', base: null, timestamp: false }, { write });
 }
 
-function resourcesIn(folder: string): EngineResources {
-  const [runtime, nodeBundlePath] = [join(folder, 'runtime'), join(folder, 'release')];
+function resourcesIn(folder: string, release: number): EngineResources {
+  const [runtime, nodeBundlePath] = [join(folder, 'runtime'), join(folder, `release-${release}`)];
   writeFileSync(runtime, 'runtime');
-  writeFileSync(nodeBundlePath, 'release');
+  writeFileSync(nodeBundlePath, `release ${release}`);
   return {
     runtimeVersion: 'v24.0.0',
     runtimes: { x64: runtime },
     runtimePackages: {},
     runtimeCacheDir: folder,
     nodeBundlePath,
-    nodeBundleVersion: VERSION,
+    nodeBundleVersion: `${VERSION}-${release}`,
     labServerPath: null,
     historyThreadPath: null,
     simulatorPath: '',

@@ -175,13 +175,14 @@ export class Day {
     return remedies.flatMap((remedy) => orderFor(remedy, { cluster, hosts, backup: this.#backup }) ?? []);
   }
 
-  #draw({ found, hosts }: Seat): Order {
+  #draw({ found, hosts, offers }: Seat): Order {
     const { random } = this.#world;
     if (found === null) return order.look;
     const node = random.pick(found.nodes);
-    const host = hosts.find(({ hostId }) => hostId === node.hostId)?.name ?? '';
+    const { name: host = '', address = '' } = hosts.find(({ hostId }) => hostId === node.hostId) ?? {};
+    const otherAddress = this.#world.hosts.at(address)?.addresses.find((one) => one !== address) ?? address;
     const freeHost = hosts.find(({ nodeIds }) => nodeIds.length === 0)?.name ?? host;
-    return drawCommand(this.#theme, { random, node, host, freeHost, backup: this.#backup });
+    return drawCommand(this.#theme, { random, node, host, freeHost, otherAddress, offers, backup: this.#backup });
   }
 
   #mishaps(): Mishaps {

@@ -47,6 +47,9 @@ export class Operator {
   readonly #checks: Checks;
   /** The commands to which the operator has said yes. */
   readonly #underWay = new Set<UnderWay>();
+  #release = 1;
+  /** Counts the commands that have not ended, also those that still ask. */
+  #giving = 0;
   #console: SimulatedConsole | null = null;
 
   constructor(name: string, { world, checks }: { world: World; checks: Checks }) {
@@ -72,6 +75,7 @@ export class Operator {
   async give(order: Order, mishaps: Mishaps = {}): Promise<Result> {
     const { story, scheduler } = this.#world;
     let hasEnded = false;
+    this.#giving += 1;
     scheduler.after(COMMAND_WITHIN_MS, () => hasEnded || story.fail('every command ends', order.title));
     const result = await this.#give(order, mishaps).catch((error: unknown): Result => {
       if (error instanceof ConsoleKilled) return { state: 'killed', text: '' };
@@ -79,6 +83,7 @@ export class Operator {
       return { ...this.#failed(failureSchema.parse(error.data), error.cause), state: 'refused' };
     });
     hasEnded = true;
+    this.#giving -= 1;
     this.advice = result.remedies ?? [];
     story.tell(`${this.name}:   ${result.state} ${result.text}`.trimEnd());
     story.count(`commands ${result.state}`);
@@ -92,6 +97,11 @@ export class Operator {
 
   async #give(order: Order, mishaps: Mishaps): Promise<Result> {
     const { story, scheduler } = this.#world;
+    const { release = 0 } = order;
+    if (release > this.#release && this.#giving === 1) {
+      this.close();
+      this.#release = release;
+    }
     const console = await this.#open();
     story.tell(`${this.name}: ${order.title}`);
     const seat = await console.use(seatAt);
@@ -138,7 +148,7 @@ export class Operator {
       },
       onError: (error) => story.fail('no internal error', stackOf(error)),
     };
-    const console = new SimulatedConsole({ name: this.name, world: this.#world, watcher });
+    const console = new SimulatedConsole({ name: this.name, world: this.#world, watcher, release: this.#release });
     this.#console = console;
     // Like a command, it waits for the first reports of the hosts.
     const isObserved = ({ nodes }: ClusterView) => nodes.every(({ observedAtUnixMs }) => observedAtUnixMs !== null);
@@ -177,7 +187,8 @@ export class Operator {
 
 async function seatAt(calls: Calls): Promise<Seat> {
   const { hosts, clusters } = await calls.fleet.get();
-  return { calls, hosts, found: clusters.find(({ name }) => name === CLUSTER) ?? null };
+  const found = clusters.find(({ name }) => name === CLUSTER) ?? null;
+  return { calls, hosts, found, offers: found ? await calls.actions.offers({ clusterId: found.clusterId }) : [] };
 }
 
 function isSame(one: Point, other: Point): boolean {

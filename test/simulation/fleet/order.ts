@@ -1,4 +1,5 @@
 /** An order is a command with its arguments. It can be given again, and at another console. */
+import type { Offer } from '../../../electron/contract/actions.ts';
 import type { ClusterView, HostView } from '../../../electron/contract/model.ts';
 import type { Remedy } from '../../../electron/contract/remedies.ts';
 import type { Calls } from './console.ts';
@@ -9,6 +10,7 @@ export interface Seat {
   readonly hosts: readonly HostView[];
   /** null: this console does not know the cluster. */
   readonly found: ClusterView | null;
+  readonly offers: readonly Offer[];
 }
 
 export interface SeatAtCluster extends Seat {
@@ -44,6 +46,8 @@ export interface Preview {
 export interface Order {
   readonly title: string;
   readonly preview: (seat: Seat) => Preview | Promise<Preview>;
+  /** The operator first installs this release of the console, unless another command uses it. */
+  readonly release?: number;
   /** The id of the node that it stops until somebody starts it. */
   readonly stops?: string | undefined;
   /** Whatever happens between its repetitions, at most one new generation serves. */

@@ -1,5 +1,5 @@
 /** The operator's commands, each as the command line gives it: the preview's calls, then the call that says yes. */
-import type { Action } from '../../../electron/contract/actions.ts';
+import type { Action, Offer } from '../../../electron/contract/actions.ts';
 import type { RotateOrder } from '../../../electron/contract/certificates.ts';
 import { consentToRestarts } from '../../../electron/contract/consent.ts';
 import type { MembersChange } from '../../../electron/contract/members.ts';
@@ -56,6 +56,8 @@ export const apply: Order = {
   }),
 };
 
+export const upgrade: Order = { ...apply, title: 'upgrade', release: 2 };
+
 /** A setting that restarts the nodes. */
 export function configure(maxTxnOps: number): Order {
   return {
@@ -110,6 +112,15 @@ export function failover({ name, nodeId: target }: NamedNode): Order {
   return {
     title: `move the leader to ${name}`,
     preview: atCluster((seat) => previewAction(seat, { kind: 'failover', clusterId: seat.clusterId, target })),
+  };
+}
+
+/** What the console offers needs no order of its own here. Only the action knows how it ends. */
+export function offered({ title, action }: Offer): Order {
+  return {
+    title,
+    hasEnded: (now) => now?.unfinished.length === 0,
+    preview: atCluster((seat) => previewAction(seat, action)),
   };
 }
 

@@ -4,6 +4,7 @@ import type { Remedy } from '../../../electron/contract/remedies.ts';
 import { type Backup, recover, restore, undoRestore } from './data-orders.ts';
 import type { Order } from './order.ts';
 import * as order from './orders.ts';
+import { endMaintenance } from './setting-orders.ts';
 
 export interface Situation {
   readonly cluster: ClusterView;
@@ -45,6 +46,7 @@ export function orderFor(remedy: Remedy, { cluster, hosts, backup }: Situation):
     startNode: node && order.onNode('nodeStart', node),
     restartNode: node && order.onNode('nodeRestart', node),
     addNode: host !== undefined && order.addNode(host),
+    endMaintenance: host !== undefined && endMaintenance(host),
     removeNode: node && order.removeNode(node),
     replaceNode: node && host !== undefined && order.replaceNode(node, host),
     moveNode: node && order.moveNode(node, remedy.folder ?? null),

@@ -1,5 +1,7 @@
 /** The commands that change a host, or what running nodes are told. */
-import { atCluster, hostIdOf, type Order } from './order.ts';
+import { parse, stringify } from 'yaml';
+import type { HostEntry } from '../../../electron/contract/cluster-file-format.ts';
+import { atCluster, differsBy, hostIdOf, type Order, type SeatAtCluster } from './order.ts';
 
 const why = null;
 
@@ -7,8 +9,67 @@ export function reboot(host: string): Order {
   return {
     title: `reboot ${host}`,
     preview: atCluster((seat) => ({
-      run: () => seat.calls.maintenance.reboot({ hostIds: [hostIdOf(seat, host)], waitMs: 40_000, why }),
+      run: () =>
+        seat.calls.maintenance.reboot({ hostIds: [hostIdOf(seat, host)], command: 'true', waitMs: 40_000, why }),
     })),
+  };
+}
+
+export function enterMaintenance(host: string): Order {
+  return {
+    title: `put ${host} into maintenance`,
+    preview: atCluster((seat) => ({
+      run: () => seat.calls.maintenance.enter({ hostId: hostIdOf(seat, host), forMs: 60_000, waitMs: 10_000, why }),
+    })),
+  };
+}
+
+export function endMaintenance(host: string): Order {
+  return {
+    title: `end the maintenance of ${host}`,
+    preview: atCluster((seat) => ({
+      run: () => seat.calls.maintenance.exit({ hostId: hostIdOf(seat, host), waitMs: 10_000, why }),
+    })),
+  };
+}
+
+export function changeHost(host: string, to: { readonly address: string } | { readonly port: number }): Order {
+  return {
+    title: `reach ${host} at ${Object.entries(to).flat().join(' ')}`,
+    preview: atCluster(async (seat) => {
+      const change = { hostId: hostIdOf(seat, host), ...to };
+      const { refusals, remedies, stopsWrites, consents } = await seat.calls.hosts.previewChange(change);
+      const run = async () => {
+        const [operationId] = (await seat.calls.hosts.change({ ...change, consents })).operationIds;
+        return operationId === undefined ? null : { operationId };
+      };
+      return { refusals, remedies, outage: stopsWrites, run };
+    }),
+  };
+}
+
+/** The cluster's file, with another setting and with `to` in place of the host `from`. Repetitions use the same text. */
+export function applyFile({ from, to, maxTxnOps }: { from: string; to: string; maxTxnOps: number }): Order {
+  let text: string | undefined;
+  const edited = async ({ calls, clusterId, hosts }: SeatAtCluster) => {
+    const file: { hosts: HostEntry[]; settings: object } = parse((await calls.clusterFiles.write({ clusterId })).text);
+    const address = hosts.find(({ name }) => name === to)?.address;
+    return stringify({
+      ...file,
+      hosts: file.hosts.map((host) => (host.name === from ? { ...host, name: to, address } : host)),
+      settings: { ...file.settings, 'max-txn-ops': maxTxnOps },
+    });
+  };
+  return {
+    title: `apply a file with ${to} for ${from} and max-txn-ops ${maxTxnOps}`,
+    hasEnded: (now, before) => differsBy({})(now, before) && now?.settings?.maxTxnOps === maxTxnOps,
+    preview: atCluster(async (seat) => {
+      const { clusterFiles } = seat.calls;
+      const given = { text: (text ??= await edited(seat)), source: 'cluster.yaml' };
+      const { refusals, remedies, stopsWrites, hash, deletes } = await clusterFiles.plan(given);
+      const accepted = { plan: hash ?? '', confirmNames: deletes, acceptOutage: stopsWrites, why };
+      return { refusals, remedies, outage: stopsWrites, run: () => clusterFiles.apply({ ...given, ...accepted }) };
+    }),
   };
 }
 

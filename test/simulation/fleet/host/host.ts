@@ -46,7 +46,7 @@ export class SimulatedHost implements Machine {
   constructor({ scheduler, nodes }: HostParts, name: string, number: number) {
     this.name = name;
     this.address = `192.0.2.${number}`;
-    this.addresses = [this.address];
+    this.addresses = [this.address, `198.51.100.${number}`];
     this.#number = number;
     this.#scheduler = scheduler;
     this.#bootedAtMs = scheduler.nowMs - 3_600_000;

@@ -7,6 +7,7 @@ import { nodeAddressesOf } from '../../../../electron/contract/host-network.ts';
 import type { HostLink } from '../../../../electron/engine/hosts/host-link.ts';
 import type { Script, ScriptName } from '../../../../electron/engine/port/script.ts';
 import type { HostSession, HostTransport, RunOptions, Upload } from '../../../../electron/engine/port/transport.ts';
+import type { StoredHost } from '../../../../electron/engine/store/records.ts';
 import { type Caller, type Fate, SimulatedConnection } from './connection.ts';
 import { type HostParts, SimulatedHost } from './host.ts';
 import { digestOf, identityOf } from './looking.ts';
@@ -63,23 +64,27 @@ export class SimulatedHosts {
       if (way === undefined) throw new Error(`the console has no host ${hostId}`);
       return way;
     };
+    const newWay = ({ name, address }: StoredHost): Way => {
+      const to = { label: `${name} (${address})`, find: () => this.at(address) };
+      return { caller, name, connection: new SimulatedConnection(this.#parts.scheduler, caller, to) };
+    };
+    const reach = async (way: Way, stored: StoredHost, signal?: AbortSignal) => {
+      await way.connection.connect(signal);
+      const { peer } = listenAddressesOf(nodeAddressesOf(stored));
+      const call = { name: 'facts', effect: 'reads', timeoutMs: FACTS_TIMEOUT_MS, signal } as const;
+      return { state: () => way.connection.state, facts: () => this.#send(way, call, (host) => host.facts(peer)) };
+    };
     return {
-      watch: ({ hostId, name, address }, listener) => {
-        const to = { label: `${name} (${address})`, find: () => this.at(address) };
-        const connection = new SimulatedConnection(this.#parts.scheduler, caller, to);
-        ways.set(hostId, { caller, name, connection });
+      watch: (stored, listener) => {
+        ways.set(stored.hostId, newWay(stored));
+        const { connection } = wayTo(stored.hostId);
         // The timers that the listener sets belong to its console, not to the world.
         const inConsole = AsyncLocalStorage.bind(listener);
         connection.listeners.add(inConsole);
         return () => connection.listeners.delete(inConsole);
       },
-      reach: async (stored, signal) => {
-        const way = wayTo(stored.hostId);
-        await way.connection.connect(signal);
-        const { peer } = listenAddressesOf(nodeAddressesOf(stored));
-        const call = { name: 'facts', effect: 'reads', timeoutMs: FACTS_TIMEOUT_MS, signal } as const;
-        return { state: () => way.connection.state, facts: () => this.#send(way, call, (host) => host.facts(peer)) };
-      },
+      reach: (stored, signal) => reach(wayTo(stored.hostId), stored, signal),
+      tryOut: async ({ wanted }) => (await reach(newWay(wanted), wanted)).facts(),
       open: async ({ hostId, asRoot }, signal) => {
         const way = wayTo(hostId);
         await way.connection.connect(signal);
