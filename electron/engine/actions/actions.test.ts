@@ -54,7 +54,10 @@ describe('while an operation is under way', () => {
     const previews = await Promise.all(actions.map((action) => previewAction(parts, action)));
     return previews.map(({ refusals }) => refusals.some((reason) => reason.includes('is still running')));
   };
-  const begin = (kind: Operation['kind'], about: { clusterId?: string; nodeId?: string } = { clusterId }) =>
+  const begin = (
+    kind: Operation['kind'],
+    about: { clusterId?: string; nodeId?: string; reserves?: string[] } = { clusterId },
+  ) =>
     operations.begin({ kind, title: 'Something', ...about }, async (run) => {
       await new Promise((_, reject) => run.signal.addEventListener('abort', () => reject(run.signal.reason)));
       return '';
@@ -68,6 +71,17 @@ describe('while an operation is under way', () => {
       expect(await refused(...healing)).toEqual([false, false]);
     },
   );
+
+  it('a reboot would undo the stop of a node on its host, and lets other actions go on', async () => {
+    const hosts = observedExample({ voters: 3 }).members.filter((member) => member.nodeId === nodeId);
+    begin('hostReboot', { reserves: hosts.map(({ hostId }) => hostId) });
+    const stop = { kind: 'nodeStop', clusterId, nodeId } as const;
+    expect(await refused(stop, { ...stop, kind: 'nodeStart' }, { ...stop, nodeId: nodeIdOf(3) })).toEqual([
+      true,
+      false,
+      false,
+    ]);
+  });
 
   it('labDown: on a cluster of the lab only healing goes on', async () => {
     begin('labDown', {});

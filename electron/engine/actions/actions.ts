@@ -58,12 +58,14 @@ const act: Change<Action, Facts, ActionContext> = {
         run: async (work) => outcomes.push(await run(work.parts, work.run)),
       }),
     );
+    const stopped = steps.find(({ stops }) => stops?.verb === 'stop')?.stops?.nodeId;
     const [first, ...more] = consequence.refusals;
     return {
       kind: kind.recordedAs,
       title: kind.title(status, action),
       cluster,
       nodeId: 'nodeId' in action ? action.nodeId : 'target' in action ? action.target : null,
+      hostId: status.members.find(({ nodeId }) => nodeId === stopped)?.hostId,
       refusals: first === undefined ? [] : [advice(first, ...(consequence.remedies ?? [])), ...more],
       consent: checked,
       conflictsWith: (other) =>

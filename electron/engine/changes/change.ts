@@ -37,6 +37,8 @@ export interface Plan<Context extends RunnerContext> {
   readonly cluster: StoredCluster;
   /** The node that is changed. */
   readonly nodeId?: string | null;
+  /** A host whose own changes, such as a reboot, would undo this one. */
+  readonly hostId?: string | undefined;
   /** Hash of the approved plan, for the audit log. */
   readonly hash?: string | null;
   readonly refusals?: readonly Advice[];

@@ -7,14 +7,17 @@ import type { StoredCluster } from '../store/records.ts';
 
 export interface Claimant {
   readonly cluster: Pick<StoredCluster, 'clusterId' | 'name'> & Partial<Pick<StoredCluster, 'origin'>>;
+  /** Operations that have reserved this host count as being on the cluster. */
+  readonly hostId?: string | undefined;
   /** Missing: every operation on the cluster. */
   readonly conflictsWith?: ((running: Operation) => boolean) | undefined;
   /** The operation that asks. Neither it nor the one that it is a part of is a conflict. */
   readonly askedBy?: string | undefined;
 }
 
-export function isConflict({ cluster, conflictsWith, askedBy }: Claimant, other: RunningOperation): boolean {
-  const isOnCluster = other.clusterId === cluster.clusterId || other.reserves?.includes(cluster.clusterId) === true;
+export function isConflict({ cluster, hostId, conflictsWith, askedBy }: Claimant, other: RunningOperation): boolean {
+  const isReserved = other.reserves?.some((id) => id === cluster.clusterId || id === hostId) === true;
+  const isOnCluster = other.clusterId === cluster.clusterId || isReserved;
   const isSameCluster = other.kind === 'labDown' ? cluster.origin === 'lab' : isOnCluster;
   return isSameCluster && other.operationId !== askedBy && (conflictsWith?.(other) ?? true);
 }
