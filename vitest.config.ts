@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { defineConfig } from 'vitest/config';
 import FileOrder from './test/file-order.ts';
+import { lightCommand } from './test/fixtures/light.ts';
 import { DEADLINE_MS } from './test/fixtures/until.ts';
 import { testFiles } from './test/groups.ts';
 import { CORES } from './test/turns.ts';
@@ -26,6 +27,7 @@ export default defineConfig({
           include: testFiles.processes ?? [],
           globalSetup: ['./test/build-once.ts', './test/turns.ts'],
           setupFiles: ['./test/take-turn.ts'],
+          env: { SYNOD_TEST_COMMAND: lightCommand },
           sequence: { groupOrder: 1 },
           maxWorkers: CORES + 1,
           expect: { poll: { timeout: DEADLINE_MS } },

@@ -2,9 +2,11 @@
 import { execFileSync } from 'node:child_process';
 import { build } from 'esbuild';
 import { root, TEST_PROGRAMS, testPrograms } from './fixtures/built.ts';
+import { buildLightDist } from './fixtures/light.ts';
 
 export async function setup(): Promise<void> {
   execFileSync(process.execPath, ['electron/cli/launch.js', '--prepare-only'], { cwd: root, stdio: 'inherit' });
+  buildLightDist();
   await build({
     absWorkingDir: root,
     entryPoints: TEST_PROGRAMS,

@@ -60,7 +60,7 @@ import { Timeline } from './telemetry/timeline.ts';
 
 type Given = 'store' | 'hosts' | 'privileges' | 'port' | 'agents' | 'history' | 'resources' | 'log' | 'clock';
 
-export interface Outside extends Pick<ApplyContext, Given | 'lockSeconds'> {
+export interface Outside extends Pick<ApplyContext, Given | 'lockSeconds' | 'timeouts'> {
   readonly folder: Pick<StateFolder, 'file'>;
   readonly probes: Pick<PortProbes, 'paths'>;
 }

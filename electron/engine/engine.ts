@@ -18,7 +18,7 @@ import { clientHandlers } from './clients/client-calls.ts';
 import { clusterFileHandlers } from './cluster-file/cluster-file-calls.ts';
 import type { EngineResources } from './computer/resources.ts';
 import { consoleHandlers } from './console-calls.ts';
-import { composeControl } from './control.ts';
+import { composeControl, type Outside } from './control.ts';
 import { drillHandlers } from './drills/drill-calls.ts';
 import { Drills } from './drills/drills.ts';
 import { healthHandlers } from './health/health-calls.ts';
@@ -73,6 +73,8 @@ export interface EngineOptions {
   readonly sshWorld?: Partial<ConfigWorld>;
   /** Seconds until an operation lock on a host expires, unless it is renewed. Default: LOCK_SECONDS. */
   readonly lockSeconds?: number;
+  /** For tests: those of a new cluster whose order names none. */
+  readonly timeouts?: Outside['timeouts'];
 }
 
 export interface Engine {
@@ -144,6 +146,7 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
     log,
     clock,
     lockSeconds,
+    timeouts: options.timeouts,
   });
   const { shared, data, faults, fleet, health } = control;
   const { operations, ledger } = shared;

@@ -14,7 +14,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { nodeBundle } from '../fixtures/built.ts';
-import { buildReleasedBundle } from '../fixtures/released-bundle.ts';
+import { releasedBundle } from '../fixtures/released-bundle.ts';
 import { type BenchCluster, startSynodCluster } from './node/clusters.ts';
 import { median, type Sample } from './node/figures.ts';
 import { LoadClient } from './node/load-client.ts';
@@ -56,7 +56,7 @@ export async function benchCounting(args: readonly string[]): Promise<void> {
     process.once(signal, () => void close().then(() => process.exit(130)));
   const samples: Sample[] = [];
   try {
-    const bundle = values.before ? await buildReleasedBundle(folder, values.before) : bundleWithoutCounting(folder);
+    const bundle = values.before ? releasedBundle(values.before) : bundleWithoutCounting(folder);
     for (let pair = 0; pair < Number(values.pairs); pair++) {
       clusters.push({ ...(await startSynodCluster(3, { bundle })), name: 'before' });
       clusters.push({ ...(await startSynodCluster()), name: 'today' });

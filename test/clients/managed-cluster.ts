@@ -13,6 +13,7 @@ import {
 import { expireCertificates } from '../engine/expired.ts';
 import { LabAddresses } from '../engine/lab-addresses.ts';
 import { beginRecovery } from '../engine/recovery.ts';
+import { slowTimeouts } from '../fixtures/light.ts';
 import { until } from '../fixtures/until.ts';
 
 const NAME = 'orders';
@@ -23,7 +24,11 @@ export type ManagedCluster = Awaited<ReturnType<typeof createManagedCluster>>;
 export async function createManagedCluster(settings: SettingsChange = {}) {
   const stateDir = makeStateDir();
   const dist = join(stateDir, 'dist');
-  const { engine, client } = await startEngine(stateDir, withSmallRuntime(await buildResources(dist), dist));
+  const { engine, client } = await startEngine(
+    stateDir,
+    withSmallRuntime(await buildResources(dist), dist),
+    slowTimeouts,
+  );
   const addresses = new LabAddresses(stateDir);
   const done = async (started: Promise<{ operationId: string }>) => succeeded(client, (await started).operationId);
   const close = async () => {

@@ -3,9 +3,10 @@ import { flushCompileCache } from 'node:module';
 import type { EngineResources } from '../../electron/engine/engine.ts';
 import { openEngineSocket } from '../../electron/serve/socket-server.ts';
 import { startEngine } from '../engine/engine-under-test.ts';
+import { slowTimeouts } from '../fixtures/light.ts';
 
 const [stateDir = '', resources = ''] = process.argv.slice(2);
-const { engine } = await startEngine(stateDir, JSON.parse(resources) as EngineResources);
+const { engine } = await startEngine(stateDir, JSON.parse(resources) as EngineResources, slowTimeouts);
 await openEngineSocket(engine, stateDir);
 // A process that is killed would not save it.
 flushCompileCache();

@@ -49,7 +49,7 @@ function scriptsIn(file: string): Record<string, string> {
 /** Packing changes package.json for a moment. In the checkout itself, another test's launcher would then build `dist/` again. */
 function copyOfCheckout(folder: string): string {
   for (const name of readdirSync(root))
-    if (!['.git', 'node_modules', 'release'].includes(name)) linkedInto(folder, join(root, name));
+    if (!['.cache', '.git', 'node_modules', 'release'].includes(name)) linkedInto(folder, join(root, name));
   symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'));
   return folder;
 }

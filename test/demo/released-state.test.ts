@@ -3,11 +3,12 @@ import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
-import { buildReleasedCommand, hasReleased, PREVIOUS_RELEASE } from '../fixtures/released-bundle.ts';
+import { builtCommand } from '../fixtures/built.ts';
+import { releasedCommand, hasReleased, PREVIOUS_RELEASE } from '../fixtures/released-bundle.ts';
 import { filledIn } from '../released/calls.ts';
 import { prepareFiles } from '../released/prepare.ts';
 import { Synod } from '../released/synod.ts';
-import { root, startSynod } from './synod.ts';
+import { startSynod } from './synod.ts';
 
 const VALUE = 'from-the-release';
 
@@ -61,7 +62,11 @@ describe.skipIf(!hasReleased())('an upgrade (skipped: where this copy of the rep
   let previous = '';
 
   async function run(line: string, script?: string, state = 'state'): Promise<string> {
-    const command = startSynod(['--state', join(place, state), '--json', ...line.split(' ')], {}, script);
+    const command = startSynod(
+      ['--state', join(place, state), '--json', ...line.split(' ')],
+      {},
+      script ?? builtCommand,
+    );
     const result = JSON.stringify(await command.firstObject);
     expect(await command.exited, `${line}: ${result} ${command.said()}`).toBe(0);
     return result;
@@ -82,7 +87,7 @@ describe.skipIf(!hasReleased())('an upgrade (skipped: where this copy of the rep
   test('keeps the fleet, the audit log, the data and a backup', { timeout: 300_000 }, async () => {
     place = mkdtempSync(join(tmpdir(), 'sy-rel-'));
     const backup = join(place, 'orders.backup');
-    const released = buildReleasedCommand(place);
+    const released = releasedCommand();
     await run('lab up --hosts 3', released);
     copyState('previous/state');
     await run('cluster create orders --hosts host-1', released);
@@ -101,7 +106,7 @@ describe.skipIf(!hasReleased())('an upgrade (skipped: where this copy of the rep
   });
 
   test('can be taken back by the release before, with what was written since', { timeout: 300_000 }, async () => {
-    previous = buildReleasedCommand(mkdtempSync(join(place, 'earlier-')), PREVIOUS_RELEASE);
+    previous = releasedCommand(PREVIOUS_RELEASE);
     await run('kv put config/since upgrade --cluster orders');
     // As in the runbook: that release may refuse the converted state folder, so it gets the copy.
     const back = (line: string) => run(line, previous, 'before');
@@ -133,7 +138,7 @@ describe.skipIf(!hasReleased())('an upgrade (skipped: where this copy of the rep
       return readAll(call);
     });
 
-    await withConsole(join(root, 'dist/cli/synod.js'), folder, async (call) => {
+    await withConsole(builtCommand, folder, async (call) => {
       expect(await readAll(call)).toMatchObject(stored);
       expect(await call('cluster apply shop --yes')).toMatchObject({ operation: { state: 'succeeded' } });
       expect(await readAll(call)).toMatchObject(stored);

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { synodArguments } from '../fixtures/built.ts';
+import { lightCommand } from '../fixtures/light.ts';
 import { Synod } from '../released/synod.ts';
 
 export const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -55,7 +56,7 @@ export interface Answer {
  * time. Each still opens and closes an engine of its own. They have no standard input and get no signals.
  */
 export function commandsIn(folder: string): { run: (...args: string[]) => Promise<Answer>; close: () => void } {
-  const synod = new Synod(join(root, 'dist/cli/synod.js'), folder);
+  const synod = new Synod(lightCommand, folder);
   return {
     async run(...args) {
       const { exitCode, stdout, stderr } = await synod.callQuickly([

@@ -18,6 +18,7 @@ import {
   withSmallRuntime,
 } from '../engine/engine-under-test.ts';
 import { LabAddresses } from '../engine/lab-addresses.ts';
+import { slowTimeouts } from '../fixtures/light.ts';
 import { hasChromium, launchBrowser } from './browser.ts';
 import { ConsoleInBrowser } from './consoles-in-browser.ts';
 
@@ -33,7 +34,7 @@ describe.skipIf(!runs)('a host that moves and is lost', { timeout: 240_000 }, ()
 
   beforeAll(async () => {
     const dist = join(stateDir, 'dist');
-    under = await startEngine(stateDir, withSmallRuntime(await buildResources(dist), dist));
+    under = await startEngine(stateDir, withSmallRuntime(await buildResources(dist), dist), slowTimeouts);
     await succeeded(under.client, (await under.client.lab.tryIt({ nodes: 3 })).operationId);
     browser = await launchBrowser();
     here = await ConsoleInBrowser.open(browser, under);

@@ -156,11 +156,11 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
     await here.page.getByLabel('Heartbeat, ms').fill('60');
     await here.dialog.getByRole('button', { name: 'Save' }).click();
     await here.shown(here.at('plan-summary'), /changes on 3 hosts/);
-    await here.shown(here.at('plan-card'), /-\s+"heartbeatMs": 50,?\s+\+\s+"heartbeatMs": 60/);
+    await here.shown(here.at('plan-card'), /-\s+"heartbeatMs": \d+,?\s+\+\s+"heartbeatMs": 60/);
     const [{ nodeId } = { nodeId: '' }] = (await first.client.fleet.get()).clusters[0]?.nodes ?? [];
     const path = consoles.pathAt(0, 'nodes', nodeId, 'config.json');
     const written = readFileSync(path, 'utf8');
-    writeFileSync(path, written.replace('"heartbeatMs": 50', '"heartbeatMs": 55'));
+    writeFileSync(path, written.replace(/"heartbeatMs": \d+/, '"heartbeatMs": 55'));
     await here.at('apply-run').click();
     await here.shown(
       here.at('plan-card'),

@@ -10,6 +10,7 @@ import type { BackupContent } from '../../electron/contract/backup.ts';
 import type { EngineResources } from '../../electron/engine/engine.ts';
 import { EtcdClient } from '../../electron/engine/etcd/client.ts';
 import { ETCDCTL, hasEtcdctl } from '../etcd/real-etcd.ts';
+import { slowTimeouts } from '../fixtures/light.ts';
 import {
   buildResources,
   cleanUp,
@@ -38,7 +39,7 @@ describe.skipIf(process.platform !== 'linux')('backup and restore', { timeout: 2
   beforeAll(async () => {
     const dist = join(stateDir, 'dist');
     resources = withSmallRuntime(await buildResources(dist), dist);
-    under = await startEngine(stateDir, resources);
+    under = await startEngine(stateDir, resources, slowTimeouts);
     const { operationId } = await under.client.lab.tryIt({ nodes: 3 });
     clusterId = (await succeeded(under.client, operationId)).clusterId ?? '';
     hostIds = (await under.client.fleet.get()).hosts.map((host) => host.hostId);

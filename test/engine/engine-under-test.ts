@@ -16,7 +16,8 @@ import type { Operation } from '../../electron/contract/model.ts';
 import { createEngine, type Engine, type EngineOptions, type EngineResources } from '../../electron/engine/engine.ts';
 import { labDown } from '../../electron/engine/lab/lab.ts';
 import { labRootFor } from '../../electron/engine/lab/lab-place.ts';
-import { dist, nodeBundle, warmCode, warmStart } from '../fixtures/built.ts';
+import { dist, nodeBundle } from '../fixtures/built.ts';
+import { writeSmallRuntime } from '../fixtures/light.ts';
 import { DEADLINE_MS } from '../fixtures/until.ts';
 
 export type Client = ContractRouterClient<Contract>;
@@ -40,13 +41,10 @@ export async function buildResources(outDir: string): Promise<EngineResources> {
  */
 export function withSmallRuntime(resources: EngineResources, outDir: string, node?: string): EngineResources {
   const runtimePath = join(outDir, 'small-runtime');
-  mkdirSync(warmCode, { recursive: true });
-  // Sessions get a clean environment; without this every start of a node would compile it anew.
-  const start =
-    node === undefined
-      ? `SYNOD_WARM_CODE='${warmCode}' exec '${resources.runtimes[process.arch]}' --require '${warmStart}'`
-      : `NODE_COMPILE_CACHE='${join(outDir, 'compiled')}' exec '${node}'`;
-  writeFileSync(runtimePath, `#!/bin/sh\n${start} "$@"\n`, { mode: 0o755 });
+  // Sessions get a clean environment; without the cache every start of a node would compile it anew.
+  const script = `#!/bin/sh\nNODE_COMPILE_CACHE='${join(outDir, 'compiled')}' exec '${node}' "$@"\n`;
+  if (node === undefined) writeSmallRuntime(runtimePath);
+  else writeFileSync(runtimePath, script, { mode: 0o755 });
   return { ...resources, runtimes: { [process.arch]: runtimePath }, runtimeVersion: 'small-test' };
 }
 

@@ -10,6 +10,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { HistoryQuestion } from '../../electron/contract/history.ts';
 import type { EngineResources } from '../../electron/engine/engine.ts';
 import { HistoryFile } from '../../electron/engine/telemetry/store/history-file.ts';
+import { slowTimeouts } from '../fixtures/light.ts';
 import { until } from '../fixtures/until.ts';
 import {
   buildResources,
@@ -40,7 +41,7 @@ describe('history of a running cluster', { timeout: 60_000 }, () => {
   beforeAll(async () => {
     const build = join(stateDir, 'build');
     resources = withSmallRuntime(await buildResources(build), build);
-    under = await startEngine(stateDir, resources);
+    under = await startEngine(stateDir, resources, slowTimeouts);
     await succeeded(under.client, (await under.client.lab.tryIt({ nodes: 1 })).operationId);
     const { hosts, clusters } = await under.client.fleet.get();
     const [host, cluster] = [hosts[0]!, clusters[0]!];

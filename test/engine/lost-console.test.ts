@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { RotateOrder } from '../../electron/contract/certificates.ts';
 import type { EngineResources } from '../../electron/engine/engine.ts';
-import { buildReleasedBundle, hasReleased } from '../fixtures/released-bundle.ts';
+import { releasedBundle, hasReleased } from '../fixtures/released-bundle.ts';
 import { until } from '../fixtures/until.ts';
 import { admitted, type ClientFiles, copyClientFiles, swapped } from './client-files.ts';
 import { buildResources, ended, snapshotWhere, succeeded, withSmallRuntime } from './engine-under-test.ts';
@@ -29,7 +29,7 @@ describe.runIf(canRun)('a cluster of the first release', { timeout: 240_000 }, (
 
   beforeAll(async () => {
     resources = withSmallRuntime(await buildResources(consoles.dist), consoles.dist);
-    const nodeBundlePath = await buildReleasedBundle(consoles.dist);
+    const nodeBundlePath = releasedBundle();
     await consoles.up(resources, 3);
     current = await consoles.start({ ...resources, nodeBundlePath, nodeBundleVersion: '0.1.0' }, ['a1', 'a2', 'a3']);
     const hostIds = current.hosts.map(({ hostId }) => hostId);

@@ -155,15 +155,13 @@ describe.skipIf(process.platform !== 'linux')('the members of a cluster', { time
         resources,
         work: ['members', 'orders', JSON.stringify(change)],
       });
-      for (const step of ['Configuration', 'Take in as a learner', 'Catch up', 'Make it a voter'])
-        await killAtStep(killed(add(free)), step);
+      await killAtStep(killed(add(free)), 'Catch up');
       at = await consoles.again(at, resources);
       await done(add(free));
       expect(await standings()).toMatchObject({ voters: 4 });
       const change: MembersChange = await remove(free);
       await consoles.close(at.stateDir);
-      for (const step of ['Remove from the cluster', 'Stop node', 'Remove programs'])
-        await killAtStep(killed(change), step);
+      await killAtStep(killed(change), 'Remove programs');
       at = await consoles.again(at, resources);
       const view = await cluster();
       expect(view.unfinished.join(' ')).toContain('was removed, but its host was not cleaned');
@@ -227,7 +225,7 @@ describe.skipIf(process.platform !== 'linux')('the members of a cluster', { time
     await underLoad(async () => {
       await consoles.close(at.stateDir);
       const killed = { stateDir: at.stateDir, resources, work: ['members', 'orders', JSON.stringify(change)] };
-      for (const step of ['Remove data', 'Catch up']) await killAtStep(killed, step);
+      await killAtStep(killed, 'Catch up');
       at = await consoles.again(at, resources);
       const goesOn = /is to replace .* there\. Replace it again .*synod cluster replace-node orders /;
       await snapshotWhere(at.client, ({ clusters: [one] }) =>

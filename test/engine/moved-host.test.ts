@@ -11,6 +11,7 @@ import type { EngineResources } from '../../electron/engine/engine.ts';
 import { labRootFor } from '../../electron/engine/lab/lab-place.ts';
 import { endLabProcesses } from '../../electron/engine/lab/lab-processes.ts';
 import { labLayout, readLabState } from '../../electron/engine/lab/lab-state.ts';
+import { slowTimeouts } from '../fixtures/light.ts';
 import { expectShortGap } from '../fixtures/measured.ts';
 import {
   buildResources,
@@ -41,7 +42,7 @@ describe.skipIf(process.platform !== 'linux')('a host with a new address', { tim
   beforeAll(async () => {
     const dist = join(stateDir, 'dist');
     resources = withSmallRuntime(await buildResources(dist), dist);
-    under = await startEngine(stateDir, resources);
+    under = await startEngine(stateDir, resources, slowTimeouts);
     second = await startEngine(secondDir, resources);
     const { operationId } = await under.client.lab.tryIt({ nodes: 3 });
     clusterId = (await succeeded(under.client, operationId)).clusterId ?? '';

@@ -1,4 +1,4 @@
-/** The engine is killed with SIGKILL in the middle of provisioning, at one step after the other; each time the next goes on. */
+/** The engine is killed with SIGKILL in the middle of an upload, and the next goes on. `killed-anywhere.test.ts` draws other moments. */
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -27,10 +27,6 @@ describe.skipIf(process.platform !== 'linux')('an engine that is killed', { time
     const clusterId = cluster?.clusterId ?? '';
     const nodeIds = cluster?.nodes.map((node) => node.nodeId);
     await first.engine.close();
-
-    const work = ['apply', cluster?.name ?? ''];
-    // Moments between these are drawn in `killed-anywhere.test.ts`.
-    for (const step of ['Start node', 'Quorum']) await killAtStep({ stateDir, resources, work }, step);
 
     const last = await startEngine(stateDir, resources);
     await succeeded(last.client, (await last.client.clusters.resume({ clusterId })).operationId);

@@ -13,6 +13,7 @@ import type { EngineResources } from '../../electron/engine/engine.ts';
 import { labUp } from '../../electron/engine/lab/lab.ts';
 import type { LabState } from '../../electron/engine/lab/lab-state.ts';
 import { newKeyPair } from '../../electron/engine/ssh/keys/key-pair.ts';
+import { slowTimeouts } from '../fixtures/light.ts';
 import { failedChecks } from '../fixtures/measured.ts';
 import {
   buildResources,
@@ -39,7 +40,7 @@ describe.skipIf(process.platform !== 'linux')('bad input', { timeout: 180_000 },
     resources = withSmallRuntime(await buildResources(dist), dist);
     const script = resources.labServerPath ?? '';
     lab = await labUp({ root: join(stateDir, 'lab'), hosts: 3, server: { execPath: process.execPath, script } });
-    under = await startEngine(stateDir, resources);
+    under = await startEngine(stateDir, resources, slowTimeouts);
   });
   afterAll(async () => {
     await under.engine.close();

@@ -6,6 +6,7 @@ import type { FleetSnapshot } from '../../electron/contract/fleet.ts';
 import type { EngineResources } from '../../electron/engine/engine.ts';
 import { EtcdClient } from '../../electron/engine/etcd/client.ts';
 import { labStatus } from '../../electron/engine/lab/lab.ts';
+import { slowTimeouts } from '../fixtures/light.ts';
 import {
   buildResources,
   cleanUp,
@@ -25,7 +26,7 @@ describe.skipIf(process.platform !== 'linux')('a cluster on three embedded hosts
 
   beforeAll(async () => {
     resources = await buildResources(join(stateDir, 'dist'));
-    under = await startEngine(stateDir, resources);
+    under = await startEngine(stateDir, resources, slowTimeouts);
   });
   afterAll(async () => {
     await under.engine.close();

@@ -18,7 +18,8 @@ import { labUp } from '../../electron/engine/lab/lab.ts';
 import { labRootFor } from '../../electron/engine/lab/lab-place.ts';
 import type { LabState } from '../../electron/engine/lab/lab-state.ts';
 import { freePorts } from '../fixtures/free-ports.ts';
-import { buildReleasedBundle, hasReleased, RELEASES } from '../fixtures/released-bundle.ts';
+import { slowTimeouts } from '../fixtures/light.ts';
+import { releasedBundle, hasReleased, RELEASES } from '../fixtures/released-bundle.ts';
 import { until } from '../fixtures/until.ts';
 import {
   buildResources,
@@ -46,7 +47,7 @@ describe.skipIf(!runs)('a lost majority (skipped without Linux and the released 
   const byHand: ChildProcess[] = [];
   const name = 'orders';
   let resources: EngineResources;
-  let releasedBundle = '';
+  let earlierBundle = '';
   let lab: LabState;
   let under: EngineUnderTest;
   let clusterId = '';
@@ -79,10 +80,14 @@ describe.skipIf(!runs)('a lost majority (skipped without Linux and the released 
   beforeAll(async () => {
     const dist = join(labDir, 'dist');
     resources = withSmallRuntime(await buildResources(dist), dist);
-    releasedBundle = await buildReleasedBundle(dist, RELEASES[1]);
+    earlierBundle = releasedBundle(RELEASES[1]);
     const server = { execPath: process.execPath, script: resources.labServerPath ?? '' };
     lab = await labUp({ root: labRootFor(labDir), hosts: 3, server });
-    under = await startEngine(stateDir, { ...resources, nodeBundlePath: releasedBundle, nodeBundleVersion: '0.1.0' });
+    under = await startEngine(
+      stateDir,
+      { ...resources, nodeBundlePath: earlierBundle, nodeBundleVersion: '0.1.0' },
+      slowTimeouts,
+    );
     const login = { user: lab.user, auth: { kind: 'key', path: lab.clientKeyPath } } as const;
     const hostIds: string[] = [];
     for (const host of lab.hosts)
@@ -164,7 +169,7 @@ describe.skipIf(!runs)('a lost majority (skipped without Linux and the released 
 
   it('refuses former members of an earlier release, and stops them for good when their hosts answer', async () => {
     const [, second, third] = clients.nodes as [DemoNode, DemoNode, DemoNode];
-    const start = ({ memberSlot, nodeId }: DemoNode) => runByHand(releasedBundle, placeOf(memberSlot, nodeId).config);
+    const start = ({ memberSlot, nodeId }: DemoNode) => runByHand(earlierBundle, placeOf(memberSlot, nodeId).config);
     const running = [start(second), start(third)];
     // What the preview warned of.
     await until('the former members serve', () => second.client.put('beside', 'the recovered cluster'));
@@ -173,7 +178,7 @@ describe.skipIf(!runs)('a lost majority (skipped without Linux and the released 
     // A node that was started by hand has no supervisor through which a console could stop it.
     await Promise.all(running.map((child) => (child.kill(), once(child, 'exit'))));
     const nodeDir = placeOf(2, second.nodeId).configDir;
-    byHand.push(spawn(process.execPath, [releasedBundle, 'supervise', '--node-dir', nodeDir], { stdio: 'ignore' }));
+    byHand.push(spawn(process.execPath, [earlierBundle, 'supervise', '--node-dir', nodeDir], { stdio: 'ignore' }));
     // With or without the key: alone, it may not know that its last write was decided.
     await until('node-2 answers', () => second.client.range({ key: Buffer.from('beside'), serializable: true }));
 

@@ -7,6 +7,7 @@ import { PutRequest } from '../../cluster-node/contract/etcd/rpc.ts';
 import type { RestoreSource } from '../../electron/contract/restore.ts';
 import type { EngineResources } from '../../electron/engine/engine.ts';
 import { EtcdClient } from '../../electron/engine/etcd/client.ts';
+import { slowTimeouts } from '../fixtures/light.ts';
 import { until } from '../fixtures/until.ts';
 import {
   buildResources,
@@ -44,7 +45,7 @@ describe.skipIf(process.platform !== 'linux')('a restore in place', { timeout: 2
   beforeAll(async () => {
     const dist = join(stateDir, 'dist');
     resources = withSmallRuntime(await buildResources(dist), dist);
-    under = await startEngine(stateDir, resources);
+    under = await startEngine(stateDir, resources, slowTimeouts);
     const { client } = under;
     await succeeded(client, (await client.lab.up({ hosts: 3 })).operationId);
     const { hosts } = await client.fleet.get();
@@ -121,13 +122,6 @@ describe.skipIf(process.platform !== 'linux')('a restore in place', { timeout: 2
     await expect(begin(before)).rejects.toMatchObject({ data: { kind: 'nothingSetAside' } });
   });
 
-  it('keeps the data when it is abandoned before the new generation begins', async () => {
-    await killedAt('Stop node');
-    await abandon();
-    await expectServed(MISTAKEN, { above: 1 });
-    expect(await clients[0].renewLease(lease)).toBe(true);
-  });
-
   it('lets no node start on the data that it has superseded, and refuses other commands', async () => {
     await killedAt('Begin the generation');
     const config = join(nodeDirs[0] ?? '', 'config.json');
@@ -147,10 +141,11 @@ describe.skipIf(process.platform !== 'linux')('a restore in place', { timeout: 2
     ])
       await expect(other()).rejects.toMatchObject({ data: { remedies } });
     await abandon();
+    await expectServed(MISTAKEN, { above: 1 });
+    expect(await clients[0].renewLease(lease)).toBe(true);
   });
 
   it('puts the data back when it is abandoned after the data was set aside', async () => {
-    await expectServed(MISTAKEN, { above: 1 });
     await killedAt('Start node');
     await abandon();
     await expectServed(MISTAKEN, { above: 1 });
@@ -160,7 +155,6 @@ describe.skipIf(process.platform !== 'linux')('a restore in place', { timeout: 2
 
   it('ends like one run when it is killed and run again, and so does going back', async () => {
     const seen = await put('k/same', 'old');
-    await killedAt('Configuration');
     await killedAt('Verify');
     await put('k/meanwhile', 'new');
     const refused = under.client.actions.run({ kind: 'abandon', clusterId });

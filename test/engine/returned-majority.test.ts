@@ -9,6 +9,7 @@ import { EtcdClient } from '../../electron/engine/etcd/client.ts';
 import { labRootFor } from '../../electron/engine/lab/lab-place.ts';
 import { LAB_HOST_VARIABLE, LAB_ROOT_VARIABLE } from '../../electron/engine/lab/lab-state.ts';
 import { freePorts } from '../fixtures/free-ports.ts';
+import { slowTimeouts } from '../fixtures/light.ts';
 import { until } from '../fixtures/until.ts';
 import {
   buildResources,
@@ -42,7 +43,7 @@ describe.skipIf(process.platform !== 'linux')('a majority that returns', { timeo
   beforeAll(async () => {
     const dist = join(stateDir, 'dist');
     resources = withSmallRuntime(await buildResources(dist), dist);
-    under = await startEngine(stateDir, resources);
+    under = await startEngine(stateDir, resources, slowTimeouts);
     const { client } = under;
     await succeeded(client, (await client.lab.up({ hosts: 3 })).operationId);
     const { hosts } = await client.fleet.get();

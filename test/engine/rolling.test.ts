@@ -11,6 +11,7 @@ import type { Action } from '../../electron/contract/actions.ts';
 import type { EngineResources } from '../../electron/engine/engine.ts';
 import { labRootFor } from '../../electron/engine/lab/lab-place.ts';
 import { readLabState } from '../../electron/engine/lab/lab-state.ts';
+import { slowTimeouts } from '../fixtures/light.ts';
 import { expectQuick, expectShortGap } from '../fixtures/measured.ts';
 import { until } from '../fixtures/until.ts';
 import {
@@ -46,7 +47,7 @@ describe.skipIf(process.platform !== 'linux')('changing a cluster that serves', 
 
   beforeAll(async () => {
     resources = withSmallRuntime(await buildResources(dist), dist);
-    under = await startEngine(stateDir, resources);
+    under = await startEngine(stateDir, resources, slowTimeouts);
     const { operationId } = await under.client.lab.tryIt({ nodes: 3 });
     clusterId = (await succeeded(under.client, operationId)).clusterId ?? '';
     demo = await DemoCluster.connect(under.client);

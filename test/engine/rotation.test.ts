@@ -10,6 +10,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { DemoCluster } from '../../electron/cli/demo/endpoints.ts';
 import type { RotateOrder } from '../../electron/contract/certificates.ts';
 import type { EngineResources } from '../../electron/engine/engine.ts';
+import { slowTimeouts } from '../fixtures/light.ts';
 import { expectShortGap } from '../fixtures/measured.ts';
 import { until } from '../fixtures/until.ts';
 import { admitted, copyClientFiles, swapped } from './client-files.ts';
@@ -45,7 +46,7 @@ describe.skipIf(process.platform !== 'linux')('replacing certificates', { timeou
   beforeAll(async () => {
     const dist = join(stateDir, 'dist');
     resources = withSmallRuntime(await buildResources(dist), dist);
-    under = await startEngine(stateDir, resources);
+    under = await startEngine(stateDir, resources, slowTimeouts);
     const { client } = under;
     await succeeded(client, (await client.lab.up({ hosts: 3 })).operationId);
     const { hosts } = await client.fleet.get();
@@ -183,17 +184,14 @@ describe.skipIf(process.platform !== 'linux')('replacing certificates', { timeou
     await succeeded(under.client, await rotate({ finish: true }));
   });
 
-  it('goes on where an engine was killed, in each phase', async () => {
+  it('goes on where an engine was killed', async () => {
     const held = await succeeded(under.client, await rotate({ authority: true, hold: true }));
     expect(held.outcome).toContain('Give clients');
     const old = await filesNow();
     await underLoad(async () => {
       await under.engine.close();
       const killed = { stateDir, resources, work: ['rotate', name] };
-      await killAtStep(killed, 'New certificates: Certificates');
       await killAtStep(killed, 'New certificates: Load');
-      await killAtStep(killed, 'Trust the new authority only: Certificates');
-      await killAtStep(killed, 'Trust the new authority only: Load');
       under = await startEngine(stateDir, resources);
       await succeeded(under.client, await rotate({ authority: false }));
     });

@@ -6,6 +6,7 @@ import type { HostView, NewHost } from '../../electron/contract/model.ts';
 import type { EngineOptions, EngineResources } from '../../electron/engine/engine.ts';
 import { labDown, labUp } from '../../electron/engine/lab/lab.ts';
 import type { LabState } from '../../electron/engine/lab/lab-state.ts';
+import { slowTimeouts } from '../fixtures/light.ts';
 import { type Client, type EngineUnderTest, makeStateDir, startEngine } from './engine-under-test.ts';
 
 export interface Console extends EngineUnderTest {
@@ -50,7 +51,7 @@ export class Consoles {
   ): Promise<Console> {
     const stateDir = makeStateDir();
     this.#stateDirs.push(stateDir);
-    const { client, engine } = await startEngine(stateDir, resources, options);
+    const { client, engine } = await startEngine(stateDir, resources, { ...slowTimeouts, ...options });
     const hosts: HostView[] = [];
     for (const [at, name] of names.entries()) hosts.push(await trusted(client, this.addressOf(at, name)));
     return this.#keep({ client, engine, stateDir, hosts });

@@ -14,6 +14,7 @@ import {
   startEngine,
   succeeded,
 } from '../engine/engine-under-test.ts';
+import { slowTimeouts } from '../fixtures/light.ts';
 import { type Lab, startLab } from '../lab/lab.ts';
 import { labObstacle } from '../lab/obstacle.ts';
 
@@ -41,7 +42,7 @@ describe.skipIf(obstacle !== null)(`faults of the environment (skipped: ${obstac
     rmSync(stateDir, { recursive: true, force: true });
   });
   beforeEach(async () => {
-    under = await startEngine(stateDir, resources);
+    under = await startEngine(stateDir, resources, slowTimeouts);
     const known = (await under.client.fleet.get()).hosts.map((host) => host.hostId);
     hostIds = known.length > 0 ? known : await addHosts();
     before = await captures();

@@ -18,6 +18,7 @@ import {
   startEngine,
   succeeded,
 } from '../engine/engine-under-test.ts';
+import { slowTimeouts } from '../fixtures/light.ts';
 import { until } from '../fixtures/until.ts';
 import type { LabHost } from '../lab/host.ts';
 import { type Lab, startLab } from '../lab/lab.ts';
@@ -134,7 +135,7 @@ describe.skipIf(obstacle !== null)(
     beforeAll(async () => {
       lab = await startLab({ hosts: 3 });
       resources = await buildResources(join(stateDir, 'dist'));
-      under = await startEngine(stateDir, resources);
+      under = await startEngine(stateDir, resources, slowTimeouts);
       hostIds = await Promise.all(
         lab.hosts.map((host, at) => addLabHost(under.client, host, { name: `db${at + 1}`, user: 'ops' })),
       );

@@ -12,6 +12,7 @@ import {
   startEngine,
   succeeded,
 } from '../engine/engine-under-test.ts';
+import { slowTimeouts } from '../fixtures/light.ts';
 import { PASSWORD, STRICT } from '../lab/host-options.ts';
 import { type Lab, startLab } from '../lab/lab.ts';
 import { labObstacle } from '../lab/obstacle.ts';
@@ -28,7 +29,7 @@ describe.skipIf(obstacle !== null)(`strict hosts (skipped: ${obstacle})`, { time
     lab = await startLab({ hosts: [STRICT, STRICT, STRICT] });
     // This one has only gzip and sha256sum for uploads.
     await lab.host(3).root('rm /usr/bin/zstd /usr/bin/openssl');
-    under = await startEngine(stateDir, await buildResources(join(stateDir, 'dist')));
+    under = await startEngine(stateDir, await buildResources(join(stateDir, 'dist')), slowTimeouts);
     for (const [at, { address, sshPort: port, keyPath }] of lab.hosts.entries()) {
       const auth = { kind: 'key' as const, path: keyPath };
       const transport = at === 1 ? ('openssh' as const) : ('builtin' as const);

@@ -10,6 +10,7 @@ import type { EngineResources } from '../../electron/engine/engine.ts';
 import { EtcdClient } from '../../electron/engine/etcd/client.ts';
 import { crashSeed } from '../crash/patience.ts';
 import { type EngineUnderTest, makeStateDir, startEngine, succeeded } from '../engine/engine-under-test.ts';
+import { slowTimeouts } from '../fixtures/light.ts';
 import { type Lab, startLab } from '../lab/lab.ts';
 import { labObstacle } from '../lab/obstacle.ts';
 import { buildLightResources } from './lab-fleet.ts';
@@ -29,7 +30,7 @@ describe.skipIf(obstacle !== null)(`certificates and backups (skipped: ${obstacl
   beforeAll(async () => {
     lab = await startLab({ hosts: 3 });
     resources = await buildLightResources(join(stateDir, 'dist'));
-    under = await startEngine(stateDir, resources);
+    under = await startEngine(stateDir, resources, slowTimeouts);
     hostIds = await Promise.all(
       lab.hosts.map(async ({ address, sshPort: port, keyPath }, at) => {
         const auth = { kind: 'key' as const, path: keyPath };

@@ -16,6 +16,7 @@ import {
   startEngine,
   succeeded,
 } from '../engine/engine-under-test.ts';
+import { slowTimeouts } from '../fixtures/light.ts';
 import { type Lab, startLab } from '../lab/lab.ts';
 import { labObstacle } from '../lab/obstacle.ts';
 import { buildLightResources } from './lab-fleet.ts';
@@ -31,7 +32,7 @@ describe.skipIf(obstacle !== null)(`members on hosts (skipped: ${obstacle})`, { 
 
   beforeAll(async () => {
     lab = await startLab({ hosts: 4 });
-    under = await startEngine(stateDir, await buildLightResources(join(stateDir, 'dist')));
+    under = await startEngine(stateDir, await buildLightResources(join(stateDir, 'dist')), slowTimeouts);
     hostIds = await Promise.all(
       lab.hosts.map(async ({ address, sshPort: port, keyPath }, at) => {
         const auth = { kind: 'key' as const, path: keyPath };

@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { MOST_REQUEST_BYTES } from '../../cluster-node/contract/cluster-settings.ts';
 import * as pb from '../../cluster-node/contract/etcd/rpc.ts';
 import type { KvClient } from '../fixtures/kv-client.ts';
-import { BEFORE_LARGE_WRITES, buildReleasedBundle, hasReleased } from '../fixtures/released-bundle.ts';
+import { BEFORE_LARGE_WRITES, releasedBundle, hasReleased } from '../fixtures/released-bundle.ts';
 import { createTestCluster, type TestNode } from '../fixtures/test-cluster.ts';
 import { until } from '../fixtures/until.ts';
 
@@ -28,7 +28,7 @@ test('they wait for the end of an upgrade, every node executes them, and an earl
   skip(!hasReleased(), 'the released version is not in this copy of the repository');
   const cluster = await createTestCluster(3, { electionTimeoutMs: 3000, snapshotRule: RULE });
   onTestFinished(() => cluster.close());
-  const released = await buildReleasedBundle(cluster.root, BEFORE_LARGE_WRITES);
+  const released = releasedBundle(BEFORE_LARGE_WRITES);
   const [raised, plain, last] = cluster.nodes as [TestNode, TestNode, TestNode];
   raised.editConfig((config) => Object.assign(config, { maxTxnOps: 2000, maxRequestBytes: MOST_REQUEST_BYTES }));
   // It usually leads, so that the large requests are forwarded to a node without these settings.

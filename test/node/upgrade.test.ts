@@ -3,7 +3,7 @@ import { cpSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, it, vi } from 'vitest';
 import { nodeBundle } from '../fixtures/built.ts';
-import { BEFORE_LOG_REPORTS, buildReleasedBundle, hasReleased, PREVIOUS_RELEASE } from '../fixtures/released-bundle.ts';
+import { BEFORE_LOG_REPORTS, releasedBundle, hasReleased, PREVIOUS_RELEASE } from '../fixtures/released-bundle.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../fixtures/test-cluster.ts';
 import { until } from '../fixtures/until.ts';
 
@@ -30,7 +30,7 @@ it.for(hasReleased() ? directions : [])(
   'a $candidate candidate leads with a $acceptor acceptor, over a backlog of undecided writes',
   async ({ candidate, acceptor }) => {
     cluster = await createTestCluster(3, { electionTimeoutMs: 5000 });
-    const bundles = { new: nodeBundle, released: await buildReleasedBundle(cluster.root) };
+    const bundles = { new: nodeBundle, released: releasedBundle() };
     for (const node of cluster.nodes) node.start(node.configPath, bundles.released);
     await leaveUndecided(cluster);
     const [first, second, third] = cluster.nodes as [TestNode, TestNode, TestNode];
@@ -69,7 +69,7 @@ it.runIf(hasReleased())(
   async () => {
     const mixed = await createTestCluster(3, { snapshotRule: { slotInterval: 1024, minBytes: 0, maxSlots: 1024 } });
     cluster = mixed;
-    const earlier = await buildReleasedBundle(mixed.root, BEFORE_LOG_REPORTS);
+    const earlier = releasedBundle(BEFORE_LOG_REPORTS);
     const [first, second] = mixed.nodes as [TestNode, TestNode];
     const passSnapshot = async (node: TestNode, bundle: string) => {
       await node.kill();
@@ -91,7 +91,7 @@ it.runIf(hasReleased())(
 it.runIf(hasReleased())('each node leads the others, while those of the release before are replaced', async () => {
   cluster = await createTestCluster(3);
   const mixed = cluster;
-  const released = await buildReleasedBundle(mixed.root, PREVIOUS_RELEASE);
+  const released = releasedBundle(PREVIOUS_RELEASE);
   for (const node of mixed.nodes) node.start(node.configPath, released);
   const acknowledged = new Map<string, string>();
   for (const [at, upgraded] of mixed.nodes.slice(0, 2).entries()) {

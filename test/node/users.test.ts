@@ -7,7 +7,7 @@ import { base64, enableAuth } from '../etcd/any-call.ts';
 import { clientOf, etcdctlOf } from '../etcd/node-clients.ts';
 import { hasEtcdctl } from '../etcd/real-etcd.ts';
 import { nodeBundle } from '../fixtures/built.ts';
-import { buildReleasedBundle, hasReleased } from '../fixtures/released-bundle.ts';
+import { releasedBundle, hasReleased } from '../fixtures/released-bundle.ts';
 import { createTestCluster, type TestCluster } from '../fixtures/test-cluster.ts';
 import { until } from '../fixtures/until.ts';
 
@@ -81,7 +81,7 @@ test.skipIf(!hasReleased())(
   'a released node never gets an entry with users (skipped: without the history of the repository)',
   async () => {
     cluster = await createTestCluster(3, calm);
-    const released = await buildReleasedBundle(cluster.root);
+    const released = releasedBundle();
     const old = cluster.node(3);
     for (const node of cluster.nodes) node.start(node.configPath, node === old ? released : nodeBundle);
     await cluster.node(1).ready();

@@ -3,10 +3,8 @@
  * built from the repository's history. To add a release, add its commit to RELEASES and calls for its new commands.
  */
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { buildReleasedCommand, RELEASES } from '../fixtures/released-bundle.ts';
+import { releasedCommand, RELEASES } from '../fixtures/released-bundle.ts';
 import { type Outcome, outcomeOf } from './outcome.ts';
 import { play } from './play.ts';
 import { writeRecording } from './recordings.ts';
@@ -16,14 +14,7 @@ const asked = process.argv.slice(2);
 if (asked.some((word) => !RELEASES.some((release) => release === word)))
   throw new Error(`the releases are ${RELEASES.join(', ')}`);
 
-for (const release of asked.length > 0 ? asked : RELEASES) {
-  const folder = mkdtempSync(join(tmpdir(), 'sy-rel-'));
-  try {
-    await record(release, buildReleasedCommand(folder, release));
-  } finally {
-    rmSync(folder, { recursive: true });
-  }
-}
+for (const release of asked.length > 0 ? asked : RELEASES) await record(release, releasedCommand(release));
 
 async function record(release: string, script: string): Promise<void> {
   const outcomes: Outcome[] = [];

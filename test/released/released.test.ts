@@ -1,7 +1,7 @@
 /** What was released keeps working: the recorded calls of each release, replayed against today's program. */
-import { join } from 'node:path';
 import { beforeAll, describe, expect, test } from 'vitest';
-import { isBuilt, root } from '../demo/synod.ts';
+import { isBuilt } from '../demo/synod.ts';
+import { lightCommand } from '../fixtures/light.ts';
 import { RELEASES } from '../fixtures/released-bundle.ts';
 import { deliberate } from './deliberate.ts';
 import { type Played, play } from './play.ts';
@@ -11,7 +11,7 @@ describe.skipIf(!isBuilt)("today's program", () => {
   const today: Played[] = [];
 
   beforeAll(async () => {
-    for await (const played of play(join(root, 'dist/cli/synod.js'), null)) today.push(played);
+    for await (const played of play(lightCommand, null)) today.push(played);
   }, 900_000);
 
   test.for(RELEASES)('ends each call as %s did, with the same fields', (release) => {

@@ -9,6 +9,7 @@ import type { Runbook } from '../../electron/contract/runbooks.ts';
 import type { EtcdClient } from '../../electron/engine/etcd/client.ts';
 import { root } from '../demo/synod.ts';
 import { expireCertificates } from '../engine/expired.ts';
+import { lightDist } from '../fixtures/light.ts';
 import { until } from '../fixtures/until.ts';
 import type { Site } from './site.ts';
 
@@ -61,8 +62,8 @@ function fill(path: string): void {
 /** A copy of the build whose nodes refuse to start. Returns its `dist`. */
 function brokenRelease(folder: string): string {
   const dist = join(folder, 'dist');
-  for (const part of ['app', 'cli', 'history', 'node', 'build.json'])
-    cpSync(join(root, 'dist', part), join(dist, part), { recursive: true });
+  for (const part of ['app', 'cli', 'history', 'node', 'runtime', 'build.json'])
+    cpSync(join(lightDist, part), join(dist, part), { recursive: true });
   for (const part of ['node_modules', 'package.json']) symlinkSync(join(root, part), join(folder, part));
   const edit = (file: string, change: (text: string) => string) =>
     writeFileSync(join(dist, file), change(readFileSync(join(dist, file), 'utf8')));

@@ -9,10 +9,11 @@ import { EtcdClient } from '../../electron/engine/etcd/client.ts';
 import { labStatus } from '../../electron/engine/lab/lab.ts';
 import { labRootFor } from '../../electron/engine/lab/lab-place.ts';
 import type { LabState } from '../../electron/engine/lab/lab-state.ts';
-import { root, type RunningCommand, startSynod } from '../demo/synod.ts';
+import { type RunningCommand, startSynod } from '../demo/synod.ts';
 import { cleanUp, makeStateDir } from '../engine/engine-under-test.ts';
 import { LabAddresses } from '../engine/lab-addresses.ts';
 import { synodArguments } from '../fixtures/built.ts';
+import { lightDist } from '../fixtures/light.ts';
 
 /** Room for three generations of a node's data. */
 const SMALL_DISK_MIB = 224;
@@ -53,7 +54,7 @@ export class Site {
 
   async open(): Promise<void> {
     for (const folder of ['bin', 'small', 'large']) mkdirSync(join(this.dir, folder));
-    this.#install(join(root, 'dist'));
+    this.#install(lightDist);
     const up = `synod --state ${this.#labDir} lab up --hosts 5`;
     const canMount = this.#makeSmallDisk();
     await this.succeeds(canMount ? `unshare --mount sh -c '${MOUNT} && ${up}'` : up);
@@ -96,7 +97,7 @@ export class Site {
   }
 
   /** `dist`: the build that console and command line run from. */
-  async startConsole(dist = join(root, 'dist')): Promise<void> {
+  async startConsole(dist = lightDist): Promise<void> {
     await this.#closeConsole();
     this.#console = startSynod(['--json', 'serve'], this.#env, join(dist, 'cli/synod.js'));
     this.#install(dist);

@@ -8,6 +8,8 @@ import type { Shipping } from './shipped-files.ts';
 export interface ClusterContext extends LiveContext {
   readonly shipping: Shipping;
   readonly seeds: Seeds;
+  /** Replaces the default timeouts of a new cluster. */
+  readonly timeouts?: { readonly heartbeatMs: number; readonly electionTimeoutMs: number } | undefined;
 }
 
 /** For code that changes hosts. */

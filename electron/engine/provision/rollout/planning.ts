@@ -253,7 +253,7 @@ export function clusterOfDraft(
     releaseVersion: '',
     heartbeatMs: DEFAULT_HEARTBEAT_MS,
     electionTimeoutMs: DEFAULT_ELECTION_TIMEOUT_MS,
-    ...draft.timeouts,
+    ...(draft.timeouts ?? parts.timeouts),
     settings: draft.settings ?? {},
     place,
     founders: [],
