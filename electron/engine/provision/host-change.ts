@@ -2,6 +2,7 @@
  * Changes the settings of a host. The new login is tried first and must reach the same machine. Then each cluster with a
  * node there follows, by a change of its own. `host-change-plan.ts` judges the facts that are read here.
  */
+import { isDeepStrictEqual } from 'node:util';
 import { hasOwnNetwork, nodeAddressesOf } from '../../contract/host-network.ts';
 import type { HostChange } from '../../contract/host-change.ts';
 import type { Operation } from '../../contract/model.ts';
@@ -120,6 +121,16 @@ function moved({ store }: HostChangeParts, member: StoredMember, wanted: StoredH
   return movedTo(member, nodeAddressesOf(wanted), isSettled);
 }
 
+/** The cluster is incomplete until it has followed, even if that never begins. */
+function storeMove(parts: HostChangeParts, member: StoredMember, wanted: StoredHost): void {
+  const { store } = parts;
+  store.putMember(moved(parts, member, wanted));
+  const cluster = store.cluster(member.clusterId);
+  const isPending = !member.isLeaving && !isDeepStrictEqual(nodeAddressesOf(member), nodeAddressesOf(wanted));
+  if (isPending && cluster.lifecycle === 'provisioned')
+    store.putCluster({ ...cluster, lifecycle: 'incomplete', wasProvisioned: true });
+}
+
 /** Asks the cluster's other hosts, if its nodes are to follow now. */
 async function hostsAway({ hosts, store }: HostChangeParts, cluster: StoredCluster, move: Move): Promise<string[]> {
   if (!move.moves || unfinishedGeneration(cluster) !== null) return [];
@@ -198,8 +209,7 @@ async function changeHost(
   const secret = change.secret ?? (isOtherLogin ? null : undefined);
   const also = () => {
     for (const { cluster } of clusters) refuseConflict(operations, { cluster, askedBy });
-    for (const member of moves ? store.listMembersOnHost(before.hostId) : [])
-      store.putMember(moved(parts, member, wanted));
+    for (const member of moves ? store.listMembersOnHost(before.hostId) : []) storeMove(parts, member, wanted);
   };
   const title = titleOf(facts);
   await audit.act({ kind: 'hostChange', title, host: wanted.name }, async () => {

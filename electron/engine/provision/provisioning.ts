@@ -75,7 +75,11 @@ export function planApply(options: ApplyOptions, facts: ApplyFacts): Plan<Provis
     kind: 'clusterCreate',
     title,
     recordedAs: follows ? title : usualTitle,
-    cluster: { ...wanted, lifecycle: 'provisioning' },
+    cluster: {
+      ...wanted,
+      lifecycle: 'provisioning',
+      ...(before.lifecycle === 'provisioned' && { wasProvisioned: true }),
+    },
     hash: agreed?.hash ?? null,
     obstacle: inTheWay === null ? null : unfinishedChange(inTheWay),
     unfinished: unfinishedReseed(before)?.stage === 'served' ? 'ends' : 'judged',
@@ -147,7 +151,12 @@ const markProvisioned: ClusterStep = {
   title: 'Mark the cluster as provisioned',
   risk: 'none',
   async run({ parts: { store, seeds }, cluster: { clusterId } }) {
-    store.putCluster({ ...store.cluster(clusterId), lifecycle: 'provisioned', lastApplied: undefined });
+    store.putCluster({
+      ...store.cluster(clusterId),
+      lifecycle: 'provisioned',
+      lastApplied: undefined,
+      wasProvisioned: undefined,
+    });
     await seeds.planted(clusterId);
   },
 };

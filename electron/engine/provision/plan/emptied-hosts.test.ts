@@ -28,6 +28,7 @@ function ways(letters: string, more: Partial<Parameters<typeof emptiedMajority>[
 it('refuses to install a majority again, also after a change that failed', () => {
   for (const letters of ['dee', '?ee', 'eee', 'e']) expect(ways(letters)).toEqual(['recoverCluster']);
   expect(ways('dee', { lifecycle: 'incomplete' })).toEqual(['recoverCluster']);
+  expect(ways('?ee', { lifecycle: 'incomplete', wasProvisioned: true })).toEqual(['recoverCluster']);
 });
 
 it('counts the founders, since an empty node knows no other members', () => {

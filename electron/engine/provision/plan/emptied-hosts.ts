@@ -33,23 +33,24 @@ interface SeenMember extends Pick<StoredMember, 'name' | 'joined' | 'memberSlot'
   readonly holds?: Holding | undefined;
 }
 
-interface KnownCluster extends Pick<StoredCluster, 'name' | 'lifecycle'> {
+interface KnownCluster extends Pick<StoredCluster, 'name' | 'lifecycle' | 'wasProvisioned'> {
   readonly founders: readonly unknown[];
   readonly beginnings?: readonly { readonly hasServed: boolean }[] | undefined;
 }
 
 /** Why the missing nodes must not be installed again. null: they may. */
 export function emptiedMajority(known: KnownCluster, members: readonly SeenMember[]): Advice | null {
-  const { name: cluster, lifecycle, founders, beginnings } = known;
+  const { name: cluster, lifecycle, founders, beginnings, wasProvisioned } = known;
+  const wasWhole = lifecycle === 'provisioned' || (wasProvisioned === true && beginnings === undefined);
   // A creation starts no node before a majority is installed. An unfinished generation brings its own data.
   const hasRun = beginnings?.at(-1)?.hasServed ?? members.some(({ holds }) => holds?.data);
-  if (lifecycle !== 'provisioned' && !hasRun) return null;
+  if (!wasWhole && !hasRun) return null;
   const emptied = members.filter(({ holds }) => holds !== undefined && !holds.config && !holds.data);
   const founding = emptied.filter(({ joined }) => joined === null);
   const isMajority = founding.length > (founders.length || members.length) / 2;
   // An unfinished creation may not have reached a host yet.
   const wasInstalled = ({ memberSlot }: SeenMember) =>
-    lifecycle === 'provisioned' || members.some(({ holds }) => holds?.met.includes(memberSlot));
+    wasWhole || members.some(({ holds }) => holds?.met.includes(memberSlot));
   if (!isMajority && !founding.some(wasInstalled)) return null;
   const nodes = listed(emptied.map(({ name, host }) => `${name} on ${host}`));
   const cause = `Nothing is left of ${nodes}. Installing that again would start ${isMajority ? cluster : 'a voter'} without its data. If a disk is not mounted, mount it.`;

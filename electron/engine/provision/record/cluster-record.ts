@@ -45,7 +45,13 @@ export const clusterRecordSchema = z.object({
   formatVersion: z.literal([1, 2]),
   /** Increases with each write by any console. */
   sequence: z.number().int().min(1),
-  cluster: storedClusterSchema.omit({ origin: true, lifecycle: true, beforeDestroy: true, duties: true }),
+  cluster: storedClusterSchema.omit({
+    origin: true,
+    lifecycle: true,
+    beforeDestroy: true,
+    wasProvisioned: true,
+    duties: true,
+  }),
   /** Without host ids, because each console has its own. */
   members: z
     .array(storedMemberSchema.omit({ clusterId: true, hostId: true }).extend({ host: recordedHostSchema }))
