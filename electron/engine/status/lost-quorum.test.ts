@@ -30,6 +30,12 @@ describe('a recovery is offered', () => {
     expect(isLost([refusing, refusing, refusing])).toBe(true);
   });
 
+  it('if the node that a quorum needs runs without its data', () => {
+    const activeAlarms = [{ kind: 'peerDisk', memberSlot: 2, text: '' } as const];
+    expect(isLost([alone, alone, unheard])).toBe(false);
+    expect(isLost([{ sample: { ...alone.sample, activeAlarms } }, alone, unheard])).toBe(true);
+  });
+
   it('not if starting a node brings the quorum back', () => {
     expect(isLost([alone, stopped, unheard])).toBe(false);
   });

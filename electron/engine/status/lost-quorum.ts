@@ -30,8 +30,11 @@ export function hasLostMajority(status: ClusterStatus): boolean {
   if (cluster.lifecycle === 'provisioning' || cluster.lifecycle === 'destroying') return false;
   // Its nodes are kept from starting on purpose.
   const isFenced = cluster.order !== undefined && unfinishedGeneration(cluster) !== null;
-  const isLost = ({ fresh, hostId, service, sample, disabledBy }: MemberStatus) => {
+  const alarms = members.flatMap(({ sample }) => sample?.activeAlarms ?? []);
+  const isLost = ({ memberSlot, fresh, hostId, service, sample, disabledBy }: MemberStatus) => {
     if (!fresh) return Boolean(hosts.get(hostId)?.failure);
+    // It runs without its data, and the others refuse it.
+    if (alarms.some((alarm) => alarm.kind === 'peerDisk' && alarm.memberSlot === memberSlot)) return true;
     const isDown = service?.state === 'failed' || (sample === null && service?.exitReason !== undefined);
     return disabledBy.length === 0 && isDown && !isFenced;
   };

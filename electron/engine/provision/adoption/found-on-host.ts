@@ -8,8 +8,9 @@ import type { PlaceName } from '../../../../cluster-node/contract/host-layout.ts
 import { type HostPlace, hostPlace, nodeLayout } from '../../../../cluster-node/contract/host-layout.ts';
 import { nodeConfigSchema } from '../../../../cluster-node/contract/node-config.ts';
 import { loginFor } from '../../port/host-port.ts';
+import { hasFolder } from '../../port/probes.ts';
 import type { ReadingScript } from '../../port/script.ts';
-import { sh, shellQuote } from '../../ssh/basics/shell-command.ts';
+import { shellQuote } from '../../ssh/basics/shell-command.ts';
 import type { StoredHost } from '../../store/records.ts';
 import type { ClusterContext } from '../apply/context.ts';
 
@@ -46,14 +47,6 @@ export const findClusters: ReadingScript<
   limits: { timeoutMs: 60_000 },
   shell: ({ place, withKeys }) => findScript(place, withKeys),
   read: parseFound,
-};
-
-export const hasFolder: ReadingScript<string, boolean> = {
-  name: 'hasFolder',
-  effect: 'reads',
-  limits: {},
-  shell: (path) => ({ command: sh`[ ! -d ${path} ] || echo there` }),
-  read: (stdout) => stdout.includes('there'),
 };
 
 /** Searches both places. Omits a place without files of Synod. Throws SshError, FailureError. */

@@ -1,6 +1,7 @@
 /** Asks the hosts of a cluster what is left of each node. Changes nothing. */
 import { parseGenerationId } from '../../../../cluster-node/contract/generation.ts';
 import { failureOf } from '../../failures/failure.ts';
+import { hasFolder } from '../../port/probes.ts';
 import type { StoredCluster, StoredMember } from '../../store/records.ts';
 import type { ClusterContext } from '../apply/context.ts';
 import { type NodeOnHost, type Reading, reachNode, surveyFolder } from '../salvage/read-folder.ts';
@@ -30,6 +31,12 @@ export async function findNode(parts: ClusterContext, member: StoredMember, sear
     on = await reachNode(parts, { cluster, member }, signal);
     const { dataDir, login } = on;
     const { paths, isWritable } = await parts.port.read(listDataFolders, { dataDir, withSetAside }, { login, signal });
+    const { dataFolder } = member;
+    if (paths.length === 0 && dataFolder !== null && !(await parts.port.read(hasFolder, dataFolder, { login, signal })))
+      return notRead(parts, member, {
+        kind: 'unreadable',
+        text: `there is no folder ${dataFolder}: mount its disk, or make the folder`,
+      });
     const disks: Disk[] = [];
     for (const path of paths) {
       const source = { on, path };

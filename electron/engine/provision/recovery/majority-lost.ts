@@ -1,7 +1,7 @@
 /** A recovery is accepted for a majority that is lost. It may come back at any moment, so each step asks again. */
 import { listed } from '../../../../cluster-node/contract/wording.ts';
 import { FailureError } from '../../failures/failure.ts';
-import { answer } from '../../port/answer.ts';
+import { answer } from '../../port/probes.ts';
 import { loginFor } from '../../port/host-port.ts';
 import { type Advice, advice, asNextStep } from '../../status/advice.ts';
 import { isServing } from '../../status/cluster-status.ts';

@@ -6,7 +6,7 @@ import { listed } from '../../../../cluster-node/contract/wording.ts';
 import type { Change } from '../../changes/change.ts';
 import { FailureError } from '../../failures/failure.ts';
 import { advice, asNextStep } from '../../status/advice.ts';
-import { unfinishedReseed } from '../../status/unfinished-order.ts';
+import { isUnproven, unfinishedReseed } from '../../status/unfinished-order.ts';
 import { addressOf, hasMoved, type ReseedOrder, type StoredCluster, type StoredMember } from '../../store/records.ts';
 import { stepName } from '../apply/host-apply.ts';
 import { lookAtHost } from '../apply/look.ts';
@@ -194,7 +194,9 @@ async function stopForGood({ parts, cluster, claim, log }: ClusterWork, order: R
       return { state: 'unchanged', detail: `${member.name} has not got the new data` } as const;
     configure = steps.filter(({ resource }) => resource.kind === 'file' && resource.path === node.config);
   }
-  const input = { node: on, steps: configure, fence: claim.fence(place) };
+  const { generation = { number: 1, startedAtUnixMs: cluster.createdAtUnixMs } } = before.cluster;
+  const votedIn = wish && !isUnproven(before.cluster) ? generation : undefined;
+  const input = { node: on, steps: configure, votedIn, fence: claim.fence(place) };
   await runOnNode(parts, { script: stopOnHost, input }, { ...reading, on, what: `stop ${member.name}` });
   return { state: 'succeeded', detail: `${member.name} is stopped` } as const;
 }

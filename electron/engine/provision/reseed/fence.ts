@@ -82,19 +82,48 @@ export function fenceScript({ node, generationId, fence, onlyBelow }: FenceInput
   return hostScript(lines, { place: place.name, fence });
 }
 
-/** Gives the node its configuration from before with `steps`, then stops it. null: it had none, so the file is deleted. */
-export const stopGeneration: Script<{ node: Node; steps: readonly HostStep[] | null; fence: LockFence }> = {
+interface StopInput {
+  readonly node: Node;
+  /** They write the configuration from before. null: the node had none, so the file is deleted. */
+  readonly steps: readonly HostStep[] | null;
+  readonly fence: LockFence;
+  /** The generation from before, if it has served. */
+  readonly votedIn?: Pick<GenerationId, 'number' | 'startedAtUnixMs'> | undefined;
+}
+
+/** Gives the node its configuration from before, then stops it. */
+export const stopGeneration: Script<StopInput> = {
   name: 'stopGeneration',
   effect: 'changes',
   limits,
-  shell: ({ node: { place, member }, steps, fence }) => {
+  shell: ({ node, steps, fence, votedIn }) => {
+    const { place, member } = node;
     const paths = place.node(member.nodeId);
     const at = { place: place.name, runDir: paths.runDir, fence };
+    const note = votedIn === undefined ? '' : hostScript([noteLostData(node, votedIn)], at);
     const configure = steps === null ? hostScript([`rm -f -- ${shellQuote(paths.config)}`], at) : stepScript(steps, at);
-    return `${configure}${hostScript([stopLines(place.name, paths)], at)}`;
+    return `${note}${configure}${hostScript([stopLines(place.name, paths)], at)}`;
   },
   read: noOutput,
 };
+
+/** A note of a first start that fits no disk. */
+export function lostBirth(nodeId: string, bornAtUnixMs: number): string {
+  return `${JSON.stringify({ nodeId, incarnation: 'lost', bornAtUnixMs })}\n`;
+}
+
+/**
+ * The order may have installed the node on a host that was emptied. With its configuration from before it would take
+ * its next start for its first, and a majority of such nodes would serve an empty store.
+ */
+function noteLostData({ place, member, dataDir }: Node, votedIn: NonNullable<StopInput['votedIn']>): string {
+  const birth = shellQuote(birthOf(place.node(member.nodeId), votedIn.number));
+  const text = shellQuote(lostBirth(member.nodeId, votedIn.startedAtUnixMs));
+  return `data=${shellQuote(dataDir)}
+for kept in ${birth} "$data/${FORMER_SUPERBLOCK}" "$data"/${SET_ASIDE_PREFIX}*/log; do [ ! -e "$kept" ] || return 0; done
+(umask 022; set -C; printf %s ${text} > ${birth})
+sync ${birth} "$(dirname ${birth})"`;
+}
 
 /** A full disk may lack the note. The missing superblock is then the only fence. */
 function writeNote({ dataDir }: Node, generationId: string): string {

@@ -4,7 +4,12 @@ import { birthOf, SET_ASIDE_PREFIX, setAsideIn } from '../../../../cluster-node/
 import { FORMER_SUPERBLOCK, SUPERSEDED_FILE } from '../../../../cluster-node/contract/salvage.ts';
 import { seedPath } from '../../../../electron/engine/provision/plan/desired.ts';
 import { generationIn } from '../../../../electron/engine/provision/plan/set-aside.ts';
-import { fenceData, stopGeneration, takeBackData } from '../../../../electron/engine/provision/reseed/fence.ts';
+import {
+  fenceData,
+  lostBirth,
+  stopGeneration,
+  takeBackData,
+} from '../../../../electron/engine/provision/reseed/fence.ts';
 import { listSetAside, removeSetAside } from '../../../../electron/engine/provision/restoring/set-aside-scripts.ts';
 import type { HostFiles } from './files.ts';
 import { checkFence, exclusive, type ScriptRun, simulated } from './script-run.ts';
@@ -32,10 +37,20 @@ export const fence = exclusive(fenceData, async ({ files, stopNode }, { node, ge
   return true;
 });
 
-export const stop = exclusive(stopGeneration, async (run, { node: { place, member }, steps, fence: lock }) => {
+export const stop = exclusive(stopGeneration, async (run, { node, steps, fence: lock, votedIn }) => {
+  const { files } = run;
+  const { place, member, dataDir } = node;
+  checkFence(files, lock);
+  if (votedIn !== undefined) {
+    const birth = birthOf(place.node(member.nodeId), votedIn.number);
+    const asides = files.list(dataDir).filter((name) => name.startsWith(SET_ASIDE_PREFIX));
+    const kept = [birth, `${dataDir}/${FORMER_SUPERBLOCK}`, ...asides.map((name) => `${dataDir}/${name}/log`)];
+    if (!kept.some((path) => files.exists(path)))
+      files.write(birth, lostBirth(member.nodeId, votedIn.startedAtUnixMs), { mode: 0o644 });
+  }
   const { config, runDir } = place.node(member.nodeId);
   await doSteps(run, { steps: steps ?? [], place: place.name, runDir, fence: lock });
-  if (steps === null) run.files.remove(config);
+  if (steps === null) files.remove(config);
   await run.stopNode(member.nodeId);
 });
 

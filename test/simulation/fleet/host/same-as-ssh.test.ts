@@ -8,10 +8,10 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { birthOf, dataDirOn, setAsideIn } from '../../../../cluster-node/contract/host-layout.ts';
 import { listBackups, readBackupFile } from '../../../../electron/engine/backup/place-scripts.ts';
 import { runCommand } from '../../../../electron/engine/maintenance/reboot-scripts.ts';
-import { answer } from '../../../../electron/engine/port/answer.ts';
+import { answer, hasFolder } from '../../../../electron/engine/port/probes.ts';
 import { sshSession } from '../../../../electron/engine/port/ssh-transport.ts';
 import type { HostSession } from '../../../../electron/engine/port/transport.ts';
-import { findClusters, hasFolder } from '../../../../electron/engine/provision/adoption/found-on-host.ts';
+import { findClusters } from '../../../../electron/engine/provision/adoption/found-on-host.ts';
 import { captureHost } from '../../../../electron/engine/provision/apply/capture.ts';
 import { LOCK_LOST } from '../../../../electron/engine/provision/apply/lock-fence.ts';
 import { sha256 } from '../../../../electron/engine/provision/apply/look.ts';
@@ -217,6 +217,28 @@ describe.skipIf(process.platform !== 'linux')('a simulated host is like a real o
       await run(listDataFolders, { dataDir, withSetAside: true });
       await run(removeSetAside, { dataDir, fence });
     }));
+
+  it.each([
+    ['was emptied', {}, ['lost']],
+    ['has its data set aside', { 'log/1': 'kept' }, []],
+  ])('when a node that %s gets its configuration from before', (_, aside, incarnations) =>
+    onBoth(async (stage) => {
+      const { run, place } = stage;
+      const paths = place.node(nodeId);
+      const { dataDir, config } = paths;
+      const { fence, take } = lockOf(stage, 'k-1', 'o-1');
+      await write(stage, dataOf(dataDir, generationId));
+      for (const [name, content] of Object.entries<string>(aside))
+        await write(stage, { [`${setAsideIn(dataDir, 1)}/${name}`]: content });
+      await take();
+      const node = { place, member: { nodeId }, dataDir };
+      const votedIn = { number: 1, startedAtUnixMs: 5 };
+      await run(stopGeneration, { node, fence, votedIn, steps: [step(file(config, '{}'))] });
+      const printed = new PassThrough();
+      await run(readHostFile, birthOf(paths, 1), { stdoutTo: printed });
+      expect(String(printed.read()).match(/(?<="incarnation":")\w+/g) ?? []).toEqual(incarnations);
+    }),
+  );
 
   it('when data is moved, put back, and moved for good', () =>
     onBoth(async (stage) => {

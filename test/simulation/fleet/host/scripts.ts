@@ -4,9 +4,8 @@ import { SET_ASIDE_PREFIX } from '../../../../cluster-node/contract/host-layout.
 import { FORMER_SUPERBLOCK } from '../../../../cluster-node/contract/salvage.ts';
 import { backupJob, listBackups, readBackupFile } from '../../../../electron/engine/backup/place-scripts.ts';
 import { rebootOnce, runCommand } from '../../../../electron/engine/maintenance/reboot-scripts.ts';
-import { answer } from '../../../../electron/engine/port/answer.ts';
+import { answer, hasFolder } from '../../../../electron/engine/port/probes.ts';
 import type { ScriptName } from '../../../../electron/engine/port/script.ts';
-import { hasFolder } from '../../../../electron/engine/provision/adoption/found-on-host.ts';
 import { closedFolder } from '../../../../electron/engine/provision/apply/closed-folder.ts';
 import { applySteps } from '../../../../electron/engine/provision/apply/step-script.ts';
 import { probeDisks } from '../../../../electron/engine/provision/members/disk-probe.ts';

@@ -1,3 +1,4 @@
+/** Small questions to a host. */
 import { sh } from '../ssh/basics/shell-command.ts';
 import { noOutput, type ReadingScript } from './script.ts';
 
@@ -8,4 +9,12 @@ export const answer: ReadingScript<null, void> = {
   limits: {},
   shell: () => ({ command: sh`true` }),
   read: noOutput,
+};
+
+export const hasFolder: ReadingScript<string, boolean> = {
+  name: 'hasFolder',
+  effect: 'reads',
+  limits: {},
+  shell: (path) => ({ command: sh`[ ! -d ${path} ] || echo there` }),
+  read: (stdout) => stdout.includes('there'),
 };
