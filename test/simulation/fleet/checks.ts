@@ -1,5 +1,7 @@
 /** Holds what really happens on the hosts to what operators have accepted. It believes nothing that a console says. */
+import { readFileSync } from 'node:fs';
 import { hasServed } from '../../../cluster-node/contract/generation.ts';
+import { type Tls, tlsErrorOf } from './node/certificates.ts';
 import type { AcknowledgedWrite, LockHold } from './node/clients.ts';
 import type { NodeProcess } from './node/process.ts';
 import type { Loss, Preview } from './order.ts';
@@ -13,6 +15,8 @@ const STOP_WITHIN_MS = 2000;
 /** What a killed console has sent may still be carried out. */
 const AFTERMATH_MS = 5000;
 const LOOK_EVERY_MS = 500;
+/** Links are connected again, and a leader is elected, well within this time. */
+const SERVED_WITHIN_MS = 20_000;
 
 interface AcceptedLoss extends Loss {
   readonly shownAtMs: number;
@@ -25,6 +29,8 @@ export class Checks {
   /** When each generation was first seen to have served. */
   readonly #servedAtMs = new Map<string, { generation: number; atMs: number }>();
   #outagesAccepted = 0;
+  /** Since then, nothing has kept clients from writing. */
+  #ableSinceMs = 0;
   #withQuorum = new Set<string>();
   #seen: { readonly running: readonly NodeProcess[]; readonly atMs: number } = { running: [], atMs: 0 };
   /** Ids of the clusters whose destruction was accepted. */
@@ -75,6 +81,25 @@ export class Checks {
     const hasClients = this.#world.clients.acknowledged.at(-1)?.generationId === newest;
     if (before.has(newest) && !this.#withQuorum.has(newest) && hasClients && !isExcused)
       story.fail('no outage without consent', 'too few voters run for a quorum, and no preview said so');
+    const { isWhole, hasLostDisk, clients } = this.#world;
+    if (isExcused || !hasClients || !isWhole || hasLostDisk || !this.#withQuorum.has(newest)) this.#ableSinceMs = nowMs;
+    if (nowMs > Math.max(this.#ableSinceMs, clients.acknowledged.at(-1)?.atMs ?? 0) + SERVED_WITHIN_MS)
+      story.fail('no outage without consent', 'a quorum runs and all hosts are there, but no client can write');
+  }
+
+  /** The files that a console hands to clients must not be refused by a quorum, wherever that is. */
+  checkClientFiles(paths: Tls): void {
+    const { nodes, story } = this.#world;
+    const read = (path: string) => readFileSync(path, 'utf8');
+    const tls = { ca: read(paths.ca), cert: read(paths.cert), key: read(paths.key) };
+    const refusing = nodes
+      .running()
+      .filter(
+        ({ certificates: { client } }) =>
+          client && (tlsErrorOf(tls.cert, client.ca) ?? tlsErrorOf(client.cert, tls.ca)),
+      );
+    if (this.#world.generationsWithQuorum(refusing).has([...this.#servedAtMs.keys()].at(-1) ?? ''))
+      story.fail('no outage without consent', "a quorum refuses the clients' new files");
   }
 
   /** A node that has the last acknowledged write must have all earlier ones. */

@@ -12,6 +12,8 @@ export interface Theme {
   /** The chances that the majority is lost before a command, and that another command is given beside it. */
   readonly disaster: number;
   readonly beside: number;
+  /** The chance that the next command after such a loss is the recovery. */
+  readonly recovery: number;
   /** Kills and faults come at a step within one of these ranges. One covers the longest command, and one favours its risky part. */
   readonly steps: readonly (readonly [from: number, to: number])[];
 }
@@ -34,7 +36,7 @@ export interface Choice {
 
 type Draw = (choice: Choice) => Order;
 
-const USUAL = { disaster: 0.05, beside: 0.2 };
+const USUAL = { disaster: 0.1, beside: 0.2, recovery: 0.3 };
 const ANY = [1, 24] as const;
 
 /** A seed draws most of its commands from one theme, so that those which bear on each other meet. */
@@ -84,6 +86,7 @@ const THEMES: readonly Theme[] = [
   {
     ...USUAL,
     disaster: 0.7,
+    recovery: 0.9,
     steps: [ANY, [7, 17]],
     commands: [() => recover(), () => order.abandon, () => order.look, () => order.apply, () => undoRestore(null)],
   },
@@ -95,6 +98,7 @@ const THEMES: readonly Theme[] = [
       () => order.rotate({ authority: true }),
       () => order.rotate({ authority: true, hold: true }),
       () => order.destroy,
+      () => order.apply,
       ({ random }) => setting.revoke(random.integer(0x1000, 0x7fff)),
       ({ random }) => setting.keepBackups(random.integer(1, 20)),
       ({ random }) => setting.alertAfter(random.integer(20, 60)),

@@ -7,6 +7,7 @@ import { FormerQuorum } from '../../../cluster-node/runtime/members/former-quoru
 import { checkSupersededNote } from '../../../cluster-node/storage/superseded.ts';
 import { isConflict } from '../../../electron/engine/changes/conflicts.ts';
 import { refuseOutdated } from '../../../electron/engine/changes/consent.ts';
+import { beginChange } from '../../../electron/engine/changes/runner.ts';
 import { obstacleTo } from '../../../electron/engine/changes/stop-obstacles.ts';
 import { checkStop, type Stopping, stopVoter } from '../../../electron/engine/changes/stop-voter.ts';
 import { accountOf } from '../../../electron/engine/provision/recovery/account.ts';
@@ -14,8 +15,11 @@ import { refuseReturned } from '../../../electron/engine/provision/recovery/majo
 import { orderRefusals } from '../../../electron/engine/provision/recovery/unfinished.ts';
 import { fenceData } from '../../../electron/engine/provision/reseed/fence.ts';
 import { judgeCommand, orderedGeneration } from '../../../electron/engine/provision/restoring/consent.ts';
+import { destroy } from '../../../electron/engine/provision/rollout/removal.ts';
+import type { ProvisioningParts } from '../../../electron/engine/provision/rollout/rollout.ts';
+import { isMajority } from '../../../electron/engine/provision/rollout/some-hosts.ts';
 import { newestServed } from '../../../electron/engine/status/generations.ts';
-import { unfinishedReseed } from '../../../electron/engine/status/unfinished-order.ts';
+import { orderBeforeApply, unfinishedReseed } from '../../../electron/engine/status/unfinished-order.ts';
 import { exclusive } from './host/script-run.ts';
 import { simulatedScripts } from './host/scripts.ts';
 import { swap, swapProperty } from './virtual/swap.ts';
@@ -52,6 +56,15 @@ export const FLEET_CONTROLS: Readonly<Record<string, () => (() => void)[]>> = {
     }),
   ],
   undoChoosesAnew: () => [swap(orderedGeneration, () => () => null)],
+  authorityWithoutMajority: () => [swap(isMajority, () => () => true)],
+  applyFinishesDestruction: () => [
+    swap<typeof beginChange>(beginChange, (real) => (parts, change, request) => {
+      const half = parts.store.listClusters().find(({ lifecycle }) => lifecycle === 'destroying');
+      if (change.name !== 'apply' || half === undefined) return real(parts, change, request);
+      return real(parts as unknown as ProvisioningParts, destroy, { order: half, confirmName: half.name });
+    }),
+    swap(orderBeforeApply, () => () => null),
+  ],
   lossDatedTooLate: () => [
     swap(accountOf, (real) => (facts) => ({ ...real(facts), knownUntilUnixMs: facts.status.nowUnixMs })),
   ],

@@ -87,7 +87,8 @@ export class Day {
     if (seat.found === null) return;
     const advised = this.#ordersFor([...operator.advice, ...remediesIn(seat.found)], seat);
     const isAdvised = advised.length > 0 && random.chance(0.5);
-    const next = isDisaster ? recover() : isAdvised ? random.pick(advised) : this.#draw(seat);
+    const recovers = isDisaster && random.chance(this.#theme.recovery);
+    const next = recovers ? recover() : isAdvised ? random.pick(advised) : this.#draw(seat);
     const beside = random.chance(this.#chances.beside) ? this.#beside(seat, operator) : null;
     await Promise.all([this.#playOrder(operator, next, this.#mishaps(), beside === null), beside]);
   }
@@ -96,7 +97,7 @@ export class Day {
   async #beside(seat: Seat, first: Operator): Promise<void> {
     const { random, scheduler, nodes, story } = this.#world;
     await sleep(random.gap(500));
-    const node = seat.found !== null && random.chance(0.5) ? random.pick(seat.found.nodes) : null;
+    const node = seat.found?.nodes.length && random.chance(0.5) ? random.pick(seat.found.nodes) : null;
     const given = node === null ? this.#draw(seat) : order.onNode('nodeStop', node);
     const [operator, fromMs] = [random.pick(this.#operators), scheduler.nowMs];
     const earlier = first.running;
@@ -128,7 +129,8 @@ export class Day {
     }
     if (isAlone && given.replacesDataOnce && this.#checks.generationsServed > servedBefore + 1)
       story.fail('run again ends like one run', `"${given.title}" has replaced the data twice`);
-    const wasHealthy = before === null || (differsBy({})(before, before) && before.health.level === 'ok');
+    const wasHealthy =
+      before === null || (differsBy({})(before, before) && before.health.level === 'ok' && !before.maintenance);
     if (!isAlone || !wasHealthy || this.#operators.length > 1) return;
     await sleep(SETTLE_MS);
     const { found: now } = await operator.look();
@@ -177,7 +179,7 @@ export class Day {
 
   #draw({ found, hosts, offers }: Seat): Order {
     const { random } = this.#world;
-    if (found === null) return order.look;
+    if (!found?.nodes.length) return order.look;
     const node = random.pick(found.nodes);
     const { name: host = '', address = '' } = hosts.find(({ hostId }) => hostId === node.hostId) ?? {};
     const otherAddress = this.#world.hosts.at(address)?.addresses.find((one) => one !== address) ?? address;

@@ -121,6 +121,12 @@ export class Operator {
       const started = await console.use(preview.run);
       if (started === null) return { state: 'succeeded', text: '' };
       const { failure, outcome, remedies } = await console.follow(started.operationId);
+      if (failure === null && order.renewsClients) {
+        const { tls } = await console.use(({ clusters }) =>
+          clusters.access({ clusterId: seat.found?.clusterId ?? '' }),
+        );
+        if (tls !== null) this.#checks.checkClientFiles(tls);
+      }
       return failure === null ? { state: 'succeeded', text: outcome ?? '', remedies } : this.#failed(failure);
     } finally {
       this.#underWay.delete(underWay);

@@ -50,6 +50,8 @@ export interface Order {
   readonly release?: number;
   /** The id of the node that it stops until somebody starts it. */
   readonly stops?: string | undefined;
+  /** Clients are to use new files after its success. */
+  readonly renewsClients?: true;
   /** Whatever happens between its repetitions, at most one new generation serves. */
   readonly replacesDataOnce?: true;
   /** Whether a healthy cluster is as one run leaves it. Missing: the same voters work, in the same generation. */

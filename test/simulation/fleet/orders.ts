@@ -85,6 +85,7 @@ export const restart: Order = {
 export function rotate(order: Partial<RotateOrder>): Order {
   return {
     title: `rotate certificates ${Object.keys(order).join(', ')}`.trim(),
+    renewsClients: true,
     ...(order.hold && { hasEnded: (now) => now?.unfinished.length === 1 && now.quorum.working === now.quorum.voters }),
     preview: atCluster(({ calls, cluster, clusterId }) => {
       const consent = consentToRestarts(cluster);

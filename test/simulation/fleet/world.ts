@@ -141,6 +141,10 @@ export class World {
     return this.#away.size === 0;
   }
 
+  get hasLostDisk(): boolean {
+    return this.#lostDisks > 0;
+  }
+
   /** All hosts return, and stay. */
   calmDown(): void {
     this.returnAll();
@@ -161,8 +165,7 @@ export class World {
   }
 
   /** The ids of the generations of which a majority of the voters runs, and is connected. */
-  generationsWithQuorum(): Set<string> {
-    const running = this.nodes.running();
+  generationsWithQuorum(running: readonly NodeProcess[] = this.nodes.running()): Set<string> {
     for (const { node, parts } of running) {
       const { configuration } = parts.loop.status();
       if (configuration.configId >= (this.#configurations.get(node.generationId)?.configId ?? 0))
