@@ -79,12 +79,13 @@ describe('a drive', () => {
   });
 
   it('asks for cooling, a cable or patience where the drive itself is sound', () => {
-    const atLimit = (key: string, name: string) =>
-      drive({}, { attributes: [{ key, name, value: 56, normalised: 44, threshold: 45, isPrefail: null }] });
+    const atLimit = (key: string, name: string, isPrefail: boolean | null = null) =>
+      drive({}, { attributes: [{ key, name, value: 56, normalised: 44, threshold: 45, isPrefail }] });
     const cases = [
       [drive({ 'nvme-critical-warning': 0b10 }, { passed: false, celsius: 84 }), /fans/],
       [drive({ 'scsi-exception': 0x0b01 }, { passed: false }), /fans/],
       [atLimit('ata-190', 'Airflow_Temperature_Cel'), /fans/],
+      [atLimit('ata-190', 'Airflow_Temperature_Cel', false), /fans/],
       [atLimit('ata-199', 'UDMA_CRC_Error_Count'), /cable/],
       [atLimit('ata-9', 'Power_On_Hours'), /Plan a replacement/],
     ] as const;

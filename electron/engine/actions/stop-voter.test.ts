@@ -47,10 +47,16 @@ it('says which node no longer serves, and whether writes would stop', async () =
   );
 });
 
-it('waits for a node that is on its way back', async () => {
-  const cluster = new ScriptedCluster({ voters: 3, change: { 3: down('restarting') } });
-  cluster.next = whole;
-  expect(await stop(cluster, preview(whole).consent)).toBe('takeTurn,stops,releaseTurn');
+it.for([3, 5])('waits for a node that is on its way back, among %i', async (voters) => {
+  const cluster = new ScriptedCluster({ voters, change: { 3: down('restarting') } });
+  cluster.next = { voters };
+  expect(await stop(cluster, preview({ voters }).consent)).toBe('takeTurn,stops,releaseTurn');
+});
+
+it('does not wait for a node that was stopped', async () => {
+  const cluster = new ScriptedCluster({ voters: 5, change: { 3: down('stopped'), 4: down('restarting') } });
+  expect(await stop(cluster, preview({ voters: 5 }).consent)).toMatch(/^consentOutdated/);
+  expect(cluster.happened).toEqual([]);
 });
 
 it.for([withoutThird(3), { voters: 2 }])('causes an outage that was shown: %j', async (example) => {

@@ -52,3 +52,8 @@ it('fails a step for a node whose log differs, however far it is', async () => {
   });
   expect(await requireCatchUp(goingThrough(at(500)), wanted, 'runs')).toMatchObject({ state: 'succeeded' });
 });
+
+it('is not held up by other alarms', async () => {
+  const activeAlarms = [{ kind: 'other' }] as unknown as NodeSample['activeAlarms'];
+  expect(await after([at(500, { activeAlarms })])).toMatchObject({ kind: 'caughtUp' });
+});

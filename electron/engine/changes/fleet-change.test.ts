@@ -1,6 +1,7 @@
 /** A sequence of changes. `happened` lists locks and steps in their order. */
 import { expect, it } from 'vitest';
 import { ScriptedCluster } from '../actions/cluster-under-test.ts';
+import { FailureError } from '../failures/failure.ts';
 import type { HostReader } from '../port/host-port.ts';
 import { observedExample } from '../status/observed-example.ts';
 import { storedClusterSchema } from '../store/records.ts';
@@ -58,7 +59,7 @@ function setUp() {
       fail: async () => {},
     }),
   };
-  const sequence = async (plan: Pick<FleetPlan<Parts>, 'steps' | 'cluster'>) => {
+  const sequence = async (plan: Pick<FleetPlan<Parts>, 'steps' | 'cluster' | 'refusals' | 'obstacle'>) => {
     const whole = { kind: 'clusterCreate', title: 'All', outcome: () => 'All done.', ...plan } as const;
     const all = { name: 'sequence', observe: () => null, plan: () => whole };
     return parts.operations.settled((await beginFleetChange(parts, all, { why: 'a file' })).operationId);
@@ -106,4 +107,25 @@ it('stops its part when it is stopped', async () => {
     });
   await sequence({ steps: [part(stopsWhole, writes)] });
   expect(happened.join()).toBe('shares the lock,releases');
+});
+
+it('does not begin with refusals or an obstacle', async () => {
+  const { happened, sequence, writes } = setUp();
+  const plan = { cluster, steps: [part(writes)] };
+  const obstacle = new FailureError({ kind: 'notConfirmed', message: 'No.', nextStep: 'Type it.' });
+  await expect(sequence({ ...plan, obstacle })).rejects.toBe(obstacle);
+  await expect(sequence({ ...plan, refusals: ['No.'] })).rejects.toMatchObject({ failure: { kind: 'refused' } });
+  expect(happened).toEqual([]);
+});
+
+it('stops a part that begins after it was stopped', async () => {
+  const { parts, sequence } = setUp();
+  const stops: FleetStep<Parts> = { title: 'Stop', run: ({ run }) => void parts.operations.stop(run.operationId) };
+  let wasStopped = true;
+  const looks: Actions[0] = async ({ run }) => {
+    await new Promise((resolve) => setImmediate(resolve));
+    wasStopped = run.signal.aborted;
+  };
+  await sequence({ steps: [stops, part(looks)] });
+  expect(wasStopped).toBe(true);
 });

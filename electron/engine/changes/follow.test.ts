@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { clusterStatusOf } from '../status/cluster-status.ts';
 import { type Change, NOW, observedExample } from '../status/observed-example.ts';
-import { isHeardSince } from './follow.ts';
+import { headNow, isHeardSince, isLevel } from './follow.ts';
 
 const OLD = { ageMs: 500 };
 const NEW = { ageMs: 50 };
@@ -26,4 +26,13 @@ test('a leader whose last sample had not heard a follower yet is looked at once 
   expect(statusWith(stale).working).toEqual([1, 2]);
   expect(isHeard(stale)).toBe(false);
   expect(isHeard({ ...stale, 1: { sample, ...NEW } })).toBe(true);
+});
+
+test('the slot to catch up to is the highest that any node has decided', () => {
+  expect(headNow(statusWith({ 2: { sample: { decidedUpTo: 1200 } }, 3: { sample: false } }))).toBe(1200);
+});
+
+test('neither an old process nor a silent node has caught up', () => {
+  const { members } = statusWith({ 2: { sample: { pid: 7 } }, 3: { sample: false } });
+  expect(members.map((member) => isLevel(member, { head: 1000, exceptPid: 7 }))).toEqual([true, false, false]);
 });

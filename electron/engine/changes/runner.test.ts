@@ -17,7 +17,8 @@ import { FleetStore } from '../store/store.ts';
 import { planChange, previewOfPlan } from './admission.ts';
 import type { Accepted, Change, ClaimRequest, Lock, Plan, RunnerContext, Step } from './change.ts';
 import { presentFacts } from './consent.ts';
-import { beginChange, runChange, runNested } from './runner.ts';
+import { beginChange, joinOutcomes, resultOf, runChange, runNested } from './runner.ts';
+import { beginSlowChange, type SlowChange } from './slow-change.ts';
 
 const stored = storedClusterSchema.parse({
   ...observedExample({ voters: 3 }).cluster,
@@ -250,6 +251,11 @@ describe('the call fails, and nothing happens,', () => {
     expect(await refusal({ unfinished: 'judged' })).toBeNull();
   });
 
+  it('but a cluster that is not stored yet has no unfinished order', async () => {
+    lifecycle = 'destroying';
+    expect(await refusal({ cluster: { ...stored, clusterId: 'c-00000009' } })).toBeNull();
+  });
+
   it('for the second of two orders that come at once', async () => {
     const ends = await Promise.allSettled([run({}), run({})]);
     expect(ends).toMatchObject([{ status: 'fulfilled' }, { reason: { failure: { kind: 'busy' } } }]);
@@ -273,6 +279,11 @@ describe('the consent is checked again', () => {
     const steps = [becomes({ voters: 5 }), step('writes', 'changesHost')];
     const { failure } = await run({ steps }, { consent: presentFacts(cluster.status()) });
     expect([failure?.kind, cluster.happened]).toEqual(['consentOutdated', []]);
+  });
+
+  it('but not for a change that runs in any case', async () => {
+    const consent = { ...presentFacts(cluster.status()), generation: 2 };
+    expect(await run({ lock: 'ignore' }, { consent })).toMatchObject({ state: 'succeeded' });
   });
 
   it('but not against the members that the change itself has changed', async () => {
@@ -326,6 +337,11 @@ describe('a failure', () => {
     ]);
   });
 
+  it('stays as it is if the plan knows no way on', async () => {
+    const steps = [step('a', 'none', { done: 'One is done.' }), fails(failure('noQuorum'))];
+    expect((await run({ steps, wayOn: () => null })).failure?.message).toBe('It is noQuorum.');
+  });
+
   it('claims nothing before anything was done', async () => {
     expect((await run({ steps: [fails(failure('noQuorum'))], wayOn })).failure).toMatchObject({ nextStep: 'Look.' });
   });
@@ -369,4 +385,42 @@ it('only the success of the change that ends a stored order clears it', async ()
   expect(orders).toEqual([]);
   await run({ unfinished: 'ends' });
   expect([orders, claims.at(-1)?.endsOrder]).toEqual([[undefined], true]);
+});
+
+it('a success that cannot be recorded on the hosts is a failure, and the plan is told', async () => {
+  const succeed = () => Promise.reject(failure('lockLost'));
+  parts = { ...parts, newClaim: (_, at) => ({ ...lockFor(at.run), succeed }) };
+  const ended = await run({ onUnrecorded: () => void cluster.happened.push('is told') });
+  expect(ended.failure?.kind).toBe('lockLost');
+  expect(cluster.happened).toContain('is told');
+});
+
+it('several outcomes are unknown if one of them is', () => {
+  const joined = joinOutcomes(['Done.', { state: 'unknown', outcome: 'Perhaps.' }]);
+  expect(resultOf(joined)).toEqual({ state: 'unknown', detail: 'Done. Perhaps.' });
+  expect(resultOf(joinOutcomes(['One.', 'Two.']))).toEqual({ state: 'succeeded', detail: 'One. Two.' });
+});
+
+describe('a slow change', () => {
+  const slow: SlowChange<Part, null, RunnerContext> = {
+    ...change,
+    outline: () => change.plan({ steps: [step('checks', 'none')] }, null),
+    observe: async () => (cluster.happened.push('reads'), null),
+    row: { step: 'Read', detail: () => 'all disks' },
+  };
+  const runSlow = async (order: Part) =>
+    parts.operations.settled((await beginSlowChange(parts, slow, { order })).operationId);
+
+  it('reads its facts within its operation, before it takes the lock', async () => {
+    expect(await runSlow({})).toMatchObject({ state: 'succeeded', steps: [{ step: 'Read', detail: 'all disks' }] });
+    expect(cluster.happened.join()).toBe('checks,reads,locks,writes,records Done.');
+  });
+
+  it.each<[string, Part]>([
+    ['refused', { refusals: ['No.'] }],
+    ['consentOutdated', { obstacle: failure('consentOutdated') }],
+  ])('changes nothing if its plan says %s', async (kind, order) => {
+    expect((await runSlow(order)).failure?.kind).toBe(kind);
+    expect(cluster.happened.join()).toBe('checks,reads');
+  });
 });

@@ -100,3 +100,28 @@ it.for([
     expect(await operations.settled(operationId)).toMatchObject({ ...end, steps: [{}, { state: 'succeeded' }] });
   },
 );
+
+it.for([
+  { kind: 'noQuorum', host: 'away', isDuty: false, goesOn: false },
+  { kind: 'notCleaned', host: 'away', isDuty: false, goesOn: true },
+  { kind: 'notCleaned', host: 'reachable', isDuty: false, goesOn: false },
+  { kind: 'hostsLeft', host: 'away', isDuty: true, goesOn: false },
+] as const)(
+  'after $kind on a host that is $host, the next step runs: $goesOn',
+  async ({ kind, host, isDuty, goesOn }) => {
+    const context = fleetContext();
+    const { operations } = context;
+    const fail = () => Promise.reject(new FailureError({ kind, host, message: 'No.', nextStep: 'Look.' }));
+    let hasRun = false;
+    const facts = factsOf([
+      { title: 'First', begin: async () => [operations.begin({ kind: 'membersChange', title: 'First' }, fail)] },
+      { title: 'Next', ...(isDuty && { isDuty }), begin: async () => ((hasRun = true), []) },
+    ]);
+    const store = { listHosts: () => ['reachable', 'away'].map((name) => ({ name, hostId: name })) };
+    const hosts = { isReachable: (hostId: string) => hostId === 'reachable' };
+
+    const { failure } = await operations.settled((await apply(facts, { ...context, store, hosts })).operationId);
+
+    expect([hasRun, failure?.kind]).toEqual([goesOn, goesOn ? undefined : kind]);
+  },
+);

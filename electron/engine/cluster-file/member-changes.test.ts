@@ -82,3 +82,8 @@ it('cleans hosts that answer, and never deletes a former member that is only lef
   ] as const;
   expect(plan(['a', ...gone], ['a'])).toEqual(['remove n2', 'leave n4', 'leave n3']);
 });
+
+it('replaces a former member, and a node with another peer port, on its own host', () => {
+  expect(plan(['a', { host: 'b', standing: 'former' }], ['a', 'b'])).toEqual(['replace n2 b']);
+  expect(plan(['a', 'b', 'c'], ['a', 'b', { host: 'c', peerPort: 3380 }])).toEqual(['replace n3 c']);
+});

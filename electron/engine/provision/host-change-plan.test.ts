@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
+import { FailureError } from '../failures/failure.ts';
 import { clusterStatusOf } from '../status/cluster-status.ts';
-import { observedExample } from '../status/observed-example.ts';
+import { nodeIdOf, observedExample } from '../status/observed-example.ts';
 import { type StoredHost, storedClusterSchema, storedHostSchema } from '../store/records.ts';
 import { behindOf, type CarriedCluster, type HostChangeFacts, previewHostChange } from './host-change-plan.ts';
 
@@ -40,6 +41,11 @@ it.for([
   ['a running operation', factsOf(carried(3, { conflicts: ['It runs.'] })), 'It runs.'],
   ['a move without the key', factsOf(carried(3, { hasKey: false })), 'key'],
   ['an address that the CA may not sign for', factsOf(carried(3, { unsignable: ['Not that.'] })), 'Not that.'],
+  [
+    'an address that the nodes cannot use',
+    factsOf(carried(3), { login: { facts: { home: '/home/ops', privilege: 'none' }, unfit: ['Not there.'] } }),
+    'Not there.',
+  ],
   ['a login with another home', factsOf(carried(3), { login: otherHome }), '/home/other'],
   ['a login without root, in the system place', factsOf(inSystem), 'may not become root'],
 ] as const)('refuses %s', ([, facts, why]) => {
@@ -61,4 +67,37 @@ it('changes only the login without the key, and leaves the record', () => {
   const facts = factsOf(cluster, { moves: false });
   expect(previewHostChange(facts).refusals).toEqual([]);
   expect(behindOf(facts, cluster)?.waits).toBe(true);
+});
+
+it('accepts root with another home in the system place', () => {
+  const asRoot = { facts: { home: '/root', privilege: 'root' }, unfit: [] } as const;
+  expect(previewHostChange(factsOf(inSystem, { login: asRoot })).refusals).toEqual([]);
+});
+
+it('refuses a login that fails, and offers to trust only an unknown key', () => {
+  const failing = (kind: 'hostKeyUnknown' | 'hostKeyChanged') => {
+    const { failure } = new FailureError({ kind, message: 'No.', nextStep: 'Look.' });
+    const { refusals, remedies = [] } = previewHostChange(factsOf(carried(3), { login: { failure } }));
+    expect(refusals).toEqual([expect.stringContaining('ops@192.0.2.9')]);
+    return remedies.some((remedy) => remedy.kind === 'trustHostKey');
+  };
+  expect([failing('hostKeyUnknown'), failing('hostKeyChanged')]).toEqual([true, false]);
+});
+
+it('restarts no node beside an unfinished recovery', () => {
+  const beginnings = [{ kind: 'recover', hasServed: false, beganAtUnixMs: 1 }];
+  const cluster = { ...carried(3).cluster, lifecycle: 'incomplete', beginnings } as CarriedCluster['cluster'];
+  expect(previewHostChange(factsOf(carried(3, { cluster })))).toMatchObject({ refusals: [], restartsNodes: false });
+});
+
+it('warns of nodes that stay stopped and of the new address, but not for a new login', () => {
+  const status = clusterStatusOf(
+    observedExample({ voters: 3, change: { 3: { service: { state: 'stopped' }, sample: false } } }),
+  );
+  const cluster = carried(3, { status, stopped: new Set([2, 3].map(nodeIdOf)) });
+  expect(previewHostChange(factsOf(cluster)).warnings).toEqual([
+    expect.stringContaining('node-3 of orders was stopped'),
+    expect.stringContaining('that use 192.0.2.1 need the new address'),
+  ]);
+  expect(previewHostChange(factsOf(cluster, { moves: false })).warnings).toEqual([]);
 });

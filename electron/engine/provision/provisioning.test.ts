@@ -6,7 +6,8 @@ import { followHost } from './host-change.ts';
 import { create } from './new-cluster.ts';
 import { type ApplyFacts, planApply } from './provisioning.ts';
 import { abandonDestruction, destroy } from './rollout/removal.ts';
-import type { ClusterWork } from './rollout/rollout.ts';
+import { restart } from './rollout/restart.ts';
+import { type ClusterWork, openRollout } from './rollout/rollout.ts';
 
 const example = clusterStatusOf(observedExample({ voters: 3 })).cluster;
 const orders = storedClusterSchema.parse({ ...example, runtimeVersion: '24', releaseVersion: 'earlier' });
@@ -50,6 +51,27 @@ describe('an apply', () => {
 
   it("upgrades to this build's release", () => {
     expect(planApply({}, factsOf()).cluster.releaseVersion).toBe('now');
+  });
+
+  it('remembers that the cluster was whole, so that emptied hosts are refused after a failure too', () => {
+    expect(planApply({}, factsOf()).cluster.wasProvisioned).toBe(true);
+    expect(planApply({}, factsOf({ lifecycle: 'incomplete' })).cluster.wasProvisioned).toBeUndefined();
+  });
+
+  it.for([
+    [0, true, false],
+    [1, true, true],
+    [0, false, true],
+  ] as const)('with %i changes and a current record: %s, needs the lock: %s', async ([changes, isRecorded, needs]) => {
+    const parts = { store: { listMembers: () => [] }, keysOf: () => ({ dir: '/nonexistent' }) };
+    const work = { parts, cluster: orders } as unknown as ClusterWork;
+    Object.assign(await openRollout(work), { changes, isRecorded });
+    expect(planApply({}, factsOf()).needsLock?.(work)).toBe(needs);
+  });
+
+  it('is complete only after a quorum has taken a write', () => {
+    const last = ['Wait for a quorum', 'Write a key and read it from every node', 'Mark the cluster as provisioned'];
+    expect(titlesOf(planApply({}, factsOf())).filter((title) => last.includes(title))).toEqual(last);
   });
 
   it('is kept out by an unfinished order', () => {
@@ -141,4 +163,9 @@ describe('a destruction', () => {
     for (const step of plan.steps) step.run(work);
     expect(store.stored).toEqual({ ...orders, lifecycle });
   });
+});
+
+it('a restart makes its checks before it stops a node, under the lock of a majority', () => {
+  const { lock, steps } = restart.plan({ clusterId }, { cluster: orders, hosts: [] });
+  expect([lock, steps.map(({ risk }) => risk)]).toEqual(['majority', ['none', 'none', 'none', 'stopsVoter', 'none']]);
 });

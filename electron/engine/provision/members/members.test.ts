@@ -154,6 +154,14 @@ describe('a change is refused', () => {
     expect(refusalsOf(move('/srv'), undefined, { stored })).toBe('');
   });
 
+  it('if it would copy data that the node refuses, unless that move has begun', () => {
+    const refusing = { service: { state: 'failed', exitReason: 'dataRefused' }, sample: false } as const;
+    const example = { voters: 3, leader: 2, change: { 1: refusing } };
+    const stored = { moving: { from: null, to: '/srv', isCopied: true } };
+    expect(refusalsOf(move('/srv'), example)).toContain('refuses its data');
+    expect(refusalsOf(move('/srv'), example, { stored })).toBe('');
+  });
+
   it('if there is nothing to move', () => {
     expect(refusalsOf(move(null))).toContain('already');
     expect(refusalsOf(move('/srv'), undefined, { stored: { isLeaving: true } })).toContain('was removed');
@@ -183,9 +191,97 @@ describe('beside a host in maintenance', () => {
     });
   });
 
+  it('not even in the middle of a replacement', () => {
+    expect(refusalsOf(replace(3, 9), { voters: 3, change: { 1: { sample: { maintenance } } } })).toContain(
+      'would depend',
+    );
+  });
+
   it('its node, a dead one or a spare one may leave', () => {
     expect(removing(2, { voters: 3 }).refusals).toEqual([]);
     expect(removing(3, { voters: 3, change: { 3: down } }).refusals).toEqual([]);
     expect(removing(3, { voters: 5 }).refusals).toEqual([]);
+  });
+});
+
+describe('the preview', () => {
+  const tight = 'On the way no failure is tolerated';
+  const degraded = { voters: 3, change: { 3: down } };
+
+  it.each<[MembersChange, Example, string[]]>([
+    [add, { voters: 2 }, []],
+    [add, { voters: 3 }, ['4 voters tolerate no more failures than 3']],
+    [remove(3), { voters: 4 }, []],
+    [remove(3), { voters: 3 }, ['Afterwards no failure is tolerated', 'use an odd number']],
+    [replace(3, 9), { voters: 5 }, []],
+    [replace(3, 9), { voters: 3 }, [tight]],
+    [replace(1, 9), { voters: 1 }, [tight]],
+    [
+      replace(3, 9),
+      { voters: 5, change: { 3: { never: true }, 4: { never: true } } },
+      [tight, 'node-4 is not reporting'],
+    ],
+    [move('/srv'), { voters: 4 }, [tight]],
+    [move('/srv'), degraded, ['Writes stop while node-1 is down']],
+  ])('warns of what the change means for the quorum: %#', (change, example, warnings) => {
+    expect(previewOf(change, example).warnings).toEqual(warnings.map((text) => expect.stringContaining(text)));
+  });
+
+  it('names the nodes that the quorum lacks, and offers no outage instead', () => {
+    expect(refusalsOf(remove(2), degraded)).toContain('needed: node-3 is not working now');
+    expect(planOf(remove(2), degraded).consent?.outage).toBe(false);
+  });
+
+  it.each([
+    [false, 'may be the last copy'],
+    [true, 'belongs to a second cluster'],
+  ])('warns before the data of a former member are deleted; rival: %s', (isRival, warning) => {
+    const stored = { isLeaving: true, memberSlot: 9, former: { hasStoodDown: true, isRival } };
+    expect(previewOf(remove(3), undefined, { stored }).warnings).toEqual([expect.stringContaining(warning)]);
+  });
+
+  it('warns if a node on the same host gets another folder', () => {
+    const warnings = (dataFolder: string | null) =>
+      previewOf(replace(1, 1), { voters: 5 }, { stored: { dataFolder } }).warnings;
+    expect([warnings(null), warnings('/srv')]).toEqual([[], [expect.stringContaining('were in /srv')]]);
+  });
+
+  it('judges the racks as they will be, unless further changes follow', () => {
+    const observed = observedExample({ voters: 3 });
+    const hosts = new Map(
+      [...observed.hosts].map(([id, host], at) => [id, { ...host, labels: { rack: `r${at + 1}` } }]),
+    );
+    const status = clusterStatusOf({ ...observed, hosts });
+    const warnings = (rack: string, isOneOfSeveral = false) =>
+      previewOf(replace(3, 9), undefined, { status, comingLabels: { rack }, isOneOfSeveral }).warnings.join();
+    expect(warnings('r1')).toContain('loss of rack r1 stops writes');
+    expect(warnings('r3')).not.toContain('rack');
+    expect(warnings('r1', true)).not.toContain('rack');
+  });
+});
+
+describe('the new node of an earlier attempt', () => {
+  const again = (slot: number, dataFolder: string | null) => {
+    const begun = {
+      nodeId: nodeIdOf(slot),
+      name: 'new',
+      dataFolder: '/srv',
+      peerPort: 2380,
+      clientPort: 2379,
+    } as StoredMember;
+    return previewOf({ kind: 'add', clusterId, ...newNode(slot), dataFolder }, { voters: 4 }, { begun });
+  };
+
+  it('keeps its folder once it has joined', () => {
+    expect(again(4, '/mnt').refusals).toEqual([expect.stringContaining('has joined already')]);
+    for (const folder of ['/srv', null]) expect(again(4, folder).refusals).toEqual([]);
+  });
+
+  it('may get another folder before that', () => {
+    expect(again(9, '/mnt')).toMatchObject({
+      refusals: [],
+      warnings: [expect.stringContaining('last attempt named /srv')],
+    });
+    expect(again(9, '/srv').warnings).toEqual([]);
   });
 });

@@ -4,19 +4,19 @@ import { emptiedMajority, membersMetIn } from './emptied-hosts.ts';
 
 /**
  * A letter for each member. d: has data; m: has also met member 3; i: only installed; e: emptied; ?: not examined;
- * j: joined later, has data.
+ * j: joined later, has data; n: joins, has nothing.
  */
 function ways(letters: string, more: Partial<Parameters<typeof emptiedMajority>[0]> = {}) {
   const members = letters.split('').map((letter, at) => ({
     name: `node-${at}`,
     memberSlot: at + 1,
     host: `db${at}`,
-    joined: letter === 'j' ? { contacts: [] } : null,
+    joined: 'jn'.includes(letter) ? { contacts: [] } : null,
     holds:
       letter === '?'
         ? undefined
         : {
-            config: letter !== 'e',
+            config: !'en'.includes(letter),
             data: 'djm'.includes(letter),
             met: membersMetIn(letter === 'm' ? '{"disks":{"3":{}},"crc":1}' : undefined),
           },
@@ -45,4 +45,14 @@ it('allows an unfinished creation and an unfinished recovery', () => {
   for (const letters of ['dde', 'med']) expect(ways(letters, { lifecycle: 'incomplete' })).toBeNull();
   expect(ways('iee', { lifecycle: 'incomplete' })).toBeNull();
   expect(ways('dee', { lifecycle: 'incomplete', beginnings: [{ hasServed: false }] })).toBeNull();
+});
+
+it('refuses if one of the empty hosts had a node, although a creation has not reached the other', () => {
+  expect(ways('mdeed', { lifecycle: 'incomplete' })).toEqual(['replaceNode', 'replaceNode']);
+});
+
+it('allows a node that joins, half of a creation, and a new generation of a cluster that was whole', () => {
+  expect(ways('dddn')).toBeNull();
+  expect(ways('ddee', { lifecycle: 'incomplete' })).toBeNull();
+  expect(ways('dee', { lifecycle: 'incomplete', wasProvisioned: true, beginnings: [{ hasServed: false }] })).toBeNull();
 });

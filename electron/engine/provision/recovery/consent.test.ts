@@ -23,7 +23,13 @@ it.each([
   [{ keptUpTo: 79 }, 'reach slot 79, not 80'],
   [{ lostSlots: 4 }, '4 slots are lost, not 3'],
   [{ isComplete: false }, 'no longer a quorum'],
+  [{ unused: [2] }, 'other logs are known to differ'],
   [{ continues: true }, 'another recovery has begun'],
 ])('ends with %j', (change, words) => {
   expect(said(change)).toContain(words);
+});
+
+it('holds for the rest of an interrupted recovery, whatever the disks have by now', () => {
+  const continued = { ...accepted, continues: true };
+  expect(changedSince(continued, { ...continued, generation: 3 }, String)).toBeNull();
 });

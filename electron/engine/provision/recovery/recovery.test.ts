@@ -4,7 +4,7 @@ import type { DiskSurvey } from '../../../../cluster-node/contract/salvage.ts';
 import type { RecoveryOrder } from '../../../contract/recovery.ts';
 import { clusterStatusOf } from '../../status/cluster-status.ts';
 import { type Change, NOW, nodeIdOf, observedExample } from '../../status/observed-example.ts';
-import { storedClusterSchema, storedMemberSchema } from '../../store/records.ts';
+import { type StoredCluster, storedClusterSchema, storedMemberSchema } from '../../store/records.ts';
 import { planSalvage } from '../plan/salvage-plan.ts';
 import type { ClusterWork } from '../rollout/rollout.ts';
 import type { RecoveryFacts } from './facts.ts';
@@ -194,14 +194,104 @@ describe('the preview of a recovery', () => {
       revision: 1,
       membersBefore: 3,
     } as const;
-    const losesAll = (hasServed: boolean) =>
-      previewOf({ ...facts, disks, cluster: { ...facts.cluster, beginnings: [{ ...beginning, hasServed }] } }).losesAll;
-    expect([losesAll(false), losesAll(true)]).toEqual([false, true]);
+    const losesAll = (hasServed: boolean, more: RecoveryFacts['disks'] = []) =>
+      previewOf({
+        ...facts,
+        disks: [...disks, ...more],
+        cluster: { ...facts.cluster, beginnings: [{ ...beginning, hasServed }] },
+      }).losesAll;
+    expect([losesAll(false), losesAll(true), losesAll(true, facts.disks)]).toEqual([false, true, false]);
   });
 
   it('asks for more than the name if nothing is left', () => {
     expect(previewOf(factsOf([{}, null, null])).losesAll).toBe(false);
     expect(previewOf(factsOf([{ chosen: [] }, null, null])).losesAll).toBe(true);
+  });
+});
+
+describe('the verdict on a recovery', () => {
+  const [alone, two, all] = [factsOf([{}, null, null]), factsOf([{}, {}, null]), factsOf([{}, {}, {}])];
+  const withCluster = (more: Partial<StoredCluster>) => ({ ...alone, cluster: { ...alone.cluster, ...more } });
+  const withFirst = (facts: RecoveryFacts, more: Partial<FoundNode>, member: Partial<FoundNode['member']> = {}) => ({
+    ...facts,
+    nodes: facts.nodes.map((node, at) =>
+      at === 0 ? { ...node, ...more, member: { ...node.member, ...member } } : node,
+    ),
+  });
+  const seenAs = (change: Record<number, Change>) => ({
+    ...alone,
+    status: clusterStatusOf(observedExample({ voters: 3, change })),
+  });
+  const generation = { number: 2, startedAtUnixMs: NOW, nextMemberSlot: 4 };
+  const restoring = { command: { kind: 'restore' }, generation, fenced: [] } as unknown as StoredCluster['order'];
+  const unreadable = withFirst(two, { trouble: { kind: 'unreadable', text: 'EIO' } });
+  const silent = { never: true };
+
+  it.each<[RegExp, RecoveryFacts]>([
+    [/has a quorum, so there is nothing to recover\.$/, seenAs({})],
+    [/has a quorum.*Replace the nodes/, seenAs({ 3: silent })],
+    [/node-1 follows a leader/, seenAs({ 2: silent, 3: silent })],
+    [/node-1 serves clients/, { ...alone, serving: ['node-1'] }],
+    [/node-1 serves clients/, { ...withFirst(two, {}, { isLeaving: true }), serving: ['node-1'] }],
+    [/partly destroyed/, withCluster({ lifecycle: 'destroying' })],
+    [/A restore/, withCluster({ lifecycle: 'incomplete', order: restoring })],
+    [/have expired/, { ...two, expired: [nodeIdOf(2)] }],
+  ])('refuses: %s (%#)', (why, facts) => {
+    expect(previewOf(facts)).toMatchObject({ refusals: [expect.stringMatching(why)], warnings: [], account: null });
+  });
+
+  it('goes on with a former member that serves, if no member is left', () => {
+    expect(previewOf({ ...withFirst(alone, {}, { isLeaving: true }), serving: ['node-1'] }).refusals).toEqual([]);
+  });
+
+  it.each<[string, RecoveryFacts]>([
+    ['cannot be read: EIO', unreadable],
+    ['no data; its disk is read-only', withFirst(two, { isWritable: false, disks: [] })],
+    [
+      'no data; its data is half moved',
+      withFirst(two, { disks: [] }, { moving: { from: null, to: '/srv', isCopied: false } }),
+    ],
+    ['chosen up to slot 100, accepted up to 102', withFirst(two, {}, { isLeaving: true })],
+  ])('leaves out a node that is unfit or no member: %s', (found, facts) => {
+    expect(previewOf(facts).nodes).toMatchObject([
+      { survives: false, found },
+      { survives: true, disk: 'read' },
+      { survives: false, found: 'its host does not answer' },
+    ]);
+  });
+
+  it.each<[string, RecoveryFacts]>([
+    ['would begin empty', factsOf([{ chosen: [] }, null, null])],
+    ['would begin with the data of generation 1', withCluster({ generation })],
+    ['If node-2 and node-3 took writes', { ...alone, isOvertaken: true }],
+    ['node-1 cannot be read', unreadable],
+    ['node-2 and node-3 will be former members', alone],
+    ['whether db3 is dead', unreadable],
+    ['node-1 will be a former member', { ...withFirst(all, {}, { isLeaving: true }), isBegun: true }],
+    ['also upgraded', { ...alone, releaseVersion: 'later' }],
+    ['tolerates no failure', two],
+  ])('warns: %s', (warning, facts) => {
+    expect(previewOf(facts).warnings.join()).toContain(warning);
+  });
+
+  it('says that a recovery may be needless only if a quorum of the disks is intact', () => {
+    expect(previewOf(all).warnings).toEqual([expect.stringContaining('no recovery is needed')]);
+    expect(previewOf(alone).warnings.join()).not.toContain('no recovery is needed');
+  });
+
+  it('counts it as a total loss if an interrupted recovery may have taken writes that nobody can read', () => {
+    expect([two, all].map((facts) => previewOf({ ...facts, isOvertaken: true }).losesAll)).toEqual([true, false]);
+  });
+
+  it('finishes an interrupted recovery only if all its nodes can go on', () => {
+    const previews = [{ ...all, isBegun: true }, { ...two, isBegun: true }, all].map(previewOf);
+    expect(previews.map(({ consent }) => consent?.continues)).toEqual([true, false, false]);
+    expect(previews[0]).toMatchObject({
+      title: 'Finish the recovery of orders',
+      losesAll: false,
+      account: null,
+      warnings: [],
+    });
   });
 });
 
@@ -257,12 +347,29 @@ describe('the plan of a recovery', () => {
   it('goes on only with the survivors of the preview', () => {
     const others = [[2], [1, 2]].map((slots) => obstacleOf(alone, { survivors: slots.map(nodeIdOf) }));
     expect([...others, obstacleOf(factsOf([{}, {}, null]))]).toEqual(['stale', 'stale', 'stale']);
+    expect(obstacleOf(factsOf([{}, {}, null]), { survivors: [1, 3].map(nodeIdOf) })).toBe('stale');
   });
 
   it('stops if the loss is greater than in the preview, even with any loss accepted', () => {
     const agreed = { consent: previewOf(alone).consent, acceptLoss: true };
     const less = factsOf([{ chosen: [{ from: 1, upTo: 50 }] }, null, null]);
     expect([obstacleOf(alone, agreed), obstacleOf(less, agreed)]).toEqual([null, 'consentOutdated']);
+  });
+
+  it('stops if a lost host answers again, even if its node is left out', () => {
+    const back = { ...factsOf([{}, {}, null]), without: [nodeIdOf(2)] };
+    const { obstacle } = planOf(back, { consent: previewOf(alone).consent });
+    expect(obstacle?.failure.message).toContain('db2 answers again');
+  });
+
+  it('is admitted with the name and the lock of the survivors, before the disks are read', () => {
+    const parts = { store: { cluster: () => alone.cluster } } as unknown as ClusterWork['parts'];
+    const agreed = { survivors: [nodeIdOf(1)], acceptLoss: false };
+    expect(recovery.outline(parts, { clusterId: 'c-00000001', without: [], agreed })).toMatchObject({
+      confirms: { name: 'orders' },
+      lock: { nodeIds: agreed.survivors },
+      steps: [{ title: expect.stringContaining("authority's key") }],
+    });
   });
 
   it('checks the consent before the stop, the decision, the move of the data, the start and the first write', () => {
@@ -290,12 +397,39 @@ describe('the plan of a recovery', () => {
     });
   });
 
+  it('asks the lost hosts again when it checks the consent', async () => {
+    const { cluster, status } = alone;
+    const asked: string[] = [];
+    const read = async (_script: unknown, _input: unknown, { login }: { login: { hostId: string } }) =>
+      asked.push(login.hostId);
+    // Without a certificate the check ends before it connects to a client port.
+    const keysOf = () => ({ consoleTls: () => Promise.reject(new Error('no certificate')) });
+    const parts = { store: { cluster: () => cluster }, nodes: { status: () => status }, port: { read }, keysOf };
+    const work = { parts, cluster, run: { signal: new AbortController().signal } } as unknown as ClusterWork;
+    const { checkConsent, steps } = planOf(alone);
+    await expect(checkConsent?.(work, steps[0]!)).rejects.toThrow('no certificate');
+    expect(asked).toEqual(['h-00000002', 'h-00000003']);
+  });
+
   it('saves the memory of a node before it stops that node', () => {
-    const { runs } = previewOf({ ...alone, toRescue: alone.nodes[0]?.member ?? null });
+    const { runs, savesMemory } = previewOf({ ...alone, toRescue: alone.nodes[0]?.member ?? null });
+    expect([savesMemory, previewOf(alone).savesMemory]).toEqual([true, false]);
     expect(runs.slice(0, 2)).toEqual([
       expect.stringMatching(/^Save the state of node-1/),
       expect.stringMatching(/^Stop node-1/),
     ]);
+  });
+
+  it('goes on without that memory only if the loss is accepted', async () => {
+    const step: ClusterWork['run']['step'] = (_, action) => action({ progress: () => undefined });
+    const parts = { hosts: { get: () => ({}) }, ways: { asConsole: () => Promise.reject(new Error('no answer')) } };
+    const work = { parts, run: { step, signal: new AbortController().signal } } as unknown as ClusterWork;
+    const save = async (acceptLoss: boolean) => {
+      const { steps } = planOf({ ...alone, toRescue: alone.nodes[0]?.member ?? null }, { acceptLoss });
+      return steps.find(({ title }) => title.startsWith('Save'))?.run(work);
+    };
+    await expect(save(false)).rejects.toMatchObject({ failure: { kind: 'lossNotAccepted' } });
+    await expect(save(true)).resolves.toBe(false);
   });
 
   it('goes on above the revision that a lost node was last seen at', () => {

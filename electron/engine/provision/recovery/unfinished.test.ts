@@ -19,12 +19,13 @@ interface Situation {
   readonly answer: readonly number[];
   readonly serving?: readonly string[];
   readonly without?: readonly string[];
+  readonly hasStoodDown?: boolean;
   readonly formerUpTo?: number;
 }
 
-function nodesIn({ answer, formerUpTo = 40 }: Situation): FoundNode[] {
+function nodesIn({ answer, formerUpTo = 40, hasStoodDown = false }: Situation): FoundNode[] {
   return [1, 2, 3, 4, 5].map((slot) => {
-    const former = slot > 2 ? { hasStoodDown: false } : undefined;
+    const former = slot > 2 ? { hasStoodDown } : undefined;
     const isThere = answer.includes(slot);
     const survey = { generationId: 'c-1', chosenUpTo: former ? formerUpTo : 40, accepted: [] };
     return {
@@ -66,6 +67,27 @@ describe('a recovery beside an interrupted one', () => {
     const back = { answer: [1, 3, 4, 5], serving: ['node-3'] };
     expect(waysOf(back)).toEqual([['n-1', 'n-2']]);
     expect(waysOf({ ...back, without: ['n-1', 'n-2'] })).toBeNull();
+  });
+
+  it('goes on without a lost node of its own while no former member serves', () => {
+    expect(waysOf({ answer: [1, 3], serving: ['node-1'] })).toBeNull();
+  });
+
+  it('is refused while the first is being abandoned, also without one of its nodes', () => {
+    const cluster = { ...begun, order: { ...order, abandon: 'abandoning' } };
+    for (const answer of [[1, 2], [1], [3]]) expect(waysOf({ cluster, answer })).toEqual(['abandonChange']);
+  });
+
+  it.each([
+    ['was stopped by it', { order: { ...order, fenced: [...fenced, { nodeId: 'n-3' }] } }],
+    ['was no member before', { order: { ...order, before: { nodes: before.nodes.slice(0, 2) } } }],
+    ['is back only after the first write', { beginnings: [{ ...beginnings[0], hasServed: true }] }],
+  ])('finishes it beside a node that %s', (_, changed) => {
+    expect(waysOf({ cluster: { ...begun, ...changed }, answer: [1, 2, 3] })).toBeNull();
+  });
+
+  it('is not held up by a former member that has stood down', () => {
+    expect(waysOf({ answer: [1, 2, 3], hasStoodDown: true })).toBeNull();
   });
 
   it('of an earlier release is not finished over later writes of former members', () => {

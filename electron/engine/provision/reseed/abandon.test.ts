@@ -4,11 +4,12 @@ import type { ClusterWork } from '../rollout/rollout.ts';
 import { abandonment } from './abandon.ts';
 
 const generation = { number: 2, startedAtUnixMs: 1, nextMemberSlot: 4 };
+const fenced = [1, 2].map((slot) => ({ nodeId: `n-${slot}`, didRun: slot === 1 }));
 const members = [1, 2, 3].map((slot) => ({ nodeId: `n-${slot}` }) as StoredMember);
 
 /** `hasServed` missing: the generation has not begun. */
 function planOf({ kind = 'restore', hasServed, away = [] }: { kind?: string; hasServed?: boolean; away?: string[] }) {
-  const order = { command: { kind }, generation, fenced: [] } as unknown as ReseedOrder;
+  const order = { command: { kind }, generation, fenced } as unknown as ReseedOrder;
   const begun = hasServed !== undefined && { generation, beginnings: [{ hasServed, seed: { slot: 40 } }] };
   const cluster = { clusterId: 'c-1', name: 'orders', lifecycle: 'incomplete', order, ...begun } as StoredCluster;
   const signal = new AbortController().signal;
@@ -41,4 +42,25 @@ it('is refused before its first change once the generation has served', async ()
     for (const step of steps.slice(0, firstChange)) if (step.applies?.(work) !== false) await step.run(work);
   };
   await expect(look()).rejects.toMatchObject({ failure: { kind: 'refused' } });
+});
+
+it('neither refuses nor starts the generation again while no write was seen', () => {
+  const { steps, cluster } = planOf({ hasServed: false });
+  const guarded = steps.filter(({ title }) => /^(Refuse|Install)/.test(title));
+  expect(guarded.map(({ applies }) => applies?.({ cluster } as ClusterWork))).toEqual([false, false, false]);
+});
+
+it('puts back and starts the nodes that were not fenced only if the generation has begun', async () => {
+  const nodesOf = async (verb: string, given: Parameters<typeof planOf>[0]) => {
+    const asked: string[] = [];
+    const store = { getMember: (nodeId: string) => (asked.push(nodeId), null) };
+    const work = { parts: { store }, run: { signal: new AbortController().signal } } as unknown as ClusterWork;
+    await planOf(given)
+      .steps.findLast(({ title }) => title.startsWith(verb))
+      ?.run(work);
+    return asked;
+  };
+  expect(await nodesOf('Put', {})).toEqual(['n-1', 'n-2']);
+  expect(await nodesOf('Put', { hasServed: false })).toEqual(['n-1', 'n-2', 'n-3']);
+  expect(await nodesOf('Start', { hasServed: false })).toEqual(['n-1', 'n-3']);
 });

@@ -38,6 +38,15 @@ describe('a restore beside an unfinished one', () => {
     expect(others.map((one) => judged(interrupted(restore, true), one))).toEqual(others.map(() => 'begins'));
   });
 
+  it('does not take up an order that is given up', () => {
+    const givenUp = (abandon: 'abandoning' | 'abandoned') => {
+      const cluster = interrupted(undo, false);
+      return { ...cluster, order: cluster.order && { ...cluster.order, abandon } };
+    };
+    expect(judged(givenUp('abandoning'), undo)).toBe('refused');
+    expect(orderedGeneration(givenUp('abandoned'))).toBeNull();
+  });
+
   it('continues what an earlier release began with the same backup', () => {
     const left = interrupted(null, false);
     expect([restore, { ...restore, sha256: 'b' }, undo].map((one) => judged(left, one))).toEqual([

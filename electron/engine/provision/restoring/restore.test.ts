@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { RestoreConsent } from '../../../contract/restore.ts';
 import type { OperationRun } from '../../operations/operations.ts';
 import type { StoredCluster } from '../../store/records.ts';
-import type { Rollout } from '../rollout/rollout.ts';
+import { type ClusterWork, openRollout, type Rollout } from '../rollout/rollout.ts';
 import type { RestoreFacts } from './facts.ts';
 import { makeSeed, previewOf, restore } from './restore.ts';
 import type { Source } from './source.ts';
@@ -130,6 +130,30 @@ describe('the plan of a restore', () => {
       'consentOutdated',
       'consentOutdated',
     ]);
+  });
+
+  it('is accepted for one backup or generation, and for these members', () => {
+    const undo: Source = {
+      ...source,
+      command: (revisionBump) => ({ kind: 'undoRestore', generation: 4, revisionBump }),
+    };
+    expect(preview({}).consent).toMatchObject({ source: 'a', nodeIds: ['n-1', 'n-2', 'n-3'] });
+    expect(preview({ source: undo }).consent).toMatchObject({ source: '4' });
+  });
+
+  it('checks before the stop that no quorum would keep the old data', async () => {
+    const nodes = { status: () => ({ voters: [1, 2, 3], quorumSize: 2 }) };
+    const parts = { nodes, store: { listMembers: () => [] }, keysOf: () => ({ dir: '/nonexistent' }) };
+    const work = { parts, cluster } as unknown as ClusterWork;
+    const rollout = await openRollout(work);
+    const { steps, checkConsent } = planOf({});
+    const check = (risk: string, stopped: number[]) => () => {
+      Object.assign(rollout, { hosts: stopped.map((memberSlot) => ({ wish: { member: { memberSlot } } })) });
+      for (const step of steps) if (step.risk === risk) checkConsent?.(work, step);
+    };
+    expect(check('stopsVoter', [1])).toThrow('2 voters cannot be stopped');
+    expect(check('stopsVoter', [1, 2])).not.toThrow();
+    expect(check('touchesData', [1])).not.toThrow();
   });
 
   it('does not begin another generation when it is run again', () => {

@@ -1,0 +1,98 @@
+/** How the runner carries out the steps of an action. No action has several yet, so a restart gets those of the test. */
+import { expect, it, onTestFinished } from 'vitest';
+import type { Action } from '../../contract/actions.ts';
+import type { RunnerContext } from '../changes/change.ts';
+import { presentFacts } from '../changes/consent.ts';
+import { fleetContext } from '../changes/fleet-under-test.ts';
+import { FailureError } from '../failures/failure.ts';
+import { nodeIdOf, observedExample } from '../status/observed-example.ts';
+import type { StoredCluster } from '../store/records.ts';
+import type { ActionStep } from './action-kind.ts';
+import { type ActionContext, beginAction, previewAction } from './actions.ts';
+import { ScriptedCluster } from './cluster-under-test.ts';
+import { kindOf } from './registry.ts';
+
+const clusterId = 'c-00000001';
+const restart: Action = { kind: 'nodeRestart', clusterId, nodeId: nodeIdOf(2) };
+
+/** Each step returns or throws its entry of `ends`. */
+function setUp(ends: readonly (string | FailureError)[], lifecycle: StoredCluster['lifecycle'] = 'provisioned') {
+  const nodes = new ScriptedCluster({ voters: 3 });
+  const note = async (what: string) => void nodes.happened.push(what);
+  const steps = ends.map(
+    (end, at): ActionStep => ({
+      title: 'Act',
+      says: [],
+      run: () => note(`step ${at + 1}`).then(() => (typeof end === 'string' ? end : Promise.reject(end))),
+    }),
+  );
+  const original = { ...kindOf(restart) };
+  Object.assign(kindOf(restart), { steps: () => steps });
+  onTestFinished(() => void Object.assign(kindOf(restart), original));
+
+  const example = observedExample(nodes.example);
+  const cluster = { ...example.cluster, lifecycle };
+  const newClaim: RunnerContext['newClaim'] = ({ needs }, { run }) => ({
+    run,
+    isTaken: false,
+    loss: null,
+    take: () => note(needs === 'majority' ? 'locks' : 'locks too few'),
+    succeed: async () => {},
+    fail: async () => {},
+  });
+  const parts = {
+    ...fleetContext(),
+    store: { cluster: () => cluster },
+    faults: { observed: () => ({ ...example, cluster }) },
+    nodes,
+    newClaim,
+    refuseWhileHeld: () => note('looks for a lock'),
+  } as unknown as ActionContext;
+  const act = async (order: Action) => parts.operations.settled((await beginAction(parts, { order })).operationId);
+  return { parts, act, happened: nodes.happened };
+}
+
+it("one step only respects the hosts' lock", async () => {
+  const { act, happened } = setUp(['One.']);
+  expect(await act(restart)).toMatchObject({ state: 'succeeded', outcome: 'One.' });
+  expect(happened.join()).toBe('looks for a lock,step 1');
+});
+
+it("several steps take the hosts' lock, and report all outcomes", async () => {
+  const { act, happened } = setUp(['One.', 'Two.']);
+  expect(await act(restart)).toMatchObject({ state: 'succeeded', outcome: 'One. Two.' });
+  expect(happened.join()).toBe('locks,step 1,locks,step 2');
+});
+
+it('a later step that fails ends the action, which says what was done', async () => {
+  const failure = new FailureError({ kind: 'noQuorum', message: 'No quorum.', nextStep: 'Start a node.' });
+  const { act, happened } = setUp(['One.', 'Two.', failure, 'Four.']);
+  expect((await act(restart)).failure).toMatchObject({
+    kind: 'noQuorum',
+    message: 'No quorum. One. Two.',
+    nextStep: 'Start a node. To continue, run it again.',
+  });
+  expect(happened).not.toContain('step 4');
+});
+
+it('no step runs if there is nothing to do', async () => {
+  const { act, happened } = setUp([]);
+  const { outcome } = await act({ kind: 'nodeStart', clusterId, nodeId: nodeIdOf(2) });
+  expect([outcome, happened]).toEqual(['node-2 runs already; nothing to do.', []]);
+});
+
+it('no step runs beside an unfinished destruction, except to heal', async () => {
+  const { parts, act } = setUp(['One.'], 'destroying');
+  await expect(act(restart)).rejects.toMatchObject({ failure: { kind: 'refused' } });
+  expect((await previewAction(parts, { kind: 'healAll', clusterId })).refusals).toEqual([]);
+});
+
+it('an action that another change carries out is still held to its refusals and its consent', async () => {
+  const { parts } = setUp([]);
+  const order = { kind: 'clusterDestroy', clusterId, confirmName: 'orders' } as const;
+  const consent = { ...presentFacts(parts.nodes.status(clusterId)), generation: 2 };
+  await expect(beginAction(parts, { order, consent })).rejects.toMatchObject({ failure: { kind: 'consentOutdated' } });
+  await expect(beginAction(parts, { order: { ...order, confirmName: 'other' } })).rejects.toMatchObject({
+    failure: { kind: 'refused' },
+  });
+});
