@@ -4,7 +4,7 @@ import type { NodePort } from '../../changes/node-port.ts';
 import { clusterStatusOf } from '../../status/cluster-status.ts';
 import type { GenerationBeginning } from '../../status/observed-cluster.ts';
 import { type Change, NOW, observedExample } from '../../status/observed-example.ts';
-import { hasStoppedWriting } from './some-hosts.ts';
+import { hasStoppedWriting, isMajority } from './some-hosts.ts';
 
 const stopped: Change = { service: { state: 'stopped', pid: null }, sample: false };
 
@@ -19,4 +19,8 @@ function afterBeginnings(beginnings: GenerationBeginning[]): Promise<boolean> {
 it('counts a cluster whose restore was interrupted as one that has stopped, and a new one not', async () => {
   expect(await afterBeginnings([{ kind: 'restore', beganAtUnixMs: NOW, hasServed: false }])).toBe(true);
   expect(await afterBeginnings([])).toBe(false);
+});
+
+it('a majority is more than half', () => {
+  expect([isMajority(1, 3), isMajority(2, 3), isMajority(2, 4), isMajority(1, 1)]).toEqual([false, true, false, true]);
 });
