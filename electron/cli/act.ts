@@ -7,14 +7,19 @@ import { follow } from './follow.ts';
 
 /**
  * Previews an action, prints its warnings on stderr, runs it, and follows it to its end. If it would stop writes, asks
- * for confirmation first. Throws CommandFailure, or UsageError if nobody confirms.
+ * for confirmation first. `shown`: the facts from before a question that the command has asked itself. Throws
+ * CommandFailure, or UsageError if nobody confirms.
  */
-export async function act(client: EngineClient, action: Action, given: Consent): Promise<Operation> {
+export async function act(
+  client: EngineClient,
+  action: Action,
+  given: Consent & { readonly shown?: Consequence['consent'] },
+): Promise<Operation> {
   const consequence = await client.actions.preview(action);
   for (const warning of consequence.warnings) note(`  note: ${warning}`);
   checkRefusals(consequence);
   await agreeIfWritesStop(given, consequence, consequence.words.tone !== 'fault' || action.kind === 'partition');
-  const { operationId } = await client.actions.run({ ...action, consent: consequence.consent });
+  const { operationId } = await client.actions.run({ ...action, consent: given.shown ?? consequence.consent });
   return follow(client, operationId);
 }
 

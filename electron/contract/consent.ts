@@ -12,6 +12,8 @@ export const consentSchema = z.object({
   outage: z.boolean(),
   /** The node in maintenance of which the preview warned. */
   maintenance: nodeIdSchema.optional(),
+  /** Identifies what an abandonment gives up. */
+  abandons: z.string().max(4000).optional(),
 });
 export type Consent = z.infer<typeof consentSchema>;
 

@@ -30,10 +30,10 @@ export function addAbandonCommand(program: Command, cluster: Command): void {
         const { clusterId, name, nodes, keys } = await observedCluster(client, nameOrId);
         refuseOtherName(given, name);
         const action = { kind: 'abandon', clusterId } as const;
-        const { refusals, warnings } = await client.actions.preview(action);
-        if (refusals.length === 0 && (keys?.replacement || nodes.some(({ standing }) => standing !== 'voter')))
-          await agree(given, { what: warnings.join(' '), name, isTyped: true });
-        const operation = await act(client, action, given);
+        const { refusals, warnings, consent } = await client.actions.preview(action);
+        const asks = refusals.length === 0 && (keys?.replacement || nodes.some(({ standing }) => standing !== 'voter'));
+        if (asks) await agree(given, { what: warnings.join(' '), name, isTyped: true });
+        const operation = await act(client, action, { ...given, shown: asks ? consent : undefined });
         printResult(options, { ok: true, operation }, () => describeOutcome(operation));
       });
     });

@@ -149,6 +149,8 @@ export function addClusterCommands(program: Command): void {
       const options = program.opts<GlobalOptions>();
       await withEngine(stateDir(), async (client) => {
         const { clusterId, backups } = findCluster(await client.fleet.get(), name);
+        const action = { kind: 'clusterDestroy', clusterId, confirmName: name } as const;
+        const { consent } = await client.actions.preview(action);
         const staying = backups === undefined ? '' : ` ${sayWhatOutlivesHosts(backups.settings.store)}`;
         await agree(given, {
           what: `This deletes the nodes of ${name} with all their data, and the scheduled backups on their hosts.${staying}`,
@@ -156,7 +158,7 @@ export function addClusterCommands(program: Command): void {
           isTyped: true,
         });
         await observedCluster(client, clusterId);
-        const operation = await act(client, { kind: 'clusterDestroy', clusterId, confirmName: name }, { yes: true });
+        const operation = await act(client, action, { yes: true, shown: consent && { ...consent, outage: true } });
         printResult(options, { ok: true, operation }, () => operation.outcome ?? `${name} was destroyed.`);
       });
     });

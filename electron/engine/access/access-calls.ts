@@ -1,5 +1,7 @@
 import { implement } from '@orpc/server';
 import { accessCalls } from '../../contract/access.ts';
+import type { Operation } from '../../contract/model.ts';
+import { refuseConflict } from '../changes/conflicts.ts';
 import type { LiveContext } from '../changes/context.ts';
 import { clientParts, clientTraffic } from '../clients/client-lists.ts';
 import type { DataParts } from '../kv/nodes-to-ask.ts';
@@ -7,6 +9,9 @@ import { type AccessParts, changeAccess, getAccess, previewAccess } from './acce
 import { listCertificates } from './certificate-list.ts';
 
 const os = implement(accessCalls);
+
+/** Users and roles are part of the data. */
+const REPLACE_DATA: readonly Operation['kind'][] = ['clusterRestore', 'clusterRecover', 'clusterDestroy'];
 
 export function accessHandlers(parts: LiveContext & DataParts) {
   const { store, keysOf, observations, clock } = parts;
@@ -23,7 +28,11 @@ export function accessHandlers(parts: LiveContext & DataParts) {
   return os.router({
     get: os.get.handler(({ input }) => getAccess(access, input)),
     preview: os.preview.handler(({ input }) => previewAccess(access, input)),
-    change: os.change.handler(({ input }) => changeAccess(access, input)),
+    change: os.change.handler(({ input }) => {
+      const cluster = store.cluster(input.clusterId);
+      refuseConflict(parts.operations, { cluster, conflictsWith: ({ kind }) => REPLACE_DATA.includes(kind) });
+      return changeAccess(access, input);
+    }),
     certificates: os.certificates.handler(({ input }) => {
       const { clusterId } = store.cluster(input.clusterId);
       return listCertificates(keysOf(clusterId), {

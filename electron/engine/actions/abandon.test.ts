@@ -1,9 +1,11 @@
 import { expect, it } from 'vitest';
+import { refuseOutdated } from '../changes/consent.ts';
 import { remediesOf } from '../status/advice.ts';
 import { clusterStatusOf } from '../status/cluster-status.ts';
 import type { KeysState } from '../status/keys-state.ts';
 import { observedExample } from '../status/observed-example.ts';
 import { abandon } from './abandon.ts';
+import { consentToCheck, consequenceOf } from './consequence.ts';
 
 function judged(given: Pick<KeysState, 'replacement' | 'ifAbandoned'>, lifecycle: 'provisioned' | 'incomplete') {
   const example = observedExample({ voters: 3 });
@@ -49,4 +51,16 @@ it('shows the quorum that comes back with the nodes that an interrupted restore 
   const status = clusterStatusOf({ ...example, cluster: { ...example.cluster, lifecycle: 'incomplete', order } });
   const { refusals, after } = abandon.consequence(status, { kind: 'abandon', clusterId: example.cluster.clusterId });
   expect([refusals, after.alive]).toEqual([[], [1, 2]]);
+});
+
+it('does not give up the authority by a consent to give up another change', () => {
+  const example = observedExample({ voters: 3 });
+  const keys: KeysState = { authorityKey: 'copied', leftOut: [], ...paused };
+  const action = { kind: 'abandon', clusterId: example.cluster.clusterId } as const;
+  const shownIn = (lifecycle: 'provisioned' | 'incomplete') =>
+    consequenceOf({ ...example, cluster: { ...example.cluster, lifecycle }, keys }, action);
+  const run = (lifecycle: 'provisioned' | 'incomplete') => () =>
+    refuseOutdated(shownIn('incomplete').consent, clusterStatusOf(example), consentToCheck(shownIn(lifecycle)));
+  expect(run('incomplete')).not.toThrow();
+  expect(run('provisioned')).toThrow('Another change would be abandoned.');
 });

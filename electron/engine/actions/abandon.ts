@@ -34,7 +34,7 @@ export const abandon: ActionKind<ActionOf<'abandon'>> = {
     status.configId > 0 && unfinishedOf(status).length === 0 && status.cluster.lastApplied === undefined
       ? `Every change of ${status.cluster.name} has finished`
       : null,
-  consequence,
+  consequence: (status) => ({ ...consequence(status), abandons: identify(status) }),
   clashesWith: () => true,
   endsOrders: true,
   async run(port, run, { clusterId }) {
@@ -51,6 +51,13 @@ export const abandon: ActionKind<ActionOf<'abandon'>> = {
     return [...effectsOf(status), 'No host was changed yet: review the plan and apply it.'].join(' ');
   },
 };
+
+function identify(status: ClusterStatus): string {
+  const { members, cluster } = status;
+  if (hasOrder(status)) return `order ${cluster.order?.generation.startedAtUnixMs ?? cluster.lifecycle}`;
+  const nodeIds = [...joiningOf(status), ...members.filter(({ moving }) => moving)].map(({ nodeId }) => nodeId);
+  return keysGivenUp(status) ?? [...nodeIds, ...(cluster.lastApplied ? ['settings'] : [])].join(' ');
+}
 
 /** Clients may have new files already, so a replacement of certificates is never given up along with another change. */
 function isOnlyKeys(status: ClusterStatus): boolean {

@@ -32,9 +32,9 @@ export function consequenceOf(observed: ObservedCluster, action: Action): Forese
   return { ...completed(status, draft), runs, words: wordsOf(status, action) };
 }
 
-/** The consent to compare with the given one. undefined: the action takes no voter away, so it cannot do worse than was shown. */
+/** The consent to compare with the given one. undefined: the action cannot do worse than was shown. */
 export function consentToCheck({ before, after, consent }: Consequence): Consent | undefined {
-  return consent?.outage || after.working < before.working ? consent : undefined;
+  return consent?.outage || consent?.abandons !== undefined || after.working < before.working ? consent : undefined;
 }
 
 /** "node-2 leads already; nothing to do." null: there is something to do, or that is unknown. */
@@ -92,6 +92,7 @@ function completed(status: ClusterStatus, draft: Draft): Omit<Foreseen, 'words' 
     consent: {
       ...consentOf(status, { outage: before.writable !== false && after.writable !== true, serving }),
       maintenance: maintenanceOf(status)?.nodeId,
+      ...(draft.abandons !== undefined && { abandons: draft.abandons, serving: [] }),
     },
   };
 }

@@ -1,5 +1,6 @@
 import type { FaultLayer } from '../../../cluster-node/contract/fault-description.ts';
 import type { Consequence } from '../../contract/actions.ts';
+import type { Consent } from '../../contract/consent.ts';
 import { type Advice } from '../status/advice.ts';
 import type { Connectivity } from '../status/connectivity.ts';
 
@@ -14,6 +15,7 @@ export interface Draft {
   readonly after: Connectivity;
   /** It runs through `stopVoter`, which counts only the nodes that work with the present leader. */
   readonly stopsVoter?: true;
+  readonly abandons?: Consent['abandons'];
   /** How long writes stop although a quorum remains. */
   readonly interruptionMs: number;
   /** How long until a lost quorum returns by itself. null: it does not. */

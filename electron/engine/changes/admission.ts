@@ -76,7 +76,8 @@ export function admit<Context extends RunnerContext>(
     });
   if (obstacle) throw obstacle;
   plan.admit?.(parts);
-  return given ?? (acceptOutage === undefined ? undefined : consentOf(status(), { outage: acceptOutage }));
+  if (given !== undefined || acceptOutage === undefined) return given;
+  return { ...consentOf(status(), { outage: acceptOutage }), serving: consent?.serving ?? [] };
 }
 
 function unfinishedBeside<Context extends RunnerContext>({ store, nodes }: Looking<Context>, plan: Plan<Context>) {

@@ -43,6 +43,8 @@ export function otherCluster(given: Consent, status: ClusterStatus): string[] {
 /** One sentence for each way in which `now` is worse than what was accepted. Empty: the consent holds. */
 export function changesSince(given: Consent, now: Consent, status: ClusterStatus): string[] {
   const other = otherCluster(given, status);
+  if (given.abandons !== undefined && now.abandons !== undefined && given.abandons !== now.abandons)
+    other.push('Another change would be abandoned.');
   if (other.length > 0 || given.outage) return other;
   const lost = given.serving.filter((nodeId) => !now.serving.includes(nodeId));
   return [

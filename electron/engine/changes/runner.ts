@@ -115,6 +115,10 @@ export async function carryOut<Context extends RunnerContext>(
   const { parts, cluster, run } = work;
   let done: string | undefined;
   let isChanging = false;
+  parts.log.debug(
+    { cluster: cluster.name, change: name, steps: plan.steps.map(({ title }) => title) },
+    'plan of a change',
+  );
   run.announce(plan.steps.flatMap(({ rows = [] }) => rows));
   try {
     for (const step of plan.steps) {

@@ -47,6 +47,7 @@ it('a stop counts once it was asked for, also if its answer is lost', () => {
 
 it.each<[string, Operation, string[]]>([
   ['its start', operation('nodeStart', 20), []],
+  ['a start that another console has kept out', operation('nodeStart', 20, { state: 'failed' }), ['a']],
   ['its restart', operation('nodeRestart', 20), []],
   ['its start by an apply', apply({}), []],
   ['an apply that finds it running', apply({ state: 'unchanged' }), []],

@@ -35,11 +35,9 @@ function read(store: FleetStore): Stopped {
 
 function after(store: FleetStore, stopped: Stopped, operation: Operation): Stopped {
   const { kind, nodeId, steps, startedAtUnixMs } = operation;
-  if (kind === 'nodeStop' && nodeId !== null) {
-    // A stop that was refused has no step. One that found the node stopped has succeeded without any.
-    const isAsked = operation.state === 'succeeded' || steps.some((step) => step.startedAtUnixMs !== null);
-    return isAsked ? { ...stopped, [nodeId]: startedAtUnixMs } : stopped;
-  }
+  // One that was refused has no step. One that had nothing to do has succeeded without any.
+  if (operation.state !== 'succeeded' && steps.every((step) => step.startedAtUnixMs === null)) return stopped;
+  if (kind === 'nodeStop' && nodeId !== null) return { ...stopped, [nodeId]: startedAtUnixMs };
   const stays = ([stoppedId, sinceUnixMs]: [string, number]) => {
     const member = store.getMember(stoppedId);
     return member !== null && !hasStarted(operation, member, sinceUnixMs);

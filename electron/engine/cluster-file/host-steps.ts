@@ -59,7 +59,8 @@ async function changeSteps(
     fingerprint: entry.fingerprint,
     ...Object.fromEntries(fields.map((field) => [field, login[field] ?? null])),
   };
+  const preview = await calls.hosts.previewChange(change);
   const begin = async ({ parts, asPart }: FileWork) =>
-    (await beginHostChange(parts, change, { clusterId, asPart })).operations;
-  return [{ ...(await calls.hosts.previewChange(change)), begin }];
+    (await beginHostChange(parts, { ...change, consents: preview.consents }, { clusterId, asPart })).operations;
+  return [{ ...preview, begin }];
 }

@@ -123,6 +123,8 @@ function rebootOf(of: HostFacts, order: RebootRequest, progress: Progress): Rebo
     ...(begun === undefined ? preparation : []),
     step('Reboot', async (on) => {
       if (bootIdOf(on, await awaitHost(on, null)) !== bootId) return 'it has booted since the earlier run';
+      // A node may have been stopped since the earlier run.
+      if (begun !== undefined) await on.host.check();
       // The cluster may have lost a node while the command ran.
       await takeTurn(on);
       await on.host.reboot(bootId);

@@ -5,7 +5,7 @@ import { FailureError } from '../../failures/failure.ts';
 import { type Advice, advice, asNextStep, joined, seeLog } from '../../status/advice.ts';
 import { endpointOf, type StoredMember } from '../../store/records.ts';
 
-type Asked = Pick<StoredMember, 'clusterId' | 'name' | 'address' | 'clientPort'>;
+type Asked = Pick<StoredMember, 'clusterId' | 'name' | 'address' | 'clientPort' | 'formerAddresses'>;
 
 /** The codes of Node's TLS errors, for the node's certificate and for the console's. */
 const EXPIRED = /^CERT_HAS_EXPIRED$|_ALERT_CERTIFICATE_EXPIRED$/;
@@ -32,8 +32,16 @@ export function notServing(member: Asked, cause: unknown, renew: Remedy): Failur
   );
 }
 
-function adviceFor({ clusterId: cluster, name: node }: Asked, error: unknown, renew: Remedy): Advice {
+function adviceFor({ clusterId: cluster, name: node, formerAddresses }: Asked, error: unknown, renew: Remedy): Advice {
   if (!(error instanceof EtcdCallError)) return seeLog({ cluster, node });
+  if (error.kind === 'notSent' && formerAddresses !== undefined && codeOf(error.cause) === 'ECONNREFUSED')
+    return joined([
+      advice(`If ${node} has not followed its host to this address yet, apply the plan.`, {
+        kind: 'applyPlan',
+        cluster,
+      }),
+      whenNotConnected({ cluster, node }, error.cause, renew),
+    ]);
   if (error.kind === 'notSent') return whenNotConnected({ cluster, node }, error.cause, renew);
   if (error.refusal === 'noSpace')
     return advice("The leader's disk is full: free some space.", { kind: 'readRunbook', runbook: 'disk-full' });
