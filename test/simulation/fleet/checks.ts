@@ -1,6 +1,6 @@
 /** Holds what really happens on the hosts to what operators have accepted. It believes nothing that a console says. */
 import { readFileSync } from 'node:fs';
-import { hasServed } from '../../../cluster-node/contract/generation.ts';
+import { hasServed, parseGenerationId, supersedes } from '../../../cluster-node/contract/generation.ts';
 import { type Tls, tlsErrorOf } from './node/certificates.ts';
 import type { AcknowledgedWrite, LockHold } from './node/clients.ts';
 import type { NodeProcess } from './node/process.ts';
@@ -76,7 +76,7 @@ export class Checks {
     this.#seen = { running: nodes.running(), atMs: nowMs };
     const before = this.#withQuorum;
     this.#withQuorum = this.#world.generationsWithQuorum();
-    const newest = [...this.#servedAtMs.keys()].at(-1) ?? '';
+    const newest = this.#newest;
     const isExcused = this.#outagesAccepted > 0 || nowMs < hostFailedAtMs + STOP_WITHIN_MS;
     const hasClients = this.#world.clients.acknowledged.at(-1)?.generationId === newest;
     if (before.has(newest) && !this.#withQuorum.has(newest) && hasClients && !isExcused)
@@ -98,7 +98,7 @@ export class Checks {
         ({ certificates: { client } }) =>
           client && (tlsErrorOf(tls.cert, client.ca) ?? tlsErrorOf(client.cert, tls.ca)),
       );
-    if (this.#world.generationsWithQuorum(refusing).has([...this.#servedAtMs.keys()].at(-1) ?? ''))
+    if (this.#world.generationsWithQuorum(refusing).has(this.#newest))
       story.fail('no outage without consent', "a quorum refuses the clients' new files");
   }
 
@@ -111,7 +111,7 @@ export class Checks {
     const missing = clients
       .missingAt(witness)
       .filter(({ atMs, generation }) => atMs < last.calledAtMs && generation <= witness.generation);
-    const lost = missing.filter((write) => !this.#mayBeLost(write, witness.generation));
+    const lost = missing.filter((write) => !this.#mayBeLost(write, witness));
     story.count('checks of the writes');
     if (missing.length > lost.length) story.count('checks with an accepted loss');
     const [first] = lost;
@@ -138,6 +138,12 @@ export class Checks {
     this.#world.story.fail('one holder of the lock', detail);
   }
 
+  /** The id of the generation that counts. A former member may begin to serve after the one that supersedes it. */
+  get #newest(): string {
+    const ids = [...this.#servedAtMs.keys()];
+    return ids.findLast((id) => !ids.some((other) => supersedes(other, id))) ?? '';
+  }
+
   /** A process that has just ended may have been the only one to know. */
   #noteServed(): void {
     const { nodes, scheduler } = this.#world;
@@ -146,8 +152,10 @@ export class Checks {
         this.#servedAtMs.set(node.generationId, { generation, atMs: scheduler.nowMs });
   }
 
-  #mayBeLost(write: AcknowledgedWrite, generation: number): boolean {
-    if ([...this.#destroyed].some((clusterId) => write.generationId.startsWith(clusterId))) return true;
+  #mayBeLost(write: AcknowledgedWrite, { node, generation }: NodeProcess): boolean {
+    const { clusterId } = parseGenerationId(write.generationId);
+    // What is left of a cluster that was to be destroyed must still have everything.
+    if (clusterId !== node.config.clusterId) return this.#destroyed.has(clusterId);
     return this.#losses.some((loss) => {
       const { upToGeneration, afterGeneration = 0, sinceMs = 0 } = loss;
       const isNamed = write.generation > afterGeneration && write.generation <= upToGeneration && write.atMs >= sinceMs;

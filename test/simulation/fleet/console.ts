@@ -28,6 +28,8 @@ export type Calls = ReturnType<typeof startEngine>['calls'];
 
 /** The points at which a console may be killed. */
 export interface Watcher {
+  /** A plan has this step, which may never begin. */
+  readonly onPlanned: (step: string) => void;
   /** The runner begins this step, as "change: step". */
   readonly onStep: (step: string) => void;
   readonly onScript: OnCall;
@@ -148,8 +150,10 @@ class Unrecorded extends History {
 
 function logTo(watcher: Watcher, process: VirtualProcess) {
   const write = (line: string) => {
-    const { level, change, step, err } = JSON.parse(line) as Record<string, unknown>;
+    const { level, change, step, steps, err } = JSON.parse(line) as Record<string, unknown>;
     if (!process.isAlive) return;
+    if (typeof change === 'string' && Array.isArray(steps))
+      for (const title of steps) watcher.onPlanned(`${change}: ${title}`);
     if (typeof change === 'string' && typeof step === 'string') inWorld(() => watcher.onStep(`${change}: ${step}`));
     if (level === pino.levels.values['error']) watcher.onError(err);
     // The step must not begin.

@@ -113,7 +113,7 @@ export class Day {
   /** On a healthy cluster that nothing else disturbs, a killed command and its repetitions must end like one run. */
   async #playOrder(operator: Operator, given: Order, mishaps: Mishaps, isAlone = true): Promise<void> {
     const { random, scheduler, story } = this.#world;
-    const fromMs = scheduler.nowMs;
+    const [fromMs, fromUnixMs] = [scheduler.nowMs, Date.now()];
     const { found: before } = await operator.look();
     const servedBefore = this.#checks.generationsServed;
     let result = await operator.give(given, mishaps);
@@ -123,7 +123,9 @@ export class Day {
         await this.#meanwhile();
       await sleep(random.gap(2000));
       const { operations } = await operator.use((calls) => calls.fleet.get());
-      if (operations[0]?.state === 'succeeded') return;
+      // The kill may have come after the end.
+      const [last] = operations;
+      if (last?.state === 'succeeded' && last.startedAtUnixMs >= fromUnixMs) return;
       const { killsAtNewSteps } = mishaps;
       result = await operator.give(given, { killsAtNewSteps, killAt: random.chance(0.4) ? this.#point() : undefined });
     }

@@ -3,8 +3,8 @@ import { type FleetOutcome, type FleetSeeds, startFleetSeeds } from './fleet-see
 
 /** Nothing here waits for real time, so this only ends a simulation that hangs. */
 const WITHIN_MS = 900_000;
-/** Changes of members, restores and recoveries. */
-const SAMPLE = { seed: 1, count: 3, hasTrace: true };
+/** One seed of each theme. */
+const SAMPLE = { seed: 1, count: 6, hasTrace: true };
 
 let seeds: FleetSeeds;
 let outcomes: FleetOutcome[];

@@ -145,6 +145,7 @@ export class Operator {
     if (this.#console?.isAlive) return this.#console;
     const { story } = this.#world;
     const watcher: Watcher = {
+      onPlanned: (step) => story.count(`begun ${step}`, 0),
       onStep: (step) => this.#reach(step),
       onScript: ({ name, effect, host }) => {
         story.note(`${this.name}:       ${name} on ${host}`);
