@@ -30,8 +30,10 @@ export function linesOf(members: readonly ChartedMember[], clusterId: string) {
       group: memberSlot,
       idleWhile: seriesKey(nodeId, 'decidedUpTo'),
     }));
+  // While a node is replaced on its own host, that host has two members.
+  const hosts = [...new Map(members.map((member) => [member.hostId, member])).values()];
   const ofHosts = (metric: HostMetric): Lines =>
-    members.map(({ memberSlot, hostId, hostName }) => ({
+    hosts.map(({ memberSlot, hostId, hostName }) => ({
       series: seriesKey(hostId, metric),
       name: hostName,
       colour: nodeColour(memberSlot),
