@@ -117,6 +117,8 @@ function writeCompletions(): void {
 }
 
 async function buildRenderer(): Promise<void> {
+  // With any other value, such as a test runner's, Vite bundles the development build of React.
+  process.env['NODE_ENV'] = 'production';
   const { build: viteBuild } = await import('vite');
   await viteBuild({ configFile: join(root, 'app/vite.config.ts'), logLevel: 'warn' });
 }
