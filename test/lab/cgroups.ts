@@ -2,12 +2,13 @@
  * A control group for each host: what kills it at one stroke, freezes it and limits it. Killing and freezing need cgroup v2, mounted
  * alone or beside v1. Limits are set where the machine has the controller: on v1 in a hierarchy each, else on v2.
  */
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { mkdir, readFile, rmdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { until } from '../fixtures/until.ts';
 
 const PERIOD_US = 100_000;
+const MOST_SHARES = 8;
 const CONTROLLERS = new Set(['memory', 'cpu', 'cpuacct', 'pids', 'blkio', 'freezer', 'name=systemd']);
 
 interface Hierarchies {
@@ -59,10 +60,20 @@ export class HostCgroup {
 
   async make(): Promise<void> {
     await Promise.all(this.folders.map(async (folder) => await mkdir(folder, { recursive: true })));
-    if (this.#at.byController.has('memory')) return;
+    if (this.#at.byController.has('memory')) return this.#weighLab();
     const controllers = '+memory +cpu +pids +io';
     for (const folder of [this.#at.unified, join(this.#at.unified, this.#name, '..')])
       await writeFile(join(folder, 'cgroup.subtree_control'), controllers);
+    this.#weighLab();
+  }
+
+  /** The kernel gives each group the same CPU time as one detached process. So that a lab does not starve, each host counts. */
+  #weighLab(): void {
+    const v1 = this.#at.byController.get('cpu');
+    const lab = join(v1 ?? this.#at.unified, this.#name, '..');
+    const [file, usual] = v1 === undefined ? ['cpu.weight', 100] : ['cpu.shares', 1024];
+    const hosts = readdirSync(lab, { withFileTypes: true }).filter((entry) => entry.isDirectory()).length;
+    if (existsSync(join(lab, file))) writeFileSync(join(lab, file), String(usual * Math.min(hosts, MOST_SHARES)));
   }
 
   /** Returns when no process is left. One that is frozen ends without running again. */

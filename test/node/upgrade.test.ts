@@ -125,9 +125,9 @@ async function leaveUndecided(of: TestCluster): Promise<void> {
   const client = of.client(leader);
   const puts = Array.from({ length: BACKLOG }, (_, at) => client.put(`big/${at}`, VALUE, 60_000));
   const outcomes = Promise.allSettled(puts);
-  await until('a backlog everywhere', async () => {
+  await until('a backlog on every disk', async () => {
     const samples = await Promise.all(of.nodes.map((node) => node.sample()));
-    return samples.every(({ acceptedUpTo }) => acceptedUpTo >= BACKLOG);
+    return samples.every(({ acceptedUpTo, queues }) => acceptedUpTo >= BACKLOG && queues.unsyncedRecords === 0);
   });
   await Promise.all(of.nodes.map((node) => node.kill()));
   client.close();
