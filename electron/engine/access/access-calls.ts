@@ -11,7 +11,7 @@ import { listCertificates } from './certificate-list.ts';
 const os = implement(accessCalls);
 
 /** Users and roles are part of the data. */
-const REPLACE_DATA: readonly Operation['kind'][] = ['clusterRestore', 'clusterRecover', 'clusterDestroy'];
+const REPLACE_DATA = new Set<Operation['kind']>(['clusterRestore', 'clusterRecover', 'clusterDestroy']);
 
 export function accessHandlers(parts: LiveContext & DataParts) {
   const { store, keysOf, observations, clock } = parts;
@@ -30,7 +30,7 @@ export function accessHandlers(parts: LiveContext & DataParts) {
     preview: os.preview.handler(({ input }) => previewAccess(access, input)),
     change: os.change.handler(({ input }) => {
       const cluster = store.cluster(input.clusterId);
-      refuseConflict(parts.operations, { cluster, conflictsWith: ({ kind }) => REPLACE_DATA.includes(kind) });
+      refuseConflict(parts.operations, { cluster, conflictsWith: ({ kind }) => REPLACE_DATA.has(kind) });
       return changeAccess(access, input);
     }),
     certificates: os.certificates.handler(({ input }) => {

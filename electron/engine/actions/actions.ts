@@ -54,6 +54,8 @@ const act: Change<Action, Facts, ActionContext> = {
         title,
         risk: stops || checked ? 'stopsVoter' : 'changesHost',
         ...(stops && { stops }),
+        // Nothing follows a step whose outcome is unknown.
+        applies: () => typeof joinOutcomes(outcomes) === 'string',
         done: () => resultOf(joinOutcomes(outcomes)).detail ?? '',
         run: async (work) => outcomes.push(await run(work.parts, work.run)),
       }),

@@ -1,7 +1,7 @@
 /** How the runner carries out the steps of an action. No action has several yet, so a restart gets those of the test. */
 import { expect, it, onTestFinished } from 'vitest';
 import type { Action } from '../../contract/actions.ts';
-import type { RunnerContext } from '../changes/change.ts';
+import type { Outcome, RunnerContext } from '../changes/change.ts';
 import { presentFacts } from '../changes/consent.ts';
 import { fleetContext } from '../changes/fleet-under-test.ts';
 import { FailureError } from '../failures/failure.ts';
@@ -16,14 +16,14 @@ const clusterId = 'c-00000001';
 const restart: Action = { kind: 'nodeRestart', clusterId, nodeId: nodeIdOf(2) };
 
 /** Each step returns or throws its entry of `ends`. */
-function setUp(ends: readonly (string | FailureError)[], lifecycle: StoredCluster['lifecycle'] = 'provisioned') {
+function setUp(ends: readonly (Outcome | FailureError)[], lifecycle: StoredCluster['lifecycle'] = 'provisioned') {
   const nodes = new ScriptedCluster({ voters: 3 });
   const note = async (what: string) => void nodes.happened.push(what);
   const steps = ends.map(
     (end, at): ActionStep => ({
       title: 'Act',
       says: [],
-      run: () => note(`step ${at + 1}`).then(() => (typeof end === 'string' ? end : Promise.reject(end))),
+      run: () => note(`step ${at + 1}`).then(() => (end instanceof FailureError ? Promise.reject(end) : end)),
     }),
   );
   const original = { ...kindOf(restart) };
@@ -73,6 +73,11 @@ it('a later step that fails ends the action, which says what was done', async ()
     nextStep: 'Start a node. To continue, run it again.',
   });
   expect(happened).not.toContain('step 4');
+});
+
+it('no step follows one whose outcome is unknown', async () => {
+  const { act } = setUp(['One.', { state: 'unknown', outcome: 'Perhaps.' }, 'Three.']);
+  expect(await act(restart)).toMatchObject({ state: 'unknown', outcome: 'One. Perhaps.' });
 });
 
 it('no step runs if there is nothing to do', async () => {

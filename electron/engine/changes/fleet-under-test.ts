@@ -1,4 +1,4 @@
-/** The context of a `FleetChange` for one test, with a real store, operations and audit log. */
+/** The context of a change for one test, with a real store, operations and audit log. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -6,6 +6,8 @@ import { pino } from 'pino';
 import { onTestFinished } from 'vitest';
 import { Audit } from '../audit/audit.ts';
 import { Operations } from '../operations/operations.ts';
+import { observedExample } from '../status/observed-example.ts';
+import { storedClusterSchema } from '../store/records.ts';
 import { FleetStore } from '../store/store.ts';
 
 export function fleetContext() {
@@ -21,3 +23,9 @@ export function fleetContext() {
   const newLock = () => ({ release: async () => {} });
   return { ...services, store, operations, audit: new Audit({ ...services, store }), newLock };
 }
+
+export const storedExample = storedClusterSchema.parse({
+  ...observedExample({ voters: 3 }).cluster,
+  runtimeVersion: 'r',
+  releaseVersion: 'v',
+});

@@ -1,30 +1,19 @@
 /** What the runner does for every change. `cluster.happened` lists locks, steps and calls to the nodes in their order. */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { pino } from 'pino';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import type { Operation } from '../../contract/model.ts';
 import { down, ScriptedCluster } from '../actions/cluster-under-test.ts';
-import { Audit } from '../audit/audit.ts';
 import { FailureError, failureOf } from '../failures/failure.ts';
-import { Operations } from '../operations/operations.ts';
 import type { HostReader } from '../port/host-port.ts';
 import { advice } from '../status/advice.ts';
-import { NOW, nodeIdOf, observedExample } from '../status/observed-example.ts';
-import { type StoredCluster, storedClusterSchema } from '../store/records.ts';
-import { FleetStore } from '../store/store.ts';
+import { nodeIdOf } from '../status/observed-example.ts';
+import { type StoredCluster } from '../store/records.ts';
 import { planChange, previewOfPlan } from './admission.ts';
 import type { Accepted, Change, ClaimRequest, Lock, Plan, RunnerContext, Step } from './change.ts';
 import { presentFacts } from './consent.ts';
-import { beginChange, joinOutcomes, resultOf, runChange, runNested } from './runner.ts';
+import { fleetContext, storedExample as stored } from './fleet-under-test.ts';
+import { beginChange, runChange, runNested } from './runner.ts';
 import { beginSlowChange, type SlowChange } from './slow-change.ts';
 
-const stored = storedClusterSchema.parse({
-  ...observedExample({ voters: 3 }).cluster,
-  runtimeVersion: 'r',
-  releaseVersion: 'v',
-});
 const { clusterId } = stored;
 const failure = (kind: 'noQuorum' | 'lockLost' | 'lockedByOther' | 'noAuthorityKey' | 'consentOutdated') =>
   new FailureError({ kind, message: `It is ${kind}.`, nextStep: 'Look.' });
@@ -32,7 +21,6 @@ const fail = (thrown: unknown) => () => {
   throw thrown;
 };
 
-let dir: string;
 let cluster: ScriptedCluster;
 let parts: RunnerContext;
 let claims: ClaimRequest[];
@@ -40,28 +28,18 @@ let loss: FailureError | null;
 let lifecycle: StoredCluster['lifecycle'];
 
 beforeEach(() => {
-  dir = mkdtempSync(join(tmpdir(), 'synod-runner-'));
-  const services = { clock: () => NOW, log: pino({ level: 'silent' }) };
-  const store = new FleetStore({ ...services, path: join(dir, 'fleet.db') });
-  store.putCluster(stored);
+  const services = fleetContext();
+  services.store.putCluster(stored);
   cluster = new ScriptedCluster({ voters: 3 });
   [claims, loss, lifecycle] = [[], null, 'provisioned'];
   const status = () => ({ ...cluster.status(), cluster: { ...cluster.status().cluster, lifecycle } });
   parts = {
     ...services,
-    store,
-    operations: new Operations({ ...services, store }),
-    audit: new Audit({ ...services, store }),
     port: {} as HostReader,
     nodes: { ...cluster, status },
     newClaim: (request, { run }) => (claims.push(request), lockFor(run)),
     refuseWhileHeld: async () => void cluster.happened.push('looks for a lock'),
   };
-});
-afterEach(async () => {
-  await parts.operations.close();
-  parts.store.close();
-  rmSync(dir, { recursive: true });
 });
 
 function lockFor(run: Lock['run']): Lock {
@@ -393,12 +371,6 @@ it('a success that cannot be recorded on the hosts is a failure, and the plan is
   const ended = await run({ onUnrecorded: () => void cluster.happened.push('is told') });
   expect(ended.failure?.kind).toBe('lockLost');
   expect(cluster.happened).toContain('is told');
-});
-
-it('several outcomes are unknown if one of them is', () => {
-  const joined = joinOutcomes(['Done.', { state: 'unknown', outcome: 'Perhaps.' }]);
-  expect(resultOf(joined)).toEqual({ state: 'unknown', detail: 'Done. Perhaps.' });
-  expect(resultOf(joinOutcomes(['One.', 'Two.']))).toEqual({ state: 'succeeded', detail: 'One. Two.' });
 });
 
 describe('a slow change', () => {

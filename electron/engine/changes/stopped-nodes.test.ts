@@ -50,6 +50,8 @@ it.each<[string, Operation, string[]]>([
   ['a start that another console has kept out', operation('nodeStart', 20, { state: 'failed' }), ['a']],
   ['its restart', operation('nodeRestart', 20), []],
   ['its start by an apply', apply({}), []],
+  ['its restart by an apply', apply({ verb: 'restart' }), []],
+  ['the late end of a start from before the stop', operation('nodeStart', 5), ['a']],
   ['an apply that finds it running', apply({ state: 'unchanged' }), []],
   ['an apply that leaves it stopped', apply({ state: 'skipped' }), ['a']],
   ['another step on its host', apply({ step: 'Connect' }), ['a']],

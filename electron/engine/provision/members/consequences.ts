@@ -192,7 +192,7 @@ function warningsOf(input: Situation, quorums: readonly QuorumAt[]): string[] {
   else if (during && during.tolerates === 0) warnings.push('On the way no failure is tolerated.');
   if (after && now && after.tolerates < now.tolerates)
     warnings.push(
-      `Afterwards ${after.tolerates === 0 ? 'no failure is' : `${after.tolerates} failures are`} tolerated.`,
+      `Afterwards ${after.tolerates === 0 ? 'no failure is' : after.tolerates === 1 ? '1 failure is' : `${after.tolerates} failures are`} tolerated.`,
     );
   if (after && after.voters % 2 === 0 && change.kind !== 'move')
     warnings.push(`${after.voters} voters tolerate no more failures than ${after.voters - 1} do; use an odd number.`);

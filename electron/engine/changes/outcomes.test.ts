@@ -1,0 +1,13 @@
+import { expect, it } from 'vitest';
+import { joinOutcomes, midway, resultOf } from './runner.ts';
+
+it.each(['no answer', 'no answer.'])('ends the cause with a full stop before it says what is done: %s', (cause) => {
+  const failed = midway(new Error(cause), { done: 'node-4 is a learner.', wayOn: 'Then add it again.' });
+  expect(failed).toMatchObject({ message: 'no answer. node-4 is a learner.' });
+});
+
+it('several outcomes are unknown if one of them is', () => {
+  const joined = joinOutcomes(['Done.', { state: 'unknown', outcome: 'Perhaps.' }]);
+  expect(resultOf(joined)).toEqual({ state: 'unknown', detail: 'Done. Perhaps.' });
+  expect(resultOf(joinOutcomes(['One.', 'Two.']))).toEqual({ state: 'succeeded', detail: 'One. Two.' });
+});
