@@ -127,8 +127,7 @@ function storeMove(parts: HostChangeParts, member: StoredMember, wanted: StoredH
   store.putMember(moved(parts, member, wanted));
   const cluster = store.cluster(member.clusterId);
   const isPending = !member.isLeaving && !isDeepStrictEqual(nodeAddressesOf(member), nodeAddressesOf(wanted));
-  if (isPending && cluster.lifecycle === 'provisioned')
-    store.putCluster({ ...cluster, lifecycle: 'incomplete', wasProvisioned: true });
+  if (isPending && cluster.lifecycle === 'provisioned') store.putCluster({ ...cluster, lifecycle: 'incomplete' });
 }
 
 /** Asks the cluster's other hosts, if its nodes are to follow now. */

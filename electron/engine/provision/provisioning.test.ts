@@ -53,11 +53,6 @@ describe('an apply', () => {
     expect(planApply({}, factsOf()).cluster.releaseVersion).toBe('now');
   });
 
-  it('remembers that the cluster was whole, so that emptied hosts are refused after a failure too', () => {
-    expect(planApply({}, factsOf()).cluster.wasProvisioned).toBe(true);
-    expect(planApply({}, factsOf({ lifecycle: 'incomplete' })).cluster.wasProvisioned).toBeUndefined();
-  });
-
   it.for([
     [0, true, false],
     [1, true, true],

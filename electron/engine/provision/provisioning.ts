@@ -75,11 +75,7 @@ export function planApply(options: ApplyOptions, facts: ApplyFacts): Plan<Provis
     kind: 'clusterCreate',
     title,
     recordedAs: follows ? title : usualTitle,
-    cluster: {
-      ...wanted,
-      lifecycle: 'provisioning',
-      ...(before.lifecycle === 'provisioned' && { wasProvisioned: true }),
-    },
+    cluster: { ...wanted, lifecycle: 'provisioning' },
     hash: agreed?.hash ?? null,
     obstacle: inTheWay === null ? null : unfinishedChange(inTheWay),
     unfinished: unfinishedReseed(before)?.stage === 'served' ? 'ends' : 'judged',
@@ -151,12 +147,7 @@ const markProvisioned: ClusterStep = {
   title: 'Mark the cluster as provisioned',
   risk: 'none',
   async run({ parts: { store, seeds }, cluster: { clusterId } }) {
-    store.putCluster({
-      ...store.cluster(clusterId),
-      lifecycle: 'provisioned',
-      lastApplied: undefined,
-      wasProvisioned: undefined,
-    });
+    store.putCluster({ ...store.cluster(clusterId), lifecycle: 'provisioned', lastApplied: undefined });
     await seeds.planted(clusterId);
   },
 };

@@ -175,7 +175,7 @@ export const storedClusterSchema = z.object({
   order: reseedOrderSchema.optional(),
   /** While a destruction has deleted nothing: the lifecycle that abandoning it goes back to. */
   beforeDestroy: lifecycleSchema.optional(),
-  /** Tells an unfinished apply from an unfinished creation, whose hosts may still be empty. */
+  /** Tells any later unfinished change from an unfinished creation, whose hosts may still be empty. */
   wasProvisioned: z.boolean().optional(),
 });
 export type StoredCluster = z.infer<typeof storedClusterSchema>;

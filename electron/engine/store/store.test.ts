@@ -102,6 +102,17 @@ describe('the fleet store', () => {
     expect(left.map(({ hash }) => hash)).toEqual(['x', 'c-bbbbbbbb']);
   });
 
+  it('tells an unfinished creation from a later unfinished change', () => {
+    const store = open();
+    const seen = (['provisioning', 'incomplete', 'provisioned', 'provisioning', 'incomplete'] as const).map(
+      (lifecycle) => {
+        store.putCluster({ ...cluster, lifecycle });
+        return store.cluster(cluster.clusterId).wasProvisioned;
+      },
+    );
+    expect(seen).toEqual([undefined, undefined, undefined, true, true]);
+  });
+
   it('rolls a failed change back', () => {
     const store = open();
     store.putHost(host);

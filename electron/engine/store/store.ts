@@ -138,7 +138,10 @@ export class FleetStore {
     });
   }
 
-  putCluster(cluster: StoredCluster): void {
+  /** Derives `wasProvisioned`. */
+  putCluster(given: StoredCluster): void {
+    const before = given.lifecycle === 'provisioned' ? null : this.getCluster(given.clusterId);
+    const cluster = { ...given, wasProvisioned: before?.lifecycle === 'provisioned' || before?.wasProvisioned };
     this.#write(
       `INSERT INTO clusters (cluster_id, name, doc) VALUES (?, ?, ?)
        ON CONFLICT (cluster_id) DO UPDATE SET name = excluded.name, doc = excluded.doc`,
