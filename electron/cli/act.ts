@@ -5,6 +5,21 @@ import { agree, type Consent } from './consent.ts';
 import { CommandFailure, note } from './context.ts';
 import { follow } from './follow.ts';
 
+/** Released scripts run these without `--yes`, even if writes stop. */
+const SCRIPTS_MAY = new Set<Action['kind']>([
+  'nodeStart',
+  'nodesStart',
+  'nodeStop',
+  'nodeRestart',
+  'nodeKill',
+  'failover',
+  'partition',
+  'heal',
+  'healAll',
+  'alarmsDisarm',
+  'abandon',
+]);
+
 /**
  * Previews an action, prints its warnings on stderr, runs it, and follows it to its end. If it would stop writes, asks
  * for confirmation first. `shown`: the facts from before a question that the command has asked itself. Throws
@@ -18,7 +33,7 @@ export async function act(
   const consequence = await client.actions.preview(action);
   for (const warning of consequence.warnings) note(`  note: ${warning}`);
   checkRefusals(consequence);
-  await agreeIfWritesStop(given, consequence, consequence.words.tone !== 'fault' || action.kind === 'partition');
+  await agreeIfWritesStop(given, consequence, SCRIPTS_MAY.has(action.kind));
   const { operationId } = await client.actions.run({ ...action, consent: given.shown ?? consequence.consent });
   return follow(client, operationId);
 }

@@ -6,6 +6,7 @@ import { faultKinds } from '../../cluster-node/contract/fault-kinds.ts';
 import { accessChangeSchema } from '../../electron/contract/access.ts';
 import { actionSchema } from '../../electron/contract/actions.ts';
 import { contract } from '../../electron/contract/contract.ts';
+import { actionKinds } from '../../electron/engine/actions/registry.ts';
 
 const root = join(import.meta.dirname, '../..');
 
@@ -82,7 +83,9 @@ it('the command line can do what the console can', () => {
 });
 
 it('the console can do what the command line can', () => {
-  const has = (name: string) => inConsole.has(name) || equivalents.some(([, other]) => other === name);
+  // The command palette has every action that the engine offers.
+  const has = (name: string) =>
+    inConsole.has(name) || name in actionKinds || equivalents.some(([, other]) => other === name);
   expect(all.filter((name) => onCommandLine.has(name) && !has(name))).toEqual(listed(onlyOnTheCommandLine));
 });
 

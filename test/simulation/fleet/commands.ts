@@ -126,8 +126,11 @@ function drawOffered({ offers, random }: Choice): Order {
   return plain.length === 0 ? order.look : order.offered(random.pick(plain));
 }
 
-/** Seeds take the themes in turn. */
-export function themeOf(seed: number): Theme {
+/** Seeds take the themes in turn. `action`: a kind of action to draw most of the time instead. */
+export function themeOf(seed: number, action?: string): Theme {
+  const draw: Draw = (choice) =>
+    drawOffered({ ...choice, offers: choice.offers.filter((one) => one.action.kind === action) });
+  if (action !== undefined) return { ...USUAL, steps: [[1, 4]], commands: [draw] };
   return THEMES.at(seed % THEMES.length) as Theme;
 }
 

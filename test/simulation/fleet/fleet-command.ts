@@ -2,10 +2,12 @@
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
 import * as z from 'zod';
+import { actionKinds } from '../../../electron/engine/actions/registry.ts';
 import { type FleetOutcome, type FleetSeeds, startFleetSeeds } from './fleet-seeds.ts';
 
 const USAGE = `use: fleet [--seeds N] [--seed FIRST] [--minutes M] [--threads T] [--failures F] [--json]   plays seeds
      fleet --seeds 1 --seed S --trace     one seed, with every step and script
+     fleet --action KIND                  mostly this action, such as nodeRestart
      fleet --control NAME                 with one guard switched off
      fleet --controls [--seeds N]         finds the harm of switching each guard off
 `;
@@ -18,6 +20,7 @@ const optionsSchema = z.object({
   threads: positive.default(availableParallelism()),
   failures: positive.default(3),
   control: z.string().nullable().default(null),
+  action: z.enum(Object.keys(actionKinds)).optional(),
   controls: z.boolean().default(false),
   trace: z.boolean().default(false),
   json: z.boolean().default(false),
@@ -62,11 +65,11 @@ function readOptions(args: readonly string[]): Options | string {
 }
 
 async function playSeeds(seeds: FleetSeeds, given: Options, write: Write): Promise<number> {
-  const { seed, control, minutes, trace: hasTrace, failures: maxFailures } = given;
+  const { seed, control, action, minutes, trace: hasTrace, failures: maxFailures } = given;
   const count = given.seeds ?? (minutes === undefined ? DEFAULT_SEEDS : Number.POSITIVE_INFINITY);
   const [startedMs, cpuBefore] = [performance.now(), process.cpuUsage()];
   const forMs = (minutes ?? Number.POSITIVE_INFINITY) * 60_000;
-  const outcomes = await seeds.run({ seed, count, control, hasTrace, maxFailures, forMs });
+  const outcomes = await seeds.run({ seed, count, control, action, hasTrace, maxFailures, forMs });
   const { user, system } = process.cpuUsage(cpuBefore);
   const failed = outcomes.filter(({ violation }) => violation !== null);
   const { steps, seen } = totalsOf(outcomes);
@@ -88,10 +91,13 @@ async function playSeeds(seeds: FleetSeeds, given: Options, write: Write): Promi
   return failed.length === 0 ? 0 : 1;
 }
 
-function tell({ seed, lines }: FleetOutcome, { control }: Options, write: Write): void {
+function tell({ seed, lines }: FleetOutcome, { control, action }: Options, write: Write): void {
   write(`seed ${seed}`);
   for (const line of lines) write(line);
-  write(`npm run sim -- fleet --seeds 1 --seed ${seed}${control === null ? '' : ` --control "${control}"`} --trace\n`);
+  const only = action === undefined ? '' : ` --action ${action}`;
+  write(
+    `npm run sim -- fleet --seeds 1 --seed ${seed}${only}${control === null ? '' : ` --control "${control}"`} --trace\n`,
+  );
 }
 
 function totalsOf(outcomes: readonly FleetOutcome[]) {

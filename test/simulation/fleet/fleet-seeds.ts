@@ -7,6 +7,8 @@ export interface FleetJob {
   readonly seed: number;
   /** The guard to switch off. */
   readonly control: string | null;
+  /** The kind of action that operators give most of the time. */
+  readonly action?: string | undefined;
   /** Tell every step and script too. */
   readonly hasTrace: boolean;
 }
@@ -47,7 +49,7 @@ async function run(workers: readonly Worker[], range: FleetRange): Promise<Fleet
   let [begun, failures] = [0, 0];
   const work = async (worker: Worker) => {
     while (begun < count && failures < maxFailures && performance.now() < endMs) {
-      worker.postMessage({ seed: range.seed + begun++, control, hasTrace } satisfies FleetJob);
+      worker.postMessage({ seed: range.seed + begun++, control, action: range.action, hasTrace } satisfies FleetJob);
       const outcome = await answerOf<FleetOutcome>(worker);
       if (outcome.violation !== null) failures += 1;
       outcomes.push(outcome.violation === null && !hasTrace ? { ...outcome, lines: [] } : outcome);

@@ -20,7 +20,7 @@ await installStandIns();
 
 export const controlNames = Object.keys(FLEET_CONTROLS);
 
-export async function simulateFleet({ seed, control, hasTrace }: FleetJob): Promise<FleetOutcome> {
+export async function simulateFleet({ seed, control, action, hasTrace }: FleetJob): Promise<FleetOutcome> {
   const undo = control === null ? [] : (FLEET_CONTROLS[control]?.() ?? []);
   const folder = mkdtempSync(join(existsSync(IN_MEMORY) ? IN_MEMORY : tmpdir(), 'synod-fleet-'));
   const scheduler = new Scheduler(seed);
@@ -31,7 +31,7 @@ export async function simulateFleet({ seed, control, hasTrace }: FleetJob): Prom
   const time = new VirtualTime(scheduler);
   const world = new World({ scheduler, story, folder });
   const checks = new Checks(world);
-  const day = new Day(world, checks, themeOf(seed));
+  const day = new Day(world, checks, themeOf(seed, action));
   let hasEnded = false;
   void day
     .play()
