@@ -42,6 +42,7 @@ export interface GenerationBeginning {
   readonly kind: 'restore' | 'undoRestore' | 'recover';
   readonly beganAtUnixMs: number;
   readonly hasServed: boolean;
+  readonly seed?: { readonly isPlanted: boolean };
 }
 
 /** The wanted state of a cluster. A `StoredCluster` fits. */
@@ -70,6 +71,7 @@ export interface ClusterDesired {
     | undefined;
   /** Set while a destruction has deleted nothing. */
   readonly beforeDestroy?: ClusterView['lifecycle'] | undefined;
+  readonly wasProvisioned?: boolean | undefined;
   /** Set while other timeouts or settings wait for an apply. */
   readonly lastApplied?:
     | (Pick<ClusterView, 'heartbeatMs' | 'electionTimeoutMs'> & { settings: ClusterSettings })

@@ -7,7 +7,10 @@ import { type Advice, advice } from './advice.ts';
 import type { ClusterStatus } from './cluster-status.ts';
 import type { ClusterDesired } from './observed-cluster.ts';
 
-type Cluster = Pick<ClusterDesired, 'name' | 'lifecycle' | 'generation' | 'beginnings' | 'order' | 'beforeDestroy'>;
+type Cluster = Pick<
+  ClusterDesired,
+  'name' | 'lifecycle' | 'generation' | 'beginnings' | 'order' | 'beforeDestroy' | 'wasProvisioned'
+>;
 
 /**
  * `stopping`: nodes may be stopped and fenced, and no data was touched. `begun`: the new generation is the desired state.
@@ -24,15 +27,24 @@ export interface UnfinishedReseed {
   readonly command: ReseedCommand | null;
 }
 
-export function unfinishedReseed({ order, generation, beginnings }: Cluster): UnfinishedReseed | null {
+export function unfinishedReseed(cluster: Cluster): UnfinishedReseed | null {
+  const { order, generation, beginnings } = cluster;
+  if (order === undefined) return leftByEarlierRelease(cluster);
   const last = beginnings?.at(-1);
-  if (order === undefined)
-    return last?.hasServed === false
-      ? { kind: last.kind, stage: 'begun', sinceUnixMs: last.beganAtUnixMs, command: null }
-      : null;
   const begun = generation?.number !== order.generation.number ? 'stopping' : last?.hasServed ? 'served' : 'begun';
   const { command, abandon } = order;
   return { kind: command.kind, stage: abandon ?? begun, sinceUnixMs: order.generation.startedAtUnixMs, command };
+}
+
+/** It stored no order, and no `takenBackTo`. Its restore stays unfinished after the nodes were seen to serve. */
+function leftByEarlierRelease({ lifecycle, wasProvisioned, generation, beginnings }: Cluster): UnfinishedReseed | null {
+  const last = beginnings?.at(-1);
+  if (last === undefined) return null;
+  const found = { kind: last.kind, sinceUnixMs: last.beganAtUnixMs, command: null };
+  if (!last.hasServed) return { ...found, stage: 'begun' };
+  const isCutOff = lifecycle === 'incomplete' && !wasProvisioned && last.seed?.isPlanted === false;
+  const isEarlierRestore = last.kind !== 'recover' && generation?.takenBackTo === undefined;
+  return isCutOff && isEarlierRestore ? { ...found, stage: 'served' } : null;
 }
 
 /** True while the present generation is not known to have served. It then supersedes nobody. */
@@ -58,6 +70,11 @@ export function sayUnfinishedReseed(cluster: Cluster): Advice | null {
   if (command === null && kind === 'recover')
     return advice(`${ofTime} did not finish. Continue it: it ${effect}.`, {
       kind: 'recoverCluster',
+      cluster: cluster.name,
+    });
+  if (command === null && stage === 'served')
+    return advice(`${ofTime} did not finish, but its nodes have served. Apply the plan, which keeps their writes.`, {
+      kind: 'applyPlan',
       cluster: cluster.name,
     });
   if (command === null)

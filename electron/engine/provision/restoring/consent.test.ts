@@ -9,7 +9,9 @@ const undo = { kind: 'undoRestore', generation: 1, revisionBump: 1 } as const;
 
 /** `command` null: an earlier release began a restore. `hasServed` null: the generation has not begun. */
 function interrupted(command: RestoreCommand | null, hasServed: boolean | null): StoredCluster {
-  const beginnings = [{ kind: command?.kind ?? 'restore', hasServed, beganAtUnixMs: 1, seed: { sha256: 'a' } }];
+  const beginnings = [
+    { kind: command?.kind ?? 'restore', hasServed, beganAtUnixMs: 1, seed: { sha256: 'a', isPlanted: false } },
+  ];
   return {
     name: 'orders',
     lifecycle: 'incomplete',
@@ -45,6 +47,13 @@ describe('a restore beside an unfinished one', () => {
     };
     expect(judged(givenUp('abandoning'), undo)).toBe('refused');
     expect(orderedGeneration(givenUp('abandoned'))).toBeNull();
+  });
+
+  it("continues an earlier release's restore that has served, until the cluster was whole again", () => {
+    const left = interrupted(null, true);
+    expect(judged(left, restore)).toBe('continues');
+    expect(judged({ ...left, wasProvisioned: true }, restore)).toBe('begins');
+    expect(judged({ ...left, lifecycle: 'provisioned' }, restore)).toBe('begins');
   });
 
   it('continues what an earlier release began with the same backup', () => {
