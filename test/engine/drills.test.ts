@@ -136,9 +136,9 @@ describe('a drill', { timeout: 240_000 }, () => {
     const running = command([LONG + probes], '--yes', '--allow-commands', '--junit', file('probe.xml'));
     await faultHolds();
     writeFileSync(file('gate'), '');
-    const figures = {
-      probes: [{ afterHealing: 'good', outages: [{ state: 'bad', detail: 'exit code 7: it is down' }] }],
-    };
+    // On a busy machine, late answers add further outages.
+    const down = expect.objectContaining({ state: 'bad', detail: 'exit code 7: it is down' });
+    const figures = { probes: [{ afterHealing: 'good', outages: expect.arrayContaining([down]) }] };
     expect((await running).result).toMatchObject({
       report: { summary: expect.stringMatching(/^Aborted: probe db/), figures },
     });

@@ -1,9 +1,11 @@
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
+import type { AppProbe } from '../file/app-probes.ts';
 import { parseDrill } from '../file/drill-file.ts';
 import { shippedDrills } from '../file/library.ts';
 import { verdictOf } from '../file/verdict.ts';
 import { ProbeLog } from '../probe/probe-log.ts';
 import { type Answer, AnswerLog } from './answer-log.ts';
+import { Application } from './application.ts';
 
 const drillWith = (...probes: string[]) =>
   parseDrill(`name: a\nsteps: [{wait: 1 s}]\nprobes: [{${probes.join('}, {')}}]`, 'a');
@@ -22,7 +24,7 @@ it.each([
   ['xxx', 'unknown', null, false],
 ])('judges %s as %s', (story, seen, holds, aborts) => {
   const drill = drillWith('name: db, tcp: "db:1", may fail for: 3 s, abort after: 4 s');
-  const log = new AnswerLog();
+  const log = new AnswerLog(drill.probes[0] as AppProbe);
   for (const [at, sign] of [...story].entries()) {
     const state = STATES[sign];
     if (state) log.add({ state, detail: '', fromMs: at * 1000, toMs: at * 1000 + 100 });
@@ -41,6 +43,36 @@ it.each([
     notGoodMs: new Map([['db', log.longestNotGoodMs]]),
   };
   expect(drill.aborts.some((one) => one.isMet(vitals))).toBe(aborts);
+});
+
+it.each([
+  ['run: x, may fail for: 2 s', 15_000, 15_000, 15_000],
+  ['run: x, may fail for: 20 s', 15_000, 15_000, 15_000],
+  ['run: x, may fail for: 500 ms', 900, 900, 900],
+  ['run: x', 2001, 2001, 2001],
+  ['run: x', 2000, 0, 0],
+  ['promql: up, at least: 1', 15_000, 0, 15_000],
+])('with %s, good answers after %i ms are bad for %i ms', (entries, tookMs, longestBadMs, longestNotGoodMs) => {
+  const log = new AnswerLog(drillWith(`name: db, timeout: 60 s, ${entries}`).probes[0] as AppProbe);
+  log.begin();
+  for (const fromMs of [0, tookMs]) log.add({ state: 'good', detail: '', fromMs, toMs: fromMs + tookMs });
+  expect(log.figures()).toMatchObject({ longestBadMs, longestNotGoodMs, totalBadMs: 2 * longestBadMs });
+});
+
+it('counts an attempt that still hangs, for the abort and in the report', async () => {
+  let nowMs = 0;
+  const hanging = Promise.withResolvers<void>();
+  const ask = vi
+    .fn(() => new Promise<Answer>(() => hanging.resolve()))
+    .mockResolvedValueOnce({ state: 'good', detail: '' });
+  const { probes } = drillWith('name: db, run: x, every: 100 ms, timeout: 60 s');
+  const application = new Application(probes, { ask, nowMs: () => nowMs });
+  await hanging.promise;
+  application.tryToBegin();
+  nowMs = 11_000;
+  expect(application.notGoodMs.get('db')).toBe(11_000);
+  application.finish({ healedAtMs: 0, hasWaited: true });
+  expect(application.figures()[0]?.outages).toMatchObject([{ state: 'bad', detail: 'no answer for 11 s' }]);
 });
 
 it.each([

@@ -1,5 +1,7 @@
-/** Turns the answers to one probe into outages. One lasts from the start of a failed attempt to the next good answer. */
+/** Turns the answers to one probe into outages. One lasts from the start of a failed or late attempt to the next good answer. */
+import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
 import type { ProbeFigures } from '../../../contract/drills.ts';
+import { type AppProbe, USUAL_TIMEOUT_MS } from '../file/app-probes.ts';
 
 const MAX_OUTAGES = 100;
 const MAX_DETAIL = 200;
@@ -15,8 +17,9 @@ export interface TimedAnswer extends Answer {
 }
 
 type Outage = ProbeFigures['outages'][number];
+type Period = Pick<Outage, 'fromMs' | 'toMs'>;
 
-const lengthOf = ({ fromMs, toMs }: Pick<Outage, 'fromMs' | 'toMs'>) => Math.ceil(toMs - fromMs);
+const lengthOf = ({ fromMs, toMs }: Period) => Math.ceil(toMs - fromMs);
 
 export function longest(outages: readonly Outage[], count: number): Outage[] {
   const kept = new Set(outages.toSorted((a, b) => lengthOf(b) - lengthOf(a)).slice(0, count));
@@ -33,6 +36,15 @@ export class AnswerLog {
   #notGoodSinceMs: number | null = null;
   #attempts = 0;
   #hasBegun = false;
+  readonly #lateMs: number;
+  readonly #lateState: Outage['state'];
+
+  constructor({ mayFailMs, abortAfterMs, question }: AppProbe) {
+    // Not the probe's own timeout: a generous one must not hide an application that hangs.
+    this.#lateMs = Math.min(USUAL_TIMEOUT_MS, mayFailMs || Infinity, abortAfterMs || Infinity);
+    // A slow Prometheus says nothing about the application.
+    this.#lateState = question.kind === 'promql' ? 'unknown' : 'bad';
+  }
 
   /** The steps begin. Failures before that are not theirs. */
   begin(): void {
@@ -40,7 +52,7 @@ export class AnswerLog {
   }
 
   add(answer: TimedAnswer): void {
-    const { state, fromMs, toMs } = answer;
+    const { state, toMs } = answer;
     const detail = answer.detail.slice(0, MAX_DETAIL).toWellFormed();
     this.last = { ...answer, detail };
     this.#attempts += 1;
@@ -52,6 +64,27 @@ export class AnswerLog {
       if (state !== 'good') this.falseStarts += 1;
       return;
     }
+    if (state === 'good') this.addWait(answer);
+    this.#count(this.last);
+  }
+
+  /** Counts the time that an attempt has waited for its answer, if that is late. */
+  addWait(wait: Period): void {
+    const detail = `no answer for ${formatDuration(lengthOf(wait))}`;
+    if (this.#isLate(wait)) this.#count({ ...wait, state: this.#lateState, detail });
+  }
+
+  /** `longestNotGoodMs`, with an attempt that has no answer yet. */
+  notGoodMsDuring(wait: Period | null): number {
+    if (wait === null || !this.#isLate(wait)) return this.longestNotGoodMs;
+    return Math.max(this.longestNotGoodMs, lengthOf({ ...wait, fromMs: this.#notGoodSinceMs ?? wait.fromMs }));
+  }
+
+  #isLate(wait: Period): boolean {
+    return this.#hasBegun && lengthOf(wait) > this.#lateMs;
+  }
+
+  #count({ state, detail, fromMs, toMs }: TimedAnswer): void {
     const open = this.#notGoodSinceMs === null ? undefined : this.#outages.at(-1);
     if (state !== 'good' && state !== open?.state) {
       this.#outages.push({ state, fromMs, toMs, detail });

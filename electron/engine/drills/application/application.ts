@@ -17,22 +17,26 @@ interface ApplicationParts {
 interface Asked {
   readonly probe: AppProbe;
   readonly log: AnswerLog;
+  /** When the running attempt began. */
+  askedAtMs: number | null;
   afterHealing: ProbeFigures['afterHealing'];
 }
 
 export class Application {
   readonly #asked: readonly Asked[];
   readonly #stopped = new AbortController();
+  readonly #nowMs: () => number;
   #hasBegun = false;
 
   /** Starts asking. */
   constructor(probes: readonly AppProbe[], parts: ApplicationParts) {
-    this.#asked = probes.map((probe) => ({ probe, log: new AnswerLog(), afterHealing: null }));
+    this.#nowMs = parts.nowMs;
+    this.#asked = probes.map((probe) => ({ probe, log: new AnswerLog(probe), askedAtMs: null, afterHealing: null }));
     for (const asked of this.#asked) void this.#keepAsking(asked, parts);
   }
 
   get notGoodMs(): Map<string, number> {
-    return new Map(this.#asked.map(({ probe, log }) => [probe.name, log.longestNotGoodMs]));
+    return new Map(this.#asked.map((asked) => [asked.probe.name, asked.log.notGoodMsDuring(this.#waitOf(asked))]));
   }
 
   /** How long to wait for good answers after the healing. */
@@ -66,6 +70,8 @@ export class Application {
     if (!this.#hasBegun) return [];
     return this.#asked.map((asked) => {
       const { probe, log } = asked;
+      const wait = this.#waitOf(asked);
+      if (wait !== null) log.addWait(wait);
       const last = log.last !== null && log.last.fromMs >= healedAtMs ? log.last : null;
       asked.afterHealing = last !== null && (hasWaited || last.state === 'good') ? last.state : 'unknown';
       return asked.afterHealing === 'good'
@@ -87,12 +93,19 @@ export class Application {
     this.#stopped.abort();
   }
 
-  async #keepAsking({ probe, log }: Asked, { ask, nowMs }: ApplicationParts): Promise<void> {
+  #waitOf({ askedAtMs }: Asked) {
+    return askedAtMs === null ? null : { fromMs: askedAtMs, toMs: this.#nowMs() };
+  }
+
+  async #keepAsking(asked: Asked, { ask, nowMs }: ApplicationParts): Promise<void> {
+    const { probe, log } = asked;
     // A signal of its own, because Node warns of more than ten listeners.
     const signal = AbortSignal.any([this.#stopped.signal]);
     while (!signal.aborted) {
       const fromMs = nowMs();
+      asked.askedAtMs = fromMs;
       const answer = await ask(probe, signal);
+      asked.askedAtMs = null;
       if (signal.aborted) return;
       log.add({ ...answer, fromMs, toMs: nowMs() });
       await delay(Math.max(0, fromMs + probe.everyMs - nowMs()), undefined, { signal }).catch(() => undefined);

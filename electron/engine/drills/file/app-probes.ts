@@ -5,6 +5,7 @@ import type { Expected } from './expectations.ts';
 import { commandIn } from './own-fault.ts';
 
 export const MAX_PROBES = 20;
+export const USUAL_TIMEOUT_MS = 2000;
 const MAX_NAME = 63;
 const MIN_MS = 100;
 const MAX_MS = 60_000;
@@ -109,7 +110,7 @@ function readProbe(given: Entries): AppProbe {
     text: [...written, `every ${formatDuration(everyMs)}`].join(', '),
     question,
     everyMs,
-    timeoutMs: ms('timeout', MIN_MS, MAX_MS) ?? 2000,
+    timeoutMs: ms('timeout', MIN_MS, MAX_MS) ?? USUAL_TIMEOUT_MS,
     mayFailMs: ms('may fail for') ?? 0,
     abortAfterMs: ms('abort after'),
   };

@@ -19,7 +19,12 @@ interface Case {
 }
 
 export function junitOf(runs: readonly (DrillReport | NotRun)[]): string {
-  return [`${JUNIT_HEAD} ${counts(runs.flatMap(casesOf))}>`, ...runs.flatMap(suiteOf), '</testsuites>', ''].join('\n');
+  const suites = runs.flatMap((run, at) => {
+    // Of cases with the same names, GitLab shows only the first.
+    const earlier = runs.slice(0, at).filter(({ drill }) => drill === run.drill).length;
+    return suiteOf(earlier === 0 ? run : { ...run, drill: `${run.drill} (run ${earlier + 1})` });
+  });
+  return [`${JUNIT_HEAD} ${counts(runs.flatMap(casesOf))}>`, ...suites, '</testsuites>', ''].join('\n');
 }
 
 function casesOf(run: DrillReport | NotRun): Case[] {

@@ -5,6 +5,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import type { DrillReport } from '../../../contract/drills.ts';
 import { FleetStore } from '../../store/store.ts';
 import { ProbeLog } from '../probe/probe-log.ts';
+import { junitOf } from './junit.ts';
 import { reportPage } from './report-page.ts';
 import { getReport, keepReport, listReports } from './reports.ts';
 
@@ -104,4 +105,10 @@ it('lists a report from before there were probes, and compares a later run with 
   const { html } = reportPage(getReport(store, 'o-00000002'));
   expect(html).toContain('<td>probe db, bad for<td>900 ms<td>unknown');
   expect(html).toContain('<td>bad for 900 ms<td>&#60;script&#62;');
+});
+
+it('gives each run of a drill its own name in JUnit', () => {
+  const xml = junitOf(['a', 'b', 'a', 'a'].map((drill) => ({ drill, reason: 'left out' })));
+  for (const names of [/(?<=<testsuite name=")[^"]+/g, /(?<=classname=")[^"]+/g])
+    expect(xml.match(names)).toEqual(['a', 'b', 'a (run 2)', 'a (run 3)']);
 });
