@@ -1,5 +1,5 @@
 /**
- * `npm run bench -- patroni [--reports FOLDER]`: the drill of docs/operating/drill-probes.md, on PostgreSQL under Patroni in the
+ * `npm run bench -- patroni [--reports FOLDER]`: the drill of docs/operating/drills.md, on PostgreSQL under Patroni in the
  * lab (needs root). Killing Synod's leader must pass. Cutting the primary off from the cluster must fail, by about the time in
  * which an independent client could not write.
  */
@@ -15,7 +15,7 @@ import { ended } from '../engine/engine-under-test.ts';
 import { until } from '../fixtures/until.ts';
 import { Testbed } from './incidents/testbed.ts';
 
-const MANUAL = new URL('../../docs/operating/drill-probes.md', import.meta.url);
+const MANUAL = new URL('../../docs/operating/drills.md', import.meta.url);
 const LEADER_KEY = Buffer.from('/service/orders/leader');
 const WRITE_EVERY_MS = 500;
 /** The probe's interval and its timeout. */
@@ -32,7 +32,8 @@ export async function benchPatroni(args: readonly string[]): Promise<void> {
   cleanUp.defer(() => testbed.down());
   const primary = await startDatabase(testbed, cleanUp);
   await sql('create table drill (at timestamptz); create table witness (id int)');
-  const cut = /```yaml\n(.*?)```/s.exec(readFileSync(MANUAL, 'utf8'))?.[1]?.replace('db1', primary) ?? '';
+  const cut =
+    /```yaml\n(name: primary-cut-off.*?)```/s.exec(readFileSync(MANUAL, 'utf8'))?.[1]?.replace('db1', primary) ?? '';
   const kill = `name: leader-killed\nsteps: [{kill: leader, for: 35 s}]\n${cut.slice(cut.indexOf('probes:'))}`;
   assert.equal(await judge(testbed, kill, values.reports), 'pass');
   assert.equal(await judge(testbed, cut, values.reports), 'fail');
