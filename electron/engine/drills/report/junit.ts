@@ -20,7 +20,7 @@ interface Case {
 
 export function junitOf(runs: readonly (DrillReport | NotRun)[]): string {
   const suites = runs.flatMap((run, at) => {
-    // Of cases with the same names, GitLab shows only the first.
+    // GitLab shows only one of several cases with the same names.
     const earlier = runs.slice(0, at).filter(({ drill }) => drill === run.drill).length;
     return suiteOf(earlier === 0 ? run : { ...run, drill: `${run.drill} (run ${earlier + 1})` });
   });
