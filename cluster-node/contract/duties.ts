@@ -5,6 +5,7 @@
 import * as z from 'zod';
 import { alertSettingsSchema } from './alert-settings.ts';
 import { backupSettingsSchema } from './backups.ts';
+import { proxySchema } from './outbound.ts';
 
 /** Holds no secret, so it may be shown. */
 export const dutiesSchema = z.object({
@@ -12,6 +13,7 @@ export const dutiesSchema = z.object({
   revision: z.number().int().min(1),
   alerts: alertSettingsSchema.optional(),
   backups: backupSettingsSchema.optional(),
+  proxy: proxySchema.optional(),
 });
 export type Duties = z.infer<typeof dutiesSchema>;
 

@@ -1,0 +1,41 @@
+/** How nodes reach services outside the cluster, and why that fails. Traffic between nodes uses none of this. */
+import * as z from 'zod';
+
+export const PROXY_SECRET = 'proxy/password';
+
+export const proxySchema = z.object({
+  /** Scheme, host and port. */
+  url: z.string(),
+  user: z.string().optional(),
+  /** Reached directly: domains with their subdomains, addresses and networks, as in NO_PROXY. */
+  except: z.array(z.string()),
+});
+export type ProxySettings = z.infer<typeof proxySchema>;
+
+export const reachedProxySchema = proxySchema.extend({ password: z.string().optional() });
+/** A proxy with what is needed to log in. */
+export type ReachedProxy = z.infer<typeof reachedProxySchema>;
+
+/** The proxy of a file of duties, if it has one. */
+export function proxyOf(
+  file: { duties: { proxy?: ProxySettings | undefined }; secrets: Readonly<Record<string, string>> } | null,
+): ReachedProxy | undefined {
+  return file?.duties.proxy && { ...file.duties.proxy, password: file.secrets[PROXY_SECRET] };
+}
+
+export const outboundCauses = [
+  'unknownName',
+  'unreachable',
+  'refused',
+  'silent',
+  'closed',
+  'untrusted',
+  'wrongName',
+  'expired',
+  'notTls',
+  'proxyUnreachable',
+  'proxyLogin',
+  'proxyRefused',
+  'unknown',
+] as const;
+export type OutboundCause = (typeof outboundCauses)[number];
