@@ -48,5 +48,5 @@ export const alertEntries = z.strictObject({
     .optional()
     .describe('How long a problem lasts before it is reported. Default: 10s.'),
   'console-url': consoleUrlSchema.optional().describe('The served console that messages link to.'),
-  receivers: z.array(receiverEntry).max(MOST_RECEIVERS).default([]),
+  receivers: z.array(receiverEntry).max(MOST_RECEIVERS).optional().describe('[] removes all.'),
 });

@@ -191,16 +191,18 @@ const backupEntries = z.strictObject({
   keep: readBy<Keep>((text) => readKeep(text) ?? { message: `give ${KEEP_FORMS}` })
     .optional()
     .describe(`Keep one for each of so many ${KEEP_FORMS}. Default: ${showKeep()}.`),
-  'encrypt-to': recipientsSchema.optional().describe('Public keys of age. Default: not encrypted.'),
+  'encrypt-to': recipientsSchema.optional().describe('Public keys of age. []: not encrypted.'),
   to: z
     .string()
     .overwrite((place) => place.replace(/\/+$/, ''))
     .refine(
-      (place) => [folderStoreSchema.shape.path, s3StoreSchema.shape.url].some((form) => form.safeParse(place).success),
+      (place) =>
+        place === 'off' ||
+        [folderStoreSchema.shape.path, s3StoreSchema.shape.url].some((form) => form.safeParse(place).success),
       'give https://HOST[:PORT]/BUCKET[/PREFIX] or an absolute path, with letters, digits, ".", "_" and "-"',
     )
     .optional()
-    .describe('A URL of S3, or a folder on every host. Default: on the hosts only.'),
+    .describe('A URL of S3, or a folder on every host. "off": on the hosts only.'),
   's3-access-key': s3StoreSchema.shape.accessKey.optional().describe('The id of the access key.'),
   's3-secret-file': z.string().min(1).max(4096).optional().describe('A file with its secret key. Default: as it is.'),
   's3-region': s3StoreSchema.shape.region.unwrap().optional().describe('Default: us-east-1.'),

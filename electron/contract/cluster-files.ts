@@ -21,6 +21,10 @@ export type GivenFile = z.infer<typeof givenFileSchema>;
 const fileStepSchema = membersPreviewSchema.pick({ title: true, runs: true, quorums: true, stopsWrites: true });
 export type FileStep = z.infer<typeof fileStepSchema>;
 
+/** `path`: on the engine's computer. `goesTo`: the server at which the nodes use its secret. */
+const secretFileSchema = z.object({ path: z.string(), goesTo: z.string() });
+export type SecretFile = z.infer<typeof secretFileSchema>;
+
 const filePlanSchema = z.object({
   name: nameSchema,
   /** null: the cluster does not exist yet. */
@@ -29,6 +33,8 @@ const filePlanSchema = z.object({
   newHosts: z.array(z.object({ name: nameSchema, login: z.string(), fingerprint: z.string().nullable() })),
   /** In their order. Without steps and new hosts, there is nothing to do. */
   steps: z.array(fileStepSchema),
+  /** Each file that a secret was read from. */
+  secretFiles: z.array(secretFileSchema).optional(),
   /** The changes of files and processes, if the hosts were examined for a step. */
   onHosts: clusterPlanSchema.nullable(),
   /** Names of the nodes that are deleted with their data. */
@@ -45,6 +51,10 @@ const filePlanSchema = z.object({
 export type FilePlan = z.infer<typeof filePlanSchema>;
 
 export const hasNothingToDo = ({ steps, newHosts }: FilePlan): boolean => steps.length + newHosts.length === 0;
+
+export function describeSecretFiles({ secretFiles = [] }: FilePlan): string[] {
+  return secretFiles.map(({ path, goesTo }) => `The secret in ${path} goes to the hosts, which use it at ${goesTo}.`);
+}
 
 /** Those that read a file fail with `badClusterFile`. */
 export const clusterFileCalls = {

@@ -1,5 +1,8 @@
 /** Decodes the text files that people give Synod, whichever editor or shell saved them. */
 
+/** A file with a password, a token or a secret key. */
+export const SECRET_FILE_BYTES = 65_536;
+
 /** Stands for bytes whose encoding is not known. A reader refuses a value that has it, and ignores it in comments. */
 const UNREADABLE = '\ufffd';
 

@@ -1,5 +1,5 @@
 /** What applying a cluster file does: objections, new hosts, and the steps with their usual previews. */
-import { type FilePlan, hasNothingToDo } from '../../../electron/contract/cluster-files.ts';
+import { describeSecretFiles, type FilePlan, hasNothingToDo } from '../../../electron/contract/cluster-files.ts';
 import { survived } from '../../../electron/contract/survival.ts';
 import { Fold } from '../../ui/fold.tsx';
 import { Objections } from '../../ui/objections.tsx';
@@ -54,6 +54,11 @@ export function FilePlanView({ plan }: { plan: FilePlan }) {
           ))}
         </ol>
       )}
+      {[...new Set(describeSecretFiles(plan))].map((text) => (
+        <p key={text} className="[overflow-wrap:anywhere]">
+          {text}
+        </p>
+      ))}
       {onHosts !== null && refusals.length === 0 && (
         <PlanView plan={{ ...onHosts, warnings: [], remedies: [], survival: [] }} />
       )}

@@ -3,7 +3,7 @@ import { dirname } from 'node:path';
 import type { Command } from 'commander';
 import { listed } from '../../../cluster-node/contract/wording.ts';
 import { clusterFileJsonSchema, MAX_CLUSTER_FILE_CHARACTERS } from '../../contract/cluster-file-format.ts';
-import { type FilePlan, type GivenFile, hasNothingToDo } from '../../contract/cluster-files.ts';
+import { describeSecretFiles, type FilePlan, type GivenFile, hasNothingToDo } from '../../contract/cluster-files.ts';
 import type { HostView } from '../../contract/model.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { again, commandLine } from '../again.ts';
@@ -90,7 +90,8 @@ export async function applyFromFile(given: FileOptions): Promise<void> {
         throw refused(plan, 'The hosts were added to the fleet, and nothing was changed on them.');
       refuseOtherPlan(plan, given);
     }
-    if (isAgreedTo(plan, given)) note(...plan.warnings.map((warning) => `  note: ${warning}`));
+    if (isAgreedTo(plan, given))
+      note(...[...describeSecretFiles(plan), ...plan.warnings].map((warning) => `  note: ${warning}`));
     else await agreeAtTerminal(plan);
     const order = {
       plan: plan.hash ?? '',

@@ -1,6 +1,6 @@
 /** Plans and previews as text. */
 import { listed } from '../../../cluster-node/contract/wording.ts';
-import { type FilePlan, hasNothingToDo } from '../../contract/cluster-files.ts';
+import { describeSecretFiles, type FilePlan, hasNothingToDo } from '../../contract/cluster-files.ts';
 import type { ClusterPlan } from '../../contract/clusters.ts';
 import type { QuorumAt } from '../../contract/members.ts';
 import type { Failure } from '../../contract/model.ts';
@@ -47,8 +47,9 @@ export function describePlan(plan: ClusterPlan): Lines {
 
 export function describeFilePlan(plan: FilePlan): Lines {
   const { name, newHosts, steps, onHosts, deletes } = plan;
-  if (plan.refusals.length > 0) return notesOf(plan);
-  if (hasNothingToDo(plan)) return [...notesOf(plan), `Nothing to do: ${name} is as the file describes it.`];
+  const notes = notesOf({ ...plan, warnings: [...describeSecretFiles(plan), ...plan.warnings] });
+  if (plan.refusals.length > 0) return notes;
+  if (hasNothingToDo(plan)) return [...notes, `Nothing to do: ${name} is as the file describes it.`];
   return [
     newHosts.map(
       ({ name: host, login, fingerprint }) =>
@@ -60,7 +61,7 @@ export function describeFilePlan(plan: FilePlan): Lines {
       quorums.map((quorum) => `     ${describeQuorum(quorum)}`),
     ]),
     onHosts?.hosts.map(describeHost) ?? [],
-    notesOf(plan),
+    notes,
     newHosts.length > 0 ? 'New hosts are checked once they are in the fleet, before any host is changed.' : [],
     deletes.length > 0 ? `This deletes the data of ${listed(deletes)}.` : [],
   ];

@@ -1,26 +1,29 @@
 /** The section `alerts` of a cluster file: the step that brings a cluster to it, and the entries for a cluster. */
-import { readFile } from 'node:fs/promises';
 import type * as z from 'zod';
 import { type Receiver, secretNameOf } from '../../../cluster-node/contract/alert-settings.ts';
 import { DEFAULT_ALERT_AFTER_MS } from '../../../cluster-node/contract/alerts.ts';
 import type { DutiesFile } from '../../../cluster-node/contract/duties.ts';
 import { listed } from '../../../cluster-node/contract/wording.ts';
 import { receiverKinds } from '../../contract/alert-view.ts';
-import { type AlertChange, mailServerText, type NewReceiver, newReceiverSchema } from '../../contract/alerts.ts';
+import {
+  type AlertChange,
+  mailServerIn,
+  mailServerText,
+  type NewReceiver,
+  newReceiverSchema,
+} from '../../contract/alerts.ts';
 import { type alertEntries, LEFT_OUT, type ReceiverEntry } from '../../contract/cluster-file-alerts.ts';
-import { decodeText } from '../../contract/text-file.ts';
 import { alertSettings, receiverOf } from '../alerts/changes.ts';
 import { canonicalJson } from '../provision/plan/canonical-json.ts';
 import { storedDuties } from '../provision/rollout/duties.ts';
 import type { StoredCluster } from '../store/records.ts';
-import { pathOf } from './file-hosts.ts';
+import type { NamedFiles } from './named-files.ts';
 import { beginPart, clusterIdOf, type FileParts, type FileWork, type Step } from './parts.ts';
 import type { ReadFile } from './read-file.ts';
 
 interface Given {
   readonly read: ReadFile;
-  /** Relative paths start here. Missing: they are refused. */
-  readonly folder: string | undefined;
+  readonly files: NamedFiles;
   readonly cluster: StoredCluster | null;
 }
 
@@ -30,9 +33,15 @@ export async function alertSteps(parts: FileParts, given: Given): Promise<Step[]
   if (file.alerts === undefined) return [];
   const now = given.cluster && (await storedDuties(parts, given.cluster.clusterId));
   const { receivers: present = [], afterMs = DEFAULT_ALERT_AFTER_MS, consoleUrl } = now?.duties.alerts ?? {};
+  // Lines that were lost must not switch the alerts off.
+  if (file.alerts.receivers === undefined && present.length > 0)
+    refuse(
+      ['alerts'],
+      `${file.name} has receivers, and "receivers" is missing. To remove them, write "receivers: []".`,
+    );
   const wanted: NewReceiver[] = [];
-  for (const [at, entry] of file.alerts.receivers.entries()) {
-    const one = await receiverIn(parts, { ...given, now, entry, at });
+  for (const [at, entry] of (file.alerts.receivers ?? []).entries()) {
+    const one = await receiverIn({ ...given, now, entry, at });
     if (wanted.some(({ name }) => name === one.name))
       refuse(['alerts', 'receivers', at], `two receivers are named ${one.name}.`);
     wanted.push(one);
@@ -63,28 +72,34 @@ export async function alertSteps(parts: FileParts, given: Given): Promise<Step[]
   return [{ title: `Alerts: ${listed(said)}`, isDuty: true, begin }];
 }
 
-async function receiverIn(
-  { world }: FileParts,
-  { read, folder, now, entry, at }: Given & { now: DutiesFile | null; entry: ReceiverEntry; at: number },
-): Promise<NewReceiver> {
-  const refuse = (message: string, ...field: string[]) => read.refuse(['alerts', 'receivers', at, ...field], message);
-  const textOf = async (field: 'ca' | 'secret-file') => {
-    const path = entry[field];
-    if (path === undefined || (field === 'ca' && path.includes('-----BEGIN'))) return path;
-    const whole = pathOf({ world }, path, folder) ?? refuse(`"${field}" needs an absolute path here.`, field);
-    return readFile(whole).then(decodeText, (error: NodeJS.ErrnoException) =>
-      refuse(`"${field}" cannot be read: ${error.code}.`, field),
-    );
-  };
+/** The server, and the login there. A secret that the cluster has is used for no other destination. */
+function destinationOf(entry: ReceiverEntry): string {
+  const { smtp = '', user, alertmanager, webhook, heartbeat } = entry;
+  const server = mailServerIn(smtp);
+  if (server !== null) return `${mailServerText(server).toLowerCase()} as ${user}`;
+  return URL.parse(alertmanager ?? webhook ?? heartbeat ?? '')?.origin ?? 'this server';
+}
+
+async function receiverIn({
+  read,
+  files,
+  now,
+  entry,
+  at,
+}: Given & { now: DutiesFile | null; entry: ReceiverEntry; at: number }): Promise<NewReceiver> {
+  const path = ['alerts', 'receivers', at];
+  const refuse = (message: string, ...field: string[]) => read.refuse([...path, ...field], message);
   const kind = receiverKinds.find((one) => entry[one] !== undefined) ?? 'mail';
   const { name = kind, mail: to, smtp, from, user } = entry;
-  const isKnown = now?.duties.alerts?.receivers.some((one) => one.name === name && one.kind === kind);
-  const inFile = (await textOf('secret-file'))?.split('\n')[0];
+  const destination = destinationOf(entry);
+  const before = now?.duties.alerts?.receivers.find((one) => one.name === name && one.kind === kind);
+  const kept = before && destinationOf(entryOf(before, now)) === destination ? now?.secrets : undefined;
+  const inFile = await files.secret([...path, 'secret-file'], entry['secret-file'], destination);
   const secret = () =>
     inFile ??
-    (isKnown ? now?.secrets[secretNameOf({ name })] : undefined) ??
+    kept?.[secretNameOf({ name })] ??
     refuse(
-      `the cluster does not have the ${kind === 'mail' ? 'password' : 'whole URL'} of ${name}: give "secret-file".`,
+      `the cluster does not have the ${kind === 'mail' ? 'password' : 'whole URL'} of ${name} for ${destination}: give "secret-file".`,
     );
   const written = kind === 'mail' ? '' : (entry[kind] ?? '');
   const url = written.endsWith(LEFT_OUT) ? secret().trim() : written;
@@ -93,7 +108,8 @@ async function receiverIn(
   if (URL.parse(url)?.origin !== URL.parse(written)?.origin)
     refuse(`the secret URL of ${name} is at another host: give "secret-file" with the whole URL.`, kind);
   const own = kind === 'mail' ? { to, smtp, from, user, password: user === undefined ? undefined : secret() } : { url };
-  const parsed = newReceiverSchema.safeParse({ kind, name, ca: await textOf('ca'), ...own });
+  const ca = await files.certificates([...path, 'ca'], entry.ca);
+  const parsed = newReceiverSchema.safeParse({ kind, name, ca, ...own });
   if (!parsed.success) return refuse(`${name}: ${parsed.error.issues[0]?.message}.`);
   try {
     receiverOf(parsed.data);
@@ -111,13 +127,15 @@ export async function alertEntriesOf(
   const now = await storedDuties(parts, clusterId);
   const { receivers = [], afterMs = DEFAULT_ALERT_AFTER_MS, consoleUrl } = now?.duties.alerts ?? {};
   if (receivers.length === 0) return {};
-  const entries = receivers.map((receiver): ReceiverEntry => {
-    const { name, ca } = receiver;
-    if (receiver.kind === 'mail')
-      return { name, mail: receiver.to, smtp: mailServerText(receiver), from: receiver.from, user: receiver.user, ca };
-    const url = now?.secrets[secretNameOf(receiver)];
-    const isBare = url === receiver.origin || url === `${receiver.origin}/`;
-    return { name, [receiver.kind]: isBare ? url : `${receiver.origin}${LEFT_OUT}`, ca };
-  });
+  const entries = receivers.map((receiver) => entryOf(receiver, now));
   return { alerts: { after: `${afterMs / 1000}s`, 'console-url': consoleUrl, receivers: entries } };
+}
+
+function entryOf(receiver: Receiver, now: DutiesFile | null): ReceiverEntry {
+  const { name, ca } = receiver;
+  if (receiver.kind === 'mail')
+    return { name, mail: receiver.to, smtp: mailServerText(receiver), from: receiver.from, user: receiver.user, ca };
+  const url = now?.secrets[secretNameOf(receiver)];
+  const isBare = url === receiver.origin || url === `${receiver.origin}/`;
+  return { name, [receiver.kind]: isBare ? url : `${receiver.origin}${LEFT_OUT}`, ca };
 }

@@ -1,6 +1,5 @@
 /** The steps that bring a cluster to the file's intermediate and client CAs. */
-import { readFile, stat } from 'node:fs/promises';
-import { CERTIFICATE_FILE_BYTES, certificateFileText, type TrustChange } from '../../contract/cas.ts';
+import type { TrustChange } from '../../contract/cas.ts';
 import type { ClusterFile } from '../../contract/cluster-file-format.ts';
 import { nodeAddressesOf } from '../../contract/host-network.ts';
 import { subjectOf } from '../certificates/ca-files.ts';
@@ -13,7 +12,8 @@ import { rotation } from '../provision/rollout/rotation.ts';
 import { trustChange } from '../provision/rollout/trust-change.ts';
 import { advice, objections } from '../status/advice.ts';
 import type { StoredCluster } from '../store/records.ts';
-import { type FileHost, pathOf } from './file-hosts.ts';
+import type { FileHost } from './file-hosts.ts';
+import type { NamedFiles } from './named-files.ts';
 import { beginPart, type FileParts, type FileWork, type Objections, type Step } from './parts.ts';
 import type { ReadFile } from './read-file.ts';
 
@@ -21,26 +21,18 @@ import type { ReadFile } from './read-file.ts';
 export async function clientCasOf(
   parts: FileParts,
   { file, refuse }: ReadFile,
-  { folder, cluster }: { folder: string | undefined; cluster: StoredCluster | null },
+  { files, cluster }: { files: NamedFiles; cluster: StoredCluster | null },
 ): Promise<string[]> {
-  const read = async (written: string): Promise<string[]> => {
+  const all = (file['client-cas'] ?? []).map(async (written, at) => {
     // One that the cluster has may have expired since.
     const present = cluster?.trust?.clientCas.find((one) => one.trim() === written);
     if (present !== undefined) return [present];
-    const text = written.includes('-----BEGIN') ? written : await textAt(pathOf(parts, written, folder));
-    return clientCasIn([text], parts.clock());
-  };
-  const all = (file['client-cas'] ?? []).map((written, at) =>
-    read(written).catch((error: unknown) => refuse(['client-cas', at], `"client-cas": ${failureOf(error).message}`)),
-  );
+    const text = (await files.certificates(['client-cas', at], written)) ?? '';
+    return clientCasIn([text], parts.clock()).catch((error: unknown) =>
+      refuse(['client-cas', at], `"client-cas": ${failureOf(error).message}`),
+    );
+  });
   return [...new Set((await Promise.all(all)).flat())];
-}
-
-async function textAt(path: string | null): Promise<string> {
-  if (path === null) throw new Error('give a certificate, or a path that begins with / or ~.');
-  const found = await stat(path);
-  if (!found.isFile() || found.size > CERTIFICATE_FILE_BYTES) throw new Error(`${path} is no file of certificates.`);
-  return certificateFileText(await readFile(path));
 }
 
 interface Wish {

@@ -12,12 +12,13 @@ import { backupSteps } from './backup-steps.ts';
 import { caSteps, clientCasOf } from './ca-steps.ts';
 import { hasOtherLogin, hostsOf, isKeyUnknown, isSettled } from './file-hosts.ts';
 import { hasOtherLabels, hostSteps, meetHosts } from './host-steps.ts';
+import { namedFiles } from './named-files.ts';
 import { creation } from './new-cluster.ts';
 import type { FileParts, Objections, Steps } from './parts.ts';
 import { changes } from './present-cluster.ts';
 import { readClusterFile } from './read-file.ts';
 
-export interface FileFacts extends Steps, Pick<FilePlan, 'newHosts' | 'survival'> {
+export interface FileFacts extends Steps, Pick<FilePlan, 'newHosts' | 'survival' | 'secretFiles'> {
   readonly file: ClusterFile;
   readonly clientCas: readonly string[];
   /** null: it does not exist yet. */
@@ -30,7 +31,8 @@ export async function observeFile(parts: FileParts, given: GivenFile): Promise<F
   const { file } = read;
   const hosts = await hostsOf(parts, read, given.folder);
   const cluster = parts.store.listClusters().find(({ name }) => name === file.name) ?? null;
-  const clientCas = await clientCasOf(parts, read, { folder: given.folder, cluster });
+  const files = namedFiles(parts, read, given.folder);
+  const clientCas = await clientCasOf(parts, read, { files, cluster });
   const met = await meetHosts(parts, hosts);
   const ofHosts = await hostSteps(parts, hosts, cluster?.clusterId);
   const missing = hosts.filter(
@@ -45,8 +47,8 @@ export async function observeFile(parts: FileParts, given: GivenFile): Promise<F
       })
     : changes(parts, { file, hosts, cluster }));
   const ofCas = await caSteps(parts, { file, hosts, cluster, clientCas });
-  const ofAlerts = await alertSteps(parts, { read, folder: given.folder, cluster });
-  const ofBackups = await backupSteps(parts, { read, folder: given.folder, cluster });
+  const ofAlerts = await alertSteps(parts, { read, files, cluster });
+  const ofBackups = await backupSteps(parts, { read, files, cluster });
   const steps = [...ofHosts, ...ofCluster.steps, ...ofCas.steps, ...ofAlerts, ...ofBackups];
   const logins = hosts.map(({ login }) => login);
   const survival = plannedSurvival(logins);
@@ -65,7 +67,8 @@ export async function observeFile(parts: FileParts, given: GivenFile): Promise<F
     login: `${user}@${address}, port ${port}${via === null ? '' : `, via ${via}`}`,
     fingerprint: entry.fingerprint ?? null,
   }));
-  return { file, clientCas, cluster, newHosts, steps, onHosts: ofCluster.onHosts, survival, objections };
+  const { secretFiles } = files;
+  return { file, clientCas, secretFiles, cluster, newHosts, steps, onHosts: ofCluster.onHosts, survival, objections };
 }
 
 /** Pure. */
@@ -97,6 +100,7 @@ export function showPlan(facts: FileFacts): FilePlan {
       quorums,
       stopsWrites,
     })),
+    secretFiles: facts.secretFiles,
     onHosts,
     survival,
     refusals,

@@ -7,7 +7,7 @@ import { FailureError } from '../failures/failure.ts';
 import { notKnown, spelledAs, textIn, writtenTree } from '../yaml/written.ts';
 
 type Schema = z.core.JSONSchema.JSONSchema;
-type Path = readonly PropertyKey[];
+export type Path = readonly PropertyKey[];
 
 export interface ReadFile {
   readonly file: ClusterFile;
@@ -45,7 +45,7 @@ export function readClusterFile(text: string, source: string): ReadFile {
 }
 
 const idOf = (path: Path): string => JSON.stringify(path);
-const nameOf = (path: Path): string => `"${path.findLast((part) => typeof part === 'string')}"`;
+export const nameOf = (path: Path): string => `"${path.findLast((part) => typeof part === 'string')}"`;
 
 /** For a choice of forms, the issues of the form that was written. */
 function causesOf(issue: z.core.$ZodIssue): { path: Path; message: string }[] {
@@ -61,7 +61,10 @@ function valueOf(node: Node | null, schema: Schema, path: Path, reading: Reading
     forms.find(({ type }) => [type].flat().some((one) => types.includes(one ?? '')));
   const [map, list, word] = [formOf('object'), formOf('array'), formOf('string', 'integer', 'number', 'boolean')];
   if (node === null || (isScalar(node) && node.value === null))
-    return map && !word ? {} : reading.refuse(path, `${nameOf(path)} has no value.`);
+    // A section whose lines are commented out counts as left out.
+    return map && !word && typeof path.at(-1) === 'string'
+      ? undefined
+      : reading.refuse(path, `${nameOf(path)} has no value.`);
   if (isMap<Node, Node | null>(node) && map) return entriesOf(node, map, path, reading);
   const words = isSeq<Node | null>(node) ? node.items : [node];
   if (list && (isSeq(node) || (isScalar(node) && !word))) return itemsOf(node, list, path, reading);
@@ -83,7 +86,7 @@ function entriesOf(node: YAMLMap<Node, Node | null>, schema: Schema, path: Path,
     if (entries.has(name)) return reading.refuse(at, `"${name}" is given twice.`);
     entries.set(name, valueOf(value, form, at, reading));
   }
-  return Object.fromEntries(entries);
+  return Object.fromEntries([...entries].filter(([, value]) => value !== undefined));
 }
 
 /** One text with commas is a list, too, as on the command line. */

@@ -1,0 +1,51 @@
+/** Reads the small files that people name, so that a large one, given by mistake, costs neither memory nor time. */
+import { createReadStream } from 'node:fs';
+import { stat } from 'node:fs/promises';
+
+const REASONS: Readonly<Record<string, string>> = {
+  ENOENT: 'there is no such file or folder',
+  ENOTDIR: 'there is no such file or folder',
+  EACCES: 'permission to read it is denied',
+  EISDIR: 'it is a folder',
+  EFTYPE: 'this is not a regular file',
+};
+
+/** Its message is the reason alone. The path may be a secret that was given in place of its file. */
+export class FileNotRead extends Error {
+  /** The system's. `EFBIG`: it is too large. `EFTYPE`: it is a pipe or a device. */
+  readonly code: string;
+
+  constructor(code = '', reason = REASONS[code] ?? `it cannot be read (${code})`) {
+    super(reason);
+    this.code = code;
+  }
+}
+
+const tooLarge = (maxBytes: number) =>
+  new FileNotRead('EFBIG', `it is too large: the limit is ${maxBytes.toLocaleString('en-US')} bytes`);
+
+/** `allowsPipe`: for a command, which a person can end if nobody writes to the pipe. Throws FileNotRead. */
+export async function readSmallFile(path: string, maxBytes: number, { allowsPipe = false } = {}): Promise<Buffer> {
+  try {
+    const found = await stat(path);
+    if (found.isDirectory()) throw new FileNotRead('EISDIR');
+    if (!found.isFile() && !allowsPipe) throw new FileNotRead('EFTYPE');
+    if (found.size > maxBytes) throw tooLarge(maxBytes);
+    // Pipes, devices and the files of /proc do not tell their size.
+    return await readSmallStream(createReadStream(path), maxBytes);
+  } catch (error) {
+    throw error instanceof FileNotRead ? error : new FileNotRead((error as NodeJS.ErrnoException).code);
+  }
+}
+
+/** Throws FileNotRead `EFBIG`, and the stream's errors. */
+export async function readSmallStream(stream: AsyncIterable<Buffer>, maxBytes: number): Promise<Buffer> {
+  const chunks: Buffer[] = [];
+  let bytes = 0;
+  for await (const chunk of stream) {
+    bytes += chunk.length;
+    if (bytes > maxBytes) throw tooLarge(maxBytes);
+    chunks.push(chunk);
+  }
+  return Buffer.concat(chunks);
+}
