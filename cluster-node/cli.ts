@@ -2,7 +2,7 @@
  * `synod-node`: everything that runs on a host, in one program. `run` is the node; `agent` serves one SSH session; `supervise`
  * keeps a node running where no service manager does; `pause` stops a node for a while; `inspect` reads a data folder, and `salvage`
  * does so for a recovery; `backup` takes, copies or reads a scheduled backup; `maintenance` takes or releases the host's turn;
- * `drives` reads SMART;
+ * `drives` reads SMART; `send` writes backups to a folder for a node in a sandbox;
  * `version` prints the release. Each command loads only its own part, because a host runs several of these processes.
  */
 import { parseArgs } from 'node:util';
@@ -35,6 +35,8 @@ async function main(argv: readonly string[]): Promise<number> {
       return (await import('./alerts/alert-thread.ts')).serveAlerts();
     case 'backup':
       return (await import('./backups/jobs.ts')).runBackupJob();
+    case 'send':
+      return (await import('./backups/sender.ts')).runSender();
     case 'maintenance':
       return (await import('./maintenance/command.ts')).runMaintenance(rest);
     case 'drives':

@@ -3,7 +3,7 @@
  * and a store that hangs never cost a node time or memory.
  */
 import { createHash } from 'node:crypto';
-import { writeSync } from 'node:fs';
+import { closeSync, writeSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { setPriority } from 'node:os';
 import { backupJobSchema, type BackupJob, type JobOf, type ReachedStore } from '../contract/backup-jobs.ts';
@@ -42,8 +42,10 @@ function watchOver(): () => void {
   let idleMs = 0;
   setInterval(() => {
     idleMs += 250;
-    if (idleMs >= STALLED_MS)
+    if (idleMs >= STALLED_MS) {
       writeSync(process.stderr.fd, `nothing was read or written for ${formatDuration(STALLED_MS)}\n`);
+      closeSync(process.stderr.fd);
+    }
     if (idleMs >= STALLED_MS || process.ppid !== parent) process.kill(process.pid, 'SIGKILL');
   }, 250);
   return () => void (idleMs = 0);

@@ -24,6 +24,7 @@ class Site {
   nowUnixMs = START;
   leader = 1;
   isStoreUp = true;
+  isMounted = true;
   store: BackupNote[] = [];
   readonly taken: BackupNote[] = [];
   readonly hosts = VOTERS.map(() => new Host());
@@ -96,6 +97,7 @@ class Site {
         const all = [...new Set([...this.store, ...notes])];
         const expired = expiredOf(all, keep, this.nowUnixMs);
         this.store = all.filter(({ name }) => !expired.has(name));
+        return { isOnOwnDisk: !this.isMounted };
       },
       remove: async (note) => void (host.files = host.files.filter((one) => one !== note)),
       onFailure: () => undefined,
@@ -233,4 +235,16 @@ it.each([1, 2, 3])('a day with flapping links, restarts and a failing store, see
   expect(timesOf(site.hosts.flatMap(({ files }) => files))).toEqual(timesOf(kept));
   expect(timesOf(site.store)).toEqual(timesOf(kept));
   expect(kept.filter((note) => site.holders(note).length < 2)).toEqual([]);
+});
+
+it('tells all nodes that a backup has stayed on its host, until one has left it', async () => {
+  const site = await new Site(HOUR).start(...VOTERS);
+  const told = () => site.hosts.map(({ keeper }) => keeper?.report().ownDiskOf);
+  site.isMounted = false;
+  await site.pass(HOUR / 2);
+  expect(told()).toEqual([2, 2, 2]);
+  site.isMounted = true;
+  await site.host(3).keeper?.takeNow();
+  await site.pass(MINUTE);
+  expect(told()).toEqual([undefined, undefined, undefined]);
 });

@@ -35,7 +35,7 @@ export interface KeeperPort {
   room(): Promise<{ readonly spareBytes: number; readonly stateBytes: number }>;
   take(policy: Policy): Promise<BackupNote>;
   copy(backup: BackupNote, fromMember: number): Promise<void>;
-  send(backups: readonly BackupNote[], policy: Policy): Promise<void>;
+  send(backups: readonly BackupNote[], policy: Policy): Promise<{ readonly isOnOwnDisk: boolean }>;
   remove(backup: BackupNote, why: 'expired' | 'room'): Promise<void>;
   onFailure(text: string): void;
 }
@@ -66,6 +66,7 @@ export class BackupKeeper {
   readonly #troubles = new Map<Task, string>();
   #backups: BackupNote[] = [];
   #sent = { revision: 0, unixMs: 0 };
+  #ownDiskOf: number | undefined;
   #doing: Task | null = null;
   #lastAtUnixMs: number | null = null;
   #looked = { lookedAtUnixMs: 0, isSettled: false };
@@ -117,7 +118,12 @@ export class BackupKeeper {
   report(): BackupReport {
     const [text] = this.#troubles.values();
     const failed = text === undefined ? null : ({ condition: 'backupFailed', text, nextStep: NEXT_STEP } as const);
-    return { ...this.#looked, lastAtUnixMs: this.#lastAtUnixMs, trouble: failed ?? this.#overdue() };
+    return {
+      ...this.#looked,
+      ownDiskOf: this.#ownDiskOf,
+      lastAtUnixMs: this.#lastAtUnixMs,
+      trouble: failed ?? this.#overdue(),
+    };
   }
 
   /** Takes a backup now, due or not, and sends it to the store. Rejects with the reason. */
@@ -178,6 +184,9 @@ export class BackupKeeper {
     // Remembered, so that nobody sends it again while its sender is away.
     const sent = holdings.filter(({ revision }) => revision === policy.revision).map(({ sentUnixMs }) => sentUnixMs);
     this.#sent = { revision: policy.revision, unixMs: Math.max(0, ...sent) };
+    this.#ownDiskOf = holdings.find(
+      (one) => one.revision === policy.revision && one.sentUnixMs === this.#sent.unixMs && one.ownDiskOf !== undefined,
+    )?.ownDiskOf;
     const needs = needsOf(survey, policy);
     const isSettled = !(needs.take ?? needs.send ?? needs.copy);
     if (hasQuorum) this.#looked = { lookedAtUnixMs: survey.nowUnixMs, isSettled };
@@ -252,7 +261,8 @@ export class BackupKeeper {
 
   async #send(policy: Policy): Promise<void> {
     const backups = newestFirst(this.#backups, this.#port.nowUnixMs()).filter((one) => isSuitable(one, policy));
-    await this.#port.send(backups, policy);
+    const { isOnOwnDisk } = await this.#port.send(backups, policy);
+    this.#ownDiskOf = isOnOwnDisk ? this.#port.self.memberSlot : undefined;
     this.#sent = { revision: policy.revision, unixMs: backups[0]?.createdAtUnixMs ?? 0 };
   }
 
@@ -291,6 +301,7 @@ export class BackupKeeper {
       revision,
       backups: [...this.#backups],
       sentUnixMs: this.#sent.revision === revision ? this.#sent.unixMs : 0,
+      ownDiskOf: this.#sent.revision === revision ? this.#ownDiskOf : undefined,
       doing: this.#doing,
       failures: Object.fromEntries([...this.#failures].map(([task, { text }]) => [task, text])),
     };

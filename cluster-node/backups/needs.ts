@@ -16,6 +16,8 @@ export const holdingSchema = z.object({
   backups: z.array(backupNoteSchema),
   /** The time of the newest backup that it knows to be in the store of that revision. */
   sentUnixMs: z.number(),
+  /** The member that has sent it, if the folder was on its host's own disk. */
+  ownDiskOf: z.number().int().optional(),
   doing: z.string().nullable(),
   /** Why its last attempt has failed, by task. */
   failures: z.record(z.string(), z.string()),

@@ -15,6 +15,7 @@ import {
   backupName,
   backupNoteSchema,
   DEFAULT_KEEP,
+  handlingOf,
   S3_SECRET,
 } from '../contract/backups.ts';
 import type { DutiesFile } from '../contract/duties.ts';
@@ -25,7 +26,8 @@ import { answer, holdingOf } from './exchange.ts';
 import { FolderStore, leftoversIn } from './folder-store.ts';
 import { BackupKeeper, type KeeperPort } from './keeper.ts';
 import type { Policy } from './needs.ts';
-import { runJob } from './run-job.ts';
+import { MOST_JOB_MS, runJob } from './run-job.ts';
+import { sendBackups } from './sender.ts';
 import { notesIn, removeBackup, writeNote } from './store.ts';
 
 export interface NodeBackupsParts {
@@ -103,7 +105,8 @@ export class NodeBackups {
   }
 
   report(): BackupReport {
-    return this.#keeper.report();
+    const handling = handlingOf(this.#duties?.duties.backups);
+    return { ...this.#keeper.report(), everyMs: this.#parts.everyMs, handling };
   }
 
   /** Old backups then make room for the log. */
@@ -121,7 +124,7 @@ export class NodeBackups {
   test({ testId, timeoutMs }: AdminParams<'testBackup'>): Promise<AdminResult<'testBackup'>> {
     if (this.#test?.testId !== testId) {
       const ended = this.#keeper.takeNow().then(
-        (note) => ({ state: 'taken', note }) as const,
+        (note) => ({ state: 'taken', note, isOnOwnDisk: this.report().ownDiskOf !== undefined }) as const,
         ({ message }: Error) => ({ state: 'failed', reason: message }) as const,
       );
       this.#test = { testId, ended };
@@ -211,19 +214,19 @@ export class NodeBackups {
     await runJob(job, this.#limits(note.fileBytes / NETWORK_BYTES_PER_MS));
   }
 
-  async #send(notes: readonly BackupNote[], { store, keep = DEFAULT_KEEP }: Policy): Promise<void> {
-    if (store === undefined) return;
+  async #send(notes: readonly BackupNote[], { store, keep = DEFAULT_KEEP }: Policy): ReturnType<KeeperPort['send']> {
+    if (store === undefined) return { isOnOwnDisk: false };
     const secretKey = this.#duties?.secrets[S3_SECRET] ?? '';
     if (store.kind === 's3' && secretKey === '') throw new Error(`the secret key for ${store.url} is not set`);
     const { clusterId } = this.#parts.loaded.config;
     const reached = store.kind === 's3' ? { ...store, secretKey } : store;
-    await runJob(
+    return sendBackups(
       { kind: 'send', ...(await this.#prepared()), clusterId, notes: [...notes], store: reached, keep },
       this.#limits(notes.reduce((sum, { fileBytes }) => sum + fileBytes, 0) / NETWORK_BYTES_PER_MS),
     );
   }
 
   #limits(forBytesMs: number) {
-    return { timeoutMs: Math.min(LEAST_JOB_MS + forBytesMs, 86_400_000), signal: this.#closed.signal };
+    return { timeoutMs: Math.min(LEAST_JOB_MS + forBytesMs, MOST_JOB_MS), signal: this.#closed.signal };
   }
 }

@@ -1,18 +1,23 @@
 /** Starts `synod-node backup` for a node. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { setImmediate as nextTurn } from 'node:timers/promises';
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { type BackupJob, jobLine } from '../contract/backup-jobs.ts';
 import { formatDuration, roughly } from '../contract/wording.ts';
 import { written } from './exchange.ts';
 
 const MOST_SAID = 500;
+const EXIT_MS = 5000;
+export const MOST_JOB_MS = 86_400_000;
 
-interface JobOptions {
-  /** A piece needs to be valid only until the next is requested. */
-  readonly input?: Iterable<Uint8Array>;
+export interface JobLimits {
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
+}
+
+interface JobOptions extends JobLimits {
+  /** A piece needs to be valid only until the next is requested. */
+  readonly input?: Iterable<Uint8Array>;
 }
 
 /** Resolves with what the job has printed. Rejects with its reason. */
@@ -23,7 +28,13 @@ export async function runJob(job: BackupJob, { input = [], timeoutMs, signal }: 
     signal: AbortSignal.any([signal, late]),
     killSignal: 'SIGKILL',
   });
-  const ended = once(child, 'close');
+  // A job that hangs in a mount may outlive SIGKILL. It closes its standard error when it gives up.
+  const gaveUp = async () => {
+    await once(child.stderr, 'end');
+    await sleep(EXIT_MS, null, { ref: false });
+    return [child.exitCode, 'SIGKILL'];
+  };
+  const ended = Promise.race([once(child, 'close'), gaveUp()]);
   let [printed, said] = ['', ''];
   const feed = async () => {
     child.stdout.on('data', (chunk) => (printed += String(chunk)));
@@ -41,9 +52,13 @@ export async function runJob(job: BackupJob, { input = [], timeoutMs, signal }: 
     return error;
   });
   const [code, killedBy] = await ended.catch((error: unknown) => {
-    throw late.aborted ? new Error(`it took longer than ${formatDuration(roughly(timeoutMs))}`) : error;
+    throw late.aborted ? tookTooLong(timeoutMs) : error;
   });
   const unfed = await fed;
   if (code === 0 && unfed === undefined) return printed;
   throw new Error(said.trim() || (unfed?.message ?? `its process ended with ${killedBy ?? code}`));
+}
+
+export function tookTooLong(timeoutMs: number): Error {
+  return new Error(`it took longer than ${formatDuration(roughly(timeoutMs))}`);
 }

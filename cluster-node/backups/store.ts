@@ -1,6 +1,6 @@
 /** What folders and S3 have in common, and what is done with either. */
 import { createHash } from 'node:crypto';
-import { type BackupNote, NOTE_ENDING, type NamedBackup, noteIn, readBackupName } from '../contract/backups.ts';
+import { type BackupNote, flawOf, NOTE_ENDING, type NamedBackup, noteIn, readBackupName } from '../contract/backups.ts';
 
 export type Bytes = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
 export type Size = Pick<BackupNote, 'fileBytes' | 'fileSha256'>;
@@ -42,10 +42,12 @@ export async function textOf(bytes: Bytes, mostBytes: number): Promise<string | 
 }
 
 /** Reads a file back, and deletes it if it differs. */
-export async function verify(store: Store, { name, fileSha256 }: BackupNote): Promise<void> {
-  if ((await sizeOf(store.read(name))).fileSha256 === fileSha256) return;
+export async function verify(store: Store, note: BackupNote): Promise<void> {
+  const { name } = note;
+  const flaw = flawOf(await sizeOf(store.read(name)), note);
+  if (flaw === null) return;
   await store.remove(name);
-  throw new Error(`${store.location}/${name} had another SHA-256 than the backup when it was read back`);
+  throw new Error(`${store.location}/${name} was read back, and ${flaw}`);
 }
 
 export async function writeNote(store: Store, note: BackupNote): Promise<void> {

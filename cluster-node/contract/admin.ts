@@ -117,7 +117,7 @@ export const adminCalls = {
     params: z.object({ testId: z.string().max(100), timeoutMs: z.number().int().min(50).max(30_000) }),
     result: z.discriminatedUnion('state', [
       z.object({ state: z.literal('running') }),
-      z.object({ state: z.literal('taken'), note: backupNoteSchema }),
+      z.object({ state: z.literal('taken'), note: backupNoteSchema, isOnOwnDisk: z.boolean().optional() }),
       z.object({ state: z.literal('failed'), reason: z.string() }),
     ]),
   },

@@ -53,3 +53,6 @@ export type JobOf<Kind extends BackupJob['kind']> = Extract<BackupJob, { kind: K
 export function jobLine(job: BackupJob): string {
   return `${JSON.stringify(job)}\n`;
 }
+
+/** Names the socket through which a node sends to a folder. Unset: it starts that job itself. */
+export const SENDER_VARIABLE = 'SYNOD_SENDER';

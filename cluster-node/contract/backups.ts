@@ -65,6 +65,14 @@ export function locationOf(store: BackupStore): string {
   return store.kind === 'folder' ? store.path : store.url;
 }
 
+/** The settings without keys and certificates, small enough for each sample. */
+export const handlingSchema = z.object({ keep: keepSchema, isEncrypted: z.boolean(), location: z.string().nullable() });
+export type Handling = z.infer<typeof handlingSchema>;
+
+export function handlingOf({ keep = DEFAULT_KEEP, recipients, store }: BackupSettings = {}): Handling {
+  return { keep, isEncrypted: recipients !== undefined, location: store ? locationOf(store) : null };
+}
+
 const NAME = /^([a-z0-9-]{1,32})\.(c-[a-z0-9]{8})\.(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)(\.\d{3})Z\.backup(\.age)?$/;
 
 /** What the name of a scheduled backup says, such as `orders.c-k3x9q2ab.20261126T120000.000Z.backup.age`. */
@@ -112,6 +120,12 @@ export const backupNoteSchema = z.object({
 });
 export type BackupNote = z.infer<typeof backupNoteSchema>;
 
+/** How a copy differs from its note. null: it does not. */
+export function flawOf(copy: Pick<BackupNote, 'fileBytes' | 'fileSha256'>, note: typeof copy): string | null {
+  if (copy.fileBytes < note.fileBytes) return `it is cut off after ${copy.fileBytes} of ${note.fileBytes} bytes`;
+  return copy.fileSha256 === note.fileSha256 ? null : 'it is damaged: its SHA-256 does not match';
+}
+
 /** null: the text is no note. */
 export function noteIn(text: string): BackupNote | null {
   try {
@@ -136,6 +150,11 @@ export const backupReportSchema = z.object({
   /** When it last compared with a quorum, and whether nothing was left to do then. */
   lookedAtUnixMs: z.number(),
   isSettled: z.boolean(),
+  /** What this node follows. Nodes of earlier releases do not report it. */
+  everyMs: z.number().optional(),
+  handling: handlingSchema.optional(),
+  /** The member that has last sent to the folder, if that was on its host's own disk. */
+  ownDiskOf: z.number().int().optional(),
 });
 export type BackupReport = z.infer<typeof backupReportSchema>;
 

@@ -19,6 +19,8 @@
  *   /etc/systemd/system/synod-<nodeId>.service
  *   /etc/systemd/system/synod_drives-<nodeId>.{timer,service}
  *   /run/synod_drives-<nodeId>/reading.json            SMART, as that timer has read it
+ *   /etc/systemd/system/synod_send-<nodeId>{.socket,@.service}
+ *   /run/synod_send-<nodeId>.sock                      where the node has its backups sent to a folder
  *   /run/synod_packets-<nodeId>/<faultId>.json         only during a fault in the kernel
  */
 export const HOST_ROOT = '.synod';
@@ -153,10 +155,23 @@ export function wantsOf({ scope, path, name }: NodeUnit): string {
  */
 export function drivesTimerOf(nodeId: string) {
   const name = `synod_drives-${nodeId}`;
-  const unit = (file: string): NodeUnit => ({ scope: 'system', name: file, path: `/etc/systemd/system/${file}` });
   const folder = `/run/${name}`;
   const reading = `${folder}/reading.json`;
-  return { name, timer: unit(`${name}.timer`), service: unit(`${name}.service`), folder, reading };
+  return { name, timer: systemUnit(`${name}.timer`), service: systemUnit(`${name}.service`), folder, reading };
+}
+
+/** The units that send the backups of a node in `system` to a folder. */
+export function backupSenderOf(nodeId: string) {
+  const name = `synod_send-${nodeId}`;
+  return {
+    socket: systemUnit(`${name}.socket`),
+    service: systemUnit(`${name}@.service`),
+    address: `/run/${name}.sock`,
+  };
+}
+
+function systemUnit(name: string): NodeUnit {
+  return { scope: 'system', name, path: `/etc/systemd/system/${name}` };
 }
 
 /**

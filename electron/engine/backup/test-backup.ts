@@ -4,6 +4,7 @@ import { formatBytes } from '../../../cluster-node/contract/wording.ts';
 import type { Operation } from '../../contract/model.ts';
 import type { LiveContext } from '../changes/context.ts';
 import { FailureError } from '../failures/failure.ts';
+import { MOUNT_IT, sayOwnDisk } from '../status/backups-view.ts';
 import type { ClusterStatus, MemberStatus } from '../status/cluster-status.ts';
 
 const ASK_AGAIN_MS = 3000;
@@ -76,6 +77,8 @@ export function testBackup({ store, operations, nodes }: LiveContext, clusterId:
         const where = duties?.backups?.store;
         const sent = where === undefined ? '' : `, sent to ${locationOf(where)}`;
         outcome = `${note.name} was taken by ${note.nodeName} up to revision ${note.revision}${sent} and read back: ${formatBytes(note.fileBytes)}.`;
+        if (answer.isOnOwnDisk && where?.kind === 'folder')
+          outcome += ` Warning: ${sayOwnDisk(where.path, host ?? note.nodeName)} ${MOUNT_IT}`;
         return { state: 'succeeded', detail: `from ${note.nodeName}` };
       }
     });

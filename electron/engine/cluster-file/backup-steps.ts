@@ -7,9 +7,8 @@ import {
   showKeep,
 } from '../../contract/scheduled-backups.ts';
 import { failureOf } from '../failures/failure.ts';
-import { backupSettings, changesUnits, checkBackupChange, withBackups } from '../provision/backup-settings.ts';
+import { backupSettings, checkBackupChange, withBackups } from '../provision/backup-settings.ts';
 import { canonicalJson } from '../provision/plan/canonical-json.ts';
-import { apply } from '../provision/provisioning.ts';
 import { NO_DUTIES, storedDuties, type WantedDuties } from '../provision/rollout/duties.ts';
 import type { StoredCluster } from '../store/records.ts';
 import type { NamedFiles } from './named-files.ts';
@@ -43,11 +42,7 @@ export async function backupSteps(parts: FileParts, given: Given): Promise<Step[
     title: `Set the backups: ${describeBackupSettings(after.duties.backups ?? {})}`,
     begin: (work) => beginPart(work, backupSettings, { order: { ...change, clusterId: clusterIdOf(work, name) } }),
   };
-  const restart: Step = {
-    title: 'Restart the nodes one by one, with the right to write to that folder',
-    begin: (work) => beginPart(work, apply, { order: { clusterId: clusterIdOf(work, name) } }),
-  };
-  return changesUnits(place, before.duties.backups, after.duties.backups) ? [configure, restart] : [configure];
+  return [configure];
 }
 
 /** A line that was lost must not switch a protection off. */

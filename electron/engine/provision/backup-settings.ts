@@ -1,11 +1,6 @@
 /** Changes what is kept of a cluster's scheduled backups, who can read them, and where they are sent. */
 import { X509Certificate } from 'node:crypto';
-import {
-  type BackupSettings,
-  type BackupStore,
-  backupSettingsSchema,
-  S3_SECRET,
-} from '../../../cluster-node/contract/backups.ts';
+import { type BackupStore, backupSettingsSchema, S3_SECRET } from '../../../cluster-node/contract/backups.ts';
 import { hostPlace } from '../../../cluster-node/contract/host-layout.ts';
 import { type BackupChange, describeBackupSettings } from '../../contract/scheduled-backups.ts';
 import { encrypterFor } from '../backup/age.ts';
@@ -20,36 +15,36 @@ function badInput(message: string, nextStep: string): FailureError {
   return new FailureError({ kind: 'badInput', message, nextStep: `${nextStep} Nothing was changed.` });
 }
 
+interface Facts extends DutiesFacts {
+  /** This console's. */
+  readonly releaseVersion: string;
+}
+
 /** Planning it throws FailureError `badInput`, `s3LoginNeeded`, and the errors of `observeDuties`. */
-export const backupSettings: Change<BackupChange & { clusterId: string }, DutiesFacts, ProvisioningParts> = {
+export const backupSettings: Change<BackupChange & { clusterId: string }, Facts, ProvisioningParts> = {
   name: 'backupSettings',
   async observe(parts, order) {
     await checkBackupChange(parts.store.cluster(order.clusterId), order);
-    return observeDuties(parts, order.clusterId);
+    return { ...(await observeDuties(parts, order.clusterId)), releaseVersion: parts.resources.nodeBundleVersion };
   },
   plan(order, facts) {
     const { clusterId: _, ...wanted } = order;
-    const { name, settings, place, duties } = facts.cluster;
+    const { name, settings, place, releaseVersion, lastApplied = { settings } } = facts.cluster;
+    const missing = settings?.backupEveryMs === undefined ? 'set how often' : "apply the cluster's plan";
     return planDuties(facts, {
       title: `Change the backups of ${name}`,
       edit: (present) => withBackups(present, wanted),
       outcome: ({ duties: { backups = {} } }) =>
         [
           `Backups of ${name} are ${describeBackupSettings(backups)}.`,
-          ...(settings?.backupEveryMs === undefined ? ['None is taken until you set how often.'] : []),
-          ...(changesUnits(place, duties?.backups, backups)
-            ? ["Apply the cluster's plan now: the nodes' units name the folder that they may write to."]
+          ...(lastApplied.settings?.backupEveryMs === undefined ? [`None is taken until you ${missing}.`] : []),
+          ...(place === 'system' && wanted.store?.kind === 'folder' && releaseVersion !== facts.releaseVersion
+            ? ["Apply the cluster's plan now: nodes of an earlier release may be unable to write to that folder."]
             : []),
         ].join(' '),
     });
   },
 };
-
-/** In the system place, a node's unit names the folder. */
-export function changesUnits(place: StoredCluster['place'], before?: BackupSettings, after?: BackupSettings): boolean {
-  const folderOf = ({ store }: BackupSettings = {}) => (store?.kind === 'folder' ? store.path : null);
-  return place === 'system' && folderOf(before) !== folderOf(after);
-}
 
 /** Throws FailureError `badInput`. */
 export async function checkBackupChange({ place }: Pick<StoredCluster, 'place'>, { recipients, store }: BackupChange) {

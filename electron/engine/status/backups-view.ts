@@ -27,3 +27,9 @@ export function sayFateOfBackups({ settings, duties }: Pick<ClusterDesired, 'set
     `The scheduled backups on its hosts are deleted too. ${sayWhatOutlivesHosts(store)} Files that you saved yourself stay.`,
   ];
 }
+
+export const MOUNT_IT = 'Mount the share there or choose another store, then test the backups.';
+
+export function sayOwnDisk(path: string, host: string): string {
+  return `${path} is on ${host}'s own disk, so the last backup is not off the hosts.`;
+}

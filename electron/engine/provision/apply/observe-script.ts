@@ -12,7 +12,7 @@ import { type Disk, diskFunction, parseDisk } from '../../hosts/disk.ts';
 import { shellQuote } from '../../ssh/basics/shell-command.ts';
 import { type ObservedHost, parseObserved } from '../plan/observed-host.ts';
 import { recordedProcessFunctions } from '../plan/recorded-process.ts';
-import type { Resource } from '../plan/resources.ts';
+import { type Resource, unitsOf } from '../plan/resources.ts';
 import { type Closed, closedFolderLines, parseClosed } from './closed-folder.ts';
 
 /** A known digest, and the file that it belongs to. */
@@ -129,7 +129,7 @@ ${isRemoval ? '' : `text ${shellQuote(`${dataDir}/${KNOWN_DISKS_FILE}`)} 2>/dev/
 ${shipped.map((path) => `shipped ${shellQuote(path)} ${shellQuote(identityOf(path)?.identity ?? '')} ${shellQuote(identityOf(path)?.digest ?? '')}`).join('\n')}
 [ ! -d ${shellQuote(dataDir)} ] || [ -z "$(ls -A ${shellQuote(dataDir)})" ] || printf 'n\\t%s\\n' ${shellQuote(dataDir)}
 ${place.name === 'home' ? homeService(nodeId, { place, isRemoval }) : systemService(nodeId, unit.name)}
-${resources.flatMap(timerStates).join('\n')}
+${resources.flatMap(unitStates).join('\n')}
 if command -v firewall-cmd >/dev/null 2>&1 && firewall-cmd --state >/dev/null 2>&1; then printf 'w\\tfirewalld\\n'
 elif [ -r /etc/ufw/ufw.conf ] && grep -q '^ENABLED=yes' /etc/ufw/ufw.conf; then printf 'w\\tufw\\n'
 elif [ -O / ] && { nft list ruleset; iptables-save; } 2>/dev/null | grep -Eq 'hook input.*policy drop|^:INPUT DROP|^-A INPUT -j (DROP|REJECT)'; then
@@ -159,10 +159,8 @@ function withThose(paths: readonly string[], command: string): string {
 [ $# = 0 ] || { ${command}; } 2>/dev/null`;
 }
 
-function timerStates(resource: Resource): string[] {
-  if (resource.kind !== 'timer' && resource.kind !== 'noTimer') return [];
-  const units = resource.kind === 'timer' ? [resource.name] : [resource.name, resource.service];
-  return units.map(
+function unitStates(resource: Resource): string[] {
+  return unitsOf(resource).map(
     (unit) => `printf 's\\t${unit}\\t%s\\n' "$(systemctl show -p ActiveState --value ${unit} 2>/dev/null)"`,
   );
 }

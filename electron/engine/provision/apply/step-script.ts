@@ -10,7 +10,7 @@ import type { Script } from '../../port/script.ts';
 import { shellQuote } from '../../ssh/basics/shell-command.ts';
 import type { HostStep } from '../plan/host-plan.ts';
 import { recordedProcessFunctions } from '../plan/recorded-process.ts';
-import type { Access, Resource } from '../plan/resources.ts';
+import { type Access, type Resource, unitsOf } from '../plan/resources.ts';
 import { FORMER_SUPERBLOCK } from '../../../../cluster-node/contract/salvage.ts';
 import { fenceLines, type LockFence } from './lock-fence.ts';
 
@@ -188,10 +188,12 @@ function commandOf({ resource, change, to }: HostStep, at: ScriptPlace): string 
       return `remove_empty ${words(resource.path)}`;
     case 'noUser':
       return `! id -u ${words(resource.name)} >/dev/null 2>&1 || userdel ${words(resource.name)}`;
+    case 'socket':
     case 'timer':
       return `systemctl daemon-reload\nsystemctl start ${words(resource.name)}`;
+    case 'noSocket':
     case 'noTimer': {
-      const units = words(resource.name, resource.service);
+      const units = words(...unitsOf(resource));
       return `systemctl stop ${units} || ! systemctl is-active --quiet ${units} || exit 1
 systemctl reset-failed ${units} 2>/dev/null || true`;
     }

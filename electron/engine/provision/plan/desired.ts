@@ -1,6 +1,5 @@
 /** Lists everything that a host needs for one node, from the first folder to the running service. */
 import type { ClusterSettings } from '../../../../cluster-node/contract/cluster-settings.ts';
-import type { Duties } from '../../../../cluster-node/contract/duties.ts';
 import type { Generation } from '../../../../cluster-node/contract/generation.ts';
 import {
   birthOf,
@@ -20,6 +19,7 @@ import {
 } from '../../../../cluster-node/contract/node-config.ts';
 import { TRUST_FILE } from '../../../../cluster-node/contract/trust.ts';
 import { type Labelled, labelOf } from '../../../contract/labels.ts';
+import { backupSender } from './backup-sender.ts';
 import { drivesTimer } from './drives-timer.ts';
 import { equivalentContacts } from './former-contacts.ts';
 import type { Access, FileResource, Phase, Resource } from './resources.ts';
@@ -36,7 +36,6 @@ export interface DesiredInput {
     readonly heartbeatMs: number;
     readonly electionTimeoutMs: number;
     readonly settings?: ClusterSettings | undefined;
-    readonly duties?: Duties | undefined;
   };
   readonly host?: Labelled;
   readonly member: MemberAddress & NodeAddresses;
@@ -149,6 +148,7 @@ function systemResources(input: DesiredInput): Resource[] {
     file(input, { path: node.config, access: shared(0o640), content: configTextOf(input) }),
     folder('Configuration', parentOf(wantsOf(node.unit)), root(0o755)),
     ...unit(input, root(0o644)),
+    ...backupSender(member.nodeId, node, input.digest),
     ...drivesTimer(member.nodeId, node, input.digest),
     ...service(input),
   ];
@@ -180,9 +180,7 @@ function unit(input: DesiredInput, access: Access): Resource[] {
   const { nodeId, name: nodeName, peerPort, clientPort } = member;
   const node = place.node(nodeId);
   const names = { nodeId, nodeName, clusterName: cluster.name };
-  const store = cluster.duties?.backups?.store;
-  const backupFolder = store?.kind === 'folder' ? store.path : undefined;
-  const content = unitOf({ ...names, backupFolder, place: node, dataDir: dataDirOf(input), peerPort, clientPort });
+  const content = unitOf({ ...names, place: node, dataDir: dataDirOf(input), peerPort, clientPort });
   return [file(input, { path: node.unit.path, access, content }), link(wantsOf(node.unit), node.unit.path)];
 }
 

@@ -1,30 +1,25 @@
 /** The timer that reads SMART as root for a node in the system place, which may not open any device itself. */
-import { drivesTimerOf, type NodePlace, SYSTEM_USER, wantsOf } from '../../../../cluster-node/contract/host-layout.ts';
+import {
+  drivesTimerOf,
+  hostPlace,
+  type NodePlace,
+  SYSTEM_USER,
+} from '../../../../cluster-node/contract/host-layout.ts';
 import { DRIVES_EVERY_MS } from '../../../../cluster-node/contract/host-report.ts';
 import type { Resource } from './resources.ts';
-import { programOf, unitText } from './unit.ts';
+import { enabledUnits, noUnitFiles, programOf, unitText } from './unit.ts';
 
 export function drivesTimer(nodeId: string, node: NodePlace, digest: (text: string) => string): Resource[] {
   const { timer, service } = drivesTimerOf(nodeId);
-  const common = { phase: 'Configuration', needsNoRestart: true } as const;
-  const access = { owner: 'root', group: 'root', mode: 0o644 };
-  const file = (path: string, content: string): Resource => {
-    return { ...common, kind: 'file', path, access, content, digest: digest(content), secret: false };
-  };
-  return [
-    file(service.path, serviceText(nodeId, node)),
-    file(timer.path, timerText(nodeId)),
-    { ...common, kind: 'link', path: wantsOf(timer), to: timer.path },
-    { phase: 'Configuration', kind: 'timer', name: timer.name },
-  ];
+  const texts = { [service.path]: serviceText(nodeId, node), [timer.path]: timerText(nodeId) };
+  return [...enabledUnits(timer, texts, digest), { phase: 'Configuration', kind: 'timer', name: timer.name }];
 }
 
 export function noDrivesTimer(nodeId: string): Resource[] {
   const { timer, service, folder } = drivesTimerOf(nodeId);
-  const files = [wantsOf(timer), timer.path, service.path].flatMap((path) => [path, `${path}.synod-new`]);
   return [
     { phase: 'Stop node', kind: 'noTimer', name: timer.name, service: service.name },
-    ...files.map((path): Resource => ({ phase: 'Remove data', kind: 'noFile', path })),
+    ...noUnitFiles(timer, service),
     // The host is examined again before this phase. Until the timer has stopped, it may create the folder.
     { phase: 'Remove programs', kind: 'noTree', path: folder },
   ];
@@ -69,6 +64,7 @@ function serviceText(nodeId: string, node: NodePlace): string {
       ['NoNewPrivileges', 'yes'],
       ['ProtectSystem', 'strict'],
       ['ProtectHome', 'yes'],
+      ['InaccessiblePaths', hostPlace('system').nodesDir],
       ['RestrictAddressFamilies', 'AF_UNIX'],
       ['RestrictNamespaces', 'yes'],
       ['SystemCallFilter', '@system-service'],

@@ -66,10 +66,13 @@ function stepFor(
       const diff = `- loginctl enable-linger ${resource.user}`;
       return seen.entries.has(resource.path) ? { change: 'remove', diff, why } : null;
     }
+    case 'socket':
     case 'timer':
       return seen.services.get(resource.name)?.isRunning
         ? null
         : { change: 'start', diff: null, why: 'it is not active' };
+    case 'noSocket':
+      return noServiceStep(seen.services.get(resource.name));
     case 'noTimer':
       return noServiceStep(seen.services.get(resource.name)) ?? noServiceStep(seen.services.get(resource.service));
     case 'noService':

@@ -89,8 +89,9 @@ export class HostUnderTest implements ObservedHost {
         this.links.set(resource.path, resource.to);
         break;
       case 'service':
+      case 'socket':
       case 'timer':
-        this.services.set(resource.kind === 'timer' ? resource.name : resource.nodeId, {
+        this.services.set(resource.kind !== 'service' ? resource.name : resource.nodeId, {
           isRunning: true,
           hasProcess: true,
           hasFailed: false,
@@ -104,6 +105,7 @@ export class HostUnderTest implements ObservedHost {
       case 'noService':
         this.services.delete(resource.nodeId);
         break;
+      case 'noSocket':
       case 'noTimer':
         this.services.delete(resource.name);
         break;

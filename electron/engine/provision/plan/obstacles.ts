@@ -3,7 +3,7 @@
  * name them and say what to do.
  */
 import * as z from 'zod';
-import { drivesTimerOf, type HostPlace } from '../../../../cluster-node/contract/host-layout.ts';
+import { backupSenderOf, drivesTimerOf, type HostPlace } from '../../../../cluster-node/contract/host-layout.ts';
 import type { ObservedHost } from './observed-host.ts';
 import type { Resource } from './resources.ts';
 import { generationIn, setAsideTo } from './set-aside.ts';
@@ -122,7 +122,8 @@ function identityIn(text: string): z.infer<typeof configIdentitySchema> | null {
 
 function unitObstacle({ place, nodeId, observed, home }: ObstacleInput): Obstacle | null {
   const { timer, service } = drivesTimerOf(nodeId);
-  const units = [place.node(nodeId).unit, timer, service];
+  const sender = backupSenderOf(nodeId);
+  const units = [place.node(nodeId).unit, timer, service, sender.socket, sender.service];
   const other = units.find(({ path }) => observed.contents.get(path)?.includes(nodeId) === false);
   return other ? foreign([shownPath(other.path, home)]) : null;
 }

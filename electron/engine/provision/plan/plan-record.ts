@@ -91,7 +91,9 @@ function seenOf(resource: Resource, observed: ObservedHost): string {
     case 'service':
     case 'noService':
       return observed.services.get(resource.nodeId)?.isRunning ? 'running' : 'not running';
+    case 'socket':
     case 'timer':
+    case 'noSocket':
     case 'noTimer':
       return observed.services.get(resource.name)?.isRunning ? 'active' : 'not active';
     default: {

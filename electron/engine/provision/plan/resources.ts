@@ -90,6 +90,9 @@ export type Resource =
   | { readonly phase: Phase; readonly kind: 'timer'; readonly name: string }
   /** A timer that is stopped, like the service that it starts. */
   | { readonly phase: Phase; readonly kind: 'noTimer'; readonly name: string; readonly service: string }
+  /** A socket on which the host's systemd listens. */
+  | { readonly phase: Phase; readonly kind: 'socket'; readonly name: string }
+  | { readonly phase: Phase; readonly kind: 'noSocket'; readonly name: string }
   /** A login that lingers. `path`: logind's file. `note`: Synod's file, which says that it has turned this on. */
   | {
       readonly phase: Phase;
@@ -124,7 +127,9 @@ export function targetOf(resource: Resource): string {
     case 'noUser':
       return `user ${resource.name}`;
     case 'service':
+    case 'socket':
     case 'timer':
+    case 'noSocket':
     case 'noTimer':
       return resource.name;
     case 'noService':
@@ -132,4 +137,11 @@ export function targetOf(resource: Resource): string {
     default:
       return resource.path;
   }
+}
+
+/** The units beside the node's own that a resource starts or stops. */
+export function unitsOf(resource: Resource): string[] {
+  const { kind } = resource;
+  if (kind === 'noTimer') return [resource.name, resource.service];
+  return kind === 'timer' || kind === 'socket' || kind === 'noSocket' ? [resource.name] : [];
 }

@@ -2,14 +2,20 @@
  * Creates a node's systemd unit. The same node always gets the same text. Older versions of systemd ignore unknown
  * options and log that. Version 247 and later support all options used here.
  */
+import { SENDER_VARIABLE } from '../../../../cluster-node/contract/backup-jobs.ts';
 import { restartIsFutile } from '../../../../cluster-node/contract/exit-codes.ts';
 import {
+  backupSenderOf,
   drivesTimerOf,
+  hostPlace,
   type NodePlace,
+  type NodeUnit,
   SYSTEM_USER,
   WATCHDOG_SECONDS,
+  wantsOf,
 } from '../../../../cluster-node/contract/host-layout.ts';
 import { DRIVES_FILE_VARIABLE } from '../../../../cluster-node/contract/host-report.ts';
+import type { Resource } from './resources.ts';
 
 export interface UnitInput {
   readonly nodeId: string;
@@ -20,8 +26,6 @@ export interface UnitInput {
   readonly dataDir: string;
   readonly peerPort: number;
   readonly clientPort: number;
-  /** The folder that backups are sent to. */
-  readonly backupFolder?: string | undefined;
 }
 
 export function unitOf(node: UnitInput): string {
@@ -59,14 +63,18 @@ function systemUnit(node: UnitInput): string {
       // For the flight recorder. In a container, the node's own /proc shows the boot id of the machine around it.
       ['Environment', 'SYNOD_BOOT_ID=%b'],
       ['Environment', `${DRIVES_FILE_VARIABLE}=${drivesTimerOf(node.nodeId).reading}`],
+      ['Environment', `${SENDER_VARIABLE}=${backupSenderOf(node.nodeId).address}`],
       ['User', SYSTEM_USER],
       ['Group', SYSTEM_USER],
       ['UMask', '0077'],
       ['RuntimeDirectory', `synod/${node.nodeId}`],
       ['RuntimeDirectoryMode', '0700'],
+      ['ProtectSystem', 'strict'],
       ['ReadWritePaths', writable.map(quoted).join(' ')],
-      // With the dash, the node also starts while that folder is missing.
-      ...(node.backupFolder === undefined ? [] : [['ReadWritePaths', `-${node.backupFolder}`] as const]),
+      // All nodes of a host run as one user. This hides the keys and secrets of the others.
+      ['TemporaryFileSystem', `${hostPlace('system').nodesDir}:ro`],
+      ['BindReadOnlyPaths', place.configDir],
+      ['RestrictAddressFamilies', 'AF_UNIX AF_INET AF_INET6'],
       ['Restart', 'always'],
       ['RestartSec', '1'],
       ['RestartPreventExitStatus', [...restartIsFutile].join(' ')],
@@ -93,12 +101,11 @@ function systemUnit(node: UnitInput): string {
  * Some options cannot be used. MemoryDenyWriteExecute: V8 compiles to machine code at run time. PrivateUsers: removes
  * the capability for low ports. ProcSubset: hides the memory size in /proc/meminfo.
  */
-function hardening(capabilities: string): readonly Setting[] {
+export function hardening(capabilities: string): readonly Setting[] {
   return [
     ['CapabilityBoundingSet', capabilities],
     ['AmbientCapabilities', capabilities],
     ['NoNewPrivileges', 'yes'],
-    ['ProtectSystem', 'strict'],
     ['ProtectHome', 'yes'],
     ['PrivateTmp', 'yes'],
     ['PrivateDevices', 'yes'],
@@ -109,7 +116,6 @@ function hardening(capabilities: string): readonly Setting[] {
     ['ProtectKernelTunables', 'yes'],
     ['ProtectControlGroups', 'yes'],
     ['ProtectProc', 'invisible'],
-    ['RestrictAddressFamilies', 'AF_UNIX AF_INET AF_INET6'],
     ['RestrictNamespaces', 'yes'],
     ['RestrictRealtime', 'yes'],
     ['RestrictSUIDSGID', 'yes'],
@@ -157,10 +163,35 @@ export function programOf({ versionLinks }: NodePlace): string {
   return `${program} ${inCommand(`${versionLinks.release}/synod-node.cjs`)}`;
 }
 
+/** Unit files beside the node's, by their paths, and the link that starts `trigger` with the host. */
+export function enabledUnits(
+  trigger: NodeUnit,
+  texts: Readonly<Record<string, string>>,
+  digest: (text: string) => string,
+): Resource[] {
+  const common = { phase: 'Configuration', needsNoRestart: true } as const;
+  const file = {
+    ...common,
+    kind: 'file',
+    access: { owner: 'root', group: 'root', mode: 0o644 },
+    secret: false,
+  } as const;
+  return [
+    ...Object.entries(texts).map(([path, content]) => ({ ...file, path, content, digest: digest(content) })),
+    { ...common, kind: 'link', path: wantsOf(trigger), to: trigger.path },
+  ];
+}
+
+export function noUnitFiles(trigger: NodeUnit, service: NodeUnit): Resource[] {
+  return [wantsOf(trigger), trigger.path, service.path]
+    .flatMap((path) => [path, `${path}.synod-new`])
+    .map((path) => ({ phase: 'Remove data', kind: 'noFile', path }));
+}
+
 type Setting = readonly [name: string, value: string];
 
 export function unitText(
-  sections: Partial<Record<'Unit' | 'Service' | 'Timer' | 'Install', readonly Setting[]>>,
+  sections: Partial<Record<'Unit' | 'Service' | 'Timer' | 'Socket' | 'Install', readonly Setting[]>>,
 ): string {
   const texts = Object.entries(sections).map(
     ([name, settings]) => `[${name}]\n${settings.map(([key, value]) => `${key}=${value}\n`).join('')}`,

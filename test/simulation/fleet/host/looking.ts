@@ -5,6 +5,7 @@ import { findClusters } from '../../../../electron/engine/provision/adoption/fou
 import { captureHost } from '../../../../electron/engine/provision/apply/capture.ts';
 import { type ObserveRequest, observeHost } from '../../../../electron/engine/provision/apply/observe-script.ts';
 import type { ObservedEntry, ObservedService } from '../../../../electron/engine/provision/plan/observed-host.ts';
+import { unitsOf } from '../../../../electron/engine/provision/plan/resources.ts';
 import type { Resource } from '../../../../electron/engine/provision/plan/resources.ts';
 import { type FileEntry, type HostFiles, parentOf } from './files.ts';
 import type { SimulatedHost } from './host.ts';
@@ -88,7 +89,7 @@ function servicesOf(host: SimulatedHost, { place, nodeId, resources }: ObserveRe
     hasFailed: state === 'failed' && (isRemoval || place.name === 'system'),
     startedAtUnixSeconds: startedAtUnixMs === null ? null : startedAtUnixMs / 1000,
   };
-  const timers = resources.flatMap((one) => (one.kind === 'timer' || one.kind === 'noTimer' ? [one.name] : []));
+  const timers = resources.flatMap(unitsOf);
   return new Map([[nodeId, node], ...timers.map((name) => [name, service(host.activeTimers.has(name))] as const)]);
 }
 

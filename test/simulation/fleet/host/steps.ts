@@ -45,8 +45,10 @@ async function doStep(run: ScriptRun, { resource, to = '' }: HostStep): Promise<
       return files.remove(path);
     case 'noEmptyFolder':
       return files.removeEmpty(path);
+    case 'socket':
     case 'timer':
       return host.activeTimers.add(resource.name);
+    case 'noSocket':
     case 'noTimer':
       return host.activeTimers.delete(resource.name);
     case 'noService':

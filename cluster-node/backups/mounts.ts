@@ -1,0 +1,49 @@
+/** Finds out what is behind a folder for backups. Only small child processes touch it, because its mount may hang. */
+import { execFile } from 'node:child_process';
+import { readFile, stat } from 'node:fs/promises';
+import { promisify } from 'node:util';
+import { formatDuration } from '../contract/wording.ts';
+
+/** Long enough for an automounter and for disks that sleep. */
+const ANSWER_MS = 30_000;
+
+/** Whether the folder shares its file system with the node's data or with `/`. Rejects if its mount hangs or is missing. */
+export async function isOnOwnDisk(
+  path: string,
+  { dataDir, signal }: { dataDir: string; signal: AbortSignal },
+): Promise<boolean> {
+  const late = AbortSignal.timeout(ANSWER_MS);
+  const options = { signal: AbortSignal.any([signal, late]) };
+  const ask = (program: string, ...words: string[]) =>
+    promisify(execFile)(program, [...words, '--', path], options).then(
+      ({ stdout }) => stdout.trim(),
+      () => {
+        if (late.aborted)
+          throw new Error(`${path} gave no answer for ${formatDuration(ANSWER_MS)}; check its mount and its server`);
+        // The job meets the same error, and reports it.
+        return null;
+      },
+    );
+  // No cache answers this question.
+  await ask('stat', '--file-system');
+  const device = await ask('stat', '--dereference', '--format=%d');
+  const own = await Promise.all([dataDir, '/'].map((one) => stat(one, { bigint: true })));
+  if (device !== null && own.every(({ dev }) => String(dev) !== device)) return false;
+  const missing = missingMount((await ask('realpath', '--canonicalize-missing')) ?? path, {
+    fstab: await readFile('/etc/fstab', 'utf8').catch(() => ''),
+    mounts: await readFile('/proc/self/mounts', 'utf8'),
+  });
+  if (missing !== null) throw new Error(`${missing} is in /etc/fstab, but is not mounted; mount it`);
+  return device !== null;
+}
+
+/** The mount point that should hold the path, if nothing is mounted there or further down. */
+export function missingMount(path: string, { fstab, mounts }: { fstab: string; mounts: string }): string | null {
+  const deepestIn = (table: string) =>
+    [...table.matchAll(/^[ \t]*[^#\s]\S*[ \t]+(\/\S*)/gm)]
+      .map(([, point = '']) => point.replace(/\/+$/, ''))
+      .filter((point) => `${path}/`.startsWith(`${point}/`))
+      .reduce((a, b) => (b.length > a.length ? b : a), '');
+  const wanted = deepestIn(fstab);
+  return wanted.length > deepestIn(mounts).length ? wanted : null;
+}
