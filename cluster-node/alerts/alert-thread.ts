@@ -1,9 +1,11 @@
 /** The thread that judges and sends a node's alerts. Whatever a receiver or a library does here, the node goes on. */
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { parentPort, workerData } from 'node:worker_threads';
 import { singleFlight } from '../agent/bounded.ts';
-import { type Receiver, secretNameOf } from '../contract/alert-settings.ts';
+import { type Receiver, secretNameOf, tokenNameOf } from '../contract/alert-settings.ts';
+import { type AlertTest, SEND_WITHIN_MS } from '../contract/alerts.ts';
 import { writeFileDurably } from '../storage/files.ts';
 import { Alerter } from './alerter.ts';
 import type { SendFailure } from './courier.ts';
@@ -11,6 +13,9 @@ import { deliver } from './deliver.ts';
 import { type Item, itemOf, type Sender, subjectOf, testItem } from './message.ts';
 import { vitalsOf } from './report.ts';
 import type { Configured, FromThread, ThreadData, ToThread } from './thread-messages.ts';
+
+/** How long the results of a test can still be asked for. */
+const TEST_KEPT_MS = 60_000;
 
 export async function serveAlerts(): Promise<number> {
   const parent = parentPort;
@@ -29,6 +34,8 @@ class AlertThread {
   readonly #alerter: Alerter;
   #configured: Omit<Configured, 'kind' | 'revision'> = { settings: { receivers: [], silences: [] }, secrets: {} };
   #keptVersion: string;
+  /** Keyed by the test's id and the receiver. */
+  readonly #tests = new Map<string, Map<string, Promise<AlertTest>>>();
 
   // A disk that hangs holds one write.
   readonly #keep = singleFlight(async () => {
@@ -83,23 +90,33 @@ class AlertThread {
     this.#keep().catch(() => undefined);
   }
 
-  async #test({ id, receiver: only }: Extract<ToThread, { kind: 'test' }>): Promise<void> {
+  async #test({ id, testId, receiver: only }: Extract<ToThread, { kind: 'test' }>): Promise<void> {
+    const tests = this.#tests.get(testId) ?? this.#beginTest(testId, only);
+    const late = sleep(SEND_WITHIN_MS, { failure: 'no answer yet', cause: 'waiting' } as const, { ref: false });
+    const results = [...tests].map(async ([receiver, test]) => ({ receiver, ...(await Promise.race([test, late])) }));
+    this.#post({ kind: 'tested', id, results: await Promise.all(results) });
+  }
+
+  #beginTest(testId: string, only: string | null) {
     const receivers = this.#configured.settings.receivers.filter(({ name }) => only === null || name === only);
-    const results = await Promise.all(
-      receivers.map(async (receiver) => {
-        if (receiver.kind === 'heartbeat' && !this.#alerter.isServed)
-          return { receiver: receiver.name, failure: 'it is not called while clients are not served' };
-        const failure = (await this.#send(receiver, [testItem(this.#sender, Date.now())]))?.reason ?? null;
-        this.#alerter.noteTest(receiver.name, failure);
-        return { receiver: receiver.name, failure };
-      }),
-    );
-    this.#post({ kind: 'tested', id, results });
+    const tests = new Map(receivers.map((receiver) => [receiver.name, this.#sendTest(receiver)]));
+    this.#tests.set(testId, tests);
+    void Promise.all(tests.values()).then(() => setTimeout(() => this.#tests.delete(testId), TEST_KEPT_MS).unref());
+    return tests;
+  }
+
+  async #sendTest(receiver: Receiver): Promise<AlertTest> {
+    if (receiver.kind === 'heartbeat' && !this.#alerter.isServed)
+      return { receiver: receiver.name, failure: 'it is not called while clients are not served' };
+    const failure = await this.#send(receiver, [testItem(this.#sender, Date.now())]);
+    this.#alerter.noteTest(receiver.name, failure);
+    return { receiver: receiver.name, failure: failure?.reason ?? null, cause: failure?.cause };
   }
 
   async #send(receiver: Receiver, items: readonly Item[]): Promise<SendFailure | null> {
-    const secret = this.#configured.secrets[secretNameOf(receiver)];
-    const failure = await deliver({ receiver, secret, items, sender: this.#sender });
+    const { secrets, proxy } = this.#configured;
+    const [secret, token] = [secrets[secretNameOf(receiver)], secrets[tokenNameOf(receiver)]];
+    const failure = await deliver({ receiver, secret, token, proxy, items, sender: this.#sender });
     if (failure !== null || items.length > 0)
       this.#post({
         kind: 'sent',

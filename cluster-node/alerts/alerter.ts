@@ -8,7 +8,7 @@ import type { AlertSettings } from '../contract/alert-settings.ts';
 import { type AlertStatus, DEFAULT_ALERT_AFTER_MS } from '../contract/alerts.ts';
 import { type Alert, alertSchema, conditionOf, isSilenced } from './alert.ts';
 import { Board, type Moment } from './board.ts';
-import { Courier, type Send } from './courier.ts';
+import { Courier, type Send, type SendFailure } from './courier.ts';
 import { findingsOf, type Knowledge } from './findings.ts';
 import { type NamedMember, type OwnVitals, type Report, reportSchema } from './report.ts';
 
@@ -106,12 +106,14 @@ export class Alerter {
       courier.tick({
         ...turn,
         rank: before.length + beyond.size,
+        isPeerSending: peers.some(([, { sending }]) => sending?.includes(name)),
         isFirst: before.every(([, report]) => isOut(report)),
       });
     }
     const failing = this.status.failures.map(({ receiver }) => receiver);
+    const sending = this.#couriers.filter((one) => one.isSendingNews).map(({ receiver }) => receiver.name);
     const ledForMs = this.#ledForMs(vitals.believedLeader !== 0, afterMs);
-    return gossipOf({ ...vitals, revision: this.#revision, ledForMs, failing }, this.#board.alerts);
+    return gossipOf({ ...vitals, revision: this.#revision, ledForMs, failing, sending }, this.#board.alerts);
   }
 
   get status(): AlertStatus {
@@ -142,7 +144,7 @@ export class Alerter {
     return { version: JSON.stringify(facts), text: () => JSON.stringify(alerts) };
   }
 
-  noteTest(receiver: string, failure: string | null): void {
+  noteTest(receiver: string, failure: SendFailure | null): void {
     this.#couriers.find((one) => one.receiver.name === receiver)?.noteOutcome(failure, this.#now.unixMs);
   }
 

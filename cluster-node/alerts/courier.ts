@@ -3,7 +3,7 @@
  * message. So memory does not grow while the receiver is down.
  */
 import type { Receiver, Silence } from '../contract/alert-settings.ts';
-import { type AlertStatus, SEND_WITHIN_MS } from '../contract/alerts.ts';
+import { type AlertStatus, type DeliveryCause, SEND_WITHIN_MS } from '../contract/alerts.ts';
 import { type Alert, isSilenced, owed, toldTo } from './alert.ts';
 import type { Board, Moment } from './board.ts';
 
@@ -16,10 +16,15 @@ export interface Notice {
 export interface SendFailure {
   /** `partial`: some recipients of a mail have got it. Another attempt would send it to them again. */
   readonly kind: 'undelivered' | 'partial';
+  readonly cause: DeliveryCause;
   readonly reason: string;
 }
 
-/** Resolves with why it failed, or null. Never rejects, and ends within `SEND_WITHIN_MS`. A heartbeat has no notices. */
+export function undelivered(cause: DeliveryCause, reason: string): SendFailure {
+  return { kind: 'undelivered', cause, reason };
+}
+
+/** Resolves with why it failed, or null. Never rejects, and may take minutes. A heartbeat has no notices. */
 export type Send = (receiver: Receiver, notices: readonly Notice[]) => Promise<SendFailure | null>;
 
 export interface Turn extends Moment {
@@ -27,6 +32,8 @@ export interface Turn extends Moment {
   readonly rank: number;
   /** Those of them that it hears all fail to reach the receiver. */
   readonly isFirst: boolean;
+  /** Another node is waiting for this receiver's answer. */
+  readonly isPeerSending: boolean;
   readonly isServed: boolean;
   readonly afterMs: number;
   readonly silences: readonly Silence[];
@@ -34,6 +41,10 @@ export interface Turn extends Moment {
 
 /** Each node leaves the one before it time for an attempt. */
 const TURN_MS = SEND_WITHIN_MS + 4000;
+/** Time for the others to hear that a node has begun an attempt. */
+const ANNOUNCE_MS = 2500;
+/** A node that has failed goes after all that have not, or its long attempts would keep them out for ever. */
+const FAILED_RANKS = 9;
 /** Between heartbeats, and between the repetitions for Alertmanager. */
 export const REPEAT_MS = 60_000;
 const FIRST_RETRY_MS = 5000;
@@ -51,7 +62,9 @@ export class Courier {
   #tried: ReadonlySet<string> = new Set();
   #retry = { atMs: 0, afterMs: 0 };
   #repeatAtMs = 0;
-  #isSending = false;
+  #sendingSinceMs: number | null = null;
+  /** When a peer's attempt, or a slow one of this node, was last under way. */
+  #busyAtMs = -Infinity;
   #keepsFailure = false;
   #now: Moment = { nowMs: 0, unixMs: 0 };
 
@@ -61,9 +74,15 @@ export class Courier {
     this.#send = send;
   }
 
+  get isSendingNews(): boolean {
+    return this.#sendingSinceMs !== null && this.#tried.size > 0;
+  }
+
   tick(turn: Turn): void {
     this.#now = turn;
-    if (this.#isSending) return;
+    const isSlow = turn.nowMs - (this.#sendingSinceMs ?? Infinity) > TURN_MS;
+    if (turn.isPeerSending || isSlow) this.#busyAtMs = turn.nowMs;
+    if (this.#sendingSinceMs !== null) return;
     const { kind } = this.receiver;
     const due = kind === 'heartbeat' ? [] : this.#due(turn);
     const repeated = kind === 'alertmanager' ? this.#repeated(turn) : [];
@@ -73,15 +92,27 @@ export class Courier {
       if (!this.#keepsFailure) this.failure = null;
     }
     if (due.length === 0 && !(repeats && turn.nowMs >= this.#repeatAtMs)) return;
+    if (due.length > 0 && this.#givesWay(turn)) return;
     const isNews = due.some((notice) => !this.#tried.has(nameOf(notice)));
     if (isNews || turn.nowMs >= this.#retry.atMs) void this.#attempt(due, repeated);
   }
 
   /** For a message that is not tried again, such as a test. Its failure stays on show until one gets through. */
-  noteOutcome(reason: string | null, unixMs: number): void {
-    this.#keepsFailure = reason !== null;
-    this.failure = reason === null ? null : { sinceUnixMs: this.failure?.sinceUnixMs ?? unixMs, reason };
-    if (reason === null) this.#retry = { atMs: 0, afterMs: 0 };
+  noteOutcome(failure: SendFailure | null, unixMs: number): void {
+    this.#keepsFailure = failure !== null;
+    this.#show(failure, unixMs);
+    if (failure === null) this.#retry = { atMs: 0, afterMs: 0 };
+  }
+
+  #show(failure: SendFailure | null, unixMs: number): void {
+    const sinceUnixMs = this.failure?.sinceUnixMs ?? unixMs;
+    this.failure = failure && { sinceUnixMs, reason: failure.reason, cause: failure.cause };
+  }
+
+  /** One node sends at a time. A long attempt outlasts the turns of all others, so they line up again after it. */
+  #givesWay({ nowMs, rank }: Turn): boolean {
+    const place = rank + (this.#retry.afterMs > 0 ? FAILED_RANKS : 0);
+    return nowMs - this.#busyAtMs <= place * ANNOUNCE_MS;
   }
 
   /** All that is owed, once it is this node's turn for any of it. */
@@ -118,19 +149,19 @@ export class Courier {
   async #attempt(due: readonly Notice[], repeated: readonly Notice[]): Promise<void> {
     const { name, kind } = this.receiver;
     const others = repeated.filter(({ alert }) => !due.some((notice) => notice.alert.key === alert.key));
-    this.#isSending = true;
+    this.#sendingSinceMs = this.#now.nowMs;
     this.#tried = new Set(due.map(nameOf));
     const failure = await this.#send(this.receiver, [...due, ...others]);
     const { nowMs, unixMs } = this.#now;
-    this.#isSending = false;
+    this.#sendingSinceMs = null;
     if (failure?.kind === 'undelivered') {
       const longestMs = due.length === 0 ? REPEAT_MS : LONGEST_RETRY_MS;
       const afterMs = Math.min(Math.max(FIRST_RETRY_MS, 2 * this.#retry.afterMs), longestMs);
       this.#retry = { atMs: nowMs + afterMs, afterMs };
-      this.failure = { sinceUnixMs: this.failure?.sinceUnixMs ?? unixMs, reason: failure.reason };
+      this.#show(failure, unixMs);
       return;
     }
-    this.noteOutcome(failure?.reason ?? null, unixMs);
+    this.noteOutcome(failure, unixMs);
     this.#repeatAtMs = nowMs + REPEAT_MS;
     for (const { alert, of } of due) {
       const isOpenThere = of === 'beginning' || (of === 'missed' && kind === 'alertmanager');

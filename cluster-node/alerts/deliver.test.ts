@@ -1,11 +1,12 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { runbookSchema } from '../../electron/contract/runbooks.ts';
 import type { Receiver } from '../contract/alert-settings.ts';
 import type { SendFailure } from './courier.ts';
 import { deliver } from './deliver.ts';
+import { greetingName } from './greeting-name.ts';
 import { advice, testItem } from './message.ts';
 
 const sender = { clusterId: 'c-1', cluster: 'orders', node: 'node-1', consoleUrl: undefined };
@@ -52,7 +53,7 @@ const answering = (text: string) => serve((socket) => socket.once('data', () => 
 test('a redirect is not followed, and an answer is never quoted', async () => {
   const port = await answering(`HTTP/1.1 302 ${SECRET}\r\nLocation: http://127.0.0.1/${SECRET}\r\n\r\n${SECRET}`);
   expect(await post(port)).toBe('it answered with HTTP status 302');
-  expect(await post(await answering(`${SECRET}\r\n\r\n`))).toMatch(/^Parse Error: Expected HTTP\/[^h]*$/);
+  expect(await post(await answering(`${SECRET}\r\n\r\n`))).toBe('its answer is not HTTP (HPE_INVALID_CONSTANT)');
   expect(await mail(await serve((socket) => socket.write(`554 ${SECRET}\r\n`)))).toBe(
     'its answer is not the expected one (SMTP 554)',
   );
@@ -95,9 +96,58 @@ test('a mail that some recipients get is told apart from one that nobody gets', 
   const mailTo = (...to: string[]) =>
     deliver({ receiver: { ...server, to }, secret: undefined, items, sender }, PATIENT_MS);
   expect(await mailTo('a@b')).toBeNull();
-  expect(await mailTo('a@b', 'gone@b')).toEqual({ kind: 'partial', reason: 'it refused gone@b' });
+  expect(await mailTo('a@b', 'gone@b')).toEqual({
+    kind: 'partial',
+    cause: 'mailAddresses',
+    reason: 'it refused gone@b',
+  });
   expect(await mailTo('gone@b')).toMatchObject({ kind: 'undelivered' });
 });
+
+test('a relay may take minutes to greet, and a repeated mail has the same id', async () => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'Date'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const timers = vi.spyOn(globalThis, 'setTimeout');
+  onTestFinished(() => timers.mockRestore());
+  const ids: string[] = [];
+  const greet = (socket: Socket) => {
+    // The wait for the greeting has begun once a timer is longer than the one for connecting.
+    if (!timers.mock.calls.some(([, ms = 0]) => ms > 10_000)) return void setImmediate(greet, socket);
+    vi.advanceTimersByTime(290_000);
+    socket.write('220 ready\r\n');
+  };
+  const port = await serve((socket) => {
+    greet(socket);
+    createInterface({ input: socket })
+      .on('error', () => undefined)
+      .on('line', (line) => {
+        if (line.startsWith('Message-ID')) ids.push(line);
+        else if (line === 'DATA') socket.write('354 go on\r\n');
+        else if (/^(EHLO |MAIL |RCPT |QUIT$|\.$)/.test(line)) socket.write('250 ok\r\n');
+      });
+  });
+  const receiver: Receiver = {
+    name: 'mail',
+    kind: 'mail',
+    to: ['a@b'],
+    from: 'a@b',
+    host: '127.0.0.1',
+    port,
+    tls: 'none',
+  };
+  for (const sent of [items, items, [testItem(sender, 1)]]) {
+    timers.mockClear();
+    expect(await deliver({ receiver, secret: undefined, items: sent, sender })).toBeNull();
+  }
+  expect(ids.map((id) => ids.indexOf(id))).toEqual([0, 0, 2]);
+});
+
+test.for([
+  ['db1.example.org', '10.0.0.1', 'db1.example.org'],
+  ['db1', '127.0.0.1', 'db1'],
+  ['db1', '10.0.0.1', '[10.0.0.1]'],
+  ['localhost.localdomain', 'fd00::1', '[IPv6:fd00::1]'],
+] as const)('%s at %s greets as %s', ([name, address, greeting]) => expect(greetingName(name, address)).toBe(greeting));
 
 test('every runbook that a message names exists', () => {
   expect(runbookSchema.options).toEqual(

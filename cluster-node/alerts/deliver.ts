@@ -1,75 +1,97 @@
-/**
- * One attempt to reach a receiver. It connects to exactly what the operator has set: no proxy, no redirect. A reason
- * never quotes the receiver's answer, which may repeat a secret.
- */
-import { request as plainRequest } from 'node:http';
-import { request as secureRequest } from 'node:https';
-import type { Receiver } from '../contract/alert-settings.ts';
-import { SEND_WITHIN_MS } from '../contract/alerts.ts';
+/** One attempt to reach a receiver. A reason never quotes the receiver's answer, which may repeat a secret. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { formatByAddress, type HttpReceiver, type Receiver } from '../contract/alert-settings.ts';
+import { type DeliveryCause, SEND_WITHIN_MS } from '../contract/alerts.ts';
+import type { ReachedProxy } from '../contract/outbound.ts';
 import { formatDuration } from '../contract/wording.ts';
-import type { SendFailure } from './courier.ts';
-import { alertmanagerBody, type Item, type Sender, subjectOf, textOf, webhookBody } from './message.ts';
+import { outboundErrorOf } from '../net/outbound-error.ts';
+import { type OutboundRequest, outboundRequest } from '../net/outbound-http.ts';
+import { takesProxy } from '../net/proxy-exceptions.ts';
+import { type SendFailure, undelivered } from './courier.ts';
+import { alertmanagerBody, type Item, messageIdOf, type Sender, subjectOf, textOf } from './message.ts';
+import { webhookForms } from './webhook-forms.ts';
 
 export interface Delivery {
   readonly receiver: Receiver;
   /** The URL, or the password for mail. */
   readonly secret: string | undefined;
+  readonly token?: string | undefined;
+  /** Mail does not take it. */
+  readonly proxy?: ReachedProxy | undefined;
   readonly items: readonly Item[];
   readonly sender: Sender;
 }
 
-const LONGEST_REASON = 160;
+const HTTP_WITHIN_MS = 30_000;
+/** Each step of a mail has its own limit. This one is for a server that answers byte by byte. */
+const MAIL_WITHIN_MS = 1_800_000;
+/** Chat tools take about one message a second, and in a test all nodes send at once. */
+const RATE_LIMIT_WAITS_MS = 10_000;
 
 /** Resolves with why it failed, or null. */
-export async function deliver(delivery: Delivery, withinMs = SEND_WITHIN_MS): Promise<SendFailure | null> {
+export async function deliver(
+  delivery: Delivery,
+  withinMs = delivery.receiver.kind === 'mail' ? MAIL_WITHIN_MS : HTTP_WITHIN_MS,
+): Promise<SendFailure | null> {
+  const { receiver, secret, items, sender } = delivery;
   const signal = AbortSignal.timeout(withinMs);
   try {
-    const refused = await send(delivery, signal);
-    return refused.length === 0 ? null : failure('partial', `it refused ${refused.join(', ')}`);
-  } catch (error) {
-    if (signal.aborted) return failure('undelivered', `no answer within ${formatDuration(withinMs)}`);
-    const { message, code } = error as NodeJS.ErrnoException;
-    return failure('undelivered', message || code || 'unknown error');
-  }
-}
-
-function failure(kind: SendFailure['kind'], text: string): SendFailure {
-  return { kind, reason: text.replaceAll(/\s+/g, ' ').trim().slice(0, LONGEST_REASON) };
-}
-
-/** Resolves with the recipients of a mail that were refused. */
-async function send({ receiver, secret, items, sender }: Delivery, signal: AbortSignal): Promise<string[]> {
-  if (receiver.kind === 'mail') {
+    if (receiver.kind !== 'mail') return await call(receiver, delivery, signal);
     const { sendMail } = await import('./mail.ts');
-    return sendMail(receiver, { password: secret, subject: subjectOf(items), text: textOf(items, sender) }, signal);
+    const mail = { id: messageIdOf(items, receiver.name), subject: subjectOf(items), text: textOf(items, sender) };
+    return await sendMail(receiver, { ...mail, password: secret }, signal);
+  } catch (error) {
+    if (signal.aborted) return undelivered('silent', `no answer within ${formatDuration(withinMs)}`);
+    const { kind, message } = outboundErrorOf(error);
+    return undelivered(kind, message);
   }
-  const url = URL.parse(secret ?? '');
-  if (url === null) throw new Error('its URL is missing');
-  const options = { ca: receiver.ca, signal };
-  if (receiver.kind === 'heartbeat') await call(url, null, options);
-  else if (receiver.kind === 'webhook') await call(url, webhookBody(items, sender, receiver.name), options);
-  else {
-    url.pathname = `${url.pathname.replace(/(\/api\/v2\/alerts)?\/*$/, '')}/api/v2/alerts`;
-    await call(url, alertmanagerBody(items, sender, Date.now()), options);
-  }
-  return [];
 }
 
-function call(url: URL, body: object | null, options: { ca: string | undefined; signal: AbortSignal }): Promise<void> {
-  const { promise, resolve, reject } = Promise.withResolvers<void>();
-  const headers = { 'user-agent': 'synod', ...(body && { 'content-type': 'application/json' }) };
-  const open = url.protocol === 'https:' ? secureRequest : plainRequest;
-  const request = open(
-    url,
-    { ...options, method: body ? 'POST' : 'GET', headers, agent: false },
-    ({ statusCode = 0 }) => {
-      if (statusCode >= 200 && statusCode < 300) resolve();
-      else reject(new Error(`it answered with HTTP status ${statusCode}`));
-      // The body may have no end.
-      request.destroy();
-    },
-  );
-  request.on('error', reject).on('close', () => reject(new Error('it closed the connection without an answer')));
-  request.end(body ? JSON.stringify(body) : undefined);
-  return promise;
+async function call(receiver: HttpReceiver, delivery: Delivery, signal: AbortSignal): Promise<SendFailure | null> {
+  const { secret = '', token = '', proxy } = delivery;
+  if (!URL.canParse(secret)) return undelivered('wrongUrl', 'its URL is missing');
+  const { url, json } = contentFor(receiver, new URL(secret), delivery);
+  const body = json && Buffer.from(JSON.stringify(json));
+  const headers = {
+    'user-agent': 'synod',
+    ...(body && { 'content-type': 'application/json', 'content-length': body.length }),
+    ...(receiver.bearer && { authorization: `Bearer ${token}` }),
+    ...(receiver.header !== undefined && { [receiver.header]: token }),
+  };
+  const way = { ca: receiver.ca, proxy, connectMs: SEND_WITHIN_MS, signal };
+  const status = await statusOf(url, { ...way, method: body ? 'POST' : 'GET', headers, body: body && [body] });
+  if (status >= 200 && status < 300) return null;
+  // Without a tunnel, a proxy's own refusal looks like the receiver's.
+  if (proxy && url.protocol === 'http:' && takesProxy(url, proxy) && (status === 403 || status >= 500))
+    return undelivered('proxyRefused', `it or the proxy ${proxy.url} answered with HTTP status ${status}`);
+  return undelivered(causeOf(status, receiver), `it answered with HTTP status ${status}`);
+}
+
+function contentFor(receiver: HttpReceiver, url: URL, { items, sender }: Delivery): { url: URL; json?: object } {
+  if (receiver.kind === 'heartbeat') return { url };
+  if (receiver.kind === 'alertmanager') {
+    url.pathname = `${url.pathname.replace(/(\/api\/v2\/alerts)?\/*$/, '')}/api/v2/alerts`;
+    return { url, json: alertmanagerBody(items, sender, Date.now()) };
+  }
+  const byAddress = formatByAddress(url);
+  // Otherwise Discord also confirms a message that it has not saved.
+  if (byAddress === 'discord') url.searchParams.set('wait', 'true');
+  return { url, json: webhookForms[receiver.format ?? byAddress](items, sender, receiver.name) };
+}
+
+async function statusOf(url: URL, request: OutboundRequest): Promise<number> {
+  for (let waitedMs = 0; ; ) {
+    // The body may have no end.
+    const { statusCode = 0, headers } = (await outboundRequest(url, request)).destroy();
+    const waitMs = Math.max(250, 1000 * (Number(headers['retry-after']) || 1));
+    waitedMs += waitMs;
+    if (statusCode !== 429 || waitedMs > RATE_LIMIT_WAITS_MS) return statusCode;
+    await sleep(waitMs, undefined, { signal: request.signal });
+  }
+}
+
+function causeOf(status: number, { kind }: HttpReceiver): DeliveryCause {
+  if (status === 401 || status === 403) return 'token';
+  if (status < 400 || [404, 405, 410].includes(status)) return 'wrongUrl';
+  return kind === 'webhook' && [400, 415, 422].includes(status) ? 'wrongFormat' : 'unknown';
 }

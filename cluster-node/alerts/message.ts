@@ -109,9 +109,19 @@ export function subjectOf(items: readonly Item[]): string {
   return items.length > 1 ? `${first} (and ${items.length - 1} more)` : first;
 }
 
-export function textOf(items: readonly Item[], sender: Sender): string {
+export function textOf(items: readonly Item[], sender: Sender, leftOut = 0): string {
   const paragraphs = items.map((item) => [headlineOf(item), ...item.lines].join('\n'));
+  if (leftOut > 0) paragraphs.push(`And ${leftOut} more.`);
   return [...paragraphs, `Sent by ${sender.node}. Console: ${linkOf(sender)}`].join('\n\n');
+}
+
+/** The same from every node and in every attempt, so that a mailbox can drop a copy whose confirmation was lost. */
+export function messageIdOf(items: readonly Item[], receiver: string): string {
+  const facts = items.map(({ labels, sinceUnixMs, endedAtUnixMs }) => [labels, sinceUnixMs, endedAtUnixMs]);
+  return createHash('sha256')
+    .update(JSON.stringify([receiver, facts]))
+    .digest('hex')
+    .slice(0, 32);
 }
 
 /** For POST /api/v2/alerts. An alert that was missed fires, because Alertmanager tells nobody of a mere end. */

@@ -1,10 +1,12 @@
 /** A node's side of its alerts. Without receivers there is no thread and no timer. */
+import { randomUUID } from 'node:crypto';
 import { dirname, join } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import type { Logger } from 'pino';
 import { type AlertStatus, type AlertTest, DEFAULT_ALERT_AFTER_MS } from '../contract/alerts.ts';
 import type { DutiesFile } from '../contract/duties.ts';
 import { nodeLayout } from '../contract/host-layout.ts';
+import { proxyOf } from '../contract/outbound.ts';
 import type { NodeGlance } from '../contract/sample.ts';
 import type { DutiesWatch } from '../runtime/birth/duties-watch.ts';
 import type { LoadedConfig } from '../runtime/birth/load-config.ts';
@@ -58,11 +60,11 @@ export class NodeAlerts {
     this.#post({ kind: 'hear', from, gossip });
   }
 
-  /** Sends a test message to one receiver, or to all. */
-  test(receiver: string | null): Promise<AlertTest[]> {
+  /** Sends a test message to one receiver, or to all. With the id of an earlier call, only waits for that test. */
+  test(receiver: string | null, testId: string = randomUUID()): Promise<AlertTest[]> {
     if (this.#worker === null) return Promise.resolve([]);
     const id = ++this.#lastTest;
-    this.#post({ kind: 'test', id, receiver });
+    this.#post({ kind: 'test', id, receiver, testId });
     return new Promise<AlertTest[]>((resolve) => this.#tests.set(id, resolve)).finally(() => this.#tests.delete(id));
   }
 
@@ -70,7 +72,13 @@ export class NodeAlerts {
     const settings = this.#isClosed ? undefined : file?.duties.alerts;
     clearTimeout(this.#timer);
     if (file && settings?.receivers.length) {
-      this.#configured = { kind: 'configure', settings, secrets: file.secrets, revision: file.duties.revision };
+      this.#configured = {
+        kind: 'configure',
+        settings,
+        secrets: file.secrets,
+        proxy: proxyOf(file),
+        revision: file.duties.revision,
+      };
       this.#post(this.#configured);
       this.#look();
       return;

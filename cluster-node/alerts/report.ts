@@ -30,6 +30,8 @@ export const reportSchema = vitalsSchema.extend({
   ledForMs: z.number(),
   /** Receivers that it does not reach. */
   failing: z.array(z.string()),
+  /** Receivers whose answer to a message it is waiting for. */
+  sending: z.array(z.string()).optional(),
 });
 export type Report = z.infer<typeof reportSchema>;
 

@@ -1,7 +1,7 @@
 /** Alerters in virtual time, between links and receivers that a test breaks. */
 import type { AlertSettings } from '../contract/alert-settings.ts';
 import { Alerter } from './alerter.ts';
-import type { Notice } from './courier.ts';
+import { type Notice, type SendFailure, undelivered } from './courier.ts';
 import type { NamedMember, OwnVitals } from './report.ts';
 
 export const START_UNIX_MS = Date.UTC(2026, 5, 10);
@@ -26,7 +26,9 @@ export class Site {
   /** Whether a message of this node gets through. */
   takes: (from: number, receiver: string) => boolean = () => true;
   refusesOneRecipient = false;
+  answersAfterMs: (from: number, receiver: string) => number = () => 0;
   leader = 0;
+  readonly #answers = new Map<() => void, number>();
   readonly #alerters = new Map<number, Alerter>();
   #settings: AlertSettings;
   #revision = 1;
@@ -52,9 +54,15 @@ export class Site {
       kept: this.#alerters.get(self)?.kept.text() ?? null,
       send: ({ name: receiver }, notices) => {
         this.attempts += 1;
-        if (!this.takes(self, receiver)) return Promise.resolve({ kind: 'undelivered', reason: 'refused' });
+        const answer = (failure: SendFailure | null) =>
+          new Promise<SendFailure | null>((resolve) => {
+            this.#answers.set(() => resolve(failure), this.nowMs + this.answersAfterMs(self, receiver));
+          });
+        if (!this.takes(self, receiver)) return answer(undelivered('refused', 'refused'));
         this.messages.push({ atMs: this.nowMs, from: self, receiver, notices });
-        return Promise.resolve(this.refusesOneRecipient ? { kind: 'partial', reason: 'refused one' } : null);
+        return answer(
+          this.refusesOneRecipient ? { kind: 'partial', cause: 'mailAddresses', reason: 'refused one' } : null,
+        );
       },
     });
     alerter.configure(this.#settings, this.#revision);
@@ -103,6 +111,7 @@ export class Site {
       const gossip = this.alerter(self).look({ monotonicMs: this.nowMs, unixMs, vitals, members: this.members });
       for (const other of heard) this.alerter(other).hear(self, gossip ?? '');
     }
+    for (const [answer, atMs] of this.#answers) if (atMs <= this.nowMs && this.#answers.delete(answer)) answer();
     await Promise.resolve();
   }
 

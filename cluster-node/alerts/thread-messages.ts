@@ -2,6 +2,7 @@
 import type { AlertSettings } from '../contract/alert-settings.ts';
 import type { AlertStatus, AlertTest } from '../contract/alerts.ts';
 import type { Secrets } from '../contract/duties.ts';
+import type { ReachedProxy } from '../contract/outbound.ts';
 import type { NodeGlance } from '../contract/sample.ts';
 import type { NamedMember } from './report.ts';
 
@@ -17,6 +18,7 @@ export interface Configured {
   readonly kind: 'configure';
   readonly settings: AlertSettings;
   readonly secrets: Secrets;
+  readonly proxy?: ReachedProxy | undefined;
   readonly revision: number;
 }
 
@@ -24,7 +26,7 @@ export type ToThread =
   | Configured
   | { readonly kind: 'look'; readonly glance: NodeGlance; readonly members: readonly NamedMember[] }
   | { readonly kind: 'hear'; readonly from: number; readonly gossip: string }
-  | { readonly kind: 'test'; readonly id: number; readonly receiver: string | null };
+  | { readonly kind: 'test'; readonly id: number; readonly receiver: string | null; readonly testId: string };
 
 export type FromThread =
   | { readonly kind: 'looked'; readonly gossip: string | null; readonly status: AlertStatus }

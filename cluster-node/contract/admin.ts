@@ -105,9 +105,13 @@ export const adminCalls = {
   },
   /** Stops watching the paths to client ports that are broken now. Returns the members that they lead to. */
   unwatchPorts: { params: nothing, result: z.object({ memberSlots: z.array(z.number().int()) }) },
-  /** Sends a test message to one receiver of alerts, or to all. Each has `timeoutMs` to take it. */
+  /** Sends a test message to one receiver of alerts, or to all. While one is `waiting`, ask again with the same id. */
   testAlerts: {
-    params: z.object({ receiver: z.string().nullable(), timeoutMs: z.literal(SEND_WITHIN_MS) }),
+    params: z.object({
+      receiver: z.string().nullable(),
+      timeoutMs: z.literal(SEND_WITHIN_MS),
+      testId: z.string().max(100).optional(),
+    }),
     result: z.object({ results: z.array(alertTestSchema) }),
   },
   /** Compares the drives with their present values from now on. `seen`: those that the console has read, by drive. */

@@ -13,6 +13,18 @@ export const mailAddressSchema = z
   .max(254)
   .regex(/^[\w.!#$%&'*+/=?^`{|}~-]+@[A-Za-z0-9.-]+$/, 'a mail address looks like ops@example.org');
 
+export const webhookFormats = ['alertmanager', 'teams', 'discord', 'google-chat'] as const;
+export type WebhookFormat = (typeof webhookFormats)[number];
+
+export function formatByAddress({ hostname, pathname }: { hostname: string; pathname: string }): WebhookFormat {
+  if (hostname === 'chat.googleapis.com') return 'google-chat';
+  // With "/slack" at the end, Discord reads the field `text`.
+  if (/(^|\.)discord(app)?\.com$/.test(hostname) && !/\/slack\/?$/.test(pathname)) return 'discord';
+  return /\.(logic\.azure\.(com|us)|api\.powerplatform\.com|webhook\.office\.com)$/.test(hostname)
+    ? 'teams'
+    : 'alertmanager';
+}
+
 const common = {
   name: receiverNameSchema,
   /** Authorities as PEM, trusted instead of the public ones. */
@@ -25,7 +37,13 @@ export const httpReceiverSchema = z.object({
   kind: z.enum(['alertmanager', 'webhook', 'heartbeat']),
   /** Scheme, host and port of the URL. */
   origin: z.string(),
+  /** A webhook's body. Absent: chosen by its address. */
+  format: z.enum(webhookFormats).optional().catch(undefined),
+  /** A second secret, the token, is sent as a bearer token or as the value of `header`. */
+  bearer: z.boolean().optional(),
+  header: z.string().optional(),
 });
+export type HttpReceiver = z.infer<typeof httpReceiverSchema>;
 
 /** Its secret is the password of `user`. */
 export const mailReceiverSchema = z.object({
@@ -63,4 +81,8 @@ export type AlertSettings = z.infer<typeof alertSettingsSchema>;
 
 export function secretNameOf({ name }: Pick<Receiver, 'name'>): string {
   return `alerts/${name}`;
+}
+
+export function tokenNameOf({ name }: Pick<Receiver, 'name'>): string {
+  return `alerts/${name}/token`;
 }

@@ -1,11 +1,18 @@
 /** What a node says about its alerts. */
 import * as z from 'zod';
+import { outboundCauses } from './outbound.ts';
 
 /** A problem is reported once it has lasted this long, unless the operator chooses otherwise. */
 export const DEFAULT_ALERT_AFTER_MS = 10_000;
 export const alertAfterBounds = { min: 1000, max: 600_000 };
-/** Time for one attempt to reach a receiver. */
+/** Time to connect to a receiver, and for one call that waits for a test. */
 export const SEND_WITHIN_MS = 8000;
+
+/** `waiting`: the attempt goes on. `token`: the receiver wants one, or another. */
+export const deliveryCauseSchema = z
+  .enum([...outboundCauses, 'waiting', 'token', 'wrongUrl', 'wrongFormat', 'mailLogin', 'mailAddresses'])
+  .catch('unknown');
+export type DeliveryCause = z.infer<typeof deliveryCauseSchema>;
 
 export const firingAlertSchema = z.object({
   key: z.string(),
@@ -18,10 +25,21 @@ export const firingAlertSchema = z.object({
 export const alertStatusSchema = z.object({
   firing: z.array(firingAlertSchema),
   /** Receivers that this node has something for and does not reach, or whose last test failed. */
-  failures: z.array(z.object({ receiver: z.string(), sinceUnixMs: z.number(), reason: z.string() })),
+  failures: z.array(
+    z.object({
+      receiver: z.string(),
+      sinceUnixMs: z.number(),
+      reason: z.string(),
+      cause: deliveryCauseSchema.optional(),
+    }),
+  ),
 });
 export type AlertStatus = z.infer<typeof alertStatusSchema>;
 
 /** `failure` null: the receiver took the message. */
-export const alertTestSchema = z.object({ receiver: z.string(), failure: z.string().nullable() });
+export const alertTestSchema = z.object({
+  receiver: z.string(),
+  failure: z.string().nullable(),
+  cause: deliveryCauseSchema.optional(),
+});
 export type AlertTest = z.infer<typeof alertTestSchema>;

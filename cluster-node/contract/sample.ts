@@ -125,6 +125,8 @@ const nodeClaimsSchema = z.object({
   certificates: loadedCertificatesSchema.optional(),
   /** Revision of the duties that it follows; 0: none. Missing for nodes of earlier releases, which have no duties. */
   dutiesRevision: z.number().int().min(0).optional(),
+  /** Absent: its release ignores the proxy, and the tokens and formats of receivers. */
+  knowsProxy: z.boolean().optional(),
   /** Missing: it has no receivers. */
   alerts: alertStatusSchema.optional(),
   /** Missing: it takes no backups. */

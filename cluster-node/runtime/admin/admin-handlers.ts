@@ -20,7 +20,7 @@ import type { HostWatch } from '../../hardware/host-watch.ts';
 export interface AdminParts extends AcceptorSources {
   readonly loaded: Pick<LoadedConfig, 'config'>;
   readonly boot: number;
-  readonly alerts: { test(receiver: string | null): Promise<AlertTest[]> };
+  readonly alerts: { test(receiver: string | null, testId?: string): Promise<AlertTest[]> };
   readonly turns: {
     take(nodeId: string, wish: TurnWish): Promise<TurnResult>;
     release(nodeId: string, isForced: boolean, turnId?: string): Promise<TurnResult>;
@@ -63,7 +63,7 @@ export function adminHandlers(parts: AdminParts): AdminHandlers {
     configuration: () => ({ configuration: membership.configuration }),
     reconfigure: ({ change, timeoutMs }) => reconfiguring.change(change, timeoutMs),
     unwatchPorts: () => ({ memberSlots: parts.serving.unwatchBroken() }),
-    testAlerts: async ({ receiver }) => ({ results: await parts.alerts.test(receiver) }),
+    testAlerts: async ({ receiver, testId }) => ({ results: await parts.alerts.test(receiver, testId) }),
     testBackup: (params) => parts.backups?.test(params) ?? { state: 'failed', reason: 'This node takes no backups.' },
     takeTurn: ({ forNodeId, ...wish }) => parts.turns.take(forNodeId, wish),
     releaseTurn: ({ forNodeId, isForced, turnId }) => parts.turns.release(forNodeId, isForced, turnId),

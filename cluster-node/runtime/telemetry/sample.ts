@@ -156,6 +156,7 @@ export function nodeGlance(sources: SampleSources): NodeGlance {
     residentBytes: process.memoryUsage.rss(),
     store: { bytes: machine.held.totalBytes, quotaBytes: sources.quotaBytes },
     dutiesRevision: sources.duties.revision,
+    knowsProxy: true,
     alerts: sources.alerts,
     host: sources.host.report,
     ...(sources.backups && { backups: sources.backups }),
