@@ -2,6 +2,8 @@ import { describe, expect, it } from 'vitest';
 import type { Finding } from '../../../electron/contract/causes.ts';
 import type { Incident } from '../../../electron/contract/incidents.ts';
 import { contradictionsOf, type Evidence, type Glance, hasCauses, isNear, outcomeOf, writeGapOf } from './judge.ts';
+import type { Page } from './pager.ts';
+import { causeScoreOf, isAlertRight, isStatusRight } from './scores.ts';
 
 const seconds = [...Array.from({ length: 40 }).keys()];
 /** The client fails through these endpoints from second 10 to 29. */
@@ -77,5 +79,37 @@ describe('the judge of the benchmark', () => {
       { cause: 'quotaReached', nodeId: null },
     ];
     expect(outcomeOf(evidence([], { truths, explanation: { causes, effect: null, toUnixMs: 0 } }))).toBe(wanted);
+  });
+});
+
+describe('the scores of the benchmark', () => {
+  it('wants red in an outage, and otherwise what the kind expects', () => {
+    const rightLevels = (failing: number[]) =>
+      (['ok', 'warn', 'bad', 'unknown'] as const).filter((level) => {
+        const glances = seconds.slice(10, 30).map((at) => ({ atUnixMs: at * 1000, level, headline: '', detail: '' }));
+        return isStatusRight(evidence(failing, { glances }), { fromUnixMs: 10_000, toUnixMs: 29_000 }, [3]);
+      });
+    expect([rightLevels([0, 1]), rightLevels([0])]).toEqual([['bad'], ['warn']]);
+  });
+
+  it('wants one page and one resolution for an outage, and none without', () => {
+    const told: Page['status'][][] = [[], ['firing'], ['firing', 'resolved'], ['firing', 'firing', 'resolved']];
+    const right = (failing: number[]) =>
+      told.filter((all) =>
+        isAlertRight(
+          evidence(failing, {}).calls,
+          all.map((status) => ({ status, name: '', atUnixMs: 0 })),
+        ),
+      );
+    expect([right([0, 1]), right([0])]).toEqual([[['firing', 'resolved']], [[]]]);
+  });
+
+  it('tells a wrong cause on the right node from none', () => {
+    const score = (...names: string[]) => {
+      const causes = names.map((cause) => ({ cause, nodeIds: ['a'], explains: true }) as Finding);
+      const truths = [{ cause: 'paused', nodeId: 'a' }];
+      return causeScoreOf(evidence([], { truths, explanation: { causes, effect: null, toUnixMs: 0 } }));
+    };
+    expect([score('paused'), score(), score('slowDisk')]).toEqual(['right', 'none', 'wrong']);
   });
 });

@@ -1,10 +1,12 @@
 /** The kinds of incident that the benchmark makes. */
+import type { ExitCode } from './scores.ts';
 import { clientTroubles } from './troubles/clients.ts';
 import { diskTroubles } from './troubles/disks.ts';
 import { fileTroubles } from './troubles/files.ts';
 import { leakTroubles } from './troubles/leaks.ts';
 import { linkTroubles } from './troubles/links.ts';
 import { networkTroubles } from './troubles/network.ts';
+import { operationTroubles } from './troubles/operations.ts';
 import { processTroubles } from './troubles/processes.ts';
 import { startTroubles } from './troubles/starts.ts';
 import type { Trouble } from './troubles/trouble.ts';
@@ -18,6 +20,7 @@ const troubles = {
   ...linkTroubles,
   ...startTroubles,
   ...leakTroubles,
+  ...operationTroubles,
 };
 type TroubleName = keyof typeof troubles;
 type Role = 'leader' | 'follower' | 'any';
@@ -35,6 +38,8 @@ export interface Kind {
   readonly hasLaterFault?: true;
   /** How many incidents it must open. Default: one if the client fails for long, otherwise at most one. */
   readonly opens?: 0 | 1;
+  /** The right exit codes of the status. With 4, one critical alert and its resolution are due; otherwise none. */
+  readonly exitCodes?: readonly ExitCode[];
 }
 
 type Part = TroubleName | `${TroubleName}@${Exclude<Role, 'any'>}`;
@@ -48,6 +53,11 @@ function kind(parts: readonly Part[], more: Partial<Kind> = {}): Kind {
     }),
     ...more,
   };
+}
+
+/** Lasts long enough for status and alerts to settle. */
+function ops(name: string, parts: readonly Part[], exitCodes: readonly ExitCode[]): Kind {
+  return kind(parts, { name: `ops-${name}`, exitCodes, console: 'open', lastsMs: 25_000 });
 }
 
 export const kinds: readonly Kind[] = [
@@ -117,4 +127,26 @@ export const kinds: readonly Kind[] = [
   kind(['leaseChurn'], { name: 'field-leaseChurn' }),
   // All hosts of a Consul cluster lost power: https://starbeamrainbowlabs.com/blog/article.php?article=posts%2F522-consul-cluster-recovery.html
   kind(['powerCut', 'powerCut', 'powerCut'], { name: 'field-blackout' }),
+
+  // Chosen from daily operations, also without a look at the rules.
+  ops('hypervisorPause', ['frozenHost@leader', 'frozenHost@follower'], [4]),
+  ops('powerAndPartition', ['powerCut@leader', 'partition@follower'], [4]),
+  ops('firewallRollout', ['firewallRollout'], [4]),
+  ops('storageStall', ['hangingDisk', 'hangingDisk', 'hangingDisk'], [4]),
+  ops('hangDuringPatching', ['hangingDisk@leader', 'stop@follower'], [4]),
+  ops('routeAndPause', ['sigstop@leader', 'noRoute@follower'], [4]),
+  ops('mtuDuringPatching', ['mtu@follower', 'stop@follower'], [4]),
+  ops('diskAndKey', ['diskErrors@leader', 'keyUnreadable@follower'], [4]),
+  ops('configAndCable', ['configCutShort@follower', 'cable@follower'], [4]),
+  ops('clientsWithMinority', ['clientPort@leader', 'clientPort@follower', 'partition@follower'], [4]),
+  ops('staleArp', ['staleArp@leader'], [3]),
+  ops('flappingCable', ['flappingCable@follower'], [3]),
+  ops('abortLoop', ['abortLoop@follower'], [3]),
+  ops('programDeleted', ['programDeleted@leader'], [3]),
+  ops('logCleanedUp', ['logCleanedUp@follower'], [3]),
+  ops('throttledDisk', ['throttledDisk@follower'], [3]),
+  ops('fileSizeLimit', ['fileSizeLimit@follower'], [3]),
+  ops('powerAndSsh', ['sshLost@leader', 'powerCut@follower'], [3]),
+  ops('bastionDown', ['sshLost', 'sshLost', 'sshLost'], [3, 5]),
+  ops('pingBlocked', ['pingBlocked'], [0]),
 ];

@@ -1,6 +1,7 @@
 /** The verdict on one trial, as figures and as text. */
-import { contradictionsOf, LONGEST_GREEN_MS, LONGEST_RED_MS, outcomeOf } from './judge.ts';
+import { contradictionsOf, LONGEST_GREEN_MS, LONGEST_RED_MS, outcomeOf, writeGapOf } from './judge.ts';
 import { kinds } from './kinds.ts';
+import { causeScoreOf, isAlertRight, isStatusRight, OUTAGE_MS } from './scores.ts';
 import type { Trial } from './trial.ts';
 
 export type Result = ReturnType<typeof resultOf>;
@@ -16,16 +17,22 @@ export function resultOf(trial: Trial) {
     (one) => one.symptoms ?? (one.kind !== 'slowCommits' && one.kind !== 'certificates'),
   ).length;
   const wanted = kind?.opens ?? (hasFailed ? 1 : Math.min(1, opened));
+  const writeGapMs = writeGapOf(trial.calls);
+  const lacksOutage = kind?.exitCodes?.includes(4) === true && writeGapMs <= OUTAGE_MS;
   return {
     kind: trial.kind,
     nodes,
     consoleClosed: glances === null,
     outcome,
+    statusRight: isStatusRight(trial, explanation, kind?.exitCodes),
+    alertRight: isAlertRight(trial.calls, trial.pages),
+    cause: causeScoreOf(trial),
+    writeGapMs,
     onlyStarved: outcome === 'wrongBlame' && outcomeOf(withoutStarved(trial)) === 'explained',
     greenWhileFailing: times.greenMs > LONGEST_GREEN_MS,
     redWhileServing: times.redMs > LONGEST_RED_MS,
     miscounted: opened !== wanted,
-    ineffective: !hasFailed && kind?.parts.some(({ trouble }) => trouble.failsClient) === true,
+    ineffective: lacksOutage || (!hasFailed && kind?.parts.some(({ trouble }) => trouble.failsClient) === true),
     ...times,
     answerMs,
     sentence: explanation.sentence,
@@ -45,17 +52,26 @@ function withoutStarved(trial: Trial): Trial {
 
 export const FLAWS = ['greenWhileFailing', 'redWhileServing', 'miscounted', 'ineffective'] as const;
 
-export const isMiss = (result: Result) => result.outcome !== 'explained' || FLAWS.some((flaw) => result[flaw]);
+const flawsOf = (result: Result) => [
+  ...(result.statusRight === false ? ['wrong status'] : []),
+  ...(result.alertRight ? [] : ['wrong alerts']),
+  ...FLAWS.filter((flaw) => result[flaw]),
+];
+
+export const isMiss = (result: Result) => result.outcome !== 'explained' || flawsOf(result).length > 0;
 
 export function describe(trial: Trial, result: Result): string[] {
-  const { kind, nodes, consoleClosed, outcome, failedMs, sentence } = result;
-  const verdict = [outcome, ...FLAWS.filter((flaw) => result[flaw])].join(', ');
+  const { kind, nodes, consoleClosed, cause, failedMs, writeGapMs, sentence } = result;
+  const verdict = [`cause ${cause}`, ...flawsOf(result)].join(', ');
   const where = nodes.length > 0 ? ` on ${nodes.join(', ')}` : '';
-  const head = `${verdict}: ${kind}${where}${consoleClosed ? ', console closed' : ''}; the client failed for ${failedMs} ms`;
+  const head = `${verdict}: ${kind}${where}${consoleClosed ? ', console closed' : ''}; the client failed for ${failedMs} ms, through all nodes for ${writeGapMs} ms`;
   return [head, ...[sentence, ...(isMiss(result) ? details(trial, result) : [])].map((line) => `   ${line}`)];
 }
 
-function details({ truths, explanation, incidents, glances, calls }: Trial, { greenMs, redMs }: Result): string[] {
+function details(
+  { truths, explanation, incidents, glances, calls, pages }: Trial,
+  { greenMs, redMs }: Result,
+): string[] {
   const at = (unixMs: number | null) =>
     unixMs === null ? '' : `${Math.round((unixMs - explanation.fromUnixMs) / 1000)}`;
   const errors = Map.groupBy(calls, ({ endpoint, error }) => `node-${endpoint + 1} ${error ?? 'ok'}`);
@@ -67,6 +83,7 @@ function details({ truths, explanation, incidents, glances, calls }: Trial, { gr
       ([what, all]) =>
         `client: ${all.length} × ${what}, ${at(all[0]?.fromUnixMs ?? null)} to ${at(all.at(-1)?.fromUnixMs ?? null)}`,
     ),
+    ...pages.map(({ atUnixMs, status, name }) => `critical alert: ${at(atUnixMs)} ${status} ${name}`),
     ...(glances ?? [])
       .filter(
         ({ level, headline }, position, all) =>

@@ -1,11 +1,15 @@
 /**
- * `npm run bench -- incidents [--json] [--seed S] [--count N] [--only WORD,…] [--console open|closed] [--out DIR] [--keep-all] [--drills]`
+ * `npm run bench -- incidents [--json] [--seed S] [--count N] [--only WORD,…] [--console open|closed] [--labs N] [--out DIR] [--keep-all] [--drills]`
  * `npm run bench -- incidents --again DIR [--json] [--only WORD,…]`
  *
  * Makes N incidents (one of each kind) on three hosts of the lab, which needs root, half of them while no console is open.
  * etcd's Go client calls every node meanwhile, and its record is the judge. The seed chooses order, targets, moments and
- * strength; the default is a random one. `--only` takes the kinds whose name has one of the words.
+ * strength; the default is a random one. `--only` takes the kinds whose name has one of the words: `ops-` takes the
+ * twenty that last long enough for alerts. `--labs` shares the incidents among that many labs, which run side by side.
  *
+ *   statusRight        of statusJudged, with an open console: from 15 s on, the exit code was 4 in an outage, else as the kind expects
+ *   alertRight         a webhook got one critical alert and its resolution for an outage of over 15 s, and none without an outage
+ *   causeRight         as explained; causeWrong: a wrong node, or a wrong reason instead of the true one; causeNone: the rest
  *   explained          each true cause is listed with exactly its nodes
  *   wrongBlame         a cause names a node that nothing was done to
  *   onlyStarved        those of wrongBlame that are right but for nodes named as starved of CPU: the machine may be busy
@@ -51,6 +55,7 @@ const options = {
   count: { type: 'string' },
   only: { type: 'string' },
   console: { type: 'string' },
+  labs: { type: 'string' },
   out: { type: 'string' },
   'keep-all': { type: 'boolean' },
   drills: { type: 'boolean' },
@@ -64,7 +69,8 @@ export async function benchIncidents(args: readonly string[]): Promise<void> {
     .filter((kind) => !values.drills || hasFault(kind))
     .filter(({ name }) => (values.only ?? '').split(',').some((word) => name.includes(word)));
   const count = Number(values.count ?? (values.drills ? Math.min(DRILLED_INCIDENTS, chosen.length) : chosen.length));
-  const refusal = refusalOf({ ...values, seed, count, chosen });
+  const labs = Number(values.labs ?? 1);
+  const refusal = refusalOf({ ...values, labs, seed, count, chosen });
   if (refusal !== null) {
     process.stderr.write(`${refusal}\n`);
     process.exitCode = 2;
@@ -75,11 +81,14 @@ export async function benchIncidents(args: readonly string[]): Promise<void> {
     report.say(`seed ${seed}`);
     const folder = values.out ?? join(tmpdir(), `synod-incidents-${seed}`);
     const plans = plansOf(chosen, { count, random: new Random(seed), console: values.console });
-    await makeAll(plans, report, {
+    await buildWitness();
+    const queue = plans.entries();
+    const settings = {
       prefix: join(folder, String(seed)),
       keepsAll: values['keep-all'] === true,
       drills: values.drills === true,
-    });
+    };
+    await Promise.all(Array.from({ length: labs }, () => makeAll(queue, report, settings)));
   } else
     for await (const trial of keptIn(values.again))
       if (chosen.some(({ name }) => name === trial.kind)) report.add(trial);
@@ -95,6 +104,7 @@ export async function benchIncidents(args: readonly string[]): Promise<void> {
 function refusalOf(given: {
   seed: number;
   count: number;
+  labs: number;
   chosen: readonly Kind[];
   console?: string;
   again?: string;
@@ -104,6 +114,8 @@ function refusalOf(given: {
   if (!Number.isSafeInteger(seed)) return '--seed takes a whole number';
   if (chosen.length === 0) return `--only matches none of: ${kinds.map(({ name }) => name).join(', ')}`;
   if (!Number.isInteger(count) || count < 1 || count > 200) return '--count takes a whole number from 1 to 200';
+  if (!Number.isInteger(given.labs) || given.labs < 1 || given.labs > 8)
+    return '--labs takes a whole number from 1 to 8';
   if (![undefined, 'open', 'closed'].includes(given.console)) return '--console takes open or closed';
   if (given.drills && given.again !== undefined) return '--drills needs a lab, so it does not go with --again';
   return given.again === undefined ? (labObstacle() ?? goObstacle()) : null;
@@ -125,17 +137,20 @@ function plansOf(
   return plans.map((plan) => ({ ...plan, isConsoleClosed: plan.console === 'closed' || closed.has(plan) }));
 }
 
+/** Runs one lab. Other labs may take plans from the same queue. */
 async function makeAll(
-  plans: readonly Plan[],
+  queue: Iterable<[number, Plan]>,
   report: Report,
   { prefix, keepsAll, drills }: { prefix: string; keepsAll: boolean; drills: boolean },
 ) {
-  await buildWitness();
   let testbed: Testbed | null = null;
   try {
-    for (const [at, plan] of plans.entries()) {
-      testbed ??= await warmTestbed();
+    for (const [at, plan] of queue) {
       try {
+        if (testbed === null) {
+          testbed = await Testbed.start();
+          await warmUp(testbed);
+        }
         const trial = await makeTrial(testbed, plan);
         if (isMiss(report.add(trial)) || keepsAll) {
           const path = `${prefix}-${String(at + 1).padStart(2, '0')}-${trial.kind}`;
@@ -145,7 +160,7 @@ async function makeAll(
         if (drills) report.addDrilled(await drillOf(testbed, trial));
       } catch (error) {
         report.addBroken(plan.kind, error);
-        await testbed.down();
+        await testbed?.down();
         testbed = null;
       }
     }
@@ -154,11 +169,11 @@ async function makeAll(
   }
 }
 
-async function warmTestbed(): Promise<Testbed> {
-  const testbed = await Testbed.start();
+async function warmUp(testbed: Testbed): Promise<void> {
+  await testbed.whole();
+  await testbed.connectPager();
   await testbed.witness.served();
   await sleep(WARM_UP_MS);
-  return testbed;
 }
 
 class Report {
@@ -198,6 +213,12 @@ class Report {
       incidents: results.length + this.#broken,
       kinds: new Set(results.map(({ kind }) => kind)).size,
       consoleClosed: counted(({ consoleClosed }) => consoleClosed),
+      statusJudged: counted(({ statusRight }) => statusRight !== null),
+      statusRight: counted(({ statusRight }) => statusRight === true),
+      alertRight: counted(({ alertRight }) => alertRight),
+      causeRight: counted(({ cause }) => cause === 'right'),
+      causeNone: counted(({ cause }) => cause === 'none'),
+      causeWrong: counted(({ cause }) => cause === 'wrong'),
       explained: counted(({ outcome }) => outcome === 'explained'),
       wrongBlame: counted(({ outcome }) => outcome === 'wrongBlame'),
       onlyStarved: counted(({ onlyStarved }) => onlyStarved),

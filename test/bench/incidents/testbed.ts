@@ -17,6 +17,7 @@ import { run } from '../../lab/command.ts';
 import type { LabHost } from '../../lab/host.ts';
 import { type Lab, startLab } from '../../lab/lab.ts';
 import type { ClusterSettings } from '../../../cluster-node/contract/cluster-settings.ts';
+import { Pager } from './pager.ts';
 import { Witness } from './witness.ts';
 
 export const PEER_PORT = 7380;
@@ -38,6 +39,7 @@ export interface TestbedNode {
 
 export class Testbed {
   readonly lab: Lab;
+  readonly pager = new Pager();
   clusterId = '';
   nodes: TestbedNode[] = [];
   readonly stateDir = makeStateDir();
@@ -143,6 +145,13 @@ export class Testbed {
     await Promise.all(this.nodes.map(giveOwnClock));
   }
 
+  async connectPager(): Promise<void> {
+    const client = await this.console();
+    const url = await this.pager.listen(`10.77.${this.lab.subnet}.1`);
+    const changes = [{ kind: 'add', receiver: { kind: 'webhook', url } } as const];
+    await succeeded(client, (await client.alerts.change({ clusterId: this.clusterId, changes })).operationId);
+  }
+
   /** Waits until all nodes hear each other and are level. Returns the leader. */
   async whole(): Promise<TestbedNode> {
     const client = await this.console();
@@ -164,6 +173,7 @@ export class Testbed {
 
   async down(): Promise<void> {
     this.#witness?.stop();
+    this.pager.close();
     await this.closeConsole();
     await this.lab.down();
     rmSync(this.stateDir, { recursive: true, force: true });

@@ -6,6 +6,7 @@ import type { Period } from '../../../electron/contract/period.ts';
 import { succeeded } from '../../engine/engine-under-test.ts';
 import { type Evidence, type Glance, LONGEST_GREEN_MS, LONGEST_RED_MS } from './judge.ts';
 import type { Kind } from './kinds.ts';
+import type { Page } from './pager.ts';
 import type { Testbed, TestbedNode } from './testbed.ts';
 import { LEAD_MS, type Setting } from './troubles/trouble.ts';
 
@@ -14,6 +15,8 @@ export const CALM_MS = 7500;
 /** Opening the console starts three agents, which takes the machine's CPUs for a moment. It waits this long. */
 const OPENING_MS = 1000;
 const GLANCE_MS = 500;
+/** A later resolution counts as missing. */
+const RESOLUTION_MS = 40_000;
 
 export interface Trial extends Evidence {
   readonly kind: string;
@@ -22,6 +25,7 @@ export interface Trial extends Evidence {
   readonly answerMs: number;
   /** From before the preparation to after the recovery. */
   readonly whole: Period;
+  readonly pages: readonly Page[];
 }
 
 export interface Plan {
@@ -50,17 +54,20 @@ export async function makeTrial(testbed: Testbed, { kind, isConsoleClosed, rando
     if (isConsoleClosed) await sleep(OPENING_MS);
     await testbed.whole();
     await calm;
+    const pages = await pagesSince(testbed, fromUnixMs);
     if (kind.hasLaterFault) await injectFault(testbed, parts[0]?.setting.others[0]);
     const whole = { fromUnixMs: preparedUnixMs, toUnixMs: Date.now() };
     const incidents = await (await testbed.console()).incidents.list();
+    const answer = meanwhile ?? (await ask(testbed, asked));
     return {
       kind: kind.name,
       nodes: parts.flatMap(({ trouble, setting }) => (trouble.isEverywhere ? [] : setting.node.name)),
       truths: parts.map(({ trouble, setting }) => ({
-        cause: trouble.cause,
+        cause: answer.explanation.causes.find(({ cause }) => cause === trouble.orCause)?.cause ?? trouble.cause,
         nodeId: trouble.isEverywhere ? null : setting.node.nodeId,
       })),
-      ...(meanwhile ?? (await ask(testbed, asked))),
+      ...answer,
+      pages,
       isOngoing: meanwhile !== null && parts.length > 1,
       whole,
       calls: testbed.witness.calls({ ...whole, fromUnixMs }),
@@ -70,6 +77,13 @@ export async function makeTrial(testbed: Testbed, { kind, isConsoleClosed, rando
   } finally {
     stopGlancing?.();
   }
+}
+
+async function pagesSince({ pager }: Testbed, fromUnixMs: number): Promise<Page[]> {
+  const count = (wanted: Page['status']) => pager.since(fromUnixMs).filter(({ status }) => status === wanted).length;
+  const deadline = Date.now() + RESOLUTION_MS;
+  while (count('resolved') < count('firing') && Date.now() < deadline) await sleep(GLANCE_MS);
+  return pager.since(fromUnixMs);
 }
 
 /** A trouble lasts longer than Synod may be wrong about it. */

@@ -20,6 +20,8 @@ export type Heal = () => Promise<unknown>;
 export interface Trouble {
   /** The true cause, by its name in the table of causes. null: nothing is wrong with the cluster. */
   readonly cause: string | null;
+  /** Another name that is just as true. */
+  readonly orCause?: string;
   /** It is done to the whole cluster, and is no single host's fault. */
   readonly isEverywhere?: true;
   /** The client must fail for as long as it lasts. Otherwise the trouble was not made. */

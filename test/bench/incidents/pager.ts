@@ -1,0 +1,52 @@
+/** A webhook on this machine's end of the lab's network. It keeps the critical alerts that the nodes send. */
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { json } from 'node:stream/consumers';
+import * as z from 'zod';
+
+const bodySchema = z.object({
+  alerts: z.array(
+    z.object({
+      status: z.enum(['firing', 'resolved']),
+      labels: z.object({ alertname: z.string(), severity: z.string() }),
+    }),
+  ),
+});
+
+export interface Page {
+  readonly atUnixMs: number;
+  readonly status: 'firing' | 'resolved';
+  readonly name: string;
+}
+
+export class Pager {
+  readonly #pages: Page[] = [];
+  readonly #server = createServer((request, response) => {
+    void json(request).then(
+      (body) => {
+        for (const { status, labels } of bodySchema.parse(body).alerts)
+          if (labels.severity === 'critical')
+            this.#pages.push({ atUnixMs: Date.now(), status, name: labels.alertname });
+        response.end();
+      },
+      () => response.destroy(),
+    );
+  });
+
+  /** Returns the webhook's URL. */
+  async listen(address: string): Promise<string> {
+    await once(this.#server.listen(0, address), 'listening');
+    return `http://${address}:${(this.#server.address() as AddressInfo).port}/`;
+  }
+
+  /** From the first one that fired since then. An earlier resolution belongs to an earlier incident. */
+  since(fromUnixMs: number): Page[] {
+    const first = this.#pages.findIndex(({ atUnixMs, status }) => atUnixMs >= fromUnixMs && status === 'firing');
+    return first < 0 ? [] : this.#pages.slice(first);
+  }
+
+  close(): void {
+    this.#server.close().closeAllConnections();
+  }
+}
