@@ -17,9 +17,12 @@ import {
 } from './periods.ts';
 import { highest, limitOver, total, usual } from './statistics.ts';
 import { duration, namesOf } from './words.ts';
+import { DISK_HANGS_AFTER_MS } from '../../../../cluster-node/contract/conditions.ts';
 
 const SLOW_COMMIT_MS = { atLeast: 50, atMost: 250 };
 const SHORTEST_STOP_MS = 1000;
+/** Clients commonly give up on a write after this long. */
+const PATIENCE_MS = 3000;
 const RECENT_WRITES_MS = 15_000;
 /** What lasts longer counts no more, so that a standing nuisance does not hide a short outage. */
 const WEIGHED_MS = 60_000;
@@ -29,7 +32,12 @@ export interface Effect extends Evidence {
   readonly weight: number;
   /** It is the `harm` of a cause. Otherwise writes stopped, failed or were slow. */
   readonly isHarm: boolean;
+  /** Follows the time, if it happened more than once. */
+  readonly again?: string;
 }
+
+export const effectInWords = (facts: IndexedFacts, effect: Effect) =>
+  `${effect.text} ${facts.when(effect)}${effect.again ?? ''}`;
 
 /** The worst thing within the period, or within its focus. null: clients noticed nothing. */
 export function effectOf(facts: IndexedFacts, found: readonly Found[]): Effect | null {
@@ -54,9 +62,9 @@ function stops(facts: IndexedFacts): Effect[] {
   const stalls = facts.nodes.flatMap((node) =>
     episodesOf(stalledSamples(node), 100).map((stall) => ({ ...periodOf(stall), node })),
   );
-  const isAllRead = facts.nodes.every(({ problem }) => problem === null);
   const ofAll = stalls.filter(
-    (stall) => isAllRead && lengthOf(stall) > 1.5 * SHORTEST_STOP_MS && !wasDeciding(facts, stall),
+    (stall) =>
+      isMajorityRead(facts) && lengthOf(stall) > 1.5 * SHORTEST_STOP_MS && decisionsIn(facts, stall).length === 0,
   );
   const cutOff = facts.nodes.flatMap((node) =>
     episodesOf(
@@ -72,9 +80,14 @@ function stops(facts: IndexedFacts): Effect[] {
       // Its clients are refused at once and can turn to another node, so slow commits weigh more.
       .map((absence) => ({ ...periodOf(absence), node, weight: weights.oneClient })),
   );
+  const outages = untilServed(facts, episodesOf([...withoutMajority(facts), ...ofAll], 0));
   return [
-    ...episodesOf([...withoutMajority(facts), ...ofAll], 0).map((stop) => ({
+    ...outages.map((stop) => ({
       ...periodOf(stop),
+      again: againOf(
+        stop,
+        outages.filter((one) => overlap(one, facts.focus ?? facts)),
+      ),
       ...common,
       text: 'Writes stopped',
       weight: weights.stopped,
@@ -86,6 +99,33 @@ function stops(facts: IndexedFacts): Effect[] {
       text: `Writes through ${node.name} stopped`,
     })),
   ];
+}
+
+/** Then every quorum has a node whose record is known. */
+const isMajorityRead = ({ nodes }: IndexedFacts) =>
+  nodes.filter(({ problem }) => problem === null).length > nodes.length / 2;
+
+/** A decision between two stops does not end the outage, unless some write was acknowledged in time. */
+function untilServed({ nodes }: IndexedFacts, sorted: readonly Period[]): Period[] {
+  const isServed = (sample: Sample) => sample.writes && (sample.commitP50Ms ?? 0) < PATIENCE_MS;
+  const bridges = sorted
+    .map((stop, at) => ({ fromUnixMs: stop.toUnixMs, toUnixMs: sorted[at + 1]?.fromUnixMs ?? stop.toUnixMs }))
+    .filter(
+      (gap) => lengthOf(gap) <= RECENT_WRITES_MS && !nodes.some(({ samples }) => during(samples, gap).some(isServed)),
+    )
+    // An idle cluster was able to serve, unless something waited.
+    .filter((gap) =>
+      nodes.some(({ samples }) => during(samples, gap).length > 0 && during(samples, gap).every(isWaitedFor)),
+    );
+  return episodesOf([...sorted, ...bridges], 0);
+}
+
+const isWaitedFor = (sample: Sample) => sample.undecidedSlots || sample.pendingRequests || failedWrites(sample);
+
+function againOf(stop: Period, all: readonly Period[]): string {
+  const more = all.filter((one) => one !== stop).length;
+  if (more === 0) return '';
+  return ` (and ${more === 1 ? 'once more' : `${more} more times`}, ${duration(total(all, lengthOf))} in all)`;
 }
 
 /** A node that is down records nothing of the clients that try to reach it. */
@@ -143,9 +183,9 @@ function stalledSamples({ samples }: NodeFacts): Sample[] {
   });
 }
 
-function wasDeciding(facts: IndexedFacts, period: Period): boolean {
-  return facts.nodes.some(({ samples }) =>
-    during(samples, period).some(
+function decisionsIn(facts: IndexedFacts, period: Period): Sample[] {
+  return facts.nodes.flatMap(({ samples }) =>
+    during(samples, period).filter(
       (sample, at, all) => at > 0 && contains(period, sample) && sample.decidedUpTo !== all[at - 1]?.decidedUpTo,
     ),
   );
@@ -164,13 +204,36 @@ export function withoutMajority(facts: IndexedFacts): Period[] {
     const pauses = samples.map(pauseIn).filter((pause) => lengthOf(pause) >= SHORTEST_STOP_MS);
     const full = hearsay(node).filter(({ isDiskFull }) => isDiskFull);
     const lasting = [standstill ?? [], hangOf(node) ?? []].flat();
-    return episodesOf([...absences, ...unable, ...pauses, ...full, ...lasting], 100);
+    const hangs = [
+      ...samples.map(({ toUnixMs, longestSyncMs }) => endingAt(toUnixMs, longestSyncMs ?? 0)),
+      ...hearsay(node)
+        .filter(({ heartbeats }) => heartbeats)
+        .map(({ toUnixMs, syncMs }) => endingAt(toUnixMs, syncMs ?? 0)),
+    ].filter((sync) => lengthOf(sync) >= DISK_HANGS_AFTER_MS);
+    const heard = episodesOf(node.reports.filter(({ heartbeats }) => heartbeats));
+    const gone =
+      node.problem !== null && isMajorityRead(facts)
+        ? hearsay(node).filter((report) => during(heard, report).length === 0)
+        : [];
+    return episodesOf([...hangs, ...gone, ...absences, ...unable, ...pauses, ...full, ...lasting], 100);
   });
   // Learners and chosen quorum sizes can make the count wrong. Decisions prove that a quorum was there.
-  return whenAtLeast(Math.ceil(facts.nodes.length / 2), out).filter(
-    (period) =>
-      lengthOf(period) > 1.5 * SHORTEST_STOP_MS && !wasDeciding(facts, widened(period, -SHORTEST_STOP_MS / 2)),
-  );
+  return whenAtLeast(Math.ceil(facts.nodes.length / 2), out)
+    .flatMap((period) => betweenDecisions(facts, period))
+    .filter((period) => lengthOf(period) > 1.5 * SHORTEST_STOP_MS);
+}
+
+/** One late decision must not hide the long stop around it. */
+function betweenDecisions(facts: IndexedFacts, period: Period): Period[] {
+  const decisions = episodesOf(decisionsIn(facts, widened(period, -SHORTEST_STOP_MS / 2)), 0);
+  if (decisions.length === 0) return [period];
+  return [period.fromUnixMs, ...decisions.map(({ toUnixMs }) => toUnixMs)]
+    .map((fromUnixMs, at) => ({ fromUnixMs, toUnixMs: decisions[at]?.fromUnixMs ?? period.toUnixMs }))
+    .filter(
+      (quiet) =>
+        lengthOf(quiet) >= PATIENCE_MS &&
+        facts.nodes.some(({ samples }) => during(samples, widened(quiet, -SHORTEST_STOP_MS)).some(isWaitedFor)),
+    );
 }
 
 /** Those who led in the period, in turn. */

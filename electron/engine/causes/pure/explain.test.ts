@@ -118,7 +118,7 @@ test('two nodes down take the majority', () => {
 });
 
 test('writes have stopped if proposals wait, even while reads are answered', () => {
-  suffer(slots, { decidedUpTo: 600, pendingRequests: 2, reads: 5, longestSyncMs: 5000 });
+  suffer(slots, { decidedUpTo: 600, pendingRequests: 2, reads: 5, longestSyncMs: 4000 });
   suffer([1], { undecidedSlots: 3 });
   expect(explain(facts, 'UTC').effect?.text).toBe('Writes stopped for 9 s from 14:02:21.');
 });

@@ -4,7 +4,7 @@ import type { Explanation, Facts, Finding } from '../../../contract/causes.ts';
 import type { Period } from '../../../contract/period.ts';
 import { asNextStep, remediesOf } from '../../status/advice.ts';
 import type { Cause, Found } from './cause.ts';
-import { type Effect, effectOf } from './effect.ts';
+import { type Effect, effectInWords, effectOf } from './effect.ts';
 import { type IndexedFacts, indexFacts } from './facts.ts';
 import { contains, episodesOf, lengthOf, overlap, periodOf, sharedMs, widened } from './periods.ts';
 import { causes } from './registry.ts';
@@ -48,7 +48,7 @@ export function explain(given: Facts, timeZone?: string): Explanation {
     ...asked,
     verdict: isOpen ? 'unknown' : reasons.length + beside.length > 0 ? 'explained' : 'quiet',
     sentence: sentenceOf(facts, { effect, reasons, beside, isOpen }),
-    effect: effect && { ...periodOf(effect), link: effect.link, text: `${effect.text} ${facts.when(effect)}.` },
+    effect: effect && { ...periodOf(effect), link: effect.link, text: `${effectInWords(facts, effect)}.` },
     causes: [...reasons, ...found.filter((one) => !explains(one))].map((one) => findingOf(facts, one, explains(one))),
     ruledOut,
     ...remediesOf(facts.nodes),

@@ -2,7 +2,7 @@
 import { listed } from '../../../../cluster-node/contract/wording.ts';
 import type { Period } from '../../../contract/period.ts';
 import type { Found } from './cause.ts';
-import { type Effect, leadersIn, leadership } from './effect.ts';
+import { type Effect, effectInWords, leadersIn, leadership } from './effect.ts';
 import type { IndexedFacts, NodeFacts } from './facts.ts';
 
 /** Samples of different nodes do not end at the same moment, and an effect outlasts its cause. */
@@ -24,7 +24,7 @@ export interface Story {
 
 export function sentenceOf(facts: IndexedFacts, { effect, reasons, beside, isOpen }: Story): string {
   if (effect === null) return withoutEffect(facts, [...reasons, ...beside], isOpen);
-  const what = `${effect.text} ${facts.when(effect)}`;
+  const what = effectInWords(facts, effect);
   const leaders = effect.isHarm ? [] : leadersIn(facts, effect);
   const clausesOf = clauseWriter(facts, effect, leaders[0]);
   if (isOpen)

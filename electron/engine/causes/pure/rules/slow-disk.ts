@@ -16,6 +16,7 @@ import {
 import { type Episode, episodesOf, lengthOf, periodOf, widened } from '../periods.ts';
 import { highest, limitOver, lowest, median, total, usual } from '../statistics.ts';
 import { duration, percent } from '../words.ts';
+import { DISK_HANGS_AFTER_MS } from '../../../../../cluster-node/contract/conditions.ts';
 
 const SLOW_MS = { atLeast: 25, atMost: 100 };
 /** One sync of this length is enough. Shorter ones must continue for `LASTING_MS`. */
@@ -32,6 +33,9 @@ const STALLED_RATIO = 0.6;
 const typicalMs = (sample: Sample) => sample.fsyncP50Ms;
 /** If the process was frozen during a sync, the measured time includes that pause. */
 const withoutPause = (ms: number | null, sample: Sample) => Math.max(0, (ms ?? 0) - (sample.longestPauseMs ?? 0));
+
+const atLongest = (ms: number) =>
+  ms >= DISK_HANGS_AFTER_MS ? `hung (one sync waited ${duration(ms)})` : `took up to ${duration(ms)} a sync`;
 
 const mend = ({ name, hostName }: NodeFacts) =>
   advice(
@@ -72,14 +76,15 @@ function slowEpisodes(node: NodeFacts, limitMs: number): Episode<Sample>[] {
 function measured(facts: IndexedFacts, node: NodeFacts, episode: Episode<Sample>): Found {
   const longestMs = highest(episode.parts, ({ longestSyncMs }) => longestSyncMs) ?? 0;
   const medianMs = median(episode.parts, typicalMs) ?? 0;
-  const isSteady = medianMs >= SLOW_MS.atLeast;
-  const took = isSteady ? `${duration(medianMs)} a sync` : `up to ${duration(longestMs)} a sync`;
+  // The median knows only the syncs that ended.
+  const isSteady = medianMs >= SLOW_MS.atLeast && longestMs < Math.max(DISK_HANGS_AFTER_MS, medianMs * 2);
+  const did = isSteady ? `took ${duration(medianMs)} a sync` : atLongest(longestMs);
   const device = deviceVerdict(episode.parts, isSteady ? medianMs : longestMs);
   const usually = duration(usual(node.samples, typicalMs));
   return {
     ...periodOf(episode),
     nodes: [node],
-    text: `${node.name}'s disk on ${node.hostName} took ${took}`,
+    text: `${node.name}'s disk on ${node.hostName} ${did}`,
     strength:
       isSteady && longestMs < lengthOf(episode) * STALLED_RATIO ? { delayMs: medianMs } : { stalledMs: longestMs },
     remark: remarks(device.remark, neighbourOf(node, episode, 'disk')),
@@ -122,7 +127,7 @@ function unrecorded(node: NodeFacts): Found[] {
   return episodesOf<Period & { syncMs: number | null }>([...reports, ...pending]).map((episode) => ({
     ...periodOf(episode),
     nodes: [node],
-    text: `${node.name}'s disk on ${node.hostName} took up to ${duration(highest(episode.parts, ({ syncMs }) => syncMs))} a sync`,
+    text: `${node.name}'s disk on ${node.hostName} ${atLongest(highest(episode.parts, ({ syncMs }) => syncMs) ?? 0)}`,
     strength: { stalledMs: lengthOf(episode) },
     advice: mend(node),
     evidence: [

@@ -1,0 +1,30 @@
+import { beforeEach, expect, test } from 'vitest';
+import { explain } from './explain.ts';
+import { calmDown, facts, hear, node, nothing, suffer } from './records-under-test.ts';
+
+beforeEach(calmDown);
+
+const effect = () => explain(facts, 'UTC').effect?.text;
+
+test.for([
+  [7000, 'Writes stopped for 20 s from 14:02:14.'],
+  [5, 'Writes stopped for 6 s from 14:02:21 (and 2 more times, 18 s in all).'],
+] as const)('a decision every 7 s, for writes that took %i ms', ([commitP50Ms, text]) => {
+  for (const { samples } of facts.nodes)
+    for (const [second, sample] of samples.slice(14, 35).entries())
+      Object.assign(sample, {
+        decidedUpTo: 420 + Math.floor(second / 7),
+        undecidedSlots: 3,
+        writes: Number(second % 7 === 0),
+        commitP50Ms,
+      });
+  expect(effect()).toBe(text);
+});
+
+test('a host that is gone and a disk that hung are an outage, also without waiting clients', () => {
+  Object.assign(node(3), { samples: [], problem: 'It is unreachable.' });
+  hear(3, nothing);
+  suffer([1, 2], { decidedUpTo: 600, writes: 0 });
+  Object.assign(node(2).samples[30] ?? {}, { longestSyncMs: 10_000 });
+  expect(effect()).toBe('Writes stopped for 8 s from 14:02:21.');
+});
