@@ -3,7 +3,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { exitReasonOf, restartIsFutile } from './contract/exit-codes.ts';
+import { systemErrorOf } from './contract/system-error.ts';
 import { type Exit, exitForDisk, exitForStart } from './exits.ts';
+import { ListenError } from './net/listen.ts';
 import { DataMismatchError } from './storage/errors.ts';
 
 const failure = (code: string) => Object.assign(new Error(code), { code });
@@ -19,6 +21,8 @@ test.for([
   ['ENOSPC', 'diskFull'],
   ['EMFILE', 'outOfDescriptors'],
   ['ENFILE', 'outOfDescriptors'],
+  ['EACCES', 'accessDenied'],
+  ['EPERM', 'accessDenied'],
   ['EROFS', 'diskReadOnly'],
 ] as const)('%s passes, however often it comes, and does not count against the disk', ([code, reason]) => {
   const folder = dataFolder();
@@ -37,4 +41,10 @@ test('a disk error is final the second time, or if it cannot be noted', () => {
   const folder = dataFolder();
   const exits = [folder, folder, join(folder, 'gone')].map((dataDir) => exitForStart(dataDir, failure('EIO')));
   expect(exits.map(reasonOf)).toEqual(['diskFailed', 'diskStoodDown', 'diskStoodDown']);
+});
+
+test('a port that is denied is no matter of the data folder, and its error keeps the address', () => {
+  const error = new ListenError('', { cause: Object.assign(failure('EACCES'), { address: '::1', port: 443 }) });
+  expect(reasonOf(exitForStart('/data', error))).toBe('portUnavailable');
+  expect(systemErrorOf(error)).toEqual({ code: 'EACCES', address: '[::1]:443' });
 });

@@ -15,6 +15,7 @@ import {
   isReadOnly,
 } from './storage/errors.ts';
 import { SupersededError } from './storage/superseded.ts';
+import { isDenied, systemErrorOf } from './contract/system-error.ts';
 
 export interface Exit {
   readonly code: NodeExitCode;
@@ -32,6 +33,7 @@ export function exitForConfig(error: ConfigError): NodeExitCode {
 export function exitForStart(dataDir: string, error: unknown): Exit {
   if ((error as NodeJS.ErrnoException).code === 'EIO') return exitForDisk(dataDir, error);
   const text = `the node cannot start: ${(error as Error).message}`;
+  if (error instanceof AdminSocketError && isDenied(systemErrorOf(error))) return { code: codeOf(error), text };
   const passing = passingExit(dataDir, error) ?? passingExit(dataDir, (error as Error).cause);
   return passing === null ? { code: codeOf(error), text } : { ...passing, text: `${text}; ${passing.text}` };
 }
@@ -69,6 +71,11 @@ function passingExit(dataDir: string, error: unknown): Exit | null {
     return {
       code: nodeExitCodes.outOfDescriptors,
       text: 'no file descriptor is left; raise the limit on open files (LimitNOFILE, ulimit -n, fs.file-max)',
+    };
+  if (isDenied(systemErrorOf(error)))
+    return {
+      code: nodeExitCodes.accessDenied,
+      text: `the user who runs the node needs permission to read and write all of ${dataDir} (chown, chmod)`,
     };
   if (!isReadOnly(error)) return null;
   return {

@@ -14,6 +14,8 @@ import { ConfigError, type LoadedConfig, loadConfig } from './runtime/birth/load
 import { rehearseElections } from './runtime/birth/rehearsal.ts';
 import { serviceManagerOf } from './runtime/process/service-manager.ts';
 import { VERSION } from './basics/version.ts';
+import { type SystemError, systemErrorOf } from './contract/system-error.ts';
+import type { FatalLine } from './supervisor/fatal-line.ts';
 
 /**
  * How often a function is called before V8 optimizes it: a quarter and a third of the defaults, so that a node that
@@ -40,13 +42,18 @@ export async function runNode(configPath: string): Promise<number> {
     loaded = loadConfig(configPath);
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
-    logger.fatal({ exitCode: exitForConfig(error) }, error.message);
+    logger.fatal(
+      { exitCode: exitForConfig(error), systemError: systemErrorOf(error) } satisfies FatalLine,
+      error.message,
+    );
     return exitForConfig(error);
   }
   const { config, self } = loaded;
   const nodeLogger = logger.child({ nodeId: config.nodeId, node: self.name });
+  let systemError: SystemError | undefined;
   const end = (code: NodeExitCode, error: unknown, message: string): never => {
-    nodeLogger.fatal({ err: error, exitCode: code }, message);
+    systemError = systemErrorOf(error);
+    nodeLogger.fatal({ exitCode: code, systemError, err: error }, message);
     process.exit(code);
   };
   const endWith = ({ code, text }: Exit, error: unknown) => end(code, error, text);
@@ -66,6 +73,7 @@ export async function runNode(configPath: string): Promise<number> {
   });
   const hooks = {
     downtime,
+    fatalError: () => systemError,
     logger: nodeLogger,
     onProgress: (text: string) => {
       doing = text;
@@ -75,7 +83,11 @@ export async function runNode(configPath: string): Promise<number> {
       const exit = exitForDisk(loaded.dataDir, error);
       const exitReason = exitReasonOf({ code: exit.code, signal: null });
       if (!(error instanceof InjectedDiskError))
-        noteDiskExit(diskExitsPathOf(loaded.birthPath), { exitReason, atUnixMs: Date.now() });
+        noteDiskExit(diskExitsPathOf(loaded.birthPath), {
+          exitReason,
+          systemError: systemErrorOf(error),
+          atUnixMs: Date.now(),
+        });
       return endWith(exit, error);
     },
     onStateDiverged: (reason: string) => end(nodeExitCodes.stateDiverged, null, `${reason}; a restart rebuilds it`),

@@ -36,6 +36,7 @@ import { type EntryDamagedError, isNoSpace } from './storage/errors.ts';
 import { dropFetched, openSnapshotStore } from './storage/snapshot-store.ts';
 import { openStorage } from './storage/storage.ts';
 import { noteSuperseded, refuseSuperseded, SupersededError } from './storage/superseded.ts';
+import type { SystemError } from './contract/system-error.ts';
 
 const FETCH_AGAIN_MS = 1000;
 
@@ -53,6 +54,8 @@ export interface ProcessHooks {
   readonly onProgress: (doing: string) => void;
   /** Called at every tick that the core has processed. */
   readonly onTicked: () => void;
+  /** The error that the process is ending with. */
+  readonly fatalError?: () => SystemError | undefined;
   readonly downtime: NodeParts['downtime'];
 }
 
@@ -92,7 +95,7 @@ async function start(loaded: LoadedConfig, hooks: ProcessHooks): Promise<SynodNo
   });
   const recorder = new Recorder({ dataDir, logger });
   await recorder.begin();
-  process.once('exit', (exitCode) => recorder.end(exitCode));
+  process.once('exit', (exitCode) => recorder.end(exitCode, hooks.fatalError?.()));
   let doing = '';
   const progress = (text: string) => {
     doing = text;

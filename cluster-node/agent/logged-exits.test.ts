@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { RunEnd } from '../contract/recording.ts';
-import { exitsIn, withExits } from './logged-exits.ts';
+import { exitsIn, lastExitIn, withExits } from './logged-exits.ts';
 
 const fatal = (exitCode: number) => JSON.stringify({ level: 60, exitCode, msg: 'in any words' });
 
@@ -44,4 +44,15 @@ test('a restart that fails is a failure, and a start that fails long after a sto
 test('a host that was restarted to mend a failure is not its cause', () => {
   expect(ended('hostRestarted', { 105: fatal(11) }, 150).way).toBe('failed');
   expect(ended('hostRestarted', { 155: fatal(11) }, 150).way).toBe('hostRestarted');
+});
+
+test("the system's error comes from the node's own line, and only for that exit", () => {
+  const systemError = { code: 'EACCES', path: '/data' };
+  const own = JSON.stringify({ exitCode: 15, systemError });
+  expect(ended('killed', { 101: own })).toMatchObject({ exitReason: 'accessDenied', systemError });
+  const before = (status: number) => {
+    const lines = [own, `synod-n.service: Main process exited, code=exited, status=${status}/n/a`];
+    return lastExitIn(lines.map((line) => ({ position: '', atUnixMs: 1, level: 0, line })))?.systemError;
+  };
+  expect([before(15), before(203)]).toEqual([systemError, undefined]);
 });

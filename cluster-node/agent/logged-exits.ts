@@ -2,38 +2,42 @@
  * A node cannot record its exit on a disk that takes no writes, nor a start that fails before the recorder runs. Its
  * log and its service manager know of both.
  */
-import * as z from 'zod';
 import { type ExitReason, exitReasonOf } from '../contract/exit-codes.ts';
 import type { LogEntry } from '../contract/log-page.ts';
 import type { RunEnd } from '../contract/recording.ts';
 import { failureInWords } from '../recorder/last-run.ts';
 import { exitInJournal } from './unit-status.ts';
+import type { SystemError } from '../contract/system-error.ts';
+import { readFatalLine } from '../supervisor/fatal-line.ts';
 
 /** A start that fails this soon after a stop is a restart that went wrong. */
 const RESTART_MS = 5000;
 /** These say only that something failed, so a later exit may say more. */
 const VAGUE: ReadonlySet<ExitReason> = new Set(['crashed', 'unknown', 'startLimit']);
-const fatalLineSchema = z.object({ exitCode: z.number() });
 
 export interface Exit {
   readonly exitReason: ExitReason;
+  readonly systemError?: SystemError | undefined;
   readonly atUnixMs: number;
 }
 
 /** The exits with an error, oldest first. */
 export function exitsIn(entries: readonly LogEntry[]): Exit[] {
   return entries.flatMap(({ line, atUnixMs }) => {
-    const exitReason = line.startsWith('{') ? ownExitIn(line) : exitInJournal(line);
-    return exitReason === null || atUnixMs === null ? [] : { exitReason, atUnixMs };
+    const own = readFatalLine(line);
+    const exitReason = line.startsWith('{')
+      ? own && exitReasonOf({ code: own.exitCode, signal: null })
+      : exitInJournal(line);
+    return exitReason === null || atUnixMs === null ? [] : { exitReason, systemError: own?.systemError, atUnixMs };
   });
 }
 
-function ownExitIn(line: string): ExitReason | null {
-  try {
-    return exitReasonOf({ code: fatalLineSchema.parse(JSON.parse(line)).exitCode, signal: null });
-  } catch {
-    return null;
-  }
+/** The newest exit. systemd's line on it follows the node's own, which has the system's error. */
+export function lastExitIn(entries: readonly LogEntry[]): Exit | undefined {
+  const [last, before] = exitsIn(entries).reverse();
+  return last && !last.systemError && before?.exitReason === last.exitReason
+    ? { ...last, systemError: before.systemError }
+    : last;
 }
 
 /** `end` was inferred from the record at `atUnixMs`. `bootUnixMs`: when the host last started. */
@@ -47,7 +51,7 @@ export function withExits(
   const within = exits.filter((exit) => exit.exitReason !== 'stopped' && exit.exitReason !== 'signal');
   const first = within.find((exit) => exit.atUnixMs >= fromUnixMs && exit.atUnixMs <= atUnixMs);
   if (first === undefined || (way === 'failed' && !VAGUE.has(end.exitReason ?? 'unknown'))) return end;
-  const { exitReason } =
+  const { exitReason, systemError } =
     within.find(
       (exit) => exit.atUnixMs >= first.atUnixMs && exit.atUnixMs <= atUnixMs && !VAGUE.has(exit.exitReason),
     ) ?? first;
@@ -58,6 +62,6 @@ export function withExits(
     (way === 'stopped' && first.atUnixMs - fromUnixMs > RESTART_MS) ||
     (way === 'hostRestarted' && first.atUnixMs > bootUnixMs);
   return hadEndedBefore
-    ? { ...end, failedStart: { exitReason, agoMs: atUnixMs - first.atUnixMs } }
-    : { way: 'failed', text: failureInWords(exitReason), exitReason, agoMs };
+    ? { ...end, failedStart: { exitReason, systemError, agoMs: atUnixMs - first.atUnixMs } }
+    : { way: 'failed', text: failureInWords(exitReason), exitReason, systemError, agoMs };
 }

@@ -32,7 +32,7 @@ export function recordingPage(folder: NodeFolder, request: RecordingRequest): Pr
 async function readPage(folder: NodeFolder, request: RecordingRequest): Promise<RecordingPage> {
   const page = await readRecording(folder.dataDir, request, { pageLength: PAGE_LENGTH });
   if (page.nextUnixMs !== null) return { ...page, lastRun: null };
-  const { state, pid, exitReason } = await serviceOf(folder).state();
+  const { state, pid, exitReason, systemError } = await serviceOf(folder).state();
   const lastRun = state === 'unknown' ? null : await readLastRun(folder.dataDir);
   // A process that is younger than the last line is a new run that has not recorded its start yet.
   const hasEnded = lastRun !== null && (pid === null || ageMs(pid) < lastRun.agoMs);
@@ -49,7 +49,7 @@ async function readPage(folder: NodeFolder, request: RecordingRequest): Promise<
     hasEnded
       ? withLog(folder, lastRun, {
           atUnixMs: nowUnixMs,
-          known: exitReason ? [{ exitReason, atUnixMs: nowUnixMs }] : [],
+          known: exitReason ? [{ exitReason, systemError, atUnixMs: nowUnixMs }] : [],
         })
       : null,
   ]);

@@ -30,6 +30,7 @@ import type { SupervisedFolder } from './node-folders.ts';
 import type { NodeService } from './node-service.ts';
 import { isStillWorking } from './still-working.ts';
 import { runSystemctl } from './systemctl.ts';
+import { failureInWords } from '../recorder/last-run.ts';
 
 /** While a node starts, when a late answer is asked for again. */
 const STATUS_TIMEOUT_MS = 500;
@@ -69,6 +70,10 @@ async function askIfThere<C extends SupervisorCall>(folder: SupervisedFolder, ca
 async function serviceState(folder: SupervisedFolder, timeoutMs = ASK_TIMEOUT_MS): Promise<ServiceState> {
   try {
     const status = await askIfThere(folder, 'status', timeoutMs);
+    if (status?.triedAfter?.systemError && (await lookAtAdmin(folder))?.starting !== null) {
+      const reason = `the node ${failureInWords(status.triedAfter.exitReason)}`;
+      return stateOfStatus(folder, { ...status, ...status.triedAfter, state: 'restarting', node: null, reason });
+    }
     return status ? stateOfStatus(folder, status) : await stateWithoutSupervisor(folder);
   } catch (error) {
     return unknownState(folder.nodeId, `the supervisor cannot be asked: ${(error as Error).message}`);
@@ -77,8 +82,8 @@ async function serviceState(folder: SupervisedFolder, timeoutMs = ASK_TIMEOUT_MS
 
 function stateOfStatus(folder: SupervisedFolder, status: SupervisorStatus): ServiceState {
   const state = status.state === 'stopping' ? (status.node ? 'running' : 'stopped') : status.state;
-  const { restarts, reason, exitReason } = status;
-  return { nodeId: folder.nodeId, state, pid: status.node?.pid ?? null, restarts, reason, exitReason };
+  const { restarts, reason, exitReason, systemError } = status;
+  return { nodeId: folder.nodeId, state, pid: status.node?.pid ?? null, restarts, reason, exitReason, systemError };
 }
 
 async function stateWithoutSupervisor(folder: SupervisedFolder): Promise<ServiceState> {

@@ -17,6 +17,10 @@ import type { NodeService } from './node-service.ts';
 import { isStillWorking } from './still-working.ts';
 import { runSystemctl } from './systemctl.ts';
 import { parseUnitStatus, SHOWN_PROPERTIES, serviceStateOf, type UnitStatus } from './unit-status.ts';
+import type { LogEntry } from '../contract/log-page.ts';
+import { lastExitIn } from './logged-exits.ts';
+import { failureInWords } from '../recorder/last-run.ts';
+import { NEXT_TRY_MS } from '../supervisor/restart-policy.ts';
 
 const ASK_TIMEOUT_MS = 5_000;
 /** Longer than the unit's TimeoutStopSec, after which systemd kills. */
@@ -31,9 +35,9 @@ const ASK_WHILE_ENDING_EVERY_MS = 200;
 const ASK_NODE_EVERY_MS = 100;
 /** systemd may have given up on a unit whose process does not exit, for example on a hanging disk. */
 const ASK_OF_RUNNING_EVERY_MS = 10_000;
-/** A start that has lasted longer than this is not just the next failure. */
-const NEXT_TRY_MS = 6_000;
 const REASON_LINES = 5;
+/** Reaches back over the beginning of the next run. */
+const EXIT_LINES = 30;
 const FAILURE_LINES = 12;
 
 export function systemdService(folder: UnitFolder): NodeService {
@@ -74,8 +78,9 @@ async function serviceState(folder: UnitFolder, timeoutMs = ASK_TIMEOUT_MS): Pro
     const isNextTry = status.state === 'starting' && status.restarts > 1;
     if (isNextTry && failed && performance.now() - failed.atMs < NEXT_TRY_MS) return failed.state;
     failing.delete(folder.unit);
+    if (isNextTry) return { ...state, ...(await whyTriedAgain(folder, status)) };
     if (status.state !== 'failed' && status.state !== 'restarting') return state;
-    const down = { ...state, reason: await withLastWords(folder, status) };
+    const down = { ...state, ...(await whyDown(folder, status)) };
     if (status.state === 'restarting') failing.set(folder.unit, { state: down, atMs: performance.now() });
     return down;
   } catch (error) {
@@ -92,17 +97,36 @@ function systemctl(words: readonly string[], timeoutMs: number): Promise<string>
   return runSystemctl({ scope: 'system', arguments: words, timeoutMs });
 }
 
-/** Last log lines of each unit's previous run. They do not change, but are requested every second. */
-const lastWords = new Map<string, { readonly invocation: string; readonly lines: readonly string[] }>();
+/** The end of each unit's journal. It changes little within one state of a run, but is requested every second. */
+const tails = new Map<string, { readonly of: string; readonly entries: readonly LogEntry[] }>();
 
-async function withLastWords({ unit }: UnitFolder, { reason, invocation }: UnitStatus): Promise<string> {
-  let known = lastWords.get(unit);
-  if (known?.invocation !== invocation) {
-    const lines = await tailJournal(unit, REASON_LINES).catch(() => []);
-    known = { invocation, lines };
-    lastWords.set(unit, known);
-  }
-  return [reason, ...known.lines.map(lineInWords)].join('\n');
+async function tailOf({ unit }: UnitFolder, { state, invocation }: UnitStatus): Promise<readonly LogEntry[]> {
+  const of = `${invocation} ${state}`;
+  const known = tails.get(unit);
+  if (known?.of === of) return known.entries;
+  const page = await pageOfJournal(unit, { from: { kind: 'end' }, take: 'before', lines: EXIT_LINES }).catch(
+    () => null,
+  );
+  const entries = page?.entries ?? [];
+  tails.set(unit, { of, entries });
+  return entries;
+}
+
+async function whyDown(folder: UnitFolder, status: UnitStatus): Promise<Partial<ServiceState>> {
+  const entries = await tailOf(folder, status);
+  const exit = lastExitIn(entries);
+  return {
+    reason: [status.reason, ...entries.slice(-REASON_LINES).map(({ line }) => lineInWords(line))].join('\n'),
+    systemError: exit?.exitReason === status.exitReason ? exit?.systemError : undefined,
+  };
+}
+
+/** For an agent that has not seen the unit between two tries. Empty: no run has just failed. */
+async function whyTriedAgain(folder: UnitFolder, status: UnitStatus): Promise<Partial<ServiceState>> {
+  const exit = lastExitIn(await tailOf(folder, status));
+  if (exit === undefined || exit.exitReason === 'stopped' || Date.now() - exit.atUnixMs > NEXT_TRY_MS) return {};
+  const { exitReason, systemError } = exit;
+  return { state: 'restarting', pid: null, reason: `the node ${failureInWords(exitReason)}`, exitReason, systemError };
 }
 
 async function startNode(folder: UnitFolder): Promise<ServiceState> {

@@ -16,6 +16,7 @@ import { nodeGlanceSchema, nodeSampleSchema } from './sample.ts';
 import { prefixSizesSchema, trafficSchema } from './traffic.ts';
 import { driveBaselineSchema } from './hardware.ts';
 import { hostReportSchema } from './host-report.ts';
+import { systemErrorSchema } from './system-error.ts';
 
 const nothing = z.object({});
 export const nodeEventFields = z.object({
@@ -44,6 +45,8 @@ export const nodeEventFields = z.object({
   text: z.string(),
   /** Only `alarm` has this. */
   alarm: z.object({ kind: alarmKindSchema, isOver: z.boolean() }).optional(),
+  /** Behind an alarm; in a flight record also behind an exit. */
+  systemError: systemErrorSchema,
   /** Only `faultInjected` and `faultEnded` have this. */
   faultId: z.string().optional(),
   /** Only `steppedDown` has this: the process had stood still, so it had stopped leading this long before. */

@@ -1,5 +1,6 @@
 /** What can be wrong with a running node. Code decides by an alarm's kind; its text is only shown. */
 import * as z from 'zod';
+import { systemErrorSchema } from './system-error.ts';
 
 /** What a node stops doing while an alarm of each kind stands. */
 export const stoppedByAlarm = {
@@ -39,6 +40,8 @@ export const stoppedByAlarm = {
   certificatesUnusable: null,
   /** The host no longer has the node's address. */
   addressLost: null,
+  /** The node cannot connect to a member, because its host name does not resolve. */
+  nameUnresolved: null,
   /** A member sent what no working node sends. */
   peerMessage: null,
   /** An alarm of another release, of which only the text is known. */
@@ -53,6 +56,7 @@ export const alarmSchema = z.object({
   memberSlot: z.number().int().optional(),
   /** What is wrong and what to do. */
   text: z.string(),
+  systemError: systemErrorSchema,
 });
 export type Alarm = z.infer<typeof alarmSchema>;
 

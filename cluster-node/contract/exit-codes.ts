@@ -34,6 +34,8 @@ export const nodeExitCodes = {
   keyUnreadable: 13,
   /** The cluster went on without this node, in a later generation: it must never serve again. */
   superseded: 14,
+  /** The owner or the mode of the data keeps the node out. It comes back once it may use them. */
+  accessDenied: 15,
 } as const;
 export type NodeExitCode = (typeof nodeExitCodes)[keyof typeof nodeExitCodes];
 

@@ -18,6 +18,8 @@ export const probeFailures = [
   'untrusted',
   /** The connection was made, but the read failed or took too long. */
   'unanswered',
+  /** The node's host name does not resolve. */
+  'unresolved',
 ] as const;
 export type ProbeFailure = (typeof probeFailures)[number];
 
@@ -56,8 +58,9 @@ const failureByCode: Readonly<Record<string, ProbeFailure | null>> = {
   ECONNREFUSED: 'rejected',
   EHOSTUNREACH: 'rejected',
   ENETUNREACH: 'rejected',
-  ENOTFOUND: 'rejected',
-  EAI_AGAIN: 'rejected',
+  ENOTFOUND: 'unresolved',
+  EAI_AGAIN: 'unresolved',
+  EAI_FAIL: 'unresolved',
   CERT_HAS_EXPIRED: 'expired',
   CERT_NOT_YET_VALID: 'expired',
   CERT_SIGNATURE_FAILURE: 'untrusted',

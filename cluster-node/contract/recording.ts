@@ -10,6 +10,7 @@ import { trafficSchema } from './traffic.ts';
 import { exitReasonSchema } from './exit-codes.ts';
 import { formatBytes, formatPercent } from './wording.ts';
 import { hostFindingSchema } from './host-report.ts';
+import { systemErrorSchema } from './system-error.ts';
 
 /** How the values of several seconds become one. */
 export type Combination = 'last' | 'max' | 'mean' | 'sum';
@@ -186,8 +187,9 @@ export const runEndSchema = z.object({
   text: z.string(),
   /** With `failed`: the name of its exit code. Earlier releases do not report this. */
   exitReason: exitReasonSchema.optional(),
+  systemError: systemErrorSchema,
   /** The run ended in another way, and later starts failed. `agoMs`: time since the first of them. */
-  failedStart: z.object({ exitReason: exitReasonSchema, agoMs: z.number() }).optional(),
+  failedStart: z.object({ exitReason: exitReasonSchema, systemError: systemErrorSchema, agoMs: z.number() }).optional(),
   /** Time since the last line of that run. */
   agoMs: z.number(),
 });

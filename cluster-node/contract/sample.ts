@@ -13,6 +13,7 @@ import { siteReportSchema } from './leader-site.ts';
 import { turnSchema } from './maintenance.ts';
 import { servingReportSchema } from './serving.ts';
 import { hostReportSchema } from './host-report.ts';
+import { systemErrorSchema } from './system-error.ts';
 
 const ratio = z.number().min(0).max(1);
 const nullableCount = z.number().min(0).nullable();
@@ -219,6 +220,7 @@ export const serviceStateSchema = z
     reason: z.string().nullable(),
     /** How its last run ended, while it is down for that. */
     exitReason: exitReasonSchema.optional(),
+    systemError: systemErrorSchema,
     /** What would end the node and leave it down. Only in samples. Missing: nothing, or an earlier release reports. */
     endsAt: z.enum(['logout', 'reboot']).optional().catch(undefined),
   })

@@ -10,7 +10,7 @@ export interface ProbeSocket {
   readonly connecting: boolean;
   on(event: 'data', listener: (chunk: Buffer) => void): unknown;
   on(event: 'error', listener: (error: { code?: string }) => void): unknown;
-  on(event: 'close' | 'connect' | 'secureConnect', listener: () => void): unknown;
+  on(event: 'close' | 'connectionAttempt' | 'connect' | 'secureConnect', listener: () => void): unknown;
   write(bytes: Uint8Array): unknown;
   destroy(): unknown;
 }
@@ -37,7 +37,11 @@ export function probeOver(
       resolve(result);
       socket.destroy();
     };
-    const timer = setTimeout(() => end(socket.connecting ? 'dropped' : 'unanswered'), timeoutMs);
+    let unconnected: ProbeFailure = 'unresolved';
+    socket.on('connectionAttempt', () => {
+      unconnected = 'dropped';
+    });
+    const timer = setTimeout(() => end(socket.connecting ? unconnected : 'unanswered'), timeoutMs);
     let received = Buffer.alloc(0);
     socket.on(isTls ? 'secureConnect' : 'connect', () => socket.write(requestOf(isTls, timeoutMs)));
     socket.on('data', (chunk) => {

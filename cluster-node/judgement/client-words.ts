@@ -39,6 +39,10 @@ const words: Readonly<Record<ClientFinding['kind'], Words>> = {
     headlines: cannotConnect,
     reason: (at) => `The certificate at the client port of ${at} is of another authority or for another address`,
   },
+  unresolved: {
+    headlines: cannotConnect,
+    reason: (at) => `The host name of ${at} does not resolve: check DNS and /etc/hosts`,
+  },
   unanswered: { headlines: unanswered, reason: (at) => `Reads at the client port of ${at} get no answer` },
   handshake: {
     headlines: cannotConnect,

@@ -1,5 +1,6 @@
 /** Listens on a port, with errors that say what to do. */
 import type { Server } from 'node:net';
+import { isUnresolved, systemErrorOf } from '../contract/system-error.ts';
 
 /** Another process has the port, or this host does not have the address. */
 export class ListenError extends Error {
@@ -36,7 +37,11 @@ export async function explainListen<T>(
         `the ${purpose} port ${host}:${port} is in use by another process; stop it or choose another ${field}`,
         { cause: error },
       );
-    if (code === 'EADDRNOTAVAIL' || code === 'EACCES' || code === 'ENOTFOUND')
+    if (isUnresolved(systemErrorOf(error)))
+      throw new ListenError(`cannot listen on ${host}:${port} (${code}); make that name resolve on this host`, {
+        cause: error,
+      });
+    if (code === 'EADDRNOTAVAIL' || code === 'EACCES')
       throw new ListenError(
         `cannot listen on ${host}:${port} (${code}); correct address or ${field} of this member in the configuration`,
         { cause: error },

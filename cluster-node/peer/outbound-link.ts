@@ -3,6 +3,7 @@
  * retried for ever: after 20 ms, then with a back-off of up to 1 s. Pings detect a dead path, because after a cut the
  * kernel's retransmissions may pause for many seconds after the path has healed.
  */
+import { isIP } from 'node:net';
 import type tls from 'node:tls';
 import type { MemberAddress } from '../contract/node-config.ts';
 import { LINK_FLAW_AGAIN_MS, type LinkFlaw } from '../contract/recording.ts';
@@ -15,6 +16,7 @@ import { isAtLeast, type PeerRelease } from '../contract/peer-release.ts';
 import { releaseAt, releaseOffer } from './release.ts';
 import { smallPacketsPass } from './small-packets.ts';
 import type { ToldLength } from './told-length.ts';
+import { isUnresolved, LOOKUP_TIMEOUT, type SystemError, systemErrorOf } from '../contract/system-error.ts';
 
 const FIRST_RETRY_MS = 20;
 const LAST_RETRY_MS = 1000;
@@ -46,6 +48,8 @@ export interface OutboundLinkOptions {
   readonly onFailure: (reason: string) => void;
   /** The peer answers, but the connection fails. Repeated every `LINK_FLAW_AGAIN_MS`. */
   readonly onFlaw?: (flaw: LinkFlaw, reason: string) => void;
+  /** The peer's name does not resolve. null: that no longer keeps the link down. */
+  readonly onUnresolved?: (error: SystemError | null) => void;
 }
 
 export class OutboundLink {
@@ -60,6 +64,7 @@ export class OutboundLink {
   /** The peer answers pings sparingly, so it can be sent many. */
   #takesPings = false;
   #failures = 0;
+  #failedLookups = 0;
   #lastFailure = '';
   #flawDueAtMs = 0;
   #timer: NodeJS.Timeout | null = null;
@@ -107,6 +112,7 @@ export class OutboundLink {
   }
 
   close(): void {
+    this.#noteLookup(null);
     this.#isClosed = true;
     if (this.#timer) clearTimeout(this.#timer);
     if (this.#isUp) this.flush();
@@ -128,6 +134,11 @@ export class OutboundLink {
     this.#socket = socket;
     let reason = 'the connection was closed';
     let heardAtMs = performance.now();
+    let unresolved: SystemError | null = isIP(address) === 0 ? { code: LOOKUP_TIMEOUT, address } : null;
+    socket.once('lookup', (error) => {
+      const failure = systemErrorOf(error);
+      unresolved = failure && isUnresolved(failure) ? failure : null;
+    });
     socket.setNoDelay(true);
     const guard = setTimeout(() => {
       if (!socket.connecting && !socket.authorized) void this.#onStalledHandshake({ host: address, port: peerPort });
@@ -175,6 +186,7 @@ export class OutboundLink {
     socket.on('close', () => {
       clearTimeout(guard);
       clearInterval(pings);
+      if (!this.#isAtBefore) this.#noteLookup(unresolved);
       this.#onClosed(reason);
     });
   }
@@ -195,6 +207,7 @@ export class OutboundLink {
     this.#options.length.onWelcome();
     this.#failures = 0;
     this.#lastFailure = '';
+    this.#noteLookup(null);
     this.#options.onUp();
     return null;
   }
@@ -202,6 +215,13 @@ export class OutboundLink {
   async #onStalledHandshake(address: { readonly host: string; readonly port: number }): Promise<void> {
     if (performance.now() >= this.#flawDueAtMs && (await smallPacketsPass(address)) && !this.#isUp)
       this.#tellFlaw('largePackets', 'the TLS handshake gets no answer, although small packets pass');
+  }
+
+  /** One lookup may time out only because this process stood still. */
+  #noteLookup(error: SystemError | null): void {
+    if (this.#isClosed) return;
+    if (this.#failedLookups > 0) this.#options.onUnresolved?.(error);
+    this.#failedLookups = error === null ? 0 : this.#failedLookups + 1;
   }
 
   /** Returns the reason. */

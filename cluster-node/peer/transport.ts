@@ -24,6 +24,7 @@ import type { LinkFilter } from './link-filter.ts';
 import { OutboundLink, type PeerAddress } from './outbound-link.ts';
 import type { PeerRelease } from '../contract/peer-release.ts';
 import { type OwnLog, ToldLength } from './told-length.ts';
+import type { SystemError } from '../contract/system-error.ts';
 
 const REFUSAL_LINES = { atMost: 20, perMs: 10_000 };
 /** Nodes of the cluster that this one has not learned of yet. */
@@ -50,6 +51,7 @@ export interface TransportOptions {
   readonly onInbound: (member: MemberSlot) => void;
   readonly onLink: (member: MemberSlot, isUp: boolean) => void;
   readonly onFlaw?: (member: MemberSlot, flaw: LinkFlaw, reason: string) => void;
+  readonly onUnresolved?: (member: MemberSlot, error: SystemError | null) => void;
   /** A member with a valid certificate is in this later generation of the cluster. */
   readonly onSuperseded: (generationId: string) => void;
   /** A node with a valid certificate is in an earlier generation of the cluster. */
@@ -241,6 +243,7 @@ export class Transport {
       tls,
       onUp: () => onLink(peer.memberSlot, true),
       onFlaw: (flaw, reason) => this.#options.onFlaw?.(peer.memberSlot, flaw, reason),
+      onUnresolved: (error) => this.#options.onUnresolved?.(peer.memberSlot, error),
       onDown: (reason) => {
         logger.warn({ ...where, reason }, 'lost the connection to a peer');
         onLink(peer.memberSlot, false);

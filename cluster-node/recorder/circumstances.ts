@@ -32,8 +32,8 @@ export class Circumstances {
   onSample(measured: Measurement, alarms: readonly Alarm[], nowMs: number): void {
     if (nowMs >= this.#alarmsDueAtMs) {
       this.#alarmsDueAtMs = nowMs + ALARMS_AGAIN_MS;
-      for (const { kind, memberSlot = null, text } of alarms)
-        this.#recorder.event({ kind: 'alarmStands', alarm: { kind, isOver: false }, memberSlot, text });
+      for (const { kind, memberSlot = null, text, systemError } of alarms)
+        this.#recorder.event({ kind: 'alarmStands', alarm: { kind, isOver: false }, memberSlot, text, systemError });
     }
     for (const shortage of this.#shortages) {
       shortage.samples = isShortOf[shortage.resource](measured) ? shortage.samples + 1 : 0;

@@ -8,9 +8,12 @@ import { dirname, join } from 'node:path';
 import * as z from 'zod';
 import { exitReasonSchema } from '../contract/exit-codes.ts';
 import { nodeLayout } from '../contract/host-layout.ts';
+import { systemErrorSchema } from '../contract/system-error.ts';
 
 const KEPT_EXITS = 20;
-const exitsSchema = z.array(z.object({ exitReason: exitReasonSchema, atUnixMs: z.number() }));
+const exitsSchema = z.array(
+  z.object({ exitReason: exitReasonSchema, systemError: systemErrorSchema, atUnixMs: z.number() }),
+);
 type Exits = z.infer<typeof exitsSchema>;
 
 export const diskExitsPathOf = (birthPath: string) => join(dirname(birthPath), nodeLayout.diskExits);

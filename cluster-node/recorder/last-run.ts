@@ -30,7 +30,13 @@ export async function readLastRun(
     .at(-1);
   const isOtherBoot = last.stamp.bootId !== now.bootId;
   if (run?.exitCode !== undefined && run.exitCode !== nodeExitCodes.stopped)
-    return { way: 'failed', text: run.text, exitReason: exitReasonOf({ code: run.exitCode, signal: null }), agoMs };
+    return {
+      way: 'failed',
+      text: run.text,
+      exitReason: exitReasonOf({ code: run.exitCode, signal: null }),
+      systemError: run.systemError,
+      agoMs,
+    };
   if (run?.kind === 'runEnded')
     return isOtherBoot
       ? { way: 'hostRestarted', text: 'was stopped before a restart of its host', agoMs }

@@ -12,6 +12,7 @@ import { lineOf, recorderFolder, type Stamp, stampNow, type Track } from './form
 import { HostFigures, oomKillsNow } from './host-figures.ts';
 import { exitInWords, readLastRun } from './last-run.ts';
 import { TrackWriter } from './track-writer.ts';
+import type { SystemError } from '../contract/system-error.ts';
 
 /** Ten samples, with room for ticks that come early. */
 const TEN_MS = 9500;
@@ -79,9 +80,9 @@ export class Recorder {
   }
 
   /** For the `exit` event of the process. */
-  end(exitCode: number): void {
+  end(exitCode: number, systemError?: SystemError): void {
     if (this.#ten.length > 0) this.#endTen();
-    this.#add('events', { kind: 'runEnded', text: exitInWords(exitCode), exitCode } satisfies NewEvent);
+    this.#add('events', { kind: 'runEnded', text: exitInWords(exitCode), exitCode, systemError } satisfies NewEvent);
     for (const track of Object.values(this.#tracks)) track.writeAtExit();
   }
 

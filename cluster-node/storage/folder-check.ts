@@ -16,6 +16,7 @@ import {
   QUARANTINE_FILE,
   WATCHED_PORTS_FILE,
 } from './notes.ts';
+import { isDenied, systemErrorOf } from '../contract/system-error.ts';
 
 const FOLDERS = new Set([LOG_FOLDER, 'snapshots']);
 const FILES = new Set([
@@ -100,8 +101,7 @@ function check(path: string, expected: 'file' | 'folder'): void {
   } catch (cause) {
     if (isReadOnly(cause)) throw cause;
     throw new DataMismatchError(
-      `${path} cannot be read and written by user ${process.getuid?.() ?? 'of this process'} (${(cause as Error).message}). ` +
-        'Grant access to the user who runs the node (chown, chmod) and start the node again.',
+      `${path} cannot be read and written by user ${process.getuid?.() ?? 'of this process'} (${(cause as Error).message})`,
       { cause },
     );
   }
@@ -112,6 +112,7 @@ function statOf(path: string): Stats | null {
   try {
     return statSync(path);
   } catch (cause) {
+    if (isDenied(systemErrorOf(cause))) throw cause;
     const isMissing = (cause as NodeJS.ErrnoException).code === 'ENOENT';
     if (isMissing && lstatSync(path, { throwIfNoEntry: false }) === undefined) return null;
     throw new DataMismatchError(

@@ -6,6 +6,7 @@ import { type AdminReply, adminRequestSchema } from '../contract/admin.ts';
 import { exitReasonSchema } from '../contract/exit-codes.ts';
 import { processIdentitySchema } from './process-identity.ts';
 import { CallFailedError, callSocket } from './socket-call.ts';
+import { systemErrorSchema } from '../contract/system-error.ts';
 
 /**
  * Longest path of a unix socket in bytes: sun_path holds 108 on Linux and 104 on macOS with the terminating zero
@@ -25,6 +26,9 @@ export const supervisorStatusSchema = z.object({
   isFailing: z.boolean().default(false),
   reason: z.string().nullable(),
   exitReason: exitReasonSchema.optional(),
+  systemError: systemErrorSchema,
+  /** The process is young, and those before it ended at once. This tells of the last of them. */
+  triedAfter: z.object({ exitReason: exitReasonSchema, systemError: systemErrorSchema }).optional(),
 });
 export type SupervisorStatus = z.infer<typeof supervisorStatusSchema>;
 

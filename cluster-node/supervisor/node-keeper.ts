@@ -6,7 +6,7 @@
 import type { ChildProcess } from 'node:child_process';
 import { closeSync } from 'node:fs';
 import { join } from 'node:path';
-import { type ExitReason, exitReasonOf } from '../contract/exit-codes.ts';
+import { exitReasonOf } from '../contract/exit-codes.ts';
 import { nodeLayout } from '../contract/host-layout.ts';
 import type { SupervisorStatus } from './control.ts';
 import { readDowntimeSync } from './downtime-note.ts';
@@ -15,6 +15,7 @@ import { appendSupervisorLine, lastLinesSince, lineInWords, logSize, openLog } f
 import { identify, isAlive, type ProcessIdentity, signalProcess } from './process-identity.ts';
 import {
   decideRestart,
+  NEXT_TRY_MS,
   describeExit,
   type NodeExit,
   type RestartDecision,
@@ -23,6 +24,7 @@ import {
 } from './restart-policy.ts';
 import { removeRecord, writeRecord } from './run-records.ts';
 import { failCall } from './socket-call.ts';
+import { readFatalLine } from './fatal-line.ts';
 
 /** Polling interval for an adopted node, which is not a child of this process. */
 const ADOPTED_POLL_MS = 100;
@@ -54,7 +56,7 @@ export class NodeKeeper {
   #life: Life | null = null;
   #state: SupervisorStatus['state'] = 'restarting';
   #reason: string | null = null;
-  #exitReason: ExitReason | undefined;
+  #exit: SupervisorStatus['triedAfter'];
   #restarts = 0;
   #fastExits = 0;
   #isFailing = false;
@@ -66,6 +68,7 @@ export class NodeKeeper {
   }
 
   status(): SupervisorStatus {
+    const isYoung = this.#life !== null && performance.now() - this.#life.startedAtMs < NEXT_TRY_MS;
     return {
       supervisorPid: process.pid,
       state: this.#state,
@@ -73,7 +76,8 @@ export class NodeKeeper {
       restarts: this.#restarts,
       isFailing: this.#isFailing,
       reason: this.#reason,
-      exitReason: this.#reason === null ? undefined : this.#exitReason,
+      ...(this.#reason !== null && this.#exit),
+      ...(isYoung && this.#fastExits > 1 && { triedAfter: this.#exit }),
     };
   }
 
@@ -191,20 +195,23 @@ export class NodeKeeper {
       return;
     }
     const livedMs = performance.now() - life.startedAtMs;
-    const lastLines = lastLinesSince(this.#logPath, life.logOffset, REASON_LINES).map(lineInWords);
+    const lastLines = lastLinesSince(this.#logPath, life.logOffset, REASON_LINES);
     const fault = readDowntimeSync(join(this.#options.nodeDir, nodeLayout.downtime));
     const decision = decideRestart(this.#options.policy, this.#fastExits, {
       ...exit,
       livedMs,
       onRequest: life.endRequested || fault?.node.pid === life.identity.pid,
     });
-    this.#exitReason = exitReasonOf(exit);
-    this.#carryOut(decision, lastLines);
+    this.#exit = {
+      exitReason: exitReasonOf(exit),
+      systemError: lastLines.map(readFatalLine).findLast(Boolean)?.systemError,
+    };
+    this.#carryOut(decision, lastLines.map(lineInWords));
   }
 
   #failToStart(error: Error): void {
     if (this.#state === 'stopping') return;
-    this.#exitReason = 'notStarted';
+    this.#exit = { exitReason: 'notStarted' };
     const why = `the node cannot be started: ${error.message}`;
     if (!passingCodes.has((error as NodeJS.ErrnoException).code)) this.#fail(why);
     else this.#carryOut(restartAfterFastExit(this.#options.policy, this.#fastExits + 1, why), []);

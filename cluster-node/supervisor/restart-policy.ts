@@ -72,3 +72,6 @@ export function describeExit(exit: Pick<NodeExit, 'code' | 'signal'>): string {
   const name = exitReasonOf(exit);
   return `the node exited with code ${exit.code}${name === 'unknown' ? '' : ` (${name})`}`;
 }
+
+/** A start that has lasted longer than this is not just the next failure. */
+export const NEXT_TRY_MS = 6_000;

@@ -40,6 +40,8 @@ export const nodeRecordingSchema = z.object({
       certificatesExpireAtUnixMs: z.number().nullable(),
     })
     .optional(),
+  /** Its host was reporting to the console at `readAtUnixMs`. */
+  isHostReachable: z.boolean().optional(),
   /** Why the record could not be read completely, and what to do. null: it was read. */
   problem: z.string().nullable(),
   remedies: remediesSchema,

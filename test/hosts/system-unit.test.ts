@@ -222,6 +222,11 @@ describe.skipIf(obstacle !== null)(`the place 'system' (skipped: ${obstacle})`, 
     // A host on which three starts take longer than one waits for them gives the node's own words.
     expect(refusal.message).toMatch(/portUnavailable.*3 times in a row and keeps trying|the peer port \S+ is in use/s);
     await until('the reason', async () => /portUnavailable/.test((await service()).reason ?? ''), PATIENCE_MS);
+    await until(
+      'the error',
+      async () => (await service()).systemError?.address === `${host.address}:2380`,
+      PATIENCE_MS,
+    );
     await host.root('systemctl stop squatter');
     await until('the node', async () => (await service()).state === 'running', PATIENCE_MS);
   });

@@ -12,9 +12,10 @@ export class Alarms {
     this.#eventLog = eventLog;
   }
 
-  /** Kind and member identify the problem. Raising an active alarm again only changes its text. */
+  /** Kind and member identify the problem. Raising an active alarm again is reported only if it first names the system's error. */
   raise(alarm: Alarm): void {
-    const isNew = !this.#active.has(keyOf(alarm));
+    const before = this.#active.get(keyOf(alarm));
+    const isNew = before === undefined || (alarm.systemError !== undefined && before.systemError === undefined);
     this.#active.set(keyOf(alarm), alarm);
     if (isNew) this.#eventLog.record(alarmEvent(alarm));
   }

@@ -88,9 +88,16 @@ export function nodeEventOf(event: CoreEvent, nameOf: (member: MemberSlot) => st
   }
 }
 
-export function alarmEvent({ kind, memberSlot, text }: Alarm, { isOver } = { isOver: false }): Told {
+export function alarmEvent({ kind, memberSlot, text, systemError }: Alarm, { isOver } = { isOver: false }): Told {
   const alarm = { kind, isOver };
-  return { kind: 'alarm', alarm, ballot: null, memberSlot: memberSlot ?? null, text: isOver ? `over: ${text}` : text };
+  return {
+    kind: 'alarm',
+    alarm,
+    ballot: null,
+    memberSlot: memberSlot ?? null,
+    text: isOver ? `over: ${text}` : text,
+    ...(systemError && { systemError }),
+  };
 }
 
 function about<K extends CoreEvent['kind']>({ kind, ballot }: { readonly kind: K; readonly ballot: number }) {

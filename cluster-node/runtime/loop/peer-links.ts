@@ -27,6 +27,7 @@ import type { NodeMeters } from '../telemetry/sample.ts';
 import type { LogDisk } from './log-disk.ts';
 import type { NodeConfig } from '../../contract/node-config.ts';
 import { FormerQuorum } from '../members/former-quorum.ts';
+import { type SystemError, systemErrorInWords } from '../../contract/system-error.ts';
 
 /** How often connections to members that were removed a while ago are looked for and closed. */
 const REACH_AGAIN_MS = 60_000;
@@ -106,6 +107,7 @@ export class PeerLinks {
       onInbound: (member) => this.#compareWith(member),
       onPlace: (nodeId, place) => membership.isAt(nodeId, place) && this.#reach(performance.now()),
       onLink: (member, isUp) => this.#onLink(member, isUp),
+      onUnresolved: (member, error) => this.#onUnresolved(member, error),
       onFlaw: (memberSlot, flaw, reason) => {
         const text = `cannot connect to ${nameOf(memberSlot)}: ${reason}`;
         parts.recorder.event({ kind: 'linkFlawed', memberSlot, flaw, text });
@@ -204,6 +206,16 @@ export class PeerLinks {
     if (isUp) this.#tellRevoked([member], this.#parts.revocations.frame());
     submit({ kind: 'link', member, up: isUp });
     if (isUp) this.#compareWith(member);
+  }
+
+  #onUnresolved(memberSlot: MemberSlot, systemError: SystemError | null): void {
+    const { membership, alarms } = this.#parts;
+    const about = { kind: 'nameUnresolved', memberSlot } as const;
+    const what = `the host name of ${membership.nameOf(memberSlot)}`;
+    if (systemError === null || !membership.slots.includes(memberSlot))
+      return alarms.clear({ ...about, text: `${what} resolves, or is no longer needed` });
+    const text = `it cannot resolve ${what} (${systemErrorInWords(systemError)}); check DNS and /etc/hosts`;
+    alarms.raise({ ...about, text, systemError });
   }
 
   #compareWith(member: MemberSlot): void {

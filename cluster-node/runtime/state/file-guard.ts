@@ -10,6 +10,7 @@ import type { LostFile } from '../../storage/file-watch.ts';
 import type { Storage } from '../../storage/storage.ts';
 import type { Alarms } from '../events/alarms.ts';
 import type { InstalledState, Snapshots } from './snapshots.ts';
+import { isDenied, systemErrorOf, systemErrorInWords } from '../../contract/system-error.ts';
 
 const LOOK_EVERY_MS = 1000;
 /** Long enough for a console or a scraper to see it. */
@@ -89,7 +90,11 @@ export class FileGuard {
     try {
       await this.#rewrite();
     } catch (error) {
-      this.#alarm(`it cannot write its state again yet: ${(error as Error).message}. Do not restart it`);
+      const systemError = systemErrorOf(error);
+      if (systemError && isDenied(systemError)) {
+        const text = `it has no permission for its data (${systemErrorInWords(systemError)}). Give it back (chown, chmod), and do not restart it`;
+        alarms.raise({ kind: 'filesLost', text, systemError });
+      } else this.#alarm(`it cannot write its state again yet: ${(error as Error).message}. Do not restart it`);
       return this.#loss.isOfState;
     }
     const { what, isOfState } = this.#loss;

@@ -27,7 +27,11 @@ export async function gatherFacts(
   const { name, createdAtUnixMs, heartbeatMs, electionTimeoutMs } = store.cluster(clusterId);
   const wider = { clusterId, fromUnixMs: fromUnixMs - BEFORE_MS, toUnixMs: toUnixMs + AFTER_MS };
   const recorded = await readRecordings(parts, { ...wider, withTraffic });
-  const nodes = recorded.map((node) => ({ ...node, present: presentState(parts, node) }));
+  const nodes = recorded.map((node) => ({
+    ...node,
+    present: presentState(parts, node),
+    isHostReachable: node.readAtUnixMs - (parts.observations.host(node.hostId)?.observedAtUnixMs ?? 0) <= FRESH_MS,
+  }));
   // A node may have been stopped long before the period.
   const since = nodes
     .flatMap((node) => [...node.events, { atUnixMs: node.readAtUnixMs, lastRun: node.lastRun }])

@@ -24,6 +24,7 @@ import {
 import { quorumConnected } from './links.ts';
 import { hasLostMajority, isMissing } from './lost-quorum.ts';
 import { holdingFaults, isObstacle } from './observed-cluster.ts';
+import { reasonOfError } from './system-errors.ts';
 
 type Health = ClusterView['health'];
 
@@ -248,7 +249,7 @@ export function reasonOf(member: MemberStatus, status: ClusterStatus): Reason {
     case 'failed':
       return failedFor(member.service, status);
     case 'starting':
-      return startingFor(member.service);
+      return reasonOfError(member.service) ?? startingFor(member.service);
     case 'unknown':
       return notHeardFor(status.hosts.get(member.hostId)?.failure ?? null, member);
     case 'minority':

@@ -5,6 +5,7 @@ import { clusterStatusOf } from './cluster-status.ts';
 import { nextStepsOf } from './next-steps.ts';
 import type { ObservedCluster } from './observed-cluster.ts';
 import { type Change, faultExample, NOW, nodeIdOf, observedExample } from './observed-example.ts';
+import { clusterView } from './views.ts';
 
 function stepsWith(second: Change, also: Partial<ObservedCluster> = {}): string[] {
   const status = clusterStatusOf({ ...observedExample({ voters: 3, change: { 2: second } }), ...also });
@@ -78,4 +79,31 @@ it('raises the quota only if there is one', () => {
 it('replaces certificates once they have expired', () => {
   expect(stepsWith({}, { certificatesExpireAtUnixMs: NOW + 1 })).toEqual([]);
   expect(stepsWith({}, { certificatesExpireAtUnixMs: NOW })).toEqual(['rotateCertificates']);
+});
+
+it.for([
+  [
+    'portUnavailable',
+    { code: 'EADDRINUSE', address: '10.0.0.2:2379' },
+    /stop the process that listens on 10.0.0.2:2379/,
+  ],
+  ['portUnavailable', { code: 'ENOTFOUND', address: 'db2.lan' }, /name db2.lan resolve/],
+  ['accessDenied', { code: 'EACCES', path: '/data' }, /\/data .*chown/],
+] as const)('shows a crash loop as a failure, with its error: %s %j', ([exitReason, systemError, step]) => {
+  const service = { state: 'restarting', restarts: 5, exitReason, systemError } as const;
+  const { nodes, diagnoses } = clusterView(observedExample({ voters: 3, change: { 2: { service, sample: false } } }));
+  expect(nodes[1]?.condition).toBe('failed');
+  expect(diagnoses?.[0]?.cause).toContain(systemError.code);
+  expect(diagnoses?.[0]?.nextStep).toMatch(step);
+});
+
+it('blames no firewall for a node that cannot resolve its peers', () => {
+  const { sample } = under({
+    kind: 'nameUnresolved',
+    memberSlot: 1,
+    systemError: { code: 'ENOTFOUND', address: 'db1.lan' },
+  });
+  const change = { 2: { sample: { ...sample, quorumConnected: false, believedLeader: null } } };
+  const { diagnoses } = clusterView(observedExample({ voters: 3, change }));
+  expect(diagnoses?.find(({ kind }) => kind === 'cutOff')?.nextStep).toMatch(/name db1.lan resolve/);
 });

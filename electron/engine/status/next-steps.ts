@@ -2,6 +2,7 @@
 import type { Alarm, AlarmKind } from '../../../cluster-node/contract/alarms.ts';
 import type { ExitReason } from '../../../cluster-node/contract/exit-codes.ts';
 import { wayToRenew } from '../../contract/certificates.ts';
+import type { FailureKind } from '../../contract/failure-kinds.ts';
 import type { Remedy } from '../../contract/remedies.ts';
 import type { Runbook } from '../../contract/runbooks.ts';
 import { type Advice, advice, textOf } from './advice.ts';
@@ -10,6 +11,20 @@ import { sayUnfinishedReseed, unfinishedGeneration, unfinishedReseed } from './u
 import { hasLostMajority, isMissing } from './lost-quorum.ts';
 import { type Refusing, wayOut } from './refused-data.ts';
 import { waysBack } from './ways-back.ts';
+import { adviceOnError } from './system-errors.ts';
+import { isObstacle } from './observed-cluster.ts';
+
+/** These say nothing against the host's power or network. */
+const LOGIN_FAILURES: ReadonlySet<string> = new Set<FailureKind>([
+  'authFailed',
+  'keyFileUnreadable',
+  'passphraseNeeded',
+  'hostKeyUnknown',
+  'hostKeyChanged',
+  'hostKeyRevoked',
+  'badConfiguration',
+  'noSshClient',
+]);
 
 const runbook = (name: Runbook): Remedy => ({ kind: 'readRunbook', runbook: name });
 const replace = ({ cluster, node, host }: Refusing): Remedy => ({ kind: 'replaceNode', cluster, node, host });
@@ -67,11 +82,6 @@ const afterExit: Readonly<Partial<Record<ExitReason, (names: Refusing, status: C
       cluster,
       node,
     }),
-  diskReadOnly: ({ node, host }) =>
-    advice(
-      `Check the file system on ${host} and mount it for writing; ${node} comes back by itself.`,
-      runbook('disk-or-host-dead'),
-    ),
   diskStoodDown: (names) =>
     advice(
       `Look at the disk of ${names.node}. Start the node if the disk is well, otherwise replace it.`,
@@ -124,7 +134,9 @@ export function adviceWhileDown(
       kind: 'applyPlan',
       cluster: names.cluster,
     });
-  const ofExit = (exit && afterExit[exit]?.(names, status)) ?? null;
+  const systemError = member.service?.exitReason === exit ? member.service?.systemError : undefined;
+  const ofExit =
+    adviceOnError(names, { exitReason: exit, systemError }) ?? (exit && afterExit[exit]?.(names, status)) ?? null;
   if (exit !== 'dataRefused' && exit !== 'superseded' && ofExit !== null) return ofExit;
   // Continuing brings the node its data, and abandoning takes its fence away.
   const isAbandoned = unfinishedReseed(status.cluster)?.stage === 'abandoned' && exit === 'superseded';
@@ -168,10 +180,37 @@ function stepsFor(member: MemberStatus, status: ClusterStatus): Advice[] {
 export function adviceUnder(
   status: ClusterStatus,
   member: MemberStatus,
-  { kind, memberSlot = member.memberSlot }: Alarm,
+  { kind, memberSlot = member.memberSlot, systemError }: Alarm,
 ): Advice | null {
   const about = status.members.find((one) => one.memberSlot === memberSlot);
-  return (about && underAlarm[kind]?.(namesOf(status, about), status)) ?? null;
+  return (
+    adviceOnError(namesOf(status, member), { systemError }) ??
+    (about && underAlarm[kind]?.(namesOf(status, about), status)) ??
+    null
+  );
+}
+
+/** For a node that is cut off. null: no name is at fault, so network and firewalls are to be checked. */
+export function adviceWhileCutOff(status: ClusterStatus, member: MemberStatus): Advice | null {
+  const steps = status.members.flatMap((one) =>
+    (one.sample?.activeAlarms ?? [])
+      .filter(
+        ({ kind, memberSlot }) => kind === 'nameUnresolved' && (one === member || memberSlot === member.memberSlot),
+      )
+      .flatMap((alarm) => adviceUnder(status, one, alarm) ?? []),
+  );
+  return steps[0] ?? null;
+}
+
+/** For a node that does not report. null: its host gives no sign of life, so power and network are to be checked. */
+export function adviceWhileUnreported(status: ClusterStatus, member: MemberStatus): Advice | null {
+  const names = namesOf(status, member);
+  const showHost: Remedy = { kind: 'showHost', ...names };
+  const failure = status.hosts.get(member.hostId)?.failure;
+  if (failure && (isObstacle(failure) || LOGIN_FAILURES.has(failure.kind)))
+    return advice(failure.nextStep, ...(failure.remedies ?? []), showHost);
+  if (!status.vouchedFor.includes(member.memberSlot) && failure?.kind !== 'refused') return null;
+  return advice(`${names.host} is on. Check its SSH server, and the way to it from this console.`, showHost);
 }
 
 /** The steps for the known causes, or else `otherwise`. */

@@ -4,7 +4,7 @@ import type { Diagnosis } from '../../contract/diagnoses.ts';
 import type { Advice } from './advice.ts';
 import { isCutByFault, type Reason, reasonOf, sentenceOf } from './cluster-health.ts';
 import { type ClusterStatus, conditionOf, isSilent, type MemberStatus } from './cluster-status.ts';
-import { adviceUnder, adviceWhileDown } from './next-steps.ts';
+import { adviceUnder, adviceWhileCutOff, adviceWhileDown, adviceWhileUnreported } from './next-steps.ts';
 import { holdingFaults } from './observed-cluster.ts';
 
 export type NodeKind = Exclude<Diagnosis['kind'], 'certificatesExpired' | 'certificatesExpiring' | 'clientsFail'>;
@@ -32,7 +32,9 @@ function absenceOf(member: MemberStatus, status: ClusterStatus): NodeFinding | n
   const found = (kind: NodeKind): NodeFinding => ({ kind, member, reason: reasonOf(member, status) });
   const { service, observation } = member;
   if (!member.fresh)
-    return observation !== null || status.hosts.get(member.hostId)?.failure ? found('notReporting') : null;
+    return observation !== null || status.hosts.get(member.hostId)?.failure
+      ? { ...found('notReporting'), advice: adviceWhileUnreported(status, member) }
+      : null;
   if (member.disabledBy.length > 0 || member.pausedBy !== null) return found('injectedFault');
   if (isSilent(member)) {
     const reason = {
@@ -52,7 +54,7 @@ function absenceOf(member: MemberStatus, status: ClusterStatus): NodeFinding | n
   if (condition !== 'minority' || !member.sample?.votes) return null;
   if (isCutByFault(member, status)) return found('injectedFault');
   const able = status.members.filter(({ sample, standing }) => sample?.votes && standing === 'voter');
-  return able.length >= status.quorumSize ? found('cutOff') : null;
+  return able.length >= status.quorumSize ? { ...found('cutOff'), advice: adviceWhileCutOff(status, member) } : null;
 }
 
 function slowDisk(member: MemberStatus, { faults }: ClusterStatus): NodeFinding[] {

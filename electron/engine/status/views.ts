@@ -182,11 +182,20 @@ function nodeView(member: MemberStatus, status: ClusterStatus): NodeView {
     sample: member.sample,
     observedAtUnixMs: member.observation?.observedAtUnixMs ?? null,
     lastKnown: lastKnownOf(member),
-    condition: conditionOf(member, status.leader),
+    condition: shownCondition(member, status),
     ...(status.vouchedFor.includes(member.memberSlot) && { isVouchedFor: true }),
     behindSlots: behindOf(member, status),
     writesPerSecond: member.sample ? (member.observation?.writesPerSecond ?? null) : null,
   };
+}
+
+/** A node that fails at every start is not "starting". */
+function shownCondition(member: MemberStatus, { leader }: ClusterStatus): NodeView['condition'] {
+  const condition = conditionOf(member, leader);
+  const { exitReason, restarts = 0 } = member.service ?? {};
+  return condition === 'starting' && exitReason !== undefined && exitReason !== 'signal' && restarts > 1
+    ? 'failed'
+    : condition;
 }
 
 function lastKnownOf({ fresh, observation }: MemberStatus): NodeView['lastKnown'] {

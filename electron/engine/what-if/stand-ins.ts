@@ -119,6 +119,7 @@ const whileUp: Readonly<Record<string, Rule>> = {
     }),
   ],
   addressChanged: cutOff('The node is cut off from its peers, but keeps its address.'),
+  nameUnresolved: cutOff('The links are cut, and names still resolve.'),
   peerRefused: cutOff('The links are cut instead of refused.'),
   unheard: cutOff('Why the node was silent is unknown. It is cut off.'),
   failover: (found, { facts }) => {

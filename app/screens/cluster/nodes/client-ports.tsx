@@ -19,6 +19,7 @@ const words: Readonly<Record<PathState, string>> = {
   rejected: '✕ refused',
   closed: '✕ closed at once',
   expired: '✕ certificate expired',
+  unresolved: '✕ unknown name',
   untrusted: '✕ wrong certificate',
   unanswered: '✕ no answer',
 };

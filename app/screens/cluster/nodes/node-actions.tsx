@@ -10,7 +10,7 @@ import { Menu, MenuItem } from '../../../ui/menu.tsx';
 /** Actions on a node. Changes open a preview first, which also shows why an action would be refused. */
 export function NodeActions({ node, clusterId }: { node: NodeView; clusterId: string }) {
   const { nodeId, name, hostId } = node;
-  const stopped = node.condition === 'stopped' || node.condition === 'failed';
+  const stopped = node.condition === 'stopped' || node.service?.state === 'failed';
   const item = (verb: string, onClick: () => void) => ({
     needsEngine: true,
     testId: `action-${verb}-${name}`,

@@ -2,23 +2,51 @@
 import type { RunEnd } from '../../../../cluster-node/contract/recording.ts';
 import type { NodeRecording } from '../../../contract/causes.ts';
 import type { Period } from '../../../contract/period.ts';
-import { endingAt, lengthOf } from './periods.ts';
+import { during, endingAt, lengthOf } from './periods.ts';
 
 /** A period in which the node had no process that served requests. */
-export type Absence = Pick<RunEnd, 'way' | 'text' | 'exitReason'> & Period & { readonly isOver: boolean };
+export type Absence = Pick<RunEnd, 'way' | 'text' | 'exitReason' | 'systemError'> &
+  Period & { readonly isOver: boolean };
 
 /** A sample reaches the disk within a second after its end. */
 export const RECORD_LAG_MS = 2000;
+/** A longer run may have served at a time that was not read. */
+const LONGEST_TRY_MS = 20_000;
 
 /** Oldest first. */
-export function absencesOf({ events, lastRun: last, readAtUnixMs }: NodeRecording): Absence[] {
+export function absencesOf({ events, samples, lastRun: last, readAtUnixMs }: NodeRecording): Absence[] {
   const starts = events.filter(({ kind }) => kind === 'runBegan' || kind === 'started');
   const past = starts.flatMap(({ lastRun, atUnixMs }, at) => {
     const next = starts[at + 1];
     const toUnixMs = next?.kind === 'started' ? next.atUnixMs : atUnixMs;
     return lastRun ? partsOf(lastRun, atUnixMs, { toUnixMs, isOver: true }) : [];
   });
-  return last ? [...past, ...partsOf(last, readAtUnixMs, { toUnixMs: readAtUnixMs, isOver: false })] : past;
+  const all = last ? [...past, ...partsOf(last, readAtUnixMs, { toUnixMs: readAtUnixMs, isOver: false })] : past;
+  const signsOfLife = [...starts.filter(({ kind }) => kind === 'started'), ...samples];
+  return withoutFailedTries(
+    all,
+    signsOfLife.map(({ atUnixMs }) => endingAt(atUnixMs, 0)).sort((a, b) => a.toUnixMs - b.toUnixMs),
+  );
+}
+
+/** A run that failed before it had started does not end an absence. So a crash loop is one absence. */
+function withoutFailedTries(all: readonly Absence[], signsOfLife: readonly Period[]): Absence[] {
+  const joined: Absence[] = [];
+  for (const one of all) {
+    const before = joined.at(-1);
+    const run = { fromUnixMs: before?.toUnixMs ?? 0, toUnixMs: one.fromUnixMs };
+    if (
+      before === undefined ||
+      one.way !== 'failed' ||
+      lengthOf(run) > LONGEST_TRY_MS ||
+      during(signsOfLife, run).length > 0
+    )
+      joined.push(one);
+    else if (before.exitReason === one.exitReason && before.systemError?.code === one.systemError?.code)
+      joined.splice(-1, 1, { ...one, fromUnixMs: before.fromUnixMs });
+    else joined.push({ ...one, fromUnixMs: before.toUnixMs });
+  }
+  return joined;
 }
 
 /** From the first start that failed, the node is down for another reason than the one that ended its run. */
@@ -32,7 +60,14 @@ function partsOf(
   const fromUnixMs = Math.max(whole.fromUnixMs, atUnixMs - failedStart.agoMs);
   return [
     { ...whole, toUnixMs: fromUnixMs, isOver: true },
-    { way: 'failed', text: 'could not start', exitReason: failedStart.exitReason, fromUnixMs, ...end },
+    {
+      way: 'failed',
+      text: 'could not start',
+      exitReason: failedStart.exitReason,
+      systemError: failedStart.systemError,
+      fromUnixMs,
+      ...end,
+    },
   ];
 }
 

@@ -18,17 +18,18 @@ export function alarmsOf(node: NodeRecording, absences: readonly Absence[], read
     absences.findLast(({ toUnixMs }) => toUnixMs <= atUnixMs)?.toUnixMs ?? read.fromUnixMs;
   const endOfRun = (atUnixMs: number) =>
     Math.max(atUnixMs, absences.find(({ toUnixMs }) => toUnixMs > atUnixMs)?.fromUnixMs ?? node.readAtUnixMs);
-  for (const { alarm, atUnixMs, text, ...event } of node.events) {
+  for (const { alarm, atUnixMs, text, systemError, ...event } of node.events) {
     if (alarm === undefined) continue;
     const { kind, isOver } = alarm;
     const memberSlot = event.memberSlot ?? undefined;
     const span = standing(kind, memberSlot, atUnixMs);
     if (span !== undefined && isOver) span.toUnixMs = atUnixMs;
+    if (span !== undefined && systemError) Object.assign(span, { text, systemError });
     if (span !== undefined) continue;
     // It was raised before what was read.
     const isOld = isOver || (event.kind === 'alarmStands' && !MOMENTARY.has(kind));
     const toUnixMs = isOver || MOMENTARY.has(kind) ? atUnixMs : Math.min(endOfRun(atUnixMs), read.toUnixMs);
-    spans.push({ kind, memberSlot, text, fromUnixMs: isOld ? startOfRun(atUnixMs) : atUnixMs, toUnixMs });
+    spans.push({ kind, memberSlot, text, systemError, fromUnixMs: isOld ? startOfRun(atUnixMs) : atUnixMs, toUnixMs });
   }
   const last = node.samples.at(-1);
   const isWritten = last !== undefined && node.readAtUnixMs - last.atUnixMs < RECORD_LAG_MS;

@@ -9,10 +9,12 @@ import { type Found, inAudit, inChart, inJournal, nodeSeries } from './cause.ts'
 import { actAt, type IndexedFacts, type NodeFacts } from './facts.ts';
 import { during, endingAt, episodesOf, periodOf } from './periods.ts';
 import { lasted } from './words.ts';
+import { adviceOnError, type Erred, errorInWords, errorKindOf, withSystemError } from '../../status/system-errors.ts';
 
 /** The cause that each exit belongs to, and what it says after the node's name. All others belong to `failed`. */
 const exits: Readonly<Partial<Record<ExitReason, readonly [cause: string, text: string]>>> = {
   diskReadOnly: ['diskFailed', 'found the file system of its data read-only'],
+  accessDenied: ['accessDenied', 'was kept from its data'],
   diskFailed: ['diskFailed', 'ended on an error of its disk'],
   diskStoodDown: ['diskFailed', 'stood down after repeated errors of its disk'],
   entryDamaged: ['diskFailed', 'found that its disk had damaged the log'],
@@ -41,16 +43,29 @@ const alarms: Readonly<Partial<Record<AlarmKind, string>>> = {
   certificatesUnusable: 'filesUnusable',
   logDamaged: 'diskFailed',
   logUnreadable: 'diskFailed',
+  nameUnresolved: 'nameUnresolved',
   addressLost: 'addressChanged',
   peerDisk: 'peerRefused',
   peerLog: 'peerRefused',
   peerRelease: 'peerRefused',
 };
 
+/** The system's error says more than the exit or alarm that it led to. */
+function causeOfError(erred: Erred): string | null {
+  const kind = errorKindOf(erred);
+  if (kind === 'addressMissing') return 'addressChanged';
+  return kind === 'accessDenied' || kind === 'nameUnresolved' ? kind : null;
+}
+
+const mendError = ({ name, hostName }: NodeFacts, erred: Erred) => adviceOnError({ node: name, host: hostName }, erred);
+
 const exitOf = ({ exitReason = 'unknown' }: Absence) => exits[exitReason];
-const causeOf = (absence: Absence) => (absence.way === 'failed' ? (exitOf(absence)?.[0] ?? 'failed') : absence.way);
+const causeOf = (absence: Absence) =>
+  absence.way === 'failed' ? (causeOfError(absence) ?? exitOf(absence)?.[0] ?? 'failed') : absence.way;
 
 export const showLog = ({ name }: NodeFacts): Remedy => ({ kind: 'showLog', node: name });
+export const readLog = (node: NodeFacts) =>
+  advice(`The log of ${node.name} has the error and what to do about it.`, showLog(node));
 
 interface Ending {
   readonly cause: string;
@@ -66,7 +81,8 @@ export function endings(facts: IndexedFacts, { cause, acts: kinds = [], mend }: 
       .filter((absence) => causeOf(absence) === cause)
       .map((absence) => {
         const act = actAt(facts, { kinds, node, atUnixMs: absence.fromUnixMs });
-        const what = exitOf(absence)?.[1] ?? absence.text;
+        const what =
+          errorInWords('could not', absence) ?? withSystemError(exitOf(absence)?.[1] ?? absence.text, absence);
         const text = `${what}${act ? ` by ${act.who}` : ''}`;
         const isBack = during(node.absences, endingAt(absence.toUnixMs, 0)).length === 1;
         const back = absence.isOver ? `was back after ${lasted(absence)}` : 'has not started again';
@@ -84,7 +100,7 @@ export function endings(facts: IndexedFacts, { cause, acts: kinds = [], mend }: 
             inJournal(absence, node, `The record and the log of ${node.name} show that it ${what}.${unasked}`),
             inChart(absence, nodeSeries(facts.nodes, 'decidedUpTo'), `${node.name} has no samples of that time.`),
           ],
-          advice: absence.isOver ? mend(node) : joined([mend(node), start]),
+          advice: mendError(node, absence) ?? (absence.isOver ? mend(node) : joined([mend(node), start])),
         };
       }),
   );
@@ -94,7 +110,7 @@ export function endings(facts: IndexedFacts, { cause, acts: kinds = [], mend }: 
 const pluralOf = (text: string) => (text.split(' ')[0] === 'was' ? `were${text.slice('was'.length)}` : `each ${text}`);
 
 export const alarmsFor = ({ alarms: spans }: NodeFacts, cause: string) =>
-  spans.filter(({ kind }) => (alarms[kind] ?? 'alarmRaised') === cause);
+  spans.filter((span) => (causeOfError(span) ?? alarms[span.kind] ?? 'alarmRaised') === cause);
 
 interface Alarmed extends Pick<Ending, 'cause' | 'mend'> {
   /** Follows the node's name. */
@@ -105,14 +121,15 @@ interface Alarmed extends Pick<Ending, 'cause' | 'mend'> {
 export function alarmed(facts: IndexedFacts, { cause, says, mend }: Alarmed): Found[] {
   return facts.nodes.flatMap((node) =>
     episodesOf(alarmsFor(node, cause)).map((episode) => {
-      const text = says(episode.parts[0]?.kind ?? 'unknown');
+      const { kind = 'unknown', systemError } = episode.parts[0] ?? {};
+      const text = errorInWords('could not', { systemError }) ?? says(kind);
       return {
         ...periodOf(episode),
         nodes: [node],
         text,
         subject: { name: `${node.name} on ${node.hostName}`, plural: pluralOf(text) },
         evidence: episode.parts.map((span) => inJournal(span, node, asSentence(`${node.name} reported: ${span.text}`))),
-        advice: mend(node),
+        advice: mendError(node, { systemError }) ?? mend(node),
       };
     }),
   );

@@ -17,7 +17,17 @@ import {
   type Report,
   wasAway,
 } from './facts.ts';
-import { contains, during, type Episode, episodesOf, lengthOf, overlap, periodOf, widened } from './periods.ts';
+import {
+  contains,
+  during,
+  type Episode,
+  episodesOf,
+  lengthOf,
+  overlap,
+  periodOf,
+  sharedMs,
+  widened,
+} from './periods.ts';
 import { highest, total } from './statistics.ts';
 
 /** After a longer pause of either end, queues drain and say nothing about the link. */
@@ -134,7 +144,7 @@ function isCongested(group: Episode<LinkEpisode>): boolean {
 }
 
 /**
- * Periods with missing heartbeats that neither a refusal nor congestion explains, each with all links that were affected.
+ * Periods with missing heartbeats that no refusal, name or congestion explains, each with all links that were affected.
  * `cut`: the links that carried nothing. `stuck`: what shows that only large packets were lost.
  */
 export function interruptions(facts: IndexedFacts) {
@@ -153,12 +163,18 @@ export function interruptions(facts: IndexedFacts) {
   const weight = (episodes: readonly LinkEpisode[]) => total(episodes, lengthOf);
   const refusals = refusalsOf(facts);
   const isRefused = (episode: LinkEpisode) => refusals.some((one) => isSameLink(one, episode) && overlap(one, episode));
+  const isUnresolved = (link: LinkEpisode) =>
+    alarmsFor(link.sender, 'nameUnresolved').some(
+      (alarm) =>
+        alarm.memberSlot === link.receiver.memberSlot &&
+        sharedMs(widened(alarm, OWN_CUT_MS), link) > lengthOf(link) / 2,
+    );
   const large = flawsOf(facts).filter(({ flaw }) => flaw === 'largePackets');
   return episodesOf(
     linksOf(facts).flatMap((link) =>
       badEpisodes(link, isBad)
         .flatMap(apart)
-        .filter((episode) => !isRefused(episode)),
+        .filter((episode) => !isRefused(episode) && !isUnresolved(episode)),
     ),
     0,
   ).flatMap((group) => {
@@ -188,7 +204,10 @@ export function placeOf(episodes: readonly (Link & Period)[]): { nodes: NodeFact
   return { nodes, words: `the ${nodes.length === 2 ? 'link' : 'links'} between ${names}` };
 }
 
-export const hasFlaws = (facts: IndexedFacts) => flawsOf(facts).some((flaw) => overlap(flaw, facts));
+export const hasFlaws = (facts: IndexedFacts) =>
+  [...flawsOf(facts), ...facts.nodes.flatMap((node) => alarmsFor(node, 'nameUnresolved'))].some((flaw) =>
+    overlap(flaw, facts),
+  );
 
 /** `text`, unless a link was silent and its nodes are of an earlier release, which does not record why. */
 export function ifLinksAreKnown(facts: IndexedFacts, text: string): string | null {

@@ -3,6 +3,7 @@
  * that slow it down, causes that turn clients away.
  */
 import type { Cause } from './cause.ts';
+import { accessDenied } from './rules/access-denied.ts';
 import { addressChanged } from './rules/address-changed.ts';
 import { alarmActivated } from './rules/alarm-activated.ts';
 import { alarmRaised } from './rules/alarm-raised.ts';
@@ -27,6 +28,7 @@ import { linkCut } from './rules/link-cut.ts';
 import { linkLossy } from './rules/link-lossy.ts';
 import { linkSlow } from './rules/link-slow.ts';
 import { majorityGone } from './rules/majority-gone.ts';
+import { nameUnresolved } from './rules/name-unresolved.ts';
 import { outOfDescriptors } from './rules/out-of-descriptors.ts';
 import { outOfMemory } from './rules/out-of-memory.ts';
 import { packetsCorrupted } from './rules/packets-corrupted.ts';
@@ -43,6 +45,7 @@ export const causes: Readonly<Record<string, Cause>> = {
   faultInjected,
   hostRestarted,
   outOfMemory,
+  accessDenied,
   diskFailed,
   outOfDescriptors,
   filesUnusable,
@@ -54,6 +57,7 @@ export const causes: Readonly<Record<string, Cause>> = {
   paused,
   slowDisk,
   addressChanged,
+  nameUnresolved,
   peerRefused,
   packetsCorrupted,
   largePacketsLost,

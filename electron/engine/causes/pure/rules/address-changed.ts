@@ -1,13 +1,14 @@
 /** A host got another address while its node ran, so peers and clients no longer found it. */
 import { advice } from '../../../status/advice.ts';
 import type { Cause } from '../cause.ts';
-import { alarmed } from '../endings.ts';
+import { alarmed, endings, readLog } from '../endings.ts';
 import { ifLinksAreKnown } from '../links.ts';
 
 export const addressChanged: Cause = {
   title: 'Address changed',
-  find: (facts) =>
-    alarmed(facts, {
+  find: (facts) => [
+    ...endings(facts, { cause: 'addressChanged', mend: readLog }),
+    ...alarmed(facts, {
       cause: 'addressChanged',
       says: () => 'lost its address',
       mend: ({ hostName }) =>
@@ -16,5 +17,6 @@ export const addressChanged: Cause = {
           hosts: [hostName],
         }),
     }),
+  ],
   against: (facts) => ifLinksAreKnown(facts, 'No node saw its host lose its address.'),
 };

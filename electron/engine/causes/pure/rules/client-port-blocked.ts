@@ -18,6 +18,7 @@ const symptomOf = [
   'linkLossy',
   'cpuStarved',
   'addressChanged',
+  'nameUnresolved',
 ];
 
 const runbook = { kind: 'readRunbook', runbook: 'clients-not-served' } as const;
@@ -27,6 +28,10 @@ const openPort = (host: string) =>
 const ways: Readonly<Partial<Record<PathState, readonly [text: string, mend: (host: string) => Advice]>>> = {
   dropped: ['got no reply, as behind a firewall', openPort],
   rejected: ['were rejected, as by a firewall', openPort],
+  unresolved: [
+    'failed, because the host name did not resolve',
+    (host) => advice(`Make the name of ${host} resolve again, in DNS or in /etc/hosts.`, runbook),
+  ],
   closed: ['were closed at once', () => advice('Find the client that holds too many connections.', runbook)],
   unanswered: [
     'were made, but no call arrived',

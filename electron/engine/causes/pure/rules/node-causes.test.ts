@@ -19,6 +19,7 @@ const alarm = (kind: AlarmKind, second: number, isOver = false) => ({
 
 test.for([
   ['diskReadOnly', 'diskFailed'],
+  ['accessDenied', 'accessDenied'],
   ['diskStoodDown', 'diskFailed'],
   ['outOfDescriptors', 'outOfDescriptors'],
   ['keyUnreadable', 'filesUnusable'],
@@ -140,4 +141,36 @@ test('the program that takes the CPUs or the disk is named', () => {
   expect(sentence()).toMatch(
     /"backup.service" wrote 64 MiB a second\).*; the unit "backup.service" used 190 % of a CPU\)/,
   );
+});
+
+test('a crash loop is one absence, with the error of the system', () => {
+  const lastRun = {
+    way: 'failed',
+    text: '',
+    agoMs: 1000,
+    exitReason: 'portUnavailable',
+    systemError: { code: 'EADDRINUSE', address: '10.0.0.2:2379' },
+  } as const;
+  node(2).events.push(...[21, 24, 27].map((second) => ({ atUnixMs: at(second), kind: 'runBegan', text: '', lastRun })));
+  end(2, 'failed', lastRun);
+  expect(sentence()).toMatch(/stopped for 10 s .* another process has the port \(EADDRINUSE: 10.0.0.2:2379\);/);
+});
+
+test('a name that does not resolve is no cut link', () => {
+  hear(2, nothing, [1]);
+  const about = { memberSlot: 1, systemError: { code: 'ENOTFOUND', address: 'db1.lan' } };
+  node(2).events.push({ ...alarm('nameUnresolved', 22), ...about }, { ...alarm('nameUnresolved', 30, true), ...about });
+  expect(named()).toEqual(['nameUnresolved 2']);
+  expect(explain(facts).causes[0]?.nextStep).toContain('db1.lan resolve on db2');
+});
+
+test('files that a running node may not see are not lost', () => {
+  node(2).events.push(alarm('filesLost', 20), { ...alarm('filesLost', 21), systemError: { code: 'EACCES' } });
+  expect(named()).toEqual(['accessDenied 2']);
+});
+
+test.for([false, true])('power is to be checked only if the host does not answer: %s', (isHostReachable) => {
+  Object.assign(node(2), { samples: [], problem: 'It timed out.', isHostReachable });
+  hear(2, nothing);
+  expect(explain(facts).causes[0]?.nextStep?.includes('power')).toBe(!isHostReachable);
 });

@@ -1,6 +1,7 @@
 /** No peer heard the node, and its own record cannot be read. Its host may be off, frozen or cut off. */
 import { advice } from '../../../status/advice.ts';
 import { type Cause, inChart, nodeSeries } from '../cause.ts';
+import { showLog } from '../endings.ts';
 import { hearsay } from '../facts.ts';
 import { contains, episodesOf, periodOf } from '../periods.ts';
 
@@ -21,10 +22,16 @@ export const unheard: Cause = {
             ...periodOf(episode),
             nodes: [node],
             text: `no recorded node heard ${node.name} on ${node.hostName}`,
-            advice: advice(
-              `See whether ${node.hostName} has power and a network. If it is gone for good, replace ${node.name}.`,
-              { kind: 'readRunbook', runbook: 'disk-or-host-dead' },
-            ),
+            advice:
+              node.problem === null || node.isHostReachable
+                ? advice(
+                    `${node.hostName} answers. Read the log of ${node.name}, and check its data disk.`,
+                    showLog(node),
+                  )
+                : advice(
+                    `See whether ${node.hostName} has power and a network. If it is gone for good, replace ${node.name}.`,
+                    { kind: 'readRunbook', runbook: 'disk-or-host-dead' },
+                  ),
             symptomOf: ['faultInjected'],
             evidence: [
               inChart(

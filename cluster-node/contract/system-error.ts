@@ -1,0 +1,45 @@
+/** The operating system's own error. It travels with exits and alarms, so that words and advice follow from it. */
+import * as z from 'zod';
+
+const fields = z.object({
+  /** "EACCES" */
+  code: z.string(),
+  path: z.string().optional(),
+  /** "10.0.0.1:2379", or the name that was looked up. */
+  address: z.string().optional(),
+});
+export type SystemError = z.infer<typeof fields>;
+export const systemErrorSchema = fields.optional().catch(undefined);
+
+const thrownSchema = fields.extend({
+  // Node's own codes begin with ERR_.
+  code: z.string().regex(/^E(AI_)?[A-Z0-9]+$/),
+  hostname: z.string().optional(),
+  port: z.number().optional(),
+});
+
+/** The first one in the chain of causes. */
+export function systemErrorOf(error: unknown): SystemError | undefined {
+  if (!(error instanceof Error)) return undefined;
+  const { data } = thrownSchema.safeParse(error);
+  if (data === undefined) return systemErrorOf(error.cause);
+  const { code, path, hostname, address: host, port = 0 } = data;
+  const address = hostname ?? (host && port > 0 ? `${host.includes(':') ? `[${host}]` : host}:${port}` : host);
+  return { code, ...(path && { path }), ...(address && { address }) };
+}
+
+/** The owner, the mode or an attribute of a file keeps the node out. */
+export const isDenied = (error: SystemError | undefined) =>
+  (error?.code === 'EACCES' || error?.code === 'EPERM') && error.address === undefined;
+
+/** The resolver's code for a question without an answer. */
+export const LOOKUP_TIMEOUT = 'ETIMEOUT';
+
+export const isUnresolved = (error: SystemError | undefined) =>
+  ['ENOTFOUND', 'EAI_AGAIN', 'EAI_FAIL', LOOKUP_TIMEOUT].includes(error?.code ?? '');
+
+/** "EACCES: /srv/data" */
+export function systemErrorInWords({ code, path, address }: SystemError): string {
+  const where = path ?? address;
+  return where === undefined ? code : `${code}: ${where}`;
+}

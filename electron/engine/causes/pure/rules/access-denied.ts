@@ -1,0 +1,11 @@
+/** The owner or the mode of its data kept a node out. Disk and data are well. */
+import type { Cause } from '../cause.ts';
+import { alarmed, endings, ifExitsAreKnown, readLog } from '../endings.ts';
+
+const ending = { cause: 'accessDenied', mend: readLog };
+
+export const accessDenied: Cause = {
+  title: 'No permission for the data',
+  find: (facts) => [...endings(facts, ending), ...alarmed(facts, { ...ending, says: () => 'was kept from its data' })],
+  against: (facts) => ifExitsAreKnown(facts, 'No node reported that it may not use its data.'),
+};
