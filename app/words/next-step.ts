@@ -5,6 +5,7 @@ import type { Remedy } from '../../electron/contract/remedies.ts';
 const PLAN = "The plan is on the cluster's tab “Settings”.";
 const EXPORT = "“Export the authority's key” is on the cluster's tab “Access”.";
 const CERTIFICATES = "Certificates are replaced on the cluster's tab “Access”.";
+const STORE = "“Store and encryption” is on the cluster's tab “Backups”.";
 const MEMBERS = "Nodes are added, replaced, moved and removed on the cluster's tab “Nodes”.";
 
 /** Remedies without an entry are easy to find from the engine's sentence. */
@@ -46,6 +47,8 @@ const hints: Readonly<Partial<Record<Remedy['kind'], (remedy: Remedy) => string>
   removeLab: () => 'In this window, the lab is called the trial cluster.',
   backUpFromNode: () => "“Back up” on the cluster's tab “Backups” can take what one node knows, under “Content”.",
   scheduleBackups: () => "“Turn on” is on the cluster's tab “Backups”.",
+  giveS3Ca: ({ cluster }) => (cluster ? STORE : '“Own certificate authority” is below the login.'),
+  giveS3Login: ({ cluster }) => (cluster ? STORE : '“Temporary login” takes the session token.'),
   setPrometheus: () => 'The address is set at a terminal: synod history prometheus URL',
 };
 

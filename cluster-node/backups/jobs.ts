@@ -6,14 +6,21 @@ import { createHash } from 'node:crypto';
 import { closeSync, writeSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { setPriority } from 'node:os';
-import { backupJobSchema, type BackupJob, type JobOf, type ReachedStore } from '../contract/backup-jobs.ts';
+import {
+  backupJobSchema,
+  type BackupJob,
+  jobExitCodeOf,
+  type JobOf,
+  type ReachedStore,
+  type UnreadNote,
+} from '../contract/backup-jobs.ts';
 import type { BackupNote } from '../contract/backups.ts';
 import { formatDuration } from '../contract/wording.ts';
 import { BACKUP_END, BACKUP_MAGIC, manifestBytes } from '../formats/backup-format.ts';
 import { ask, written } from './exchange.ts';
 import { FolderStore, unfinishedOf } from './folder-store.ts';
 import { expiredOf } from './retention.ts';
-import { type Bytes, notedIn, notesIn, putBackup, removeBackup, type Store, verify } from './store.ts';
+import { type Bytes, listingOf, notedIn, prune, putBackup, type Store, verify } from './store.ts';
 
 const STALLED_MS = 90_000;
 const NICENESS = 10;
@@ -27,7 +34,7 @@ export async function runBackupJob(): Promise<number> {
     return 0;
   } catch (error) {
     writeSync(process.stderr.fd, `${(error as Error).message}\n`);
-    return 1;
+    return jobExitCodeOf(error);
   }
 }
 
@@ -93,7 +100,7 @@ async function carryOut(
     write: (name, bytes, size) => store.write(name, moving(bytes), size),
     remove: (name) => store.remove(name).finally(onProgress),
   });
-  const print = (note: BackupNote) => written(process.stdout, Buffer.from(`${JSON.stringify(note)}\n`));
+  const print = (note: BackupNote | UnreadNote) => written(process.stdout, Buffer.from(`${JSON.stringify(note)}\n`));
   switch (job.kind) {
     case 'take': {
       const own = new FolderStore(job.folder, job.keepFreeBytes);
@@ -106,18 +113,20 @@ async function carryOut(
       return putBackup(watched(new FolderStore(folder, keepFreeBytes)), note, ask(peer, tls, { name: note.name }));
     }
     case 'send':
-      return send(job, watched(await storeOf(job.store, (await isOnLogDisk(job)) ? job.keepFreeBytes : 0)));
+      return send(job, watched(await storeOf(job.store, onProgress, (await isOnLogDisk(job)) ? job.keepFreeBytes : 0)));
     case 'list':
-      for (const note of await notesIn(watched(await storeOf(job.store)), job.clusterId)) await print(note);
+      for (const note of await listingOf(watched(await storeOf(job.store, onProgress)), job.clusterId))
+        await print(note);
       return;
     case 'read':
-      for await (const piece of watched(await storeOf(job.store)).read(job.name)) await written(process.stdout, piece);
+      for await (const piece of watched(await storeOf(job.store, onProgress)).read(job.name))
+        await written(process.stdout, piece);
   }
 }
 
-async function storeOf(store: ReachedStore, keepFreeBytes = 0): Promise<Store> {
+async function storeOf(store: ReachedStore, onProgress: () => void, keepFreeBytes = 0): Promise<Store> {
   if (store.kind === 'folder') return new FolderStore(store.path, keepFreeBytes);
-  return new (await import('./s3-store.ts')).S3Store(store);
+  return new (await import('./s3-store.ts')).S3Store(store, { onProgress });
 }
 
 /** For example because its mount is missing. */
@@ -186,9 +195,11 @@ async function send({ folder, clusterId, notes, keep }: JobOf<'send'>, store: St
   }
   const expired = expiredOf([...there, ...sent], keep, Date.now());
   const isGone = ({ name, isThere }: (typeof noted)[number]) => !isThere && !sent.some((one) => one.name === name);
-  for (const { name } of noted.filter((one) => expired.has(one.name) || isGone(one))) await removeBackup(store, name);
-  for (const name of names) {
+  const unfinished = names.filter((name) => {
     const backup = unfinishedOf(name);
-    if (backup?.clusterId === clusterId && backup.name !== notes[0]?.name) await store.remove(name);
-  }
+    return backup?.clusterId === clusterId && backup.name !== notes[0]?.name;
+  });
+  const old = noted.filter((one) => expired.has(one.name) || isGone(one)).map(({ name }) => name);
+  const reason = await prune(store, [...old, ...unfinished]);
+  if (reason !== null) await written(process.stdout, Buffer.from(reason));
 }

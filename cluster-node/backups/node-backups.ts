@@ -8,6 +8,7 @@ import type { Logger } from 'pino';
 import type { SnapshotSource } from '../api/port.ts';
 import { VERSION } from '../basics/version.ts';
 import type { AdminParams, AdminResult } from '../contract/admin.ts';
+import { lackOf, reachedStoreOf } from '../contract/backup-jobs.ts';
 import {
   BACKUP_FOLDER,
   type BackupNote,
@@ -16,7 +17,6 @@ import {
   backupNoteSchema,
   DEFAULT_KEEP,
   handlingOf,
-  S3_SECRET,
 } from '../contract/backups.ts';
 import type { DutiesFile } from '../contract/duties.ts';
 import type { MemberAddress, NodeConfig } from '../contract/node-config.ts';
@@ -68,6 +68,7 @@ export class NodeBackups {
   readonly #closed = new AbortController();
   #duties: DutiesFile | null = null;
   #notes: BackupNote[] = [];
+  #pruning: BackupReport['pruning'];
   #test: { readonly testId: string; readonly ended: Promise<AdminResult<'testBackup'>> } | null = null;
 
   constructor(parts: NodeBackupsParts) {
@@ -99,6 +100,7 @@ export class NodeBackups {
     this.#keeper = new BackupKeeper(port, parts.everyMs);
     parts.duties.follow((file) => {
       this.#duties = file;
+      this.#pruning = undefined;
       this.#keeper.hurry();
     });
     void this.#run();
@@ -106,7 +108,12 @@ export class NodeBackups {
 
   report(): BackupReport {
     const handling = handlingOf(this.#duties?.duties.backups);
-    return { ...this.#keeper.report(), everyMs: this.#parts.everyMs, handling };
+    return {
+      ...this.#keeper.report(),
+      everyMs: this.#parts.everyMs,
+      handling,
+      ...(this.#pruning && { pruning: this.#pruning }),
+    };
   }
 
   /** Old backups then make room for the log. */
@@ -124,8 +131,14 @@ export class NodeBackups {
   test({ testId, timeoutMs }: AdminParams<'testBackup'>): Promise<AdminResult<'testBackup'>> {
     if (this.#test?.testId !== testId) {
       const ended = this.#keeper.takeNow().then(
-        (note) => ({ state: 'taken', note, isOnOwnDisk: this.report().ownDiskOf !== undefined }) as const,
-        ({ message }: Error) => ({ state: 'failed', reason: message }) as const,
+        (note) =>
+          ({
+            state: 'taken',
+            note,
+            isOnOwnDisk: this.report().ownDiskOf !== undefined,
+            warning: this.#pruning?.warning,
+          }) as const,
+        (error: Error) => ({ state: 'failed', reason: error.message, lack: lackOf(error) }) as const,
       );
       this.#test = { testId, ended };
     }
@@ -161,7 +174,7 @@ export class NodeBackups {
     });
     if (names.length === 0) return [];
     const { clusterId } = this.#parts.loaded.config;
-    const noted = await notesIn(own, clusterId, this.#notes);
+    const noted = await notesIn(own, clusterId, { known: this.#notes });
     this.#notes = [];
     for (const note of noted)
       if ((await stat(join(own.location, note.name))).size === note.fileBytes) this.#notes.push(note);
@@ -216,14 +229,23 @@ export class NodeBackups {
 
   async #send(notes: readonly BackupNote[], { store, keep = DEFAULT_KEEP }: Policy): ReturnType<KeeperPort['send']> {
     if (store === undefined) return { isOnOwnDisk: false };
-    const secretKey = this.#duties?.secrets[S3_SECRET] ?? '';
-    if (store.kind === 's3' && secretKey === '') throw new Error(`the secret key for ${store.url} is not set`);
+    const reached = reachedStoreOf(store, this.#duties);
+    if (reached.kind === 's3' && reached.secretKey === '')
+      throw new Error(`the secret key for ${reached.url} is not set`);
     const { clusterId } = this.#parts.loaded.config;
-    const reached = store.kind === 's3' ? { ...store, secretKey } : store;
-    return sendBackups(
+    const sent = await sendBackups(
       { kind: 'send', ...(await this.#prepared()), clusterId, notes: [...notes], store: reached, keep },
       this.#limits(notes.reduce((sum, { fileBytes }) => sum + fileBytes, 0) / NETWORK_BYTES_PER_MS),
     );
+    this.#notePruning(sent.printed);
+    return sent;
+  }
+
+  /** `reason` is empty if all went well. */
+  #notePruning(reason: string): void {
+    const warning = `The store could not be pruned: ${reason}. Let the nodes delete there, or let the store expire old backups itself.`;
+    if (reason !== '' && this.#pruning?.warning === undefined) this.#parts.logger.warn(warning);
+    this.#pruning = { atUnixMs: Date.now(), ...(reason !== '' && { warning }) };
   }
 
   #limits(forBytesMs: number) {

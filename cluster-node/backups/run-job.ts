@@ -2,11 +2,11 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
-import { type BackupJob, jobLine } from '../contract/backup-jobs.ts';
+import { type BackupJob, jobErrorOf, jobLine } from '../contract/backup-jobs.ts';
 import { formatDuration, roughly } from '../contract/wording.ts';
 import { written } from './exchange.ts';
 
-const MOST_SAID = 500;
+const MOST_SAID = 1500;
 const EXIT_MS = 5000;
 export const MOST_JOB_MS = 86_400_000;
 
@@ -56,7 +56,7 @@ export async function runJob(job: BackupJob, { input = [], timeoutMs, signal }: 
   });
   const unfed = await fed;
   if (code === 0 && unfed === undefined) return printed;
-  throw new Error(said.trim() || (unfed?.message ?? `its process ended with ${killedBy ?? code}`));
+  throw jobErrorOf(said.trim() || (unfed?.message ?? `its process ended with ${killedBy ?? code}`), code);
 }
 
 export function tookTooLong(timeoutMs: number): Error {

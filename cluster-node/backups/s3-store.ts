@@ -1,42 +1,68 @@
-/** A prefix in a bucket of S3, addressed by path. It connects only to the given endpoint, and follows no redirect. */
-import { once } from 'node:events';
-import http, { type IncomingMessage } from 'node:http';
-import https from 'node:https';
-import { pipeline } from 'node:stream/promises';
-import aws4 from 'aws4';
-import type { ReachedStore } from '../contract/backup-jobs.ts';
-import { formatDuration } from '../contract/wording.ts';
-import { type Bytes, type Size, type Store, textOf } from './store.ts';
+/** A prefix in a bucket of S3. A large backup goes up in parts, of which one is in memory at a time. */
+import { createHash } from 'node:crypto';
+import { type Layout, layoutsOf } from './s3-address.ts';
+import { type ReachedS3, S3Client, type S3Parts, S3Refusal, valuesIn } from './s3-client.ts';
+import type { Bytes, Size, Store } from './store.ts';
 
-const SILENCE_MS = 30_000;
-const CONNECT_MS = 10_000;
-const MOST_ANSWER_BYTES = 8 * 2 ** 20;
 /** Each page has up to 1,000 names. */
 const MOST_PAGES = 100;
-const ENTITIES: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt: '>', quot: '"', apos: "'" };
-
-type S3 = Extract<ReachedStore, { kind: 's3' }>;
+/** S3 takes up to 10,000 parts. All but the last need 5 MiB, and some services want them equal. */
+const MOST_PARTS = 10_000;
+const PART_BYTES = 16 * 2 ** 20;
 
 export class S3Store implements Store {
   readonly location: string;
-  readonly #store: S3;
+  readonly #client: S3Client;
   readonly #url: URL;
 
-  constructor(store: S3) {
+  constructor(store: ReachedS3, parts: S3Parts) {
     this.location = store.url;
-    this.#store = store;
+    this.#client = new S3Client(store, parts);
     this.#url = new URL(store.url);
   }
 
   async names(): Promise<string[]> {
-    const [, bucket, ...folders] = this.#url.pathname.split('/');
-    const prefix = folders.map((folder) => `${folder}/`).join('');
+    let refusal: S3Refusal | undefined;
+    for (const layout of layoutsOf(this.#url)) {
+      try {
+        const names = await this.#namesIn(layout);
+        if (names !== null) return names;
+      } catch (error) {
+        if (!(error instanceof S3Refusal) || error.isPassing) throw error;
+        if (error.code !== 'NoSuchKey') refusal ??= error;
+      }
+    }
+    throw refusal ?? new Error(`${this.location} does not answer like a bucket of S3`);
+  }
+
+  read(name: string): AsyncIterable<Uint8Array> {
+    return this.#client.download(this.#pathOf(name));
+  }
+
+  async write(name: string, bytes: Bytes, size: Size): Promise<void> {
+    const [path, parts] = [this.#pathOf(name), partsOf(name, bytes, size)];
+    if (size.fileBytes > PART_BYTES) return this.#writeParts(path, parts);
+    for await (const body of parts) await this.#client.ask({ method: 'PUT', path, body });
+  }
+
+  async remove(name: string): Promise<void> {
+    await this.#client.ask({ method: 'DELETE', path: this.#pathOf(name) }).catch((error: unknown) => {
+      if (!(error instanceof S3Refusal && error.status === 404)) throw error;
+    });
+  }
+
+  #pathOf(name: string): string {
+    return `${this.#url.pathname.replace(/\/$/, '')}/${name}`;
+  }
+
+  /** null: the answer is no list of objects. */
+  async #namesIn({ bucketPath, prefix }: Layout): Promise<string[] | null> {
     const names: string[] = [];
     let after = '';
     for (let page = 0; page < MOST_PAGES; page++) {
-      const query = `list-type=2&delimiter=%2F&prefix=${encodeURIComponent(prefix)}${after}`;
-      const xml = (await textOf(await this.#ask('GET', `/${bucket}?${query}`), MOST_ANSWER_BYTES)) ?? '';
-      if (!/<ListBucketResult[\s>]/.test(xml)) throw new Error(`${this.location} does not answer like S3`);
+      const path = `${bucketPath}?list-type=2&delimiter=%2F&prefix=${encodeURIComponent(prefix)}${after}`;
+      const { xml } = await this.#client.ask({ method: 'GET', path });
+      if (!/<ListBucketResult[\s>]/.test(xml)) return null;
       names.push(...valuesIn(xml, 'Key').map((key) => key.slice(prefix.length)));
       if (valuesIn(xml, 'IsTruncated')[0] !== 'true') return names;
       after = `&continuation-token=${encodeURIComponent(valuesIn(xml, 'NextContinuationToken')[0] ?? '')}`;
@@ -44,54 +70,54 @@ export class S3Store implements Store {
     throw new Error(`${this.location} has too many objects; give backups a prefix of their own`);
   }
 
-  async *read(name: string): AsyncIterable<Uint8Array> {
-    yield* await this.#ask('GET', `${this.#url.pathname}/${name}`);
-  }
-
-  async write(name: string, bytes: Bytes, size: Size): Promise<void> {
-    (await this.#ask('PUT', `${this.#url.pathname}/${name}`, { bytes, ...size })).resume();
-  }
-
-  async remove(name: string): Promise<void> {
-    (await this.#ask('DELETE', `${this.#url.pathname}/${name}`)).resume();
-  }
-
-  async #ask(method: string, path: string, body?: Size & { bytes: Bytes }): Promise<IncomingMessage> {
-    const { region, accessKey, secretKey, ca } = this.#store;
-    const headers = body && {
-      'Content-Length': body.fileBytes,
-      'Content-Type': 'application/octet-stream',
-      'X-Amz-Content-Sha256': body.fileSha256,
-    };
-    const signed = aws4.sign(
-      { service: 's3', region, host: this.#url.host, method, path, headers: { ...headers } },
-      { accessKeyId: accessKey, secretAccessKey: secretKey },
-    );
-    const options = { method, path: signed.path, headers: signed.headers, timeout: CONNECT_MS, ...(ca && { ca }) };
-    const request = (this.#url.protocol === 'https:' ? https : http).request(this.#url.origin, options);
-    request.setTimeout(SILENCE_MS, () => {
-      request.destroy(
-        new Error(`no answer for ${formatDuration(request.socket?.connecting ? CONNECT_MS : SILENCE_MS)}`),
-      );
-    });
-    request.on('error', () => undefined);
-    const answered = once(request, 'response') as Promise<[IncomingMessage]>;
-    // A refusal may come before the body is sent, and says more than the broken pipe after it.
-    const sent = pipeline(body?.bytes ?? [], request).then(() => answered);
-    const [response] = await Promise.race([answered, sent]).catch((cause: NodeJS.ErrnoException) => {
-      throw new Error(`${this.#url.origin}: ${cause.message || cause.code}`, { cause });
-    });
-    const status = response.statusCode ?? 0;
-    if (status < 300 || (status === 404 && method === 'DELETE')) return response;
-    // Only the code, because the rest of an answer may repeat the request's signature.
-    const [code = ''] = valuesIn((await textOf(response, 65_536).catch(() => null)) ?? '', 'Code');
-    request.destroy();
-    throw new Error(`${this.location} answers ${method} with ${status}${/^\w{1,64}$/.test(code) ? ` ${code}` : ''}`);
+  async #writeParts(objectPath: string, parts: AsyncIterable<Buffer>): Promise<void> {
+    const client = this.#client;
+    const [uploadId] = valuesIn((await client.ask({ method: 'POST', path: `${objectPath}?uploads=` })).xml, 'UploadId');
+    if (uploadId === undefined) throw new Error(`${this.location} does not begin an upload in parts`);
+    const path = `${objectPath}?uploadId=${encodeURIComponent(uploadId)}`;
+    try {
+      const sent: string[] = [];
+      for await (const body of parts) {
+        const number = sent.length + 1;
+        const { etag } = await client.ask({ method: 'PUT', path: `${path}&partNumber=${number}`, body });
+        sent.push(`<Part><PartNumber>${number}</PartNumber><ETag>${etag}</ETag></Part>`);
+      }
+      const body = Buffer.from(`<CompleteMultipartUpload>${sent.join('')}</CompleteMultipartUpload>`);
+      await client.ask({ method: 'POST', path, body }).catch((error: unknown) => {
+        // An attempt whose answer was lost may have completed it. Reading the backup back decides.
+        if (!(error instanceof S3Refusal && error.code === 'NoSuchUpload')) throw error;
+      });
+    } catch (error) {
+      // Parts are invisible, and billed until their upload is aborted.
+      await client.ask({ method: 'DELETE', path }).catch(() => undefined);
+      throw error;
+    }
   }
 }
 
-function valuesIn(xml: string, element: string): string[] {
-  return [...xml.matchAll(new RegExp(`<${element}>([^<]*)</${element}>`, 'g'))].map(([, text = '']) =>
-    text.replaceAll(/&(\w+);/g, (whole, name: string) => ENTITIES[name] ?? whole),
-  );
+/**
+ * A part is valid until the next is requested. The last comes only if all bytes are as `size` says, because a locked
+ * bucket would keep a damaged backup.
+ */
+async function* partsOf(name: string, bytes: Bytes, { fileBytes, fileSha256 }: Size): AsyncIterable<Buffer> {
+  const part = Buffer.allocUnsafe(Math.max(PART_BYTES, Math.ceil(fileBytes / MOST_PARTS)));
+  const hash = createHash('sha256');
+  let [filled, total] = [0, 0];
+  for await (const piece of bytes) {
+    hash.update(piece);
+    total += piece.length;
+    if (total > fileBytes) break;
+    for (let at = 0; at < piece.length; ) {
+      if (filled === part.length) {
+        yield part;
+        filled = 0;
+      }
+      const fitting = piece.subarray(at, at + part.length - filled);
+      part.set(fitting, filled);
+      filled += fitting.length;
+      at += fitting.length;
+    }
+  }
+  if (hash.digest('hex') !== fileSha256) throw new Error(`${name} is damaged on this host`);
+  yield part.subarray(0, filled);
 }

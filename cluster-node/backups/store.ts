@@ -1,5 +1,6 @@
 /** What folders and S3 have in common, and what is done with either. */
 import { createHash } from 'node:crypto';
+import type { UnreadNote } from '../contract/backup-jobs.ts';
 import { type BackupNote, flawOf, NOTE_ENDING, type NamedBackup, noteIn, readBackupName } from '../contract/backups.ts';
 
 export type Bytes = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
@@ -18,6 +19,8 @@ export interface Store {
 
 const MOST_NOTE_BYTES = 4096;
 const NOTES_AT_ONCE = 8;
+/** A store that deletes nothing collects thousands of backups, and must not use up the job's time. */
+const FAILING_PRUNE_MS = 10_000;
 
 export async function sizeOf(bytes: Bytes): Promise<Size> {
   const hash = createHash('sha256');
@@ -46,7 +49,8 @@ export async function verify(store: Store, note: BackupNote): Promise<void> {
   const { name } = note;
   const flaw = flawOf(await sizeOf(store.read(name)), note);
   if (flaw === null) return;
-  await store.remove(name);
+  // Without a note it counts for nothing, so a store that refuses to delete it must not hide the cause.
+  await store.remove(name).catch(() => undefined);
   throw new Error(`${store.location}/${name} was read back, and ${flaw}`);
 }
 
@@ -67,6 +71,21 @@ export async function removeBackup(store: Store, name: string): Promise<void> {
   await store.remove(`${name}${NOTE_ENDING}`);
 }
 
+/** Goes on after a backup that cannot be deleted. Returns the first reason, or null if all are gone. */
+export async function prune(store: Store, names: readonly string[]): Promise<string | null> {
+  const untilMs = performance.now() + FAILING_PRUNE_MS;
+  let reason: string | null = null;
+  for (const name of names) {
+    try {
+      await removeBackup(store, name);
+    } catch (error) {
+      reason ??= (error as Error).message;
+      if (performance.now() > untilMs) break;
+    }
+  }
+  return reason;
+}
+
 /** The backups that have a note among these names, and whether their file is there. `clusterId` null: of all clusters. */
 export function notedIn(names: readonly string[], clusterId: string | null): (NamedBackup & { isThere: boolean })[] {
   const all = new Set(names);
@@ -76,11 +95,20 @@ export function notedIn(names: readonly string[], clusterId: string | null): (Na
     .map((backup) => ({ ...backup, isThere: all.has(backup.name) }));
 }
 
-/** The good backups. `known`: notes that need not be read again. */
+/** One unreadable note hides no other. If none can be read, that is the store's failure. */
+export async function listingOf(store: Store, clusterId: string | null): Promise<(BackupNote | UnreadNote)[]> {
+  const failures = new Map<string, Error>();
+  const notes = await notesIn(store, clusterId, { failures });
+  const [first] = failures.values();
+  if (notes.length === 0 && first !== undefined) throw first;
+  return [...notes, ...[...failures].map(([unread, { message }]) => ({ unread, reason: message }))];
+}
+
+/** The good backups. `known`: notes that need not be read again. `failures`: takes the errors, instead of rejecting. */
 export async function notesIn(
   store: Store,
   clusterId: string | null,
-  known: readonly BackupNote[] = [],
+  { known = [], failures }: { known?: readonly BackupNote[]; failures?: Map<string, Error> } = {},
 ): Promise<BackupNote[]> {
   const waiting = notedIn(await store.names(), clusterId).filter(({ isThere }) => isThere);
   const notes: BackupNote[] = [];
@@ -88,8 +116,13 @@ export async function notesIn(
   const work = async () => {
     for (let next = waiting.pop(); next !== undefined; next = waiting.pop()) {
       const { name } = next;
-      const note = known.find((one) => one.name === name) ?? (await read(name));
-      if (note?.name === name) notes.push(note);
+      try {
+        const note = known.find((one) => one.name === name) ?? (await read(name));
+        if (note?.name === name) notes.push(note);
+      } catch (error) {
+        if (failures === undefined) throw error;
+        failures.set(name, error as Error);
+      }
     }
   };
   // One at a time in a node, where a disk that hangs must not take all threads of the pool.

@@ -5,6 +5,7 @@
 import * as z from 'zod';
 import { alarmKindSchema } from './alarms.ts';
 import { alertTestSchema, SEND_WITHIN_MS } from './alerts.ts';
+import { storeLackSchema } from './backup-jobs.ts';
 import { backupNoteSchema } from './backups.ts';
 import { changeRefusalSchema, configurationChangeSchema, configurationSchema } from './configuration.ts';
 import { withEventFacts, withExitReason } from './earlier-releases.ts';
@@ -124,8 +125,13 @@ export const adminCalls = {
     params: z.object({ testId: z.string().max(100), timeoutMs: z.number().int().min(50).max(30_000) }),
     result: z.discriminatedUnion('state', [
       z.object({ state: z.literal('running') }),
-      z.object({ state: z.literal('taken'), note: backupNoteSchema, isOnOwnDisk: z.boolean().optional() }),
-      z.object({ state: z.literal('failed'), reason: z.string() }),
+      z.object({
+        state: z.literal('taken'),
+        note: backupNoteSchema,
+        isOnOwnDisk: z.boolean().optional(),
+        warning: z.string().optional(),
+      }),
+      z.object({ state: z.literal('failed'), reason: z.string(), lack: storeLackSchema.optional().catch(undefined) }),
     ]),
   },
   /** The cluster's turn for maintenance. Both calls can be repeated. */

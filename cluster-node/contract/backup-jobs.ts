@@ -3,14 +3,80 @@
  * secrets are in no argument. It ends with 0 and the result on standard output, or with the reason on standard error.
  */
 import * as z from 'zod';
-import { backupNoteSchema, keepSchema, s3StoreSchema } from './backups.ts';
+import {
+  type BackupStore,
+  backupNoteSchema,
+  keepSchema,
+  S3_SECRET,
+  S3_TOKEN_SECRET,
+  s3StoreSchema,
+} from './backups.ts';
+import type { DutiesFile } from './duties.ts';
+import { proxyOf, reachedProxySchema } from './outbound.ts';
 
 const reachedStoreSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('folder'), path: z.string() }),
-  s3StoreSchema.extend({ secretKey: z.string().min(1) }),
+  s3StoreSchema.extend({
+    secretKey: z.string().min(1),
+    sessionToken: z.string().optional(),
+    proxy: reachedProxySchema.optional(),
+  }),
 ]);
 /** A store with what is needed to log in. */
 export type ReachedStore = z.infer<typeof reachedStoreSchema>;
+
+/** A missing secret key is empty. */
+export function reachedStoreOf(store: BackupStore, file: DutiesFile | null): ReachedStore {
+  if (store.kind !== 's3') return store;
+  const { [S3_SECRET]: secretKey = '', [S3_TOKEN_SECRET]: sessionToken } = file?.secrets ?? {};
+  return { ...store, secretKey, sessionToken, proxy: proxyOf(file) };
+}
+
+/** The setting that would mend a failure of the store. A job tells it by its exit code. */
+export const storeLackSchema = z.enum(['ca', 'login']);
+export type StoreLack = z.infer<typeof storeLackSchema>;
+const LACK_EXIT_CODES: Readonly<Record<StoreLack, number>> = { ca: 80, login: 81 };
+
+export class StoreError extends Error {
+  readonly lack: StoreLack | undefined;
+
+  constructor(message: string, lack: StoreLack | undefined) {
+    super(message);
+    this.lack = lack;
+  }
+}
+
+/** Also looks into the error's causes. */
+export function lackOf(error: unknown): StoreLack | undefined {
+  if (error instanceof StoreError) return error.lack;
+  return error instanceof Error ? lackOf(error.cause) : undefined;
+}
+
+export function jobExitCodeOf(error: unknown): number {
+  const lack = lackOf(error);
+  return lack === undefined ? 1 : LACK_EXIT_CODES[lack];
+}
+
+export function jobErrorOf(said: string, exitCode: number | null): StoreError {
+  return new StoreError(
+    said,
+    storeLackSchema.options.find((lack) => LACK_EXIT_CODES[lack] === exitCode),
+  );
+}
+
+const unreadNoteSchema = z.object({ unread: backupNoteSchema.shape.name, reason: z.string() });
+/** A backup whose note could not be read. */
+export type UnreadNote = z.infer<typeof unreadNoteSchema>;
+
+export function unreadNotesIn(printed: string): UnreadNote[] {
+  return printed.split('\n').flatMap((line) => {
+    try {
+      return unreadNoteSchema.parse(JSON.parse(line));
+    } catch {
+      return [];
+    }
+  });
+}
 
 /** The node's own backups, on the disk of its log. */
 const own = { folder: z.string(), keepFreeBytes: z.number() };
@@ -33,7 +99,7 @@ export const backupJobSchema = z.discriminatedUnion('kind', [
     peer: z.object({ nodeId: z.string(), address: z.string(), peerPort: z.number() }),
     tls: z.object({ ca: z.string(), cert: z.string(), key: z.string() }),
   }),
-  /** Gives the store those of the notes' backups that it lacks and would keep, then prunes it. */
+  /** Gives the store those of the notes' backups that it lacks and would keep, then prunes it. Prints why pruning failed. */
   z.object({
     kind: z.literal('send'),
     ...own,
@@ -42,7 +108,7 @@ export const backupJobSchema = z.discriminatedUnion('kind', [
     store: reachedStoreSchema,
     keep: keepSchema,
   }),
-  /** Prints a note on each line. `clusterId` null: of all clusters. */
+  /** Prints a note or an `UnreadNote` on each line. `clusterId` null: of all clusters. */
   z.object({ kind: z.literal('list'), store: reachedStoreSchema, clusterId: z.string().nullable() }),
   /** Prints a backup. */
   z.object({ kind: z.literal('read'), store: reachedStoreSchema, name: backupNoteSchema.shape.name }),

@@ -8,6 +8,9 @@ import * as z from 'zod';
 export const BACKUP_FOLDER = 'backups';
 /** Name of the duties' secret that holds the secret key for S3. */
 export const S3_SECRET = 'backups/s3';
+/** The same for the session token of a temporary login. */
+export const S3_TOKEN_SECRET = 'backups/s3-token';
+export const USUAL_REGION = 'us-east-1';
 
 const kept = z.number().int().min(0).max(1000);
 /** For how many hours, days and weeks one backup each is kept. */
@@ -20,6 +23,9 @@ export const recipientsSchema = z
   .max(16);
 
 const PLAIN_NAMES = '(/[A-Za-z0-9_][A-Za-z0-9._-]*)+';
+const ANY_HOST = '([A-Za-z0-9.-]+|\\[[0-9A-Fa-f:]+\\])';
+const BUCKET_HOST = '[A-Za-z0-9-]{3,}(\\.[A-Za-z0-9-]+)*\\.[A-Za-z][A-Za-z0-9-]*';
+const PORT = '(:\\d{1,5})?';
 
 export const folderStoreSchema = z.object({
   kind: z.literal('folder'),
@@ -31,18 +37,18 @@ export const folderStoreSchema = z.object({
 
 export const s3StoreSchema = z.object({
   kind: z.literal('s3'),
-  /** Endpoint, bucket and prefix. */
+  /** Endpoint, bucket and prefix. Without a path, the host's name must begin with the bucket. */
   url: z
     .string()
     .max(500)
     .regex(
-      new RegExp(`^https?://([A-Za-z0-9.-]+|\\[[0-9A-Fa-f:]+\\])(:\\d{1,5})?${PLAIN_NAMES}$`),
-      'give https://HOST[:PORT]/BUCKET[/PREFIX], with letters, digits, ".", "_" and "-"',
+      new RegExp(`^https?://(${ANY_HOST}${PORT}${PLAIN_NAMES}|${BUCKET_HOST}${PORT})$`),
+      'give https://HOST[:PORT]/BUCKET[/PREFIX] or https://BUCKET.HOST[/PREFIX], with letters, digits, ".", "_" and "-"',
     ),
   region: z
     .string()
     .regex(/^[A-Za-z0-9_-]{1,64}$/, 'give a region such as eu-central-1')
-    .default('us-east-1'),
+    .default(USUAL_REGION),
   accessKey: z.string().regex(/^[!-~]{1,256}$/, 'give the id of an access key'),
   /** PEM. Missing: the public authorities. */
   ca: z.string().trim().max(65_536).includes('-----BEGIN', 'give certificates in PEM format').optional(),
@@ -155,6 +161,8 @@ export const backupReportSchema = z.object({
   handling: handlingSchema.optional(),
   /** The member that has last sent to the folder, if that was on its host's own disk. */
   ownDiskOf: z.number().int().optional(),
+  /** When it last pruned the store, and why expired backups are still there. */
+  pruning: z.object({ atUnixMs: z.number(), warning: z.string().optional() }).optional(),
 });
 export type BackupReport = z.infer<typeof backupReportSchema>;
 

@@ -6,7 +6,8 @@ import type * as z from 'zod';
 import { readBackupName, recipientsSchema } from '../../cluster-node/contract/backups.ts';
 import { isLocalPath } from '../contract/local-paths.ts';
 import { type S3Login, s3LoginSchema } from '../contract/scheduled-backups.ts';
-import { decodeText } from '../contract/text-file.ts';
+import { decodeText, SECRET_FILE_BYTES } from '../contract/text-file.ts';
+import { readSmallFile } from '../engine/computer/small-file.ts';
 import { UsageError } from './context.ts';
 import { waitingFor } from './follow.ts';
 import { localPath } from './local-path.ts';
@@ -16,6 +17,7 @@ import { secretFromStdin } from './secret.ts';
 export interface S3Options {
   readonly s3AccessKey?: string;
   readonly s3SecretStdin?: boolean;
+  readonly s3SessionTokenFile?: string;
   readonly s3Region?: string;
   readonly s3Ca?: string;
 }
@@ -24,13 +26,14 @@ export interface SourceOptions extends S3Options {
   readonly identity?: string;
 }
 
-export const sourceOptionNames = ['identity', 's3AccessKey', 's3SecretStdin', 's3Region', 's3Ca'];
+export const sourceOptionNames = ['identity', 's3AccessKey', 's3SecretStdin', 's3SessionTokenFile', 's3Region', 's3Ca'];
 
 export function addS3Options(command: Command): Command {
   return command
     .option('--s3-access-key <id>', 'the access key for S3')
     .option('--s3-secret-stdin', 'read its secret key from stdin')
-    .option('--s3-region <region>', 'the region of the bucket (default: us-east-1)')
+    .option('--s3-session-token-file <file>', 'the session token of a temporary login')
+    .option('--s3-region <region>', 'the region of the bucket (default: from the address or the server)')
     .option('--s3-ca <file>', "the certificate authority of S3's endpoint, if it is not a public one");
 }
 
@@ -61,12 +64,28 @@ function textOf(file: string): Promise<string> {
   });
 }
 
+/** The message does not repeat the path, which may be the token by mistake. */
+async function tokenIn(file: string): Promise<string> {
+  const option = '--s3-session-token-file';
+  const bytes = await readSmallFile(localPath(file), SECRET_FILE_BYTES).catch(({ message }: Error) => {
+    throw new UsageError(`${option}: cannot read the file: ${message}`);
+  });
+  return parsed(s3LoginSchema.shape.sessionToken.unwrap(), decodeText(bytes), option);
+}
+
 /** Only the parts that were given. */
-export async function s3PartsOf({ s3AccessKey, s3SecretStdin, s3Region, s3Ca }: S3Options): Promise<Partial<S3Login>> {
+export async function s3PartsOf({
+  s3AccessKey,
+  s3SecretStdin,
+  s3SessionTokenFile,
+  s3Region,
+  s3Ca,
+}: S3Options): Promise<Partial<S3Login>> {
   return {
     ...(s3AccessKey !== undefined && { accessKey: s3AccessKey }),
     ...(s3Region !== undefined && { region: s3Region }),
     ...(s3Ca !== undefined && { ca: await textOf(s3Ca) }),
+    ...(s3SessionTokenFile !== undefined && { sessionToken: await tokenIn(s3SessionTokenFile) }),
     ...(s3SecretStdin && { secretKey: await secretFromStdin('--s3-secret-stdin', 'Secret key: ') }),
   };
 }

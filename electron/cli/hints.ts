@@ -22,6 +22,14 @@ function wordsOf(command: ReseedCommand, cluster: string): string[] {
   return ['cluster', 'restore', command.file, '--into', cluster, ...option('--bump-revision', bump)];
 }
 
+const NO_CLUSTER = 'CLUSTER';
+
+/** A cluster's store is configured. Any other is described by options of the typed command. */
+function forStore(cluster: string, options: Record<string, string | true>): Hint[1] {
+  const words = Object.entries(options).flatMap(([name, value]) => (value === true ? name : [name, value]));
+  return cluster === NO_CLUSTER ? options : ['backup', 'configure', cluster, ...words];
+}
+
 const byRemedy: Readonly<Record<Remedy['kind'], (names: Names) => Hint>> = {
   showStatus: ({ cluster }) => ['To see the status', ['cluster', 'status', cluster]],
   showAccess: ({ cluster }) => ['To see the addresses for clients', ['cluster', 'access', cluster]],
@@ -56,6 +64,11 @@ const byRemedy: Readonly<Record<Remedy['kind'], (names: Names) => Hint>> = {
     ],
   ],
   scheduleBackups: ({ cluster }) => ['To turn them on', ['cluster', 'configure', cluster, '--backup-every', '6h']],
+  giveS3Ca: ({ cluster }) => ['To give it', forStore(cluster, { '--s3-ca': 'FILE' })],
+  giveS3Login: ({ cluster }) => [
+    'To give it',
+    forStore(cluster, { '--s3-access-key': 'ID', '--s3-secret-stdin': true }),
+  ],
   restoreBackup: () => ['To restore it', ['cluster', 'restore', 'FILE', '--name', 'NEW', '--hosts', 'HOSTS']],
   restoreInPlace: ({ cluster }) => ['To restore a backup', ['cluster', 'restore', 'FILE', '--into', cluster]],
   undoRestore: ({ cluster }) => ['To go back', ['cluster', 'undo-restore', cluster]],
@@ -147,7 +160,7 @@ export function hintsFor({ remedies = [] }: Pick<Failure, 'remedies'>, typed?: r
   // A running engine of a later release may know more kinds.
   const known = remedies.filter(({ kind }) => Object.hasOwn(byRemedy, kind));
   const lines = known.map((remedy) => {
-    const { kind, cluster = 'CLUSTER', node = 'NODE', host = 'HOST' } = remedy;
+    const { kind, cluster = NO_CLUSTER, node = 'NODE', host = 'HOST' } = remedy;
     return lineOf(byRemedy[kind]({ ...remedy, cluster, node, host }), typed);
   });
   return [...new Set(lines)];

@@ -205,7 +205,13 @@ const backupEntries = z.strictObject({
     .describe('A URL of S3, or a folder on every host. "off": on the hosts only.'),
   's3-access-key': s3StoreSchema.shape.accessKey.optional().describe('The id of the access key.'),
   's3-secret-file': z.string().min(1).max(4096).optional().describe('A file with its secret key. Default: as it is.'),
-  's3-region': s3StoreSchema.shape.region.unwrap().optional().describe('Default: us-east-1.'),
+  's3-session-token-file': z
+    .string()
+    .min(1)
+    .max(4096)
+    .optional()
+    .describe('A file with the session token of a temporary login.'),
+  's3-region': s3StoreSchema.shape.region.unwrap().optional().describe('Default: from the address or the server.'),
   's3-ca': z.string().min(1).max(65_536).optional().describe("The endpoint's certificate authority: a path, or PEM."),
 });
 

@@ -26,6 +26,8 @@ export const remedySchema = z.object({
     'destroyCluster',
     'backUpFromNode',
     'scheduleBackups',
+    'giveS3Ca',
+    'giveS3Login',
     'restoreBackup',
     'restoreInPlace',
     'undoRestore',

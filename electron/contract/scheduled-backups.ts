@@ -14,14 +14,21 @@ import {
 } from '../../cluster-node/contract/backups.ts';
 
 /** A cluster's scheduled backups. `lastAtUnixMs` is on a host's clock, and missing while it is unknown. */
-export const backupsViewSchema = backupReportSchema
-  .pick({ lastAtUnixMs: true, trouble: true })
-  .partial()
-  .extend({ settings: backupSettingsSchema });
+export const backupsViewSchema = backupReportSchema.pick({ lastAtUnixMs: true, trouble: true }).partial().extend({
+  settings: backupSettingsSchema,
+  /** Why expired backups are still in the store. */
+  warning: z.string().optional(),
+});
 
 const secretKeySchema = z.string().min(1).max(1024);
+const sessionTokenSchema = z
+  .string()
+  .trim()
+  .regex(/^[!-~]{1,16384}$/, 'give the session token alone, on one line');
 
-export const s3LoginSchema = s3StoreSchema.omit({ kind: true, url: true }).extend({ secretKey: secretKeySchema });
+export const s3LoginSchema = s3StoreSchema
+  .omit({ kind: true, url: true })
+  .extend({ secretKey: secretKeySchema, sessionToken: sessionTokenSchema.optional() });
 export type S3Login = z.input<typeof s3LoginSchema>;
 
 /** An absent setting stays as it is, and null removes it. */
@@ -31,6 +38,8 @@ export const backupChangeSchema = z.object({
   store: backupStoreSchema.nullish(),
   /** For S3. Absent: the one that is set, if endpoint and access key stay the same. */
   secretKey: secretKeySchema.optional(),
+  /** For a temporary login. Absent: the one that is set, if the secret key stays the same too. */
+  sessionToken: sessionTokenSchema.optional(),
 });
 export type BackupChange = z.infer<typeof backupChangeSchema>;
 

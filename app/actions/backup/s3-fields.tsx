@@ -4,13 +4,14 @@ import { AreaField, TextField } from '../../ui/field.tsx';
 import { Fold } from '../../ui/fold.tsx';
 
 export type TypedLogin = Readonly<Record<keyof S3Login, string>>;
-export const NO_LOGIN: TypedLogin = { accessKey: '', secretKey: '', region: '', ca: '' };
+export const NO_LOGIN: TypedLogin = { accessKey: '', secretKey: '', sessionToken: '', region: '', ca: '' };
 
 /** Without the optional fields that are empty. */
-export function loginOf({ accessKey, secretKey, region, ca }: TypedLogin): S3Login {
+export function loginOf({ accessKey, secretKey, sessionToken, region, ca }: TypedLogin): S3Login {
   return {
     accessKey: accessKey.trim(),
     secretKey,
+    ...(sessionToken.trim() !== '' && { sessionToken }),
     ...(region.trim() !== '' && { region: region.trim() }),
     ...(ca.trim() !== '' && { ca }),
   };
@@ -27,8 +28,11 @@ export function S3Fields(props: { typed: TypedLogin; onChange: (typed: TypedLogi
       <div className="grid grid-cols-3 gap-3">
         <TextField label="Access key" {...field('accessKey')} />
         <TextField label="Secret key" type="password" hint={props.secretHint} {...field('secretKey')} />
-        <TextField label="Region" placeholder="us-east-1" {...field('region')} />
+        <TextField label="Region" placeholder="automatic" {...field('region')} />
       </div>
+      <Fold title="Temporary login">
+        <TextField label="Session token" type="password" hint="Synod does not renew it." {...field('sessionToken')} />
+      </Fold>
       <Fold title="Own certificate authority" startsOpen={typed.ca !== ''}>
         <AreaField label="Certificates, as PEM" style={{ height: '6rem' }} {...field('ca')} />
       </Fold>

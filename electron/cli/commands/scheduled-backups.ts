@@ -37,8 +37,8 @@ const CONFIGURE = `
 Changes take effect without a restart. How often backups are taken is a setting
 of the cluster: \`synod cluster configure CLUSTER --backup-every 6h\`.
 
-A store is https://HOST[:PORT]/BUCKET[/PREFIX] for S3, or a folder that exists on
-every host, such as an NFS mount.`;
+A store is https://HOST[:PORT]/BUCKET[/PREFIX] or https://BUCKET.HOST[/PREFIX] for
+S3, or a folder that exists on every host, such as an NFS mount.`;
 
 interface ListOptions extends S3Options {
   readonly cluster?: string;
@@ -169,8 +169,8 @@ async function changeOf(given: ConfigureOptions, before: BackupStore | undefined
   if (keep === null) throw new UsageError(`--keep takes ${KEEP_FORMS}, each up to 1000`);
   const recipients = encryptTo && (encryptTo.join() === 'off' ? null : recipientsOf(encryptTo));
   const change = { ...(keep && { keep }), ...(recipients !== undefined && { recipients }) };
-  const { secretKey, ...login } = await s3PartsOf(given);
-  const isOfLogin = secretKey !== undefined || Object.keys(login).length > 0;
+  const { secretKey, sessionToken, ...login } = await s3PartsOf(given);
+  const isOfLogin = (secretKey ?? sessionToken) !== undefined || Object.keys(login).length > 0;
   const to = given.to?.replace(/\/+$/, '') ?? (isOfLogin && before?.kind === 's3' ? before.url : undefined);
   if (to === undefined || to === 'off' || to.startsWith('/')) {
     if (isOfLogin) throw new UsageError('a login for S3 needs --to with a URL');
@@ -183,5 +183,5 @@ async function changeOf(given: ConfigureOptions, before: BackupStore | undefined
   if (kept === null && login.accessKey === undefined)
     throw new UsageError('S3 needs --s3-access-key and --s3-secret-stdin');
   const store = parsed(backupStoreSchema, { ...kept, ...login, kind: 's3', url: to }, 'the store');
-  return { ...change, store, ...(secretKey !== undefined && { secretKey }) };
+  return { ...change, store, ...(secretKey !== undefined && { secretKey }), ...(sessionToken && { sessionToken }) };
 }

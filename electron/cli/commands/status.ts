@@ -156,7 +156,7 @@ function backupLines({ name, settings = {}, backups }: ClusterView): string[] {
   const age = last ? `${formatDuration(Math.max(1000, roughly(Date.now() - last)))} ago` : 'unknown';
   const how = `every ${settingTexts.backupEveryMs.show(settings)}, ${describeBackupSettings(backups.settings)}`;
   const line = `backups: ${last === null ? 'none yet' : `last good one ${age}`}; ${how}`;
-  if (!trouble) return [line];
+  if (!trouble) return backups.warning ? [line, `  Warning: ${backups.warning}`] : [line];
   return [line, `  ${trouble.text} ${trouble.nextStep}`, `  To test them: ${commandLine(['backup', 'test', name])}`];
 }
 

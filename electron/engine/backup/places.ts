@@ -5,7 +5,14 @@ import { createWriteStream } from 'node:fs';
 import type { Writable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { finished, pipeline } from 'node:stream/promises';
-import { type BackupJob, jobLine, type ReachedStore } from '../../../cluster-node/contract/backup-jobs.ts';
+import {
+  type BackupJob,
+  jobErrorOf,
+  jobLine,
+  type ReachedStore,
+  type UnreadNote,
+  unreadNotesIn,
+} from '../../../cluster-node/contract/backup-jobs.ts';
 import type { BackupNote } from '../../../cluster-node/contract/backups.ts';
 import { hostPlace, type PlaceName } from '../../../cluster-node/contract/host-layout.ts';
 import type { ScheduledBackup } from '../../contract/scheduled-backups.ts';
@@ -19,7 +26,7 @@ type Copy = ScheduledBackup['copies'][number];
 /** `location` is that of the folder or prefix. Both calls reject with the reason. */
 export interface BackupPlace extends Copy {
   /** null: of all clusters. */
-  list(clusterId: string | null): Promise<BackupNote[]>;
+  list(clusterId: string | null): Promise<(BackupNote | UnreadNote)[]>;
   read(name: string, toPath: string): Promise<void>;
 }
 
@@ -101,6 +108,7 @@ export function storePlace(
 ): BackupPlace {
   const ways = [
     here(parts),
+    ...(store.kind === 's3' && store.proxy ? [withoutProxy(here(parts))] : []),
     ...(through?.hosts ?? []).flatMap((host) => (through ? [onHost(parts, host, through.cluster)] : [])),
   ];
   const run = <T>(work: (way: RunJob) => Promise<T>) =>
@@ -115,9 +123,19 @@ export function storePlace(
     kind: store.kind,
     host: null,
     location: store.kind === 's3' ? store.url : store.path,
-    list: (clusterId) => run(async (way) => notesOf(await way({ kind: 'list', store, clusterId }))),
+    list: (clusterId) =>
+      run(async (way) => {
+        const printed = await way({ kind: 'list', store, clusterId });
+        return [...notesOf(printed), ...unreadNotesIn(printed)];
+      }),
     read: (name, toPath) => run((way) => into(toPath, (file) => way({ kind: 'read', store, name }, file))),
   };
+}
+
+/** The cluster's proxy may serve only its hosts. */
+function withoutProxy(way: RunJob): RunJob {
+  return (job, to) =>
+    way('store' in job && job.store.kind === 's3' ? { ...job, store: { ...job.store, proxy: undefined } } : job, to);
 }
 
 /** The job ends itself if nothing moves, or when this process ends. */
@@ -128,7 +146,7 @@ function here({ resources }: LiveContext): RunJob {
     const output = to === undefined ? text(child.stdout) : pipeline(child.stdout, to).then(() => '');
     const [[code], printed, said] = await Promise.all([once(child, 'close'), output, text(child.stderr)]);
     if (code === 0) return printed;
-    throw new Error(said.trim() || `synod-node backup ended with ${code}`);
+    throw jobErrorOf(said.trim() || `synod-node backup ended with ${code}`, code);
   };
 }
 

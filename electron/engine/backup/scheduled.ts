@@ -1,5 +1,6 @@
 /** Finds the backups that nodes have taken, wherever they are. It asks no node, so it works when none runs. */
-import { BACKUP_FOLDER, type BackupNote, S3_SECRET, s3StoreSchema } from '../../../cluster-node/contract/backups.ts';
+import { lackOf, reachedStoreOf, type StoreLack, type UnreadNote } from '../../../cluster-node/contract/backup-jobs.ts';
+import { BACKUP_FOLDER, type BackupNote, s3StoreSchema } from '../../../cluster-node/contract/backups.ts';
 import type { DutiesFile } from '../../../cluster-node/contract/duties.ts';
 import { dataDirOn, hostPlace } from '../../../cluster-node/contract/host-layout.ts';
 import { isLocalPath } from '../../contract/local-paths.ts';
@@ -13,6 +14,7 @@ import type { LiveContext } from '../changes/context.ts';
 import { FailureError, failureOf } from '../failures/failure.ts';
 import type { StoredCluster } from '../store/records.ts';
 import { folderOnHost, type BackupPlace, storePlace } from './places.ts';
+import { adviceFor } from './store-advice.ts';
 
 export interface ScheduledParts extends LiveContext {
   readonly dutiesOf: (clusterId: string) => Promise<DutiesFile | null>;
@@ -36,9 +38,9 @@ export async function placesOf(parts: ScheduledParts, cluster: StoredCluster): P
   // The hosts need not share the folder.
   if (store.kind === 'folder')
     return [...own, ...hosts.map((host) => folderOnHost(parts, { kind: 'folder', host, path: store.path, place }))];
-  const secretKey = (await parts.dutiesOf(clusterId))?.secrets[S3_SECRET] ?? '';
+  const reached = reachedStoreOf(store, await parts.dutiesOf(clusterId));
   const reachable = hosts.filter(({ hostId }) => !parts.hosts.view(hostId).reachability.failure);
-  return [...own, storePlace(parts, { ...store, secretKey }, { cluster, hosts: reachable })];
+  return [...own, storePlace(parts, reached, { cluster, hosts: reachable })];
 }
 
 /** `location`: a URL of S3, `HOST:/FOLDER`, or a folder on this computer. Throws FailureError `badInput`, `notFound`. */
@@ -69,14 +71,21 @@ export interface Listing {
   readonly notes: readonly BackupNote[];
   /** Why it could not be read. */
   readonly reason: string | null;
+  readonly lack?: StoreLack | undefined;
+  readonly unread?: readonly UnreadNote[];
 }
 
 export function listEach(places: readonly BackupPlace[], clusterId: string | null): Promise<Listing[]> {
   return Promise.all(
     places.map((place) =>
       place.list(clusterId).then(
-        (notes) => ({ place, notes, reason: null }),
-        (error: unknown) => ({ place, notes: [], reason: reasonOf(error) }),
+        (found) => ({
+          place,
+          notes: found.filter((one) => 'name' in one),
+          unread: found.filter((one) => 'unread' in one),
+          reason: null,
+        }),
+        (error: unknown) => ({ place, notes: [], reason: reasonOf(error), lack: lackOf(error) }),
       ),
     ),
   );
@@ -98,18 +107,23 @@ export function gathered(listings: readonly Listing[]): ScheduledBackups {
     }
   return {
     backups: [...byName.values()].sort((a, b) => b.createdAtUnixMs - a.createdAtUnixMs),
-    unknown: listings.flatMap(({ place, reason }) => (reason === null ? [] : [{ place: place.location, reason }])),
+    unknown: listings.flatMap(({ place, reason, unread = [] }) =>
+      reason === null
+        ? unread.map((one) => ({ place: `${place.location}/${one.unread}`, reason: one.reason }))
+        : [{ place: place.location, reason }],
+    ),
   };
 }
 
 /** Throws FailureError `folderNotRead`, and those of `placeAt`. */
 export async function listAt(parts: ScheduledParts, location: string, login?: S3Login): Promise<ScheduledBackups> {
-  const found = gathered(await listEach([placeAt(parts, location, login)], null));
-  const [unread] = found.unknown;
-  if (unread === undefined) return found;
+  const listings = await listEach([placeAt(parts, location, login)], null);
+  const failed = listings.find(({ reason }) => reason !== null);
+  if (failed === undefined) return gathered(listings);
   throw new FailureError({
     kind: 'folderNotRead',
-    message: `The backups in ${unread.place} cannot be listed: ${unread.reason}.`,
+    message: `The backups in ${failed.place.location} cannot be listed: ${failed.reason}.`,
     nextStep: 'Check the place and the login, then try again.',
+    ...adviceFor(failed.lack),
   });
 }

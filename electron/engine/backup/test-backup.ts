@@ -6,6 +6,7 @@ import type { LiveContext } from '../changes/context.ts';
 import { FailureError } from '../failures/failure.ts';
 import { MOUNT_IT, sayOwnDisk } from '../status/backups-view.ts';
 import type { ClusterStatus, MemberStatus } from '../status/cluster-status.ts';
+import { adviceFor } from './store-advice.ts';
 
 const ASK_AGAIN_MS = 3000;
 
@@ -72,6 +73,7 @@ export function testBackup({ store, operations, nodes }: LiveContext, clusterId:
             host,
             message: answer.reason,
             nextStep: 'Remove the cause or correct the settings of the backups, then test again.',
+            ...adviceFor(answer.lack, name),
           });
         const { note } = answer;
         const where = duties?.backups?.store;
@@ -79,6 +81,7 @@ export function testBackup({ store, operations, nodes }: LiveContext, clusterId:
         outcome = `${note.name} was taken by ${note.nodeName} up to revision ${note.revision}${sent} and read back: ${formatBytes(note.fileBytes)}.`;
         if (answer.isOnOwnDisk && where?.kind === 'folder')
           outcome += ` Warning: ${sayOwnDisk(where.path, host ?? note.nodeName)} ${MOUNT_IT}`;
+        if (answer.warning !== undefined) outcome += ` Warning: ${answer.warning}`;
         return { state: 'succeeded', detail: `from ${note.nodeName}` };
       }
     });

@@ -1,5 +1,5 @@
 /** The section `backups` of a cluster file. */
-import { type BackupSettings, DEFAULT_KEEP, locationOf } from '../../../cluster-node/contract/backups.ts';
+import { type BackupSettings, DEFAULT_KEEP, locationOf, USUAL_REGION } from '../../../cluster-node/contract/backups.ts';
 import {
   type BackupChange,
   backupChangeSchema,
@@ -66,10 +66,20 @@ async function changeOf({ read: { file, refuse }, files }: Given): Promise<Backu
   const ca = await files.certificates(['backups', 's3-ca'], s3['s3-ca']);
   const secretKey = await files.secret(['backups', 's3-secret-file'], s3['s3-secret-file'], to);
   const accessKey = s3['s3-access-key'] ?? refuse(['backups', 'to'], 'S3 needs "s3-access-key".');
-  const store = { kind: 's3', url: to, accessKey, region: s3['s3-region'] ?? 'us-east-1', ...(ca && { ca }) } as const;
+  const store = { kind: 's3', url: to, accessKey, region: s3['s3-region'] ?? USUAL_REGION, ...(ca && { ca }) } as const;
   if (!backupChangeSchema.shape.secretKey.safeParse(secretKey).success)
     refuse(['backups', 's3-secret-file'], 'the first line of "s3-secret-file" is too long for a key.');
-  return { ...change, store, ...(secretKey !== undefined && { secretKey }) };
+  const at = ['backups', 's3-session-token-file'];
+  const token = backupChangeSchema.shape.sessionToken.safeParse(
+    await files.secret(at, s3['s3-session-token-file'], to),
+  );
+  if (!token.success) refuse(at, 'the first line of "s3-session-token-file" is no session token.');
+  return {
+    ...change,
+    store,
+    ...(secretKey !== undefined && { secretKey }),
+    ...(token.data && { sessionToken: token.data }),
+  };
 }
 
 /** Without the secret key. */

@@ -13,6 +13,15 @@ it('keeps the secret key apart, and only for its endpoint and access key', () =>
   expect(withBackups(before, { store: null })).toEqual({ duties: { backups: {} }, secrets: { 'alerts/ops': 'token' } });
 });
 
+it('keeps a session token only with its login and endpoint', () => {
+  const temporary = withBackups(before, { sessionToken: 'brief' });
+  expect(temporary).toEqual({ ...before, secrets: { ...before.secrets, 'backups/s3-token': 'brief' } });
+  expect(withBackups(temporary, { store, secretKey: 'hush' })).toEqual(temporary);
+  const elsewhere = { store: { ...store, url: 'https://other.test/bucket' }, secretKey: 'hush' };
+  for (const change of [{ secretKey: 'other' }, elsewhere, { store: null }])
+    expect(JSON.stringify(withBackups(temporary, change))).not.toContain('brief');
+});
+
 it('leaves what a change does not name', () => {
   const keep = { hours: 0, days: 3, weeks: 1 };
   expect(withBackups(before, { keep, store: undefined })).toEqual({ ...before, duties: { backups: { store, keep } } });

@@ -1,6 +1,11 @@
 /** Changes what is kept of a cluster's scheduled backups, who can read them, and where they are sent. */
 import { X509Certificate } from 'node:crypto';
-import { type BackupStore, backupSettingsSchema, S3_SECRET } from '../../../cluster-node/contract/backups.ts';
+import {
+  type BackupStore,
+  backupSettingsSchema,
+  S3_SECRET,
+  S3_TOKEN_SECRET,
+} from '../../../cluster-node/contract/backups.ts';
 import { hostPlace } from '../../../cluster-node/contract/host-layout.ts';
 import { type BackupChange, describeBackupSettings } from '../../contract/scheduled-backups.ts';
 import { encrypterFor } from '../backup/age.ts';
@@ -24,7 +29,9 @@ interface Facts extends DutiesFacts {
 export const backupSettings: Change<BackupChange & { clusterId: string }, Facts, ProvisioningParts> = {
   name: 'backupSettings',
   async observe(parts, order) {
-    await checkBackupChange(parts.store.cluster(order.clusterId), order);
+    const cluster = parts.store.cluster(order.clusterId);
+    await checkBackupChange(cluster, order);
+    if (cluster.releaseVersion !== parts.resources.nodeBundleVersion) checkForOlderNodes(cluster, order);
     return { ...(await observeDuties(parts, order.clusterId)), releaseVersion: parts.resources.nodeBundleVersion };
   },
   plan(order, facts) {
@@ -61,6 +68,18 @@ export async function checkBackupChange({ place }: Pick<StoredCluster, 'place'>,
     throw badInput(`Nodes in the system place cannot see ${hidden}.`, 'Choose a folder outside it.');
 }
 
+/** They would ignore a session token, and refuse all their duties for an address without a path. */
+function checkForOlderNodes({ name }: StoredCluster, { store, sessionToken }: BackupChange): void {
+  const hasNoPath = store?.kind === 's3' && new URL(store.url).pathname === '/';
+  if (!hasNoPath && sessionToken === undefined) return;
+  throw new FailureError({
+    kind: 'badInput',
+    message: `The nodes of ${name} run another release, which may not know ${hasNoPath ? 'an address without a path' : 'session tokens'}.`,
+    nextStep: 'Apply the plan first, which upgrades them. Nothing was changed.',
+    remedies: [{ kind: 'applyPlan', cluster: name }],
+  });
+}
+
 function isCertificate(pem: string): boolean {
   try {
     return new X509Certificate(pem).raw.length > 0 && !pem.includes('KEY-----');
@@ -70,16 +89,25 @@ function isCertificate(pem: string): boolean {
 }
 
 /** A secret key stays only with its endpoint and access key. Throws FailureError `s3LoginNeeded`. */
-export function withBackups({ duties, secrets }: WantedDuties, { secretKey, ...change }: BackupChange): WantedDuties {
+export function withBackups(
+  { duties, secrets }: WantedDuties,
+  { secretKey, sessionToken, ...change }: BackupChange,
+): WantedDuties {
   const given = Object.entries(change).filter(([, value]) => value !== undefined);
   const entries = Object.entries({ ...duties.backups, ...Object.fromEntries(given) });
   const backups = backupSettingsSchema.parse(Object.fromEntries(entries.filter(([, value]) => value !== null)));
-  const { [S3_SECRET]: before, ...others } = secrets;
+  const { [S3_SECRET]: before, [S3_TOKEN_SECRET]: tokenBefore, ...others } = secrets;
   const { store } = backups;
   if (store?.kind !== 's3') return { duties: { ...duties, backups }, secrets: others };
   const loginOf = (one?: BackupStore) => one?.kind === 's3' && `${new URL(one.url).origin} ${one.accessKey}`;
-  const secret = secretKey ?? (loginOf(store) === loginOf(duties.backups?.store) ? before : undefined);
-  if (secret !== undefined) return { duties: { ...duties, backups }, secrets: { ...others, [S3_SECRET]: secret } };
+  const kept = loginOf(store) === loginOf(duties.backups?.store) ? before : undefined;
+  const secret = secretKey ?? kept;
+  const token = sessionToken ?? (secret === kept ? tokenBefore : undefined);
+  if (secret !== undefined)
+    return {
+      duties: { ...duties, backups },
+      secrets: { ...others, [S3_SECRET]: secret, ...(token && { [S3_TOKEN_SECRET]: token }) },
+    };
   throw new FailureError({
     kind: 's3LoginNeeded',
     message: `The secret key for ${store.url} is missing.`,

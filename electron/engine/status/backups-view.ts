@@ -13,7 +13,8 @@ export function backupsViewOf({ cluster, members }: ClusterStatus): NonNullable<
   const trouble = backupTroubleIn(reports);
   // The nodes that are away may hold all copies.
   if (lastAtUnixMs === null && members.some(({ sample }) => !sample)) return { settings, trouble };
-  return { settings, lastAtUnixMs, trouble };
+  const [pruned] = reports.flatMap(({ pruning }) => pruning ?? []).sort((a, b) => b.atUnixMs - a.atUnixMs);
+  return { settings, lastAtUnixMs, trouble, ...(pruned?.warning && { warning: pruned.warning }) };
 }
 
 /** For a cluster that is about to be destroyed. */

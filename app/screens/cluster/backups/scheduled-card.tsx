@@ -67,6 +67,7 @@ export function ScheduledCard({ cluster }: { cluster: ClusterView }) {
           <span className="font-medium text-warn">{trouble.text}</span> {trouble.nextStep}
         </p>
       )}
+      {cluster.backups?.warning && <p className="mt-2 text-warn [overflow-wrap:anywhere]">{cluster.backups.warning}</p>}
       <FailureNote failure={error} />
       {found === undefined && error === null && <Busy>Asking the hosts…</Busy>}
       {found !== undefined && found.backups.length > 0 && (

@@ -16,13 +16,13 @@ export function StoreDialog({ cluster, onClose }: { cluster: ClusterView; onClos
   const [keys, setKeys] = useState(keysBefore.join(' '));
   const [place, setPlace] = useState(before ? locationOf(before) : '');
   const [typed, setTyped] = useState<TypedLogin>(
-    before?.kind === 's3' ? { ...before, ca: before.ca ?? '', secretKey: '' } : NO_LOGIN,
+    before?.kind === 's3' ? { ...NO_LOGIN, ...before, ca: before.ca ?? '' } : NO_LOGIN,
   );
   const [why, setWhy] = useState('');
   const [keep, recipients] = [readKeep(ages), recipientsIn(keys)];
   const location = place.trim().replace(/\/+$/, '');
   const isS3 = /^https?:/.test(location);
-  const { secretKey, ...login } = loginOf(typed);
+  const { secretKey, sessionToken, ...login } = loginOf(typed);
   const store =
     location === ''
       ? null
@@ -44,6 +44,7 @@ export function StoreDialog({ cluster, onClose }: { cluster: ClusterView; onClos
           recipients: recipients?.length ? recipients : null,
           store: store?.data ?? null,
           ...(isS3 && secretKey !== '' && { secretKey }),
+          ...(isS3 && sessionToken && { sessionToken }),
           why: why.trim() || null,
         })
       }
@@ -59,7 +60,7 @@ export function StoreDialog({ cluster, onClose }: { cluster: ClusterView; onClos
       <TextField
         label="Store"
         placeholder="none: on the hosts only"
-        hint="https://HOST[:PORT]/BUCKET[/PREFIX] for S3, or a folder that exists on every host, such as an NFS mount."
+        hint="https://HOST[:PORT]/BUCKET[/PREFIX] or https://BUCKET.HOST[/PREFIX] for S3, or a folder that exists on every host, such as an NFS mount."
         problem={store?.error?.issues[0]?.message}
         value={place}
         onChange={(event) => setPlace(event.target.value)}

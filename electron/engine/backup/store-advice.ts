@@ -1,0 +1,15 @@
+/** What mends a store that cannot be used. Pure. */
+import type { StoreLack } from '../../../cluster-node/contract/backup-jobs.ts';
+import type { Remedy } from '../../contract/remedies.ts';
+
+const ways: Readonly<Record<StoreLack, readonly [Remedy['kind'], string]>> = {
+  ca: ['giveS3Ca', "Give the certificate authority of S3's endpoint, then try again."],
+  login: ['giveS3Login', 'Give a valid login for S3, then try again. A temporary one needs its session token.'],
+};
+
+/** Fields of a failure. `cluster`: whose settings lack it; without one, the request does. */
+export function adviceFor(lack: StoreLack | undefined, cluster?: string) {
+  if (lack === undefined) return undefined;
+  const [kind, nextStep] = ways[lack];
+  return { nextStep, remedies: [{ kind, ...(cluster !== undefined && { cluster }) }] };
+}
