@@ -5,7 +5,7 @@ import type { LossAccount } from '../../../contract/recovery.ts';
 import { counted, utcTime } from '../../status/wording.ts';
 import { generationOf } from '../../store/records.ts';
 import { countSlots } from '../plan/salvage-plan.ts';
-import type { Remains } from './remains.ts';
+import { type Remains, rivalSince } from './remains.ts';
 
 type Facts = Pick<Remains, 'cluster' | 'nodes' | 'status' | 'generation' | 'disks' | 'plan'>;
 type Figures = Omit<LossAccount, 'entries'>;
@@ -16,7 +16,8 @@ const OTHER_SIDE =
 
 export function accountOf(facts: Facts): LossAccount {
   const { generation, plan } = facts;
-  const { chosenUpTo, upTo, isComplete } = plan;
+  const { chosenUpTo, upTo } = plan;
+  const isComplete = plan.isComplete && rivalSince(facts) === null;
   const emptySlots = countSlots(plan.empty);
   const figures: Figures = {
     generation,
@@ -56,14 +57,18 @@ function chosenAnywhere({ cluster, generation, status, plan }: Facts): number {
 }
 
 /** No write that was acknowledged before this time is missing. */
-function knownUntil({ cluster, generation, disks, plan, status }: Facts): number | null {
+function knownUntil({ cluster, nodes, generation, disks, plan, status }: Facts): number | null {
   // A value that was only accepted may not be the one that the node executed.
   const kept = disks.flatMap(({ survey }) => survey.caughtUp).filter((one) => one.decidedUpTo <= plan.chosenUpTo);
   // Former members may have served beside a later generation, whose writes are all lost.
   const next = cluster.beginnings?.find((one) => one.generation > generation);
   const latestUnixMs = generation === generationOf(cluster) ? status.nowUnixMs : next?.beganAtUnixMs;
   if (kept.length === 0 || latestUnixMs === undefined) return null;
-  return Math.min(latestUnixMs, Math.max(...kept.map(({ atUnixMs }) => atUnixMs)));
+  return Math.min(
+    latestUnixMs,
+    rivalSince({ cluster, nodes }) ?? latestUnixMs,
+    Math.max(...kept.map(({ atUnixMs }) => atUnixMs)),
+  );
 }
 
 function sayChosen({ plan: { chosenUpTo, isOneSide }, status }: Facts): string {

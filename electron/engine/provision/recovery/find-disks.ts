@@ -14,6 +14,8 @@ export interface FoundNode {
   /** `away`: the host does not answer. `unreadable`: it does, and reading failed. */
   readonly trouble: { readonly kind: 'away' | 'unreadable'; readonly text: string } | null;
   readonly isWritable: boolean;
+  /** The id of the generation for which its data was fenced. */
+  readonly supersededBy?: string | undefined;
   readonly disks: readonly Disk[];
 }
 
@@ -30,7 +32,11 @@ export async function findNode(parts: ClusterContext, member: StoredMember, sear
   try {
     on = await reachNode(parts, { cluster, member }, signal);
     const { dataDir, login } = on;
-    const { paths, isWritable } = await parts.port.read(listDataFolders, { dataDir, withSetAside }, { login, signal });
+    const { paths, isWritable, supersededBy } = await parts.port.read(
+      listDataFolders,
+      { dataDir, withSetAside },
+      { login, signal },
+    );
     const { dataFolder } = member;
     if (paths.length === 0 && dataFolder !== null && !(await parts.port.read(hasFolder, dataFolder, { login, signal })))
       return notRead(parts, member, {
@@ -44,7 +50,7 @@ export async function findNode(parts: ClusterContext, member: StoredMember, sear
     }
     const foreign = disks.find(({ survey }) => !isOwn(survey, member));
     if (foreign) return notRead(parts, member, { kind: 'unreadable', text: `${on.dataDir} holds another node's data` });
-    return { member, host: on.host.name, trouble: null, isWritable, disks };
+    return { member, host: on.host.name, trouble: null, isWritable, supersededBy, disks };
   } catch (error) {
     signal.throwIfAborted();
     const { message, stderr } = failureOf(error);

@@ -183,7 +183,12 @@ async function readAgain(
   const read = new Set(before.nodes.filter(({ trouble }) => trouble === null).map(({ member }) => member.nodeId));
   const look = { signal: run.signal, log, isStopped: true, asks: ({ nodeId }: StoredMember) => read.has(nodeId) };
   const { remains } = await run.step({ ...WHOLE, step: 'Read the disks again' }, async () => {
-    const now = await findRemains(parts, before.cluster, { ...look, without });
+    const found = await findRemains(parts, before.cluster, { ...look, without });
+    // The stop has replaced the notes on the disks with its own.
+    const now = {
+      ...found,
+      nodes: found.nodes.map((node, at) => ({ ...node, supersededBy: before.nodes[at]?.supersededBy })),
+    };
     const accepted = consentOf(before, false);
     // Hosts that could not be read were not asked again.
     const change = changedSince(accepted, { ...consentOf(now, false), away: accepted.away }, String);

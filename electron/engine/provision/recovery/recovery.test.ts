@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { firstConfiguration } from '../../../../cluster-node/contract/configuration.ts';
+import { generationIdOf } from '../../../../cluster-node/contract/generation.ts';
 import type { RecoveryOrder } from '../../../contract/recovery.ts';
 import { clusterStatusOf } from '../../status/cluster-status.ts';
 import { type Change, NOW, nodeIdOf, observedExample } from '../../status/observed-example.ts';
@@ -78,6 +79,18 @@ describe('the preview of a recovery', () => {
         cluster: { ...facts.cluster, beginnings: [{ ...beginning, hasServed }] },
       }).losesAll;
     expect([losesAll(false), losesAll(true), losesAll(true, facts.disks)]).toEqual([false, true, false]);
+  });
+
+  it('names the loss if another console has fenced the disks for a later generation', () => {
+    const facts = factsOf([{}, {}, null]);
+    const fencedFor = (supersededBy: string) =>
+      previewOf({ ...facts, nodes: facts.nodes.map((node) => ({ ...node, supersededBy })) });
+    const later = fencedFor(
+      generationIdOf({ ...facts.cluster, generation: { number: 2, startedAtUnixMs: 5, nextMemberSlot: 4 } }),
+    );
+    expect(later).toMatchObject({ refusals: [], losesAll: true, account: { isComplete: false } });
+    expect(later.warnings[0]).toMatch(/^Another console has begun/);
+    expect(fencedFor(generationIdOf(facts.cluster))).toMatchObject({ losesAll: false, account: { isComplete: true } });
   });
 
   it('asks for more than the name if nothing is left', () => {

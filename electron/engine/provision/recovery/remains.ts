@@ -96,6 +96,16 @@ export async function findRemains(parts: ClusterContext, cluster: StoredCluster,
   return found;
 }
 
+/** When another console began a generation for which it has fenced these disks. null: none is known to have. */
+export function rivalSince({ cluster, nodes }: Pick<Remains, 'cluster' | 'nodes'>): number | null {
+  // This console's own order fences them too.
+  if (cluster.order !== undefined) return null;
+  const later = nodes
+    .flatMap((node) => node.supersededBy ?? [])
+    .filter((id) => supersedes(id, generationIdOf(cluster)));
+  return later.length === 0 ? null : Math.min(...later.map((id) => parseGenerationId(id).startedAtUnixMs));
+}
+
 /** True if the present generation is not known to have served, and no disk that was read has a write of it. */
 export function isGenerationUnused(cluster: StoredCluster, nodes: readonly FoundNode[]): boolean {
   const seed = cluster.beginnings?.at(-1)?.seed;

@@ -9,6 +9,7 @@ import { parseGenerationId } from '../../../../cluster-node/contract/generation.
 import { differ, sayUnused } from '../plan/one-side.ts';
 import type { RecoveryFacts } from './facts.ts';
 import type { FoundNode } from './find-disks.ts';
+import { rivalSince } from './remains.ts';
 import { laterWrites, orderRefusals, sayOvertaken, unreadMembers } from './unfinished.ts';
 
 export interface Verdict {
@@ -34,7 +35,7 @@ export function verdictOf(facts: RecoveryFacts): Verdict {
   const refusals = ofOrder.length > 0 ? ofOrder : refusalsOf(facts, survivors);
   const losesAll = facts.isOvertaken
     ? unreadMembers(facts).length > 0
-    : generation < generationOf(cluster) || plan.upTo === 0 || hasOnlyItsSeed(facts);
+    : generation < generationOf(cluster) || plan.upTo === 0 || hasOnlyItsSeed(facts) || rivalSince(facts) !== null;
   const warnings = [
     ...lossWarnings(facts, losesAll),
     ...formerWarnings(facts, nodes),
@@ -167,7 +168,10 @@ function lossWarnings(facts: RecoveryFacts, losesAll: boolean): Advice[] {
   const stopped = status.members.filter(({ service }) => service?.state === 'stopped');
   const warnings: Advice[] = [];
   if (facts.isOvertaken) warnings.push(sayOvertaken(facts));
-  else if (losesAll) {
+  else if (rivalSince(facts) !== null) {
+    const text = `Another console has begun to recover or restore ${name}, and these disks have only the data from before. All writes since would be lost. If a host of its nodes can be reached, take ${name} over from there instead.`;
+    warnings.push(advice(text, { kind: 'adoptCluster' }));
+  } else if (losesAll) {
     const data = generation < generationOf(cluster) ? `of generation ${generation}, from before` : 'that it had after';
     const begins = plan.upTo === 0 ? 'empty' : `with the data ${data} the last restore or recovery`;
     const text = `Nothing is left of the present data, so ${name} would begin ${begins}. Stop its clients first, and restore a backup afterwards.`;
@@ -187,7 +191,7 @@ function lossWarnings(facts: RecoveryFacts, losesAll: boolean): Advice[] {
         ),
       );
   }
-  if (plan.isComplete)
+  if (plan.isComplete && rivalSince(facts) === null)
     warnings.push(
       advice(
         'A quorum of the disks is intact. If their nodes can be started and reach each other, no recovery is needed.',

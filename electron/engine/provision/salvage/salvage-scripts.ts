@@ -8,6 +8,7 @@ import {
   type DiskSurvey,
   diskSurveySchema,
   FORMER_SUPERBLOCK,
+  SUPERSEDED_FILE,
   type SalvageSource,
   type SlotRange,
   salvageArguments,
@@ -68,7 +69,7 @@ done\n`,
 /** The folders that hold a node's data. During a move, that is the one that ends with ".moved". */
 export const listDataFolders: ReadingScript<
   { readonly dataDir: string; readonly withSetAside: boolean },
-  { readonly paths: readonly string[]; readonly isWritable: boolean }
+  { readonly paths: readonly string[]; readonly isWritable: boolean; readonly supersededBy: string | undefined }
 > = {
   name: 'listDataFolders',
   effect: 'reads',
@@ -81,13 +82,14 @@ for folder in "$data" "$data.moved" ${withSetAside ? `"$data"/${SET_ASIDE_PREFIX
     [ ! -e "$folder/$name" ] || { printf 'folder\\t%s\\n' "$folder"; break; }
   done
 done
+printf 'superseded\\t%s\\n' "$(head -n 1 "$data/${SUPERSEDED_FILE}" 2>/dev/null)"
 while [ ! -e "$data" ]; do data=$(dirname -- "$data"); done
 [ ! -w "$data" ] || echo writable
 `,
   read: (stdout) => {
     const lines = stdout.split('\n');
     const paths = lines.flatMap((line) => /^folder\t(.+)$/.exec(line)?.[1] ?? []);
-    return { paths, isWritable: lines.includes('writable') };
+    return { paths, isWritable: lines.includes('writable'), supersededBy: /^superseded\t(.+)$/m.exec(stdout)?.[1] };
   },
 };
 

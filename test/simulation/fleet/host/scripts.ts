@@ -1,9 +1,10 @@
 /** Each script of the engine on a simulated host. A new script does not compile until it is listed here. */
 import { NOTE_ENDING, noteIn } from '../../../../cluster-node/contract/backups.ts';
 import { SET_ASIDE_PREFIX } from '../../../../cluster-node/contract/host-layout.ts';
-import { FORMER_SUPERBLOCK } from '../../../../cluster-node/contract/salvage.ts';
+import { FORMER_SUPERBLOCK, SUPERSEDED_FILE } from '../../../../cluster-node/contract/salvage.ts';
 import { backupJob, listBackups, readBackupFile } from '../../../../electron/engine/backup/place-scripts.ts';
 import { rebootOnce, runCommand } from '../../../../electron/engine/maintenance/reboot-scripts.ts';
+import { textAt } from '../node/machine.ts';
 import { answer, hasFolder } from '../../../../electron/engine/port/probes.ts';
 import type { ScriptName } from '../../../../electron/engine/port/script.ts';
 import { closedFolder } from '../../../../electron/engine/provision/apply/closed-folder.ts';
@@ -53,7 +54,11 @@ export const simulatedScripts: Readonly<Record<ScriptName, SimulatedScript>> = {
     const paths = [dataDir, `${dataDir}.moved`, ...aside.map((name) => `${dataDir}/${name}`)].filter((folder) =>
       ['superblock', FORMER_SUPERBLOCK, 'log', 'snapshots'].some((name) => files.exists(`${folder}/${name}`)),
     );
-    return { paths, isWritable: true };
+    return {
+      paths,
+      isWritable: true,
+      supersededBy: textAt(files, `${dataDir}/${SUPERSEDED_FILE}`)?.trim() || undefined,
+    };
   }),
   surveyData: simulated(surveyData, ({ files }, input) =>
     withRuntime(files, input, () => salvage.survey(files, input.source)),
