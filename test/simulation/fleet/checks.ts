@@ -82,7 +82,8 @@ export class Checks {
     if (before.has(newest) && !this.#withQuorum.has(newest) && hasClients && !isExcused)
       story.fail('no outage without consent', 'too few voters run for a quorum, and no preview said so');
     const { isWhole, hasLostDisk, clients } = this.#world;
-    if (isExcused || !hasClients || !isWhole || hasLostDisk || !this.#withQuorum.has(newest)) this.#ableSinceMs = nowMs;
+    if (isExcused || clients.areIdle || !hasClients || !isWhole || hasLostDisk || !this.#withQuorum.has(newest))
+      this.#ableSinceMs = nowMs;
     if (nowMs > Math.max(this.#ableSinceMs, clients.acknowledged.at(-1)?.atMs ?? 0) + SERVED_WITHIN_MS)
       story.fail('no outage without consent', 'a quorum runs and all hosts are there, but no client can write');
   }
@@ -158,7 +159,13 @@ export class Checks {
     if (clusterId !== node.config.clusterId) return this.#destroyed.has(clusterId);
     return this.#losses.some((loss) => {
       const { upToGeneration, afterGeneration = 0, sinceMs = 0 } = loss;
-      const isNamed = write.generation > afterGeneration && write.generation <= upToGeneration && write.atMs >= sinceMs;
+      // Another console has recovered the cluster on the hosts that are given up.
+      const isOfRival =
+        loss.needsLostMajority && write.generation === generation && write.generationId !== node.generationId;
+      const isNamed =
+        write.generation > afterGeneration &&
+        (write.generation <= upToGeneration || isOfRival) &&
+        write.atMs >= sinceMs;
       const isTaken = generation > upToGeneration && write.atMs < loss.untilMs;
       return isNamed && isTaken && !(loss.needsLostMajority && this.#wasBack(write, loss));
     });

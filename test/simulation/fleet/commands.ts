@@ -49,11 +49,14 @@ const THEMES: readonly Theme[] = [
       ({ node }) => order.onNode('nodeStop', node),
       ({ node }) => order.onNode('nodeStop', node),
       ({ node }) => order.onNode('nodeStart', node),
+      () => order.startAll,
       ({ node }) => order.onNode('nodeRestart', node),
       ({ node }) => order.onNode('nodeKill', node),
       ({ node }) => order.failover(node),
       ({ random }) => order.configure(random.integer(200, 900)),
       () => order.restart,
+      () => order.restart,
+      () => order.upgrade,
       drawOffered,
       drawOffered,
     ],
@@ -97,7 +100,6 @@ const THEMES: readonly Theme[] = [
       () => order.rotate({}),
       () => order.rotate({ authority: true }),
       () => order.rotate({ authority: true, hold: true }),
-      () => order.destroy,
       () => order.apply,
       ({ random }) => setting.revoke(random.integer(0x1000, 0x7fff)),
       ({ random }) => setting.keepBackups(random.integer(1, 20)),
@@ -118,6 +120,7 @@ const THEMES: readonly Theme[] = [
         setting.applyFile({ from: host, to: freeHost, maxTxnOps: random.integer(200, 900) }),
     ],
   },
+  { ...USUAL, steps: [[1, 3]], commands: [() => order.destroy, () => order.destroy, () => order.apply] },
 ];
 
 /** Simulated nodes hold no faults, and a deletion needs its own order, which names the loss. */
@@ -132,6 +135,11 @@ export function themeOf(seed: number, action?: string): Theme {
     drawOffered({ ...choice, offers: choice.offers.filter((one) => one.action.kind === action) });
   if (action !== undefined) return { ...USUAL, steps: [[1, 4]], commands: [draw] };
   return THEMES.at(seed % THEMES.length) as Theme;
+}
+
+/** The theme with at most three of its commands. */
+export function narrowed(theme: Theme, random: Random): Theme {
+  return { ...theme, commands: random.shuffled(theme.commands).slice(0, random.integer(2, 3)) };
 }
 
 export function drawCommand(theme: Theme, choice: Choice): Order {

@@ -5,11 +5,13 @@ import type { Remedy } from '../../../electron/contract/remedies.ts';
 import type { Checks } from './checks.ts';
 import { drawCommand, type Theme } from './commands.ts';
 import { type Backup, backUp, recover } from './data-orders.ts';
+import { drawHabits, type Habits } from './habits.ts';
 import { type Mishaps, Operator, type Point } from './operator.ts';
 import { differsBy, type Order, type Seat } from './order.ts';
 import * as order from './orders.ts';
 import { orderFor, remediesIn } from './remedies.ts';
 import { CLUSTER, type World } from './world.ts';
+import { CALM_MS, withShortGap } from './write-gap.ts';
 
 const SETTLE_MS = 4000;
 const MOST_REMEDIES = 16;
@@ -21,30 +23,25 @@ export class Day {
   readonly #operators: Operator[];
   readonly #first: Operator;
   readonly #creation: Order;
-  /** Each seed has its own mixture, so that rare sequences come up. */
-  readonly #chances: Readonly<Record<'kill' | 'fault' | 'late' | 'beside' | 'disaster', number>>;
-  readonly #theme: Theme;
+  readonly #habits: Habits;
   #backup: Backup;
 
   constructor(world: World, checks: Checks, theme: Theme) {
-    const { random } = world;
     this.#world = world;
     this.#checks = checks;
     this.#first = new Operator('ann', { world, checks });
     this.#operators = [this.#first];
     this.#creation = order.create(world.names.slice(0, -1));
     this.#backup = { path: join(world.folder, 'backup'), orderedAtMs: 0 };
-    const some = (chance: number) => (random.chance(0.8) ? chance : 0);
-    this.#theme = theme;
-    const { disaster, beside } = theme;
-    this.#chances = { kill: some(0.9), fault: some(0.4), late: some(0.2), beside: some(beside), disaster };
+    this.#habits = drawHabits(theme, world.random);
   }
 
   async play(): Promise<void> {
     const { random, clients } = this.#world;
     clients.addWriter({ everyMs: 700 });
     clients.addWriter({ everyMs: 1500, location: this.#world.farSide });
-    for (let count = 0; count < 2; count++) clients.addLocker({ everyMs: 1500, leaseSeconds: 6 });
+    for (let count = 0; count < 2; count++)
+      clients.addLocker({ everyMs: 1500, leaseSeconds: this.#habits.leaseSeconds });
     await this.#addHosts(this.#first);
     await this.#playOrder(this.#first, this.#creation, {
       killAt: random.chance(0.2) ? { step: random.integer(1, 20) } : undefined,
@@ -52,7 +49,7 @@ export class Day {
     await this.#mend();
     this.#backup = { ...this.#backup, orderedAtMs: this.#world.scheduler.nowMs };
     await this.#playOrder(this.#first, backUp(this.#backup), {});
-    if (random.chance(Math.min(0.5, this.#theme.beside))) await this.#addOperator();
+    if (random.chance(Math.min(0.5, this.#habits.beside))) await this.#addOperator();
     this.#world.flakiness = random.chance(0.2) ? 0.02 : 0;
     for (let rounds = random.integer(3, 5); rounds > 0; rounds--) await this.#round();
     this.#world.calmDown();
@@ -68,9 +65,9 @@ export class Day {
 
   /** After a destruction. It comes after the check of the lock, because leases go on in a new cluster. */
   async #beginAgain(): Promise<void> {
-    const { random, names } = this.#world;
+    const { names } = this.#world;
     const given = order.restoreAsNew(names.slice(0, 3), this.#backup.path);
-    await this.#playOrder(this.#first, given, { killAt: { step: random.integer(1, 20) } });
+    await this.#playOrder(this.#first, given, this.#kills());
     await this.#mend();
     this.#checks.checkRestored(this.#backup.orderedAtMs);
   }
@@ -79,24 +76,29 @@ export class Day {
     const world = this.#world;
     const { random } = world;
     const operator = random.pick(this.#operators);
-    const isDisaster = random.chance(this.#chances.disaster) && world.isWhole;
+    const isDisaster = random.chance(this.#habits.disaster) && world.isWhole;
     if (isDisaster) world.loseMajority();
-    else if (random.chance(this.#chances.fault)) world.disturb();
+    else if (random.chance(this.#habits.fault)) world.disturb();
     await sleep(isDisaster ? random.between(5000, 20_000) : random.gap(3000));
     const seat = await operator.look();
     if (seat.found === null) return;
     const advised = this.#ordersFor([...operator.advice, ...remediesIn(seat.found)], seat);
     const isAdvised = advised.length > 0 && random.chance(0.5);
-    const recovers = isDisaster && random.chance(this.#theme.recovery);
+    const recovers = isDisaster && random.chance(this.#habits.recovery);
     const next = recovers ? recover() : isAdvised ? random.pick(advised) : this.#draw(seat);
-    const beside = random.chance(this.#chances.beside) ? this.#beside(seat, operator) : null;
-    await Promise.all([this.#playOrder(operator, next, this.#mishaps(), beside === null), beside]);
+    const { promise: isDue, resolve: happen } = Promise.withResolvers<void>();
+    const beside = random.chance(this.#habits.beside) ? isDue.then(() => this.#beside(seat, operator)) : null;
+    const mishaps = this.#mishaps();
+    if (random.chance(0.5)) world.scheduler.after(random.gap(500), happen);
+    const events = [...(mishaps.events ?? []), { at: this.#point(), happen }];
+    world.clients.areIdle = !next.keepsWriting && random.chance(this.#habits.idle);
+    await Promise.all([this.#playOrder(operator, next, { ...mishaps, events }, beside === null).then(happen), beside]);
+    world.clients.wake();
   }
 
   /** Another command, at any console, while the first is open or runs. */
   async #beside(seat: Seat, first: Operator): Promise<void> {
     const { random, scheduler, nodes, story } = this.#world;
-    await sleep(random.gap(500));
     const node = seat.found?.nodes.length && random.chance(0.5) ? random.pick(seat.found.nodes) : null;
     const given = node === null ? this.#draw(seat) : order.onNode('nodeStop', node);
     const [operator, fromMs] = [random.pick(this.#operators), scheduler.nowMs];
@@ -116,10 +118,19 @@ export class Day {
     const [fromMs, fromUnixMs] = [scheduler.nowMs, Date.now()];
     const { found: before } = await operator.look();
     const servedBefore = this.#checks.generationsServed;
-    let result = await operator.give(given, mishaps);
-    if (result.state !== 'killed' || random.chance(0.25)) return;
+    const wasHealthy =
+      before === null || (differsBy({})(before, before) && before.health.level === 'ok' && !before.maintenance);
+    const isTimed = given.keepsWriting && isAlone && wasHealthy && (before?.quorum.voters ?? 0) >= 3;
+    const give = () => operator.give(given, mishaps);
+    let result = await (isTimed && !mishaps.beforeAnswer ? withShortGap(this.#world, give) : give());
+    if (result.state === 'succeeded' && isAlone && given !== order.destroy && before && !(await operator.look()).found)
+      story.fail('acknowledged writes are kept', `"${given.title}" has deleted the cluster`);
+    if (result.state !== 'killed') return;
+    const changesMind = random.chance(this.#habits.changesMind);
+    let patience = mishaps.killsAtNewSteps === 1 ? random.integer(...random.pick(this.#habits.steps)) : 1;
     while (result.state === 'killed') {
-      if (!mishaps.killsAtNewSteps && random.chance(this.#world.isWhole ? this.#chances.fault : 0.7))
+      if (changesMind && --patience === 0) return this.#giveAnother(operator, isAlone);
+      if (!mishaps.killsAtNewSteps && random.chance(this.#world.isWhole ? this.#habits.fault : 0.7))
         await this.#meanwhile();
       await sleep(random.gap(2000));
       const { operations } = await operator.use((calls) => calls.fleet.get());
@@ -127,19 +138,30 @@ export class Day {
       const [last] = operations;
       if (last?.state === 'succeeded' && last.startedAtUnixMs >= fromUnixMs) return;
       const { killsAtNewSteps } = mishaps;
-      result = await operator.give(given, { killsAtNewSteps, killAt: random.chance(0.4) ? this.#point() : undefined });
+      result = await operator.give(given, {
+        killsAtNewSteps,
+        killAt: !killsAtNewSteps && random.chance(0.4) ? this.#point() : undefined,
+      });
     }
     if (isAlone && given.replacesDataOnce && this.#checks.generationsServed > servedBefore + 1)
       story.fail('run again ends like one run', `"${given.title}" has replaced the data twice`);
-    const wasHealthy =
-      before === null || (differsBy({})(before, before) && before.health.level === 'ok' && !before.maintenance);
     if (!isAlone || !wasHealthy || this.#operators.length > 1) return;
     await sleep(SETTLE_MS);
     const { found: now } = await operator.look();
-    if (!this.#world.wasCalm({ fromMs: fromMs - 15_000, toMs: scheduler.nowMs })) return;
+    if (!this.#world.wasCalm({ fromMs: fromMs - CALM_MS, toMs: scheduler.nowMs })) return;
     story.count('checks of a repeated command');
     if (!(given.hasEnded ?? differsBy({}))(now, before))
       story.fail('run again ends like one run', `"${given.title}" ${result.state}, and left: ${describe(now)}`);
+  }
+
+  /** What operators try first on whatever is unfinished. */
+  async #giveAnother(operator: Operator, isAlone: boolean): Promise<void> {
+    const { random } = this.#world;
+    await sleep(random.gap(random.pick([500, 15_000])));
+    const events = [{ at: { step: random.integer(1, 5) }, happen: () => this.#world.clients.wake() }];
+    const mishaps = { events, ...(random.chance(0.7) && this.#kills()) };
+    if (random.chance(0.7))
+      await this.#playOrder(operator, random.pick([order.apply, order.abandon]), mishaps, isAlone);
   }
 
   /** While no console runs. It lasts long enough for clients to be served by whoever starts. */
@@ -186,13 +208,13 @@ export class Day {
     const { name: host = '', address = '' } = hosts.find(({ hostId }) => hostId === node.hostId) ?? {};
     const otherAddress = this.#world.hosts.at(address)?.addresses.find((one) => one !== address) ?? address;
     const freeHost = hosts.find(({ nodeIds }) => nodeIds.length === 0)?.name ?? host;
-    return drawCommand(this.#theme, { random, node, host, freeHost, otherAddress, offers, backup: this.#backup });
+    return drawCommand(this.#habits, { random, node, host, freeHost, otherAddress, offers, backup: this.#backup });
   }
 
   #mishaps(): Mishaps {
     const world = this.#world;
     const { random } = world;
-    const { kill, fault, late } = this.#chances;
+    const { kill, fault, late } = this.#habits;
     const beforeAnswer = async () => {
       if (random.chance(fault * 2)) world.disturb();
       await sleep(random.between(1000, 30_000));
@@ -200,14 +222,19 @@ export class Day {
     return {
       ...(random.chance(late) && { beforeAnswer }),
       declinesOutage: random.chance(0.1),
-      ...(random.chance(kill) && (random.chance(0.7) ? { killAt: this.#point() } : { killsAtNewSteps: 0.3 })),
-      event: random.chance(fault) ? { at: this.#point(), happen: () => world.disturb() } : undefined,
+      ...(random.chance(kill) && this.#kills()),
+      events: random.chance(fault) ? [{ at: this.#point(), happen: () => world.disturb() }] : [],
     };
+  }
+
+  #kills(): Mishaps {
+    const { killsAtNewSteps } = this.#habits;
+    return killsAtNewSteps > 0 ? { killsAtNewSteps } : { killAt: this.#point() };
   }
 
   #point(): Point {
     const { random } = this.#world;
-    const [from, to] = random.pick(this.#theme.steps);
+    const [from, to] = random.pick(this.#habits.steps);
     return random.chance(0.75) ? { step: random.integer(from, to) } : { script: random.integer(from, 3 * to) };
   }
 

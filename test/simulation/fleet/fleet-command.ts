@@ -112,7 +112,7 @@ function totalsOf(outcomes: readonly FleetOutcome[]) {
   return { steps, seen: Object.fromEntries(sorted.filter(([name]) => !/^(begun|interrupted) /.test(name))) };
 }
 
-/** A seed counts only if it passes with the guard on. */
+/** A seed counts only if it passes with the guard on. A crash is not the harm that a guard prevents. */
 async function findControls(seeds: FleetSeeds, given: Options, write: Write): Promise<number> {
   const end = given.seed + (given.seeds ?? CONTROL_SEEDS);
   const controls = [];
@@ -122,7 +122,7 @@ async function findControls(seeds: FleetSeeds, given: Options, write: Write): Pr
       const failed = (await seeds.run({ seed, count: end - seed, control: name })).find(({ violation }) => violation);
       if (failed === undefined) break;
       const [guarded] = await seeds.run({ seed: failed.seed, count: 1 });
-      if (guarded?.violation === null) found = failed;
+      if (guarded?.violation === null && failed.violation?.invariant !== 'no internal error') found = failed;
       seed = failed.seed + 1;
     }
     controls.push({ name, found: found !== undefined, seed: found?.seed, invariant: found?.violation?.invariant });

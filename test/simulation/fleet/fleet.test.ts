@@ -4,7 +4,7 @@ import { type FleetOutcome, type FleetSeeds, startFleetSeeds } from './fleet-see
 /** Nothing here waits for real time, so this only ends a simulation that hangs. */
 const WITHIN_MS = 900_000;
 /** One seed of each theme. */
-const SAMPLE = { seed: 1, count: 6, hasTrace: true };
+const SAMPLE = { seed: 1, count: 7, hasTrace: true };
 
 let seeds: FleetSeeds;
 let outcomes: FleetOutcome[];
@@ -23,7 +23,14 @@ test('no seed of the sample breaks a promise', () => {
 
 test('the sample kills consoles and checks writes', () => {
   const seen = outcomes.flatMap((outcome) => Object.keys(outcome.seen));
-  expect(seen).toEqual(expect.arrayContaining(['commands killed', 'commands succeeded', 'checks of the writes']));
+  expect(seen).toEqual(
+    expect.arrayContaining([
+      'commands killed',
+      'commands succeeded',
+      'checks of the writes',
+      'checks of the write gap',
+    ]),
+  );
 });
 
 test('a seed gives the same trace twice', { timeout: WITHIN_MS }, async () => {

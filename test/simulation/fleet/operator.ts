@@ -21,7 +21,7 @@ export interface Mishaps {
   readonly killAt?: Point | undefined;
   /** The chance of a kill at each step that this seed has not interrupted yet. Repetitions thus get ever further. */
   readonly killsAtNewSteps?: number | undefined;
-  readonly event?: { readonly at: Point; readonly happen: () => void } | undefined;
+  readonly events?: readonly { readonly at: Point; readonly happen: () => void }[];
 }
 
 interface Result {
@@ -174,8 +174,8 @@ export class Operator {
     for (const underWay of this.#underWay) {
       const point = step === null ? { script: ++underWay.scripts } : { step: ++underWay.steps };
       underWay.step = step ?? underWay.step;
-      const { killAt, killsAtNewSteps = 0, event } = underWay.mishaps;
-      if (event && isSame(event.at, point)) scheduler.after(0, event.happen);
+      const { killAt, killsAtNewSteps = 0, events = [] } = underWay.mishaps;
+      for (const { at, happen } of events) if (isSame(at, point)) scheduler.after(0, happen);
       const isNew = step !== null && story.seen[`interrupted ${step}`] === undefined;
       if (!(killAt && isSame(killAt, point)) && !(isNew && random.chance(killsAtNewSteps))) continue;
       if (step !== null && random.chance(0.7)) this.#kill(underWay);

@@ -50,6 +50,8 @@ export interface Order {
   readonly release?: number;
   /** The id of the node that it stops until somebody starts it. */
   readonly stops?: string | undefined;
+  /** On a healthy cluster of three voters or more, writes pause for less than a second. */
+  readonly keepsWriting?: boolean;
   /** Clients are to use new files after its success. */
   readonly renewsClients?: true;
   /** Whatever happens between its repetitions, at most one new generation serves. */

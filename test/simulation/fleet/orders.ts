@@ -44,6 +44,7 @@ function worksOn(hosts: readonly string[]): NonNullable<Order['hasEnded']> {
 
 export const apply: Order = {
   title: 'apply',
+  keepsWriting: true,
   preview: atCluster(async ({ calls, cluster, clusterId }) => {
     const { refusals, remedies, hash: plan } = await calls.clusters.plan({ clusterId });
     const consent = consentToRestarts(cluster);
@@ -62,6 +63,7 @@ export const upgrade: Order = { ...apply, title: 'upgrade', release: 2 };
 export function configure(maxTxnOps: number): Order {
   return {
     title: `set max-txn-ops to ${maxTxnOps} and apply`,
+    keepsWriting: true,
     hasEnded: (now, before) => differsBy({})(now, before) && now?.settings?.maxTxnOps === maxTxnOps,
     preview: atCluster(({ calls, cluster, clusterId }) => {
       const consent = consentToRestarts(cluster);
@@ -76,6 +78,7 @@ export function configure(maxTxnOps: number): Order {
 
 export const restart: Order = {
   title: 'restart',
+  keepsWriting: true,
   preview: atCluster(({ calls, cluster, clusterId }) => {
     const consent = consentToRestarts(cluster);
     return { outage: consent?.outage, run: () => calls.clusters.restart({ clusterId, why, consent }) };
@@ -86,6 +89,7 @@ export function rotate(order: Partial<RotateOrder>): Order {
   return {
     title: `rotate certificates ${Object.keys(order).join(', ')}`.trim(),
     renewsClients: true,
+    keepsWriting: true,
     ...(order.hold && { hasEnded: (now) => now?.unfinished.length === 1 && now.quorum.working === now.quorum.voters }),
     preview: atCluster(({ calls, cluster, clusterId }) => {
       const consent = consentToRestarts(cluster);
@@ -103,15 +107,28 @@ async function previewAction({ calls }: SeatAtCluster, action: Action): Promise<
 export function onNode(kind: 'nodeStart' | 'nodeStop' | 'nodeRestart' | 'nodeKill', node: NamedNode): Order {
   return {
     title: `${kind.slice('node'.length).toLowerCase()} ${node.name}`,
+    keepsWriting: kind !== 'nodeKill',
     stops: kind === 'nodeStop' ? node.nodeId : undefined,
     hasEnded: differsBy({ down: Number(kind === 'nodeStop') }),
     preview: atCluster((seat) => previewAction(seat, { kind, clusterId: seat.clusterId, nodeId: node.nodeId })),
   };
 }
 
+export const startAll: Order = {
+  title: 'start all nodes',
+  preview: atCluster((seat) =>
+    previewAction(seat, {
+      kind: 'nodesStart',
+      clusterId: seat.clusterId,
+      nodeIds: seat.cluster.nodes.map(({ nodeId }) => nodeId),
+    }),
+  ),
+};
+
 export function failover({ name, nodeId: target }: NamedNode): Order {
   return {
     title: `move the leader to ${name}`,
+    keepsWriting: true,
     preview: atCluster((seat) => previewAction(seat, { kind: 'failover', clusterId: seat.clusterId, target })),
   };
 }
@@ -158,6 +175,7 @@ function newNode(seat: SeatAtCluster, host: string) {
 export function addNode(host: string): Order {
   return {
     title: `add a node on ${host}`,
+    keepsWriting: true,
     hasEnded: differsBy({ voters: 1 }),
     preview: atCluster((seat) => previewMembers(seat, { kind: 'add', ...newNode(seat, host) }, null)),
   };
@@ -166,6 +184,7 @@ export function addNode(host: string): Order {
 export function removeNode({ name, nodeId }: NamedNode): Order {
   return {
     title: `remove ${name}`,
+    keepsWriting: true,
     hasEnded: differsBy({ voters: -1 }),
     preview: atCluster((seat) => previewMembers(seat, { kind: 'remove', clusterId: seat.clusterId, nodeId }, name)),
   };
@@ -174,6 +193,7 @@ export function removeNode({ name, nodeId }: NamedNode): Order {
 export function replaceNode({ name, nodeId }: NamedNode, host: string): Order {
   return {
     title: `replace ${name} on ${host}`,
+    keepsWriting: true,
     preview: atCluster((seat) => previewMembers(seat, { kind: 'replace', nodeId, ...newNode(seat, host) }, name)),
   };
 }
@@ -181,6 +201,7 @@ export function replaceNode({ name, nodeId }: NamedNode, host: string): Order {
 export function moveNode({ name, nodeId }: NamedNode, dataFolder: string | null): Order {
   return {
     title: `move ${name} to ${dataFolder ?? 'its usual folder'}`,
+    keepsWriting: true,
     preview: atCluster((seat) =>
       previewMembers(seat, { kind: 'move', clusterId: seat.clusterId, nodeId, dataFolder }, null),
     ),

@@ -36,6 +36,7 @@ export function endMaintenance(host: string): Order {
 export function changeHost(host: string, to: { readonly address: string } | { readonly port: number }): Order {
   return {
     title: `reach ${host} at ${Object.entries(to).flat().join(' ')}`,
+    keepsWriting: true,
     preview: atCluster(async (seat) => {
       const change = { hostId: hostIdOf(seat, host), ...to };
       const { refusals, remedies, stopsWrites, consents } = await seat.calls.hosts.previewChange(change);

@@ -60,6 +60,8 @@ export class World {
   flakiness = 0;
   /** When a host last went away or lost its disk. */
   hostFailedAtMs = Number.NEGATIVE_INFINITY;
+  /** How long a lost majority stays away at least. The longer time outlasts a command. */
+  readonly #lostForMs: number;
   #lostDisks = 0;
   #isCalm = false;
 
@@ -72,6 +74,7 @@ export class World {
     this.hosts = new SimulatedHosts({ scheduler, random: scheduler.stream(3), nodes: this.nodes });
     this.clients = new Clients(this.nodes, CLUSTER);
     this.names = Array.from({ length: this.random.chance(0.15) ? 6 : 4 }, (_, at) => `host-${at + 1}`);
+    this.#lostForMs = this.random.pick([20_000, 120_000]);
     for (const name of this.names) this.hosts.add(name);
     this.hosts.onCall = (call) => {
       inWorld(() => this.#watchers.get(call.caller)?.(call));
@@ -124,7 +127,7 @@ export class World {
   loseMajority(): void {
     const { random } = this;
     const used = [...new Set(this.nodes.running().map(({ machine }) => machine.name))];
-    const [how, forMs] = [random.pick(ABSENCES), 20_000 + random.gap(60_000)];
+    const [how, forMs] = [random.pick(ABSENCES), this.#lostForMs + random.gap(60_000)];
     const areDisksLost = random.chance(0.2) && used.length > 1;
     for (const name of random.shuffled(used).slice(0, Math.ceil(used.length / 2)))
       if (areDisksLost && this.#lostDisks < used.length - 1) this.#loseDisk(name);
@@ -220,6 +223,8 @@ export class World {
   }
 
   #return(name: string): void {
+    // It leaves the others that are apart, and may take their quorum.
+    if (this.#away.get(name)?.how === 'is apart') this.hostFailedAtMs = this.scheduler.nowMs;
     this.#away.delete(name);
     this.#happen(`${name} returns`, 'returns');
     const host = this.#host(name);

@@ -47,6 +47,7 @@ export interface ClientOptions {
   readonly location?: Location;
   /** The mean time between two calls. */
   readonly everyMs: number;
+  readonly isOver?: () => boolean;
 }
 
 /** A client stays with one node until a call fails. */
@@ -62,6 +63,8 @@ export class Clients {
   readonly acknowledged: AcknowledgedWrite[] = [];
   readonly outages: Outage[] = [];
   readonly lockHolds: LockHold[] = [];
+  /** Meanwhile they begin no call. */
+  areIdle = false;
   readonly #nodes: SimulatedNodes;
   readonly #clusterName: string;
   #sessions = 0;
@@ -76,6 +79,13 @@ export class Clients {
   /** Calls that are under way still end, and are recorded. */
   stop(): void {
     this.#isStopped = true;
+  }
+
+  /** Ends an idle time with a write. */
+  wake(): void {
+    let writes = 0;
+    if (this.areIdle) this.addWriter({ everyMs: 1, isOver: () => writes++ > 0 });
+    this.areIdle = false;
   }
 
   /** The acknowledged writes that this node has not applied. */
@@ -171,14 +181,14 @@ export class Clients {
 
   #repeat(
     role: string,
-    { everyMs, location = { isReachable: true } }: ClientOptions,
+    { everyMs, isOver, location = { isReachable: true } }: ClientOptions,
     round: (session: Session) => Promise<void>,
   ): void {
     const { scheduler, random } = this.#nodes.world;
     const session = { name: `${role}-${++this.#sessions}`, location, process: null, turn: this.#sessions };
     const pause = () =>
       scheduler.after(random.between(0.5, 1.5) * everyMs, () => {
-        if (!this.#isStopped) void round(session).then(pause);
+        if (!this.#isStopped && !isOver?.()) void (this.areIdle ? pause() : round(session).then(pause));
       });
     pause();
   }
