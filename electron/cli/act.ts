@@ -31,8 +31,8 @@ export async function act(
   given: Consent & { readonly shown?: Consequence['consent'] },
 ): Promise<Operation> {
   const consequence = await client.actions.preview(action);
-  for (const warning of consequence.warnings) note(`  note: ${warning}`);
   checkRefusals(consequence);
+  for (const warning of consequence.warnings) note(`  note: ${warning}`);
   await agreeIfWritesStop(given, consequence, SCRIPTS_MAY.has(action.kind));
   const { operationId } = await client.actions.run({ ...action, consent: given.shown ?? consequence.consent });
   return follow(client, operationId);

@@ -34,7 +34,11 @@ export const abandon: ActionKind<ActionOf<'abandon'>> = {
     status.configId > 0 && unfinishedOf(status).length === 0 && status.cluster.lastApplied === undefined
       ? `Every change of ${status.cluster.name} has finished`
       : null,
-  consequence: (status) => ({ ...consequence(status), abandons: identify(status) }),
+  consequence(status) {
+    const draft = consequence(status);
+    // Its warnings say what abandoning does.
+    return { ...draft, ...(draft.refusals.length > 0 && { warnings: [] }), abandons: identify(status) };
+  },
   clashesWith: () => true,
   endsOrders: true,
   async run(port, run, { clusterId }) {

@@ -1,0 +1,49 @@
+/** A command that asks a question of its own runs under the consent from before the answer. */
+import { tmpdir } from 'node:os';
+import { beforeEach, expect, it, vi } from 'vitest';
+import type { Action } from '../../contract/actions.ts';
+import { consequenceOf } from '../../engine/actions/consequence.ts';
+import { observedExample } from '../../engine/status/observed-example.ts';
+import { note } from '../context.ts';
+import { createProgram } from '../program.ts';
+
+const cluster = { clusterId: 'c-00000001', name: 'orders', nodes: [{ standing: 'learner' }] };
+const now = { generation: 1, refusals: [] as string[] };
+const run = vi.fn(async (_action: Action) => ({ operationId: 'o-00000001' }));
+
+function preview(action: Action) {
+  const { consent, ...shown } = consequenceOf(observedExample({ voters: 3 }), action);
+  return { ...shown, refusals: now.refusals, warnings: ['Mind.'], consent: { ...consent, generation: now.generation } };
+}
+
+vi.mock('../context.ts', async (real) => ({
+  ...(await real<object>()),
+  note: vi.fn(),
+  printResult: () => {},
+  withEngine: (_: unknown, work: (client: object) => unknown) =>
+    work({ actions: { preview, run }, fleet: { get: () => ({ clusters: [cluster] }) } }),
+}));
+// Another console restores the cluster while the question is open.
+vi.mock('../consent.ts', async (real) => ({ ...(await real<object>()), agree: () => void (now.generation = 2) }));
+vi.mock('../observed.ts', () => ({ observedCluster: () => cluster }));
+vi.mock('../follow.ts');
+
+const give = (command: string) =>
+  createProgram('0', {}).parseAsync(['--state', tmpdir(), 'cluster', command, 'orders'], { from: 'user' });
+
+beforeEach(() => {
+  Object.assign(now, { generation: 1, refusals: [] });
+  vi.clearAllMocks();
+});
+
+it.for(['destroy', 'abandon'])('%s sends what was true before the answer', async (command) => {
+  await give(command);
+  expect([now.generation, run.mock.calls]).toMatchObject([2, [[{ consent: { generation: 1 } }]]]);
+  expect(note).toHaveBeenCalledWith('  note: Mind.');
+});
+
+it('a refused abandon does not say what it would have done', async () => {
+  now.refusals = ['It has served.'];
+  await expect(give('abandon')).rejects.toThrow('It has served.');
+  expect(note).not.toHaveBeenCalled();
+});
