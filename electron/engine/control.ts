@@ -45,7 +45,7 @@ import { abandonIn, markInterrupted } from './provision/members/leftovers.ts';
 import { FormerWatch } from './provision/recovery/former-watch.ts';
 import { recoveryHandlers } from './provision/recovery/recovery-calls.ts';
 import { restoreHandlers } from './provision/restoring/restore-calls.ts';
-import { destroy, forgetCluster } from './provision/rollout/removal.ts';
+import { destroy, forgetCluster, previewDestruction } from './provision/rollout/removal.ts';
 import { storedDuties } from './provision/rollout/duties.ts';
 import { saveSetAside } from './provision/restoring/save-set-aside.ts';
 import type { ProvisioningParts } from './provision/rollout/rollout.ts';
@@ -118,6 +118,7 @@ export function composeControl(outside: Outside) {
     abandon: (clusterId, what) => abandonIn({ store, keys: keysOf(clusterId) }, clusterId, what),
     abandonOrder: (clusterId, run) => abandonOrder(shared, clusterId, run),
     disarm: async (clusterId) => disarmAlarms(await data.nodesFor({ clusterId })),
+    previewDestruction: (clusterId) => previewDestruction(shared, clusterId),
     destroyCluster: ({ clusterId, confirmName }) => beginChange(shared, destroy, { order: { clusterId }, confirmName }),
   };
   const changing: HostChangeParts = {

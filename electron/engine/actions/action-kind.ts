@@ -27,7 +27,11 @@ export interface ActionPort {
   readonly abandonOrder: (clusterId: string, run: OperationRun) => Promise<Outcome>;
   /** Ends the activated alarms, and returns their names. `kv` implements this. */
   readonly disarm: (clusterId: string) => Promise<readonly string[]>;
-  /** Starts destroying a cluster. `provision` implements this. */
+}
+
+/** `provision` implements this. */
+export interface OtherChanges {
+  readonly previewDestruction: (clusterId: string) => Promise<Consequence['runs']>;
   readonly destroyCluster: (action: ActionOf<'clusterDestroy'>) => Promise<Operation>;
 }
 
@@ -63,7 +67,7 @@ interface Description<A extends Action> {
 
 /** The preview shows these steps. Several run under the hosts' lock, so that no other console acts between them. */
 interface InSteps<A extends Action> {
-  /** Pure. Leaves out what is done already, so that the same action continues an interrupted one. */
+  /** Pure. After an interruption, the same action skips those that were done, and repeats the one that was running. */
   steps(status: ClusterStatus, action: A): readonly ActionStep[];
 }
 
@@ -80,7 +84,9 @@ interface InOneStep<A extends Action> {
 
 /** Another change does the work. */
 interface BeginsItself<A extends Action> {
-  readonly begin: (port: ActionPort, action: A) => Operation | Promise<Operation>;
+  /** What the steps of that change's plan say. */
+  readonly runs: (port: OtherChanges, action: A) => Promise<Consequence['runs']>;
+  readonly begin: (port: OtherChanges, action: A) => Operation | Promise<Operation>;
 }
 
 /** Implemented by actions that inject the fault of the same name. */

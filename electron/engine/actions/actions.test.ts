@@ -48,6 +48,7 @@ describe('while an operation is under way', () => {
     const example = observedExample({ voters: 3 });
     const parts = {
       operations,
+      previewDestruction: () => [],
       faults: { observed: () => example },
       store: { cluster: () => ({ ...example.cluster, origin }) },
     } as unknown as ActionContext;

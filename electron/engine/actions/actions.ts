@@ -9,17 +9,21 @@ import { advice, objections, textOf } from '../status/advice.ts';
 import { type ClusterStatus, clusterStatusOf } from '../status/cluster-status.ts';
 import { orderInTheWay } from '../status/unfinished-order.ts';
 import type { StoredCluster } from '../store/records.ts';
-import type { ActionPort } from './action-kind.ts';
+import type { ActionPort, ActionStep, OtherChanges } from './action-kind.ts';
 import { alreadyThere, consentToCheck, consequenceOf } from './consequence.ts';
+import { doneSteps, keyOf, stepsLeft, storeProgress } from './progress.ts';
 import { kindOf } from './registry.ts';
 import { stepsOf } from './steps.ts';
 
-export type ActionContext = ActionPort & RunnerContext;
+export type ActionContext = ActionPort & OtherChanges & RunnerContext;
 
 interface Facts {
   readonly cluster: StoredCluster;
   readonly status: ClusterStatus;
   readonly consequence: Consequence;
+  /** The steps that an interrupted run has done, and those that follow. */
+  readonly done: readonly string[];
+  readonly left: readonly ActionStep[];
 }
 
 /** Operations on the whole cluster, which conflict with every action. */
@@ -41,15 +45,23 @@ const act: Change<Action, Facts, ActionContext> = {
     const { waitsForNobody, endsOrders } = kindOf(action);
     const unfinished = waitsForNobody || endsOrders ? null : orderInTheWay(status);
     const consequence = { ...consequenceOf(observed, action), ...(unfinished && objections([unfinished], [])) };
-    return { cluster: store.cluster(action.clusterId), status, consequence };
+    const all = alreadyThere(status, action) === null ? stepsOf(status, action) : [];
+    const done = all.length > 1 ? doneSteps(store, status, kindOf(action).title(status, action)) : [];
+    return { cluster: store.cluster(action.clusterId), status, consequence, done, left: stepsLeft(all, done) };
   },
-  plan(action, { cluster, status, consequence }) {
+  plan(action, { cluster, status, consequence, done, left }) {
     const kind = kindOf(action);
     const { waitsForNobody } = kind;
     const already = alreadyThere(status, action);
     const checked = consentToCheck(consequence);
     const outcomes: Outcome[] = [];
-    const steps = (already === null ? stepsOf(status, action) : []).map(
+    const hasSeveral = done.length + left.length > 1;
+    const noteDone = ({ store, nodes }: ActionContext, count: number) => {
+      const keys = [...done, ...left.slice(0, count).map(keyOf)];
+      const progress = { title: kind.title(status, action), done: keys, atUnixMs: nodes.clock() };
+      storeProgress(store, cluster.clusterId, count < left.length ? progress : null);
+    };
+    const steps = left.map(
       ({ title, stops, run }): Step<ActionContext> => ({
         title,
         risk: stops || checked ? 'stopsVoter' : 'changesHost',
@@ -57,7 +69,10 @@ const act: Change<Action, Facts, ActionContext> = {
         // Nothing follows a step whose outcome is unknown.
         applies: () => typeof joinOutcomes(outcomes) === 'string',
         done: () => resultOf(joinOutcomes(outcomes)).detail ?? '',
-        run: async (work) => outcomes.push(await run(work.parts, work.run)),
+        async run(work) {
+          outcomes.push(await run(work.parts, work.run));
+          if (hasSeveral && typeof outcomes.at(-1) === 'string') noteDone(work.parts, outcomes.length);
+        },
       }),
     );
     const stopped = steps.find(({ stops }) => stops?.verb === 'stop')?.stops?.nodeId;
@@ -74,7 +89,7 @@ const act: Change<Action, Facts, ActionContext> = {
         !waitsForNobody && (makesOrRemoves.has(other.kind) || !!kind.clashesWith?.(action, other)),
       previewsConflicts: true,
       unfinished: 'judged',
-      lock: waitsForNobody ? 'ignore' : steps.length > 1 ? 'majority' : 'respect',
+      lock: waitsForNobody ? 'ignore' : hasSeveral ? 'majority' : 'respect',
       steps,
       wayOn: 'To continue, run it again.',
       outcome: () => already ?? joinOutcomes(outcomes),
@@ -85,7 +100,12 @@ const act: Change<Action, Facts, ActionContext> = {
 /** Throws FailureError `notFound`. */
 export async function previewAction(parts: Looking<ActionContext>, action: Action): Promise<Consequence> {
   const { facts, plan } = await planChange(parts, act, { order: action });
-  return { ...facts.consequence, refusals: (plan.refusals ?? []).map(textOf) };
+  const shown = { ...facts.consequence, refusals: (plan.refusals ?? []).map(textOf) };
+  const kind = kindOf(action);
+  if ('runs' in kind) return { ...shown, runs: await kind.runs(parts, action) };
+  if (facts.done.length === 0) return shown;
+  const warnings = [...shown.warnings, 'This continues an interrupted run, after the steps that it has done.'];
+  return { ...shown, warnings, runs: facts.left.flatMap(({ says }) => says) };
 }
 
 /** Without a consent, any outage is accepted. Throws FailureError `refused`, `consentOutdated`, `notFound`. */

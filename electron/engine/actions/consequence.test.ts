@@ -257,10 +257,5 @@ describe('what would happen', () => {
     expect(told).toMatchObject({ refusals: [], undo: null, after: { working: 0, writable: false } });
     expect(told.warnings).toContain('The data of orders is deleted on every node (12 keys).');
     expect(told.warnings).toContainEqual(expect.stringContaining('any earlier ones on its hosts are deleted'));
-    expect(told.runs.filter((one) => one.host === 'host-2').map((one) => one.what)).toEqual([
-      `stop node-2 and delete ~/.synod/nodes/${nodeIdOf(2)}`,
-      'remove the programs (runtime, release) in ~/.synod that no other node there uses',
-      'check that nothing of it is left',
-    ]);
   });
 });

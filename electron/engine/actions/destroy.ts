@@ -1,5 +1,4 @@
 /** Removing a cluster from its hosts, with its data. */
-import { hostPlace } from '../../../cluster-node/contract/host-layout.ts';
 import { sayFateOfBackups } from '../status/backups-view.ts';
 import type { ClusterStatus } from '../status/cluster-status.ts';
 import type { ActionKind, ActionOf } from './action-kind.ts';
@@ -13,6 +12,7 @@ export const clusterDestroy: ActionKind<ActionOf<'clusterDestroy'>> = {
   offers: ({ cluster }) => [{ kind: 'clusterDestroy', clusterId: cluster.clusterId, confirmName: '' }],
   endsOrders: true,
   consequence: (status, { confirmName }) => destruction(status, confirmName),
+  runs: (port, { clusterId }) => port.previewDestruction(clusterId),
   begin: (port, action) => port.destroyCluster(action),
 };
 
@@ -20,8 +20,6 @@ function destruction(status: ClusterStatus, confirmName: string): Draft {
   const { cluster, hosts } = status;
   const unreachable = status.members.filter((member) => !hosts.get(member.hostId)?.agentConnected);
   const keys = Math.max(0, ...status.members.map((member) => member.observation?.sample?.keys ?? 0));
-  const place = hostPlace(cluster.place, '~');
-  const programs = cluster.place === 'home' ? '~/.synod' : '/opt/synod';
   return {
     refusals:
       confirmName === cluster.name
@@ -32,17 +30,6 @@ function destruction(status: ClusterStatus, confirmName: string): Draft {
       ...sayFateOfBackups(cluster),
       ...unreachable.map((member) => `${member.name} cannot be reached now: its files stay on its host.`),
     ],
-    runs: status.members.flatMap((member) => {
-      const host = hosts.get(member.hostId)?.name ?? member.hostId;
-      const { configDir, stateDir } = place.node(member.nodeId);
-      const folders = configDir === stateDir ? configDir : `${configDir} and ${stateDir}`;
-      return [
-        { host, what: `stop ${member.name} and delete ${folders}` },
-        ...(cluster.place === 'system' ? [{ host, what: 'remove the timer that reads the drives for it' }] : []),
-        { host, what: `remove the programs (runtime, release) in ${programs} that no other node there uses` },
-        { host, what: 'check that nothing of it is left' },
-      ];
-    }),
     after: { alive: [], unheard: [], cut: [], impairments: [], leader: null },
     interruptionMs: 0,
     quorumBackMs: null,

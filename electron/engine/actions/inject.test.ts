@@ -137,17 +137,16 @@ describe('faults', () => {
     perform((run) => {
       const status = () => clusterStatusOf(port.observed(clusterId));
       const nodes = { ...port, leaders: new LeaderChanges(port.clock), status };
-      const destroyCluster = () => {
-        throw new Error('nothing is destroyed here');
+      const unused = () => {
+        throw new Error('no fault needs this');
       };
       return runInDrill(
         {
           faults: port,
           nodes,
-          destroyCluster,
-          abandon: destroyCluster,
-          abandonOrder: destroyCluster,
-          disarm: destroyCluster,
+          abandon: unused,
+          abandonOrder: unused,
+          disarm: unused,
         },
         run,
         { action, consent: consentOf(nodes.status(), { outage: true }) },

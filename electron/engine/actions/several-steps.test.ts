@@ -20,10 +20,11 @@ function setUp(ends: readonly (Outcome | FailureError)[], lifecycle: StoredClust
   const nodes = new ScriptedCluster({ voters: 3 });
   const note = async (what: string) => void nodes.happened.push(what);
   const steps = ends.map(
-    (end, at): ActionStep => ({
+    (_, at): ActionStep => ({
       title: 'Act',
-      says: [],
-      run: () => note(`step ${at + 1}`).then(() => (end instanceof FailureError ? Promise.reject(end) : end)),
+      says: [{ host: 'host-2', what: 'act' }],
+      run: () =>
+        note(`step ${at + 1}`).then(() => (ends[at] instanceof FailureError ? Promise.reject(ends[at]) : ends[at]!)),
     }),
   );
   const original = { ...kindOf(restart) };
@@ -40,16 +41,18 @@ function setUp(ends: readonly (Outcome | FailureError)[], lifecycle: StoredClust
     succeed: async () => {},
     fail: async () => {},
   });
+  const context = fleetContext(nodes.clock);
   const parts = {
-    ...fleetContext(),
-    store: { cluster: () => cluster },
+    ...context,
+    store: Object.assign(context.store, { cluster: () => cluster }),
+    previewDestruction: () => [{ host: 'host-1', what: 'delete' }],
     faults: { observed: () => ({ ...example, cluster }) },
     nodes,
     newClaim,
     refuseWhileHeld: () => note('looks for a lock'),
   } as unknown as ActionContext;
   const act = async (order: Action) => parts.operations.settled((await beginAction(parts, { order })).operationId);
-  return { parts, act, happened: nodes.happened };
+  return { parts, act, nodes, happened: nodes.happened };
 }
 
 it("one step only respects the hosts' lock", async () => {
@@ -80,6 +83,36 @@ it('no step follows one whose outcome is unknown', async () => {
   expect(await act(restart)).toMatchObject({ state: 'unknown', outcome: 'One. Perhaps.' });
 });
 
+/** The second of three equal steps is interrupted once. */
+async function interrupted(agoMs = 0) {
+  const ends: Outcome[] = ['One.', { state: 'unknown', outcome: 'Perhaps.' }, 'Three.'];
+  const under = setUp(ends);
+  under.nodes.nowUnixMs -= agoMs;
+  await under.act(restart);
+  under.nodes.nowUnixMs += agoMs;
+  ends[1] = 'Two.';
+  return under;
+}
+
+it('the same action shows and does only what an interrupted one has left, and all the next time', async () => {
+  const { parts, act } = await interrupted();
+  expect((await previewAction(parts, restart)).runs).toHaveLength(2);
+  expect((await previewAction(parts, { ...restart, nodeId: nodeIdOf(3) })).runs).toHaveLength(3);
+  expect((await act(restart)).outcome).toBe('Two. Three.');
+  expect((await act(restart)).outcome).toBe('One. Two. Three.');
+});
+
+it('an interrupted action begins anew after another operation', async () => {
+  const { act } = await interrupted();
+  await act({ kind: 'nodeStart', clusterId, nodeId: nodeIdOf(2) });
+  expect((await act(restart)).outcome).toBe('One. Two. Three.');
+});
+
+it('an interrupted action begins anew after an hour', async () => {
+  const { act } = await interrupted(3_600_000);
+  expect((await act(restart)).outcome).toBe('One. Two. Three.');
+});
+
 it('no step runs if there is nothing to do', async () => {
   const { act, happened } = setUp([]);
   const { outcome } = await act({ kind: 'nodeStart', clusterId, nodeId: nodeIdOf(2) });
@@ -95,6 +128,7 @@ it('no step runs beside an unfinished destruction, except to heal', async () => 
 it('an action that another change carries out is still held to its refusals and its consent', async () => {
   const { parts } = setUp([]);
   const order = { kind: 'clusterDestroy', clusterId, confirmName: 'orders' } as const;
+  expect((await previewAction(parts, order)).runs).toEqual([{ host: 'host-1', what: 'delete' }]);
   const consent = { ...presentFacts(parts.nodes.status(clusterId)), generation: 2 };
   await expect(beginAction(parts, { order, consent })).rejects.toMatchObject({ failure: { kind: 'consentOutdated' } });
   await expect(beginAction(parts, { order: { ...order, confirmName: 'other' } })).rejects.toMatchObject({

@@ -88,6 +88,8 @@ export interface Step<Context extends RunnerContext> {
   readonly risk: Risk;
   /** Its lines in the preview. */
   readonly says?: string | readonly string[];
+  /** Likewise, for a preview that lists them by host. */
+  readonly saysOnHosts?: readonly { readonly host: string; readonly what: string }[];
   /** Its rows in the operation. They are announced before the first step, and `run` fills them. */
   readonly rows?: readonly StepName[];
   /** It stops this node first. The runner holds that to the consent and takes the nodes' lock (`stop-voter.ts`). */

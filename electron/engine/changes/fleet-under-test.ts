@@ -10,9 +10,9 @@ import { observedExample } from '../status/observed-example.ts';
 import { storedClusterSchema } from '../store/records.ts';
 import { FleetStore } from '../store/store.ts';
 
-export function fleetContext() {
+export function fleetContext(clock = () => 1) {
   const dir = mkdtempSync(join(tmpdir(), 'synod-change-'));
-  const services = { clock: () => 1, log: pino({ enabled: false }) };
+  const services = { clock, log: pino({ enabled: false }) };
   const store = new FleetStore({ ...services, path: join(dir, 'fleet.db') });
   const operations = new Operations({ ...services, store });
   onTestFinished(async () => {

@@ -69,9 +69,6 @@ export class Drills {
       abandonOrder: () => {
         throw new Error('no step of a drill abandons a change');
       },
-      destroyCluster: () => {
-        throw new Error('no step of a drill destroys a cluster');
-      },
     };
   }
 

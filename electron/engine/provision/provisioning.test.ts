@@ -1,11 +1,13 @@
 import { describe, expect, it } from 'vitest';
+import { fleetContext } from '../changes/fleet-under-test.ts';
 import { clusterStatusOf } from '../status/cluster-status.ts';
 import { NOW, observedExample } from '../status/observed-example.ts';
 import { type StoredCluster, storedClusterSchema } from '../store/records.ts';
 import { followHost } from './host-change.ts';
 import { create } from './new-cluster.ts';
 import { type ApplyFacts, planApply } from './provisioning.ts';
-import { abandonDestruction, destroy } from './rollout/removal.ts';
+import { nodes } from './rollout/nodes-under-test.ts';
+import { abandonDestruction, destroy, previewDestruction } from './rollout/removal.ts';
 import { restart } from './rollout/restart.ts';
 import { type ClusterWork, openRollout } from './rollout/rollout.ts';
 
@@ -127,7 +129,7 @@ describe('a creation', () => {
 
 describe('a destruction', () => {
   const planOf = (changed: Partial<StoredCluster>) =>
-    destroy.plan({ clusterId }, { before: { ...orders, ...changed }, hosts });
+    destroy.plan({ clusterId }, { before: { ...orders, ...changed }, nodes });
 
   it("needs the cluster's name, and the lock of the hosts that answer", () => {
     expect(planOf({})).toMatchObject({ confirms: { name: 'orders' }, lock: 'reachable' });
@@ -141,6 +143,31 @@ describe('a destruction', () => {
   ] as const)('of %o keeps the way back to %s', ([before, beforeDestroy]) => {
     expect(planOf(before).cluster).toMatchObject({ lifecycle: 'destroying', beforeDestroy });
   });
+
+  it.for([
+    ['home', '~/.synod/nodes/ID', [], '~/.synod'],
+    [
+      'system',
+      '/etc/synod/nodes/ID, /var/lib/synod/ID',
+      ['remove the timer that reads the drives for it'],
+      '/opt/synod',
+    ],
+  ] as const)(
+    'in the place %s shows all that it deletes, also of a former member',
+    async ([place, own, timer, programs]) => {
+      const { member, host } = nodes[1]!;
+      const former = { ...member, isLeaving: true, dataFolder: '/srv' };
+      const store = { cluster: () => ({ ...orders, place }), listNodes: () => [former] };
+      const parts = { ...fleetContext(), store, hosts: { get: () => host } } as unknown as ClusterWork['parts'];
+      const lines = [
+        `stop node-2 and delete ${own} and /srv/synod/ID`.replaceAll('ID', member.nodeId),
+        ...timer,
+        `remove the programs (runtime, release) in ${programs} that no other node there uses`,
+        'check that nothing of it is left',
+      ];
+      expect(await previewDestruction(parts, clusterId)).toEqual(lines.map((what) => ({ host: 'host-2', what })));
+    },
+  );
 
   it('that does not get the lock leaves the cluster as it was', () => {
     const plan = planOf({});

@@ -84,7 +84,7 @@ function data({ place, nodeId, clusterId, isClusterStaying, dataFolders }: GoneI
 }
 
 /** Folder that contains the data, and remains of an interrupted move. */
-function nodeFolderOn(dataFolder: string, nodeId: string): string {
+export function nodeFolderOn(dataFolder: string, nodeId: string): string {
   return parentOf(dataDirOn(dataFolder, nodeId));
 }
 

@@ -1,37 +1,42 @@
 /** Destroys a cluster, or continues that. Members leave the store as soon as their hosts are clean, and the keys last. */
-import type { Change } from '../../changes/change.ts';
+import { hostPlace } from '../../../../cluster-node/contract/host-layout.ts';
+import { listed } from '../../../../cluster-node/contract/wording.ts';
+import { planChange } from '../../changes/admission.ts';
+import type { Change, Looking } from '../../changes/change.ts';
 import { FailureError, failureOf } from '../../failures/failure.ts';
 import { wayToForget } from '../../hosts/host-in-use.ts';
 import { advice, asNextStep, joined, nextStepOf } from '../../status/advice.ts';
-import type { StoredCluster, StoredHost, StoredMember } from '../../store/records.ts';
+import { dataFoldersOf, type StoredCluster, type StoredMember } from '../../store/records.ts';
 import { compareWithCapture, forgetCapture } from '../apply/capture.ts';
 import type { ClusterContext } from '../apply/context.ts';
 import { HostApply, hostStepsOf } from '../apply/host-apply.ts';
 import type { HostWish } from '../apply/host-wish.ts';
-import { isAlone } from '../plan/gone.ts';
+import { isAlone, nodeFolderOn } from '../plan/gone.ts';
 import { forgetKnownRecord } from '../record/known-records.ts';
 import { allHosts } from './all-hosts.ts';
+import type { NodeOnHost } from './node-files.ts';
 import { captureOf } from './phases.ts';
 import { type ClusterWork, type ProvisioningParts, rowsOn, WHOLE } from './rollout.ts';
 
 interface Facts {
   readonly before: StoredCluster;
-  /** One for each node, also for those that were removed and still have files. */
-  readonly hosts: readonly Pick<StoredHost, 'hostId' | 'name'>[];
+  /** Also those that were removed and still have files. */
+  readonly nodes: readonly NodeOnHost[];
 }
 
 export const destroy: Change<{ clusterId: string }, Facts, ProvisioningParts> = {
   name: 'destroy',
   observe: (parts, { clusterId }) => ({
     before: parts.store.cluster(clusterId),
-    hosts: parts.store.listNodes(clusterId).map(({ hostId }) => parts.hosts.get(hostId)),
+    nodes: parts.store.listNodes(clusterId).map((member) => ({ member, host: parts.hosts.get(member.hostId) })),
   }),
-  plan(_, { before, hosts }) {
+  plan(_, { before, nodes }) {
+    const hosts = nodes.map(({ host }) => host);
     const { name, clusterId, place, lifecycle } = before;
     const beforeDestroy = lifecycle === 'destroying' ? before.beforeDestroy : lifecycle;
     const cluster: StoredCluster = { ...before, lifecycle: 'destroying', beforeDestroy };
     const count = new Set(hosts.map(({ hostId }) => hostId)).size;
-    const gone = `${name} is gone from ${count === 1 ? 'its host' : `all ${count} hosts`}.`;
+    const gone = `${name} is gone from ${count === 1 ? 'its host' : count === 0 ? 'its hosts' : `all ${count} hosts`}.`;
     const proofs: string[] = [];
     let isBegun = false;
     return {
@@ -50,6 +55,7 @@ export const destroy: Change<{ clusterId: string }, Facts, ProvisioningParts> = 
         {
           title: 'Take the nodes off their hosts',
           risk: 'touchesData',
+          saysOnHosts: nodes.flatMap((node) => sayTakingOff(before, node)),
           rows: [{ ...WHOLE, step: 'Lock' }, ...hosts.flatMap((host) => rowsOn([host], ...hostStepsOf('gone', place)))],
           run(work) {
             isBegun = true;
@@ -66,6 +72,23 @@ export const destroy: Change<{ clusterId: string }, Facts, ProvisioningParts> = 
     };
   },
 };
+
+export async function previewDestruction(parts: Looking<ProvisioningParts>, clusterId: string) {
+  const { plan } = await planChange(parts, destroy, { order: { clusterId } });
+  return plan.steps.flatMap(({ saysOnHosts = [] }) => saysOnHosts);
+}
+
+function sayTakingOff({ place }: StoredCluster, { member, host }: NodeOnHost) {
+  const { configDir, stateDir } = hostPlace(place, '~').node(member.nodeId);
+  const chosen = dataFoldersOf(member).map((folder) => nodeFolderOn(folder, member.nodeId));
+  const programs = place === 'home' ? '~/.synod' : '/opt/synod';
+  return [
+    `stop ${member.name} and delete ${listed([...new Set([configDir, stateDir, ...chosen])])}`,
+    ...(place === 'system' ? ['remove the timer that reads the drives for it'] : []),
+    `remove the programs (runtime, release) in ${programs} that no other node there uses`,
+    'check that nothing of it is left',
+  ].map((what) => ({ host: host.name, what }));
+}
 
 /** For a destruction that has deleted nothing. Changes no host. */
 export const abandonDestruction: Change<{ clusterId: string }, StoredCluster, ProvisioningParts> = {
