@@ -1,12 +1,19 @@
-import type { ClusterView } from '../../../electron/contract/model.ts';
+import type { ClusterView, NodeView } from '../../../electron/contract/model.ts';
+import { inRestartOrder } from '../../../electron/contract/restart-order.ts';
 import { Sentences } from '../../ui/sentences.tsx';
 import { Swatch } from '../../ui/swatch.tsx';
 import { plural } from '../../words/format.ts';
 
+/** A node whose host does not answer is not restarted at all. */
+const OUT = new Set<NodeView['condition']>(['minority', 'paused', 'stopped', 'failed', 'starting']);
+
 /** Explains a restart of all nodes one by one: the order, and how many failures the quorum tolerates meanwhile. */
 export function InTurn({ cluster }: { cluster: ClusterView }) {
   const { nodes, leader, quorum } = cluster;
-  const order = nodes.toSorted((a, b) => rank(a.nodeId, leader?.nodeId) - rank(b.nodeId, leader?.nodeId));
+  const order = inRestartOrder(nodes, ({ nodeId, condition }) => ({
+    works: !OUT.has(condition),
+    leads: nodeId === leader?.nodeId,
+  }));
   const left = quorum.working - 1 - quorum.size;
   const warning =
     quorum.voters - 1 < quorum.size
@@ -41,8 +48,4 @@ export function InTurn({ cluster }: { cluster: ClusterView }) {
       </p>
     </>
   );
-}
-
-function rank(nodeId: string, leaderId: string | undefined): number {
-  return nodeId === leaderId ? 1 : 0;
 }

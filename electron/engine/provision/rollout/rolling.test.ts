@@ -85,3 +85,16 @@ it.for([true, false])('rolls back without restarting a node that the quorum need
 it('rolls back a node that the quorum can spare, within the turn', async () => {
   expect((await rollback(5, { isSeen: true })).after).toEqual(['takeTurn', 'restarts 2', 'releaseTurn']);
 });
+
+it('restarts a node that does not work first', async () => {
+  const cluster = new ScriptedCluster({ voters: 5, change: { 3: down('stopped') } });
+  await restartInTurn(cluster, { clusterId, turns: [turnOf(cluster, 2), turnOf(cluster, 3)] }, run);
+  expect(cluster.happened.filter((what) => what.startsWith('restarts'))).toEqual(['restarts 3', 'restarts 2']);
+});
+
+it('ends without a wait, a further restart or a rollback when it is stopped', async () => {
+  const [cluster, stop] = [new ScriptedCluster({ voters: 3 }), new AbortController()];
+  const turns = [turnOf(cluster, 2, () => stop.abort()), turnOf(cluster, 3)];
+  await expect(restartInTurn(cluster, { clusterId, turns }, { ...run, signal: stop.signal })).rejects.toThrow('abort');
+  expect(cluster.happened.filter((what) => !what.endsWith('Turn'))).toEqual(['restarts 2']);
+});

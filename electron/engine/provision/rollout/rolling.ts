@@ -5,7 +5,8 @@
  */
 import { listed } from '../../../../cluster-node/contract/wording.ts';
 import type { Consent } from '../../../contract/consent.ts';
-import { requireCatchUp } from '../../changes/catch-up.ts';
+import { inRestartOrder } from '../../../contract/restart-order.ts';
+import { awaitCatchUp, requireCatchUp } from '../../changes/catch-up.ts';
 import { consentOf, needsEveryVoter } from '../../changes/consent.ts';
 import { follow, headNow, memberOf } from '../../changes/follow.ts';
 import { heirOf, runFailover } from '../../actions/hand-over.ts';
@@ -19,7 +20,6 @@ import { isCutByFault } from '../../status/cluster-health.ts';
 import type { ClusterStatus } from '../../status/cluster-status.ts';
 import type { StoredMember } from '../../store/records.ts';
 
-const LEVEL_WITHIN_MS = 60_000;
 /** Number of unexpected changes of leader before the operation fails. */
 const HAND_OVERS = 10;
 /** How long to wait for the first sample of nodes that were just started. */
@@ -59,6 +59,7 @@ export async function restartInTurn(port: NodePort, rolling: Rolling, run: Opera
   const restarts: Restarts = { verb: 'restart', consent, away, signal: run.signal };
   try {
     for (let lost = 0; left.length > 0; ) {
+      run.signal.throwIfAborted();
       const turn = next(found, left);
       const stop = { ...restarts, nodeId: turn.member.nodeId };
       // Even where writes may stop, a node that is about to work again can prevent that.
@@ -89,14 +90,11 @@ async function leaderAwaited(port: NodePort, clusterId: string, { signal }: Oper
   return status ?? port.status(clusterId);
 }
 
-/**
- * The next node. First those that do not work, because restarting them costs nothing and the others may need them.
- * Then followers.
- */
-function next(status: ClusterStatus, left: readonly Turn[]): Turn {
-  const isOut = ({ member }: Turn) => !status.working.includes(member.memberSlot);
-  const isFollower = ({ member }: Turn) => member.memberSlot !== status.leader?.memberSlot;
-  const turn = left.find(isOut) ?? left.find(isFollower) ?? left[0];
+function next({ working, leader }: ClusterStatus, left: readonly Turn[]): Turn {
+  const [turn] = inRestartOrder(left, ({ member: { memberSlot } }) => ({
+    works: working.includes(memberSlot),
+    leads: memberSlot === leader?.memberSlot,
+  }));
   if (turn === undefined) throw new RangeError('no turn is left');
   return turn;
 }
@@ -216,14 +214,18 @@ async function restartBack(
     consent: { clusterId },
   } = stop;
   const before = port.status(clusterId);
-  const { service, memberSlot } = memberOf(before, nodeId);
-  const isBack = (now: ClusterStatus) =>
-    now.working.includes(memberSlot) && memberOf(now, nodeId).sample?.pid !== service?.pid;
+  const { service } = memberOf(before, nodeId);
   let isStopped = false;
   const work = async () => {
     isStopped = true;
     await again();
-    await follow(port, { clusterId, timeoutMs: LEVEL_WITHIN_MS, signal: run.signal }, (now) => isBack(now) || null);
+    await awaitCatchUp(port, {
+      clusterId,
+      nodeId,
+      head: headNow(before),
+      exceptPid: service?.pid ?? null,
+      signal: run.signal,
+    });
   };
   try {
     // A node that does not run is only started, and the cluster may need just that.
