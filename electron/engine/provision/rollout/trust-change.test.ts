@@ -15,7 +15,11 @@ function planOf(change: TrustChange, given: Partial<Parameters<typeof trustChang
 
 it('shows what it does, and needs no majority', () => {
   const plan = planOf(revocation);
-  expect(previewOfPlan(plan)).toMatchObject({ steps: meaning.runs, warnings: meaning.warnings, refusals: [] });
+  expect(previewOfPlan(plan)).toMatchObject({
+    steps: [...meaning.runs, 'The nodes get the change while they run.'],
+    warnings: meaning.warnings,
+    refusals: [],
+  });
   expect(plan.lock).toBe('some');
 });
 

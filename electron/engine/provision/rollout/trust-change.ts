@@ -20,6 +20,7 @@ import { explained, type NodeFacts, observeNodes, type Recipients, sayLeftOut } 
 import type { ClusterStep, ClusterWork, ProvisioningParts } from './rollout.ts';
 
 const HEARD_WITHIN_MS = 5000;
+const BRING = 'The nodes get the change while they run.';
 
 interface Facts extends NodeFacts {
   readonly meaning: TrustPlan;
@@ -61,7 +62,7 @@ export const trustChange: Change<TrustQuestion, Facts, ProvisioningParts> = {
       lock: 'some',
       steps: [
         { title: 'Store the trust', risk: 'changesHost', says: meaning.runs, run: (work) => storeTrust(work, change) },
-        ...install.map((step) => explained(step, notTaken)),
+        ...install.map((step, at) => ({ ...explained(step, notTaken), ...(at === 0 && { says: BRING }) })),
         ...(isRevocation ? [] : [noteLeftOut(hosts)]),
       ],
       outcome({ run }) {
