@@ -82,7 +82,8 @@ function resume(parts: ProvisioningParts, clusterId: string): Promise<Operation>
 /** Throws FailureError `badBackup`, `refused`, `busy`. */
 export async function beginRestoreAsNew(parts: ProvisioningParts, request: RestoreRequest) {
   const manifest = await readBackup(request.path);
-  const operation = await beginChange(parts, restoreAsNew, { order: { ...request, manifest } });
+  const release = await parts.seeds.newClusters.enter();
+  const operation = await beginChange(parts, restoreAsNew, { order: { ...request, manifest } }).finally(release);
   return { operation, clusterId: started(operation).clusterId, manifest };
 }
 

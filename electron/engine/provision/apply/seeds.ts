@@ -11,6 +11,7 @@ import type { BackupContent, RestoreRequest } from '../../../contract/backup.ts'
 import { readBackup } from '../../backup/backup-file.ts';
 import { syncFolder } from '../../computer/private-files.ts';
 import { FailureError } from '../../failures/failure.ts';
+import { ConcurrencyLimit } from '../../ssh/basics/concurrency-limit.ts';
 import { generationOf, type StoredCluster, seedSchema } from '../../store/records.ts';
 import type { FleetStore } from '../../store/store.ts';
 import type { SeedFile } from '../plan/desired.ts';
@@ -19,6 +20,8 @@ import type { HostWish } from './host-wish.ts';
 const SEEDS = 'seed';
 
 export class Seeds {
+  /** Restores as new begin one at a time. Equal plans have the same cluster id, and so the same file. */
+  readonly newClusters = new ConcurrencyLimit(1);
   readonly #store: FleetStore;
   readonly #clustersDir: string;
 
