@@ -36,7 +36,9 @@ function fleet(second: Partial<Identity> & { isOfLab?: boolean; isInMaintenance?
       hostId: idOf(name),
       name,
       identify: async () => ({ ...seen }),
-      check: async () => {},
+      check: async () => {
+        if (state.fails(`check ${name}`)) throw new Error('check failed');
+      },
       turns: async () => ({ take: () => act('take'), release: () => act('release') }),
       run: async () => void (await act('run')),
       reboot: async () => {
@@ -130,4 +132,13 @@ test('a second reboot of a host is refused while the first runs', async () => {
     { reason: { failure: { kind: 'busy' } } },
     { status: 'fulfilled' },
   ]);
+});
+
+test('a continued reboot checks its host again', async () => {
+  const { state, reboot } = fleet();
+  state.fails = (act) => act === 'reboot a';
+  await expect(reboot()).rejects.toThrow('reboot failed');
+  state.fails = (act) => act === 'check a';
+  await expect(reboot()).rejects.toThrow('check failed');
+  expect(state.did).not.toContain('reboot a');
 });

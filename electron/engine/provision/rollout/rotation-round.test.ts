@@ -89,3 +89,20 @@ it('keeps an authority whose key is lost until the replacement is finished', () 
   expect(story({ former: 'shown' })).toBe('files majority clients => keptFormer');
   expect(story({ former: 'shown' }, { finish: true })).toBe(`begin trustBoth: files handOut: clients ${AFTER_PAUSE}`);
 });
+
+it('begins an interrupted renewal anew', () => {
+  expect(story({ rotation: { formatVersion: 1, authority: false, phase: 'settle', startedAtUnixMs: 0 } })).toBe(
+    RENEWAL,
+  );
+});
+
+it('advises no pause after a failure beside a lost authority, because that round has none', async () => {
+  const progress: Progress = { hosts: certificateHosts([]), renewed: new Set(), ending: 'renewed' };
+  const wanted = { authority: false, finish: false };
+  const order = { clusterId: cluster.clusterId, authority: true, hold: true, wanted, progress };
+  const { steps } = rotationRound.plan(order, { cluster, keys: { ...healthy, former: 'shown' } });
+  const work = { cluster, run: { signal: new AbortController().signal } } as ClusterWork;
+  await expect(steps.find(({ title }) => title.includes('most nodes'))?.run(work)).rejects.toMatchObject({
+    failure: { remedies: [{ kind: 'continueAuthority' }] },
+  });
+});

@@ -83,3 +83,8 @@ it('runs beside an unfinished order only as a repair, and never beside a destruc
   const cases: Given[] = [{}, { needsRepair: true }, { needsRepair: true, cluster: destroying }];
   expect(cases.map((given) => planOf({}, given).unfinished)).toEqual([undefined, 'judged', undefined]);
 });
+
+it('says in its title when it takes the cluster from the holder of the key', () => {
+  const plans = [planOf({ authority: true }, lost), planOf({ authority: true }), planOf({}, lost)];
+  expect(plans.map(({ title }) => title.endsWith('without its key'))).toEqual([true, false, false]);
+});
