@@ -111,8 +111,8 @@ test('a relay may take minutes to greet, and a repeated mail has the same id', a
   onTestFinished(() => timers.mockRestore());
   const ids: string[] = [];
   const greet = (socket: Socket) => {
-    // The wait for the greeting has begun once a timer is longer than the one for connecting.
-    if (!timers.mock.calls.some(([, ms = 0]) => ms > 10_000)) return void setImmediate(greet, socket);
+    // The library's second long timer is the one for the greeting.
+    if (timers.mock.calls.filter(([, ms = 0]) => ms > 10_000).length < 2) return void setImmediate(greet, socket);
     vi.advanceTimersByTime(290_000);
     socket.write('220 ready\r\n');
   };

@@ -1,10 +1,19 @@
 /** A cluster's alerts as console and command line show them. This holds no secret. */
 import * as z from 'zod';
-import { firingAlertSchema } from '../../cluster-node/contract/alerts.ts';
+import type { WebhookFormat } from '../../cluster-node/contract/alert-settings.ts';
+import { deliveryCauseSchema, firingAlertSchema } from '../../cluster-node/contract/alerts.ts';
+import { proxySchema } from '../../cluster-node/contract/outbound.ts';
 
 export const receiverKinds = ['alertmanager', 'webhook', 'mail', 'heartbeat'] as const;
 
-export const alertsViewSchema = z.object({
+export const formatLabels: Readonly<Record<WebhookFormat, string>> = {
+  alertmanager: 'Alertmanager, Slack or Mattermost',
+  teams: 'Teams',
+  discord: 'Discord',
+  'google-chat': 'Google Chat',
+};
+
+const alertsViewSchema = z.object({
   receivers: z.array(
     z.object({
       name: z.string(),
@@ -12,7 +21,14 @@ export const alertsViewSchema = z.object({
       /** Where it is, without the path of a URL. */
       target: z.string(),
       /** The nodes that do not reach it now. */
-      failures: z.array(z.object({ node: z.string(), sinceUnixMs: z.number(), reason: z.string() })),
+      failures: z.array(
+        z.object({
+          node: z.string(),
+          sinceUnixMs: z.number(),
+          reason: z.string(),
+          cause: deliveryCauseSchema.optional(),
+        }),
+      ),
     }),
   ),
   /** Those in force. `host` null: the whole cluster. */
@@ -23,3 +39,6 @@ export const alertsViewSchema = z.object({
   consoleUrl: z.string().nullable(),
 });
 export type AlertsView = z.infer<typeof alertsViewSchema>;
+
+/** In a cluster's view. */
+export const alertViewFields = { alerts: alertsViewSchema.optional(), proxy: proxySchema.optional() };

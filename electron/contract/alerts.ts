@@ -4,11 +4,14 @@ import {
   type MailReceiver,
   mailAddressSchema,
   receiverNameSchema,
+  webhookFormats,
 } from '../../cluster-node/contract/alert-settings.ts';
 import { alertAfterBounds, alertTestSchema } from '../../cluster-node/contract/alerts.ts';
 import { hostAddressSchema, within } from '../../cluster-node/contract/node-config.ts';
 import { call } from './call.ts';
+import { mailAddressesIn } from './mail-addresses.ts';
 import { clusterIdSchema, hostIdSchema } from './model.ts';
+import { newProxySchema } from './proxy.ts';
 
 export const silenceBounds = { min: 1000, max: 30 * 86_400_000 };
 
@@ -56,6 +59,21 @@ export function mailServerText({ host, port, tls }: MailServer): string {
   return `${scheme}//${host.includes(':') ? `[${host}]` : host}:${port}`;
 }
 
+const mailText = z.string().max(10_000);
+export const recipientsOfMail = z
+  .array(mailText)
+  .transform((texts) => mailAddressesIn(texts.join()))
+  .pipe(z.array(mailAddressSchema).min(1, 'give a recipient').max(20, 'give at most 20 recipients'));
+export const senderOfMail = mailText.transform((text) => mailAddressesIn(text).join()).pipe(mailAddressSchema);
+
+export const headerNameSchema = z
+  .string()
+  .regex(/^[\w-]{1,100}$/, "give only the header's name, such as X-Api-Key; its value is the token")
+  .refine(
+    (name) => !/^(host|connection|expect|upgrade|(content|transfer|proxy)-.*)$/i.test(name),
+    'this header cannot carry a token',
+  );
+
 const common = {
   /** Absent: its kind. */
   name: receiverNameSchema.optional(),
@@ -64,14 +82,40 @@ const common = {
 };
 
 export const newReceiverSchema = z.discriminatedUnion('kind', [
-  z.object({ ...common, kind: z.enum(['alertmanager', 'webhook', 'heartbeat']), url: httpUrlSchema }),
+  z
+    .object({
+      ...common,
+      kind: z.enum(['alertmanager', 'webhook', 'heartbeat']),
+      url: httpUrlSchema,
+      /** Absent: chosen by the address. */
+      format: z.enum(webhookFormats).optional(),
+      /** Sent as the value of `header`. Without that, as a bearer token. */
+      token: z
+        .string()
+        .trim()
+        .regex(/^[ -~]{1,8000}$/, 'a token is one line of up to 8,000 ASCII characters')
+        .optional(),
+      header: headerNameSchema.optional(),
+    })
+    .refine(({ kind, format }) => kind === 'webhook' || format === undefined, {
+      path: ['format'],
+      message: 'only a webhook has a format',
+    })
+    .refine(({ header, token }) => header === undefined || token !== undefined, {
+      path: ['header'],
+      message: 'a header needs a token as its value',
+    })
+    .refine(
+      ({ url, token, header = 'authorization' }) => !(token && urlIn(url)?.username && /^authorization$/i.test(header)),
+      { path: ['token'], message: 'give either a login in the URL or a token' },
+    ),
   z
     .object({
       ...common,
       kind: z.literal('mail'),
-      to: z.array(mailAddressSchema).min(1).max(20),
+      to: recipientsOfMail,
       /** Absent: the first of `to`. */
-      from: mailAddressSchema.optional(),
+      from: senderOfMail.optional(),
       smtp: z.string().refine((text) => mailServerIn(text) !== null, `give the mail server as ${SMTP_FORMS}`),
       user: z
         .string()
@@ -101,6 +145,8 @@ const alertChangeSchema = z.discriminatedUnion('kind', [
     afterMs: within(alertAfterBounds).optional(),
     consoleUrl: consoleUrlSchema.nullable().optional(),
   }),
+  /** Backups to S3 take it too. null: no proxy. */
+  z.object({ kind: z.literal('proxy'), proxy: newProxySchema.nullable() }),
 ]);
 export type AlertChange = z.infer<typeof alertChangeSchema>;
 

@@ -1,9 +1,16 @@
 /** The section `alerts` of a cluster file. Silences are not in it, because they end by themselves. */
 import * as z from 'zod';
-import { MOST_RECEIVERS, mailAddressSchema, receiverNameSchema } from '../../cluster-node/contract/alert-settings.ts';
+import { MOST_RECEIVERS, receiverNameSchema, webhookFormats } from '../../cluster-node/contract/alert-settings.ts';
 import { alertAfterBounds } from '../../cluster-node/contract/alerts.ts';
 import { receiverKinds } from './alert-view.ts';
-import { consoleUrlSchema, httpUrlSchema, SMTP_FORMS } from './alerts.ts';
+import {
+  consoleUrlSchema,
+  headerNameSchema,
+  httpUrlSchema,
+  recipientsOfMail,
+  SMTP_FORMS,
+  senderOfMail,
+} from './alerts.ts';
 import { readDuration } from './quantities.ts';
 
 /** Stands for the rest of a URL, which may hold a token. */
@@ -18,14 +25,23 @@ const receiverEntry = z
     alertmanager: url('URL of an Alertmanager.'),
     webhook: url('URL of a webhook.'),
     heartbeat: url('URL that is called while clients are served.'),
-    mail: z.array(mailAddressSchema).optional().describe('Recipients of mail.'),
+    mail: z
+      .union([z.array(z.string()), z.string()])
+      .transform((written) => [written].flat())
+      .pipe(recipientsOfMail)
+      .optional()
+      .describe('Recipients of mail.'),
     smtp: z.string().optional().describe(`The mail server: ${SMTP_FORMS}.`),
-    from: mailAddressSchema.optional().describe('Sender of mail. Default: the first recipient.'),
+    from: senderOfMail.optional().describe('Sender of mail. Default: the first recipient.'),
     user: z.string().optional().describe('User at the mail server.'),
     'secret-file': z
       .string()
       .optional()
       .describe('File with the whole URL, or the password. Default: the one that the cluster has.'),
+    format: z.enum(webhookFormats).optional().describe("A webhook's body. Default: chosen by its address."),
+    bearer: z.boolean().optional().describe('Send a bearer token.'),
+    header: headerNameSchema.optional().describe('Send a token as the value of this header.'),
+    'token-file': z.string().optional().describe('File with the token. Default: the one that the cluster has.'),
     ca: z.string().optional().describe("Authorities for the receiver's TLS: PEM, or the path of such a file."),
   })
   .refine((entry) => receiverKinds.filter((kind) => entry[kind] !== undefined).length === 1, {
@@ -33,6 +49,12 @@ const receiverEntry = z
   })
   .refine(({ mail, smtp, from, user }) => (mail ? smtp !== undefined : (smtp ?? from ?? user) === undefined), {
     message: 'mail needs "smtp", and only mail takes "smtp", "from" and "user"',
+  })
+  .refine(({ mail, format, bearer, header }) => !(mail && (format ?? bearer ?? header)), {
+    message: 'mail takes no "format", "bearer" or "header"',
+  })
+  .refine(({ bearer, header, 'token-file': file }) => (bearer ? !header : header || !file), {
+    message: 'a token needs either "bearer: true" or "header"',
   });
 export type ReceiverEntry = z.output<typeof receiverEntry>;
 

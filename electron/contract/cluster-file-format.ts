@@ -17,6 +17,7 @@ import { givenNetworkSchema, type NetworkField, networkTexts } from './host-netw
 import { readLabels } from './labels.ts';
 import { givenJumpsSchema, transportSchema } from './login.ts';
 import { folderSchema, hostAddressSchema, nameSchema, placeSchema } from './model.ts';
+import { proxyEntry } from './proxy.ts';
 import { readDuration, type Unreadable } from './quantities.ts';
 import { KEEP_FORMS, readKeep, showKeep } from './scheduled-backups.ts';
 import {
@@ -228,6 +229,7 @@ export const clusterFileSchema = z
       .describe('Further authorities whose clients are admitted, each a path or a certificate.'),
     hosts: hostEntries.describe('One node runs on each. A name alone stands for a host of the fleet or ~/.ssh/config.'),
     settings: settingEntries.prefault({}).describe('A setting that is left out has its default.'),
+    proxy: proxyEntry.optional().describe('The HTTP proxy for alerts and S3, or "off". Left out: as it is.'),
     alerts: alertEntries.optional().describe('Where the nodes send alerts. Left out: as it is.'),
     backups: backupEntries.optional().describe('Scheduled backups. Without this section, they stay as they are.'),
   })

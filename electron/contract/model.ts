@@ -9,7 +9,7 @@ import { faultKindSchema, linkSchema } from '../../cluster-node/contract/fault.t
 import { layerSchema } from '../../cluster-node/contract/fault-traffic.ts';
 import { hostSampleSchema, nodeSampleSchema, serviceStateSchema } from '../../cluster-node/contract/sample.ts';
 import { addressSchema, givenAddressSchema } from './address.ts';
-import { alertsViewSchema } from './alert-view.ts';
+import { alertViewFields } from './alert-view.ts';
 import { clusterKeysViewSchema } from './certificates.ts';
 import { clientsViewSchema } from '../../cluster-node/contract/client-service.ts';
 import { cautionSchema, diagnosisSchema } from './diagnoses.ts';
@@ -313,7 +313,7 @@ export const clusterViewSchema = z.object({
   /** Missing: unknown. */
   keys: clusterKeysViewSchema.optional(),
   /** Missing: none were ever set. */
-  alerts: alertsViewSchema.optional(),
+  ...alertViewFields,
   /** Engines of earlier releases do not report this. */
   backups: backupsViewSchema.optional(),
   /** What will hurt later: nodes that a logout or a reboot would leave down, alerts that would not arrive. */

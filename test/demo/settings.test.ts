@@ -131,6 +131,11 @@ test('a receiver of alerts reaches the running node, and its secret nothing else
   expect(withToken()).toEqual(['duties.json 600', 'secrets.json 600']);
   await until('the failure to show', async () => (await run('status orders')).includes('do not reach webhook'));
 
+  // The hook stands in for the proxy too, which is asked for whole URLs.
+  await run(`cluster configure orders --proxy http://127.0.0.1:${port}`);
+  expect(await run('alert test orders', 1)).toContain('--proxy-except');
+  expect(paths).toContain(`http://127.0.0.1:${port}/${TOKEN}`);
+
   const { text } = JSON.parse(await run('cluster file orders')) as { text: string };
   expect(text).toContain(`webhook: http://127.0.0.1:${port}/...`);
   const file = join(place, 'orders.yaml');

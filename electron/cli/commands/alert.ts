@@ -1,10 +1,12 @@
 /** `synod alert`: the alerts that a cluster's nodes send by themselves. */
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { alertAfterBounds } from '../../../cluster-node/contract/alerts.ts';
+import { alertAfterBounds, type DeliveryCause } from '../../../cluster-node/contract/alerts.ts';
 import { formatDuration } from '../../../cluster-node/contract/wording.ts';
 import { type AlertChange, consoleUrlSchema, silenceBounds } from '../../contract/alerts.ts';
+import { deliveryAdvice } from '../../contract/delivery-advice.ts';
 import type { FleetSnapshot } from '../../contract/fleet.ts';
 import type { ClusterView } from '../../contract/model.ts';
+import { describeProxy } from '../../contract/proxy.ts';
 import { readDuration } from '../../contract/quantities.ts';
 import { formatTime } from '../../contract/times.ts';
 import { commandLine } from '../again.ts';
@@ -26,6 +28,25 @@ const SILENCE = `
 What is still wrong when the silence ends is reported then. The end of an alert
 that was already sent, and heartbeats, are not held back. A host's silence covers
 its node and the lost margin, but never an outage.`;
+
+const PROXY = 'cluster configure --proxy URL';
+/** The option that mends each cause. */
+const mendedBy: Readonly<Partial<Record<DeliveryCause, string>>> = {
+  untrusted: 'alert add --ca-file FILE',
+  token: 'alert add --token-stdin',
+  wrongFormat: 'alert add --format FORMAT',
+  mailLogin: 'alert add --user NAME --password-stdin',
+  mailAddresses: 'alert add --from ADDRESS',
+  unknownName: PROXY,
+  unreachable: PROXY,
+  proxyUnreachable: PROXY,
+  proxyLogin: 'cluster configure --proxy-user NAME --proxy-password-stdin',
+  proxyRefused: 'cluster configure --proxy-except HOSTS',
+};
+
+function nextStepFor(cause: DeliveryCause): string {
+  return `${deliveryAdvice(cause)}${mendedBy[cause] ? ` See \`${mendedBy[cause]}\`.` : ''}`;
+}
 
 const duration = (bounds: { min: number; max: number }) => (text: string) =>
   accepted(readDuration(text, { ...bounds, step: 1 }));
@@ -68,7 +89,7 @@ export function addAlertCommands(program: Command): void {
       await withEngine(resolveStateDir(options.state), async (client) => {
         const cluster = await observedCluster(client, name);
         const { alerts = { receivers: [], silences: [], firing: null } } = cluster;
-        printResult(options, { ok: true, ...alerts }, () => describeAlerts(cluster));
+        printResult(options, { ok: true, ...alerts, proxy: cluster.proxy }, () => describeAlerts(cluster));
       });
     });
   alert
@@ -81,12 +102,16 @@ export function addAlertCommands(program: Command): void {
       await withEngine(resolveStateDir(options.state), async (client) => {
         const { clusterId } = await observedCluster(client, name);
         const testing = client.alerts.test({ clusterId, receiver: receiver ?? null });
-        const { results } = await waitingFor('the receivers', testing);
+        const results = (await waitingFor('the receivers', testing)).results.map((one) => ({
+          ...one,
+          nextStep: one.cause && nextStepFor(one.cause),
+        }));
+        const nextSteps = new Set(results.flatMap((one) => (one.nextStep ? `${one.receiver}: ${one.nextStep}` : [])));
         const ok = results.every(({ failure }) => failure === null);
         const rows = results
           .toSorted((a, b) => a.receiver.localeCompare(b.receiver))
           .map((one) => [one.receiver, one.node, one.failure === null ? 'taken' : `failed: ${one.failure}`]);
-        printResult(options, { ok, results }, () => table(['receiver', 'from', 'result'], rows));
+        printResult(options, { ok, results }, () => [table(['receiver', 'from', 'result'], rows), ...nextSteps]);
         if (!ok) process.exitCode = 1;
       });
     });
@@ -120,7 +145,7 @@ export function addAlertCommands(program: Command): void {
     });
 }
 
-function describeAlerts({ name, alerts }: ClusterView): Lines {
+function describeAlerts({ name, alerts, proxy }: ClusterView): Lines {
   if (!alerts?.receivers.length)
     return `${name} sends no alerts. To add a receiver: ${commandLine(['alert', 'add', name, '--webhook', 'URL'])}`;
   const { receivers, silences, firing, afterMs, consoleUrl: url } = alerts;
@@ -130,6 +155,7 @@ function describeAlerts({ name, alerts }: ClusterView): Lines {
       receivers.map((one) => [one.name, one.kind, one.target]),
     ),
     `Problems are reported after ${formatDuration(afterMs)}. Messages link to ${url ?? 'the desktop application'}.`,
+    proxy ? `proxy: ${describeProxy(proxy)}` : [],
     receivers.flatMap(({ name: receiver, failures }) =>
       failures.map((one) => `failing: ${one.node} to ${receiver} since ${formatTime(one.sinceUnixMs)}: ${one.reason}`),
     ),

@@ -4,11 +4,13 @@ import { timeoutBounds } from '../../../cluster-node/contract/node-config.ts';
 import { describeSettings } from '../../contract/settings.ts';
 import { type GlobalOptions, note, printResult, UsageError, withEngine } from '../context.ts';
 import { findCluster } from '../find.ts';
+import { describeOutcome, follow } from '../follow.ts';
 import { addSettingOptions, type SettingOptions, settingsChangeOf } from '../setting-options.ts';
 import { resolveStateDir } from '../state-dir.ts';
 import { milliseconds } from '../values.ts';
+import { addProxyOptions, type ProxyOptions, proxyIn } from './proxy-options.ts';
 
-interface ConfigureOptions extends SettingOptions {
+interface ConfigureOptions extends SettingOptions, ProxyOptions {
   readonly heartbeat?: number;
   readonly electionTimeout?: number;
 }
@@ -28,11 +30,22 @@ export function addConfigureCommand(program: Command, cluster: Command): void {
       'how long the leader may be silent before the others elect a new one',
       milliseconds(timeoutBounds.electionTimeoutMs),
     );
-  addSettingOptions(command).action(async (name: string, given: ConfigureOptions) => {
+  addProxyOptions(addSettingOptions(command)).action(async (name: string, given: ConfigureOptions) => {
     await withEngine(resolveStateDir(program.opts<GlobalOptions>().state), async (client) => {
       const found = findCluster(await client.fleet.get(), name);
       if (Object.keys(given).length === 0)
         throw new UsageError(`give at least one option. ${name} has ${describeSettings(found.settings)}`);
+      const ofProxy = Object.keys(given).filter((option) => option.startsWith('proxy'));
+      if (ofProxy.length > 0) {
+        if (ofProxy.length < Object.keys(given).length)
+          throw new UsageError(
+            'the proxy changes at once, and other settings with the next apply: give them in two commands',
+          );
+        const changes = [{ kind: 'proxy', proxy: await proxyIn(given, found.proxy) } as const];
+        const { operationId } = await client.alerts.change({ clusterId: found.clusterId, changes });
+        const operation = await follow(client, operationId);
+        return printResult(program.opts(), { ok: true, operation }, () => describeOutcome(operation));
+      }
       const chosen = await client.clusters.configure({
         clusterId: found.clusterId,
         heartbeatMs: given.heartbeat ?? found.heartbeatMs,

@@ -1,13 +1,18 @@
+import { randomUUID } from 'node:crypto';
 import { implement } from '@orpc/server';
 import { SEND_WITHIN_MS } from '../../../cluster-node/contract/alerts.ts';
+import type { Duties } from '../../../cluster-node/contract/duties.ts';
 import { type AlertTested, alertCalls } from '../../contract/alerts.ts';
 import { beginChange } from '../changes/runner.ts';
 import { FailureError, failureOf } from '../failures/failure.ts';
 import type { ProvisioningParts } from '../provision/rollout/rollout.ts';
+import { ignoresPartOf } from '../status/alerts.ts';
 import type { MemberStatus } from '../status/cluster-status.ts';
 import { alertSettings, receiverNamed } from './changes.ts';
 
 const os = implement(alertCalls);
+/** A node waits longer for a mail server than a person does. */
+const TEST_WITHIN_MS = 120_000;
 
 export function alertHandlers(parts: ProvisioningParts) {
   const { store, audit, nodes } = parts;
@@ -25,7 +30,9 @@ export function alertHandlers(parts: ProvisioningParts) {
         });
       const test = async () => {
         const { members } = nodes.status(clusterId);
-        return (await Promise.all(members.map((member) => testFrom(parts, member, { receiver, names })))).flat();
+        return (
+          await Promise.all(members.map((member) => testFrom(parts, member, { receiver, names, duties })))
+        ).flat();
       };
       const say = (results: AlertTested[]) =>
         `${results.filter(({ failure }) => failure === null).length} of ${results.length} messages were taken`;
@@ -39,13 +46,18 @@ export function alertHandlers(parts: ProvisioningParts) {
 async function testFrom(
   { agents }: Pick<ProvisioningParts, 'agents'>,
   { hostId, nodeId, name: node, sample }: MemberStatus,
-  { receiver, names }: { receiver: string | null; names: readonly string[] },
+  { receiver, names, duties }: { receiver: string | null; names: readonly string[]; duties: Duties | undefined },
 ): Promise<AlertTested[]> {
   const failing = (failure: string) => names.map((name) => ({ node, receiver: name, failure }));
-  if (sample !== null && sample.dutiesRevision === undefined)
+  if ((sample !== null && sample.dutiesRevision === undefined) || (duties && ignoresPartOf(duties, { sample })))
     return failing('the node runs an earlier release; apply the plan');
   try {
-    const { results } = await agents.call(hostId, 'testAlerts', { nodeId, receiver, timeoutMs: SEND_WITHIN_MS });
+    const params = { nodeId, receiver, timeoutMs: SEND_WITHIN_MS, testId: randomUUID() } as const;
+    let { results } = await agents.call(hostId, 'testAlerts', params);
+    for (let waitedMs = SEND_WITHIN_MS; waitedMs < TEST_WITHIN_MS; waitedMs += SEND_WITHIN_MS) {
+      if (!results.some(({ cause }) => cause === 'waiting')) break;
+      ({ results } = await agents.call(hostId, 'testAlerts', params));
+    }
     return failing('the node does not have this receiver; apply the plan').map((missing) => ({
       ...missing,
       ...results.find((one) => one.receiver === missing.receiver),

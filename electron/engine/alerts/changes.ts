@@ -1,18 +1,26 @@
 /** What each change does to a cluster's alerts, and how it is told. No text here holds a URL or a password. */
 import { X509Certificate } from 'node:crypto';
 import {
+  formatByAddress,
   MOST_RECEIVERS,
   type Receiver,
   type Silence,
   secretNameOf,
+  tokenNameOf,
 } from '../../../cluster-node/contract/alert-settings.ts';
+import type { Secrets } from '../../../cluster-node/contract/duties.ts';
 import { formatDuration, listed } from '../../../cluster-node/contract/wording.ts';
+import { formatLabels } from '../../contract/alert-view.ts';
 import { type AlertChange, mailServerIn, type NewReceiver } from '../../contract/alerts.ts';
+import { describeProxy } from '../../contract/proxy.ts';
 import { certificatesIn } from '../certificates/certificates.ts';
 import type { Change } from '../changes/change.ts';
 import { FailureError } from '../failures/failure.ts';
 import { type DutiesFacts, observeDuties, planDuties, type WantedDuties } from '../provision/rollout/duties.ts';
 import type { ProvisioningParts } from '../provision/rollout/rollout.ts';
+import { ignoresPartOf } from '../status/alerts.ts';
+import type { MemberStatus } from '../status/cluster-status.ts';
+import { proxySettingsOf, withProxy } from './proxy.ts';
 
 interface ChangeContext {
   readonly cluster: string;
@@ -30,6 +38,7 @@ interface Order {
 
 interface Facts extends DutiesFacts {
   readonly nowUnixMs: number;
+  readonly members: readonly Pick<MemberStatus, 'name' | 'sample'>[];
   /** All hosts of the fleet, by id. */
   readonly hostNames: ReadonlyMap<string, string>;
 }
@@ -40,6 +49,7 @@ export const alertSettings: Change<Order, Facts, ProvisioningParts> = {
   observe: async (parts, { clusterId }) => ({
     ...(await observeDuties(parts, clusterId)),
     nowUnixMs: parts.clock(),
+    members: parts.nodes.status(clusterId).members,
     hostNames: new Map(parts.store.listHosts().map(({ hostId, name }) => [hostId, name])),
   }),
   plan({ changes }, facts) {
@@ -54,7 +64,13 @@ export const alertSettings: Change<Order, Facts, ProvisioningParts> = {
     return planDuties(facts, {
       title: (words.length === 1 && words[0]?.title) || `Change the alerts of ${context.cluster}`,
       edit: (present) => changes.reduce((duties, change) => changed(duties, change, context), present),
-      outcome: () => words.map(({ outcome }) => outcome).join(' '),
+      outcome({ duties }) {
+        const done = words.map(({ outcome }) => outcome).join(' ');
+        const earlier = listed(facts.members.filter((one) => ignoresPartOf(duties, one)).map(({ name }) => name));
+        return earlier === ''
+          ? done
+          : `${done} The release on ${earlier} ignores proxies, tokens and formats: apply the plan to upgrade it.`;
+      },
     });
   },
 };
@@ -67,16 +83,16 @@ function changed({ duties, secrets }: WantedDuties, change: AlertChange, context
   const withAlerts = (news: Partial<typeof alerts>) => ({ ...duties, alerts: { ...alerts, ...news } });
   switch (change.kind) {
     case 'add': {
-      const { receiver, secret } = receiverOf(change.receiver);
+      const { receiver, secrets: own } = receiverOf(change.receiver);
       refuseAnother(alerts.receivers, receiver, cluster);
       return {
         duties: withAlerts({ receivers: [...alerts.receivers, receiver] }),
-        secrets: secret === undefined ? secrets : { ...secrets, [secretNameOf(receiver)]: secret },
+        secrets: { ...secrets, ...own },
       };
     }
     case 'remove': {
       const removed = receiverNamed(alerts.receivers, change.name, cluster);
-      const { [secretNameOf(removed)]: _, ...others } = secrets;
+      const { [secretNameOf(removed)]: _secret, [tokenNameOf(removed)]: _token, ...others } = secrets;
       return { duties: withAlerts({ receivers: alerts.receivers.filter((one) => one !== removed) }), secrets: others };
     }
     case 'silence': {
@@ -86,6 +102,8 @@ function changed({ duties, secrets }: WantedDuties, change: AlertChange, context
       const others = alerts.silences.filter(({ nodeId }) => !nodeIds.includes(nodeId));
       return { duties: withAlerts({ silences: [...others, ...added] }), secrets };
     }
+    case 'proxy':
+      return withProxy({ duties, secrets }, change.proxy);
     case 'configure': {
       const { afterMs = alerts.afterMs, consoleUrl = alerts.consoleUrl } = change;
       return { duties: withAlerts({ afterMs, consoleUrl: consoleUrl ?? undefined }), secrets };
@@ -99,7 +117,9 @@ export function wordsFor(change: AlertChange, context: ChangeContext): { title: 
     case 'add': {
       const { kind, name = kind } = change.receiver;
       const does =
-        kind === 'heartbeat' ? `call ${name} once a minute while clients are served` : `send alerts to ${name}`;
+        kind === 'heartbeat'
+          ? `call ${name} once a minute while clients are served`
+          : `send alerts to ${name}${sayFormat(change.receiver)}`;
       return { title: `Add the receiver ${name} to ${cluster}`, outcome: `The nodes of ${cluster} ${does}.` };
     }
     case 'remove':
@@ -111,9 +131,22 @@ export function wordsFor(change: AlertChange, context: ChangeContext): { title: 
       const time = formatDuration(change.forMs);
       return { title: `Silence ${which} for ${time}`, outcome: `New ${which} are held back for ${time}.` };
     }
+    case 'proxy': {
+      const way = change.proxy ? `through ${describeProxy(proxySettingsOf(change.proxy))}` : 'directly';
+      return {
+        title: `${change.proxy ? 'Set' : 'Remove'} the proxy of ${cluster}`,
+        outcome: `The nodes of ${cluster} reach HTTP receivers and S3 ${way}.`,
+      };
+    }
     case 'configure':
       return { title: `Change the settings for alerts of ${cluster}`, outcome: 'The settings for alerts are changed.' };
   }
+}
+
+function sayFormat(receiver: NewReceiver): string {
+  if (receiver.kind !== 'webhook') return '';
+  const { format = formatByAddress(new URL(receiver.url)) } = receiver;
+  return format === 'alertmanager' ? '' : `, in the format of ${formatLabels[format]}`;
 }
 
 /** The cluster's silence and those of hosts end separately. `hostId` null: the cluster's. */
@@ -151,15 +184,25 @@ export function receiverNamed(receivers: readonly Receiver[], name: string, clus
   });
 }
 
-/** Parts the receiver from its secret. Throws FailureError `badInput`. */
-export function receiverOf(given: NewReceiver): { receiver: Receiver; secret: string | undefined } {
+/** Parts the receiver from its secrets. Throws FailureError `badInput`. */
+export function receiverOf(given: NewReceiver): { receiver: Receiver; secrets: Secrets } {
   const common = { name: given.name ?? given.kind, ...(given.ca !== undefined && { ca: authoritiesIn(given.ca) }) };
-  if (given.kind !== 'mail')
-    return { receiver: { ...common, kind: given.kind, origin: new URL(given.url).origin }, secret: given.url };
+  if (given.kind !== 'mail') {
+    const { kind, url, format, header } = given;
+    const token = header === undefined ? given.token?.replace(/^Bearer +/i, '') : given.token;
+    const carrier = header === undefined ? { bearer: true } : { header };
+    return {
+      receiver: { ...common, kind, origin: new URL(url).origin, ...(format && { format }), ...(token && carrier) },
+      secrets: { [secretNameOf(common)]: url, ...(token && { [tokenNameOf(common)]: token }) },
+    };
+  }
   const { kind, to, from = to[0] ?? '', user, password } = given;
   const server = mailServerIn(given.smtp);
   if (server === null) throw new TypeError('the mail server was not parsed');
-  return { receiver: { ...common, kind, to, from, ...server, ...(user !== undefined && { user }) }, secret: password };
+  return {
+    receiver: { ...common, kind, to, from, ...server, ...(user !== undefined && { user }) },
+    secrets: password === undefined ? {} : { [secretNameOf(common)]: password },
+  };
 }
 
 /** Keeps only the certificates, because the file may also hold a key. */

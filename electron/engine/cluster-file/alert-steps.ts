@@ -1,6 +1,6 @@
 /** The section `alerts` of a cluster file: the step that brings a cluster to it, and the entries for a cluster. */
 import type * as z from 'zod';
-import { type Receiver, secretNameOf } from '../../../cluster-node/contract/alert-settings.ts';
+import { type Receiver, secretNameOf, tokenNameOf } from '../../../cluster-node/contract/alert-settings.ts';
 import { DEFAULT_ALERT_AFTER_MS } from '../../../cluster-node/contract/alerts.ts';
 import type { DutiesFile } from '../../../cluster-node/contract/duties.ts';
 import { listed } from '../../../cluster-node/contract/wording.ts';
@@ -19,9 +19,9 @@ import { storedDuties } from '../provision/rollout/duties.ts';
 import type { StoredCluster } from '../store/records.ts';
 import type { NamedFiles } from './named-files.ts';
 import { beginPart, clusterIdOf, type FileParts, type FileWork, type Step } from './parts.ts';
-import type { ReadFile } from './read-file.ts';
+import type { Path, ReadFile } from './read-file.ts';
 
-interface Given {
+export interface Given {
   readonly read: ReadFile;
   readonly files: NamedFiles;
   readonly cluster: StoredCluster | null;
@@ -49,7 +49,8 @@ export async function alertSteps(parts: FileParts, given: Given): Promise<Step[]
   const isSame = (receiver: Receiver, one: NewReceiver) => {
     const other = receiverOf(one);
     return (
-      canonicalJson(receiver) === canonicalJson(other.receiver) && now?.secrets[secretNameOf(receiver)] === other.secret
+      canonicalJson(receiver) === canonicalJson(other.receiver) &&
+      Object.entries(other.secrets).every(([name, secret]) => now?.secrets[name] === secret)
     );
   };
   const removed = present.filter((receiver) => !wanted.some((one) => isSame(receiver, one))).map(({ name }) => name);
@@ -90,7 +91,7 @@ async function receiverIn({
   const path = ['alerts', 'receivers', at];
   const refuse = (message: string, ...field: string[]) => read.refuse([...path, ...field], message);
   const kind = receiverKinds.find((one) => entry[one] !== undefined) ?? 'mail';
-  const { name = kind, mail: to, smtp, from, user } = entry;
+  const { name = kind, mail: to, smtp, from, user, format, header } = entry;
   const destination = destinationOf(entry);
   const before = now?.duties.alerts?.receivers.find((one) => one.name === name && one.kind === kind);
   const kept = before && destinationOf(entryOf(before, now)) === destination ? now?.secrets : undefined;
@@ -107,7 +108,14 @@ async function receiverIn({
     refuse(`"secret-file" needs a "user", or a URL that ends in "${LEFT_OUT}".`, 'secret-file');
   if (URL.parse(url)?.origin !== URL.parse(written)?.origin)
     refuse(`the secret URL of ${name} is at another host: give "secret-file" with the whole URL.`, kind);
-  const own = kind === 'mail' ? { to, smtp, from, user, password: user === undefined ? undefined : secret() } : { url };
+  const token = await tokenIn(
+    { read, files, entry, path },
+    kept?.[secretNameOf({ name })] === url ? kept[tokenNameOf({ name })] : undefined,
+  );
+  const own =
+    kind === 'mail'
+      ? { to, smtp, from, user, password: user === undefined ? undefined : secret() }
+      : { url, format, header, token };
   const ca = await files.certificates([...path, 'ca'], entry.ca);
   const parsed = newReceiverSchema.safeParse({ kind, name, ca, ...own });
   if (!parsed.success) return refuse(`${name}: ${parsed.error.issues[0]?.message}.`);
@@ -117,6 +125,16 @@ async function receiverIn({
     refuse('"ca" is no certificate in PEM form.', 'ca');
   }
   return parsed.data;
+}
+
+/** `kept`: the cluster's token for exactly this URL. Another path of the same host may be somebody else's. */
+async function tokenIn(
+  { read, files, entry, path }: Pick<Given, 'read' | 'files'> & { entry: ReceiverEntry; path: Path },
+  kept: string | undefined,
+): Promise<string | undefined> {
+  if (!entry.bearer && entry.header === undefined) return undefined;
+  const inFile = await files.secret([...path, 'token-file'], entry['token-file'], destinationOf(entry));
+  return inFile ?? kept ?? read.refuse(path, 'the cluster has no token for this URL: give "token-file".');
 }
 
 /** The field `alerts`, if the cluster has receivers. */
@@ -137,5 +155,6 @@ function entryOf(receiver: Receiver, now: DutiesFile | null): ReceiverEntry {
     return { name, mail: receiver.to, smtp: mailServerText(receiver), from: receiver.from, user: receiver.user, ca };
   const url = now?.secrets[secretNameOf(receiver)];
   const isBare = url === receiver.origin || url === `${receiver.origin}/`;
-  return { name, [receiver.kind]: isBare ? url : `${receiver.origin}${LEFT_OUT}`, ca };
+  const { format, bearer, header } = receiver;
+  return { name, [receiver.kind]: isBare ? url : `${receiver.origin}${LEFT_OUT}`, format, bearer, header, ca };
 }

@@ -16,6 +16,7 @@ import { namedFiles } from './named-files.ts';
 import { creation } from './new-cluster.ts';
 import type { FileParts, Objections, Steps } from './parts.ts';
 import { changes } from './present-cluster.ts';
+import { proxySteps } from './proxy-steps.ts';
 import { readClusterFile } from './read-file.ts';
 
 export interface FileFacts extends Steps, Pick<FilePlan, 'newHosts' | 'survival' | 'secretFiles'> {
@@ -47,9 +48,10 @@ export async function observeFile(parts: FileParts, given: GivenFile): Promise<F
       })
     : changes(parts, { file, hosts, cluster }));
   const ofCas = await caSteps(parts, { file, hosts, cluster, clientCas });
+  const ofProxy = await proxySteps(parts, { read, files, cluster });
   const ofAlerts = await alertSteps(parts, { read, files, cluster });
   const ofBackups = await backupSteps(parts, { read, files, cluster });
-  const steps = [...ofHosts, ...ofCluster.steps, ...ofCas.steps, ...ofAlerts, ...ofBackups];
+  const steps = [...ofHosts, ...ofCluster.steps, ...ofCas.steps, ...ofProxy, ...ofAlerts, ...ofBackups];
   const logins = hosts.map(({ login }) => login);
   const survival = plannedSurvival(logins);
   const noSite = emptySite(file.settings.settings.leaderSite, logins);

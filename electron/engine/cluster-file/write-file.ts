@@ -45,6 +45,7 @@ export async function writeFile(parts: FileParts, clusterId: string): Promise<st
     ...(clientCas.length > 0 && { 'client-cas': clientCas.map(({ certificate }) => `${certificate.trim()}\n`) }),
     hosts: await Promise.all(hosts),
     settings: Object.fromEntries(settings),
+    ...(cluster.duties?.proxy && { proxy: cluster.duties.proxy }),
     ...(await alertEntriesOf(parts, clusterId)),
     ...(cluster.duties?.backups && { backups: backupEntriesOf(cluster.duties.backups) }),
   };

@@ -1,11 +1,13 @@
 /** What the nodes report of their alerts, and what would keep an alert from arriving. Pure. */
-import type { Receiver } from '../../../cluster-node/contract/alert-settings.ts';
+import { formatByAddress, type Receiver } from '../../../cluster-node/contract/alert-settings.ts';
 import { DEFAULT_ALERT_AFTER_MS } from '../../../cluster-node/contract/alerts.ts';
+import type { Duties } from '../../../cluster-node/contract/duties.ts';
 import { formatDuration, listed, roughly } from '../../../cluster-node/contract/wording.ts';
-import type { AlertsView } from '../../contract/alert-view.ts';
+import { type AlertsView, formatLabels } from '../../contract/alert-view.ts';
 import { mailServerText } from '../../contract/alerts.ts';
+import { deliveryAdvice } from '../../contract/delivery-advice.ts';
 import type { Caution } from '../../contract/diagnoses.ts';
-import type { ClusterStatus } from './cluster-status.ts';
+import type { ClusterStatus, MemberStatus } from './cluster-status.ts';
 
 /** undefined: nothing was ever set. */
 export function alertsOf({ cluster, members, hosts, nowUnixMs }: ClusterStatus): AlertsView | undefined {
@@ -35,13 +37,32 @@ export function alertsOf({ cluster, members, hosts, nowUnixMs }: ClusterStatus):
 }
 
 function targetOf(receiver: Receiver): string {
-  return receiver.kind === 'mail' ? `${receiver.to.join(', ')} by ${mailServerText(receiver)}` : receiver.origin;
+  if (receiver.kind === 'mail') return `${receiver.to.join(', ')} by ${mailServerText(receiver)}`;
+  const { origin, format, bearer, header } = receiver;
+  const details = [format && `as ${formatLabels[format]}`, bearer && 'with a bearer token', header && `with ${header}`];
+  return [origin, ...details.filter(Boolean)].join(', ');
+}
+
+/** The node's release loads these duties, but ignores their proxy, a token or a format. */
+export function ignoresPartOf(
+  { proxy, alerts }: Omit<Duties, 'revision'>,
+  { sample }: Pick<MemberStatus, 'sample'>,
+): boolean {
+  if (sample === null || sample.knowsProxy) return false;
+  // Of the tools that are recognised by their address, only Teams takes a body that it does not show.
+  const isIgnored = (one: Receiver) =>
+    one.kind !== 'mail' &&
+    (one.bearer ??
+      one.header ??
+      one.format ??
+      (one.kind === 'webhook' && formatByAddress(new URL(one.origin)) === 'teams'));
+  return proxy !== undefined || (alerts?.receivers ?? []).some(isIgnored);
 }
 
 export function dutyCautions(status: ClusterStatus, alerts: AlertsView | undefined): Caution[] {
   const { cluster, members, nowUnixMs } = status;
   if (cluster.duties === undefined || cluster.lifecycle === 'destroying') return [];
-  const { revision } = cluster.duties;
+  const { duties } = cluster;
   const failing = (alerts?.receivers ?? []).flatMap(({ name, failures }) =>
     [...Map.groupBy(failures, ({ reason }) => reason)].map(([reason, same]): Caution => {
       const nodes = same.map(({ node }) => node);
@@ -49,7 +70,7 @@ export function dutyCautions(status: ClusterStatus, alerts: AlertsView | undefin
         kind: 'alertsFail',
         nodeIds: members.filter((member) => nodes.includes(member.name)).map(({ nodeId }) => nodeId),
         cause: `Alerts from ${listed(nodes)} do not reach ${name}: ${reason}.`,
-        nextStep: 'Check the receiver and the way to it, then test it.',
+        nextStep: deliveryAdvice(same[0]?.cause),
         remedies: [{ kind: 'testAlerts', cluster: cluster.name }],
       };
     }),
@@ -62,7 +83,10 @@ export function dutyCautions(status: ClusterStatus, alerts: AlertsView | undefin
       nextStep: `This ends by itself in ${formatDuration(roughly(Math.max(1000, untilUnixMs - nowUnixMs)))}.`,
     }),
   );
-  const behind = members.filter(({ sample }) => sample !== null && (sample.dutiesRevision ?? 0) < revision);
+  const behind = members.filter(
+    ({ sample }) =>
+      sample !== null && ((sample.dutiesRevision ?? 0) < duties.revision || ignoresPartOf(duties, { sample })),
+  );
   const missing: Caution = {
     kind: 'dutiesMissing',
     nodeIds: behind.map(({ nodeId }) => nodeId),

@@ -132,6 +132,7 @@ export function clusterView(observed: ObservedCluster): ClusterView {
     heartbeatMs: cluster.heartbeatMs,
     electionTimeoutMs: cluster.electionTimeoutMs,
     settings: cluster.settings ?? {},
+    ...(cluster.duties?.proxy && { proxy: cluster.duties.proxy }),
     health: { ...health, ...remediesOf([{ remedies: repairsOf(status) }, health]) },
     clients: clientsOf(status),
     diagnoses: diagnosesOf(status),

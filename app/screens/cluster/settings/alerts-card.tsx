@@ -4,6 +4,7 @@ import { type ReactNode, useState } from 'react';
 import { formatDuration } from '../../../../cluster-node/contract/wording.ts';
 import type { AlertsView } from '../../../../electron/contract/alert-view.ts';
 import type { AlertTested } from '../../../../electron/contract/alerts.ts';
+import { deliveryAdvice } from '../../../../electron/contract/delivery-advice.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { calls } from '../../../state/calls.ts';
 import { Button } from '../../../ui/button.tsx';
@@ -107,6 +108,7 @@ function ReceiverRow(props: { clusterId: string; receiver: AlertsView['receivers
   const { name, kind, target, failures } = props.receiver;
   const testing = useMutation(calls.alerts.test.mutationOptions());
   const results = testing.data?.results ?? [];
+  const nextSteps = new Set([...failures, ...results].flatMap(({ cause }) => (cause ? deliveryAdvice(cause) : [])));
   const isNews = ({ node, failure }: AlertTested) => failure === null || !failures.some((one) => one.node === node);
   return (
     <li className={row} data-testid="receiver">
@@ -127,6 +129,7 @@ function ReceiverRow(props: { clusterId: string; receiver: AlertsView['receivers
             </span>
           ))}
         </output>
+        {nextSteps.size > 0 && <p className="text-xs">{[...nextSteps].join(' ')}</p>}
         <FailureNote failure={testing.error} />
       </div>
       <Button

@@ -1,14 +1,18 @@
 /** The settings of a cluster, and its restart. Each opens a dialog first. */
+import { useState } from 'react';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
+import { describeProxy } from '../../../../electron/contract/proxy.ts';
 import { settingTexts } from '../../../../electron/contract/settings.ts';
 import { ask, openClusterDialog } from '../../../actions/requests.ts';
 import { Card } from '../../../ui/card.tsx';
 import { WorkRow } from '../../../ui/work-row.tsx';
+import { ProxyDialog } from './proxy-dialog.tsx';
 
 const NO_WAY_BACK = 'Large writes were made, so there is no way back to a release without them.';
 
 export function Maintenance({ cluster }: { cluster: ClusterView }) {
   const { clusterId } = cluster;
+  const [isProxyOpen, setProxyOpen] = useState(false);
   // Without the key of the other authority, a replacement can only be finished.
   const mustFinish = cluster.keys?.replacement === 'keepsFormer' || cluster.keys?.replacement === 'superseded';
   const mayAbandon =
@@ -55,6 +59,13 @@ export function Maintenance({ cluster }: { cluster: ClusterView }) {
           onClick={() => openClusterDialog('timeouts', clusterId)}
         />
         <WorkRow
+          title="Proxy for alerts and S3"
+          verb="Change"
+          said={cluster.proxy ? describeProxy(cluster.proxy) : 'None: the nodes connect directly.'}
+          testId="maintain-proxy"
+          onClick={() => setProxyOpen(true)}
+        />
+        <WorkRow
           title="The cluster as a file"
           verb="Show"
           said="Hosts, addresses, labels and settings as YAML. Save it, or apply a changed one."
@@ -69,6 +80,7 @@ export function Maintenance({ cluster }: { cluster: ClusterView }) {
           onClick={() => openClusterDialog('restart', clusterId)}
         />
       </ul>
+      {isProxyOpen && <ProxyDialog cluster={cluster} onClose={() => setProxyOpen(false)} />}
     </Card>
   );
 }
