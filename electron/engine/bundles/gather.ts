@@ -120,6 +120,7 @@ function versionsIn({ engineVersion, clusters, hosts }: FleetSnapshot, clusterId
 /** All names by which the fleet's machines and the operators' computers are or were known. */
 function machineNames({ store, audit }: BundleParts, { outline, notes }: Bundle): string[] {
   const { clusterId } = outline;
+  const proxy = store.cluster(clusterId).duties?.proxy;
   const jumpHosts = (via: string | null) =>
     via === null || via === 'none'
       ? []
@@ -137,5 +138,7 @@ function machineNames({ store, audit }: BundleParts, { outline, notes }: Bundle)
       .flatMap((one) => [one.address, one.loggedAddress, one.loggedClientAddress, ...(one.formerAddresses ?? [])]),
     ...store.cluster(clusterId).founders.flatMap(({ address, clientAddress }) => [address, clientAddress]),
     ...(store.cluster(clusterId).settings?.tlsSans ?? []),
+    proxy && new URL(proxy.url).hostname,
+    ...(proxy?.except ?? []).map((one) => one.replace(/^\*?\./, '')),
   ].flatMap((name) => name ?? []);
 }
