@@ -49,7 +49,7 @@ export function ignoresPartOf(
   { sample }: Pick<MemberStatus, 'sample'>,
 ): boolean {
   if (sample === null || sample.knowsProxy) return false;
-  // Of the tools that are recognised by their address, only Teams takes a body that it does not show.
+  // Discord and Google Chat refuse the earlier body, which shows as a failure. Teams drops it silently.
   const isIgnored = (one: Receiver) =>
     one.kind !== 'mail' &&
     (one.bearer ??
