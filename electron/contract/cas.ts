@@ -19,7 +19,9 @@ export const certificateFilesSchema = z.array(fileSchema).max(CLIENT_CAS_AT_MOST
 
 /** A binary file becomes a PEM block, so that every file travels as text. */
 export function certificateFileText(bytes: Uint8Array): string {
-  const isDer = bytes[0] === 0x30 && (bytes[1] ?? 0) >= 0x80;
+  // A sequence. Its length takes further bytes, except in a short key.
+  const [tag, length = 0] = bytes;
+  const isDer = tag === 0x30 && (length >= 0x80 || length === bytes.length - 2);
   if (!isDer) return decodeText(bytes);
   return `-----BEGIN DER-----\n${btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(''))}\n-----END DER-----\n`;
 }

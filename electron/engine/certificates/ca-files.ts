@@ -5,6 +5,7 @@
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { FailureError } from '../failures/failure.ts';
 import { loadX509 } from './certificates.ts';
+import { partsOf, TAG, valuesIn } from './der.ts';
 
 const BLOCK = /-----BEGIN ([A-Z0-9 #]+)-----([\s\S]*?)-----END \1-----/g;
 /** How a PKCS #12 file goes on after its length: version 3, then a sequence. */
@@ -85,14 +86,22 @@ function keyIn({ label, text, der }: Block, passphrase: string | null): KeyObjec
   if (label === 'DER') {
     const as = (type: 'pkcs8' | 'pkcs1' | 'sec1') =>
       attempt(() => createPrivateKey({ key: der, format: 'der', type, ...secret }));
-    return as('pkcs8') ?? as('pkcs1') ?? as('sec1');
+    const found = as('pkcs8') ?? as('pkcs1') ?? as('sec1');
+    // An encrypted key in PKCS #8 is an algorithm and its bytes.
+    const tags = attempt(() => partsOf(valuesIn(der)[0]).map(({ tag }) => tag));
+    if (found === null && tags?.join() === [TAG.sequence, TAG.octets].join()) throw locked(passphrase);
+    return found;
   }
   if (!label.endsWith('PRIVATE KEY')) return null;
   const key = attempt(() => createPrivateKey({ key: text, ...secret }));
   if (key !== null) return key;
   if (!/^(-----BEGIN |Proc-Type: 4,)ENCRYPTED/m.test(text))
     throw badCa('The key cannot be read.', 'Give it in PEM form, as `openssl pkey` writes it.');
-  throw new FailureError({
+  throw locked(passphrase);
+}
+
+function locked(passphrase: string | null): FailureError {
+  return new FailureError({
     kind: 'wrongPassphrase',
     message: passphrase === null ? 'The key is encrypted.' : 'The passphrase does not open the key.',
     nextStep: "Try again with the key's passphrase.",
