@@ -5,6 +5,7 @@
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { CONSOLE_USER } from '../contract/console-user.ts';
+import { lastCommonName } from '../contract/trust.ts';
 import type { Need } from '../machine/admin/rights.ts';
 import { authErrors, type EtcdError } from '../machine/errors.ts';
 import { GrpcError } from './grpc-frame.ts';
@@ -36,8 +37,7 @@ export function callersOn(socket: Socket, node: Omit<Connection, 'commonName'>):
 /** Empty: the client has no certificate, or it has no common name. */
 export function commonNameOf(socket: Socket): string {
   if (isLocal(socket)) return CONSOLE_USER;
-  const name = socket instanceof TLSSocket ? socket.getPeerCertificate()?.subject?.CN : undefined;
-  return typeof name === 'string' ? name : '';
+  return socket instanceof TLSSocket ? (lastCommonName(socket.getPeerX509Certificate()?.subject) ?? '') : '';
 }
 
 export class Caller {

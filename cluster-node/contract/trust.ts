@@ -36,6 +36,20 @@ export function plainSerial(serial: string): string {
     .replace(/^(0X)?0*(?=.)/, '');
 }
 
+/**
+ * Of several, the last counts, as in etcd: a directory puts its containers first. `subject`: as `X509Certificate` gives
+ * it. Node's parsed form of a certificate is no option, because it crashes on some curves.
+ */
+export function lastCommonName(subject = ''): string | undefined {
+  return subject
+    .split(/\n| \+ /)
+    .findLast((part) => part.startsWith('CN='))
+    ?.slice('CN='.length)
+    .replace(/\\([0-9A-F]{2}|.)/g, (_, escaped: string) =>
+      escaped.length === 1 ? escaped : String.fromCharCode(Number.parseInt(escaped, 16)),
+    );
+}
+
 export function isRevoked(
   revoked: readonly Revoked[],
   shown: { serialNumber: string; issuer: string | null },

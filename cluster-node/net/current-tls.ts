@@ -1,5 +1,5 @@
 /** Certificates that may be replaced while the node runs, and TLS servers and connections that follow them. */
-import { X509Certificate } from 'node:crypto';
+import { constants, X509Certificate } from 'node:crypto';
 import type { Socket } from 'node:net';
 import tls from 'node:tls';
 import type { NodeTrust } from '../contract/trust.ts';
@@ -61,16 +61,18 @@ export function createTlsServer(
     ca: [texts.ca, ...clientCas().map(asAnchor)],
     cert: texts.cert,
     key: texts.key,
+    // A resumed session has no chain, in which a revoked authority could be found.
+    ...(clientCas().length > 0 && { secureOptions: constants.SSL_OP_NO_TICKET }),
   });
   const allTrusted = () => [texts.ca, ...clientCas()].join('');
   let trusted = allTrusted();
   /** The connections that began after an authority was last withdrawn. null: none was. */
   let since: WeakSet<Socket> | null = null;
-  // A resumed session has no chain. So an older client that is below another intermediate has to connect again.
+  // An older client that is below another intermediate has to connect again.
   const isWithdrawn = (socket: tls.TLSSocket) =>
     since !== null &&
     !since.has(Reflect.get(socket, '_parent')) &&
-    !isOfAny(socket.getPeerX509Certificate(), certificatesIn(trusted));
+    !isOfAny(shownBy(socket)[0], certificatesIn(trusted));
   const server = tls.createServer(current(), (socket) => {
     // A handshake that began before the change was judged by the authorities of then.
     if (isWithdrawn(socket)) return void socket.destroy();
@@ -79,7 +81,13 @@ export function createTlsServer(
     onSocket(socket);
   });
   server.on('connection', (raw: Socket) => since?.add(raw));
+  const followChains = () => {
+    server.off('keylog', keepChain);
+    if (clientCas().length > 0) server.on('keylog', keepChain);
+  };
+  followChains();
   texts.onChange?.(() => {
+    followChains();
     // The new context has new ticket keys, so no session of before can be resumed.
     server.setSecureContext(current());
     if (withdrawnOf(trusted, allTrusted()).length > 0) since = new WeakSet();
@@ -87,6 +95,26 @@ export function createTlsServer(
     for (const socket of sockets) if (isWithdrawn(socket)) socket.destroy();
   });
   return server;
+}
+
+const shownOn = new WeakMap<tls.TLSSocket, readonly X509Certificate[]>();
+
+/**
+ * Node gives a client's chain only to the first who asks, and asks itself at the end of the handshake. `keylog` is the
+ * only event that has the socket before then.
+ */
+function keepChain(_secret: Buffer, socket: tls.TLSSocket): void {
+  socket.prependOnceListener('secure', () => shownBy(socket));
+}
+
+/** A client's certificate, and then the others that it has sent, if the server has client CAs. */
+export function shownBy(socket: tls.TLSSocket): readonly X509Certificate[] {
+  const known = shownOn.get(socket);
+  if (known !== undefined) return known;
+  const shown: X509Certificate[] = [];
+  for (let one = socket.getPeerX509Certificate(); one !== undefined; one = one.issuerCertificate) shown.push(one);
+  shownOn.set(socket, shown);
+  return shown;
 }
 
 /** Connects with the current certificate. The connection stays until the server's authority is no longer trusted. */

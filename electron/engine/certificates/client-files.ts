@@ -5,7 +5,7 @@
 import { X509Certificate } from 'node:crypto';
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { isRevoked, plainSerial, type Revoked } from '../../../cluster-node/contract/trust.ts';
+import { isRevoked, lastCommonName, plainSerial, type Revoked } from '../../../cluster-node/contract/trust.ts';
 import type { IssuedCertificate } from '../../contract/cas.ts';
 import { issue, type KeyPair, userLeaf } from './certificates.ts';
 import { loadCertificate, loadKey, pairNamesIn, savePair, writeDurably } from './key-files.ts';
@@ -87,7 +87,7 @@ export async function dropRevokedFiles(dir: string, revoked: readonly Revoked[])
 }
 
 export function commonNameOf(certificate: string): string | null {
-  return /^CN=(.*)$/m.exec(new X509Certificate(certificate).subject)?.[1] ?? null;
+  return lastCommonName(new X509Certificate(certificate).subject) ?? null;
 }
 
 async function pathsIn(dir: string): Promise<PairPath[]> {

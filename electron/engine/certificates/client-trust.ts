@@ -30,6 +30,8 @@ export interface TrustFacts {
   readonly authorities: readonly string[];
   readonly issued: readonly IssuedClient[];
   readonly nowUnixMs: number;
+  /** Its nodes may be of an earlier release. */
+  readonly needsUpgrade?: boolean;
 }
 
 /** A change that was made before is planned again, for the hosts that missed it. Throws FailureError `badCa`. */
@@ -139,8 +141,22 @@ function revokeSerial(typed: string, facts: TrustFacts): TrustPlan {
     );
   const issued = facts.issued.find((one) => one.serial === serial);
   if (issued !== undefined) return revokeCertificate(issued.certificate, facts);
-  const doubt = `This console has issued no certificate with this number, so a mistyped one would go unnoticed. The number is refused whichever authority has given it.`;
-  return revoke({ serial, issuer: null, name: null }, { ...facts, doubts: [doubt] });
+  const { cluster, authorities, before, needsUpgrade } = facts;
+  const hasIt = (one: string) => plainSerial(new X509Certificate(one).serialNumber) === serial;
+  if (authorities.some(hasIt))
+    throw badCa(
+      `This is the number of the authority of ${cluster} itself.`,
+      'To shut out its key, replace the authority.',
+    );
+  const clientCas = before.clientCas.filter(hasIt).map(subjectOf);
+  const doubts = [
+    clientCas.length > 0
+      ? `This is the number of the authority ${listed(clientCas)}. All its clients are refused.`
+      : 'This console has issued no certificate with this number, so a mistyped one would go unnoticed. If an authority below a client CA has it, all its clients are refused. For one above a client CA, remove that client CA instead.',
+    'The number is refused whichever authority has given it.',
+    ...(needsUpgrade ? ["Older nodes ignore an authority's number. Apply the plan to upgrade them."] : []),
+  ];
+  return revoke({ serial, issuer: null, name: null }, { ...facts, doubts });
 }
 
 function revoke(

@@ -111,7 +111,8 @@ async function meaningOf(parts: ClusterContext, cluster: StoredCluster, change: 
   const { certificates: authorities } = await keys.authorityHere();
   const [before, nowUnixMs] = [cluster.trust ?? EMPTY_TRUST, parts.clock()];
   const issued = await issuedClients(keys.dir, { authorities, revoked: before.revoked, nowUnixMs });
-  return planTrust(change, { cluster: cluster.name, before, authorities, issued, nowUnixMs });
+  const needsUpgrade = cluster.releaseVersion !== parts.resources.nodeBundleVersion;
+  return planTrust(change, { cluster: cluster.name, needsUpgrade, before, authorities, issued, nowUnixMs });
 }
 
 /** Starts from the store again, because an adoption since the plan may have brought revocations that must stay. */
