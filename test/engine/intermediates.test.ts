@@ -83,6 +83,16 @@ describe('an intermediate', () => {
     expect(endOf(leaf)).toBe(endOf(company.text('policy.pem')));
   });
 
+  it('is read with a short or an encrypted key in DER', async () => {
+    const asDer = ['-in', 'ec.key', '-outform', 'DER', '-out'];
+    company.openssl('ec', ...asDer, 'short.der');
+    company.openssl('pkcs8', '-topk8', '-passout', 'pass:sesame', ...asDer, 'locked.der');
+    expect((await add('short', ['ec.pem', 'root.pem', 'short.der'])).signed).not.toBeNull();
+    const files = ['ec.pem', 'root.pem', 'locked.der'];
+    expect(await refusal(add('locked', files))).toBe('The key is encrypted.');
+    expect((await add('locked', files, 'sesame')).signed).not.toBeNull();
+  });
+
   it("is read from Vault's JSON", async () => {
     const [key, certificate, root] = ['policy.key', 'policy.pem', 'root.pem'].map((name) => company.text(name));
     const files = [JSON.stringify({ data: { ca_chain: [root, certificate], certificate, private_key: key } })];
@@ -96,7 +106,7 @@ describe('an intermediate', () => {
     expect(company.openssl('req', '-in', 'asked.csr', '-verify', '-noout', '-text')).toContain('CA:TRUE, pathlen:0');
     expect(() => cas.get('asked')).toThrow('not answered yet');
     const permitted =
-      'nameConstraints=critical,permitted;DNS:example.test,permitted;IP:10.0.0.0/255.0.0.0,permitted;dirName:part';
+      'nameConstraints=permitted;DNS:example.test,permitted;IP:10.0.0.0/255.0.0.0,permitted;dirName:part';
     company.sign('asked', { by: 'root', extensions: [...AS_AUTHORITY, permitted, '[part]', 'O=Example, Inc.'] });
     await add('asked', ['root.pem', 'asked.pem']);
     expect(verified(await signedBy('asked'), 'a.example.test')).toBe('leaf.pem: OK');
@@ -135,13 +145,18 @@ describe('an intermediate', () => {
 
   it('is refused with the reason', async () => {
     company.make('mail', { by: 'root', extensions: [...AS_AUTHORITY, 'extendedKeyUsage=emailProtection'] });
+    company.make('outside', {
+      by: 'root',
+      extensions: [...AS_AUTHORITY, 'nameConstraints=permitted;dirName:part\n[part]\nO=Other'],
+    });
     company.openssl('pkcs12', '-export', '-in', 'ec.pem', '-inkey', 'ec.key', '-passout', 'pass:x', '-out', 'ec.pfx');
     const reasons: [string[], string][] = [
       [['rsa.pem', 'rsa.key', 'root.pem'], 'O=Example, CN=policy, which signed'],
       [['ec.pem', 'root.pem'], 'no key'],
       [['ec.pem', 'root.pem', 'ann.key'], 'None of the certificates'],
       [['ann.pem', 'ann.key', 'ec.pem', 'root.pem'], 'may not sign certificates'],
-      [['mail.pem', 'mail.key', 'root.pem'], 'Clients would refuse'],
+      [['mail.pem', 'mail.key', 'root.pem'], 'not meant for TLS servers'],
+      [['outside.pem', 'outside.key', 'root.pem'], 'Clients would refuse'],
       [['ec.pfx'], 'PKCS #12'],
       [['ec.pem', 'ec.csr'], 'File 2 of 2 has no certificate'],
     ];
@@ -179,6 +194,14 @@ describe('a change of trust', () => {
     const chain = company.text('root.pem') + company.text('ec.pem') + company.text('ann.pem');
     expect(await clientCasIn([chain], Date.now())).toEqual([company.text('ec.pem')]);
     expect(await refusal(clientCasIn([file('ann.pem')], Date.now()))).toContain('is no authority');
+  });
+
+  it("says whose clients an authority's number shuts out, and refuses the cluster's own", async () => {
+    const serial = company.openssl('x509', '-in', 'ec.pem', '-noout', '-serial');
+    const [change, known] = [{ kind: 'revokeSerial', serial } as const, [company.text('ec.pem')]];
+    const { warnings } = await planTrust(change, { ...facts, before: { clientCas: known, revoked: [] } });
+    expect(warnings.join()).toContain('CN=ec. All its clients are refused');
+    expect(await refusal(planTrust(change, { ...facts, authorities: known }))).toContain('of orders itself');
   });
 
   it('names a short serial number together with its issuer, and only once', async () => {

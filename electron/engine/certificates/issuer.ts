@@ -12,6 +12,7 @@ import type { IntermediateView } from '../../contract/cas.ts';
 import { FailureError } from '../failures/failure.ts';
 import { badCa, isIssuedBy, oneLine, subjectOf } from './ca-files.ts';
 import { certificatesIn, issue, type KeyPair, type LeafRequest, signingAlgorithmOf } from './certificates.ts';
+import { refuseWhatGoRefuses } from './go-rules.ts';
 import { endOf, fingerprintOf, isPair, isValidAt } from './validity.ts';
 
 export const issuerSchema = z.object({
@@ -86,6 +87,8 @@ export async function issuerAmong(
       "Check this computer's clock, or have it signed again.",
     );
   }
+  // Before the trial, because Node's TLS crashes on a curve that Go refuses too, such as brainpool.
+  refuseWhatGoRefuses(chain);
   const refusal = await whyClientsRefuse({ chain, key }, []);
   if (refusal === null) return { chain, key };
   throw badCa(

@@ -1,6 +1,7 @@
 /** Which intermediate signs after a replacement of certificates, and whether the order can bring it. */
 import type { RotateOrder } from '../../../contract/certificates.ts';
 import { EMPTY_TRUST } from '../../certificates/client-trust.ts';
+import { refuseWhatGoRefuses } from '../../certificates/go-rules.ts';
 import { endOfChain, type Issuer, isSameRoot, whyCannotSign } from '../../certificates/issuer.ts';
 import { namesForClients, namesInEffect } from '../../certificates/names.ts';
 import type { Round } from '../../certificates/next-round.ts';
@@ -16,7 +17,7 @@ interface Asked {
   readonly hasKey: boolean;
 }
 
-/** null: the cluster's own authority. Changes nothing. Throws FailureError `notFound`, `caCannotSign`, `refused`. */
+/** null: the cluster's own authority. Changes nothing. Throws FailureError `notFound`, `badCa`, `caCannotSign`, `refused`. */
 export async function nextIssuer(work: ClusterWork, asked: Asked): Promise<Issuer | null> {
   const { parts, cluster } = work;
   const { ca } = asked.order;
@@ -27,6 +28,8 @@ export async function nextIssuer(work: ClusterWork, asked: Asked): Promise<Issue
   const hasExpired = present !== null && endOfChain(present) <= nowUnixMs;
   if (!isSameRoot(present, wanted)) refuseOtherRoot(cluster.name, { ...asked, hasExpired });
   if (wanted === null) return null;
+  // An earlier release may have imported it. One that is in use already must stay renewable.
+  if (wanted.chain.join() !== present?.chain.join()) refuseWhatGoRefuses(wanted.chain);
   // The cluster's own authority can be replaced without the intermediate's key. The nodes then keep what it has signed.
   const isKept = wanted.key === null && !hasExpired && (asked.round !== 'renew' || asked.order.authority);
   const hosts = parts.store

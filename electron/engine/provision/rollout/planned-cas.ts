@@ -3,6 +3,7 @@ import type { NodeAddresses } from '../../../../cluster-node/contract/node-addre
 import { RENEW_CERTIFICATES_BEFORE_MS } from '../../../contract/certificates.ts';
 import { clientCasIn, sayClientCas } from '../../certificates/client-trust.ts';
 import type { ClusterKeys } from '../../certificates/cluster-keys.ts';
+import { refuseWhatGoRefuses } from '../../certificates/go-rules.ts';
 import { dayOf, type Issuer, viewOf, whyCannotSign } from '../../certificates/issuer.ts';
 import type { KeptCas } from '../../certificates/kept-cas.ts';
 import { namesForClients } from '../../certificates/names.ts';
@@ -70,6 +71,7 @@ export async function plannedCas(
 ): Promise<PlannedCas> {
   try {
     const issuer = ca === undefined ? null : cas.get(ca);
+    if (issuer !== null) refuseWhatGoRefuses(issuer.chain);
     const clientCas = await clientCasIn(files, nodes.nowUnixMs);
     return {
       refusals: await unsignable(issuer, nodes),
