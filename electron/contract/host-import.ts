@@ -30,6 +30,11 @@ export function hasNewLabels(offered: OfferedHost, known: HostAddress): boolean 
   return Object.entries(loginOf(offered).labels ?? {}).some(([key, value]) => labelOf(known, key) !== value);
 }
 
+/** Such as "10.0.0.2, listening on 10.0.0.1". Empty: its nodes use the address for SSH. */
+export function showPeerAddress({ address, peerAddress, listenPeer }: HostAddress): string {
+  return listenPeer === undefined ? (peerAddress ?? '') : `${peerAddress ?? address}, listening on ${listenPeer}`;
+}
+
 export function isInGroup({ groups }: { readonly groups: readonly string[] }, group: string): boolean {
   return group === 'all' || groups.includes(group);
 }

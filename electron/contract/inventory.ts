@@ -1,4 +1,4 @@
-/** Hosts in an Ansible inventory. Of its variables, only labels and those of the SSH login leave the engine, and no password. */
+/** Hosts in an Ansible inventory. Of its variables, only labels, addresses and the SSH login leave the engine, and no password. */
 import * as z from 'zod';
 import { call } from './call.ts';
 import { labelKeySchema, MOST_LABELS } from './labels.ts';

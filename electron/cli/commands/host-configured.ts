@@ -1,4 +1,5 @@
 /** The hosts of the SSH configuration or of an inventory as text. */
+import { showPeerAddress } from '../../contract/host-import.ts';
 import type { InventoryHost } from '../../contract/inventory.ts';
 import { showLabels } from '../../contract/labels.ts';
 import type { ConfiguredHost } from '../../contract/login.ts';
@@ -16,17 +17,29 @@ export function describeConfigured(hosts: readonly ConfiguredHost[]): Lines {
 
 export function describeInventory(hosts: readonly InventoryHost[]): Lines {
   if (hosts.length === 0) return 'The inventory has no hosts to add.';
+  const hasPeers = hosts.some(({ login }) => showPeerAddress(login) !== '');
   const hasLabels = hosts.some(({ login }) => login.labels !== undefined);
   return table(
-    ['host', 'address', 'user', 'key', 'via', 'groups', ...(hasLabels ? ['labels'] : []), 'in the fleet as'],
-    hosts.map(({ login: { auth, labels }, ...one }) => [
+    [
+      'host',
+      'address',
+      ...(hasPeers ? ['peer address'] : []),
+      'user',
+      'key',
+      'via',
+      'groups',
+      ...(hasLabels ? ['labels'] : []),
+      'in the fleet as',
+    ],
+    hosts.map(({ login, ...one }) => [
       one.alias,
       `${one.address}:${one.port}`,
+      ...(hasPeers ? [showPeerAddress(login)] : []),
       one.user,
-      auth.kind === 'key' ? auth.path : 'default',
+      login.auth.kind === 'key' ? login.auth.path : 'default',
       one.via ?? 'directly',
       one.groups.join(', '),
-      ...(hasLabels ? [showLabels({ labels }).join(' ')] : []),
+      ...(hasLabels ? [showLabels(login).join(' ')] : []),
       one.inFleetAs ?? '',
     ]),
   );

@@ -10,6 +10,7 @@ import {
   type OfferedHost,
   type SkippedHost,
 } from '../../contract/host-import.ts';
+import { networkFields, networkOf } from '../../contract/host-network.ts';
 import { readLabelSources } from '../../contract/inventory.ts';
 import { showLabels } from '../../contract/labels.ts';
 import type { Failure, HostView } from '../../contract/model.ts';
@@ -204,6 +205,7 @@ async function importHosts(
       // Another command has added it meanwhile.
       if (inFleetAs !== null && !byName.has(inFleetAs)) await readFleet();
       const known = byName.get(inFleetAs ?? '') ?? byLogin.get(loginKey(login));
+      noteUnusedAddresses(offered, known);
       if (known !== undefined && inFleetAs !== null && !mayRepeat && hasNewLabels(offered, known)) {
         const host = await client.hosts.label({ hostId: known.hostId, labels: login.labels ?? {} });
         results.push({ alias, host, failure: null, isNew: false, isRelabelled: true });
@@ -238,13 +240,25 @@ async function importHosts(
   return results;
 }
 
+function asOptions(given: LoginOptions): Record<string, string> {
+  const optionOf = (field: string) => `--${field.replace(/[A-Z]/g, '-$&').toLowerCase()}`;
+  return Object.fromEntries(Object.entries(given).map(([field, value]) => [optionOf(field), String(value)]));
+}
+
+/** An import changes no address of a known host, because its nodes would move. */
+function noteUnusedAddresses(offered: OfferedHost, known: HostView | undefined): void {
+  const wanted = networkOf(loginOf(offered));
+  if (known === undefined || networkFields.every((field) => [undefined, known[field]].includes(wanted[field]))) return;
+  const change = commandLine(['host', 'change', known.name, ...Object.entries(asOptions(wanted)).flat()]);
+  note(`warning: ${known.name} is in the fleet, so its ip and access_ip are not used. To use them: ${change}`);
+}
+
 function addCommand(name: string, given: LoginOptions, others: OtherOptions = {}): string {
-  const own = Object.fromEntries(Object.entries(given).map(([option, value]) => [`--${option}`, String(value)]));
   return commandLine([
     'host',
     'add',
     name,
-    ...Object.entries({ ...own, ...others })
+    ...Object.entries({ ...asOptions(given), ...others })
       .flat()
       .map(String),
   ]);
@@ -260,6 +274,7 @@ function optionsFor(offered: OfferedHost): LoginOptions {
     user,
     ...(auth.kind === 'key' && { key: auth.path }),
     ...(via !== null && { via }),
+    ...networkOf(offered.login),
     ...(offered.login.labels && { label: showLabels(offered.login).join(',') }),
   };
 }

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { writeFiles } from '../../../test/fixtures/inventories/recording.ts';
 import { leftOut } from '../../contract/host-import.ts';
+import { networkOf } from '../../contract/host-network.ts';
 import { type InventoryRequest, inventoryRequestSchema, inventoryViewSchema } from '../../contract/inventory.ts';
 import { HostTargets, type HostTargetsOptions } from '../hosts/host-targets.ts';
 import { realWorld } from '../ssh/config/world.ts';
@@ -165,4 +166,25 @@ it('says that a comment has become part of a value', async () => {
 it('tells the JSON of ansible-inventory from an inventory', async () => {
   const listing = { _meta: { hostvars: {} }, all: { children: ['db'] }, db: { hosts: ['a'] } };
   await expect(view(JSON.stringify(listing))).rejects.toThrow('the JSON that ansible-inventory or a script prints');
+});
+
+it.each([
+  ['ip=10.0.0.1', { peerAddress: '10.0.0.1' }, ''],
+  ['ip=192.0.2.1 access_ip=192.0.2.1', {}, ''],
+  ['access_ip=10.0.0.2', { peerAddress: '10.0.0.2' }, ''],
+  ['ip=10.0.0.1 access_ip=10.0.0.2', { peerAddress: '10.0.0.2', listenPeer: '10.0.0.1' }, ''],
+  ['ip=10.0.0.1 access_ip=192.0.2.1', { listenPeer: '10.0.0.1' }, ''],
+  ['ip="{{ private }}" access_ip=10.0.0.2', {}, 'ip is a Jinja template'],
+  ['ip=dhcp', {}, 'nodes listen on the address for SSH'],
+  ['ip6=fd00::1', {}, 'ip6 is not used'],
+])("uses Kubespray's %s, or says that it does not", async (variables, network, says) => {
+  const [host] = (await view(`a ansible_host=192.0.2.1 ${variables}\n`)).hosts;
+  expect(networkOf(host?.login ?? {})).toEqual(network);
+  expect(host?.warnings).toEqual(says ? [expect.stringContaining(says)] : []);
+});
+
+it('names a bastion that the hosts are not reached through', async () => {
+  const text = 'a\n[bastion]\nbastion ansible_host=192.0.2.7 ansible_user=gate\n';
+  expect((await view(text)).warnings).toEqual([expect.stringContaining('give gate@192.0.2.7:22 as the jump host')]);
+  for (const via of ['gate@192.0.2.7:22', 'none']) expect((await view(text, { via })).warnings).toEqual([]);
 });

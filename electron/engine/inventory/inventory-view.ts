@@ -8,6 +8,7 @@ import type { HostTargets } from '../hosts/host-targets.ts';
 import { expandTilde } from '../ssh/config/tokens.ts';
 import type { ConfigWorld } from '../ssh/config/world.ts';
 import type { ListedHost } from './inventory.ts';
+import { inventoryNetwork, unusedBastion } from './kubespray.ts';
 import { inventoryLabels, missingSources } from './labels.ts';
 import { inventoryLogin } from './login.ts';
 import { readInventory } from './read-inventory.ts';
@@ -32,6 +33,7 @@ export async function inventoryView(
       keyFile === undefined ? { kind: 'default' } : { kind: 'key', path: absolute(keyFile, read.workingFolder) };
     // Ansible calls ssh with this address, so it may be an alias of the SSH configuration.
     const seen = await describe({ alias, overrides: { port, user, proxyJump: via }, auth });
+    const { network, warnings: ofNetwork } = inventoryNetwork(host, seen.address);
     const place = {
       address: seen.address,
       port: seen.port,
@@ -42,19 +44,21 @@ export async function inventoryView(
       ...seen,
       alias: host.name,
       groups: host.groups,
-      warnings: [...warnings, ...ofLabels, ...(seen.warnings ?? [])],
-      login: { name, ...place, auth, via: via ?? null, transport: 'builtin', ...(labels && { labels }) },
+      warnings: [...warnings, ...ofLabels, ...ofNetwork, ...(seen.warnings ?? [])],
+      login: { name, ...place, ...network, auth, via: via ?? null, transport: 'builtin', ...(labels && { labels }) },
     };
   };
   const settled = await settleEach(named(read.hosts), hostOf);
+  const hosts = settled.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []));
+  const ofBastion = request.via === undefined ? unusedBastion(read.hosts, hosts) : [];
   return {
-    hosts: settled.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : [])),
+    hosts,
     skipped: read.hosts.flatMap(({ name, groups }, at) => {
       const one = settled[at];
       return one?.status === 'rejected' ? [{ alias: name, groups, failure: failureOf(one.reason) }] : [];
     }),
     groups: read.groups,
-    warnings: [...read.warnings, ...missingSources(read.hosts, request.labelFrom)],
+    warnings: [...read.warnings, ...ofBastion, ...missingSources(read.hosts, request.labelFrom)],
   };
 }
 

@@ -6,6 +6,7 @@ import {
   loginOf,
   type OfferedHost,
   type SkippedHost,
+  showPeerAddress,
 } from '../../../../electron/contract/host-import.ts';
 import { showLabels } from '../../../../electron/contract/labels.ts';
 import { Button } from '../../../ui/button.tsx';
@@ -121,6 +122,9 @@ function Row({
       <span className="font-medium">{host.alias}</span>
       <span className="font-mono text-xs text-dim">
         {host.user}@{host.address}:{host.port}
+        {host.inFleetAs === null && showPeerAddress(loginOf(host)) !== '' && (
+          <span className="block">peers: {showPeerAddress(loginOf(host))}</span>
+        )}
         <span className="block text-faint">{showLabels(loginOf(host)).join(' ')}</span>
       </span>
       <span className="text-xs text-faint">
