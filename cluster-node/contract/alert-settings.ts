@@ -1,6 +1,7 @@
 /** Where a cluster's nodes send alerts, and when they keep quiet. */
 import * as z from 'zod';
 import { alertAfterBounds } from './alerts.ts';
+import { authoritiesSchema } from './authorities.ts';
 import { hostAddressSchema, within } from './node-config.ts';
 
 export const MOST_RECEIVERS = 16;
@@ -28,7 +29,7 @@ export function formatByAddress({ hostname, pathname }: { hostname: string; path
 const common = {
   name: receiverNameSchema,
   /** Authorities as PEM, trusted instead of the public ones. */
-  ca: z.string().max(65_536).optional(),
+  ca: authoritiesSchema.optional(),
 };
 
 /** Its URL is a secret, because chat tools and heartbeat services put their token into it. */

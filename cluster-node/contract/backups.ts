@@ -3,6 +3,7 @@
  * can read it and where it goes is one of its duties.
  */
 import * as z from 'zod';
+import { authoritiesSchema } from './authorities.ts';
 
 /** In a node's data folder. */
 export const BACKUP_FOLDER = 'backups';
@@ -51,7 +52,7 @@ export const s3StoreSchema = z.object({
     .default(USUAL_REGION),
   accessKey: z.string().regex(/^[!-~]{1,256}$/, 'give the id of an access key'),
   /** PEM. Missing: the public authorities. */
-  ca: z.string().trim().max(65_536).includes('-----BEGIN', 'give certificates in PEM format').optional(),
+  ca: authoritiesSchema.trim().includes('-----BEGIN', 'give certificates in PEM format').optional(),
 });
 
 /** A place off the hosts. */

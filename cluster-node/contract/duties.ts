@@ -4,6 +4,7 @@
  */
 import * as z from 'zod';
 import { alertSettingsSchema } from './alert-settings.ts';
+import { joinAuthorities, splitAuthorities } from './authorities.ts';
 import { backupSettingsSchema } from './backups.ts';
 import { proxySchema } from './outbound.ts';
 
@@ -25,13 +26,13 @@ const dutiesFileSchema = z.object({ formatVersion: z.literal(1), duties: dutiesS
 export type DutiesFile = Omit<z.infer<typeof dutiesFileSchema>, 'formatVersion'>;
 
 export function dutiesText({ duties, secrets }: DutiesFile): string {
-  return `${JSON.stringify(dutiesFileSchema.parse({ formatVersion: 1, duties, secrets }), null, 2)}\n`;
+  return `${JSON.stringify(dutiesFileSchema.parse({ formatVersion: 1, duties, secrets }), splitAuthorities, 2)}\n`;
 }
 
 /** null: this release cannot use the text. No reason is given, because a parser's message may quote a secret. */
 export function dutiesIn(text: string): DutiesFile | null {
   try {
-    const { duties, secrets } = dutiesFileSchema.parse(JSON.parse(text));
+    const { duties, secrets } = dutiesFileSchema.parse(JSON.parse(text, joinAuthorities));
     return { duties, secrets };
   } catch {
     return null;

@@ -7,6 +7,7 @@ import {
   webhookFormats,
 } from '../../cluster-node/contract/alert-settings.ts';
 import { alertAfterBounds, alertTestSchema } from '../../cluster-node/contract/alerts.ts';
+import { authoritiesSchema } from '../../cluster-node/contract/authorities.ts';
 import { hostAddressSchema, within } from '../../cluster-node/contract/node-config.ts';
 import { call } from './call.ts';
 import { mailAddressesIn } from './mail-addresses.ts';
@@ -78,7 +79,7 @@ const common = {
   /** Absent: its kind. */
   name: receiverNameSchema.optional(),
   /** Authorities as PEM. */
-  ca: z.string().max(65_536).optional(),
+  ca: authoritiesSchema.optional(),
 };
 
 export const newReceiverSchema = z.discriminatedUnion('kind', [

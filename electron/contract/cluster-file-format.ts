@@ -3,6 +3,7 @@
  * One schema checks the file, guides its reader, and gives the JSON schema for editors.
  */
 import * as z from 'zod';
+import { authoritiesSchema } from '../../cluster-node/contract/authorities.ts';
 import { folderStoreSchema, type Keep, recipientsSchema, s3StoreSchema } from '../../cluster-node/contract/backups.ts';
 import {
   DEFAULT_ELECTION_TIMEOUT_MS,
@@ -30,7 +31,8 @@ import {
   settingTexts,
 } from './settings.ts';
 
-export const MAX_CLUSTER_FILE_CHARACTERS = 200_000;
+/** A written file holds its bundles of authorities. */
+export const MAX_CLUSTER_FILE_CHARACTERS = 1_000_000;
 const MAX_HOSTS = 31;
 
 /** Editors see a number where the reader sees its digits. */
@@ -213,7 +215,7 @@ const backupEntries = z.strictObject({
     .optional()
     .describe('A file with the session token of a temporary login.'),
   's3-region': s3StoreSchema.shape.region.unwrap().optional().describe('Default: from the address or the server.'),
-  's3-ca': z.string().min(1).max(65_536).optional().describe("The endpoint's certificate authority: a path, or PEM."),
+  's3-ca': authoritiesSchema.min(1).optional().describe("The endpoint's certificate authority: a path, or PEM."),
 });
 
 export const clusterFileSchema = z

@@ -1,0 +1,25 @@
+/** The authorities with which a node verifies a receiver or a store. In the duties, such a field is named `ca`. */
+import * as z from 'zod';
+
+/** As PEM, which takes more room than the largest file of certificates in DER. */
+export const authoritiesSchema = z.string().max(400_000);
+
+/** Earlier releases ignore the whole file of duties if a `ca` is longer. */
+const RELEASED_CHARACTERS = 65_536;
+
+const holderSchema = z.looseObject({ ca: z.string(), moreCa: z.string().default('') });
+
+/** For `JSON.stringify`: moves the certificates that do not fit into `moreCa`. */
+export function splitAuthorities(_key: string, value: unknown): unknown {
+  const { data } = holderSchema.safeParse(value);
+  if (data === undefined || data.ca.length <= RELEASED_CHARACTERS) return value;
+  const next = data.ca.lastIndexOf('-----BEGIN', RELEASED_CHARACTERS);
+  const cut = next > 0 ? next : RELEASED_CHARACTERS;
+  return { ...data, ca: data.ca.slice(0, cut), moreCa: data.ca.slice(cut) };
+}
+
+/** For `JSON.parse`. */
+export function joinAuthorities(_key: string, value: unknown): unknown {
+  const { data } = holderSchema.safeParse(value);
+  return data?.moreCa ? { ...data, ca: data.ca + data.moreCa } : value;
+}
