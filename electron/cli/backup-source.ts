@@ -1,18 +1,17 @@
 /** The options that open a backup which is not a plain file on this computer: a login for S3, and a key of age. */
 import { existsSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
 import type { Command } from 'commander';
 import type * as z from 'zod';
 import { readBackupName, recipientsSchema } from '../../cluster-node/contract/backups.ts';
 import { isLocalPath } from '../contract/local-paths.ts';
 import { type S3Login, s3LoginSchema } from '../contract/scheduled-backups.ts';
-import { decodeText, SECRET_FILE_BYTES } from '../contract/text-file.ts';
-import { readSmallFile } from '../engine/computer/small-file.ts';
+import { readAuthorities } from './certificate-file.ts';
 import { UsageError } from './context.ts';
 import { waitingFor } from './follow.ts';
 import { localPath } from './local-path.ts';
 import type { ReadingClient } from './reading-client.ts';
 import { secretFromStdin } from './secret.ts';
+import { readSecretFile } from './text-input.ts';
 
 export interface S3Options {
   readonly s3AccessKey?: string;
@@ -57,20 +56,9 @@ export function parsed<T>(schema: z.ZodType<T>, value: unknown, what: string): T
   throw new UsageError(`${what}: ${result.error.issues[0]?.message}`);
 }
 
-function textOf(file: string): Promise<string> {
-  return readFile(localPath(file)).then(decodeText, (error: NodeJS.ErrnoException) => {
-    // A secret key may have been given in place of its file.
-    throw new UsageError(`cannot read ${/^AGE-SECRET/i.test(file) ? 'the file' : file}: ${error.code}`);
-  });
-}
-
-/** The message does not repeat the path, which may be the token by mistake. */
 async function tokenIn(file: string): Promise<string> {
   const option = '--s3-session-token-file';
-  const bytes = await readSmallFile(localPath(file), SECRET_FILE_BYTES).catch(({ message }: Error) => {
-    throw new UsageError(`${option}: cannot read the file: ${message}`);
-  });
-  return parsed(s3LoginSchema.shape.sessionToken.unwrap(), decodeText(bytes), option);
+  return parsed(s3LoginSchema.shape.sessionToken.unwrap(), await readSecretFile(file, option), option);
 }
 
 /** Only the parts that were given. */
@@ -84,7 +72,7 @@ export async function s3PartsOf({
   return {
     ...(s3AccessKey !== undefined && { accessKey: s3AccessKey }),
     ...(s3Region !== undefined && { region: s3Region }),
-    ...(s3Ca !== undefined && { ca: await textOf(s3Ca) }),
+    ...(s3Ca !== undefined && { ca: await readAuthorities(s3Ca) }),
     ...(s3SessionTokenFile !== undefined && { sessionToken: await tokenIn(s3SessionTokenFile) }),
     ...(s3SecretStdin && { secretKey: await secretFromStdin('--s3-secret-stdin', 'Secret key: ') }),
   };
@@ -109,7 +97,7 @@ export function locationOf(typed: string): string {
 export async function openBackup(client: ReadingClient, typed: string, given: SourceOptions): Promise<string> {
   const from = locationOf(typed);
   if (isLocalPath(from) && given.identity === undefined) return from;
-  const identity = given.identity === undefined ? undefined : await textOf(given.identity);
+  const identity = given.identity === undefined ? undefined : await readSecretFile(given.identity, '--identity');
   const request = { from, identity, login: await loginOf(given) };
   return (await waitingFor('fetching the backup', client.backups.open(request))).path;
 }

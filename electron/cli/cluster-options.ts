@@ -8,7 +8,7 @@ import { newClusterSettings } from '../contract/settings.ts';
 import { clientCasIn } from '../engine/certificates/client-trust.ts';
 import type { EngineClient } from '../serve/engine-socket.ts';
 import { commandLine } from './again.ts';
-import { readCertificateFile } from './certificate-file.ts';
+import { readCertificateFiles } from './certificate-file.ts';
 import { wholeNumber } from './commands/lab.ts';
 import { note, refuseEarlierEngine, UsageError } from './context.ts';
 import { findHost, parseName } from './find.ts';
@@ -46,7 +46,13 @@ export function addClusterOptions(command: Command): Command {
 }
 
 /** The request for a new cluster. Throws UsageError. */
-export function newCluster(fleet: Fleet, name: string, given: ClusterOptions): ClusterRequest {
+export async function newCluster(fleet: Fleet, name: string, given: ClusterOptions): Promise<ClusterRequest> {
+  const request = requestOf(fleet, name, given);
+  return given.clientCa ? { ...request, clientCas: await readCertificateFiles(given.clientCa) } : request;
+}
+
+/** Without what is in files. Throws UsageError. */
+export function requestOf(fleet: Fleet, name: string, given: ClusterOptions): ClusterRequest {
   if (given.hosts === undefined)
     throw new UsageError(`there is no cluster ${name} yet. Select its hosts with --hosts a,b,c`);
   const hosts = given.hosts.split(',').map((host) => findHost(fleet, host.trim()));
@@ -55,11 +61,8 @@ export function newCluster(fleet: Fleet, name: string, given: ClusterOptions): C
   if (place !== 'home' && place !== 'system') throw new UsageError(`--place must be home or system, not "${place}"`);
   const hostIds = hosts.map(({ hostId }) => hostId);
   const dataFolders = foldersOf(fleet, hosts, given.dataDir ?? []);
-  const cas = {
-    ...(given.ca !== undefined && { ca: parseName(given.ca) }),
-    ...(given.clientCa && { clientCas: given.clientCa.map(readCertificateFile) }),
-  };
-  return { name, hostIds, peerPort, clientPort, place, dataFolders, settings: settingsChangeOf(given), ...cas };
+  const ca = given.ca !== undefined && { ca: parseName(given.ca) };
+  return { name, hostIds, peerPort, clientPort, place, dataFolders, settings: settingsChangeOf(given), ...ca };
 }
 
 /** Keyed by host id. A host's own folder counts before the one for all, whatever their order. */
@@ -99,7 +102,7 @@ type Existing = Pick<ClusterView, 'name' | 'place' | 'lifecycle' | 'settings'> &
 export function refuseDifferences(fleet: Fleet, cluster: Existing, given: ClusterOptions): void {
   const { name, nodes, place } = cluster;
   const hosts = nodes.map(({ hostId }) => findHost(fleet, hostId));
-  const wanted = newCluster(fleet, name, { hosts: hosts.map((host) => host.name).join(), place, ...given });
+  const wanted = requestOf(fleet, name, { hosts: hosts.map((host) => host.name).join(), place, ...given });
   const run = (verb: string, ...words: string[]) => commandLine(['cluster', verb, name, ...words]);
   const added = wanted.hostIds.map((hostId) => findHost(fleet, hostId)).filter((host) => !hosts.includes(host));
   const differences = added.map((host) => `It has no node on ${host.name}. To add one: ${run('add-node', host.name)}`);
@@ -157,7 +160,7 @@ export async function refuseOtherCas(
     differences.push(`It is under ${ca?.subject ?? 'its own authority'}. To change that: ${rotate}`);
   }
   for (const file of given.clientCa ?? []) {
-    const wanted = await clientCasIn([readCertificateFile(file)], Date.now());
+    const wanted = await clientCasIn(await readCertificateFiles([file]), Date.now());
     if (wanted.every((one) => clientCas.some(({ certificate }) => certificate === one))) continue;
     const add = commandLine(['auth', 'client-ca', 'add', file, '--cluster', name]);
     differences.push(`It does not trust the authority in ${file}. To change that: ${add}`);

@@ -1,8 +1,8 @@
 /** Reads secrets for options such as `--password-stdin`. */
-import { buffer } from 'node:stream/consumers';
-import { decodeText } from '../contract/text-file.ts';
+import { decodeText, SECRET_FILE_BYTES } from '../contract/text-file.ts';
 import { UsageError } from './context.ts';
 import { ask, inTurn, isAtTerminal } from './terminal.ts';
+import { readBytes } from './text-input.ts';
 
 /** The first line of stdin. At a terminal, asks for it without echo. Throws UsageError if there is none. */
 export async function secretFromStdin(option: string, question: string): Promise<string> {
@@ -19,7 +19,7 @@ export async function readingsOfSecret(
     if (secret) return { secret };
     throw new UsageError(`${option}: nothing was typed`);
   }
-  const bytes = await buffer(process.stdin);
+  const bytes = await readBytes('-', SECRET_FILE_BYTES, `the input of ${option}`);
   const [secret = ''] = decodeText(bytes).split('\n');
   if (secret === '') throw new UsageError(`${option}: nothing came from stdin`);
   const [undecoded = ''] = String(bytes).split(/\r?\n/);

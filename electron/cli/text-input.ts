@@ -1,28 +1,35 @@
-/** Reads a text file that a command names. */
-import { createReadStream } from 'node:fs';
-import { decodeText } from '../contract/text-file.ts';
+/** Reads the small files that a command names. Each function throws UsageError. */
+import { decodeText, SECRET_FILE_BYTES } from '../contract/text-file.ts';
+import { readSmallFile, readSmallStream } from '../engine/computer/small-file.ts';
 import { UsageError } from './context.ts';
 import { localPath } from './local-path.ts';
 
-/** `given`: a path, or "-" for standard input. `what`: such as "a drill file". Throws UsageError. */
+const sourceOf = (given: string) => (given === '-' ? 'standard input' : given);
+
+/** `given`: a path, or "-" for standard input. `source`: its name in messages. */
+export function readBytes(given: string, maxBytes: number, source = sourceOf(given)): Promise<Buffer> {
+  const reading =
+    given === '-'
+      ? readSmallStream(process.stdin, maxBytes)
+      : readSmallFile(localPath(given), maxBytes, { allowsPipe: true });
+  return reading.catch(({ message }: Error) => {
+    throw new UsageError(`cannot read ${source}: ${message}`);
+  });
+}
+
+/** `what`: such as "a drill file". */
 export async function readText(
   given: string,
   { what, maxCharacters }: { what: string; maxCharacters: number },
 ): Promise<{ text: string; source: string }> {
-  const source = given === '-' ? 'standard input' : given;
+  const source = sourceOf(given);
   // No encoding takes more than four bytes for a character.
-  const maxBytes = 4 * maxCharacters;
-  let bytes = Buffer.alloc(0);
-  try {
-    const stream: AsyncIterable<Buffer> = given === '-' ? process.stdin : createReadStream(localPath(given));
-    for await (const chunk of stream) {
-      bytes = Buffer.concat([bytes, chunk]);
-      if (bytes.length > maxBytes) break;
-    }
-  } catch (error) {
-    throw new UsageError(`cannot read ${source}: ${(error as Error).message}`);
-  }
-  const text = decodeText(bytes);
-  if (text.length <= maxCharacters && bytes.length <= maxBytes) return { text, source };
+  const text = decodeText(await readBytes(given, 4 * maxCharacters));
+  if (text.length <= maxCharacters) return { text, source };
   throw new UsageError(`cannot read ${source}: ${what} must not exceed ${maxCharacters / 1000} kB`);
+}
+
+/** A message does not repeat the path, which may be the secret itself by mistake. */
+export async function readSecretFile(given: string, option: string): Promise<string> {
+  return decodeText(await readBytes(given, SECRET_FILE_BYTES, `the file of ${option}`));
 }

@@ -10,6 +10,8 @@ import {
   placeSchema,
 } from './model.ts';
 
+export const MAX_SEALED_CHARACTERS = 100_000;
+
 export const adoptionRequestSchema = z.object({
   /** Hosts to ask first. Other hosts of this fleet that the record names are asked, too. */
   hostIds: z.array(hostIdSchema).min(1).max(100),
@@ -106,5 +108,5 @@ export function hasMajorityAnswered({ hosts, unreached }: Pick<SharedRecord, 'ho
 }
 
 /** Text of a file that holds a cluster's authority and its private key, encrypted with a passphrase. */
-export const sealedKeysSchema = z.string().min(1).max(100_000);
+export const sealedKeysSchema = z.string().min(1).max(MAX_SEALED_CHARACTERS);
 export const passphraseSchema = z.string().min(12, 'use a passphrase of at least 12 characters').max(1000);

@@ -1,10 +1,8 @@
 /** `synod cluster adopt|export-keys|import-keys`: shares a cluster with another console. */
-import { readFile, rm } from 'node:fs/promises';
+import { rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { Command } from 'commander';
-import type { Adoption } from '../../contract/adoption.ts';
-import { passphraseSchema } from '../../contract/adoption.ts';
-import { decodeText } from '../../contract/text-file.ts';
+import { type Adoption, passphraseSchema, MAX_SEALED_CHARACTERS } from '../../contract/adoption.ts';
 import { createPrivateFile, syncFolder } from '../../engine/computer/private-files.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
 import { again } from '../again.ts';
@@ -26,6 +24,7 @@ import { readingsOfSecret, secretFromStdin } from '../secret.ts';
 import { resolveStateDir } from '../state-dir.ts';
 import { table } from '../table.ts';
 import { ask, inTurn, isAtTerminal } from '../terminal.ts';
+import { readText } from '../text-input.ts';
 
 interface AdoptOptions {
   readonly host: string[];
@@ -85,9 +84,7 @@ export function addAdoptCommands(program: Command, cluster: Command): void {
     .option('--passphrase-stdin', 'read the passphrase from stdin')
     .action(async (file: string, given: { passphraseStdin?: boolean }) => {
       await withEngineAnew(stateDir(), async (client) => {
-        const sealed = await readFile(localPath(file)).then(decodeText, (error: unknown) => {
-          throw new UsageError(`cannot read ${file}: ${(error as Error).message}`);
-        });
+        const { text: sealed } = await readText(file, { what: 'a file of keys', maxCharacters: MAX_SEALED_CHARACTERS });
         const { secret, undecoded } = given.passphraseStdin
           ? await readingsOfSecret('--passphrase-stdin', 'Passphrase: ')
           : { secret: await asked('Passphrase: ') };

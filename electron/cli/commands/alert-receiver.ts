@@ -3,13 +3,11 @@ import { type Command, Option } from 'commander';
 import { webhookFormats } from '../../../cluster-node/contract/alert-settings.ts';
 import { receiverKinds } from '../../contract/alert-view.ts';
 import { type NewReceiver, newReceiverSchema, SMTP_FORMS } from '../../contract/alerts.ts';
-import { decodeText, SECRET_FILE_BYTES } from '../../contract/text-file.ts';
-import { readSmallFile } from '../../engine/computer/small-file.ts';
+import { readAuthorities } from '../certificate-file.ts';
 import { UsageError } from '../context.ts';
-import { localPath } from '../local-path.ts';
 import { joinByComma } from '../options.ts';
 import { secretFromStdin } from '../secret.ts';
-import { readText } from '../text-input.ts';
+import { readSecretFile } from '../text-input.ts';
 
 export interface ReceiverOptions extends Partial<Record<(typeof receiverKinds)[number], string>> {
   readonly name?: string;
@@ -70,10 +68,7 @@ export async function receiverIn(given: ReceiverOptions): Promise<NewReceiver> {
   if ((user === undefined) !== (passwordStdin === undefined))
     throw new UsageError('give --user and --password-stdin together');
   const value = given[kind] ?? '';
-  const ca =
-    caFile === undefined
-      ? undefined
-      : (await readText(caFile, { what: 'a file of authorities', maxCharacters: 65_000 })).text;
+  const ca = caFile === undefined ? undefined : await readAuthorities(caFile);
   const password = passwordStdin ? await secretFromStdin('--password-stdin', `Password of ${user}: `) : undefined;
   const token = await tokenIn(given, value);
   const own =
@@ -99,10 +94,5 @@ async function tokenIn({ tokenStdin, tokenFile }: ReceiverOptions, url: string):
     return secretFromStdin('--token-stdin', 'Token: ');
   }
   if (tokenFile === undefined) return undefined;
-  return readSmallFile(localPath(tokenFile), SECRET_FILE_BYTES, { allowsPipe: true }).then(
-    decodeText,
-    (error: Error) => {
-      throw new UsageError(`--token-file: ${error.message}`);
-    },
-  );
+  return readSecretFile(tokenFile, '--token-file');
 }

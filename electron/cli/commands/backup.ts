@@ -131,7 +131,7 @@ export function addBackupCommands(program: Command, cluster: Command): void {
       await withEngine(stateDir(), async (client) => {
         refuseIgnoredCas(client, given);
         const fleet = await client.fleet.get();
-        const request = newCluster(fleet, name, given);
+        const request = await newCluster(fleet, name, given);
         const unfinished = fleet.clusters.find((one) => one.name === name && one.lifecycle === 'incomplete');
         if (unfinished) refuseDifferences(fleet, unfinished, given);
         const path = await openBackup(client, file, given);

@@ -3,7 +3,7 @@ import { open, rm } from 'node:fs/promises';
 import { type Command, Option } from 'commander';
 import { type CaRequest, type KeptCa, keyTypes } from '../../contract/cas.ts';
 import { commandLine } from '../again.ts';
-import { readCertificateFile } from '../certificate-file.ts';
+import { readCertificateFiles } from '../certificate-file.ts';
 import { addConsentOption, agree, type Consent } from '../consent.ts';
 import {
   failureIn,
@@ -39,7 +39,7 @@ export function addCaCommands(program: Command): void {
     .option('--passphrase-stdin', "read the key's passphrase from stdin")
     .addHelpText('after', FILES)
     .action(async (text: string, names: string[], given: { passphraseStdin?: boolean }) => {
-      const asked = { name: parseName(text), files: names.map(readCertificateFile) };
+      const asked = { name: parseName(text), files: await readCertificateFiles(names) };
       const secret = () => secretFromStdin('--passphrase-stdin', 'Passphrase of the key: ');
       const passphrase = given.passphraseStdin ? await secret() : null;
       await withEngineAnew(stateDir(), async (client) => {

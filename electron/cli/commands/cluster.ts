@@ -66,7 +66,7 @@ export function addClusterCommands(program: Command): void {
       }
       const started =
         existing === undefined
-          ? await create(client, newCluster(fleet, name, given))
+          ? await create(client, await newCluster(fleet, name, given))
           : await client.clusters.apply({ name, plan: null, why: null, consent: consentToRestarts(existing) });
       const operation = await follow(client, started.operationId);
       const access = await client.clusters.access({ clusterId: started.clusterId });

@@ -35,11 +35,14 @@ export function writeJunit(given: string | undefined, runs: readonly (DrillRepor
   }
 }
 
+const LARGEST_JUNIT_BYTES = 32 * 2 ** 20;
+
 /** `--junit drills/*.yaml` must not overwrite the first drill. */
 function mayReplace(path: string): boolean {
   if (/\.xml$/i.test(path)) return true;
   const found = statSync(path, { throwIfNoEntry: false });
-  return found?.isFile() === true && (found.size === 0 || readFileSync(path, 'utf8').startsWith(JUNIT_HEAD));
+  if (!found?.isFile() || found.size > LARGEST_JUNIT_BYTES) return false;
+  return found.size === 0 || readFileSync(path, 'utf8').startsWith(JUNIT_HEAD);
 }
 
 function cannotWrite(message: string, nextStep: string): CommandFailure {

@@ -1,6 +1,6 @@
 /** `synod kv export|import`: the keys of a prefix as a JSON file. */
 import { existsSync } from 'node:fs';
-import { link, readFile, rename, rm, stat } from 'node:fs/promises';
+import { link, rename, rm, stat } from 'node:fs/promises';
 import { basename } from 'node:path';
 import type { Command } from 'commander';
 import type { Imported } from '../../contract/key-file.ts';
@@ -12,6 +12,7 @@ import {
   keysIn,
   noTallies,
   previewImport,
+  MAX_KEY_FILE_BYTES,
   refuseLargeFile,
   runImport,
 } from '../../contract/key-transfer.ts';
@@ -22,6 +23,7 @@ import { type GlobalOptions, Interrupted, printResult, UsageError } from '../con
 import { localPath } from '../local-path.ts';
 import { clearLive, isTerminal, printData, showLive } from '../output.ts';
 import { onFirstInterrupt } from '../signals.ts';
+import { readBytes } from '../text-input.ts';
 import { tellFirst } from '../told-first.ts';
 import { type PreviewedOptions, parseKey, previewed, type ReadOptions, reading, withData } from './data-options.ts';
 import { answered, read } from './kv-next.ts';
@@ -148,11 +150,8 @@ function interrupted(message: string, purpose: string): Interrupted {
 }
 
 async function bytesOf(path: string): Promise<Uint8Array> {
-  const unreadable = (error: NodeJS.ErrnoException): never => {
-    throw new UsageError(`cannot read ${path}: ${error.code === 'ENOENT' ? 'there is no such file' : error.message}`);
-  };
-  refuseLargeFile((await stat(path).catch(unreadable)).size);
-  return readFile(path).catch(unreadable);
+  refuseLargeFile((await stat(path).catch(() => null))?.size ?? 0);
+  return readBytes(path, MAX_KEY_FILE_BYTES);
 }
 
 /** The file gets its name only when it is complete. Ctrl-C leaves no part of it behind: values may be secrets. */

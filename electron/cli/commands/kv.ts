@@ -2,8 +2,8 @@
  * `synod kv list|get|put|del`: reads and changes keys. An existing key can be changed or deleted only with the revision
  * that the person has seen.
  */
-import { buffer } from 'node:stream/consumers';
 import type { Command } from 'commander';
+import { MOST_REQUEST_BYTES } from '../../../cluster-node/contract/cluster-settings.ts';
 import { MAX_STORED_BYTES } from '../../contract/kv.ts';
 import { addConsentOption, agree, type Consent } from '../consent.ts';
 import { type GlobalOptions, note, printResult, UsageError, withEngine } from '../context.ts';
@@ -11,6 +11,7 @@ import { findCluster } from '../find.ts';
 import { printData, printJson } from '../output.ts';
 import { resolveStateDir } from '../state-dir.ts';
 import { table } from '../table.ts';
+import { readBytes } from '../text-input.ts';
 import { ofCluster, parseKey, parseRevision, type ReadOptions, reading, withData } from './data-options.ts';
 import { addKeyFileCommands } from './kv-files.ts';
 import { addKeyHistoryCommands } from './kv-history.ts';
@@ -125,7 +126,7 @@ export function addKeyValueCommands(program: Command): void {
 
 async function valueFromStdin(key: string): Promise<Buffer> {
   if (process.stdin.isTTY) note(`Type the value of ${key}. Press Ctrl-D on an empty line to finish.`);
-  const typed = await buffer(process.stdin);
+  const typed = await readBytes('-', MOST_REQUEST_BYTES);
   // The final Enter only made Ctrl-D possible, so it is not part of the value.
   return process.stdin.isTTY && typed.at(-1) === NEWLINE ? typed.subarray(0, -1) : typed;
 }

@@ -154,7 +154,7 @@ async function planOf(client: EngineClient, name: string, given: ClusterOptions)
   refuseIgnoredCas(client, given);
   const fleet = await client.fleet.get();
   const existing = fleet.clusters.find((one) => one.name === name);
-  if (existing === undefined) return client.clusters.plan(newCluster(fleet, name, given));
+  if (existing === undefined) return client.clusters.plan(await newCluster(fleet, name, given));
   refuseDifferences(fleet, existing, given);
   await refuseOtherCas(client, existing, given);
   return client.clusters.plan({ clusterId: existing.clusterId });

@@ -2,7 +2,7 @@
 import { type Command, Option } from 'commander';
 import type { ClusterTrust, TrustChange } from '../../contract/cas.ts';
 import type { EngineClient } from '../../serve/engine-socket.ts';
-import { readCertificateFile } from '../certificate-file.ts';
+import { readCertificateFile, readCertificateFiles } from '../certificate-file.ts';
 import { type GlobalOptions, printResult, UsageError } from '../context.ts';
 import { describeOutcome, follow } from '../follow.ts';
 import { type Lines, paragraphs } from '../lines.ts';
@@ -50,7 +50,7 @@ export function addTrustCommands(program: Command, auth: Command): void {
     .addOption(new Option('--file <file>', 'the one in this file').conflicts('serial'))
     .action(({ file, serial, user, ...given }: RevokeOptions) =>
       run(given, async (client, clusterId) => {
-        if (file !== undefined) return { kind: 'revokeFile', file: readCertificateFile(file) };
+        if (file !== undefined) return { kind: 'revokeFile', file: await readCertificateFile(file) };
         if (serial !== undefined) return { kind: 'revokeSerial', serial };
         if (user === undefined) throw new UsageError('name the certificate with --user, --serial or --file');
         return { kind: 'revokeSerial', serial: onlySerialOf(user, await client.cas.ofCluster({ clusterId })) };
@@ -62,7 +62,7 @@ export function addTrustCommands(program: Command, auth: Command): void {
     .argument('<files...>')
     .description('admit the clients of an authority; of a chain, only the lowest one is trusted')
     .action((files: string[], given: PreviewedOptions) =>
-      run(given, () => ({ kind: 'clientCaAdd', files: files.map(readCertificateFile) })),
+      run(given, async () => ({ kind: 'clientCaAdd', files: await readCertificateFiles(files) })),
     );
   previewed(clientCa.command('remove'))
     .argument('<fingerprint>', 'or its beginning, as "synod auth trust" shows it')

@@ -24,7 +24,7 @@ export class FileNotRead extends Error {
 const tooLarge = (maxBytes: number) =>
   new FileNotRead('EFBIG', `it is too large: the limit is ${maxBytes.toLocaleString('en-US')} bytes`);
 
-/** `allowsPipe`: for a command, which a person can end if nobody writes to the pipe. Throws FileNotRead. */
+/** `allowsPipe`: also a pipe or a device, for which it waits without a limit. Throws FileNotRead. */
 export async function readSmallFile(path: string, maxBytes: number, { allowsPipe = false } = {}): Promise<Buffer> {
   try {
     const found = await stat(path);

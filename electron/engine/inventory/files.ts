@@ -1,10 +1,10 @@
 /** Reads the files of one inventory, within limits for all of them together. */
-import { createReadStream, type Stats } from 'node:fs';
+import type { Stats } from 'node:fs';
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { buffer } from 'node:stream/consumers';
 import { formatBytes } from '../../../cluster-node/contract/wording.ts';
 import { decodeText } from '../../contract/text-file.ts';
+import { FileNotRead, readSmallFile } from '../computer/small-file.ts';
 import { refuse } from './problems.ts';
 
 export const MAX_INVENTORY_BYTES = 4 * 2 ** 20;
@@ -13,11 +13,6 @@ export const MAX_FILES = 50_000;
 export const MAX_FOLDER_DEPTH = 16;
 
 const NEXT_STEP = 'Check the path and its permissions, and import again.';
-const REASONS: Readonly<Record<string, string>> = {
-  ENOENT: 'there is no such file or folder',
-  ENOTDIR: 'there is no such file or folder',
-  EACCES: 'permission to read it is denied',
-};
 
 /** Whether a file or folder of this name belongs to the inventory. */
 export type Belongs = (name: string, isFolder: boolean) => boolean;
@@ -55,18 +50,10 @@ export class InventoryFiles {
   }
 
   async text(file: string): Promise<string> {
-    // A pipe or a device might never end.
-    if (!(await statOf(file)).isFile())
-      refuse({ file }, 'this is not a regular file.', 'Save it as a file, and import that.');
-    const stream = createReadStream(file, { end: MAX_INVENTORY_BYTES - this.#bytes });
-    const bytes = await buffer(stream).catch((error: NodeJS.ErrnoException) => unreadable(file, error));
+    const bytes = await readSmallFile(file, MAX_INVENTORY_BYTES - this.#bytes).catch((error: FileNotRead) =>
+      unreadable(file, error),
+    );
     this.#bytes += bytes.length;
-    if (this.#bytes > MAX_INVENTORY_BYTES)
-      refuse(
-        { file },
-        `the files of an inventory have ${formatBytes(MAX_INVENTORY_BYTES)} at most.`,
-        'Import a part of it.',
-      );
     // Text that was copied from a web page or a chat has no-break spaces.
     return decodeText(bytes).replaceAll('\u00a0', ' ');
   }
@@ -77,5 +64,12 @@ function statOf(path: string): Promise<Stats> {
 }
 
 function unreadable(file: string, { code = '' }: NodeJS.ErrnoException): never {
-  return refuse({ file }, `${REASONS[code] ?? `it cannot be read (${code})`}.`, NEXT_STEP);
+  if (code === 'EFBIG')
+    refuse(
+      { file },
+      `the files of an inventory have ${formatBytes(MAX_INVENTORY_BYTES)} at most.`,
+      'Import a part of it.',
+    );
+  const nextStep = code === 'EFTYPE' ? 'Save it as a file, and import that.' : NEXT_STEP;
+  return refuse({ file }, `${new FileNotRead(code).message}.`, nextStep);
 }

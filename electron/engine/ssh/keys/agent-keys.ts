@@ -2,9 +2,9 @@
  * Sorts the keys of an SSH agent. The most likely ones come first, because hosts limit the attempts (MaxAuthTries is
  * 6).
  */
-import { readFile } from 'node:fs/promises';
 import ssh2, { type BaseAgent, type IdentityCallback, type ParsedKey } from 'ssh2';
-import { decodeText } from '../../../contract/text-file.ts';
+import { decodeText, SECRET_FILE_BYTES } from '../../../contract/text-file.ts';
+import { readSmallFile } from '../../computer/small-file.ts';
 import { openKey } from './private-key.ts';
 
 type Key = ParsedKey | string | Buffer;
@@ -56,7 +56,8 @@ export function chooseKeys(
  * private key file itself, where OpenSSH's format has it unencrypted. null: neither can be read.
  */
 export async function publicKeyOf(path: string): Promise<string | null> {
-  const text = async (file: string): Promise<string> => await readFile(file).then(decodeText, () => '');
+  const text = async (file: string): Promise<string> =>
+    await readSmallFile(file, SECRET_FILE_BYTES, { allowsPipe: true }).then(decodeText, () => '');
   const beside = /^(?:ssh|ecdsa|sk)-\S+ (\S+)/.exec(await text(path.endsWith('.pub') ? path : `${path}.pub`))?.[1];
   return beside ?? publicPartOf(await text(path));
 }

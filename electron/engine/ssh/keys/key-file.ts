@@ -2,18 +2,12 @@
  * Checks the operator's key file before contacting the host. A broken key file should not look like a refusal by the
  * host.
  */
-import { readFile } from 'node:fs/promises';
-import { decodeText } from '../../../contract/text-file.ts';
+import { decodeText, SECRET_FILE_BYTES } from '../../../contract/text-file.ts';
+import { readSmallFile } from '../../computer/small-file.ts';
 import { type Advice, advice, asNextStep, joined } from '../../status/advice.ts';
 import { SshError } from '../basics/ssh-error.ts';
 import { hostLabel, type SshTarget } from '../basics/target.ts';
 import { openKey } from './private-key.ts';
-
-const reasons: Readonly<Record<string, string>> = {
-  ENOENT: 'there is no such file',
-  EACCES: 'this user may not read it',
-  EISDIR: 'it is a folder',
-};
 
 const PUBLIC_KEY = /^\s*((ssh|ecdsa|sk)-\S+ AAAA|-+ ?BEGIN [A-Z\d ]*PUBLIC KEY)/;
 
@@ -21,9 +15,10 @@ const PUBLIC_KEY = /^\s*((ssh|ecdsa|sk)-\S+ AAAA|-+ ?BEGIN [A-Z\d ]*PUBLIC KEY)/
 export async function assertKeyFile(target: SshTarget): Promise<void> {
   const [only, ...others] = target.auth;
   if (only?.kind !== 'key' || others.length > 0) return;
-  const text = await readFile(only.path).catch((error: NodeJS.ErrnoException) => error);
-  if (text instanceof Error)
-    throw unreadable(target, only.path, { why: reasons[text.code ?? ''] ?? text.message, cause: text });
+  const text = await readSmallFile(only.path, SECRET_FILE_BYTES, { allowsPipe: true }).catch(
+    (error: NodeJS.ErrnoException) => error,
+  );
+  if (text instanceof Error) throw unreadable(target, only.path, { why: text.message, cause: text });
   // OpenSSH supports more formats than Synod's own SSH.
   if (target.openSsh !== undefined) return;
   const opened = openKey(text);

@@ -1,7 +1,8 @@
 /** Tries the target's login methods one after the other. Asks for a secret only when it is needed. */
-import { readFile } from 'node:fs/promises';
 import type { AnyAuthMethod, AuthenticationType } from 'ssh2';
+import { SECRET_FILE_BYTES } from '../../../contract/text-file.ts';
 import { usualSshAgent } from '../../computer/programs.ts';
+import { readSmallFile } from '../../computer/small-file.ts';
 import type { Questions, SecretCallback, SshAuth, SshTarget } from '../basics/target.ts';
 import { ChosenKeysAgent, chooseKeys, publicKeyOf } from '../keys/agent-keys.ts';
 import { type OpenedKey, openKey } from '../keys/private-key.ts';
@@ -85,7 +86,9 @@ export class Login {
   }
 
   async #keyMethod(auth: Way<'key'>): Promise<AnyAuthMethod | null> {
-    const text = await readFile(auth.path).catch((error: NodeJS.ErrnoException) => error);
+    const text = await readSmallFile(auth.path, SECRET_FILE_BYTES, { allowsPipe: true }).catch(
+      (error: NodeJS.ErrnoException) => error,
+    );
     if (text instanceof Error) return this.#skip(`key ${auth.path}: ${text.code ?? 'cannot be read'}`);
     const publicKey = this.#agent === null ? null : await publicKeyOf(auth.path);
     if (publicKey !== null && this.#agent?.offered.includes(publicKey)) return null;

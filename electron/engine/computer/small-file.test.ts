@@ -1,0 +1,21 @@
+import { statSync } from 'node:fs';
+import { expect, it } from 'vitest';
+import { readSmallFile } from './small-file.ts';
+
+const { filename, dirname } = import.meta;
+
+it('reads a file up to the limit, and not one byte more', async () => {
+  const { size } = statSync(filename);
+  expect(await readSmallFile(filename, size)).toHaveLength(size);
+  await expect(readSmallFile(filename, size - 1)).rejects.toMatchObject({ code: 'EFBIG' });
+});
+
+it.each([
+  ['/dev/zero', true, 'EFBIG'],
+  ['/dev/zero', false, 'EFTYPE'],
+  [dirname, true, 'EISDIR'],
+  ['hunter2', true, 'ENOENT'],
+])('refuses what is no small file, and does not repeat its path (%#)', async (path, allowsPipe, code) => {
+  const message: unknown = expect.not.stringContaining(path);
+  await expect(readSmallFile(path, 100, { allowsPipe })).rejects.toMatchObject({ code, message });
+});
