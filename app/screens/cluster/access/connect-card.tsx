@@ -100,7 +100,7 @@ export function UserCertificateDialog(props: {
       open
       onClose={onClose}
       title="A user's certificate"
-      description={`With it, a client of ${cluster.name} acts as the user, without a password. It cannot be revoked: delete the user, or replace the authority.`}
+      description={`With it, a client of ${cluster.name} acts as the user, without a password, until you revoke it.`}
       footer={
         <>
           <Button onClick={onClose}>{issue.isSuccess ? 'Done' : 'Cancel'}</Button>
