@@ -1,7 +1,6 @@
 /** A folder of backups. Writing is slow on purpose and synced as it goes, so that the log's syncs never queue behind it. */
 import { randomBytes } from 'node:crypto';
-import { createReadStream } from 'node:fs';
-import { open, readdir, rename, rm, statfs } from 'node:fs/promises';
+import { constants, open, readdir, rename, rm, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type NamedBackup, NOTE_ENDING, readBackupName } from '../contract/backups.ts';
@@ -44,7 +43,12 @@ export class FolderStore implements Store {
   }
 
   async *read(name: string): AsyncIterable<Uint8Array> {
-    yield* createReadStream(join(this.location, name), { highWaterMark: 2 ** 18 });
+    // Others may write to the folder, and root may be the reader: no link is followed, and no pipe is waited for.
+    const file = await open(
+      join(this.location, name),
+      constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK,
+    );
+    yield* file.createReadStream({ highWaterMark: 2 ** 18 });
   }
 
   async write(name: string, bytes: Bytes): Promise<void> {

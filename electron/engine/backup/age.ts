@@ -1,9 +1,10 @@
 /** Encrypts and decrypts backups with age. The library is loaded on first use. */
-import { createReadStream, createWriteStream } from 'node:fs';
+import { createReadStream } from 'node:fs';
 import type { FileHandle } from 'node:fs/promises';
 import { pipeline } from 'node:stream/promises';
 import type { Encrypter } from 'age-encryption';
 import { FailureError } from '../failures/failure.ts';
+import { into } from './backup-place.ts';
 import { bad } from './file-pieces.ts';
 
 export const AGE_MAGIC = Buffer.from('age-encryption.org/');
@@ -56,7 +57,7 @@ export function needsIdentity(name: string): FailureError {
   });
 }
 
-/** `identity`: the text of age's file of secret keys. Throws FailureError `identityNeeded`, `badBackup`. */
+/** `identity`: the text of age's file of secret keys. Throws FailureError `identityNeeded`, `badBackup`, `fileNotWritten`. */
 export async function decrypt(
   { path, name }: { path: string; name: string },
   { identity, to }: { identity: string; to: string },
@@ -73,8 +74,9 @@ export async function decrypt(
       const message = `The given secret key does not open ${name}, or the beginning of that file is damaged.`;
       throw new FailureError({ ...needsIdentity(name).failure, message });
     });
-    await pipeline(plain, createWriteStream(to, { mode: 0o600 })).catch((cause: Error) => {
-      throw bad(name, `it cannot be decrypted: ${cause.message}`, cause);
+    await into(to, (file) => pipeline(plain, file)).catch((cause: Error) => {
+      if (cause instanceof FailureError) throw cause;
+      throw bad(name, `it is cut off or damaged, and cannot be decrypted: ${cause.message}`, cause);
     });
   } finally {
     input.destroy();

@@ -2,8 +2,9 @@ import { lstatSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, w
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { pipeline } from 'node:stream/promises';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { putInPlace, refuseTaken } from './backup-place.ts';
+import { into, putInPlace, refuseTaken } from './backup-place.ts';
 
 describe.skipIf(process.platform === 'win32')('the place of a backup', () => {
   let folder = '';
@@ -50,3 +51,14 @@ describe.skipIf(process.platform === 'win32')('the place of a backup', () => {
     expect(lstatSync(path).ino).toBe(before);
   });
 });
+
+it.skipIf(process.platform !== 'linux')(
+  'blames this computer for a full disk, and not for a source that fails',
+  async () => {
+    await expect(into('/dev/full', (file) => pipeline(['bytes'], file))).rejects.toMatchObject({
+      failure: { kind: 'fileNotWritten', message: expect.stringContaining('on this computer is full') as string },
+    });
+    const lost = new Error('the connection was lost');
+    await expect(into('/dev/null', async (file) => file.destroy(lost))).rejects.toBe(lost);
+  },
+);

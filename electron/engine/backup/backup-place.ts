@@ -1,9 +1,11 @@
 /** Checks the path of a new backup. It may replace an existing file only if the operator agrees. */
-import type { Stats } from 'node:fs';
+import { createWriteStream, type Stats } from 'node:fs';
 import { link, lstat, rename } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import type { Writable } from 'node:stream';
+import { finished } from 'node:stream/promises';
 import { syncFolder } from '../computer/private-files.ts';
-import { FailureError } from '../failures/failure.ts';
+import { FailureError, isDiskFull } from '../failures/failure.ts';
 
 /** Throws FailureError `fileExists` if the path exists. `force` allows replacing a regular file, but nothing else. */
 export async function refuseTaken(path: string, force: boolean): Promise<void> {
@@ -43,11 +45,32 @@ function kindOf(there: Stats): string {
   return there.isFIFO() || there.isSocket() ? 'a pipe or socket' : 'a device';
 }
 
+/** `fill` must end the file. Throws FailureError `fileNotWritten` if this computer is at fault, else what `fill` throws. */
+export async function into(path: string, fill: (file: Writable) => Promise<unknown>): Promise<void> {
+  const file = createWriteStream(path, { mode: 0o600 });
+  try {
+    await Promise.all([finished(file), fill(file)]);
+  } catch (error) {
+    // A pipeline also hands the errors of its source to the file.
+    const cause: NodeJS.ErrnoException | null = file.errored;
+    throw cause && ['open', 'write', 'close'].includes(cause.syscall ?? '') ? notWritten(path, cause) : error;
+  } finally {
+    file.destroy();
+  }
+}
+
+/** For the `catch` of a call that writes to `path`. */
+export function failsToWrite(path: string): (cause: Error) => never {
+  return (cause) => {
+    throw notWritten(path, cause);
+  };
+}
+
 export function notWritten(path: string, cause: Error): FailureError {
   return new FailureError(
     {
       kind: 'fileNotWritten',
-      message: `${path} cannot be written: ${cause.message}.`,
+      message: `${path} cannot be written: ${isDiskFull(cause) ? 'its disk on this computer is full (ENOSPC)' : cause.message}.`,
       nextStep: 'Check that the folder exists, is writable and has free space, then run this again.',
     },
     { cause },

@@ -7,14 +7,14 @@ import { createReadStream, rmSync } from 'node:fs';
 import { mkdir, mkdtemp, open, rm, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { type BackupNote, type NamedBackup, readBackupName } from '../../../cluster-node/contract/backups.ts';
+import { type BackupNote, flawOf, type NamedBackup, readBackupName } from '../../../cluster-node/contract/backups.ts';
 import type { FetchRequest } from '../../contract/backup.ts';
 import { isLocalPath } from '../../contract/local-paths.ts';
 import { createPrivateFile } from '../computer/private-files.ts';
-import { FailureError } from '../failures/failure.ts';
+import { FailureError, failureOf } from '../failures/failure.ts';
 import { AGE_MAGIC, decrypt, needsIdentity } from './age.ts';
 import { readBackup } from './backup-file.ts';
-import { notWritten, putInPlace, refuseTaken } from './backup-place.ts';
+import { failsToWrite, putInPlace, refuseTaken } from './backup-place.ts';
 import { bad, bytesAt } from './file-pieces.ts';
 import type { BackupPlace } from './places.ts';
 import { listEach, placeAt, placesOf, reasonOf, type ScheduledParts } from './scheduled.ts';
@@ -69,12 +69,10 @@ export class Fetched {
   async save(request: FetchRequest, to: string): Promise<string> {
     await refuseTaken(to, false);
     const aside = `${to}.${randomBytes(4).toString('hex')}.part`;
-    const file = await createPrivateFile(aside).catch((cause: Error) => {
-      throw notWritten(to, cause);
-    });
+    const file = await createPrivateFile(aside).catch(failsToWrite(to));
     try {
       await this.#download(request, aside);
-      await file.sync();
+      await file.sync().catch(failsToWrite(to));
       await putInPlace(aside, to, false);
       return to;
     } finally {
@@ -91,12 +89,13 @@ export class Fetched {
       try {
         await place.read(backup.name, path);
         if (note === null && !backup.isEncrypted) await readBackup(path);
-        if (note !== null && (await digestOf(path)) !== note.fileSha256) throw new Error('it is damaged');
+        const flaw = note && flawOf({ fileBytes: (await stat(path)).size, fileSha256: await digestOf(path) }, note);
+        if (flaw !== null) throw new Error(flaw);
         return;
       } catch (error) {
-        reasons.push(
-          `${place.location}: ${error instanceof FailureError && error.failure.kind === 'badBackup' ? 'it is damaged' : reasonOf(error)}`,
-        );
+        const { kind } = failureOf(error);
+        if (kind === 'fileNotWritten') throw error;
+        reasons.push(`${place.location}: ${kind === 'badBackup' ? 'it is cut off or damaged' : reasonOf(error)}`);
       }
     }
     throw bad(

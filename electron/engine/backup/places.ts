@@ -1,10 +1,9 @@
 /** The places where scheduled backups are: folders on hosts or on this computer, and S3. Each can be listed and read. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { createWriteStream } from 'node:fs';
 import type { Writable } from 'node:stream';
 import { text } from 'node:stream/consumers';
-import { finished, pipeline } from 'node:stream/promises';
+import { pipeline } from 'node:stream/promises';
 import {
   type BackupJob,
   jobErrorOf,
@@ -17,9 +16,19 @@ import type { BackupNote } from '../../../cluster-node/contract/backups.ts';
 import { hostPlace, type PlaceName } from '../../../cluster-node/contract/host-layout.ts';
 import type { ScheduledBackup } from '../../contract/scheduled-backups.ts';
 import type { LiveContext } from '../changes/context.ts';
+import { failureOf } from '../failures/failure.ts';
 import type { Login } from '../port/transport.ts';
 import type { StoredCluster, StoredHost } from '../store/records.ts';
-import { backupJob, LIST_LIMITS, listBackups, notesOf, READ_LIMITS, readBackupFile } from './place-scripts.ts';
+import { into } from './backup-place.ts';
+import {
+  backupJob,
+  FOLDER_HANGS,
+  LIST_LIMITS,
+  listBackups,
+  notesOf,
+  READ_LIMITS,
+  readBackupFile,
+} from './place-scripts.ts';
 
 type Copy = ScheduledBackup['copies'][number];
 
@@ -32,26 +41,19 @@ export interface BackupPlace extends Copy {
 
 const CONNECT_MS = 10_000;
 
-/** Rejects with the first error if all fail. */
+/** Rejects with the first error if all fail, and at once with one that no other attempt can avoid. */
 export async function firstThatWorks<T>(attempts: readonly (() => Promise<T>)[]): Promise<T> {
   const errors: unknown[] = [];
   for (const attempt of attempts) {
     try {
       return await attempt();
     } catch (error) {
+      const { kind, exitCode } = failureOf(error);
+      if (kind === 'fileNotWritten' || exitCode === FOLDER_HANGS) throw error;
       errors.push(error);
     }
   }
   throw errors[0];
-}
-
-async function into(path: string, fill: (file: Writable) => Promise<unknown>): Promise<void> {
-  const file = createWriteStream(path, { mode: 0o600 });
-  try {
-    await Promise.all([finished(file), fill(file)]);
-  } finally {
-    file.destroy();
-  }
 }
 
 async function logIn({ port }: LiveContext, { hostId }: StoredHost, asRoot: boolean): Promise<Login> {
@@ -71,13 +73,14 @@ interface HostFolder {
 
 /** It needs no program of Synod on the host. */
 export function folderOnHost(parts: LiveContext, { kind, host, path, place }: HostFolder): BackupPlace {
+  const isHomePlace = place === 'home';
   const run = <T>(work: (login: Login, asNode: boolean) => Promise<T>) => {
     const as = (who: 'login' | 'root' | 'node') => async () =>
       work(await logIn(parts, host, who !== 'login'), who === 'node');
     const mayBeSystem = place === null ? host.facts?.privilege !== 'none' : place === 'system';
     return firstThatWorks([
       ...(place === 'system' ? [] : [as('login')]),
-      ...(mayBeSystem ? [as('root'), ...(kind === 'folder' ? [as('node')] : [])] : []),
+      ...(mayBeSystem ? [as('root'), as('node')] : []),
     ]);
   };
   return {
@@ -86,12 +89,16 @@ export function folderOnHost(parts: LiveContext, { kind, host, path, place }: Ho
     location: `${host.name}:${path}`,
     list: (clusterId) =>
       run((login, asNode) =>
-        parts.port.read(listBackups, { path, asNode, clusterId, mayBeMissing: kind === 'host' }, { login }),
+        parts.port.read(
+          listBackups,
+          { path, asNode, isHomePlace, clusterId, mayBeMissing: kind === 'host' },
+          { login },
+        ),
       ),
     read: (name, toPath) =>
       run((login, asNode) =>
         into(toPath, (stdoutTo) =>
-          parts.port.read(readBackupFile, { path: `${path}/${name}`, asNode }, { login, stdoutTo }),
+          parts.port.read(readBackupFile, { path: `${path}/${name}`, asNode, isHomePlace }, { login, stdoutTo }),
         ),
       ),
   };

@@ -18,7 +18,7 @@ import { type Advice, advice, asNextStep } from '../status/advice.ts';
 import type { StoredCluster, StoredMember } from '../store/records.ts';
 import { encryptingTo } from './age.ts';
 import { BackupWriter } from './backup-file.ts';
-import { notWritten, putInPlace } from './backup-place.ts';
+import { failsToWrite, putInPlace } from './backup-place.ts';
 
 export interface BackupRequest {
   readonly cluster: Pick<StoredCluster, 'clusterId' | 'name' | 'releaseVersion'>;
@@ -42,7 +42,7 @@ const DIGEST_BYTES = 32;
 export const ASIDE = /\.[0-9a-f]{8}\.part$/;
 const TIMEOUTS = { callMs: 10_000, connectMs: 5000 };
 
-/** Throws FailureError `fileExists`, `backupFailed`. */
+/** Throws FailureError `fileExists`, `fileNotWritten`, `backupFailed`. */
 export async function takeBackup(
   request: BackupRequest,
   { signal, report }: { signal: AbortSignal; report: StepReport },
@@ -97,26 +97,26 @@ export type BackupFile = Pick<BackupRequest, 'cluster' | 'path' | 'force' | 'rec
 /** `fill` adds the snapshot, and says what it is. The file appears whole or not at all. */
 export async function writeBackup(
   { cluster, path, force, recipients = [], nowUnixMs }: BackupFile,
-  fill: (writer: BackupWriter) => Promise<Pick<BackupManifest, 'nodeName' | 'slot' | 'revision'>>,
+  fill: (writer: Pick<BackupWriter, 'add'>) => Promise<Pick<BackupManifest, 'nodeName' | 'slot' | 'revision'>>,
 ): Promise<BackupManifest> {
   const aside = `${path}.${randomBytes(4).toString('hex')}.part`;
-  const file = await createPrivateFile(aside).catch((cause: Error) => {
-    throw notWritten(path, cause);
-  });
+  const file = await createPrivateFile(aside).catch(failsToWrite(path));
   try {
     const writer = new BackupWriter(file, recipients.length === 0 ? undefined : await encryptingTo(file, recipients));
-    const { nodeName, slot, revision } = await fill(writer);
-    const manifest = await writer.finish({
-      formatVersion: 1,
-      clusterId: cluster.clusterId,
-      clusterName: cluster.name,
-      nodeName,
-      nodeVersion: cluster.releaseVersion,
-      slot,
-      revision,
-      createdAtUnixMs: nowUnixMs,
-    });
-    await file.close();
+    const { nodeName, slot, revision } = await fill({ add: (bytes) => writer.add(bytes).catch(failsToWrite(path)) });
+    const manifest = await writer
+      .finish({
+        formatVersion: 1,
+        clusterId: cluster.clusterId,
+        clusterName: cluster.name,
+        nodeName,
+        nodeVersion: cluster.releaseVersion,
+        slot,
+        revision,
+        createdAtUnixMs: nowUnixMs,
+      })
+      .catch(failsToWrite(path));
+    await file.close().catch(failsToWrite(path));
     await putInPlace(aside, path, force);
     return manifest;
   } finally {
@@ -128,7 +128,7 @@ export async function writeBackup(
 /** The digest at the end of the stream verifies the snapshot, but is not part of it. */
 async function receive(
   client: EtcdClient,
-  writer: BackupWriter,
+  writer: Pick<BackupWriter, 'add'>,
   { request, report }: { request: BackupRequest; report: StepReport },
 ): Promise<Pick<BackupManifest, 'slot' | 'revision'>> {
   const digest = createHash('sha256');
@@ -154,8 +154,9 @@ async function receive(
     tell({ sentBytes: received, totalBytes: aboutBytes, isAbout: true });
     isWhole = remainingBytes > 0n;
   }
+  if (slot === null || proof.length < DIGEST_BYTES) throw new Error(`the transfer was cut off after ${received} bytes`);
   digest.update(proof.subarray(0, -DIGEST_BYTES));
-  if (slot === null || !isWhole || !digest.digest().equals(proof.subarray(-DIGEST_BYTES)))
+  if (!digest.digest().equals(proof.subarray(-DIGEST_BYTES)))
     throw new Error('the received data does not match the SHA-256 at its end');
   return { slot, revision };
 }
