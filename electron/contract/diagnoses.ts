@@ -44,6 +44,7 @@ export const cautionSchema = diagnosisSchema.omit({ level: true }).extend({
       'dutiesMissing',
       'maintenance',
       'drivesUnread',
+      'backupFolder',
     ])
     .catch('downAfterReboot'),
 });

@@ -3,7 +3,6 @@
  * observed, or too long ago.
  */
 import * as z from 'zod';
-import { clusterSettingsSchema } from '../../cluster-node/contract/cluster-settings.ts';
 import { exitReasonSchema } from '../../cluster-node/contract/exit-codes.ts';
 import { faultKindSchema, linkSchema } from '../../cluster-node/contract/fault.ts';
 import { layerSchema } from '../../cluster-node/contract/fault-traffic.ts';
@@ -19,6 +18,7 @@ import { labelsSchema } from './labels.ts';
 import { givenJumpsSchema, hostAuthSchema, jumpsSchema, transportSchema } from './login.ts';
 import { remediesSchema } from './remedies.ts';
 import { backupsViewSchema } from './scheduled-backups.ts';
+import { configuredSchema } from './settings.ts';
 import { leaderSiteViewSchema, survivalSchema } from './survival.ts';
 
 export { formatBallot } from '../../cluster-node/contract/ballot.ts';
@@ -269,9 +269,9 @@ export const clusterViewSchema = z.object({
   lifecycle: z.enum(['provisioning', 'provisioned', 'incomplete', 'destroying']),
   place: placeSchema,
   /** Desired timeouts and settings. A change takes effect with the next apply. */
-  heartbeatMs: z.number().int(),
-  electionTimeoutMs: z.number().int(),
-  settings: clusterSettingsSchema.optional(),
+  ...configuredSchema.shape,
+  /** Set while those wait for an apply. */
+  lastApplied: configuredSchema.required().optional(),
   health: healthSchema,
   /** Whether clients are served. `health` includes it. Engines of earlier releases do not report this. */
   clients: clientsViewSchema.optional(),

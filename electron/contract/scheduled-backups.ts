@@ -7,18 +7,38 @@ import {
   backupSettingsSchema,
   backupStoreSchema,
   DEFAULT_KEEP,
+  type Handling,
+  handlingOf,
+  handlingSchema,
   type Keep,
   keepSchema,
   locationOf,
   s3StoreSchema,
 } from '../../cluster-node/contract/backups.ts';
+import { listed } from '../../cluster-node/contract/wording.ts';
+import { settingTexts } from './settings.ts';
+
+/** `everyMs` null: off. A field that is missing is unknown. */
+const scheduleSchema = z.object({ everyMs: z.number().nullish(), handling: handlingSchema.optional() });
+export type Schedule = z.infer<typeof scheduleSchema>;
 
 /** A cluster's scheduled backups. `lastAtUnixMs` is on a host's clock, and missing while it is unknown. */
-export const backupsViewSchema = backupReportSchema.pick({ lastAtUnixMs: true, trouble: true }).partial().extend({
-  settings: backupSettingsSchema,
-  /** Why expired backups are still in the store. */
-  warning: z.string().optional(),
-});
+export const backupsViewSchema = backupReportSchema
+  .pick({ lastAtUnixMs: true, trouble: true })
+  .partial()
+  .extend({
+    /** As wanted. */
+    settings: backupSettingsSchema,
+    /** What the nodes do, with their names. While none reports: what was last applied, without names. */
+    inEffect: z.array(scheduleSchema.extend({ nodes: z.array(z.string()) })).optional(),
+    /** What is wanted, if a node does something else. */
+    notApplied: scheduleSchema.optional(),
+    /** The last backup went to a folder on this host's own disk. */
+    ownDiskOfHost: z.string().optional(),
+    /** Why expired backups are still in the store. */
+    warning: z.string().optional(),
+  });
+export type BackupsView = z.infer<typeof backupsViewSchema>;
 
 const secretKeySchema = z.string().min(1).max(1024);
 const sessionTokenSchema = z
@@ -81,9 +101,31 @@ export function showKeep({ hours, days, weeks }: Keep = DEFAULT_KEEP): string {
 }
 
 /** Such as "kept 24h,7d,4w, encrypted, sent to /mnt/backups". */
-export function describeBackupSettings({ keep, recipients, store }: BackupSettings): string {
-  const where = store ? `sent to ${locationOf(store)}` : 'on the hosts only';
-  return `kept ${showKeep(keep)}, ${recipients ? 'encrypted' : 'not encrypted'}, ${where}`;
+export function describeBackupSettings(settings: BackupSettings): string {
+  return describeHandling(handlingOf(settings));
+}
+
+function describeHandling({ keep, isEncrypted, location }: Handling): string {
+  const where = location === null ? 'on the hosts only' : `sent to ${location}`;
+  return `kept ${showKeep(keep)}, ${isEncrypted ? 'encrypted' : 'not encrypted'}, ${where}`;
+}
+
+/** Such as "every 6h, kept 24h,7d,4w, encrypted, sent to /mnt/backups". */
+export function describeSchedule({ everyMs, handling }: Schedule): string {
+  if (everyMs === null) return 'off';
+  const often = everyMs === undefined ? 'on' : `every ${settingTexts.backupEveryMs.show({ backupEveryMs: everyMs })}`;
+  return `${often}, ${handling ? describeHandling(handling) : 'with earlier settings'}`;
+}
+
+/** Names the nodes if they differ. */
+export function describeInEffect({ inEffect = [] }: BackupsView): string {
+  return inEffect
+    .map((one) => `${describeSchedule(one)}${inEffect.length > 1 ? ` (${listed(one.nodes)})` : ''}`)
+    .join('; ');
+}
+
+export function takesBackups(view: BackupsView | undefined): boolean {
+  return view?.inEffect?.some(({ everyMs }) => everyMs !== null) ?? false;
 }
 
 /** Such as "db1, db2, S3". */
@@ -93,6 +135,10 @@ export function describeCopies({ copies }: Pick<ScheduledBackup, 'copies'>): str
 }
 
 /** Follows a sentence which says that the backups on the hosts are deleted. */
-export function sayWhatOutlivesHosts(store: BackupSettings['store']): string {
-  return store === undefined ? 'There is no copy off the hosts.' : `Those in ${locationOf(store)} stay.`;
+export function sayWhatOutlivesHosts({ settings: { store }, inEffect = [], ownDiskOfHost }: BackupsView): string {
+  if (store === undefined) return 'There is no copy off the hosts.';
+  const stay = `Those in ${locationOf(store)} stay`;
+  if (ownDiskOfHost !== undefined) return `${stay}, but that folder is on ${ownDiskOfHost}'s own disk.`;
+  const isUsed = inEffect.some(({ handling }) => handling?.location === locationOf(store));
+  return isUsed ? `${stay}.` : `${stay}, but no node sends any there now.`;
 }

@@ -16,6 +16,13 @@ export { type ClusterSettings, newClusterSettings } from '../../cluster-node/con
 
 const { shape } = clusterSettingsSchema;
 
+export const configuredSchema = z.object({
+  heartbeatMs: z.number().int(),
+  electionTimeoutMs: z.number().int(),
+  settings: clusterSettingsSchema.optional(),
+});
+type Configured = z.infer<typeof configuredSchema>;
+
 /** An absent setting stays as it is, and null removes it. */
 export const settingsChangeSchema = z.strictObject({
   autoCompaction: shape.autoCompaction.nullish(),
@@ -186,6 +193,17 @@ export function describeSettings(settings: ClusterSettings = {}): string {
   return Object.values(settingTexts)
     .map(({ label, show }) => `${label.toLowerCase()} ${show(settings)}`)
     .join(', ');
+}
+
+/** The wanted values that wait for an apply, such as "backup every 2m". */
+export function notAppliedOf(cluster: Configured & { lastApplied?: Configured | undefined }): string[] {
+  const wordsOf = ({ heartbeatMs, electionTimeoutMs, settings = {} }: Configured) => [
+    `heartbeat ${heartbeatMs} ms`,
+    `election timeout ${electionTimeoutMs} ms`,
+    ...Object.values(settingTexts).map(({ label, show }) => `${label.toLowerCase()} ${show(settings)}`),
+  ];
+  const applied = wordsOf(cluster.lastApplied ?? cluster);
+  return wordsOf(cluster).filter((one) => !applied.includes(one));
 }
 
 function readCount(text: string): number {

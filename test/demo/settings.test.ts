@@ -69,7 +69,7 @@ test('settings are created, checked, changed and removed', { timeout: 240_000 },
   const store = join(place, 'store');
   mkdirSync(store);
   await run(`backup configure orders --keep 12h,3d --to ${store}`);
-  await run('backup test orders');
+  expect(await run('backup test orders')).toContain('own disk');
   const backup = JSON.parse(await run('backup list orders')).backups.at(-1);
   expect(backup.copies).toMatchObject([{ kind: 'host' }, { kind: 'folder' }]);
   writeFileSync(globSync(join(home, '.synod/nodes/*/data/backups', backup.name))[0]!, 'damaged on the host');

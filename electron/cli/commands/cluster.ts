@@ -151,7 +151,7 @@ export function addClusterCommands(program: Command): void {
         const { clusterId, backups } = findCluster(await client.fleet.get(), name);
         const action = { kind: 'clusterDestroy', clusterId, confirmName: name } as const;
         const { consent } = await client.actions.preview(action);
-        const staying = backups === undefined ? '' : ` ${sayWhatOutlivesHosts(backups.settings.store)}`;
+        const staying = backups === undefined ? '' : ` ${sayWhatOutlivesHosts(backups)}`;
         await agree(given, {
           what: `This deletes the nodes of ${name} with all their data, and the scheduled backups on their hosts.${staying}`,
           name,

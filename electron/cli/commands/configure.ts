@@ -1,7 +1,7 @@
 /** `synod cluster configure`. */
 import type { Command } from 'commander';
 import { timeoutBounds } from '../../../cluster-node/contract/node-config.ts';
-import { describeSettings } from '../../contract/settings.ts';
+import { describeSettings, notAppliedOf } from '../../contract/settings.ts';
 import { type GlobalOptions, note, printResult, UsageError, withEngine } from '../context.ts';
 import { findCluster } from '../find.ts';
 import { describeOutcome, follow } from '../follow.ts';
@@ -34,7 +34,9 @@ export function addConfigureCommand(program: Command, cluster: Command): void {
     await withEngine(resolveStateDir(program.opts<GlobalOptions>().state), async (client) => {
       const found = findCluster(await client.fleet.get(), name);
       if (Object.keys(given).length === 0)
-        throw new UsageError(`give at least one option. ${name} has ${describeSettings(found.settings)}`);
+        throw new UsageError(
+          `give at least one option. ${name} has ${describeSettings((found.lastApplied ?? found).settings)}${found.lastApplied ? `; not yet applied: ${notAppliedOf(found).join(', ')}` : ''}`,
+        );
       const ofProxy = Object.keys(given).filter((option) => option.startsWith('proxy'));
       if (ofProxy.length > 0) {
         if (ofProxy.length < Object.keys(given).length)

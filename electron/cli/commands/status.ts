@@ -9,8 +9,8 @@ import type { FleetSnapshot } from '../../contract/fleet.ts';
 import { labelKeysOf, labelOf } from '../../contract/labels.ts';
 import type { ClusterView, NodeView } from '../../contract/model.ts';
 import { besideUndoing } from '../../contract/remedies.ts';
-import { describeBackupSettings } from '../../contract/scheduled-backups.ts';
-import { settingTexts } from '../../contract/settings.ts';
+import { describeInEffect, describeSchedule, takesBackups } from '../../contract/scheduled-backups.ts';
+import { notAppliedOf } from '../../contract/settings.ts';
 import { commandLine } from '../again.ts';
 import { type GlobalOptions, note, printResult, withEngineToRead } from '../context.ts';
 import { hintsFor } from '../hints.ts';
@@ -148,14 +148,26 @@ function keysLine({ keys, name }: ClusterView): string[] {
   return [`keys: this computer has the only copy; export them: ${command}`];
 }
 
-function backupLines({ name, settings = {}, backups }: ClusterView): string[] {
-  if (backups === undefined) return [];
-  if (settings.backupEveryMs === undefined)
-    return [`backups: off. ${hintsFor({ remedies: [{ kind: 'scheduleBackups', cluster: name }] }).join()}`];
+function notAppliedLines(cluster: ClusterView): string[] {
+  const schedule = cluster.backups?.notApplied;
+  const settings = notAppliedOf(cluster);
+  // Without a changed setting, a node may still have missed a change of its duties.
+  const wanted = settings.join(', ') || (schedule && `backups ${describeSchedule(schedule)}`);
+  if (!wanted) return [];
+  return [
+    `not yet applied: ${wanted}. ${hintsFor({ remedies: [{ kind: 'applyPlan', cluster: cluster.name }] }).join()}`,
+  ];
+}
+
+function backupLines({ name, backups }: ClusterView): string[] {
+  if (backups?.inEffect === undefined) return [];
+  if (!takesBackups(backups)) {
+    const hints = backups.notApplied ? [] : hintsFor({ remedies: [{ kind: 'scheduleBackups', cluster: name }] });
+    return [['backups: off.', ...hints].join(' ')];
+  }
   const { lastAtUnixMs: last, trouble } = backups;
   const age = last ? `${formatDuration(Math.max(1000, roughly(Date.now() - last)))} ago` : 'unknown';
-  const how = `every ${settingTexts.backupEveryMs.show(settings)}, ${describeBackupSettings(backups.settings)}`;
-  const line = `backups: ${last === null ? 'none yet' : `last good one ${age}`}; ${how}`;
+  const line = `backups: ${last === null ? 'none yet' : `last good one ${age}`}; ${describeInEffect(backups)}`;
   if (!trouble) return backups.warning ? [line, `  Warning: ${backups.warning}`] : [line];
   return [line, `  ${trouble.text} ${trouble.nextStep}`, `  To test them: ${commandLine(['backup', 'test', name])}`];
 }
@@ -198,6 +210,7 @@ function describeCluster(cluster: ClusterView): Lines {
     ...certificatesLine(cluster),
     ...keysLine(cluster),
     ...backupLines(cluster),
+    ...notAppliedLines(cluster),
     ...largeWritesLine(cluster),
     ...alertsLine(cluster),
     ...(cluster.cautions ?? []).flatMap((caution) => [

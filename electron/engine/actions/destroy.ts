@@ -27,7 +27,7 @@ function destruction(status: ClusterStatus, confirmName: string): Draft {
         : [`Type the cluster's name, ${cluster.name}, to confirm: its data is deleted.`],
     warnings: [
       `The data of ${cluster.name} is deleted on every node${keys > 0 ? ` (${keys} ${keys === 1 ? 'key' : 'keys'})` : ''}.`,
-      ...sayFateOfBackups(cluster),
+      ...sayFateOfBackups(status),
       ...unreachable.map((member) => `${member.name} cannot be reached now: its files stay on its host.`),
     ],
     after: { alive: [], unheard: [], cut: [], impairments: [], leader: null },

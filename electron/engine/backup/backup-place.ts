@@ -66,7 +66,7 @@ export function failsToWrite(path: string): (cause: Error) => never {
   };
 }
 
-export function notWritten(path: string, cause: Error): FailureError {
+function notWritten(path: string, cause: Error): FailureError {
   return new FailureError(
     {
       kind: 'fileNotWritten',

@@ -3,13 +3,11 @@ import { mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { Shell } from '../port/script.ts';
 import { listBackups, readBackupFile } from './place-scripts.ts';
 
 describe.skipIf(process.platform !== 'linux')('reading backups on a host', () => {
   let folder = '';
-  const run = (shell: Shell) =>
-    spawnSync('sh', ['-c', typeof shell === 'string' ? shell : shell.command], { encoding: 'utf8' });
+  const run = (shell: unknown) => spawnSync('sh', ['-c', (shell as { command: string }).command], { encoding: 'utf8' });
   const read = (name: string, isHomePlace = false) =>
     run(readBackupFile.shell({ path: join(folder, name), asNode: false, isHomePlace }));
   beforeAll(() => {

@@ -7,7 +7,7 @@ import { networkOf, nodeAddressesOf } from '../../contract/host-network.ts';
 import type { ClusterView, Failure, HostAddress, HostFacts, HostView, NodeView } from '../../contract/model.ts';
 import { remediesOf, textOf } from './advice.ts';
 import { alertsOf, dutyCautions } from './alerts.ts';
-import { backupsViewOf } from './backups-view.ts';
+import { backupCautions, backupsViewOf } from './backups-view.ts';
 import { cautionsOf, driveCautions } from './cautions.ts';
 import { clientsOf } from './clients-view.ts';
 import { healthOf } from './cluster-health.ts';
@@ -116,6 +116,7 @@ export function clusterView(observed: ObservedCluster): ClusterView {
     ...maintenanceCautions(status),
     ...cautionsOf(status),
     ...driveCautions(status),
+    ...backupCautions(status),
     ...dutyCautions(status, alerts),
   ];
   const survival = survivalNow(status);
@@ -133,6 +134,7 @@ export function clusterView(observed: ObservedCluster): ClusterView {
     electionTimeoutMs: cluster.electionTimeoutMs,
     settings: cluster.settings ?? {},
     ...(cluster.duties?.proxy && { proxy: cluster.duties.proxy }),
+    ...(cluster.lastApplied && { lastApplied: cluster.lastApplied }),
     health: { ...health, ...remediesOf([{ remedies: repairsOf(status) }, health]) },
     clients: clientsOf(status),
     diagnoses: diagnosesOf(status),

@@ -3,10 +3,16 @@ import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { formatBytes } from '../../../../cluster-node/contract/wording.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { describeBackupSettings, describeCopies } from '../../../../electron/contract/scheduled-backups.ts';
-import { settingTexts } from '../../../../electron/contract/settings.ts';
+import {
+  describeBackupSettings,
+  describeCopies,
+  describeInEffect,
+  describeSchedule,
+  takesBackups,
+} from '../../../../electron/contract/scheduled-backups.ts';
 import { openClusterDialog } from '../../../actions/requests.ts';
 import { WorkDialog } from '../../../actions/work-dialog.tsx';
+import { formatRoute } from '../../../route/route.ts';
 import { calls, perOccasion } from '../../../state/calls.ts';
 import { engine } from '../../../state/connection.ts';
 import { Busy } from '../../../ui/busy.tsx';
@@ -28,8 +34,9 @@ const LOOK_AGAIN_MS = 30_000;
 type Open = { dialog: 'store' | 'test' } | { dialog: 'verify' | 'restore' | 'save'; name: string };
 
 export function ScheduledCard({ cluster }: { cluster: ClusterView }) {
-  const { clusterId, settings = {}, backups: { settings: duty = {}, lastAtUnixMs, trouble } = {} } = cluster;
-  const isOn = settings.backupEveryMs !== undefined;
+  const { clusterId, backups = { settings: {} } } = cluster;
+  const { settings: duty, lastAtUnixMs, trouble, notApplied } = backups;
+  const isOn = takesBackups(backups);
   const { data: found, error } = useQuery(
     perOccasion(
       `${lastAtUnixMs} ${describeBackupSettings(duty)}`,
@@ -51,9 +58,8 @@ export function ScheduledCard({ cluster }: { cluster: ClusterView }) {
     <Card title="Scheduled backups" aside="taken by the nodes, also while no console runs" testId="scheduled-backups">
       <div className="flex items-center gap-2">
         <p className="min-w-0 flex-1 text-dim [overflow-wrap:anywhere]">
-          {isOn
-            ? `Every ${settingTexts.backupEveryMs.show(settings)}, ${describeBackupSettings(duty)}.`
-            : 'They are off. Set “Backup every” to 6h, for example, and apply the plan.'}
+          {isOn ? `In effect: ${describeInEffect(backups)}.` : 'They are off.'}
+          {!isOn && !notApplied && ' Set “Backup every” to 6h, for example, and apply the plan.'}
           {isOn && found?.backups.length === 0 && ' None was found yet.'}
         </p>
         <Button needsEngine look={isOn ? 'plain' : 'primary'} onClick={() => openClusterDialog('settings', clusterId)}>
@@ -62,6 +68,14 @@ export function ScheduledCard({ cluster }: { cluster: ClusterView }) {
         {opener('Store and encryption…', { dialog: 'store' })}
         {isOn && opener('Test…', { dialog: 'test' })}
       </div>
+      {notApplied && (
+        <p className="mt-2 [overflow-wrap:anywhere]">
+          <span className="font-medium text-warn">Not yet applied:</span> {describeSchedule(notApplied)}.{' '}
+          <a className="text-accent underline" href={formatRoute({ screen: 'cluster', clusterId, tab: 'settings' })}>
+            Review the plan
+          </a>
+        </p>
+      )}
       {trouble && (
         <p className="mt-2 [overflow-wrap:anywhere]">
           <span className="font-medium text-warn">{trouble.text}</span> {trouble.nextStep}

@@ -8,6 +8,7 @@ import {
 } from '../../../../cluster-node/contract/client-calls.ts';
 import { formatBytes, formatDuration, formatPercent } from '../../../../cluster-node/contract/wording.ts';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
+import { takesBackups } from '../../../../electron/contract/scheduled-backups.ts';
 import { seriesKey } from '../../../../electron/contract/series.ts';
 import { openClusterDialog } from '../../../actions/requests.ts';
 import { Sparkline } from '../../../charts/sparkline.tsx';
@@ -111,10 +112,10 @@ function Quota({ cluster }: { cluster: ClusterView }) {
   );
 }
 
-function LastBackup({ cluster: { clusterId, settings, backups: scheduled } }: { cluster: ClusterView }) {
+function LastBackup({ cluster: { clusterId, backups: scheduled } }: { cluster: ClusterView }) {
   const { data: backups } = useBackups(clusterId);
   const { lastAtUnixMs, trouble } = scheduled ?? {};
-  const isOn = settings?.backupEveryMs !== undefined;
+  const isOn = takesBackups(scheduled);
   const byHand = backups?.find(({ isThere, isCutOff }) => isThere && !isCutOff);
   const isLater = lastAtUnixMs != null && lastAtUnixMs > (byHand?.createdAtUnixMs ?? 0);
   const last = isLater ? { createdAtUnixMs: lastAtUnixMs, isKnownOnly: false } : byHand;

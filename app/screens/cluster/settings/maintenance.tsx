@@ -2,7 +2,7 @@
 import { useState } from 'react';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
 import { describeProxy } from '../../../../electron/contract/proxy.ts';
-import { settingTexts } from '../../../../electron/contract/settings.ts';
+import { notAppliedOf, settingTexts } from '../../../../electron/contract/settings.ts';
 import { ask, openClusterDialog } from '../../../actions/requests.ts';
 import { Card } from '../../../ui/card.tsx';
 import { WorkRow } from '../../../ui/work-row.tsx';
@@ -11,8 +11,9 @@ import { ProxyDialog } from './proxy-dialog.tsx';
 const NO_WAY_BACK = 'Large writes were made, so there is no way back to a release without them.';
 
 export function Maintenance({ cluster }: { cluster: ClusterView }) {
-  const { clusterId } = cluster;
   const [isProxyOpen, setProxyOpen] = useState(false);
+  const { clusterId, lastApplied: applied = cluster } = cluster;
+  const notApplied = notAppliedOf(cluster);
   // Without the key of the other authority, a replacement can only be finished.
   const mustFinish = cluster.keys?.replacement === 'keepsFormer' || cluster.keys?.replacement === 'superseded';
   const mayAbandon =
@@ -25,6 +26,7 @@ export function Maintenance({ cluster }: { cluster: ClusterView }) {
       title="Settings"
       aside={cluster.quorum.voters > cluster.quorum.size ? 'the cluster keeps running' : 'a restart stops writes'}
     >
+      {notApplied.length > 0 && <p className="mb-2 font-medium text-warn">Not yet applied: {notApplied.join(', ')}.</p>}
       <ul>
         {mayAbandon && (
           <WorkRow
@@ -42,7 +44,7 @@ export function Maintenance({ cluster }: { cluster: ClusterView }) {
             <>
               {Object.values(settingTexts).map(({ label, show }) => (
                 <span key={label} className="mr-3 inline-block">
-                  {label} <b className="font-medium text-text">{show(cluster.settings ?? {})}</b>
+                  {label} <b className="font-medium text-text">{show(applied.settings ?? {})}</b>
                 </span>
               ))}
               {hasLargeWrites && <span className="block">{NO_WAY_BACK}</span>}
@@ -54,7 +56,7 @@ export function Maintenance({ cluster }: { cluster: ClusterView }) {
         <WorkRow
           title="Timeouts"
           verb="Change"
-          said={`Heartbeat ${cluster.heartbeatMs} ms, election ${cluster.electionTimeoutMs} ms.`}
+          said={`Heartbeat ${applied.heartbeatMs} ms, election ${applied.electionTimeoutMs} ms.`}
           testId="maintain-timeouts"
           onClick={() => openClusterDialog('timeouts', clusterId)}
         />
