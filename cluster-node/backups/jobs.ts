@@ -134,7 +134,9 @@ async function isOnLogDisk({ store, folder }: JobOf<'send'>): Promise<boolean> {
   if (store.kind !== 'folder') return false;
   const { dev } = await stat(store.path).catch((error: NodeJS.ErrnoException) => {
     if (error.code !== 'ENOENT') throw error;
-    throw new Error(`the folder ${store.path} does not exist; check its mount, or create it`, { cause: error });
+    throw new Error(`the folder ${store.path} does not exist; check its mount, or create it for the nodes' user`, {
+      cause: error,
+    });
   });
   return dev === (await stat(folder)).dev;
 }

@@ -24,8 +24,10 @@ export async function isOnOwnDisk(
         return null;
       },
     );
-  // No cache answers this question.
+  // No cache answers these. A process that hangs may outlive SIGKILL, and a job would keep 70 MB at each attempt.
   await ask('stat', '--file-system');
+  await ask('touch', '--no-create');
+  await ask('sync');
   const device = await ask('stat', '--dereference', '--format=%d');
   const own = await Promise.all([dataDir, '/'].map((one) => stat(one, { bigint: true })));
   if (device !== null && own.every(({ dev }) => String(dev) !== device)) return false;

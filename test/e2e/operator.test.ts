@@ -152,6 +152,7 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
     await here.page.getByLabel('Watch progress').fill('5s');
     await here.dialog.getByRole('button', { name: 'Save' }).click();
     await here.shown(here.at('plan-card'), /\+\s+"watchProgressMs": 5000/);
+    await here.page.getByText('Not yet applied: watch progress 5s.').waitFor();
     await here.at('maintain-timeouts').click();
     await here.page.getByLabel('Heartbeat, ms').fill('60');
     await here.dialog.getByRole('button', { name: 'Save' }).click();

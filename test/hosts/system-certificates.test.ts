@@ -107,6 +107,27 @@ describe.skipIf(obstacle !== null)(`certificates and backups (skipped: ${obstacl
     for (const host of lab.hosts) expect(await host.root('find /var/lib/synod /srv/data -name "seed*"')).toBe('');
   });
 
+  it('are hidden from the node of the other cluster', async () => {
+    const seen = await lab
+      .host(1)
+      .root("for pid in $(systemctl show -P MainPID 'synod-*'); do ls /proc/$pid/root/etc/synod/nodes | wc -l; done");
+    expect(seen).toBe('1\n1\n');
+  });
+
+  it('go to the folder as the host has mounted it now, without an apply', async () => {
+    const { client } = under;
+    const onAll = (script: string) => Promise.all(lab.hosts.map((host) => host.root(script)));
+    const tested = async () =>
+      (await succeeded(client, (await client.backups.test({ clusterId })).operationId)).outcome;
+    await onAll('install -d -o synod /mnt/share');
+    const store = { kind: 'folder', path: '/mnt/share' } as const;
+    await succeeded(client, (await client.backups.configure({ clusterId, store, why: null })).operationId);
+    expect(await tested()).toContain('own disk');
+    await onAll('mount -t tmpfs share /mnt/share');
+    expect(await tested()).not.toContain('own disk');
+    expect((await onAll('ls /mnt/share')).join()).toContain('.backup.json');
+  });
+
   it('have rules in the kernel that refuse the clients of one host at one cluster', async () => {
     const { actions, fleet } = under.client;
     const copy = (await fleet.get()).clusters.find(({ name }) => name === 'copy');
