@@ -76,6 +76,13 @@ export function ScheduledCard({ cluster }: { cluster: ClusterView }) {
           </a>
         </p>
       )}
+      {cluster.cautions
+        ?.filter(({ kind }) => kind === 'backupFolder')
+        .map(({ cause, nextStep }) => (
+          <p key={cause} className="mt-2 [overflow-wrap:anywhere]">
+            <span className="font-medium text-warn">{cause}</span> {nextStep}
+          </p>
+        ))}
       {trouble && (
         <p className="mt-2 [overflow-wrap:anywhere]">
           <span className="font-medium text-warn">{trouble.text}</span> {trouble.nextStep}
