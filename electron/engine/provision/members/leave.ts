@@ -7,8 +7,9 @@ import { wayToForget } from '../../hosts/host-in-use.ts';
 import { type Advice, advice, asNextStep, failureAsAdvice, joined, nextStepOf, textOf } from '../../status/advice.ts';
 import type { ClusterStatus } from '../../status/cluster-status.ts';
 import { asSentence } from '../../status/wording.ts';
-import type { StoredCluster, StoredMember } from '../../store/records.ts';
+import { generationOf, type StoredCluster, type StoredMember } from '../../store/records.ts';
 import { HostApply, hostStepsOf } from '../apply/host-apply.ts';
+import { standDown } from '../reseed/stand-down.ts';
 import { goneWish, prove } from '../rollout/removal.ts';
 import { type ClusterStep, type ClusterWork, rowsOn, WHOLE } from '../rollout/rollout.ts';
 import { type MembersFacts, presentIn } from './facts.ts';
@@ -45,7 +46,7 @@ export function leaving(facts: MembersFacts, { ifNotCleaned }: { ifNotCleaned: '
       title: 'Hand leadership over',
       risk: 'stopsVoter',
       says: `hand leadership over if ${member.name} leads`,
-      run: (work) => handOver(work, member),
+      run: (work) => refuseNewRival(work, member).then(() => handOver(work, member)),
     },
     remove: {
       title: REMOVE.step,
@@ -118,6 +119,16 @@ async function checkConsent({ parts, run, consent }: ClusterWork, member: Stored
   if (await follow(parts.nodes, wait, (now) => changesIn(now).length === 0 || null)) return;
   const status = parts.nodes.status(clusterId);
   throw consentOutdated(status, changesIn(status), `${member.name} was not removed.`);
+}
+
+/** Nobody watches a former member that has stood down, but another console may have recovered the cluster on it since. */
+async function refuseNewRival({ parts, cluster, run }: ClusterWork, member: StoredMember): Promise<void> {
+  if (!member.former?.hasStoodDown || !parts.hosts.isReachable(member.hostId)) return;
+  const outdated = { cluster, member, generation: generationOf(cluster) };
+  // The deletion reports a host that cannot be asked.
+  if ((await standDown(parts, outdated, { signal: run.signal }).catch(() => null)) !== 'rival') return;
+  const change = `Another console has recovered ${cluster.name} on ${member.name}, which may have taken writes since.`;
+  throw consentOutdated(parts.nodes.status(cluster.clusterId), [change], `${member.name} was not removed.`);
 }
 
 /** Hands over again if the node has become leader again meanwhile. */
