@@ -60,6 +60,13 @@ export class Checks {
     return this.#servedAtMs.size;
   }
 
+  /** Two consoles have recovered the cluster on different hosts, and both results have served. */
+  get hasTwoClusters(): boolean {
+    this.#noteServed();
+    const numbered = [...this.#servedAtMs.keys()].map(parseGenerationId).map((id) => `${id.clusterId} ${id.number}`);
+    return new Set(numbered).size < numbered.length;
+  }
+
   /** Whoever sees former members may fence them, but only for a generation that has served. */
   get mayFence(): boolean {
     this.#noteServed();

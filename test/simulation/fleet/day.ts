@@ -51,7 +51,11 @@ export class Day {
     await this.#playOrder(this.#first, backUp(this.#backup), {});
     if (random.chance(Math.min(0.5, this.#habits.beside))) await this.#addOperator();
     this.#world.flakiness = random.chance(0.2) ? 0.02 : 0;
-    for (let rounds = random.integer(3, 5); rounds > 0; rounds--) await this.#round();
+    for (let rounds = random.integer(3, 5); rounds > 0; rounds--) {
+      await this.#round();
+      // No remedy can choose between them.
+      if (this.#checks.hasTwoClusters) return this.#world.story.count('days that end with two clusters');
+    }
     this.#world.calmDown();
     await this.#mend();
     this.#checks.checkWrites();
