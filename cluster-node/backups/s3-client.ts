@@ -65,6 +65,7 @@ export class S3Client {
   readonly #endpoint: URL;
   #region: string;
   #hasLearntRegion = false;
+  #hasAnswered = false;
 
   constructor(store: ReachedS3, parts: S3Parts) {
     this.#store = store;
@@ -111,7 +112,10 @@ export class S3Client {
   /** Throws if another attempt is of no use. */
   async #prepareRepeat(error: unknown, earlierFailures: number): Promise<void> {
     if (error instanceof S3Refusal && error.region !== undefined && this.#moveTo(error.region)) return;
-    const isPassing = error instanceof OutboundError ? error.kind === 'closed' : (error as S3Refusal).isPassing;
+    // One stalled connection must not cost a whole upload. A server that has never answered is reported at once.
+    const mayBeChance = this.#hasAnswered && earlierFailures === 0;
+    const isPassing =
+      error instanceof OutboundError ? error.kind === 'closed' || mayBeChance : (error as S3Refusal).isPassing;
     const pauseMs = PAUSES_MS[earlierFailures];
     if (isPassing && pauseMs !== undefined) return (this.#parts.pause ?? sleep)(pauseMs * (0.5 + Math.random()));
     if (!(error instanceof OutboundError)) throw error;
@@ -147,6 +151,7 @@ export class S3Client {
     );
     const options = { method, path, headers, body: this.#piecesOf(body), ca, proxy };
     const response = await outboundRequest(this.#endpoint, options);
+    this.#hasAnswered = true;
     if ((response.statusCode ?? 0) < 300) return response;
     throw this.#refusalOf(request, response, (await textOf(response, 65_536).catch(() => null)) ?? '');
   }
