@@ -56,3 +56,11 @@ test("the system's error comes from the node's own line, and only for that exit"
   };
   expect([before(15), before(203)]).toEqual([systemError, undefined]);
 });
+
+test('a node that now fails on something else has both reasons', () => {
+  const readOnly = JSON.stringify({ exitCode: 11, systemError: { code: 'EROFS' } });
+  expect(ended('killed', { 101: fatal(3), 140: readOnly, 150: readOnly })).toMatchObject({
+    exitReason: 'portUnavailable',
+    failedStart: { exitReason: 'diskReadOnly', agoMs: 20_000 },
+  });
+});

@@ -40,12 +40,27 @@ export function lastExitIn(entries: readonly LogEntry[]): Exit | undefined {
     : last;
 }
 
-/** `end` was inferred from the record at `atUnixMs`. `bootUnixMs`: when the host last started. */
-export function withExits(
-  end: RunEnd,
-  exits: readonly Exit[],
-  { atUnixMs, bootUnixMs }: { readonly atUnixMs: number; readonly bootUnixMs: number },
-): RunEnd {
+interface Times {
+  /** When the end was inferred from the record. */
+  readonly atUnixMs: number;
+  /** When the host last started. */
+  readonly bootUnixMs: number;
+}
+
+/** Adds why the run ended, and what the latest starts failed on if that is another error of the system. */
+export function withExits(inferred: RunEnd, exits: readonly Exit[], times: Times): RunEnd {
+  const end = withFirstExit(inferred, exits, times);
+  const typed = exits.filter(
+    ({ systemError, atUnixMs }) => systemError && atUnixMs <= times.atUnixMs && atUnixMs >= times.atUnixMs - end.agoMs,
+  );
+  const latest = typed.find(({ exitReason }) => exitReason === typed.at(-1)?.exitReason);
+  if (latest === undefined || VAGUE.has(latest.exitReason) || latest.exitReason === (end.failedStart ?? end).exitReason)
+    return end;
+  const { atUnixMs, ...why } = latest;
+  return { ...end, failedStart: { ...why, agoMs: times.atUnixMs - atUnixMs } };
+}
+
+function withFirstExit(end: RunEnd, exits: readonly Exit[], { atUnixMs, bootUnixMs }: Times): RunEnd {
   const { way, agoMs } = end;
   const fromUnixMs = atUnixMs - agoMs;
   const within = exits.filter((exit) => exit.exitReason !== 'stopped' && exit.exitReason !== 'signal');

@@ -1,8 +1,10 @@
+import dns from 'node:dns';
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import tls from 'node:tls';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { createAuthority, issue, type KeyPair, peerLeaf } from '../../electron/engine/certificates/certificates.ts';
+import type { SystemError } from '../contract/system-error.ts';
 import { CurrentTls } from '../net/current-tls.ts';
 import { encodeFrame, type Hello, PEER_PROTOCOL_VERSION } from './codec.ts';
 import { OutboundLink } from './outbound-link.ts';
@@ -65,4 +67,32 @@ it("stays through a renewal and a new authority, and ends when the peer's is wit
   );
   current.replace(withdrawal);
   expect(await down.promise).toBe('its authority is no longer trusted');
+});
+
+it('tells of a name that does not resolve, until the link is closed', async () => {
+  const authority = await createAuthority(hello.clusterId, Date.now());
+  const lookup = vi.spyOn(dns, 'lookup').mockImplementation((hostname, ...rest) => {
+    process.nextTick(
+      rest.at(-1) as () => void,
+      Object.assign(new Error('no such name'), { code: 'ENOTFOUND', hostname }),
+    );
+  });
+  onTestFinished(() => lookup.mockRestore());
+  const told: (SystemError | null)[] = [];
+  const first = Promise.withResolvers<number>();
+  const link = new OutboundLink({
+    length: new ToldLength({ foundUpTo: 0, votedUpTo: 0 }),
+    peer: { ...peer, name: 'node-2', clientPort: 1, address: 'localhost' },
+    hello,
+    flawOf: () => null,
+    tls: new CurrentTls(await textsOf(authority, authority)),
+    onUp: () => undefined,
+    onDown: () => undefined,
+    onFailure: () => undefined,
+    onUnresolved: (error) => first.resolve(told.push(error)),
+  });
+  link.open();
+  await first.promise;
+  link.close();
+  expect(told).toEqual([{ code: 'ENOTFOUND', address: 'localhost' }, null]);
 });

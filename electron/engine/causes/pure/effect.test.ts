@@ -1,6 +1,6 @@
 import { beforeEach, expect, test } from 'vitest';
 import { explain } from './explain.ts';
-import { calmDown, facts, hear, node, nothing, suffer } from './records-under-test.ts';
+import { calmDown, facts, hear, node, nothing, present, suffer } from './records-under-test.ts';
 
 beforeEach(calmDown);
 
@@ -27,4 +27,12 @@ test('a host that is gone and a disk that hung are an outage, also without waiti
   suffer([1, 2], { decidedUpTo: 600, writes: 0 });
   Object.assign(node(2).samples[30] ?? {}, { longestSyncMs: 10_000 });
   expect(effect()).toBe('Writes stopped for 8 s from 14:02:21.');
+});
+
+test('writes have stopped for all if one record is missing with its host, and another with a disk that hangs', () => {
+  for (const slot of [2, 3]) Object.assign(node(slot), { samples: [], problem: 'It timed out.' });
+  node(2).present = { ...present, writePendingMs: 40_000 };
+  hear(3, nothing);
+  suffer([1], { decidedUpTo: 600, undecidedSlots: 3 });
+  expect(effect()).toMatch(/^Writes stopped/);
 });

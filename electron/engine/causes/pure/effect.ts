@@ -101,9 +101,9 @@ function stops(facts: IndexedFacts): Effect[] {
   ];
 }
 
-/** Then every quorum has a node whose record is known. */
+/** Then every quorum has a node whose record is known, or whose disk is known to hang. */
 const isMajorityRead = ({ nodes }: IndexedFacts) =>
-  nodes.filter(({ problem }) => problem === null).length > nodes.length / 2;
+  nodes.filter((node) => node.problem === null || hangOf(node) !== null).length > nodes.length / 2;
 
 /** A decision between two stops does not end the outage, unless some write was acknowledged in time. */
 function untilServed({ nodes }: IndexedFacts, sorted: readonly Period[]): Period[] {

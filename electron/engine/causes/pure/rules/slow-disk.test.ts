@@ -79,5 +79,5 @@ test.for([
 
 test('a disk that hung is not described by the syncs that ended', () => {
   const hang = [1, 2, 3, 4, 5, 6].map((second) => ({ fsyncP50Ms: null, longestSyncMs: second * 1000 }));
-  expect(found([...hang, { fsyncP50Ms: 38 }])[0]?.text).toBe("node-1's disk on db1 hung (one sync waited 6 s)");
+  expect(found([...hang, { fsyncP50Ms: 38 }])[0]?.text).toBe("node-1's disk on db1 hung");
 });

@@ -34,8 +34,7 @@ const typicalMs = (sample: Sample) => sample.fsyncP50Ms;
 /** If the process was frozen during a sync, the measured time includes that pause. */
 const withoutPause = (ms: number | null, sample: Sample) => Math.max(0, (ms ?? 0) - (sample.longestPauseMs ?? 0));
 
-const atLongest = (ms: number) =>
-  ms >= DISK_HANGS_AFTER_MS ? `hung (one sync waited ${duration(ms)})` : `took up to ${duration(ms)} a sync`;
+const atLongest = (ms: number) => (ms >= DISK_HANGS_AFTER_MS ? 'hung' : `took up to ${duration(ms)} a sync`);
 
 const mend = ({ name, hostName }: NodeFacts) =>
   advice(
