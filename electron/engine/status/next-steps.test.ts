@@ -103,7 +103,7 @@ it('blames no firewall for a node that cannot resolve its peers', () => {
     memberSlot: 1,
     systemError: { code: 'ENOTFOUND', address: 'db1.lan' },
   });
-  const change = { 2: { sample: { ...sample, quorumConnected: false, believedLeader: null } } };
+  const change = { 2: { sample: { ...sample, quorumConnected: false, believedLeader: 0 } } };
   const { diagnoses } = clusterView(observedExample({ voters: 3, change }));
   expect(diagnoses?.find(({ kind }) => kind === 'cutOff')?.nextStep).toMatch(/name db1.lan resolve/);
 });

@@ -16,7 +16,7 @@ import type { Call } from './witness.ts';
 export const OUTAGE_MS = 15_000;
 const RIGHT_SHARE = 0.9;
 
-/** Of `status --exit-code`. */
+/** What `status --exit-code` returns. */
 const EXIT_CODES = { ok: 0, warn: 3, bad: 4, unknown: 5 } as const;
 export type ExitCode = (typeof EXIT_CODES)[Glance['level']];
 
