@@ -76,9 +76,9 @@ const ordersWithin = {
   provision: [
     'restoring',
     'recovery',
+    'members',
     'reseed',
     'salvage',
-    'members',
     'rollout',
     'adoption',
     'record',
