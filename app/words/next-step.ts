@@ -49,6 +49,7 @@ const hints: Readonly<Partial<Record<Remedy['kind'], (remedy: Remedy) => string>
   scheduleBackups: () => "“Turn on” is on the cluster's tab “Backups”.",
   giveS3Ca: ({ cluster }) => (cluster ? STORE : '“Own certificate authority” is below the login.'),
   giveS3Login: ({ cluster }) => (cluster ? STORE : '“Temporary login” takes the session token.'),
+  setProxy: () => "The proxy is on the cluster's tab “Settings”.",
   setPrometheus: () => 'The address is set at a terminal: synod history prometheus URL',
 };
 

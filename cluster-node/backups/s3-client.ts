@@ -21,7 +21,14 @@ const PASSING_CODES = new Set([
   'OperationAborted',
 ]);
 const LOGIN_CODES = new Set(['InvalidAccessKeyId', 'SignatureDoesNotMatch', 'ExpiredToken', 'InvalidToken']);
-const LACKS: Partial<Record<OutboundCause, StoreLack>> = { untrusted: 'ca' };
+const LACKS: Partial<Record<OutboundCause, StoreLack>> = {
+  untrusted: 'ca',
+  unknownName: 'route',
+  unreachable: 'route',
+  proxyUnreachable: 'proxy',
+  proxyLogin: 'proxy',
+  proxyRefused: 'proxy',
+};
 const MOST_ANSWER_BYTES = 8 * 2 ** 20;
 const MOST_MESSAGE_LENGTH = 500;
 const PIECE_BYTES = 2 ** 18;

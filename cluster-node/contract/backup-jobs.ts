@@ -33,9 +33,9 @@ export function reachedStoreOf(store: BackupStore, file: DutiesFile | null): Rea
 }
 
 /** The setting that would mend a failure of the store. A job tells it by its exit code. */
-export const storeLackSchema = z.enum(['ca', 'login']);
+export const storeLackSchema = z.enum(['ca', 'login', 'route', 'proxy']);
 export type StoreLack = z.infer<typeof storeLackSchema>;
-const LACK_EXIT_CODES: Readonly<Record<StoreLack, number>> = { ca: 80, login: 81 };
+const LACK_EXIT_CODES: Readonly<Record<StoreLack, number>> = { ca: 80, login: 81, route: 82, proxy: 83 };
 
 export class StoreError extends Error {
   readonly lack: StoreLack | undefined;

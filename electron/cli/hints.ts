@@ -69,6 +69,7 @@ const byRemedy: Readonly<Record<Remedy['kind'], (names: Names) => Hint>> = {
     'To give it',
     forStore(cluster, { '--s3-access-key': 'ID', '--s3-secret-stdin': true }),
   ],
+  setProxy: ({ cluster }) => ['To set the proxy', ['cluster', 'configure', cluster, '--proxy', 'http://PROXY:3128']],
   restoreBackup: () => ['To restore it', ['cluster', 'restore', 'FILE', '--name', 'NEW', '--hosts', 'HOSTS']],
   restoreInPlace: ({ cluster }) => ['To restore a backup', ['cluster', 'restore', 'FILE', '--into', cluster]],
   undoRestore: ({ cluster }) => ['To go back', ['cluster', 'undo-restore', cluster]],

@@ -28,6 +28,7 @@ export const remedySchema = z.object({
     'scheduleBackups',
     'giveS3Ca',
     'giveS3Login',
+    'setProxy',
     'restoreBackup',
     'restoreInPlace',
     'undoRestore',

@@ -7,6 +7,7 @@ import { createReadStream, rmSync } from 'node:fs';
 import { mkdir, mkdtemp, open, rm, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
+import { lackOf, type StoreLack } from '../../../cluster-node/contract/backup-jobs.ts';
 import { type BackupNote, flawOf, type NamedBackup, readBackupName } from '../../../cluster-node/contract/backups.ts';
 import type { FetchRequest } from '../../contract/backup.ts';
 import { isLocalPath } from '../../contract/local-paths.ts';
@@ -18,6 +19,7 @@ import { failsToWrite, putInPlace, refuseTaken } from './backup-place.ts';
 import { bad, bytesAt } from './file-pieces.ts';
 import type { BackupPlace } from './places.ts';
 import { listEach, placeAt, placesOf, reasonOf, type ScheduledParts } from './scheduled.ts';
+import { adviceFor } from './store-advice.ts';
 
 const KEPT_MS = 3_600_000;
 
@@ -85,6 +87,7 @@ export class Fetched {
   async #download(request: FetchRequest, path: string): Promise<void> {
     const backup = named(request.from);
     const { copies, reasons } = await this.#copiesOf(backup, request);
+    let lack: StoreLack | undefined;
     for (const { place, note } of copies) {
       try {
         await place.read(backup.name, path);
@@ -95,13 +98,15 @@ export class Fetched {
       } catch (error) {
         const { kind } = failureOf(error);
         if (kind === 'fileNotWritten') throw error;
+        lack ??= lackOf(error);
         reasons.push(`${place.location}: ${kind === 'badBackup' ? 'it is cut off or damaged' : reasonOf(error)}`);
       }
     }
-    throw bad(
+    const { failure } = bad(
       backup.name,
       reasons.length === 0 ? 'no copy of it was found' : `no copy could be read (${reasons.join('; ')})`,
     );
+    throw new FailureError({ ...failure, ...adviceFor(lack, request.login ? undefined : backup.clusterName) });
   }
 
   async #copiesOf({ name, clusterId }: NamedBackup, { from, login }: FetchRequest) {
