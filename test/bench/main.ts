@@ -9,6 +9,7 @@
  *   lost-majority  `cluster recover` with 100 MB, after two hosts of three lost power
  *   changes    whether create, failover, restore and recover keep every write, also when they are killed
  *   backups    what a scheduled backup of 500 MB costs clients and the node
+ *   large-backup  a backup of 6 GiB goes from one node to SeaweedFS and back; the memory of the sender
  *   site-lost  encrypted backups go to SeaweedFS, all hosts and the console are lost, and a new console restores
  *   memory     resident memory of one node beside one of etcd, for millions of versions
  *   hosts      provisioning on five hosts of the lab, and plans over a hundred
@@ -35,6 +36,7 @@ import { join } from 'node:path';
 import { benchDeadEnds } from '../dead-ends/suite.ts';
 import { benchAlerts } from './alerts.ts';
 import { benchBackups } from './backups/cost.ts';
+import { benchLargeBackup } from './backups/large.ts';
 import { benchSiteLost } from './backups/site-lost.ts';
 import { benchChanges } from './changes/suite.ts';
 import { benchClients } from './clients/suite.ts';
@@ -74,6 +76,7 @@ const suites: Readonly<Record<string, Suite>> = {
   'lost-majority': { run: benchLostMajority, file: 'lost-majority.ts' },
   changes: { run: benchChanges, file: 'changes/suite.ts' },
   backups: { run: benchBackups, file: 'backups/cost.ts' },
+  'large-backup': { run: benchLargeBackup, file: 'backups/large.ts' },
   'site-lost': { run: benchSiteLost, file: 'backups/site-lost.ts' },
   memory: { run: benchMemory, file: 'memory/suite.ts' },
   hosts: { run: benchHosts, file: 'hosts/suite.ts' },

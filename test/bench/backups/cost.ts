@@ -7,7 +7,7 @@
  *   --json            for machines
  */
 import { randomBytes } from 'node:crypto';
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
@@ -16,6 +16,7 @@ import { dutiesText } from '../../../cluster-node/contract/duties.ts';
 import type { KvClient } from '../../fixtures/kv-client.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../../fixtures/test-cluster.ts';
 import { until } from '../../fixtures/until.ts';
+import { backUpNow, jobsOf, megabytesOf } from './node-jobs.ts';
 
 const VALUE_BYTES = 50_000;
 const PUTS_PER_SECOND = 200;
@@ -61,8 +62,7 @@ async function measure(cluster: TestCluster, clients: readonly KvClient[], keys:
   const watch = setInterval(() => {
     for (const [at, { pid }] of cluster.nodes.entries()) {
       most.grown = Math.max(most.grown, megabytesOf(pid) - (before[at] ?? 0));
-      const jobs = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ').filter(Boolean);
-      most.job = Math.max(most.job, ...jobs.map((job) => megabytesOf(Number(job))));
+      most.job = Math.max(most.job, ...jobsOf(pid).map((job) => megabytesOf(job)));
     }
   }, 100).unref();
   const beganMs = performance.now();
@@ -83,11 +83,7 @@ async function measure(cluster: TestCluster, clients: readonly KvClient[], keys:
 
 /** Resolves with its size, once it is in the store and on two nodes. */
 async function backUp(cluster: TestCluster, node: TestNode): Promise<number> {
-  const ask = () => node.admin('testBackup', { testId: 'bench', timeoutMs: 1000 });
-  let answer = await ask();
-  while (answer.state === 'running') answer = await ask();
-  if (answer.state === 'failed') throw new Error(answer.reason);
-  const { name, fileBytes } = answer.note;
+  const { name, fileBytes } = await backUpNow(node);
   const holders = () => cluster.nodes.filter(({ dir }) => existsSync(join(dir, 'data/backups', `${name}.json`)));
   await until('a second copy', () => holders().length > 1, DEADLINE_MS);
   return fileBytes;
@@ -104,13 +100,4 @@ async function p99While(clients: readonly KvClient[], work: Promise<unknown>): P
   await work.finally(() => clearInterval(load));
   const latencies = (await Promise.all(puts)).sort((a, b) => a - b);
   return latencies[Math.floor(latencies.length * 0.99)] ?? Number.NaN;
-}
-
-/** Resident memory. 0: the process has ended. */
-function megabytesOf(pid: number): number {
-  try {
-    return (Number(/VmRSS:\s*(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1] ?? 0) * 1024) / 1e6;
-  } catch {
-    return 0;
-  }
 }

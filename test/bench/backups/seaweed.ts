@@ -36,7 +36,7 @@ export async function startSeaweed(program: string, folder: string, address = '1
     `-ip.bind=${address}`,
     ...portOptions,
     '-master.telemetry=false',
-    '-master.volumeSizeLimitMB=64',
+    '-master.volumeSizeLimitMB=2048',
     '-volume.max=32',
     '-s3.port.iceberg=0',
     `-s3.config=${at('s3')}`,
