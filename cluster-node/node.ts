@@ -221,7 +221,7 @@ export class SynodNode {
     this.#sampler = this.#startRecording();
     const glance = () => this.#glance();
     this.#turns = startTurns(parts, { port: this.#port, loop: this.#loop, links: this.#links, glance, stepDown });
-    this.#alerts = new NodeAlerts({ ...parts, glance, links: this.#links });
+    this.#alerts = new NodeAlerts({ ...parts, glance, links: this.#links, clients: this.#clients });
     this.#backups = startBackups(parts, { port: this.#port, loop: this.#loop, filter });
     parts.diskEvents.on('durable', (upTo, tookMs) => this.#onDurable(upTo, tookMs));
     parts.diskEvents.on('stalled', (isStalled, error) => {

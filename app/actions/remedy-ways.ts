@@ -13,21 +13,22 @@ export interface Way {
   readonly run: () => void;
 }
 
-type Cluster = Pick<ClusterView, 'clusterId' | 'nodes' | 'maintenance'>;
+type Cluster = Pick<ClusterView, 'clusterId' | 'nodes' | 'maintenance'> & Partial<Pick<ClusterView, 'leaving'>>;
 
 /** In the order of the remedies, without those that have no place in the console. */
-export function waysOf(remedies: readonly Remedy[] = [], cluster: Cluster): Way[] {
+export function waysOf(remedies: readonly Remedy[] = [], cluster: Cluster): (Way & Pick<Remedy, 'kind'>)[] {
   // Raising the quota leads to the plan.
   const hasQuota = remedies.some(({ kind }) => kind === 'raiseQuota');
-  const ways = remedies.flatMap((remedy) =>
-    hasQuota && remedy.kind === 'applyPlan' ? [] : (wayOf(remedy, cluster) ?? []),
-  );
+  const ways = remedies.flatMap((remedy) => {
+    const way = hasQuota && remedy.kind === 'applyPlan' ? undefined : wayOf(remedy, cluster);
+    return way ? { ...way, kind: remedy.kind } : [];
+  });
   return [...new Map(ways.map((way) => [way.label, way])).values()];
 }
 
 function wayOf(
   { kind, node: name, host, command }: Remedy,
-  { clusterId, nodes, maintenance }: Cluster,
+  { clusterId, nodes, maintenance, leaving = [] }: Cluster,
 ): Way | undefined {
   if (kind === 'endMaintenance' && maintenance)
     return { label: `Go to ${host}`, run: () => goTo({ screen: 'host', hostId: maintenance.hostId, tab: 'overview' }) };
@@ -55,6 +56,13 @@ function wayOf(
     healFaults: { label: 'Heal everything…', run: () => ask({ kind: 'healAll', clusterId }) },
     disarmAlarms: { label: 'Disarm the alarm…', run: () => ask({ kind: 'alarmsDisarm', clusterId }) },
     abandonChange: { label: 'Abandon the change…', run: () => ask({ kind: 'abandon', clusterId }) },
+    destroyCluster: {
+      label: 'Destroy the cluster…',
+      run: () => ask({ kind: 'clusterDestroy', clusterId, confirmName: '' }),
+    },
+    addNode: over('Add a node…', () =>
+      requestedMembers.set({ clusterId, kind: 'add', nodeId: nodes[0]?.nodeId ?? '' }),
+    ),
     recoverCluster: { label: 'Recover…', run: () => askRecovery(clusterId) },
     raiseQuota: {
       label: 'Raise the quota…',
@@ -79,7 +87,7 @@ function wayOf(
     unwatchPorts: tab('Show the client ports', 'nodes'),
     checkHosts: { label: 'Check hosts on Fleet', run: () => goTo({ screen: 'fleet' }) },
   };
-  const node = nodes.find((one) => one.name === name);
+  const node = [...nodes, ...leaving].find((one) => one.name === name);
   if (node === undefined) return ofCluster[kind];
   const { nodeId, hostId } = node;
   const members = (label: string, change: MembersKind) =>

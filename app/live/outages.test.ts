@@ -5,19 +5,8 @@ import { outagesAfter } from './outages.ts';
 
 type Level = ClusterView['health']['level'];
 
-const snapshot = (level: Level, atUnixMs: number, changes: { seenAt?: number | null; host?: string } = {}) =>
-  ({
-    atUnixMs,
-    clusters: [
-      {
-        clusterId: 'c-1',
-        lifecycle: 'provisioned',
-        health: { level },
-        nodes: [{ hostId: 'h-1', observedAtUnixMs: changes.seenAt === undefined ? 1 : changes.seenAt }],
-      },
-    ],
-    hosts: [{ hostId: 'h-1', reachability: { state: changes.host ?? 'reachable' } }],
-  }) as unknown as FleetSnapshot;
+const snapshot = (level: Level, atUnixMs: number, diagnoses = [{ kind: 'notReporting' }]) =>
+  ({ atUnixMs, clusters: [{ clusterId: 'c-1', health: { level }, diagnoses }] }) as unknown as FleetSnapshot;
 
 it('knows the beginning of an outage only if it saw it', () => {
   const fine = outagesAfter(new Map(), snapshot('ok', 100));
@@ -29,7 +18,7 @@ it('knows the beginning of an outage only if it saw it', () => {
 });
 
 it('counts silence as an outage, except right after the engine started', () => {
-  expect(outagesAfter(new Map(), snapshot('unknown', 100, { seenAt: null })).get('c-1')).toBeNull();
-  const unreachable = snapshot('unknown', 100, { seenAt: null, host: 'unreachable' });
+  expect(outagesAfter(new Map(), snapshot('unknown', 100, [])).get('c-1')).toBeNull();
+  const unreachable = snapshot('unknown', 100);
   expect(outagesAfter(new Map(), unreachable).get('c-1')).not.toBeNull();
 });

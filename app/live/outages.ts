@@ -1,8 +1,4 @@
-/**
- * Which clusters accept no writes, or may accept none, and since when. An interruption that an election ends within
- * `LASTS_MS` is no outage.
- */
-import { CONSOLE_SLOT } from '../../cluster-node/contract/client-service.ts';
+/** Since when the engine has called a cluster stopped or unknown. The alarm waits `LASTS_MS`, so that an election does not flash. */
 import type { FleetSnapshot } from '../../electron/contract/fleet.ts';
 import type { ClusterView } from '../../electron/contract/model.ts';
 import { useAtNow } from '../state/clock.ts';
@@ -42,12 +38,12 @@ export function useOutage({ clusterId }: ClusterView): Outage | null {
 /** Returns `before` itself if nothing has changed. */
 export function outagesAfter(
   before: Outages,
-  { clusters, hosts, atUnixMs }: Pick<FleetSnapshot, 'clusters' | 'hosts' | 'atUnixMs'>,
+  { clusters, atUnixMs }: Pick<FleetSnapshot, 'clusters' | 'atUnixMs'>,
 ): Outages {
   const after = new Map(
     clusters.map((cluster) => {
       const known = before.get(cluster.clusterId);
-      if (!isOut(cluster, hosts)) return [cluster.clusterId, null];
+      if (!isOut(cluster)) return [cluster.clusterId, null];
       return [cluster.clusterId, known ?? { sinceUnixMs: atUnixMs, isWitnessed: known === null }];
     }),
   );
@@ -56,15 +52,7 @@ export function outagesAfter(
   return isSame ? before : after;
 }
 
-function isOut({ lifecycle, health, nodes, clients }: ClusterView, hosts: FleetSnapshot['hosts']): boolean {
-  // Clusters that are being created or removed need not accept writes.
-  if (lifecycle !== 'provisioned' && lifecycle !== 'incomplete') return false;
-  if (health.level !== 'unknown') return health.level === 'bad';
-  // The hosts do not report, but a quorum answers this console's reads.
-  if (clients?.paths.some(({ from, state }) => from === CONSOLE_SLOT && state === 'ok')) return false;
-  // Just after its start, the engine has not reached any node yet. That is no outage.
-  return nodes.some(
-    ({ observedAtUnixMs, hostId }) =>
-      observedAtUnixMs !== null || hosts.find((host) => host.hostId === hostId)?.reachability.state === 'unreachable',
-  );
+/** Unknown counts once the engine names a cause. It names none while it connects, or creates the cluster. */
+function isOut({ health, diagnoses = [] }: ClusterView): boolean {
+  return health.level === 'bad' || (health.level === 'unknown' && diagnoses.length > 0);
 }

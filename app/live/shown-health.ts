@@ -11,23 +11,17 @@ export function useHealth(cluster: ClusterView): ClusterView['health'] {
   const reached = useEngineReached();
   const knownAt = useStore(fleet, (value) => value?.atUnixMs ?? 0);
   const { health } = cluster;
-  const level = levelOf(cluster);
   return useMemo(
     () =>
       reached
-        ? { ...health, level }
+        ? health
         : {
             level: 'unknown',
             headline: 'Unknown: the engine does not answer.',
             detail: `Last known at ${formatClock(knownAt)}: ${health.headline} ${health.detail}`,
           },
-    [reached, health, level, knownAt],
+    [reached, health, knownAt],
   );
-}
-
-/** A cluster that serves its clients may still have a sick node, such as one with a slow disk. */
-export function levelOf({ health, diagnoses = [] }: ClusterView): ClusterView['health']['level'] {
-  return health.level === 'ok' && diagnoses.length > 0 ? 'warn' : health.level;
 }
 
 /**

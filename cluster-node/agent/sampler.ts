@@ -109,6 +109,7 @@ export class Sampler {
   async #sampleNode(found: FoundFolder): Promise<Sample['nodes'][number]> {
     const { folder, nodeId } = found;
     let starting: string | null = null;
+    let isMute = false;
     const [{ service, downtime }, node] = await Promise.all([
       within(this.#stateOf(found), STATE_TIMEOUT_MS, {
         service: unknownState(nodeId, 'its folder cannot be read: the disk may hang'),
@@ -117,6 +118,7 @@ export class Sampler {
       folder &&
         askNode(folder, { call: 'sample', params: {}, timeoutMs: NODE_TIMEOUT_MS }).catch((error: unknown) => {
           if (error instanceof CallFailedError && error.callError.kind === 'starting') starting = error.message;
+          isMute = error instanceof CallFailedError && error.callError.kind === 'timeout';
           return null;
         }),
     ]);
@@ -124,6 +126,7 @@ export class Sampler {
     return {
       service: starting === null ? service : { ...service, reason: service.reason ?? starting },
       node: node?.nodeId === nodeId ? node : null,
+      isMute,
       hostFaults: [...downtime, ...(paused ? [paused] : [])].map(({ faultId, remainingMs }) => ({
         faultId,
         remainingMs,

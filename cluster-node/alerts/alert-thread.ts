@@ -67,7 +67,7 @@ class AlertThread {
         this.#configured = message;
         return this.#alerter.configure(message.settings, message.revision);
       case 'hear':
-        return this.#alerter.hear(message.from, message.gossip);
+        return this.#alerter.hear(message.from, message.gossip, message.way);
       case 'look':
         return this.#look(message);
       case 'test':
@@ -85,7 +85,7 @@ class AlertThread {
     const monotonicMs = performance.now();
     const vitals = vitalsOf(glance, this.#data.electionTimeoutMs);
     const gossip = this.#alerter.look({ monotonicMs, unixMs: Date.now(), vitals, members });
-    this.#post({ kind: 'looked', gossip, status: this.#alerter.status });
+    this.#post({ kind: 'looked', gossip, status: this.#alerter.status, unheard: this.#alerter.unheard });
     // On a full disk alerts go on from memory, and the next look tries again.
     this.#keep().catch(() => undefined);
   }

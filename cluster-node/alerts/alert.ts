@@ -4,7 +4,8 @@
  */
 import * as z from 'zod';
 import type { Silence } from '../contract/alert-settings.ts';
-import { conditionNames, conditions } from '../contract/conditions.ts';
+import { conditionNames, conditions } from '../judgement/judge.ts';
+import { incidentOf } from '../judgement/trouble.ts';
 
 const toldSchema = z.object({
   round: z.number().int(),
@@ -20,7 +21,7 @@ export const alertSchema = z.object({
   round: z.number().int(),
   /** Grows while any node sees the problem. Unlike a time, this needs no clocks that agree. */
   sightings: z.number().int(),
-  condition: z.enum(conditionNames),
+  condition: z.enum(conditionNames.filter((name) => conditions[name].incident !== undefined)),
   title: z.string(),
   pastTitle: z.string(),
   text: z.string(),
@@ -34,8 +35,10 @@ export const alertSchema = z.object({
   relapses: z.number().int(),
   /** When the first earlier occurrence began that some receiver has never heard of. */
   missedSinceUnixMs: z.number().nullable(),
-  /** It was no outage: the other nodes had a leader all the time. */
+  /** It was no outage: the other nodes served clients all the time. */
   wasCutOff: z.boolean(),
+  /** When it was last seen, if it was opened because short spells added up. */
+  recurredAtUnixMs: z.number().optional(),
   /** The receivers that should hear of it, because it was seen while they existed and no silence covered it. */
   audience: z.array(z.string()),
   /** Keyed by receiver. */
@@ -88,5 +91,5 @@ export function byUrgency(a: Alert, b: Alert): number {
 }
 
 export function conditionOf({ condition }: Pick<Alert, 'condition'>) {
-  return conditions[condition];
+  return incidentOf(condition);
 }

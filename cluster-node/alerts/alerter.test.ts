@@ -348,6 +348,7 @@ test.each(seeds)('a day of flapping links and failing receivers, seed %i', { tim
       (one) => site.messages.filter(({ atMs }) => atMs >= one.atMs && atMs < one.atMs + HOUR).length,
     ),
   );
-  expect(busiestHour).toBeLessThanOrEqual(25);
-  expect(site.messages.length).toBeLessThan(flaps / 2);
+  // Each long outage has two messages of its own.
+  expect(busiestHour).toBeLessThanOrEqual(40);
+  expect(site.messages.length).toBeLessThan(flaps / 2 + long.length);
 });

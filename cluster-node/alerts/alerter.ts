@@ -29,7 +29,10 @@ export interface Look {
 const alertsSchema = z.array(alertSchema.nullable().catch(null)).transform((all) => all.filter((one) => one !== null));
 const gossipSchema = z.object({ report: reportSchema, alerts: alertsSchema });
 
+export type Way = 'peerLink' | 'clientPort';
+
 const FRESH_MS = 5000;
+const FETCHED_FRESH_MS = 3000;
 /** A longer time between two looks is time in which the node stood still. */
 const LONGEST_STEP_MS = 2000;
 /** Escaped once more, it still fits the frame between nodes. */
@@ -38,9 +41,11 @@ const GOSSIP_BYTES = 30_000;
 export class Alerter {
   /** This node has a leader, and clients can write. */
   isServed = false;
+  /** The members whose reports this node needs and does not get over its peer links. */
+  unheard: readonly number[] = [];
   readonly #options: AlerterOptions;
   readonly #board: Board;
-  readonly #heard = new Map<number, { readonly report: Report; readonly atMs: number }>();
+  readonly #heard = new Map<number, { readonly report: Report; readonly atMs: number; readonly way: Way }>();
   #settings: AlertSettings = { receivers: [], silences: [] };
   #revision = 0;
   /** When each node was last in maintenance. Its silence lasts until the reports from that time no longer count. */
@@ -48,6 +53,7 @@ export class Alerter {
   #couriers: readonly Courier[] = [];
   #now: Moment = { nowMs: 0, unixMs: 0 };
   #lookedAtMs: number | null = null;
+  #isOutUnderLeader = false;
   #led: { sinceMs: number; atMs: number } | null = null;
 
   constructor(options: AlerterOptions) {
@@ -66,11 +72,12 @@ export class Alerter {
   }
 
   /** Takes what `look` has returned on another member. */
-  hear(from: number, gossip: string): void {
+  hear(from: number, gossip: string, way: Way = 'peerLink'): void {
     const { report, alerts } = parsed(gossipSchema, gossip) ?? {};
     if (report === undefined || alerts === undefined || this.#lookedAtMs === null) return;
-    this.#heard.set(from, { report, atMs: this.#now.nowMs });
-    if (report.ledForMs > 0)
+    this.#heard.set(from, { report, atMs: this.#now.nowMs, way });
+    // Earlier releases say this whenever they have a leader, also one that commits nothing.
+    if (report.ledForMs > 0 && !this.#isOutUnderLeader)
       this.#board.retractOutage(this.#options.self, this.#now.unixMs - report.ledForMs, this.#now);
     this.#board.merge(alerts, this.#now);
   }
@@ -79,25 +86,44 @@ export class Alerter {
   look({ monotonicMs, unixMs, vitals, members }: Look): string | null {
     const { cluster, self } = this.#options;
     const { receivers, afterMs = DEFAULT_ALERT_AFTER_MS } = this.#settings;
-    const nowMs = this.#now.nowMs + Math.min(monotonicMs - (this.#lookedAtMs ?? monotonicMs), LONGEST_STEP_MS);
+    const passedMs = monotonicMs - (this.#lookedAtMs ?? monotonicMs);
+    const nowMs = this.#now.nowMs + Math.min(passedMs, LONGEST_STEP_MS);
     this.#lookedAtMs = monotonicMs;
     this.#now = { nowMs, unixMs };
     if (vitals.inMaintenance !== undefined) this.#inMaintenanceAtMs.set(vitals.inMaintenance, nowMs);
     if (!members.some(({ memberSlot }) => memberSlot === self)) return null;
     const peers = [...this.#heard]
-      .filter(([slot, { atMs }]) => nowMs - atMs <= FRESH_MS && vitals.hears.includes(slot))
+      .filter(([slot, { atMs, way }]) =>
+        way === 'clientPort'
+          ? nowMs - atMs <= FETCHED_FRESH_MS
+          : nowMs - atMs <= FRESH_MS && vitals.hears.includes(slot),
+      )
       .map(([slot, { report }]) => [slot, report] as const);
     const reports = new Map<number, OwnVitals>([[self, vitals], ...peers]);
-    const findings = findingsOf({ cluster, self, members, reports, atUnixMs: unixMs });
-    const turn = { ...this.#now, afterMs, silences: this.#silences(), isServed: findings.isServed };
-    this.isServed = findings.isServed;
+    const findings = findingsOf({
+      cluster,
+      self,
+      members,
+      reports,
+      hasStoodStill: passedMs > 2 * LONGEST_STEP_MS,
+      atUnixMs: unixMs,
+    });
+    this.isServed = findings.isServed && vitals.believedLeader !== 0;
+    this.#isOutUnderLeader = vitals.believedLeader !== 0 && !findings.isServed;
+    const others = members.map(({ memberSlot }) => memberSlot).filter((slot) => slot !== self);
+    this.unheard = this.isServed ? [] : others.filter((slot) => !vitals.hears.includes(slot));
+    const turn = { ...this.#now, afterMs, silences: this.#silences(), isServed: this.isServed };
     this.#board.take({ ...turn, findings, self, receivers: receivers.map(({ name }) => name) });
     // A node that has just started, or has missed a change of the settings, may know less than the others.
     const isBehind = nowMs < Math.min(afterMs, FRESH_MS) || peers.some(([, { revision }]) => revision > this.#revision);
-    const before = peers.filter(([slot, { revision }]) => slot < self && revision === this.#revision);
+    // Nodes that serve do not fetch the report of one that is cut off, so it goes last.
+    const isLast = findings.isServed && !this.isServed && peers.some(([slot]) => !vitals.hears.includes(slot));
+    const before = peers.filter(([slot, { revision }]) => (slot < self || isLast) && revision === this.#revision);
     // Nodes that are heard only through others get the alerts too, and take their turns.
     const beyond = new Set(
-      peers.flatMap(([, { hears }]) => hears.filter((slot) => slot < self && !vitals.hears.includes(slot))),
+      peers.flatMap(([, { hears }]) =>
+        hears.filter((slot) => slot < self && !reports.has(slot) && !vitals.hears.includes(slot)),
+      ),
     );
     for (const courier of isBehind ? [] : this.#couriers) {
       const { name, kind } = courier.receiver;
@@ -112,7 +138,7 @@ export class Alerter {
     }
     const failing = this.status.failures.map(({ receiver }) => receiver);
     const sending = this.#couriers.filter((one) => one.isSendingNews).map(({ receiver }) => receiver.name);
-    const ledForMs = this.#ledForMs(vitals.believedLeader !== 0, afterMs);
+    const ledForMs = this.#ledForMs(this.isServed, afterMs);
     return gossipOf({ ...vitals, revision: this.#revision, ledForMs, failing, sending }, this.#board.alerts);
   }
 
@@ -123,7 +149,14 @@ export class Alerter {
         .filter(({ endedAtUnixMs }) => endedAtUnixMs === null)
         .map((alert) => {
           const { key, title, sinceUnixMs } = alert;
-          return { key, title, sinceUnixMs, level: conditionOf(alert).level, isSilenced: isSilenced(alert, silences) };
+          return {
+            key,
+            title,
+            sinceUnixMs,
+            level: conditionOf(alert).level,
+            isSilenced: isSilenced(alert, silences),
+            ...(alert.recurredAtUnixMs !== undefined && { isRecurring: true }),
+          };
         }),
       failures: this.#couriers.flatMap(({ receiver, failure }) =>
         failure ? { receiver: receiver.name, ...failure } : [],
@@ -154,10 +187,10 @@ export class Alerter {
     return [...set, ...maintained.map(([nodeId]) => ({ nodeId, untilUnixMs: Infinity }))];
   }
 
-  /** A time without a leader that is too short for an alert does not count. */
-  #ledForMs(hasLeader: boolean, afterMs: number): number {
+  /** An outage that is too short for an alert does not count. */
+  #ledForMs(isServed: boolean, afterMs: number): number {
     const { nowMs } = this.#now;
-    if (!hasLeader) return 0;
+    if (!isServed) return 0;
     const sinceMs = this.#led !== null && nowMs - this.#led.atMs <= afterMs / 2 ? this.#led.sinceMs : nowMs;
     this.#led = { sinceMs, atMs: nowMs };
     return nowMs - sinceMs;

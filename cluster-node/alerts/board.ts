@@ -1,8 +1,10 @@
 /** The alerts that a node knows. It opens one when a problem has lasted, and ends it when no node has seen it for a while. */
 import type { Silence } from '../contract/alert-settings.ts';
-import { conditionNames, conditions } from '../contract/conditions.ts';
+import { isOutage } from '../contract/conditions.ts';
+import { conditionNames } from '../judgement/judge.ts';
+import { type Recurrence, Recurrences, ripeAfterMs } from '../judgement/recurrence.ts';
 import { type Alert, byUrgency, conditionOf, isSilenced, merged, owed, toldTo } from './alert.ts';
-import type { Finding, Findings } from './findings.ts';
+import type { Findings, PlacedTrouble } from './findings.ts';
 import { LONGEST_TEXT } from './report.ts';
 
 /** `nowMs` is monotonic, and leaves out time in which the node stood still. */
@@ -20,9 +22,7 @@ export interface BoardLook extends Moment {
   readonly silences: readonly Silence[];
 }
 
-/** What planned work causes must last this many times as long, so that a restart is not reported. */
-const PATIENCE = 6;
-/** An alert that comes back within this time is a relapse. Each one triples the quiet time that ends it. */
+/** An alert that comes back within this time is a relapse. Each one triples the quiet time that ends a warning. */
 const RELAPSE_MS = 3_600_000;
 const LONGEST_QUIET_MS = 900_000;
 /** An alert is kept so long after its end, to correct a node that was away. */
@@ -35,6 +35,7 @@ export class Board {
   readonly #sighted = new Map<string, Moment>();
   /** Problems without an open alert. `lead`: the looks that found it, minus those that did not. */
   readonly #suspected = new Map<string, { readonly since: Moment; lead: number }>();
+  readonly #recurrences = new Recurrences<PlacedTrouble>();
   #seen: ReadonlySet<string> = new Set();
 
   /** `kept`: from an earlier run. Those that are open count as seen until the first look. */
@@ -61,15 +62,20 @@ export class Board {
   }
 
   take(look: BoardLook): void {
-    const found = new Map(look.findings.found.map((finding) => [`${finding.key}/${finding.level}`, finding]));
-    this.#seen = new Set(found.keys());
+    const found = new Map(look.findings.found.map((trouble) => [this.#keyOf(trouble), trouble]));
+    const present = new Set(look.findings.found.map(suspectOf));
     for (const [key, suspicion] of this.#suspected)
-      if (!found.has(key) && --suspicion.lead < 0) this.#suspected.delete(key);
+      if (!present.has(key) && --suspicion.lead < 0) this.#suspected.delete(key);
     // The margin comes last, because it is reported with the node that is missing.
     const inOrder = [...found].toSorted(
       ([, a], [, b]) => Number(a.kind === 'noMargin') - Number(b.kind === 'noMargin'),
     );
-    for (const [key, finding] of inOrder) this.#see(key, finding, look);
+    for (const [key, trouble] of inOrder) this.#see(key, trouble, look);
+    for (const recurrence of this.#recurrences.take(look.findings.found, look.nowMs, look.afterMs)) {
+      const key = this.#keyOf(recurrence.trouble);
+      if (this.#seeRecurring(key, recurrence, look)) found.set(key, recurrence.trouble);
+    }
+    this.#seen = new Set(found.keys());
     for (const alert of this.#alerts.values()) {
       if (alert.endedAtUnixMs !== null) continue;
       // An alert stays open for a while after its problem. A silence that ends in that time has still covered it.
@@ -80,7 +86,7 @@ export class Board {
     this.#prune(look);
   }
 
-  /** Ends an outage that this node opened while it was cut off. `ledSinceUnixMs`: since when a peer has had a leader. */
+  /** Ends an outage that this node opened while it was cut off. `ledSinceUnixMs`: since when a peer has seen clients served. */
   retractOutage(self: number, ledSinceUnixMs: number, now: Moment): void {
     for (const alert of this.#alerts.values()) {
       const isOfQuorum = alert.condition === 'noQuorum' || alert.condition === 'noLeader';
@@ -98,29 +104,57 @@ export class Board {
     this.#alerts.set(alert.key, { ...alert, told: { ...alert.told, [receiver]: { round: sent.round, of, atUnixMs } } });
   }
 
-  #see(key: string, finding: Finding, look: BoardLook): void {
+  /** An outage keeps its one alert when it changes its kind. */
+  #keyOf(trouble: PlacedTrouble): string {
+    const isOpenOutage = (alert: Alert) => alert.endedAtUnixMs === null && isOutage(conditionOf(alert));
+    const open = isOutage(trouble) ? this.alerts.find(isOpenOutage) : undefined;
+    return open?.key ?? ownKeyOf(trouble);
+  }
+
+  #see(key: string, trouble: PlacedTrouble, look: BoardLook): void {
     const known = this.#alerts.get(key);
-    if (known?.endedAtUnixMs === null) {
+    if (known?.endedAtUnixMs === null && known.recurredAtUnixMs === undefined) {
       // An outage that ends with an election is remembered for its lost quorum.
-      const wasWorse = conditionNames.indexOf(known.condition) < conditionNames.indexOf(finding.condition);
-      this.#alerts.set(key, { ...known, ...(!wasWorse && wordsOf(finding)), sightings: known.sightings + 1 });
-      this.#sighted.set(key, momentOf(look));
-      this.#suspected.delete(key);
+      const wasWorse = conditionNames.indexOf(known.condition) < conditionNames.indexOf(trouble.condition);
+      this.#sight(wasWorse || key !== ownKeyOf(trouble) ? known : { ...known, ...wordsOf(trouble) }, look);
+      this.#suspected.delete(suspectOf(trouble));
       return;
     }
-    const suspicion = this.#suspected.get(key) ?? { since: momentOf(look), lead: 0 };
+    const lastedMs = isOutage(trouble) ? Math.min(trouble.hasLastedMs ?? 0, look.afterMs / 2) : 0;
+    const since = { nowMs: look.nowMs - lastedMs, unixMs: look.unixMs - lastedMs };
+    const suspicion = this.#suspected.get(suspectOf(trouble)) ?? { since, lead: 0 };
     // Time in which the problem was there must not keep it suspected for long after it is gone.
     suspicion.lead = Math.min(suspicion.lead + 1, 4);
-    this.#suspected.set(key, suspicion);
-    if (!this.#isRipe(finding, look.nowMs - suspicion.since.nowMs, look.afterMs)) return;
-    const { unixMs: sinceUnixMs } = suspicion.since;
+    this.#suspected.set(suspectOf(trouble), suspicion);
+    if (!this.#isRipe(trouble, look.nowMs - suspicion.since.nowMs, look.afterMs)) return;
+    this.#suspected.delete(suspectOf(trouble));
+    // A lasting spell is news, also while an alert about short ones is open.
+    this.#open(trouble, suspicion.since.unixMs, look);
+  }
+
+  /** Returns whether an alert stands for it. */
+  #seeRecurring(key: string, { trouble, beganMsAgo, seenMsAgo }: Recurrence<PlacedTrouble>, look: BoardLook): boolean {
+    const known = this.#alerts.get(key);
+    const isOpen = known?.endedAtUnixMs === null;
+    if (isOpen ? known.recurredAtUnixMs === undefined || key !== ownKeyOf(trouble) : seenMsAgo > 0) return false;
+    const alert = isOpen ? known : this.#open(trouble, look.unixMs - beganMsAgo, look);
+    this.#sight({ ...alert, ...wordsOf(trouble), recurredAtUnixMs: look.unixMs - seenMsAgo }, look);
+    return true;
+  }
+
+  #sight(alert: Alert, now: Moment): void {
+    this.#alerts.set(alert.key, { ...alert, sightings: alert.sightings + 1 });
+    this.#sighted.set(alert.key, momentOf(now));
+  }
+
+  #open(trouble: PlacedTrouble, sinceUnixMs: number, look: BoardLook): Alert {
+    const key = ownKeyOf(trouble);
+    const known = this.#alerts.get(key);
     const unheard = known?.audience.filter((receiver) => owed(known, receiver) === 'missed') ?? [];
     const isRelapse = known !== undefined && sinceUnixMs - (known.endedAtUnixMs ?? 0) < RELAPSE_MS;
-    this.#suspected.delete(key);
-    this.#sighted.set(key, momentOf(look));
-    this.#alerts.set(key, {
+    const alert = {
       key,
-      ...wordsOf(finding),
+      ...wordsOf(trouble),
       round: (known?.round ?? 0) + 1,
       sightings: 0,
       openedBy: look.self,
@@ -131,16 +165,21 @@ export class Board {
       wasCutOff: false,
       audience: unheard,
       told: known?.told ?? {},
-    });
+    };
+    this.#sighted.set(key, momentOf(look));
+    this.#alerts.set(key, alert);
+    return alert;
   }
 
-  #isRipe({ kind, condition, nodeIds }: Finding, lastedMs: number, afterMs: number): boolean {
+  #isRipe({ kind, condition, nodeIds }: PlacedTrouble, lastedMs: number, afterMs: number): boolean {
     const isAboutMissing = (alert: Alert) =>
       alert.endedAtUnixMs === null &&
-      (conditionOf(alert).kind === 'nodeDown' || alert.condition === 'alarmStopsVotes') &&
+      (conditionOf(alert).kind === 'nodeDown' ||
+        alert.condition === 'alarmStopsVotes' ||
+        alert.condition === 'diskFull') &&
       alert.nodeIds.some((nodeId) => nodeIds.includes(nodeId));
     if (kind === 'noMargin') return this.alerts.some(isAboutMissing);
-    return lastedMs >= afterMs * (conditions[condition].ifPlanned === 'expected' ? PATIENCE : 1);
+    return lastedMs >= ripeAfterMs({ condition }, afterMs);
   }
 
   /** null: it stays open. */
@@ -152,8 +191,12 @@ export class Board {
       this.#sighted.set(alert.key, momentOf(now));
       return null;
     }
-    const quietMs = Math.max(afterMs, Math.min(afterMs * 3 ** alert.relapses, LONGEST_QUIET_MS));
-    return now.nowMs - sighted.nowMs >= quietMs ? Math.max(sighted.unixMs, alert.sinceUnixMs) : null;
+    // An outage that is held open would swallow the next one.
+    const relapses = isOutage(conditionOf(alert)) || alert.recurredAtUnixMs !== undefined ? 0 : alert.relapses;
+    const quietMs = Math.max(afterMs, Math.min(afterMs * 3 ** relapses, LONGEST_QUIET_MS));
+    return now.nowMs - sighted.nowMs >= quietMs
+      ? Math.max(alert.recurredAtUnixMs ?? sighted.unixMs, alert.sinceUnixMs)
+      : null;
   }
 
   #prune({ unixMs, receivers }: BoardLook): void {
@@ -169,11 +212,20 @@ export class Board {
   }
 }
 
+function ownKeyOf({ key, level }: PlacedTrouble): string {
+  return `${key}/${level}`;
+}
+
+/** The kinds of outages count towards one wait. */
+function suspectOf(trouble: PlacedTrouble): string {
+  return isOutage(trouble) ? 'outage' : ownKeyOf(trouble);
+}
+
 function momentOf({ nowMs, unixMs }: Moment): Moment {
   return { nowMs, unixMs };
 }
 
-function wordsOf({ condition, title, past, text, where, nodeIds }: Finding) {
+function wordsOf({ condition, title, past, text, where, nodeIds }: PlacedTrouble) {
   const short = { text: text.slice(0, LONGEST_TEXT), where: where.slice(0, LONGEST_TEXT) };
   return { condition, title, pastTitle: past.title, ...short, nodeIds: [...nodeIds] };
 }

@@ -2,12 +2,11 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { runbookSchema } from '../../electron/contract/runbooks.ts';
 import type { Receiver } from '../contract/alert-settings.ts';
 import type { SendFailure } from './courier.ts';
 import { deliver } from './deliver.ts';
 import { greetingName } from './greeting-name.ts';
-import { advice, testItem } from './message.ts';
+import { testItem } from './message.ts';
 
 const sender = { clusterId: 'c-1', cluster: 'orders', node: 'node-1', consoleUrl: undefined };
 const items = [testItem(sender, 0)];
@@ -148,9 +147,3 @@ test.for([
   ['db1', '10.0.0.1', '[10.0.0.1]'],
   ['localhost.localdomain', 'fd00::1', '[IPv6:fd00::1]'],
 ] as const)('%s at %s greets as %s', ([name, address, greeting]) => expect(greetingName(name, address)).toBe(greeting));
-
-test('every runbook that a message names exists', () => {
-  expect(runbookSchema.options).toEqual(
-    expect.arrayContaining(Object.values(advice).flatMap(([, runbook]) => runbook ?? [])),
-  );
-});

@@ -1,16 +1,13 @@
-/** Applies the rules of incidents to what one node knows: its own report and those of the members that it hears. */
+/** Makes evidence of what one node knows: its own report and those of the members that it reaches. */
 import { stops } from '../contract/alarms.ts';
 import { backupTroubleIn } from '../contract/backups.ts';
 import { DISK_HANGS_AFTER_MS, type IncidentKind, isOutage } from '../contract/conditions.ts';
 import { listed } from '../contract/wording.ts';
-import { backupTroubles } from '../judgement/backup-troubles.ts';
-import { certificateTroubles } from '../judgement/certificate-troubles.ts';
-import { clientServiceOf } from '../judgement/client-service.ts';
-import { clientReason } from '../judgement/client-words.ts';
-import { ClusterJudge } from '../judgement/cluster-judge.ts';
-import { hostTroubles } from '../judgement/host-troubles.ts';
-import { nodeTroubles } from '../judgement/node-troubles.ts';
-import { clusterSubject, nodeSubject, type Trouble } from '../judgement/trouble.ts';
+import { nameIn } from '../judgement/condition.ts';
+import type { Evidence, NodeEvidence } from '../judgement/evidence.ts';
+import { causeOf } from '../judgement/headline.ts';
+import { conditions, judge, type Verdict } from '../judgement/judge.ts';
+import { type Trouble, troublesOf } from '../judgement/trouble.ts';
 import type { NamedMember, OwnVitals } from './report.ts';
 
 export interface Knowledge {
@@ -19,10 +16,12 @@ export interface Knowledge {
   readonly members: readonly NamedMember[];
   /** The own one among them. Nodes of earlier releases send none. */
   readonly reports: ReadonlyMap<number, OwnVitals>;
+  /** This node's process has just stood still. */
+  readonly hasStoodStill: boolean;
   readonly atUnixMs: number;
 }
 
-export interface Finding extends Trouble {
+export interface PlacedTrouble extends Trouble {
   /** The nodes that it is about. Empty: the whole cluster. */
   readonly nodeIds: readonly string[];
   /** Names and addresses of those nodes, or for an outage, who hears whom. */
@@ -30,101 +29,100 @@ export interface Finding extends Trouble {
 }
 
 export interface Findings {
-  readonly found: readonly Finding[];
-  /** This node has a leader, and clients can write. */
+  readonly found: readonly PlacedTrouble[];
+  /** Clients can write, at this node or at others. */
   readonly isServed: boolean;
   /** Whether this node cannot tell now. Such an alert stays as it is. */
   readonly isUnknown: (alert: { readonly kind: IncidentKind; readonly nodeIds: readonly string[] }) => boolean;
 }
 
-/** Nodes do not judge how fast commits are. */
-const NEVER_SLOW = { slowFactor: Infinity, slowFloorMs: Infinity };
-/** Only those who hear the leader can tell. */
+/** Only a quorum can tell. */
 const underLeader: ReadonlySet<IncidentKind> = new Set(['nodeDown', 'noMargin', 'clientsImpaired']);
+/** A leader that has waited this long for a commit has not shown that an outage is over. */
+const UNPROVEN_MS = 1500;
 
 export function findingsOf(known: Knowledge): Findings {
-  const { self, members, reports } = known;
-  const own = reports.get(self);
-  const leader = own?.believedLeader || ([...reports.values()].find((one) => one.believedLeader)?.believedLeader ?? 0);
-  const isLed = leader !== 0 && own?.believedLeader === leader;
-  // A leader may reach a quorum that its followers do not hear.
-  const witnesses = [...reports].filter(([slot]) => !isLed || !reports.has(leader) || slot === leader);
-  const heard = new Set(witnesses.flatMap(([slot, { hears }]) => [slot, ...hears]));
-  const isCutOffAlone = leader !== 0 && !isLed;
-  const ofCluster = isCutOffAlone ? [] : clusterFindings(known, { heard, hasLeader: isLed });
-  const ofNodes = members.flatMap((member) => nodeFindings(known, member, isLed ? heard : null));
-  const isUnheard = (nodeId: string) => members.some((one) => one.nodeId === nodeId && !reports.has(one.memberSlot));
-  return {
-    found: [...ofCluster, ...ofNodes, ...sharedFindings(known)],
-    isServed: isLed && !ofCluster.some(isOutage),
-    isUnknown: ({ kind, nodeIds }) => (underLeader.has(kind) ? !isLed : nodeIds.some(isUnheard)),
-  };
-}
-
-function clusterFindings(
-  { cluster, self, members, reports, atUnixMs }: Knowledge,
-  { heard, hasLeader }: { heard: ReadonlySet<number>; hasLeader: boolean },
-): Finding[] {
-  const voters = members.filter(({ role }) => role === 'voter');
-  const works = ({ memberSlot }: NamedMember) => {
-    const report = reports.get(memberSlot);
-    if (!heard.has(memberSlot) || report === undefined) return heard.has(memberSlot);
-    const follows = !hasLeader || report.believedLeader !== 0;
-    return follows && !stops(report.alarms, 'votes') && report.writePendingMs < DISK_HANGS_AFTER_MS;
-  };
-  const [working, missing] = [voters.filter(works), voters.filter((one) => !works(one))];
-  const size = Math.floor(voters.length / 2) + 1;
-  const nameOf = (slot: number) => members.find(({ memberSlot }) => memberSlot === slot)?.name ?? `member ${slot}`;
-  const service = clientServiceOf(
-    working.map(({ memberSlot }) => ({ memberSlot, report: reports.get(memberSlot)?.serving ?? null })),
+  const { members, reports } = known;
+  const verdict = judge(evidenceOf(known));
+  const { hasQuorum } = verdict.situation.quorum;
+  // Nodes that are missing belong to the outage, and what this node cannot see is nobody's trouble.
+  const findings = verdict.findings.filter(
+    ({ condition }) => hasQuorum || condition === 'nodeStalls' || conditions[condition].ifPlanned !== 'expected',
   );
-  const vitals = {
-    atUnixMs,
-    quorum: { voters: voters.length, working: working.length, size, tolerates: working.length - size },
-    hasLeader,
-    clients: { ...service, reasons: service.findings.map((finding) => clientReason(finding, nameOf)) },
-    isWaiting: false,
-    commitP99Ms: null,
-    decidedUpTo: null,
-    servedMsAgo: null,
+  const isUnheard = (nodeId: string) => members.some((one) => one.nodeId === nodeId && !reports.has(one.memberSlot));
+  const isUnproven =
+    hasQuorum === null || [...reports.values()].some(({ serving }) => (serving?.stalledMs ?? 0) >= UNPROVEN_MS);
+  return {
+    found: troublesOf({ ...verdict, findings }).map((trouble) => placed(trouble, verdict, known)),
+    isServed: hasQuorum === true && verdict.level !== 'bad',
+    isUnknown: (alert) =>
+      isOutage(alert) ? isUnproven : underLeader.has(alert.kind) ? !hasQuorum : alert.nodeIds.some(isUnheard),
   };
-  const where = missing.length === 0 ? '' : `${listed(missing.map(placeOf))}, as seen from ${nameOf(self)}`;
-  return new ClusterJudge(cluster, null).troubles(vitals, NEVER_SLOW).map((trouble) => ({
-    ...trouble,
-    nodeIds: trouble.kind === 'noMargin' ? missing.map(({ nodeId }) => nodeId) : [],
-    where: trouble.kind === 'noMargin' || trouble.condition === 'noQuorum' ? where : '',
-  }));
 }
 
-/** `heard`: whom the leader hears. null: there is no leader, and then nodes that are missing belong to the outage. */
-function nodeFindings({ cluster, reports }: Knowledge, member: NamedMember, heard: ReadonlySet<number> | null) {
-  const { memberSlot, nodeId } = member;
-  const report = reports.get(memberSlot);
-  const subject = nodeSubject({ ...member, hostId: null }, cluster);
-  const isUnheard = heard !== null && !heard.has(memberSlot);
-  const text = ['The leader does not hear it.', 'The leader did not hear it.'] as const;
-  const troubles = [
-    ...nodeTroubles(subject, {
-      absence: isUnheard && report === undefined ? { condition: 'nodeSilent', text } : null,
-      alarms: report?.alarms ?? [],
-      writePendingMs: report?.writePendingMs ?? 0,
-      isCutOff: isUnheard || (heard !== null && report?.believedLeader === 0),
-      store: report?.store,
-    }),
-    ...hostTroubles({ ...subject, name: `The host of ${subject.name}` }, report?.host ?? []),
-  ];
-  return troubles.map((trouble): Finding => ({ ...trouble, nodeIds: [nodeId], where: placeOf(member) }));
-}
-
-/** What is the same wherever it is seen. */
-function sharedFindings({ cluster, reports, atUnixMs }: Knowledge): Finding[] {
+function evidenceOf({ cluster, self, members, reports, hasStoodStill, atUnixMs }: Knowledge): Evidence {
+  const voters = members.filter(({ role }) => role === 'voter').map(({ memberSlot }) => memberSlot);
   const all = [...reports.values()];
-  const endUnixMs = Math.min(...all.map((one) => one.certificatesExpireAtUnixMs ?? Infinity));
-  const troubles = [
-    ...certificateTroubles(clusterSubject(cluster), { endUnixMs, atUnixMs }),
-    ...backupTroubles(clusterSubject(cluster), backupTroubleIn(all.flatMap(({ backups }) => backups ?? []))),
-  ];
-  return troubles.map((trouble) => ({ ...trouble, nodeIds: [], where: '' }));
+  const nodes = members.map(({ memberSlot, nodeId, name }): NodeEvidence => {
+    const vitals = reports.get(memberSlot);
+    // A node knows hosts only by their nodes.
+    const hostId = nodeId;
+    if (!vitals)
+      return { memberSlot, nodeId, name, hostId, report: null, absence: 'unreachable', isDiskHanging: false };
+    // Reports are up to a second old and have no ballot, so one that names another leader is taken to be outdated.
+    const believedLeader = vitals.believedLeader && (reports.get(self)?.believedLeader || vitals.believedLeader);
+    const { hears, alarms, serving = null, store, host } = vitals;
+    const votes = !stops(alarms, 'votes');
+    const reachesQuorum =
+      2 * voters.filter((slot) => slot === memberSlot || hears.includes(slot)).length > voters.length;
+    return {
+      memberSlot,
+      nodeId,
+      name,
+      hostId,
+      report: {
+        believedLeader,
+        leaderBallot: 0,
+        reachesQuorum,
+        hears,
+        doubts: [],
+        votes,
+        alarms,
+        serving,
+        store,
+        host,
+      },
+      absence: null,
+      isDiskHanging: votes && vitals.writePendingMs >= DISK_HANGS_AFTER_MS,
+      hasStoodStill: hasStoodStill && memberSlot === self,
+    };
+  });
+  return {
+    cluster,
+    atUnixMs,
+    voters,
+    nodes,
+    certificatesExpireAtUnixMs: Math.min(...all.map((one) => one.certificatesExpireAtUnixMs ?? Infinity)),
+    backupTrouble: backupTroubleIn(all.flatMap(({ backups }) => backups ?? [])),
+  };
+}
+
+function placed(trouble: Trouble, verdict: Verdict, { members, self }: Knowledge): PlacedTrouble {
+  const about = members.find(({ nodeId }) => nodeId === trouble.hostId);
+  if (about) return { ...trouble, nodeIds: [about.nodeId], where: placeOf(about) };
+  const { quorum, nodes } = verdict.situation;
+  const present = quorum.leader
+    ? [...quorum.working, ...quorum.vouchedFor]
+    : [self, ...(nodes.find(({ memberSlot }) => memberSlot === self)?.report?.hears ?? [])];
+  const missing = members.filter(({ role, memberSlot }) => role === 'voter' && !present.includes(memberSlot));
+  const namesMissing = missing.length > 0 && (trouble.kind === 'noMargin' || trouble.condition === 'noQuorum');
+  const cause = isOutage(trouble) ? causeOf(verdict) : null;
+  return {
+    ...trouble,
+    ...(cause !== null && { text: `${trouble.text} Main cause: ${cause}.` }),
+    nodeIds: trouble.kind === 'noMargin' ? missing.map(({ nodeId }) => nodeId) : [],
+    where: namesMissing ? `${listed(missing.map(placeOf))}, as seen from ${nameIn({ nodes })(self)}` : '',
+  };
 }
 
 function placeOf({ name, address }: NamedMember): string {

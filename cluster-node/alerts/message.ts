@@ -1,7 +1,8 @@
 /** The words of alerts, and the bodies that carry them. Each says what, where, since when and what to do. */
 import { createHash } from 'node:crypto';
-import type { ConditionName } from '../contract/conditions.ts';
+import { isOutage } from '../contract/conditions.ts';
 import { formatDuration, roughly } from '../contract/wording.ts';
+import { conditions } from '../judgement/judge.ts';
 import { conditionOf } from './alert.ts';
 import type { Notice } from './courier.ts';
 
@@ -31,33 +32,13 @@ const VALID_MS = 900_000;
 /** How Alertmanager writes that there is no time. */
 const NO_TIME = '0001-01-01T00:00:00Z';
 
-const bringBack = 'Check the host and its network, and start the node if it is down.';
-const clients = ['Check the client ports, and what clients are told.', 'clients-not-served'] as const;
-const quota = ['Delete keys and compact the history, raise the quota, or disarm the alarm.', 'quota-reached'] as const;
-
-/** What to do, and the runbook for it. The text of the other conditions says it already. */
-export const advice: Readonly<Partial<Record<ConditionName, readonly [todo: string, runbook?: string]>>> = {
-  noQuorum: ['Bring back the nodes that are missing, or the network between them.', 'no-quorum'],
-  noLeader: ['Check the network between the nodes.', 'no-quorum'],
-  notCommitting: ['Check the disks of the nodes, and the network between them.', 'no-quorum'],
-  putsRefused: quota,
-  alarmStopsPuts: quota,
-  quotaNearlyFull: ['Delete keys and compact the history, or raise the quota.', 'quota-reached'],
-  clientsNotServed: clients,
-  clientsImpaired: clients,
-  certificatesExpired: ['Replace the certificates.', 'certificates-expired'],
-  alarmStopsVotes: ['Check the disk and the log of the node.', 'disk-full'],
-  alarm: ['See the log of the node.'],
-  nodeSilent: [bringBack, 'disk-or-host-dead'],
-  nodeCutOff: ['Check the network between the node and the leader.'],
-  diskHangs: ['Check the disk, and replace the node if the disk is dead.', 'disk-or-host-dead'],
-  noMargin: ['Bring back what is missing before you touch another host.'],
-};
+const UNNAMED = { nodes: 'the node', hosts: 'its host', ports: 'for clients' };
 
 export function itemOf({ alert, of }: Notice, { cluster, clusterId }: Sender): Item {
   const { key, text, where, sinceUnixMs, endedAtUnixMs, missedSinceUnixMs, wasCutOff } = alert;
   const { kind, level } = conditionOf(alert);
-  const [todo, runbook] = advice[alert.condition] ?? [];
+  const { advice, runbook } = conditions[alert.condition];
+  const todo = advice?.(UNNAMED);
   const missed = missedSinceUnixMs === null ? '' : `It has come and gone since ${timeOf(missedSinceUnixMs)}.`;
   const lines =
     endedAtUnixMs === null
@@ -80,7 +61,7 @@ export function itemOf({ alert, of }: Notice, { cluster, clusterId }: Sender): I
     isMissed: of === 'missed',
     labels: {
       alertname: `Synod${kind.charAt(0).toUpperCase()}${kind.slice(1)}`,
-      severity: level === 'bad' ? 'critical' : 'warning',
+      severity: isOutage({ kind }) ? 'critical' : 'warning',
       cluster,
       cluster_id: clusterId,
       subject: key.slice(kind.length + 1, -level.length - 1),

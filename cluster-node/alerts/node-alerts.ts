@@ -3,6 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { dirname, join } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import type { Logger } from 'pino';
+import type { ClientServer } from '../api/client-server.ts';
 import { type AlertStatus, type AlertTest, DEFAULT_ALERT_AFTER_MS } from '../contract/alerts.ts';
 import type { DutiesFile } from '../contract/duties.ts';
 import { nodeLayout } from '../contract/host-layout.ts';
@@ -12,6 +13,7 @@ import type { DutiesWatch } from '../runtime/birth/duties-watch.ts';
 import type { LoadedConfig } from '../runtime/birth/load-config.ts';
 import type { PeerLinks } from '../runtime/loop/peer-links.ts';
 import type { Membership } from '../runtime/members/membership.ts';
+import { SecondWay } from './second-way.ts';
 import type { Configured, FromThread, ThreadData, ToThread } from './thread-messages.ts';
 
 export interface NodeAlertsParts {
@@ -21,12 +23,15 @@ export interface NodeAlertsParts {
   readonly logger: Logger;
   readonly glance: () => NodeGlance;
   readonly links: Pick<PeerLinks, 'sendCall'>;
+  readonly clients: Pick<ClientServer, 'onReportAsked'>;
 }
 
 const LOOK_MS = 1000;
 const START_AGAIN_MS = 30_000;
 /** A thread that has not answered for this many looks is ended. Until then its messages pile up. */
 const MOST_UNANSWERED = 120;
+/** An older report is not handed out. */
+const FRESH_LOOKS = 3;
 const THREAD_LIMITS = { maxOldGenerationSizeMb: 64, maxYoungGenerationSizeMb: 4 };
 
 export class NodeAlerts {
@@ -36,6 +41,8 @@ export class NodeAlerts {
   readonly #tests = new Map<number, (results: AlertTest[]) => void>();
   /** The last thing that the log says of each receiver. */
   readonly #logged = new Map<string, string>();
+  readonly #secondWay: SecondWay;
+  #gossip: string | null = null;
   #configured: Configured | null = null;
   #worker: Worker | null = null;
   #timer: NodeJS.Timeout | undefined;
@@ -45,6 +52,10 @@ export class NodeAlerts {
 
   constructor(parts: NodeAlertsParts) {
     this.#parts = parts;
+    this.#secondWay = new SecondWay(parts);
+    parts.clients.onReportAsked((socket) =>
+      this.#secondWay.answer(socket, this.#worker !== null && this.#unanswered <= FRESH_LOOKS ? this.#gossip : null),
+    );
   }
 
   open(): void {
@@ -57,7 +68,7 @@ export class NodeAlerts {
   }
 
   hear(from: number, gossip: string): void {
-    this.#post({ kind: 'hear', from, gossip });
+    this.#post({ kind: 'hear', from, gossip, way: 'peerLink' });
   }
 
   /** Sends a test message to one receiver, or to all. With the id of an earlier call, only waits for that test. */
@@ -150,6 +161,9 @@ export class NodeAlerts {
     if (message.kind === 'looked') {
       this.#unanswered = 0;
       this.status = message.status;
+      this.#gossip = message.gossip;
+      for (const from of message.unheard)
+        this.#secondWay.ask(from, (gossip) => this.#post({ kind: 'hear', from, gossip, way: 'clientPort' }));
       for (const member of membership.slots)
         if (message.gossip !== null && member !== loaded.self.memberSlot)
           links.sendCall(member, { alerts: message.gossip });

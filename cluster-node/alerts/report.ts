@@ -5,6 +5,7 @@ import { backupReportSchema } from '../contract/backups.ts';
 import type { Member } from '../contract/configuration.ts';
 import type { NodeGlance } from '../contract/sample.ts';
 import { servingReportSchema } from '../contract/serving.ts';
+import { silenceLimitMs } from '../judgement/evidence.ts';
 
 const vitalsSchema = z.object({
   believedLeader: z.number().int(),
@@ -26,7 +27,7 @@ export type OwnVitals = z.infer<typeof vitalsSchema>;
 export const reportSchema = vitalsSchema.extend({
   /** The revision of its duties. */
   revision: z.number().int(),
-  /** How long it has had a leader, apart from elections. */
+  /** How long it has seen clients served, apart from elections. */
   ledForMs: z.number(),
   /** Receivers that it does not reach. */
   failing: z.array(z.string()),
@@ -39,14 +40,12 @@ export type NamedMember = Pick<Member, 'memberSlot' | 'nodeId' | 'name' | 'addre
 
 const MOST_FINDINGS = 6;
 export const LONGEST_TEXT = 600;
-/** Shorter pauses are normal. */
-const SHORTEST_SILENCE_MS = 1000;
 
 export function vitalsOf(glance: NodeGlance, electionTimeoutMs: number): OwnVitals {
   const host = (glance.host?.findings ?? []).flatMap(({ level, ...rest }) =>
     level === 'bad' ? { level, ...rest } : [],
   );
-  const silenceMs = Math.max(SHORTEST_SILENCE_MS, 2 * electionTimeoutMs);
+  const silenceMs = silenceLimitMs(electionTimeoutMs);
   return {
     believedLeader: glance.believedLeader,
     hears: glance.peers

@@ -27,6 +27,8 @@ export class Site {
   takes: (from: number, receiver: string) => boolean = () => true;
   refusesOneRecipient = false;
   answersAfterMs: (from: number, receiver: string) => number = () => 0;
+  /** Nodes reach each other's client ports, whichever links are cut. */
+  areClientPortsOpen = false;
   leader = 0;
   readonly #answers = new Map<() => void, number>();
   readonly #alerters = new Map<number, Alerter>();
@@ -110,6 +112,8 @@ export class Site {
       const unixMs = START_UNIX_MS + this.nowMs + 1500 * (self % 3);
       const gossip = this.alerter(self).look({ monotonicMs: this.nowMs, unixMs, vitals, members: this.members });
       for (const other of heard) this.alerter(other).hear(self, gossip ?? '');
+      for (const other of this.areClientPortsOpen ? up : [])
+        if (this.alerter(other).unheard.includes(self)) this.alerter(other).hear(self, gossip ?? '', 'clientPort');
     }
     for (const [answer, atMs] of this.#answers) if (atMs <= this.nowMs && this.#answers.delete(answer)) answer();
     await Promise.resolve();

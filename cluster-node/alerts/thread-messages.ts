@@ -4,6 +4,7 @@ import type { AlertStatus, AlertTest } from '../contract/alerts.ts';
 import type { Secrets } from '../contract/duties.ts';
 import type { ReachedProxy } from '../contract/outbound.ts';
 import type { NodeGlance } from '../contract/sample.ts';
+import type { Way } from './alerter.ts';
 import type { NamedMember } from './report.ts';
 
 export interface ThreadData {
@@ -25,10 +26,15 @@ export interface Configured {
 export type ToThread =
   | Configured
   | { readonly kind: 'look'; readonly glance: NodeGlance; readonly members: readonly NamedMember[] }
-  | { readonly kind: 'hear'; readonly from: number; readonly gossip: string }
+  | { readonly kind: 'hear'; readonly from: number; readonly gossip: string; readonly way: Way }
   | { readonly kind: 'test'; readonly id: number; readonly receiver: string | null; readonly testId: string };
 
 export type FromThread =
-  | { readonly kind: 'looked'; readonly gossip: string | null; readonly status: AlertStatus }
+  | {
+      readonly kind: 'looked';
+      readonly gossip: string | null;
+      readonly status: AlertStatus;
+      readonly unheard: readonly number[];
+    }
   | { readonly kind: 'sent'; readonly receiver: string; readonly subject: string; readonly failure: string | null }
   | { readonly kind: 'tested'; readonly id: number; readonly results: AlertTest[] };

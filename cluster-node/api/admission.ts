@@ -15,7 +15,7 @@ export function admission(texts: TlsTexts, onRefused: OnRefused): (socket: TLSSo
   const stays = (socket: TLSSocket) => {
     const refusal = refusalOf(socket, trust);
     if (refusal === null) return true;
-    onRefused(addressOf(socket), refusal);
+    onRefused(addressOf(socket), refusal, commonNameOf(socket));
     socket.destroy();
     return false;
   };

@@ -4,6 +4,8 @@
  * Plain HTTP requests, including HTTP/1.1, go to plain/endpoint.ts.
  */
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
+import type { TLSSocket } from 'node:tls';
+import { REPORT_PROTOCOL } from '../contract/probes.ts';
 import {
   type ClusterSettings,
   DEFAULT_CONNECTIONS,
@@ -56,6 +58,8 @@ export interface ClientServer {
   listen(address: { readonly host: string; readonly port: number }): Promise<number>;
   /** Also serves on this unix socket (local-socket.ts). Rejects with the system's error. */
   listenLocally(path: string): Promise<void>;
+  /** Takes over the connections that negotiate `REPORT_PROTOCOL`. Until then they are closed. */
+  onReportAsked(answer: (socket: TLSSocket) => void): void;
   /** Stops accepting and ends open connections; calls in progress get `graceMs` to finish. */
   close(graceMs?: number): Promise<void>;
 }
@@ -178,10 +182,12 @@ export function createClientServer(
     connections.add(connection);
     socket.on('close', () => connections.delete(connection));
   };
-  const onRefused: OnRefused = (address, reason) => meter.onHandshakeRefused(address, reason);
+  const onRefused: OnRefused = (...refusal) => meter.onHandshakeRefused(...refusal);
+  let answerReport = (socket: TLSSocket): void => void socket.destroy();
+  const onReport = (socket: TLSSocket) => answerReport(socket);
   const onHttp1 = (socket: Socket) => plain.serveSocket(socket);
   const filter = new ClientFilter();
-  const server = createSocketServer(tlsTexts, { onHttp1, onHttp2, onRefused }, filter);
+  const server = createSocketServer(tlsTexts, { onHttp1, onHttp2, onReport, onRefused }, filter);
   const newcomers = new Newcomers(server, {
     atMost: bounds.newcomers,
     deadlineMs: bounds.newcomerMs,
@@ -206,6 +212,7 @@ export function createClientServer(
   return {
     listener: server,
     filter,
+    onReportAsked: (answer) => (answerReport = answer),
     listen: (address) =>
       new Promise((resolve, reject) => {
         server.once('error', reject);
@@ -237,6 +244,7 @@ export function createClientServer(
 interface Spoken {
   readonly onHttp1: (socket: Socket) => void;
   readonly onHttp2: (socket: Socket) => void;
+  readonly onReport: (socket: TLSSocket) => void;
   readonly onRefused: OnRefused;
 }
 
@@ -246,7 +254,7 @@ interface Spoken {
  */
 function createSocketServer(
   tlsTexts: ClientTls | null,
-  { onHttp1, onHttp2, onRefused }: Spoken,
+  { onHttp1, onHttp2, onReport, onRefused }: Spoken,
   filter: ClientFilter,
 ): Server {
   const onSocket = (socket: Socket, agreed: 'h2' | 'http/1.1' | null): void => {
@@ -267,11 +275,12 @@ function createSocketServer(
     requestCert: true,
     rejectUnauthorized: true,
     minVersion: 'TLSv1.2',
-    ALPNProtocols: ['h2', 'http/1.1'],
+    ALPNProtocols: ['h2', 'http/1.1', REPORT_PROTOCOL],
   } as const;
   const admits = admission(tlsTexts, onRefused);
   return createTlsServer(tlsTexts, { ...options, ...socketOptions }, (socket) => {
     if (!admits(socket)) return;
+    if (socket.alpnProtocol === REPORT_PROTOCOL) return onReport(socket);
     // A client that negotiates no protocol speaks HTTP/1.1.
     onSocket(socket, socket.alpnProtocol === 'h2' ? 'h2' : 'http/1.1');
   });

@@ -20,6 +20,8 @@ export const firingAlertSchema = z.object({
   title: z.string(),
   sinceUnixMs: z.number(),
   isSilenced: z.boolean(),
+  /** Its trouble comes and goes, so it may be gone at this moment. */
+  isRecurring: z.boolean().optional(),
 });
 
 export const alertStatusSchema = z.object({

@@ -1,7 +1,7 @@
 /** Whether a cluster's clients are served, judged by the probes of its client ports and by the calls that nodes count. */
 import * as z from 'zod';
 import { type ProbedPath, pathStates, probeFailures } from './probes.ts';
-import { refusalReasons } from './serving.ts';
+import { lockoutFailures, refusalReasons } from './serving.ts';
 
 /** Stands for the console where a member slot says who made a probe. */
 export const CONSOLE_SLOT = 0;
@@ -15,6 +15,9 @@ export const clientFindingSchema = z.object({
   memberSlots: z.array(z.number().int()),
   /** Whose probes fail. Empty for the other kinds. */
   seenBy: z.array(z.number().int()),
+  /** The name of a client that was served before, and how it is refused. Missing: it is about clients in general. */
+  client: z.string().optional(),
+  failure: z.enum(lockoutFailures).optional().catch(undefined),
 });
 export type ClientFinding = z.infer<typeof clientFindingSchema>;
 

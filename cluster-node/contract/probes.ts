@@ -48,6 +48,9 @@ export const BROKEN_AFTER_MS = 3000;
 /** Probes name this as the TLS server, so that a failed handshake is not taken for a client's. */
 export const PROBE_SERVER_NAME = 'probe.synod.invalid';
 
+/** A member that negotiates this protocol at a client port gets the node's last report for alerts. */
+export const REPORT_PROTOCOL = 'synod-report/1';
+
 /** A probe takes about five round trips, and the election timeout is longer than one. */
 export function probeTimeoutMs(electionTimeoutMs: number): number {
   return Math.max(2000, 5 * electionTimeoutMs);

@@ -106,6 +106,10 @@ export const nodeFigures = {
   generation: 'last',
   /** Every write that was acknowledged before this time, by the host's clock, is in a slot up to `decidedUpTo`. */
   caughtUpAtUnixMs: 'last',
+  // More of the `ServingReport`.
+  lockout: 'last',
+  writesTimeOutForMs: 'last',
+  wroteMsAgo: 'last',
 } as const satisfies Record<string, Combination>;
 
 /** What a node measures of each other member. */

@@ -236,6 +236,8 @@ export const sampleSchema = z.object({
       service: serviceStateSchema,
       /** null: the node did not answer on its admin socket. */
       node: nodeSampleSchema.nullable(),
+      /** Its admin socket took the call and gave no answer, not even that the node starts. */
+      isMute: z.boolean().optional(),
       /** Faults that the host holds on the node. The node's own are in `node.faults`. */
       hostFaults: nodeSampleSchema.shape.faults.default([]),
     }),

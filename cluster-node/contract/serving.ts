@@ -28,6 +28,23 @@ const refusalSchema = z.object({
 });
 export type Refusal = z.infer<typeof refusalSchema>;
 
+/** What can lock one client out while others are served. Flight records hold it by its position. */
+export const lockoutFailures = [
+  'untrusted',
+  'expired',
+  'noCertificate',
+  'aborted',
+  'protocol',
+  'unauthenticated',
+  'denied',
+  'tooLarge',
+  'revoked',
+] as const;
+
+/** `client` is its name, which it has chosen itself: print it as text. */
+const lockoutSchema = z.object({ client: z.string(), failure: z.enum(lockoutFailures).catch('untrusted') });
+export type Lockout = z.infer<typeof lockoutSchema>;
+
 export const servingReportSchema = z.object({
   /** The paths from this node to its peers. A node without peers calls its own port. */
   probes: z.array(probedPathSchema),
@@ -39,11 +56,18 @@ export const servingReportSchema = z.object({
   refusesPuts: z.boolean(),
   /** How long this node has led with proposed slots and decided none. */
   stalledMs: z.number().min(0),
+  /** Clients that were served before and keep being refused, and revoked ones that keep trying. Missing: none. */
+  lockedOut: z.array(lockoutSchema).optional(),
+  /** How long all writes at this node have timed out. Missing: they do not. */
+  writesTimeOutForMs: z.number().min(0).optional(),
+  /** Time since this node last acknowledged a write. Missing: never, or unknown. */
+  wroteMsAgo: z.number().min(0).optional(),
 });
 export type ServingReport = z.infer<typeof servingReportSchema>;
 
 /** The report as figures of the flight record, without the paths to peers. */
-export function servingFigures({ probes, servedMsAgo, refusal, refusesPuts, stalledMs }: ServingReport, self: number) {
+export function servingFigures(report: ServingReport, self: number) {
+  const { probes, servedMsAgo, refusal, refusesPuts, stalledMs, lockedOut: [lockout] = [] } = report;
   return {
     ownProbe: probeFigure(probes, self),
     servedMsAgo: servedMsAgo === null ? null : Math.round(servedMsAgo),
@@ -52,6 +76,9 @@ export function servingFigures({ probes, servedMsAgo, refusal, refusesPuts, stal
     wasRefusedClientServed: Number(refusal?.wasServed ?? false),
     refusesPuts: Number(refusesPuts),
     stalledMs: Math.round(stalledMs),
+    lockout: lockout === undefined ? 0 : lockoutFailures.indexOf(lockout.failure) + 1,
+    writesTimeOutForMs: report.writesTimeOutForMs ?? 0,
+    wroteMsAgo: report.wroteMsAgo ?? null,
   };
 }
 
@@ -73,6 +100,7 @@ type RecordedReport = Readonly<Record<keyof ReturnType<typeof servingFigures>, n
 export function servingIn(sample: RecordedReport, self: number): ServingReport | null {
   if (sample.stalledMs === null) return null;
   const reason = refusalReasons[(sample.clientRefusal ?? 0) - 1];
+  const failure = lockoutFailures[(sample.lockout ?? 0) - 1];
   const paths = sample.ownProbe ? [{ memberSlot: self, probe: sample.ownProbe }] : sample.peers;
   return {
     probes: paths.map(({ memberSlot, probe }) => ({ memberSlot, state: pathStateOf(probe) })),
@@ -83,5 +111,8 @@ export function servingIn(sample: RecordedReport, self: number): ServingReport |
         : { reason, forMs: sample.clientRefusedForMs ?? 0, wasServed: sample.wasRefusedClientServed === 1 },
     refusesPuts: sample.refusesPuts === 1,
     stalledMs: sample.stalledMs,
+    lockedOut: failure && [{ client: 'A client', failure }],
+    writesTimeOutForMs: sample.writesTimeOutForMs || undefined,
+    wroteMsAgo: sample.wroteMsAgo ?? undefined,
   };
 }

@@ -28,7 +28,7 @@ const STILL_WORKING_MS = 60_000;
 const OVERLAP_MS = 2000;
 /** Refusals that begin within this time after the last success have interrupted working clients. */
 const INTERRUPTED_MS = 10_000;
-const STALLED_MS = 3000;
+export const STALLED_MS = 3000;
 
 /** The node is at fault in these, however well other clients do. */
 const ownFaults: ReadonlySet<Refusal['reason']> = new Set(['connectionLimit', 'overloaded', 'internal']);
@@ -48,9 +48,13 @@ export function clientServiceOf(
     brokenPaths(nodes, pathsOf(nodes, fromConsole), servedMsAgo),
     refusedPuts(nodes),
     stall(nodes),
+    timedOutWrites(nodes),
+    lockedOut(nodes),
     refusedClients(nodes, servedMsAgo),
   ].toSorted((a, b) => Number(b.isStopped) - Number(a.isStopped));
-  const findings = all.flatMap((one) => one.findings);
+  const findings = all
+    .flatMap((one) => one.findings)
+    .filter(({ kind, client }, at, each) => client !== undefined || each.findIndex((one) => one.kind === kind) === at);
   if (findings.length === 0) return { state: 'served', findings };
   return { state: all.some(({ isStopped }) => isStopped) ? 'stopped' : 'impaired', findings };
 }
@@ -120,6 +124,31 @@ function stall(nodes: readonly ServingNode[]): Judged {
   return { findings: findingAt('stalled', stalled), isStopped: stalled.length > 0 };
 }
 
+/** Only an acknowledged write shows that writes work. */
+function timedOutWrites(nodes: readonly ServingNode[]): Judged {
+  const wroteMsAgo = Math.min(...nodes.map(({ report }) => report?.wroteMsAgo ?? Infinity));
+  const failing = nodes.filter(({ report }) => (report?.writesTimeOutForMs ?? Infinity) < wroteMsAgo);
+  return { findings: findingAt('timedOut', failing), isStopped: failing.length > 0 };
+}
+
+function lockedOut(nodes: readonly ServingNode[]): Judged {
+  const findings = new Map<string, ClientFinding>();
+  for (const { memberSlot, report } of nodes)
+    for (const { client, failure } of report?.lockedOut ?? []) {
+      if (failure === 'revoked') continue;
+      const kind =
+        failure === 'unauthenticated' || failure === 'denied' || failure === 'tooLarge' ? failure : 'handshake';
+      const memberSlots = ascending([...(findings.get(client)?.memberSlots ?? []), memberSlot]);
+      findings.set(client, { kind, memberSlots, seenBy: [], client, failure });
+    }
+  return { findings: [...findings.values()], isStopped: false };
+}
+
+/** True for a refusal that a client which is set up wrongly brings on itself. `forMs` 0: the client may still read. */
+export function mayBeOfStrangers({ reason, wasServed, forMs }: Refusal): boolean {
+  return !wasServed && forMs > 0 && !ownFaults.has(reason) && reason !== 'timedOut';
+}
+
 function refusedClients(nodes: readonly ServingNode[], servedMsAgo: number): Judged {
   const isOtherServed = ({ forMs }: Refusal) => servedMsAgo <= Math.min(forMs - OVERLAP_MS, STILL_WORKING_MS);
   // A rare success may be a client's or an administrator's. Beside a client that has stopped working, that is impaired.
@@ -131,9 +160,14 @@ function refusedClients(nodes: readonly ServingNode[], servedMsAgo: number): Jud
     (servedMsAgo > forMs - OVERLAP_MS && servedMsAgo <= forMs + INTERRUPTED_MS);
   const hasInterrupted = (refusal: Refusal) =>
     servedMsAgo > JUST_SERVED_MS && !isOtherServed(refusal) && wouldBeServed(refusal);
+  // Nodes that have served nobody since their start cannot tell who is a stranger.
+  const isOfStranger = (refusal: Refusal) =>
+    mayBeOfStrangers(refusal) && !wouldBeServed(refusal) && servedMsAgo < Infinity;
   const refusing = nodes.flatMap((node) => {
     const refusal = node.report?.refusal;
-    return refusal && (ownFaults.has(refusal.reason) || !isAmongWorking(refusal)) ? { ...node, refusal } : [];
+    return refusal && (ownFaults.has(refusal.reason) || !(isAmongWorking(refusal) || isOfStranger(refusal)))
+      ? { ...node, refusal }
+      : [];
   });
   return {
     findings: [...Map.groupBy(refusing, ({ refusal }) => refusal.reason)].flatMap(([kind, at]) => findingAt(kind, at)),

@@ -1,8 +1,8 @@
 /** Says in words why clients are not served. */
+import { callOutcomes, handshakeRefusals } from '../contract/client-calls.ts';
+import type { Runbook } from '../contract/runbooks.ts';
 import { listed } from '../contract/wording.ts';
 import { type ClientFinding, type ClientService, CONSOLE_SLOT } from '../contract/client-service.ts';
-
-type Runbook = 'certificates-expired' | 'quota-reached' | 'clients-not-served';
 
 interface Words {
   /** Headlines for a cluster that has stopped, and for one that is impaired. */
@@ -12,6 +12,7 @@ interface Words {
   readonly runbook?: Runbook;
 }
 
+const failures = { ...callOutcomes, ...handshakeRefusals };
 const cannotConnect = ['Clients cannot connect.', 'Some clients cannot connect.'] as const;
 const refused = ['Clients are refused.', 'Some clients are refused.'] as const;
 const unanswered = ['Clients get no answers.', 'Some clients get no answers.'] as const;
@@ -76,7 +77,10 @@ export function clientHeadline({ state, findings: [first] }: ClientService): str
 }
 
 /** One sentence. */
-export function clientReason({ kind, memberSlots, seenBy }: ClientFinding, nameOf: (slot: number) => string): string {
+export function clientReason(finding: ClientFinding, nameOf: (slot: number) => string): string {
+  const { kind, memberSlots, seenBy, client, failure } = finding;
+  if (client !== undefined && failure !== undefined)
+    return `${client} was served before, and is now refused at ${listed(memberSlots.map(nameOf))}: ${failures[failure].text}.`;
   const probers = seenBy.map((slot) => proberName(slot, nameOf));
   const seen = probers.length === 0 ? '' : ` (seen from ${listed(probers)})`;
   return `${words[kind].reason(listed(memberSlots.map(nameOf)))}${seen}.`;

@@ -2,7 +2,8 @@
 import type { Hardware } from '../contract/hardware.ts';
 import type { DiskSample } from '../contract/sample.ts';
 import { formatPercent } from '../contract/wording.ts';
-import { quoted, type Subject, type Trouble, troubleOf } from './trouble.ts';
+import { badParts } from './node-conditions.ts';
+import { type Subject, type Trouble, troubleOf } from './trouble.ts';
 
 export interface HostReason {
   readonly level: 'warn' | 'bad';
@@ -16,15 +17,7 @@ export const FREE_SPACE = 'Free some space, or move the data to another disk.';
 
 /** One trouble for each part of the host that is bad. */
 export function hostTroubles(host: Subject, reasons: readonly HostReason[]): Trouble[] {
-  const bad = reasons.filter(({ level }) => level === 'bad');
-  return [...Map.groupBy(bad, ({ subject }) => subject)].map(([subject, all]) => {
-    const [, found] = quoted(all.map(({ text }) => text).join(' '));
-    const { title, past, ...trouble } = troubleOf('hostBad', { ...host, id: `${host.id}/${subject}` }, [
-      all.map(({ text, nextStep }) => `${text} ${nextStep}`).join(' '),
-      found,
-    ]);
-    return { ...trouble, title: `${title}: ${subject}`, past: { ...past, title: `${past.title}: ${subject}` } };
-  });
+  return badParts(reasons).map((part) => troubleOf('hostBad', host, part));
 }
 
 export type Space = Pick<DiskSample, 'mountPoint' | 'totalBytes' | 'freeBytes' | 'inodesTotal' | 'inodesFree'>;

@@ -1,5 +1,7 @@
-/** A trouble is a condition that holds for a cluster, a node or a host at one moment. */
-import { type ConditionName, conditions, type IncidentKind } from '../contract/conditions.ts';
+/** A trouble is a finding as incidents and alerts keep it: with a key, a title, and words in both tenses. */
+import type { IncidentKind } from '../contract/conditions.ts';
+import type { Occurrence } from './condition.ts';
+import { type ConditionName, conditions, type Verdict } from './judge.ts';
 
 interface Affected {
   /** null: it is about a host. */
@@ -30,37 +32,48 @@ export interface Subject extends Affected {
   readonly name: string;
 }
 
-export type Tenses = readonly [present: string, past: string];
-
-export function troubleOf(
-  condition: ConditionName,
-  { id, name, ...place }: Subject,
-  [text, pastText]: Tenses,
-): Trouble {
-  const { kind, level, says } = conditions[condition];
-  const past = { title: `${name} ${says[1]}`, text: pastText };
-  return { key: `${kind}/${id}`, kind, level, ...place, condition, title: `${name} ${says[0]}`, text, past };
+/** A subject has one trouble of a kind at a time. Its worst finding names it. */
+export function troublesOf({ findings, situation: { cluster } }: Pick<Verdict, 'findings' | 'situation'>): Trouble[] {
+  const { clusterId, name } = cluster;
+  const troubles = new Map<string, Trouble>();
+  for (const finding of findings) {
+    const { node, condition, part } = finding;
+    if (conditions[condition].incident === undefined) continue;
+    const subject = node
+      ? { id: node.nodeId, name: `${part ? 'The host of ' : ''}${node.name} of ${name}`, hostId: node.hostId }
+      : { id: clusterId, name, hostId: null };
+    const trouble = troubleOf(condition, { ...subject, clusterId }, finding);
+    const worse = troubles.get(trouble.key);
+    troubles.set(trouble.key, worse ? withTextOf(worse, trouble) : trouble);
+  }
+  return [...troubles.values()];
 }
 
-/** For what a node or another judgement has said in the present tense. */
-export function quoted(text: string): Tenses {
-  return [text, `The report was: “${text}”`];
-}
-
-interface Cluster {
-  readonly clusterId: string;
-  readonly name: string;
-}
-
-export function clusterSubject({ clusterId, name }: Cluster): Subject {
-  return { id: clusterId, name, clusterId, hostId: null };
-}
-
-export function nodeSubject(node: { nodeId: string; name: string; hostId: string | null }, cluster: Cluster): Subject {
+export function troubleOf(condition: ConditionName, { id, name, ...place }: Subject, found: Occurrence): Trouble {
+  const { text, part, hasLastedMs } = found;
+  const { kind, level } = incidentOf(condition);
+  const titleOf = (says: string) => `${name} ${says}${part ? `: ${part}` : ''}`;
+  const [present, past] = conditions[condition].says;
   return {
-    id: node.nodeId,
-    name: `${node.name} of ${cluster.name}`,
-    clusterId: cluster.clusterId,
-    hostId: node.hostId,
+    key: `${kind}/${id}${part ? `/${part}` : ''}`,
+    kind,
+    level,
+    ...place,
+    condition,
+    title: titleOf(present),
+    text: text[0],
+    past: { title: titleOf(past), text: text[1] },
+    ...(hasLastedMs !== undefined && { hasLastedMs }),
   };
+}
+
+/** Throws for a condition that opens no incident. */
+export function incidentOf(condition: ConditionName): Pick<Trouble, 'kind' | 'level'> {
+  const { incident } = conditions[condition];
+  if (incident === undefined) throw new Error(`${condition} opens no incident`);
+  return { kind: incident[0], level: incident[1] };
+}
+
+function withTextOf(worse: Trouble, { text, past }: Trouble): Trouble {
+  return { ...worse, text: `${worse.text} ${text}`, past: { ...worse.past, text: `${worse.past.text} ${past.text}` } };
 }

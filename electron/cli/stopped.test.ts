@@ -5,15 +5,21 @@ import { waysOut } from './stopped.ts';
 const remedies: ClusterView['health']['remedies'] = [
   { kind: 'startNode', cluster: 'orders', node: 'node-1' },
   { kind: 'healFaults', cluster: 'orders' },
-  { kind: 'applyPlan', cluster: 'orders' },
 ];
 const waysAt = (level: ClusterView['health']['level']) =>
-  waysOut({ name: 'orders', health: { level, headline: '', detail: '', remedies } }, []);
+  waysOut(
+    {
+      name: 'orders',
+      health: { level, headline: '', detail: '' },
+      wayOut: { nextStep: '', remedies, isOfChange: false },
+    },
+    [],
+  );
 
 it('offers to start nodes and to heal faults if writes have stopped', () => {
   expect(waysAt('bad')).toEqual([
-    'start the stopped node: synod node start node-1 --cluster orders',
-    'heal the injected faults: synod fault heal --cluster orders',
+    'To start the node: synod node start node-1 --cluster orders',
+    'To heal all faults: synod fault heal --cluster orders',
   ]);
 });
 

@@ -1,28 +1,22 @@
 /** What is wrong with a cluster now, where, and what to do about it. */
 import * as z from 'zod';
+import { diagnosisKinds } from '../../cluster-node/contract/conditions.ts';
 import { remediesSchema } from './remedies.ts';
 
+export const healthSchema = z.object({
+  level: z.enum(['ok', 'warn', 'bad', 'unknown']),
+  /** Such as "Serving writes." */
+  headline: z.string(),
+  /** How many nodes may fail, which are missing, and what else was found. */
+  detail: z.string(),
+  /** The same as a list. Engines of earlier releases do not report this. */
+  points: z.array(z.string()).optional(),
+  /** For clients that are not served, and for certificates. */
+  remedies: remediesSchema,
+});
+
 export const diagnosisSchema = z.object({
-  kind: z
-    .enum([
-      'certificatesExpired',
-      'frozen',
-      'failed',
-      'stopped',
-      'notReporting',
-      'diskFull',
-      'diskHangs',
-      'cutOff',
-      'quotaReached',
-      'alarmActivated',
-      'portBlocked',
-      'clientsFail',
-      'injectedFault',
-      'alarm',
-      'diskSlow',
-      'certificatesExpiring',
-    ])
-    .catch('alarm'),
+  kind: z.enum(diagnosisKinds).catch('alarm'),
   level: z.enum(['warn', 'bad']),
   /** The nodes that have it. Empty: it is no node's fault. */
   nodeIds: z.array(z.string()),
@@ -50,5 +44,18 @@ export const cautionSchema = diagnosisSchema.omit({ level: true }).extend({
 });
 export type Caution = z.infer<typeof cautionSchema>;
 
-/** The most serious first. */
-export const diagnosisKinds = diagnosisSchema.shape.kind.unwrap().options;
+/** What Synod itself is doing to a cluster, or has left undone. */
+export const ownChangeSchema = z.object({
+  state: z.enum(['running', 'blocking', 'interrupted', 'unapplied', 'maintenance']).catch('interrupted'),
+  text: z.string(),
+  /** The first continues it, or ends the maintenance. `abandonChange` follows where that is possible. */
+  remedies: remediesSchema,
+});
+
+/** What to do first. The first remedy does what the first sentence says. */
+export const wayOutSchema = z.object({
+  nextStep: z.string(),
+  remedies: remediesSchema,
+  /** It is the cluster's `change`. */
+  isOfChange: z.boolean(),
+});

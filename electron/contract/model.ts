@@ -11,7 +11,7 @@ import { addressSchema, givenAddressSchema } from './address.ts';
 import { alertViewFields } from './alert-view.ts';
 import { clusterKeysViewSchema } from './certificates.ts';
 import { clientsViewSchema } from '../../cluster-node/contract/client-service.ts';
-import { cautionSchema, diagnosisSchema } from './diagnoses.ts';
+import { cautionSchema, diagnosisSchema, healthSchema, ownChangeSchema, wayOutSchema } from './diagnoses.ts';
 import type { FailureKind } from './failure-kinds.ts';
 import { givenNetworkSchema, hostNetworkSchema } from './host-network.ts';
 import { labelsSchema } from './labels.ts';
@@ -248,16 +248,6 @@ export const faultViewSchema = z.object({
 });
 export type FaultView = z.infer<typeof faultViewSchema>;
 
-export const healthSchema = z.object({
-  level: z.enum(['ok', 'warn', 'bad', 'unknown']),
-  /** Such as "Serving writes." */
-  headline: z.string(),
-  /** One or two sentences: how many nodes may fail, which are missing, what is being done. */
-  detail: z.string(),
-  /** For clients that are not served, and for certificates. */
-  remedies: remediesSchema,
-});
-
 export const clusterViewSchema = z.object({
   clusterId: clusterIdSchema,
   name: nameSchema,
@@ -277,6 +267,9 @@ export const clusterViewSchema = z.object({
   clients: clientsViewSchema.optional(),
   /** The most serious first. Likewise. */
   diagnoses: z.array(diagnosisSchema).optional(),
+  /** Missing: there is nothing to do. */
+  wayOut: wayOutSchema.optional(),
+  change: ownChangeSchema.optional(),
   quorum: z.object({
     voters: z.number().int(),
     size: z.number().int(),

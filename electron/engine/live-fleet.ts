@@ -4,21 +4,25 @@
  * deadline.
  */
 import type { FleetSnapshot } from '../contract/fleet.ts';
-import type { Failure, HostView } from '../contract/model.ts';
+import type { Failure, HostView, Operation } from '../contract/model.ts';
 import { agentTarget } from './agents/agents.ts';
 import type { LiveContext } from './changes/context.ts';
 import { failureOf } from './failures/failure.ts';
 import type { HostHealths } from './health/host-health.ts';
 import type { PortProbes } from './health/port-probes.ts';
+import { isPlannedKind } from './incidents/pure/planned.ts';
 import { latest } from './operations/latest.ts';
 import { clusterStatusOf } from './status/cluster-status.ts';
-import { isObstacle, type ObservedCluster } from './status/observed-cluster.ts';
+import { isObstacle, type ObservedCluster, type Trends } from './status/observed-cluster.ts';
 import { clusterView, type HostObservation, hostView } from './status/views.ts';
 import { generationOf, type StoredCluster } from './store/records.ts';
 
 const SECOND_MS = 1000;
 /** Milliseconds between two snapshots, so that a sample is on the screen within 400 ms. */
 const SNAPSHOT_INTERVAL_MS = 250;
+/** A console whose timer is this late counts as slow, until its hosts have had time to report again. */
+const LATE_MS = 1500;
+const RECOVERY_MS = 8000;
 const ENDED_OPERATIONS_SHOWN = 20;
 
 interface LiveFleetOptions extends LiveContext {
@@ -35,7 +39,12 @@ export class LiveFleet {
   /** Clusters that were provisioned before. An apply makes them `provisioning` again. */
   readonly #established = new Set<string>();
   readonly #generations = new Map<string, number>();
+  readonly #trends = new Map<string, Trends>();
+  /** Keyed by operation, oldest first. */
+  readonly #runningChanges = new Map<string, Pick<Operation, 'clusterId' | 'title'>>();
   readonly #stops: (() => void)[] = [];
+  #tickedAtUnixMs: number | null = null;
+  #slowUntilUnixMs = 0;
 
   constructor(options: LiveFleetOptions) {
     this.#options = options;
@@ -57,6 +66,7 @@ export class LiveFleet {
       }),
       operations.onChange((operation) => {
         timeline.takeOperation(operation);
+        this.#noticeChange(operation);
         changed();
       }),
       agents.listen({
@@ -134,6 +144,7 @@ export class LiveFleet {
       if (this.#knownMembers.has(clusterId)) continue;
       this.#leaders.delete(clusterId);
       this.#established.delete(clusterId);
+      this.#trends.delete(clusterId);
       leaders.forget(clusterId);
       timeline.forget(clusterId);
       ledger.forgetCluster(clusterId);
@@ -154,8 +165,24 @@ export class LiveFleet {
     }
   }
 
+  #noticeChange({ operationId, kind, clusterId, title, endedAtUnixMs }: Operation): void {
+    if (endedAtUnixMs === null && (isPlannedKind(kind) || kind === 'clusterDestroy'))
+      this.#runningChanges.set(operationId, { clusterId, title });
+    else this.#runningChanges.delete(operationId);
+  }
+
+  noteTrends(clusterId: string, trends: Trends): void {
+    this.#trends.set(clusterId, trends);
+  }
+
+  #isLate(nowUnixMs: number): boolean {
+    return nowUnixMs - (this.#tickedAtUnixMs ?? nowUnixMs) > SECOND_MS + LATE_MS;
+  }
+
   #everySecond(): void {
     const { store, history, health, agents, ledger, timeline, observations, log, clock } = this.#options;
+    if (this.#isLate(clock())) this.#slowUntilUnixMs = clock() + RECOVERY_MS;
+    this.#tickedAtUnixMs = clock();
     try {
       ledger.tick();
       timeline.tick();
@@ -204,6 +231,9 @@ export class LiveFleet {
       faults: ledger.list(cluster.clusterId),
       leaderSinceUnixMs: null,
       consoleProbes: this.#options.probes.paths(cluster.clusterId),
+      runningChange: [...this.#runningChanges.values()].find(({ clusterId }) => clusterId === cluster.clusterId)?.title,
+      isConsoleSlow: this.#isLate(clock()) || clock() < this.#slowUntilUnixMs,
+      trends: this.#trends.get(cluster.clusterId),
       isNew: cluster.lifecycle === 'provisioning' && !this.#established.has(cluster.clusterId),
       certificatesExpireAtUnixMs: dates.expireAtUnixMs(cluster.clusterId),
       keys: dates.keysState(cluster.clusterId),

@@ -159,7 +159,7 @@ describe.skipIf(!isBuilt)('synod, one command after another', () => {
     // Scripts of before go on.
     const stopping = await synod('node', 'stop', 'node-2');
     expect(stopping).toMatchObject({ code: 0, said: expect.stringContaining('warning: Writes stop.') });
-    await until('writes that have stopped', () => told.includes('Writes have stopped.'));
+    await until('writes that have stopped', () => told.includes('Writes have stopped'));
     watching.process.kill('SIGINT');
     expect(await watching.exited, watching.said()).toBe(0);
     expect((await synod('cluster', 'status', '--exit-code')).code).toBe(4);

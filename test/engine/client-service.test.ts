@@ -79,7 +79,7 @@ describe.skipIf(process.platform !== 'linux')('whether clients are served', { ti
     at = await consoles.again(at, resources);
 
     const broken = await viewWhere((view) => pathsThatAre('untrusted')(view) === 3);
-    expect(broken.health).toMatchObject({ level: 'warn', headline: 'Some clients cannot connect.' });
+    expect(broken.health).toMatchObject({ level: 'warn', headline: expect.stringMatching(/^Some clients cannot connect/) });
     expect(broken.clients?.findings).toEqual([{ kind: 'untrusted', memberSlots: [3], seenBy: [0, 1, 2] }]);
     expect(broken.nodes[2]?.sample?.clients?.total.refusedHandshakes).toEqual({});
 
@@ -99,7 +99,7 @@ describe.skipIf(process.platform !== 'linux')('whether clients are served', { ti
   it('is stopped by authentication that no client is ready for, but not by one such client among others', async () => {
     await enableAuth(await keepPutting());
     const refused = await viewWhere(({ health }) => health.level === 'bad');
-    expect(refused.health.headline).toBe('Clients are refused.');
+    expect(refused.health.headline).toMatch(/^Clients are refused/);
     expect(refused.clients?.findings).toEqual([{ kind: 'unauthenticated', memberSlots: [1], seenBy: [] }]);
     expect(pathsThatAre('ok')(refused)).toBe(9);
 
@@ -115,6 +115,6 @@ describe.skipIf(process.platform !== 'linux')('whether clients are served', { ti
     at = await consoles.again(at, resources);
     const view = await viewWhere(({ quorum, clients }) => quorum.working === 3 && clients?.state === 'served');
     expect(view.nodes.map(({ isVouchedFor }) => isVouchedFor)).toEqual([undefined, true, true]);
-    expect(view.health).toMatchObject({ level: 'warn', headline: 'Ready for writes.' });
+    expect(view.health).toMatchObject({ level: 'warn', headline: expect.stringMatching(/^Ready for writes, but /) });
   });
 });

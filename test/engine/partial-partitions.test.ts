@@ -74,10 +74,10 @@ describe('a cluster that serves in a partial partition', { timeout: 180_000 }, (
       const { health, leader } = await cluster();
       const now = performance.now();
       if (now - cutAtMs < STEADY_MS || writer.longestGapMs(now - STEADY_MS) > PAUSE_MS) continue;
-      said.push(`${leader === null ? 'nobody leads' : 'led'}, ${health.level}: ${health.headline}`);
+      said.push(`${leader === null ? 'nobody leads' : 'led'}, ${health.level}: ${health.headline.split(',')[0]}`);
     }
     await succeeded(under.client, (await under.client.actions.run({ kind: 'healAll', clusterId })).operationId);
     if (said.length === 0) skip('this machine is too busy: the nodes held elections all the time');
-    expect(new Set(said)).toEqual(new Set(['led, warn: Serving writes.']));
+    expect(new Set(said)).toEqual(new Set(['led, warn: Serving writes']));
   });
 });

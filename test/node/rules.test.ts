@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { failuresIn, outcomeNames } from '../../cluster-node/contract/client-calls.ts';
-import { runbookSchema } from '../../electron/contract/runbooks.ts';
+import { runbookSchema } from '../../cluster-node/contract/runbooks.ts';
 
 const path = join(import.meta.dirname, '../../docs/operating/prometheus-rules.yml');
 const rules = readFileSync(path, 'utf8');

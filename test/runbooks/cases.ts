@@ -5,7 +5,7 @@ import { expect } from 'vitest';
 import { nodeExitCodes } from '../../cluster-node/contract/exit-codes.ts';
 import { KNOWN_DISKS_FILE } from '../../cluster-node/contract/host-layout.ts';
 import type { ClusterView } from '../../electron/contract/model.ts';
-import type { Runbook } from '../../electron/contract/runbooks.ts';
+import type { Runbook } from '../../cluster-node/contract/runbooks.ts';
 import type { EtcdClient } from '../../electron/engine/etcd/client.ts';
 import { root } from '../demo/synod.ts';
 import { expireCertificates } from '../engine/expired.ts';

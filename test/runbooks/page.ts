@@ -1,7 +1,7 @@
 /** A runbook as the commands that a reader would type, each with the heading above it. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Runbook } from '../../electron/contract/runbooks.ts';
+import type { Runbook } from '../../cluster-node/contract/runbooks.ts';
 
 export interface WrittenCommand {
   readonly line: string;

@@ -1,19 +1,20 @@
-/** What is wrong with a cluster and what to do first, for its status band and its card. */
-import type { ClusterView, HostView } from '../../../electron/contract/model.ts';
+/** The engine's way out as a line and buttons, for a cluster's status band and its card. */
+import type { Runbook } from '../../../cluster-node/contract/runbooks.ts';
+import { listed } from '../../../cluster-node/contract/wording.ts';
+import type { ClusterView } from '../../../electron/contract/model.ts';
 import type { Remedy } from '../../../electron/contract/remedies.ts';
-import type { Runbook } from '../../../electron/contract/runbooks.ts';
 import { isHolding } from '../../live/fault-state.ts';
-import { askRecovery } from '../recovery/recovery-dialog.tsx';
 import { type Way, waysOf } from '../remedy-ways.ts';
 import { ask } from '../requests.ts';
 import { isTrialDown } from './restart-trial.tsx';
-import { wayOutOf } from './way-out.ts';
+
+type MarkedWay = Way & { readonly testId: string };
 
 export interface NextMove {
   /** null: no cause is known. */
   readonly cause: string | null;
   readonly nextStep: string | null;
-  readonly ways: readonly (Way & { readonly testId: string })[];
+  readonly ways: readonly MarkedWay[];
   readonly runbook: Runbook | undefined;
 }
 
@@ -21,49 +22,65 @@ export interface NextMove {
 const MOST_WAYS = 2;
 /** What fits into a line of the smaller windows. */
 const MOST_CHARACTERS = 130;
-const BRING_BACK: ReadonlySet<Remedy['kind']> = new Set(['startNode', 'restartNode', 'healFaults']);
 const TRIAL_DOWN = "The trial's hosts are not running. They stop when this computer restarts, but keep their data.";
+const TEST_IDS: Partial<Record<Remedy['kind'], string>> = { healFaults: 'heal-all', recoverCluster: 'outage-recover' };
 
-export function nextMoveOf(
-  cluster: ClusterView,
-  { hosts, isOut }: { hosts: readonly HostView[]; isOut: boolean },
-): NextMove {
-  const { clusterId, diagnoses = [], health, quorum, hasLostMajority } = cluster;
-  if (isOut && isTrialDown(cluster))
-    return { cause: TRIAL_DOWN, nextStep: 'Start them.', ways: [], runbook: undefined };
-  const [first] = diagnoses;
-  const remedies = first?.remedies ?? (isOut ? (health.remedies ?? []) : []);
-  // Without a quorum, what brings it back comes first.
-  const out = isOut && (quorum.tolerates ?? -1) < 0 ? wayOutOf(cluster, hosts) : { actions: [], advice: null };
-  // A start does not help a node whose data are refused or half restored. The engine then advises something else.
-  const advised = diagnoses.filter((one) => one.remedies?.some(({ kind }) => BRING_BACK.has(kind)));
-  const startable = advised.filter((one) => one.remedies?.some(({ kind }) => kind === 'startNode'));
-  const mayStart = (nodeId: string) => first === undefined || startable.some(({ nodeIds }) => nodeIds.includes(nodeId));
-  const back = out.actions
-    .filter(({ action }) => action.kind !== 'nodesStart' || action.nodeIds.every(mayStart))
-    .map(({ label, action }) => ({
-      label: `${label}…`,
-      run: () => ask(action),
-      testId: action.kind === 'healAll' ? 'heal-all' : 'outage-end',
-    }));
-  const own = waysOf(
-    remedies.filter(({ kind }) => kind !== 'healFaults'),
-    cluster,
-  ).map((way) => ({ ...way, testId: 'remedy' }));
-  const heals = cluster.faults.some(isHolding) && !out.actions.some(({ action }) => action.kind === 'healAll');
-  const heal = { label: 'Heal everything…', run: () => ask({ kind: 'healAll', clusterId }), testId: 'heal-all' };
-  const recover = { label: 'Recover…', run: () => askRecovery(clusterId), testId: 'outage-recover' };
-  const runbook = [...remedies, ...(health.remedies ?? [])].find((one) => one.runbook !== undefined)?.runbook;
+export function nextMoveOf(cluster: ClusterView): NextMove {
+  const { diagnoses = [], health, wayOut, change, hasLostMajority } = cluster;
+  if (isTrialDown(cluster)) return { cause: TRIAL_DOWN, nextStep: 'Start them.', ways: [], runbook: undefined };
+  const remedies = wayOut?.remedies ?? [];
+  const isOfChange = wayOut?.isOfChange === true;
+  const always: Remedy[] = [
+    ...(cluster.faults.some(isHolding) ? [{ kind: 'healFaults' } as const] : []),
+    ...(hasLostMajority && change?.state !== 'blocking' ? [{ kind: 'recoverCluster' } as const] : []),
+  ];
+  const ways = [
+    ...(isOfChange ? changeWays(cluster) : marked(remedies, cluster).slice(0, MOST_WAYS)),
+    ...marked(always, cluster),
+  ];
   return {
     cause: causeOf(diagnoses.map(({ cause }) => cause)),
-    nextStep: (back.length > 0 && advised.map(({ nextStep }) => nextStep).join(' ')) || (first?.nextStep ?? out.advice),
-    ways: [
-      ...(back.length > 0 ? back : own).slice(0, MOST_WAYS),
-      ...(heals ? [heal] : []),
-      ...(hasLostMajority ? [recover] : []),
-    ],
-    runbook: hasLostMajority ? 'majority-lost' : runbook,
+    nextStep: wayOut?.nextStep ?? null,
+    ways: ways.filter(({ label }, at) => ways.findIndex((one) => one.label === label) === at),
+    runbook: hasLostMajority
+      ? 'majority-lost'
+      : [...remedies, ...(health.remedies ?? [])].find((one) => one.runbook)?.runbook,
   };
+}
+
+/** "Continue" and "Abandon" for a change that is interrupted or not applied. */
+export function changeWays(cluster: ClusterView): MarkedWay[] {
+  const { state, remedies = [] } = cluster.change ?? {};
+  const firstOf = (isAbandon: boolean) =>
+    waysOf(
+      remedies.filter(({ kind }) => (kind === 'abandonChange') === isAbandon),
+      cluster,
+    ).slice(0, 1);
+  return [
+    ...firstOf(false).map((way) => ({
+      ...way,
+      label: state === 'maintenance' ? 'End the maintenance…' : 'Continue…',
+      testId: 'change-continue',
+    })),
+    ...firstOf(true).map((way) => ({ ...way, label: 'Abandon…', testId: 'change-abandon' })),
+  ];
+}
+
+/** Nodes that are to be started share one button. */
+function marked(remedies: readonly Remedy[], cluster: ClusterView): MarkedWay[] {
+  const { clusterId, nodes } = cluster;
+  const toStart = nodes.filter(({ name }) => remedies.some(({ kind, node }) => kind === 'startNode' && node === name));
+  const nodeIds = toStart.map(({ nodeId }) => nodeId);
+  const label = `Start ${listed(toStart.map(({ name }) => name))}…`;
+  const firstStart = remedies.find(({ kind }) => kind === 'startNode');
+  return waysOf(
+    remedies.filter((one) => one.kind !== 'startNode' || one === firstStart),
+    cluster,
+  ).map(({ kind, ...way }) =>
+    kind === 'startNode' && toStart.length > 1
+      ? { label, run: () => ask({ kind: 'nodesStart', clusterId, nodeIds }), testId: 'outage-end' }
+      : { ...way, testId: TEST_IDS[kind] ?? 'remedy' },
+  );
 }
 
 function causeOf([first, ...others]: readonly string[]): string | null {

@@ -1,7 +1,6 @@
 /** The warning on a cluster's card that it does not serve its clients, with buttons for what ends the outage. */
 import { formatDuration } from '../../../cluster-node/contract/wording.ts';
 import type { ClusterView } from '../../../electron/contract/model.ts';
-import { useHosts } from '../../live/fleet.ts';
 import type { Outage } from '../../live/outages.ts';
 import { useAtNow } from '../../state/clock.ts';
 import { cn } from '../../ui/class-names.ts';
@@ -13,7 +12,7 @@ import { WayButtons } from './way-buttons.tsx';
 
 export function OutageBand({ cluster, outage }: { cluster: ClusterView; outage: Outage }) {
   const { level, headline, detail } = cluster.health;
-  const { cause, nextStep, ways, runbook } = nextMoveOf(cluster, { hosts: useHosts(), isOut: true });
+  const { cause, nextStep, ways, runbook } = nextMoveOf(cluster);
   const isCertain = level === 'bad';
   return (
     <section

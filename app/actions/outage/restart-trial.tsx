@@ -6,8 +6,13 @@ import { Button } from '../../ui/button.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
 
 /** The trial's hosts are processes on this computer, so they end when it shuts down. */
-export function isTrialDown({ origin, nodes }: Pick<ClusterView, 'origin' | 'nodes'>): boolean {
-  return origin === 'lab' && nodes.every(({ condition, service }) => condition === 'unknown' && service === null);
+export function isTrialDown({ origin, nodes, diagnoses = [], health }: ClusterView): boolean {
+  const isOutOfSight = health.level === 'unknown' && diagnoses.some(({ kind }) => kind === 'notReporting');
+  return (
+    origin === 'lab' &&
+    isOutOfSight &&
+    nodes.every(({ condition, service }) => condition === 'unknown' && service === null)
+  );
 }
 
 export function RestartTrial({ cluster }: { cluster: ClusterView }) {

@@ -1,8 +1,9 @@
 import { ArrowRight } from 'lucide-react';
 import { memo, useMemo } from 'react';
-import { RENEW_CERTIFICATES_BEFORE_MS } from '../../../electron/contract/certificates.ts';
 import { type ClusterView, formatBallot, type NodeView } from '../../../electron/contract/model.ts';
 import { seriesKey } from '../../../electron/contract/series.ts';
+import { changeWays } from '../../actions/outage/next-move.ts';
+import { WayButtons } from '../../actions/outage/way-buttons.tsx';
 import { OutageBand } from '../../actions/outage/outage-band.tsx';
 import { Sparkline } from '../../charts/sparkline.tsx';
 import { NodeStateMark } from '../../live/node-state-mark.tsx';
@@ -27,6 +28,7 @@ const notHeard = { leader: null, writesPerSecond: null };
 export const ClusterCard = memo(function ClusterCard({ cluster }: { cluster: ClusterView }) {
   const health = useHealth(cluster);
   const outage = useOutage(cluster);
+  const ways = changeWays(cluster);
   const rates = useRates(cluster.clusterId);
   const reached = useEngineReached();
   const { leader, writesPerSecond } = reached ? cluster : notHeard;
@@ -71,10 +73,16 @@ export const ClusterCard = memo(function ClusterCard({ cluster }: { cluster: Clu
           <OutageBand cluster={cluster} outage={outage} />
         </div>
       )}
-      {expiresSoon(cluster) && (
-        <p className="mt-1 text-warn">The certificates expire soon. Replace them on the cluster's tab “Access”.</p>
+      {(outage === null || !cluster.wayOut?.isOfChange) && (
+        <>
+          <Unfinished
+            cluster={{ unfinished: cluster.unfinished, remedies: ways.length === 0 ? cluster.remedies : [] }}
+          />
+          <div className="relative z-10 mt-2 flex w-fit gap-2 empty:hidden">
+            <WayButtons ways={ways} isPlain={outage !== null} />
+          </div>
+        </>
       )}
-      <Unfinished cluster={cluster} />
       <div className="mt-3 grid gap-x-8 gap-y-2 @3xl:grid-cols-[24rem_minmax(0,1fr)] @3xl:grid-rows-[auto_1fr]">
         <dl className="grid grid-cols-3 gap-3">
           <div>
@@ -132,10 +140,6 @@ function NodeLine({ node, cluster }: { node: NodeView; cluster: ClusterView }) {
       </span>
     </li>
   );
-}
-
-function expiresSoon({ certificatesExpireAtUnixMs: expireAt }: ClusterView): boolean {
-  return expireAt !== null && expireAt - Date.now() < RENEW_CERTIFICATES_BEFORE_MS;
 }
 
 function useRates(clusterId: string): readonly (number | null)[] {

@@ -2,7 +2,7 @@
 import type { Offer } from '../../../electron/contract/actions.ts';
 import type { FleetSnapshot } from '../../../electron/contract/fleet.ts';
 import type { ClusterView, HostView } from '../../../electron/contract/model.ts';
-import { type Runbook, runbookSchema, runbookTitles } from '../../../electron/contract/runbooks.ts';
+import { type Runbook, runbookSchema, runbookTitles } from '../../../cluster-node/contract/runbooks.ts';
 import { askRecovery } from '../../actions/recovery/recovery-dialog.tsx';
 import { ask, openDialog, type ScreenDialog } from '../../actions/requests.ts';
 import { type ClusterTab, clusterTabs, formatRoute, type Route } from '../../route/route.ts';

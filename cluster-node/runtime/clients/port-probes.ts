@@ -15,7 +15,7 @@ export type ProbingConfig = Pick<LoadedConfig, 'config' | 'dataDir' | 'peerTls' 
 
 export function createProber(loaded: ProbingConfig, onChange: NonNullable<ProberParts['onChange']>): Prober {
   const path = join(loaded.dataDir, WATCHED_PORTS_FILE);
-  const connect = connector(loaded);
+  const connect = connector(loaded, 'h2');
   const options = { isTls: loaded.clientTls !== null, timeoutMs: probeTimeoutMs(loaded.config.electionTimeoutMs) };
   let writing = Promise.resolve();
   return new Prober({
@@ -42,7 +42,10 @@ function readNote(path: string): string[] {
 }
 
 /** The node shows its peer certificate, which is of the clients' authority, and names no user. */
-function connector({ peerTls, clientTls }: ProbingConfig): (target: ProbeTarget) => net.Socket {
+export function connector(
+  { peerTls, clientTls }: ProbingConfig,
+  protocol: string,
+): (target: Pick<ProbeTarget, 'address' | 'clientPort'>) => net.Socket {
   if (clientTls === null) return ({ address, clientPort }) => net.connect({ host: address, port: clientPort }).unref();
   // Parsing the certificates costs as much as the handshake.
   let secureContext: tls.SecureContext | null = null;
@@ -59,7 +62,7 @@ function connector({ peerTls, clientTls }: ProbingConfig): (target: ProbeTarget)
         host: address,
         port: clientPort,
         secureContext,
-        ALPNProtocols: ['h2'],
+        ALPNProtocols: [protocol],
         servername: PROBE_SERVER_NAME,
         checkServerIdentity: (_, certificate) => tls.checkServerIdentity(address, certificate),
       })

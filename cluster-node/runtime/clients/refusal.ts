@@ -1,23 +1,19 @@
 /** Finds the clients that keep failing at this node. Whether that matters is judged for the cluster as a whole. */
 import { type ClientsSample, failuresIn, isConsole, RECENT_CALLS_MS, totalOf } from '../../contract/client-calls.ts';
 import type { Refusal, RefusalReason } from '../../contract/serving.ts';
-import { type FailureKind, LONGEST_BACK_OFF_MS, type Series } from '../../metrics/clients/failure-series.ts';
+import {
+  type FailureKind,
+  FEWEST_FAILURES,
+  keepsFailing,
+  type Series,
+  WRITES,
+} from '../../metrics/clients/failure-series.ts';
 
 type CountedClients = Pick<ClientsSample, 'top' | 'recent' | 'failedMsAgo'> & { readonly series: readonly Series[] };
 type CountedClient = ClientsSample['top'][number];
 
-/** A client keeps failing if its first and its last failure are this far apart. */
-const LASTING_MS = 3000;
-/** It has given up after this long without a call. */
-const GIVEN_UP_MS = 10_000;
-/** A client that backs off waits at most this many times as long as before. */
-const BACK_OFF_FACTOR = 2.5;
 /** For failures that a passing trouble leaves behind. */
 const JUST_NOW_MS = 2000;
-/** A person who mistypes a password twice is no finding. */
-const FEWEST_FAILURES = 3;
-
-const WRITES = new Set(['KV/Put', 'KV/Txn', 'KV/DeleteRange']);
 
 /** The quorum and the alarms explain the other failures. A connection that says nothing may be a port check. */
 const reasons: Partial<Record<FailureKind, RefusalReason>> = {
@@ -55,14 +51,14 @@ function refusalOf(client: CountedClient): Refusal | null {
   if (reason === undefined || failingForMs === null || failedMsAgo === null) return null;
   const failures = failuresIn(client.calls) + totalOf(client.refusedHandshakes);
   const lastedMs = failingForMs - failedMsAgo;
-  if (!keepsFailing(reason, { failures, failedMsAgo, lastedMs, longestPauseMs: 0 })) return null;
+  if (!isLasting(reason, { failures, failedMsAgo, lastedMs, longestPauseMs: 0 })) return null;
   return { reason, forMs: failingForMs, wasServed: servedMsAgo !== null };
 }
 
 function refusalOfAll(series: Series): Refusal | null {
   const { kind, forMs, wasServed } = series;
   const reason = reasons[kind];
-  return reason !== undefined && keepsFailing(reason, series) ? { reason, forMs, wasServed } : null;
+  return reason !== undefined && isLasting(reason, series) ? { reason, forMs, wasServed } : null;
 }
 
 function reasonOf({ lastFailure, refusedHandshakes }: CountedClient): RefusalReason | undefined {
@@ -71,14 +67,8 @@ function reasonOf({ lastFailure, refusedHandshakes }: CountedClient): RefusalRea
   return totalOf(refusedHandshakes) > (refusedHandshakes.slow ?? 0) ? 'handshake' : undefined;
 }
 
-/** Clients that call rarely, or back off, have not given up until their next attempt is overdue. */
-function keepsFailing(
-  reason: RefusalReason,
-  { failures, failedMsAgo, lastedMs, longestPauseMs }: Omit<Series, 'kind' | 'forMs' | 'wasServed'>,
-): boolean {
-  const overdueMs = Math.min(BACK_OFF_FACTOR * longestPauseMs, lastedMs, LONGEST_BACK_OFF_MS);
-  const patienceMs = reason === 'timedOut' ? JUST_NOW_MS : Math.max(GIVEN_UP_MS, overdueMs);
-  return failures >= FEWEST_FAILURES && lastedMs >= LASTING_MS && failedMsAgo <= patienceMs;
+function isLasting(reason: RefusalReason, failures: Parameters<typeof keepsFailing>[0]): boolean {
+  return keepsFailing(failures) && (reason !== 'timedOut' || failures.failedMsAgo <= JUST_NOW_MS);
 }
 
 /** The node refuses calls for its own reasons, perhaps only one kind of call of a client that is otherwise served. */

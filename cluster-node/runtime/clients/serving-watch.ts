@@ -5,6 +5,8 @@ import { clientAddressOf } from '../../contract/node-addresses.ts';
 import type { Prober, ProbeTarget } from '../../contract/prober.ts';
 import { isBroken, type PathState, PROBE_INTERVAL_MS } from '../../contract/probes.ts';
 import type { ServingReport } from '../../contract/serving.ts';
+import { silenceLimitMs } from '../../judgement/evidence.ts';
+import { mayBeOfStrangers } from '../../judgement/client-service.ts';
 import type { CoreStatus } from '../../paxos/interface.ts';
 import type { Recorder } from '../../recorder/recorder.ts';
 import type { LoadedConfig } from '../birth/load-config.ts';
@@ -13,10 +15,9 @@ import type { Membership } from '../members/membership.ts';
 import type { NodeMeters } from '../telemetry/sample.ts';
 import { createProber } from './port-probes.ts';
 import { refusalIn } from './refusal.ts';
+import { Stall } from './stall.ts';
 
 const LOOK_MS = 500;
-/** The least silence after which a peer counts as down. */
-const SILENT_MS = 1000;
 
 export interface ServingParts {
   readonly loaded: LoadedConfig;
@@ -33,10 +34,9 @@ export class ServingWatch {
   readonly #prober: Prober;
   /** Spreads the probes of several clusters on one host. */
   readonly #phaseMs: number;
+  readonly #stall = new Stall();
   #lookedAtMs = -Infinity;
   #turn = 0;
-  #decidedUpTo = 0;
-  #stalledMs = 0;
   #changed = { revision: -1, atMs: 0 };
 
   constructor(parts: ServingParts) {
@@ -52,10 +52,7 @@ export class ServingWatch {
     this.#lookedAtMs = nowMs;
     if (revision !== this.#changed.revision) this.#changed = { revision, atMs: nowMs };
     const core = this.#parts.status();
-    const isStalled = core.role === 'leader' && core.undecidedSlots > 0 && core.decidedUpTo === this.#decidedUpTo;
-    // Time in which this process stood still does not count.
-    this.#stalledMs = isStalled ? this.#stalledMs + Math.min(passedMs, SILENT_MS) : 0;
-    this.#decidedUpTo = core.decidedUpTo;
+    this.#stall.look(core, passedMs);
     // Each node goes round its peers, beginning after itself. So every port is called in every turn, at a cost that
     // does not grow with the cluster.
     const targets = this.#targets(core);
@@ -68,12 +65,20 @@ export class ServingWatch {
   report(): ServingReport {
     const { clients } = this.#parts.meters.tally;
     const counted = { ...clients.sample(0), series: clients.failureSeries() };
+    const lockedOut = clients.lockouts.read(clients.nowMs());
+    const refusal = refusalIn(counted, this.#lookedAtMs - this.#changed.atMs);
+    // A node that has just started knows nobody. Only an empty store then shows that nobody was served before.
+    const isUnused = counted.servedMsAgo === null && this.#changed.revision <= 1;
+    const isOfStrangers =
+      refusal !== null && mayBeOfStrangers(refusal) && (isUnused || clients.lockouts.refusesOnlyStrangers);
     return {
       probes: this.#prober.paths,
       servedMsAgo: counted.servedMsAgo,
-      refusal: refusalIn(counted, this.#lookedAtMs - this.#changed.atMs),
+      refusal: isOfStrangers ? null : refusal,
       refusesPuts: stops(this.#parts.alarms.list(), 'puts'),
-      stalledMs: Math.round(this.#stalledMs),
+      stalledMs: this.#stall.stalledMs,
+      ...(lockedOut.length > 0 && { lockedOut }),
+      ...clients.writes.read(clients.nowMs()),
     };
   }
 
@@ -88,7 +93,7 @@ export class ServingWatch {
     const others = [...after, ...voters.filter(({ memberSlot }) => memberSlot < self.memberSlot)];
     const isUp = (slot: number) => {
       const heardMsAgo = slot === self.memberSlot ? 0 : peers.find(({ member }) => member === slot)?.heardMsAgo;
-      return (heardMsAgo ?? Infinity) <= Math.max(SILENT_MS, 2 * config.electionTimeoutMs);
+      return (heardMsAgo ?? Infinity) <= silenceLimitMs(config.electionTimeoutMs);
     };
     return (others.length > 0 ? others : [self]).map((member) => ({
       ...member,

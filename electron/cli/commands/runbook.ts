@@ -1,7 +1,7 @@
 /** `synod runbook [NAME]`. It needs no engine and no state folder: the build puts the pages beside the program. */
 import { readFileSync } from 'node:fs';
 import { Argument, type Command } from 'commander';
-import { type Runbook, runbookSchema, runbookTitles } from '../../contract/runbooks.ts';
+import { type Runbook, runbookSchema, runbookTitles } from '../../../cluster-node/contract/runbooks.ts';
 import { type GlobalOptions, printResult } from '../context.ts';
 import { linesOf } from '../lines.ts';
 

@@ -20,7 +20,7 @@ import { isTerminal, outputGone, print, printJson, printScreen } from '../output
 import type { ReadingClient } from '../reading-client.ts';
 import { interrupted } from '../signals.ts';
 import { resolveStateDir } from '../state-dir.ts';
-import { waysOut } from '../stopped.ts';
+import { wayToRecover } from '../stopped.ts';
 import { table } from '../table.ts';
 
 /** 1 and 2 are not used, because they mean that the command itself failed. */
@@ -183,10 +183,30 @@ function alertsLine({ alerts }: ClusterView): string[] {
   return [`alerts: to ${alerts.receivers.map(({ name }) => name).join(', ')}; firing: ${firing}`];
 }
 
+function verdictLines(cluster: ClusterView): string[] {
+  const { name, clusterId, health, wayOut, change } = cluster;
+  const { headline, detail, level, points = [detail] } = health;
+  const head = `${name} (${clusterId}): ${headline}`;
+  // Unfinished changes and maintenance have lines of their own.
+  const isToldBelow = wayOut?.isOfChange && change?.state !== 'running' && change?.state !== 'unapplied';
+  const first = isToldBelow ? [] : (wayOut?.remedies ?? []);
+  const others = besideUndoing(health.remedies);
+  const below = hintsFor(cluster);
+  return [
+    ...(level === 'ok' && points.length === 1
+      ? [`${head} ${detail}`]
+      : [head, ...points.map((point) => `  - ${point}`)]),
+    ...(wayOut && !isToldBelow ? [`next: ${wayOut.nextStep.replaceAll('\n', ' ')}`] : []),
+    ...hintsFor({ remedies: [...first, ...others] })
+      .filter((hint) => !below.includes(hint))
+      .map((hint) => `  ${hint}`),
+    ...wayToRecover(cluster),
+  ];
+}
+
 function describeCluster(cluster: ClusterView): Lines {
   const leader = cluster.leader;
   const leads = cluster.nodes.find((node) => node.nodeId === leader?.nodeId)?.name;
-  const head = `${cluster.name} (${cluster.clusterId}): ${cluster.health.headline} ${cluster.health.detail}`;
   const second =
     leader === null
       ? `believed leader: ${cluster.quorum.tolerates === null ? 'unknown' : 'none'}`
@@ -204,7 +224,7 @@ function describeCluster(cluster: ClusterView): Lines {
     ...keys.map((key) => labelOf(node, key) ?? null),
   ]);
   return [
-    head,
+    ...verdictLines(cluster),
     second,
     ...placementLines(cluster),
     ...certificatesLine(cluster),
@@ -217,8 +237,6 @@ function describeCluster(cluster: ClusterView): Lines {
       `caution: ${caution.cause} ${caution.nextStep}`,
       ...hintsFor(caution).map((hint) => `  ${hint}`),
     ]),
-    ...waysOut(cluster),
-    ...hintsFor({ remedies: besideUndoing(cluster.health.remedies) }).map((hint) => `  ${hint}`),
     ...cluster.unfinished.map((sentence) => `unfinished: ${sentence}`),
     ...hintsFor(cluster).map((hint) => `  ${hint}`),
     table(['node', 'clients', 'condition', 'promised', 'decided', 'applied', 'behind', 'probes', ...keys], rows),

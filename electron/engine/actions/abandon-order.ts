@@ -1,6 +1,7 @@
 /** What abandoning an unfinished destruction, restore or recovery means. Pure. */
 import { type Advice, advice } from '../status/advice.ts';
-import type { ClusterStatus, MemberStatus } from '../status/cluster-status.ts';
+import type { ClusterStatus } from '../status/cluster-status.ts';
+import type { MemberStatus } from '../status/member-status.ts';
 import { connectivityNow } from '../status/connectivity.ts';
 import {
   hasDeletedNothing,

@@ -9,7 +9,7 @@ import type { Action, Consequence } from '../../contract/actions.ts';
 import type { Consent } from '../../contract/consent.ts';
 import type { Survival } from '../../contract/survival.ts';
 import { objections } from '../status/advice.ts';
-import { hangingDisks } from '../status/cluster-health.ts';
+import { hangingDisks } from '../status/node-words.ts';
 import { type ClusterStatus, clusterStatusOf } from '../status/cluster-status.ts';
 import { availabilityAt, connectivityNow, quorumFigures } from '../status/connectivity.ts';
 import { CutLinks } from '../status/links.ts';

@@ -2,8 +2,10 @@
 
 import { faultName } from '../../../cluster-node/contract/fault.ts';
 import { type Advice, advice } from '../status/advice.ts';
-import { healthOf, isCutByFault } from '../status/cluster-health.ts';
-import { type ClusterStatus, type MemberStatus, votes } from '../status/cluster-status.ts';
+import { healthOf } from '../status/cluster-health.ts';
+import { isCutByFault } from '../status/node-words.ts';
+import type { ClusterStatus } from '../status/cluster-status.ts';
+import { type MemberStatus, votes } from '../status/member-status.ts';
 import { availabilityAt, connectivityNow } from '../status/connectivity.ts';
 import { isInLeaderSite } from '../status/leader-site.ts';
 import { maintenanceOf } from '../status/maintenance.ts';

@@ -1,5 +1,5 @@
 /** Which nodes can hold a fault now. */
-import type { MemberStatus } from '../status/cluster-status.ts';
+import type { MemberStatus } from '../status/member-status.ts';
 import type { ObservedCluster } from '../status/observed-cluster.ts';
 
 /** Splits members into `holders`, which are running and reachable and so can apply a fault, and the `idle` rest. */

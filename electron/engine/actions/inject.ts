@@ -9,7 +9,7 @@ import { AgentError, isOutcomeUnknown } from '../agents/agent-error.ts';
 import { FailureError, failureOf } from '../failures/failure.ts';
 import type { FaultNature } from '../faults/pure/fault-state.ts';
 import type { OperationRun, StepName } from '../operations/operations.ts';
-import type { MemberStatus } from '../status/cluster-status.ts';
+import type { MemberStatus } from '../status/member-status.ts';
 import { newId } from '../store/ids.ts';
 import { type FaultPort, hostName } from './fault-port.ts';
 import { healOn } from './healing.ts';

@@ -1,5 +1,6 @@
 /** Kills a node's process with SIGKILL. Its supervisor or systemd restarts it. */
-import type { ClusterStatus, MemberStatus } from '../status/cluster-status.ts';
+import type { ClusterStatus } from '../status/cluster-status.ts';
+import type { MemberStatus } from '../status/member-status.ts';
 import { connectivityNow } from '../status/connectivity.ts';
 import type { ActionKind, ActionOf, ActionStep } from './action-kind.ts';
 import { catchUp } from './catch-up.ts';

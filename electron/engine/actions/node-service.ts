@@ -9,7 +9,7 @@ import { AgentError, isOutcomeUnknown } from '../agents/agent-error.ts';
 import { FailureError, failureOf } from '../failures/failure.ts';
 import type { OperationRun, StepName } from '../operations/operations.ts';
 import { asNextStep, seeLog } from '../status/advice.ts';
-import type { MemberStatus } from '../status/cluster-status.ts';
+import type { MemberStatus } from '../status/member-status.ts';
 import { adviceWhileDown } from '../status/next-steps.ts';
 import { headNow, memberOf } from '../changes/follow.ts';
 import type { NodePort, ServicePort } from '../changes/node-port.ts';

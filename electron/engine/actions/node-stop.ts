@@ -1,5 +1,6 @@
 /** Stops a node gracefully. It stays stopped. */
-import type { ClusterStatus, MemberStatus } from '../status/cluster-status.ts';
+import type { ClusterStatus } from '../status/cluster-status.ts';
+import type { MemberStatus } from '../status/member-status.ts';
 import { connectivityNow } from '../status/connectivity.ts';
 import type { ActionKind, ActionOf, ActionStep } from './action-kind.ts';
 import { followLeader } from './next-leader.ts';

@@ -4,7 +4,8 @@ import { listed } from '../../../cluster-node/contract/wording.ts';
 import type { Consequence } from '../../contract/actions.ts';
 import type { NodeView } from '../../contract/model.ts';
 import { type Advice, failureAsAdvice, joined } from '../status/advice.ts';
-import { type ClusterStatus, conditionOf, type MemberStatus } from '../status/cluster-status.ts';
+import { type ClusterStatus, conditionOf } from '../status/cluster-status.ts';
+import type { MemberStatus } from '../status/member-status.ts';
 import { availabilityAt, type Connectivity, connectivityNow } from '../status/connectivity.ts';
 import type { Draft } from './draft.ts';
 

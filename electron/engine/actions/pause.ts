@@ -3,7 +3,8 @@ import { LONGEST_PAUSE_MS, USUAL_PAUSE_MS } from '../../../cluster-node/contract
 import { formatDuration } from '../../../cluster-node/contract/wording.ts';
 import type { FaultNature } from '../faults/pure/fault-state.ts';
 import { type Advice } from '../status/advice.ts';
-import type { ClusterStatus, MemberStatus } from '../status/cluster-status.ts';
+import type { ClusterStatus } from '../status/cluster-status.ts';
+import type { MemberStatus } from '../status/member-status.ts';
 import { connectivityNow } from '../status/connectivity.ts';
 import type { ActionKind, ActionOf, FaultKind } from './action-kind.ts';
 import { whyIdle } from './holders.ts';

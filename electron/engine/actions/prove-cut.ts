@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { listed, formatDuration } from '../../../cluster-node/contract/wording.ts';
 import { FailureError } from '../failures/failure.ts';
 import type { OperationRun, StepName } from '../operations/operations.ts';
-import type { MemberStatus } from '../status/cluster-status.ts';
+import type { MemberStatus } from '../status/member-status.ts';
 import type { ObservedCluster } from '../status/observed-cluster.ts';
 import { counted } from '../status/wording.ts';
 import type { FaultPort } from './fault-port.ts';

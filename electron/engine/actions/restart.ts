@@ -1,5 +1,6 @@
 /** Stops a node and starts it again. */
-import { type ClusterStatus, isSilent, isSilentPeer, type MemberStatus } from '../status/cluster-status.ts';
+import type { ClusterStatus } from '../status/cluster-status.ts';
+import { isSilent, isSilentPeer, type MemberStatus } from '../status/member-status.ts';
 import { connectivityNow } from '../status/connectivity.ts';
 import { adviceWhileDown } from '../status/next-steps.ts';
 import type { ActionKind, ActionOf, ActionStep } from './action-kind.ts';

@@ -3,7 +3,8 @@
 import { listed } from '../../../cluster-node/contract/wording.ts';
 import type { OperationRun } from '../operations/operations.ts';
 import { type Advice, advice } from '../status/advice.ts';
-import type { ClusterStatus, MemberStatus } from '../status/cluster-status.ts';
+import type { ClusterStatus } from '../status/cluster-status.ts';
+import type { MemberStatus } from '../status/member-status.ts';
 import { connectivityNow } from '../status/connectivity.ts';
 import type { Outcome } from '../changes/change.ts';
 import type { ActionKind, ActionOf } from './action-kind.ts';

@@ -7,7 +7,7 @@ import { beginChange } from '../changes/runner.ts';
 import { FailureError, failureOf } from '../failures/failure.ts';
 import type { ProvisioningParts } from '../provision/rollout/rollout.ts';
 import { ignoresPartOf } from '../status/alerts.ts';
-import type { MemberStatus } from '../status/cluster-status.ts';
+import type { MemberStatus } from '../status/member-status.ts';
 import { alertSettings, receiverNamed } from './changes.ts';
 
 const os = implement(alertCalls);

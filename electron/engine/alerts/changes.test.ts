@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { NewReceiver } from '../../contract/alerts.ts';
 import { ignoresPartOf } from '../status/alerts.ts';
-import type { MemberStatus } from '../status/cluster-status.ts';
+import type { MemberStatus } from '../status/member-status.ts';
 import { receiverOf, wordsFor } from './changes.ts';
 import { withProxy } from './proxy.ts';
 

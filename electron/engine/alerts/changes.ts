@@ -19,7 +19,7 @@ import { FailureError } from '../failures/failure.ts';
 import { type DutiesFacts, observeDuties, planDuties, type WantedDuties } from '../provision/rollout/duties.ts';
 import type { ProvisioningParts } from '../provision/rollout/rollout.ts';
 import { ignoresPartOf } from '../status/alerts.ts';
-import type { MemberStatus } from '../status/cluster-status.ts';
+import type { MemberStatus } from '../status/member-status.ts';
 import { proxySettingsOf, withProxy } from './proxy.ts';
 
 interface ChangeContext {

@@ -5,7 +5,8 @@ import type { Operation } from '../../contract/model.ts';
 import type { LiveContext } from '../changes/context.ts';
 import { FailureError } from '../failures/failure.ts';
 import { MOUNT_IT, sayOwnDisk } from '../status/backups-view.ts';
-import type { ClusterStatus, MemberStatus } from '../status/cluster-status.ts';
+import type { ClusterStatus } from '../status/cluster-status.ts';
+import type { MemberStatus } from '../status/member-status.ts';
 import { adviceFor } from './store-advice.ts';
 
 const ASK_AGAIN_MS = 3000;

@@ -1,6 +1,7 @@
 import type { TurnResult } from '../../../cluster-node/contract/maintenance.ts';
 import { failureOf } from '../failures/failure.ts';
-import type { ClusterStatus, MemberStatus } from '../status/cluster-status.ts';
+import type { ClusterStatus } from '../status/cluster-status.ts';
+import type { MemberStatus } from '../status/member-status.ts';
 
 /**
  * Any member can ask for the cluster's turn. Tries those that work first, and among them `first`. The calls can be

@@ -2,7 +2,8 @@
 import { formatDuration } from '../../../cluster-node/contract/wording.ts';
 import { FailureError } from '../failures/failure.ts';
 import { asNextStep, seeLog } from '../status/advice.ts';
-import type { ClusterStatus, MemberStatus } from '../status/cluster-status.ts';
+import type { ClusterStatus } from '../status/cluster-status.ts';
+import type { MemberStatus } from '../status/member-status.ts';
 import { follow, isLevel, memberOf } from './follow.ts';
 import type { NodePort } from './node-port.ts';
 import { hostOf } from './stop-obstacles.ts';

@@ -1,7 +1,8 @@
 /** Waits, sample by sample, until a cluster or a node reaches an expected state. */
 
 import { formatBallot } from '../../../cluster-node/contract/ballot.ts';
-import type { ClusterStatus, MemberStatus } from '../status/cluster-status.ts';
+import type { ClusterStatus } from '../status/cluster-status.ts';
+import type { MemberStatus } from '../status/member-status.ts';
 import type { LeaderChange } from '../telemetry/leader-changes.ts';
 import type { Wait } from '../telemetry/observations.ts';
 import type { NodePort } from './node-port.ts';

@@ -5,7 +5,8 @@
  */
 import { STOP_TURN_MS, TURN_CALL_MS, type TurnRefusal } from '../../../cluster-node/contract/maintenance.ts';
 import { FailureError } from '../failures/failure.ts';
-import type { ClusterStatus, MemberStatus } from '../status/cluster-status.ts';
+import type { ClusterStatus } from '../status/cluster-status.ts';
+import type { MemberStatus } from '../status/member-status.ts';
 import { askForTurn } from './ask-for-turn.ts';
 import { needsEveryVoter } from './consent.ts';
 import { follow, memberOf } from './follow.ts';

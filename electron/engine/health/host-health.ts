@@ -193,7 +193,7 @@ export class HostHealths {
         nodeP99Ms,
         deviceFlushMs: disk?.flushLatencyMs ?? null,
         deviceWriteMs: disk?.writeLatencyMs ?? null,
-        ...(sample === null ? notHeard : judgeSync({ nodeP99Ms, disk })),
+        ...(sample === null ? notHeard : judgeSync({ nodeP99Ms, nodeP50Ms: sample.fsyncLatency.p50Ms, disk })),
       };
     });
   }

@@ -7,13 +7,19 @@ import type { FleetSnapshot } from '../../contract/fleet.ts';
 import type { ClusterView } from '../../contract/model.ts';
 import { gatherFacts } from '../causes/causes.ts';
 import type { HostHealths } from '../health/host-health.ts';
+import type { ObservedCluster, Trends } from '../status/observed-cluster.ts';
 import type { IncidentParts } from './happenings.ts';
-import { ClusterJudge } from '../../../cluster-node/judgement/cluster-judge.ts';
+import { ClusterTrend } from '../../../cluster-node/judgement/cluster-trend.ts';
 import { replay } from './pure/replay.ts';
+import type { SymptomLog } from './pure/symptom-log.ts';
 import { judgedClusters, lookAt } from './pure/troubles.ts';
 
 export interface IncidentWatchParts extends IncidentParts {
-  readonly fleet: { snapshot(): FleetSnapshot };
+  readonly fleet: {
+    snapshot(): FleetSnapshot;
+    observed(clusterId: string): ObservedCluster;
+    noteTrends(clusterId: string, trends: Trends): void;
+  };
   readonly health: Pick<HostHealths, 'list'>;
 }
 
@@ -41,7 +47,7 @@ const RECORDER_LAG_MS = 2000;
 
 export class IncidentWatch {
   readonly #parts: IncidentWatchParts;
-  readonly #judges = new Map<string, ClusterJudge>();
+  readonly #trends = new Map<string, ClusterTrend>();
   readonly #sights = new Map<string, Sight>();
   readonly #timer = setInterval(() => this.#look(), 1000).unref();
   #isStopped = false;
@@ -71,8 +77,15 @@ export class IncidentWatch {
     try {
       const { thresholds } = incidents;
       const snapshot = fleet.snapshot();
-      const look = lookAt(snapshot, health.list(), { judgeOf: (cluster) => this.#judgeOf(cluster), thresholds });
-      incidents.change((kept) => kept.take(look, thresholds.lastsSeconds * 1000));
+      const look = lookAt(snapshot, health.list(), {
+        observedOf: ({ clusterId }) => fleet.observed(clusterId),
+        trendOf: (cluster) => this.#trendOf(cluster),
+        thresholds,
+      });
+      incidents.change((kept) => {
+        kept.take(look, thresholds.lastsSeconds * 1000);
+        for (const cluster of snapshot.clusters) fleet.noteTrends(cluster.clusterId, this.#openTrends(cluster, kept));
+      });
       for (const cluster of judgedClusters(snapshot))
         if (cluster.quorum.tolerates !== null && cluster.lifecycle !== 'provisioning')
           this.#saw(cluster, snapshot.atUnixMs);
@@ -81,10 +94,20 @@ export class IncidentWatch {
     }
   }
 
-  #judgeOf(cluster: ClusterView): ClusterJudge {
-    const judge = this.#judges.get(cluster.clusterId) ?? new ClusterJudge(cluster, this.#searched(cluster).usualMs);
-    this.#judges.set(cluster.clusterId, judge);
-    return judge;
+  /** So the status is not green above an open incident. */
+  #openTrends(cluster: ClusterView, { symptoms, recurring }: SymptomLog): Trends {
+    const isOwn = ({ clusterId }: { clusterId: string | null }) => clusterId === cluster.clusterId;
+    const isSlow = symptoms.some((one) => isOwn(one) && one.kind === 'slowCommits' && one.endedAtUnixMs === null);
+    return {
+      slowCommits: isSlow ? this.#trendOf(cluster).lastSlowCommits : null,
+      recurring: recurring.filter(isOwn).map(({ title }) => title),
+    };
+  }
+
+  #trendOf(cluster: ClusterView): ClusterTrend {
+    const trend = this.#trends.get(cluster.clusterId) ?? new ClusterTrend(this.#searched(cluster).usualMs);
+    this.#trends.set(cluster.clusterId, trend);
+    return trend;
   }
 
   #searched({ clusterId }: ClusterView) {
@@ -106,7 +129,7 @@ export class IncidentWatch {
     else
       this.#parts.store.putDocument(SEARCHED, clusterId, {
         upToUnixMs: nowUnixMs,
-        usualMs: this.#judgeOf(cluster).usualMs,
+        usualMs: this.#trendOf(cluster).usualMs,
       });
   }
 
@@ -124,15 +147,15 @@ export class IncidentWatch {
       if (fromUnixMs >= toUnixMs) return;
       const facts = await gatherFacts(this.#parts, { clusterId, fromUnixMs, toUnixMs }, { withTraffic: false });
       if (this.#isStopped) return;
-      const judge = new ClusterJudge(cluster, usualMs);
+      const trend = new ClusterTrend(usualMs);
       incidents.change((kept) =>
-        kept.merge(replay({ facts, cluster, judge, thresholds }), sight?.sinceUnixMs ?? toUnixMs),
+        kept.merge(replay({ facts, cluster, trend, thresholds }), sight?.sinceUnixMs ?? toUnixMs),
       );
       if (facts.nodes.filter(({ problem }) => problem === null).length < cluster.quorum.size) return;
-      if (judge.usualMs !== null) this.#judges.set(clusterId, judge);
+      if (trend.usualMs !== null) this.#trends.set(clusterId, trend);
       // The search of a new cluster starts at its creation again, so that the first start of its nodes is recognised.
       if (toUnixMs - createdAtUnixMs > RETRY_AFTER_MS)
-        store.putDocument(SEARCHED, clusterId, { upToUnixMs: toUnixMs, usualMs: judge.usualMs });
+        store.putDocument(SEARCHED, clusterId, { upToUnixMs: toUnixMs, usualMs: trend.usualMs });
       if (sight === undefined) return;
       sight.isCaughtUp = toUnixMs - sight.sinceUnixMs >= overlapMs;
       sight.dueAtUnixMs = clock() + DUE_AFTER_MS;

@@ -14,7 +14,7 @@ import { follow } from '../changes/follow.ts';
 import type { NodePort } from '../changes/node-port.ts';
 import { FailureError, failureOf } from '../failures/failure.ts';
 import type { Operations, StepReport } from '../operations/operations.ts';
-import type { MemberStatus } from '../status/cluster-status.ts';
+import type { MemberStatus } from '../status/member-status.ts';
 import { maintenanceOf } from '../status/maintenance.ts';
 import type { StoredCluster, StoredMember } from '../store/records.ts';
 import type { FleetStore } from '../store/store.ts';

@@ -7,7 +7,8 @@ import { type AlertsView, formatLabels } from '../../contract/alert-view.ts';
 import { mailServerText } from '../../contract/alerts.ts';
 import { deliveryAdvice } from '../../contract/delivery-advice.ts';
 import type { Caution } from '../../contract/diagnoses.ts';
-import type { ClusterStatus, MemberStatus } from './cluster-status.ts';
+import type { ClusterStatus } from './cluster-status.ts';
+import type { MemberStatus } from './member-status.ts';
 
 /** undefined: nothing was ever set. */
 export function alertsOf({ cluster, members, hosts, nowUnixMs }: ClusterStatus): AlertsView | undefined {

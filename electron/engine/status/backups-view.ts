@@ -9,7 +9,8 @@ import {
   type Schedule,
   takesBackups,
 } from '../../contract/scheduled-backups.ts';
-import type { ClusterStatus, MemberStatus } from './cluster-status.ts';
+import type { ClusterStatus } from './cluster-status.ts';
+import type { MemberStatus } from './member-status.ts';
 import type { ClusterDesired } from './observed-cluster.ts';
 
 export function backupsViewOf(status: ClusterStatus): BackupsView {

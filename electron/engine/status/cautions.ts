@@ -3,7 +3,8 @@ import { listed } from '../../../cluster-node/contract/wording.ts';
 import type { Caution } from '../../contract/diagnoses.ts';
 import { drivesTimerOf } from '../../../cluster-node/contract/host-layout.ts';
 import { type Advice, advice, remediesOf, textOf } from './advice.ts';
-import type { ClusterStatus, MemberStatus } from './cluster-status.ts';
+import type { ClusterStatus } from './cluster-status.ts';
+import type { MemberStatus } from './member-status.ts';
 
 type End = 'logout' | 'reboot';
 

@@ -16,7 +16,10 @@ describe('health', () => {
       SLOTS.map((slot) => [slot, { sample: { serving: { ...quiet, probes: probesOf(slot) } } }]),
     );
     const { health } = clusterView(observedExample({ voters: 3, change }));
-    expect(health).toMatchObject({ level: 'bad', headline: 'Clients cannot connect.' });
+    expect(health).toMatchObject({
+      level: 'bad',
+      headline: 'Clients cannot connect: all 3 nodes have a closed client port.',
+    });
     expect(health.detail).toContain('client port of node-1, node-2 and node-3 time out');
     expect(health.remedies?.map(({ kind }) => kind)).toEqual(['readRunbook', 'unwatchPorts']);
   });
@@ -34,7 +37,10 @@ describe('health', () => {
     ['leader', { 1: unseen, 3: unseen }],
   ])('believes the peers when the hosts of the %s do not report', (_, change) => {
     const view = clusterView(observedExample({ voters: 3, change }));
-    expect(view.health).toMatchObject({ level: 'warn', headline: 'Serving writes.' });
+    expect(view.health).toMatchObject({
+      level: 'warn',
+      headline: expect.stringMatching(/^Serving writes, but .* do not answer this console/),
+    });
     expect(view.health.detail).toContain('; their peers know that they work');
     expect(view.quorum).toMatchObject({ working: 3, tolerates: 1 });
     expect(view.nodes[2]).toMatchObject({ condition: 'unknown', isVouchedFor: true });
@@ -71,7 +77,7 @@ describe('health', () => {
 
   test('a new cluster without a quorum is starting', () => {
     const observed = observedExample({ voters: 3, change: { 2: { sample: false }, 3: { sample: false } } });
-    expect(clusterView(observed).health.headline).toBe('Writes have stopped.');
+    expect(clusterView(observed).health.headline).toBe('Writes have stopped: node-2 and node-3 are starting.');
     expect(clusterView({ ...observed, isNew: true }).health).toMatchObject({ level: 'unknown', headline: 'Starting.' });
   });
 });

@@ -47,7 +47,7 @@ const table: [string, Example, string, string, string][] = [
       change: { 4: minority, 5: minority },
     },
     'warn',
-    'Serving writes.',
+    'Serving writes, but node-4 and node-5 are cut off from the leader.',
     '3 of 5 nodes work, writes need 3; tolerates 0 more. node-4 and node-5 are cut off by an injected fault.',
   ],
   [
@@ -59,63 +59,63 @@ const table: [string, Example, string, string, string][] = [
       },
     },
     'warn',
-    'Serving writes.',
+    'Serving writes, but node-2 raises an alarm.',
     '3 of 3 nodes work, writes need 2; tolerates 1. node-2: the disk is full; free some space.',
   ],
   [
     'two above their quota, and one that takes puts',
     { voters: 3, change: { 1: aboveQuota, 2: aboveQuota } },
     'warn',
-    'Some puts are refused.',
+    'Some puts are refused: node-1 and node-2 have reached the quota.',
     '3 of 3 nodes work, writes need 2; tolerates 1. node-1 and node-2: memory is short: puts are refused.',
   ],
   [
     'all that work are above their quota',
     { voters: 3, change: { 1: aboveQuota, 2: aboveQuota, 3: stopped } },
     'bad',
-    'Puts are refused.',
+    'Puts are refused: node-1 and node-2 have reached the quota.',
     '2 of 3 nodes work, writes need 2; tolerates 0 more. node-3 is stopped. node-1 and node-2: memory is short: puts are refused.',
   ],
   [
     'one stopped',
     { voters: 3, change: { 3: stopped } },
     'warn',
-    'Serving writes.',
+    'Serving writes, but node-3 is stopped.',
     '2 of 3 nodes work, writes need 2; tolerates 0 more. node-3 is stopped.',
   ],
   [
     'one host lost: unknown, never green',
     { voters: 3, change: { 3: lost } },
     'warn',
-    'Serving writes.',
+    'Serving writes, but node-3 does not answer.',
     '2 of 3 nodes work, writes need 2; tolerates 0 more. node-3 is not reporting: state unknown.',
   ],
   [
     'two stopped',
     { voters: 3, change: { 1: minority, 2: stopped, 3: stopped } },
     'bad',
-    'Writes have stopped.',
+    'Writes have stopped: node-2 and node-3 are stopped.',
     'Only 1 of 3 nodes works, writes need 2. node-1 waits for a quorum. node-2 and node-3 are stopped.',
   ],
   [
     'the network is down, though all run',
     { voters: 3, change: { 1: minority, 2: minority, 3: minority } },
     'bad',
-    'Writes have stopped.',
+    'Writes have stopped: all 3 nodes are cut off from the others.',
     'None of 3 nodes works, writes need 2. node-1, node-2 and node-3 are cut off from the quorum.',
   ],
   [
     'one frozen',
     { voters: 3, change: { 2: { sample: false, answeredPid: 102 } } },
     'warn',
-    'Serving writes.',
-    '2 of 3 nodes work, writes need 2; tolerates 0 more. node-2 runs but does not answer.',
+    'Serving writes, but node-2 is frozen.',
+    '2 of 3 nodes work, writes need 2; tolerates 0 more. node-2 is frozen: its process runs but does not answer.',
   ],
   [
     'all apart by a fault',
     { voters: 3, partition: [[1], [2], [3]], change: { 1: minority, 2: minority, 3: minority } },
     'bad',
-    'Writes have stopped.',
+    'Writes have stopped: all 3 nodes are cut off from the others.',
     'No two of 3 nodes work together, writes need 2. node-1, node-2 and node-3 are cut off by an injected fault.',
   ],
   [
@@ -126,35 +126,35 @@ const table: [string, Example, string, string, string][] = [
       change: { 1: minority, 2: minority, 3: minority, 4: minority, 5: minority },
     },
     'bad',
-    'Writes have stopped.',
+    'Writes have stopped: all 5 nodes are cut off from the others.',
     'At most 2 of 5 nodes work together, writes need 3. node-1, node-2, node-3, node-4 and node-5 are cut off by an injected fault.',
   ],
   [
     'two hosts lost',
     { voters: 3, change: { 2: lost, 3: lost } },
-    'unknown',
-    'It is unknown whether writes work.',
+    'bad',
+    'Writes have stopped: node-2 and node-3 do not answer.',
     'Only 1 of 3 nodes works, writes need 2. node-2 and node-3 are not reporting: state unknown.',
   ],
   [
     'all lost',
     { voters: 3, change: { 1: lost, 2: lost, 3: { never: true } } },
     'unknown',
-    'The current state is unknown.',
+    'The state is unknown: this console sees too few nodes.',
     'None of its 3 hosts has reported in the last few seconds.',
   ],
   [
     'the disks of a quorum are full',
     { voters: 3, change: { 2: diskFull, 3: diskFull } },
     'bad',
-    'Writes have stopped.',
+    'Writes have stopped: node-2 and node-3 have a full disk.',
     'Only 1 of 3 nodes works, writes need 2. node-2 and node-3 are not voting. node-2 and node-3: no space left for the log.',
   ],
   [
     'the disks of a quorum hang',
     { voters: 3, change: { 2: { isDiskHanging: true }, 3: { isDiskHanging: true } } },
     'bad',
-    'Writes have stopped.',
+    'Writes have stopped: node-2 and node-3 have a disk that hangs.',
     'Only 1 of 3 nodes works, writes need 2. node-2 and node-3 are not voting, because their disks hang: a write has been pending for more than 5 s.',
   ],
   [
@@ -172,7 +172,7 @@ const table: [string, Example, string, string, string][] = [
       },
     },
     'warn',
-    'Serving writes.',
+    'Serving writes, but node-3 has a full disk.',
     '2 of 3 nodes work, writes need 2; tolerates 0 more. node-3 is not voting. node-3: this node votes for nothing until there is room.',
   ],
   [
@@ -186,14 +186,14 @@ const table: [string, Example, string, string, string][] = [
     'two of five follow the leader, whose host is not heard',
     { voters: 5, change: { 1: lost, 4: stray, 5: minority } },
     'unknown',
-    'It is unknown whether writes work.',
+    'The state is unknown: this console sees too few nodes.',
     'Only 2 of 5 nodes work, writes need 3. node-1 is not reporting: state unknown. node-4 does not follow the leader. node-5 is cut off from the quorum.',
   ],
   [
     'the others are no members yet',
     { voters: 6, change: { 1: ofThree, 4: stray, 5: stray, 6: stray } },
     'ok',
-    'Serving writes.',
+    'Serving writes; a change of members did not finish.',
     '3 of 3 nodes work, writes need 2; tolerates 1.',
   ],
   [
@@ -207,7 +207,7 @@ const table: [string, Example, string, string, string][] = [
       },
     },
     'bad',
-    'Writes are waiting: there is no leader.',
+    'Writes are waiting for a leader.',
     '3 of 3 nodes work, writes need 2; tolerates 1.',
   ],
   [
@@ -217,7 +217,7 @@ const table: [string, Example, string, string, string][] = [
       change: { 2: { service: { state: 'failed', pid: null, reason: 'the disk is full.' }, sample: false } },
     },
     'warn',
-    'Serving writes.',
+    'Serving writes, but node-2 is down.',
     '2 of 3 nodes work, writes need 2; tolerates 0 more. node-2 has failed: the disk is full.',
   ],
   [
@@ -232,7 +232,7 @@ const table: [string, Example, string, string, string][] = [
       },
     },
     'warn',
-    'Serving writes.',
+    'Serving writes, but node-2 is down.',
     '2 of 3 nodes work, writes need 2; tolerates 0 more. node-2 refuses to start with its data; its log says why. If that cannot be repaired, replace the node.',
   ],
   [
@@ -247,7 +247,7 @@ const table: [string, Example, string, string, string][] = [
       },
     },
     'warn',
-    'Serving writes.',
+    'Serving writes, but node-2 is down.',
     '2 of 3 nodes work, writes need 2; tolerates 0 more. node-2 has failed: it exited with code 5.',
   ],
   [
@@ -261,17 +261,22 @@ const table: [string, Example, string, string, string][] = [
       },
     },
     'warn',
-    'Serving writes.',
+    'Serving writes, but node-2 raises an alarm.',
     '3 of 3 nodes work, writes need 2; tolerates 1. node-2: the disk damaged the log, 3 times.',
   ],
   [
     'started again and again with its reason',
     {
       voters: 3,
-      change: { 2: { service: { state: 'restarting', pid: null, reason: 'it has failed 6 times.' }, sample: false } },
+      change: {
+        2: {
+          service: { state: 'restarting', pid: null, restarts: 6, reason: 'it has failed 6 times.' },
+          sample: false,
+        },
+      },
     },
     'warn',
-    'Serving writes.',
+    'Serving writes, but node-2 is down.',
     '2 of 3 nodes work, writes need 2; tolerates 0 more. node-2 is being restarted: it has failed 6 times.',
   ],
   [
@@ -281,14 +286,14 @@ const table: [string, Example, string, string, string][] = [
       change: { 2: { service: { state: 'restarting', pid: null, reason: 'is the disk mounted?' }, sample: false } },
     },
     'warn',
-    'Serving writes.',
+    'Serving writes, but node-2 is starting.',
     '2 of 3 nodes work, writes need 2; tolerates 0 more. node-2 is being restarted: is the disk mounted?',
   ],
 ];
 
 describe('is it fine?', () => {
   it.each(table)('%s', (...[, example, level, headline, detail]) => {
-    const { remedies: _remedies, ...said } = healthOf(clusterStatusOf(observedExample(example)));
+    const { remedies: _remedies, points: _points, ...said } = healthOf(clusterStatusOf(observedExample(example)));
     expect(said).toEqual({ level, headline, detail });
   });
 
@@ -298,13 +303,16 @@ describe('is it fine?', () => {
       return healthOf(clusterStatusOf({ ...observedExample({ voters: 5, leader, change }), faults: [fault] }));
     };
     const atItsEnd = say(2, { 1: spoke, 4: stray, 5: minority });
-    expect(atItsEnd).toEqual({
+    expect(atItsEnd).toMatchObject({
       level: 'warn',
-      headline: 'Serving writes.',
+      headline: 'Serving writes, but node-5 is cut off from the leader.',
       detail:
         '3 of 5 nodes work, writes need 3; tolerates 0 more. node-4 is cut off from the leader by an injected fault. node-5 is cut off by an injected fault.',
     });
-    expect(say(3, { 1: minority, 5: minority })).toMatchObject({ level: 'warn', headline: 'Serving writes.' });
+    expect(say(3, { 1: minority, 5: minority })).toMatchObject({
+      level: 'warn',
+      headline: 'Serving writes, but node-1 and node-5 are cut off from the leader.',
+    });
   });
 
   it('does not count who hears the leader and is not heard by it', () => {

@@ -1,315 +1,54 @@
-/**
- * Describes the cluster's health in a sentence or two: whether clients are served, how many more nodes may fail, and
- * which are missing and why. Contains no figures that change every second, such as ages. The view has those
- * separately.
- */
-import { DISK_HANGS_AFTER_MS } from '../../../cluster-node/contract/conditions.ts';
-import { faultName } from '../../../cluster-node/contract/fault.ts';
-import { formatDuration, listed } from '../../../cluster-node/contract/wording.ts';
-import { RENEW_CERTIFICATES_BEFORE_MS, wayToRenew } from '../../contract/certificates.ts';
-import type { ClusterView, Failure } from '../../contract/model.ts';
+/** The judge's verdict as a cluster's health: its level, a headline, and a list of what else there is to know. */
+import { listed } from '../../../cluster-node/contract/wording.ts';
+import { headlineOf, predicateOf } from '../../../cluster-node/judgement/headline.ts';
+import { conditions, type Finding } from '../../../cluster-node/judgement/judge.ts';
+import { wayToRenew } from '../../contract/certificates.ts';
+import type { ClusterView } from '../../contract/model.ts';
 import type { Remedy } from '../../contract/remedies.ts';
-import { type Advice, advice, remediesOf, textOf } from './advice.ts';
+import { remediesOf } from './advice.ts';
 import { clientsOf, remediesForClients } from './clients-view.ts';
-import {
-  answeringUnseen,
-  type ClusterStatus,
-  conditionOf,
-  hasQuorum,
-  isSilent,
-  type MemberStatus,
-  votes,
-  writesPerSecondOf,
-} from './cluster-status.ts';
-import { quorumConnected } from './links.ts';
-import { hasLostMajority, isMissing } from './lost-quorum.ts';
-import { holdingFaults, isObstacle } from './observed-cluster.ts';
-import { reasonOfError } from './system-errors.ts';
+import { type ClusterStatus, writesPerSecondOf } from './cluster-status.ts';
+import { alarmsOf, describeQuorum } from './node-words.ts';
+import { verdictOf } from './verdict.ts';
 
-type Health = ClusterView['health'];
-
-export function healthOf(status: ClusterStatus): Health {
-  const { members, faults } = status;
-  if (!members.some((member) => member.fresh)) return nothingHeard(status);
-  const certificates = certificatesOf(status);
-  const warnings = [...certificates.map(textOf), ...alarmsOf(status), ...formerAtLarge(status)];
-  const ofNodes = [margin(status), ...indispensable(status), ...losses(status), ...warnings];
-  const isQuorate = hasQuorum(status);
-  if (isQuorate !== true) {
-    const said = withoutQuorum(status, isQuorate);
-    const remedies: Remedy[] = said.level === 'bad' ? [{ kind: 'readRunbook', runbook: 'no-quorum' }] : [];
-    return { ...said, detail: ofNodes.join(' '), ...remediesOf([...certificates, { remedies }]) };
-  }
-  const clients = clientsOf(status);
+export function healthOf(status: ClusterStatus): ClusterView['health'] {
+  const verdict = verdictOf(status);
+  const { level, findings, situation } = verdict;
+  const clients = situation.quorum.hasQuorum === false ? null : clientsOf(status);
   // The alarms say why puts are refused.
-  const reasons = clients.reasons.filter((_, at) => clients.findings[at]?.kind !== 'putsRefused');
-  const isWhole = status.working.length === status.voters.length && holdingFaults(faults).length === 0;
-  const isFine = isWhole && warnings.length === 0 && clients.state === 'served';
-  return {
-    level: clients.state === 'stopped' ? 'bad' : isFine ? 'ok' : 'warn',
-    headline: clients.headline ?? writesHeadline(status),
-    detail: [...reasons, ...ofNodes].join(' '),
-    ...remediesOf([...certificates, { remedies: remediesForClients(clients, status) }]),
-  };
-}
-
-/** Clients that reach such a node get old data, or have writes acknowledged that the cluster never gets. */
-function formerAtLarge({ leaving, cluster }: ClusterStatus): string[] {
-  const fenced = new Set(cluster.order?.fenced.map(({ nodeId }) => nodeId));
-  const names = leaving
-    .filter(({ former, nodeId }) => former?.hasStoodDown === false && !fenced.has(nodeId))
-    .map(({ name }) => name);
-  if (names.length === 0) return [];
-  return [
-    `${names.length === 1 ? 'The former member' : 'The former members'} ${listed(names)} may still serve clients.`,
+  const reasons = clients?.reasons.filter((_, at) => clients.findings[at]?.kind !== 'putsRefused') ?? [];
+  const points = [
+    ...reasons,
+    ...describeQuorum(status),
+    ...alarmsOf(status),
+    ...describeOthers(findings, situation.quorum.working),
   ];
-}
-
-function withoutQuorum(status: ClusterStatus, isQuorate: false | null): Pick<Health, 'level' | 'headline'> {
-  const { lifecycle } = status.cluster;
-  if (lifecycle === 'destroying') return { level: 'unknown', headline: 'Being removed.' };
-  if (status.isNew) return { level: 'unknown', headline: 'Starting.' };
-  if (isQuorate === null) return { level: 'unknown', headline: 'It is unknown whether writes work.' };
-  if (status.working.length >= status.quorumSize)
-    return { level: 'bad', headline: 'Writes are waiting: there is no leader.' };
-  return { level: 'bad', headline: 'Writes have stopped.' };
-}
-
-export function certificatesOf({
-  certificatesExpireAtUnixMs: endUnixMs,
-  nowUnixMs,
-  cluster,
-  keys,
-}: ClusterStatus): Advice[] {
-  if (endUnixMs === null || endUnixMs - nowUnixMs >= RENEW_CERTIFICATES_BEFORE_MS) return [];
-  const when = `${new Date(endUnixMs).toISOString().slice(0, 10)} at ${timeOf(endUnixMs)}`;
-  const text =
-    endUnixMs < nowUnixMs
-      ? `Certificates expired on ${when}: new connections fail until they are replaced.`
-      : `Certificates expire on ${when}: replace them before then.`;
-  return [advice(text, wayToRenew(cluster.name, keys))];
-}
-
-function nothingHeard(status: ClusterStatus): Health {
-  const { members, cluster, hosts } = status;
-  const answering = answeringUnseen(status).map(({ name }) => name);
-  const reads = answering.length === 0 ? '' : ` Reads through a quorum work at ${listed(answering)}.`;
-  const headline = {
-    provisioning: 'Being set up.',
-    incomplete: 'Its setup was not finished.',
-    destroying: 'Being removed.',
-  }[cluster.lifecycle as string];
-  if (members.some((member) => isMissing(status, member)))
-    return {
-      level: 'unknown',
-      headline: 'The current state is unknown.',
-      detail: `${losses(status).join(' ')}${reads}`,
-    };
-  const count = new Set(members.map((member) => member.hostId)).size;
-  const obstacles = [...hosts.values()].flatMap(({ failure }) =>
-    failure && isObstacle(failure) ? [` ${withoutLog(failure.message)}.`] : [],
-  );
+  const remedies: Remedy[] = clients ? remediesForClients(clients, status) : [];
+  if (clients === null && level === 'bad') remedies.push({ kind: 'readRunbook', runbook: 'no-quorum' });
+  if (findings.some(({ condition }) => conditions[condition].incident?.[0] === 'certificates'))
+    remedies.unshift(wayToRenew(status.cluster.name, status.keys));
   return {
-    level: 'unknown',
-    headline: headline ?? 'The current state is unknown.',
-    detail: `${count === 1 ? 'Its host has not' : `None of its ${count} hosts has`} reported in the last few seconds.${reads}${[...new Set(obstacles)].join('')}`,
+    level,
+    // In the first seconds, the write rate is unknown, but it is known that writes are possible.
+    headline: headlineOf(verdict, writesPerSecondOf(status) ? 'Serving writes' : 'Ready for writes'),
+    detail: points.join(' '),
+    points,
+    ...remediesOf([{ remedies }]),
   };
 }
 
-function writesHeadline(status: ClusterStatus): string {
-  // In the first seconds, the write rate is unknown, but it is known that writes are possible.
-  return (writesPerSecondOf(status) ?? 0) === 0 ? 'Ready for writes.' : 'Serving writes.';
-}
-
-function margin(status: ClusterStatus): string {
-  const { members, leader, voters, quorumSize } = status;
-  const working = [...status.working, ...status.vouchedFor];
-  const spare = working.length - quorumSize;
-  const need = `writes need ${quorumSize}`;
-  const nodes = `of ${voters.length} ${voters.length === 1 ? 'node' : 'nodes'}`;
-  if (working.length === 0) return `None ${nodes} works, ${need}.`;
-  const verb = working.length === 1 ? 'works' : 'work';
-  const voting = members.filter((member) => member.standing === 'voter' && votes(member));
-  // Several groups may be equally large, so none of them is the one that works.
-  if (spare < 0 && leader === null && voting.length > working.length)
-    return `${working.length === 1 ? 'No two' : `At most ${working.length}`} ${nodes} work together, ${need}.`;
-  if (spare < 0) return `Only ${working.length} ${nodes} ${verb}, ${need}.`;
-  return `${working.length} ${nodes} ${verb}, ${need}; tolerates ${spare}${working.length < voters.length ? ' more' : ''}.`;
-}
-
-/** In a partial partition, the node count overstates the margin: every quorum may depend on one node. */
-function indispensable({ members, working, voters, cut, quorumSize }: ClusterStatus): string[] {
-  if (working.length <= quorumSize) return [];
-  const voting = members.filter((member) => voters.includes(member.memberSlot) && votes(member));
-  const goesOnWithout = (lost: MemberStatus | null) => {
-    const others = voting.filter((member) => member !== lost);
-    const slots = others.map(({ memberSlot }) => memberSlot);
-    const couldLead = quorumConnected(slots, cut, quorumSize);
-    return others.some(({ memberSlot, sample }) => couldLead.includes(memberSlot) && sample?.quorumConnected);
-  };
-  const needed = goesOnWithout(null) ? voting.filter((member) => !goesOnWithout(member)) : [];
-  return needed.map(({ name }) => `Writes stop if ${name} fails: the others cannot reach a quorum without it.`);
-}
-
-/** One sentence for each reason why members do not work. */
-export function losses(status: ClusterStatus): string[] {
-  const groups = new Map<string, { reason: Reason; names: string[] }>();
-  for (const member of status.members) {
-    const works =
-      status.working.includes(member.memberSlot) && (status.leader !== null || member.sample?.quorumConnected);
-    if (works || member.standing !== 'voter') continue;
-    const own = reasonOf(member, status);
-    const reason = status.vouchedFor.includes(member.memberSlot)
-      ? {
-          one: `${own.one}; its peers know that it works`,
-          many: `${own.many}; their peers know that they work`,
-        }
-      : own;
-    const group = groups.get(reason.many) ?? { reason, names: [] };
-    group.names.push(member.name);
-    groups.set(reason.many, group);
-  }
-  const sentences = [...groups.values()].map(({ reason, names }) =>
-    sentenceOf(`${listed(names)} ${names.length === 1 ? reason.one : reason.many}`),
+/** The findings of which the sentences on clients, quorum and alarms say nothing. */
+function describeOthers(findings: readonly Finding[], working: readonly number[]): string[] {
+  const others = findings.filter(
+    ({ node, alarm, ofClients, condition }) =>
+      !alarm && !ofClients && (node ? working.includes(node.memberSlot) : !conditions[condition].isSummary),
   );
-  const isUnseen = holdingFaults(status.faults).length > 0 && groups.size === 0;
-  return isUnseen ? ['An injected fault is active.'] : sentences;
-}
-
-/**
- * Alarms of the nodes, in their own words. Damage in several places of a log is only counted. Nodes that say the same
- * share a sentence.
- */
-function alarmsOf({ members }: ClusterStatus): string[] {
-  const said = members.flatMap(({ name, sample, disabledBy }) => {
-    // The node cannot tell an injected fault from a real one, so its advice would mislead.
-    if (disabledBy.length > 0) return [];
-    const alarms = sample?.activeAlarms ?? [];
-    const damages = alarms.filter(({ kind }) => kind === 'logDamaged').length;
-    const counted = `the disk damaged the log, ${damages} times`;
-    const texts = alarms.map(({ kind, text }) => (kind === 'logDamaged' && damages > 1 ? counted : text));
-    return [...new Set(texts)].map((text) => ({ name, sentence: sentenceOf(text) }));
-  });
-  return [...Map.groupBy(said, ({ sentence }) => sentence)].map(
-    ([sentence, nodes]) => `${listed(nodes.map(({ name }) => name))}: ${sentence}`,
+  return [...Map.groupBy(others, ({ condition, part, text }) => `${condition} ${part} ${text[0]}`).values()].map(
+    (same) => {
+      const [first] = same as [Finding];
+      const names = same.flatMap(({ node }) => node?.name ?? []);
+      const part = first.part ? `: ${first.part}` : '';
+      return `${names.length === 0 ? '' : `${listed(names)} ${predicateOf(first, names.length)}${part}. `}${first.text[0]}`;
+    },
   );
-}
-
-export function sentenceOf(text: string): string {
-  const line = withoutLog(text);
-  return line.endsWith('?') ? line : `${line}.`;
-}
-
-/** Keeps the first line, which has the reason. The others are from the node's log. */
-function withoutLog(text: string): string {
-  return (text.split('\n', 1)[0] ?? text).replace(/\.$/, '');
-}
-
-/** A predicate in singular and plural. */
-export interface Reason {
-  readonly one: string;
-  readonly many: string;
-}
-
-const be = (what: string): Reason => ({ one: `is ${what}`, many: `are ${what}` });
-
-const pending = `a write has been pending for more than ${formatDuration(DISK_HANGS_AFTER_MS)}`;
-const hangingDisk: Reason = {
-  one: `is not voting, because its disk hangs: ${pending}`,
-  many: `are not voting, because their disks hang: ${pending}`,
-};
-
-/** A sentence about the voters whose disks hang, unless an injected fault explains it. Empty if there are none. */
-export function hangingDisks({ members }: ClusterStatus): string[] {
-  const names = members
-    .filter(
-      ({ isDiskHanging, standing, disabledBy }) => isDiskHanging && standing === 'voter' && disabledBy.length === 0,
-    )
-    .map(({ name }) => name);
-  return names.length === 0 ? [] : [`${listed(names)} ${names.length === 1 ? hangingDisk.one : hangingDisk.many}.`];
-}
-
-export function reasonOf(member: MemberStatus, status: ClusterStatus): Reason {
-  const [fault] = member.disabledBy;
-  if (fault && member.fresh)
-    return be(`disabled by an injected fault (${faultName(fault.kind)}) until ${timeOf(fault.healsAtUnixMs)}`);
-  if (isMissing(status, member))
-    return {
-      one: 'is not found on its host, which may have been emptied or lack a disk',
-      many: 'are not found on their hosts, which may have been emptied or lack a disk',
-    };
-  if (isSilent(member)) return { one: 'runs but does not answer', many: 'run but do not answer' };
-  if (member.isDiskHanging) return hangingDisk;
-  if (member.sample !== null && !votes(member)) return { one: 'is not voting', many: 'are not voting' };
-  switch (conditionOf(member, status.leader)) {
-    case 'paused':
-      return be(`paused until ${timeOf(member.pausedBy?.healsAtUnixMs ?? 0)}`);
-    case 'stopped':
-      return be('stopped');
-    case 'failed':
-      return failedFor(member.service, status);
-    case 'starting':
-      return reasonOfError(member.service) ?? startingFor(member.service);
-    case 'unknown':
-      return notHeardFor(status.hosts.get(member.hostId)?.failure ?? null, member);
-    case 'minority':
-      return reasonOfMinority(member, status);
-    default:
-      return reasonOfStray(member, status);
-  }
-}
-
-function notHeardFor(failure: Failure | null, { observation }: MemberStatus): Reason {
-  if (failure?.kind === 'notStarted')
-    return be('not reporting, because programs are missing on the host: apply the plan to install them');
-  if (failure !== null && isObstacle(failure)) return be(`not reporting: ${withoutLog(failure.message)}`);
-  if (failure !== null && ['unreachable', 'refused', 'timeout'].includes(failure.kind))
-    return { one: 'is on a host that cannot be reached', many: 'are on hosts that cannot be reached' };
-  return observation === null
-    ? { one: 'has not reported yet', many: 'have not reported yet' }
-    : be('not reporting: state unknown');
-}
-
-/** "14:03:20 UTC", to the nearest second: a deadline is known to some milliseconds. */
-function timeOf(unixMs: number): string {
-  return `${new Date(unixMs + 500).toISOString().slice(11, 19)} UTC`;
-}
-
-function failedFor(service: MemberStatus['service'], status: ClusterStatus): Reason {
-  const way = (nodes: string) => (hasLostMajority(status) ? 'recover the cluster' : `replace the ${nodes}`);
-  if (service?.exitReason === 'dataRefused')
-    return {
-      one: `refuses to start with its data; its log says why. If that cannot be repaired, ${way('node')}`,
-      many: `refuse to start with their data; their logs say why. If that cannot be repaired, ${way('nodes')}`,
-    };
-  if (service?.exitReason === 'superseded')
-    return be('out of service: the cluster was recovered or restored meanwhile');
-  const why = service?.reason ? `: ${withoutLog(service.reason)}` : '';
-  return { one: `has failed${why}`, many: `have failed${why}` };
-}
-
-function startingFor(service: MemberStatus['service']): Reason {
-  if (service?.state !== 'restarting' || service.reason === null) return be('starting');
-  return be(`being restarted: ${withoutLog(service.reason)}`);
-}
-
-function reasonOfStray({ memberSlot }: MemberStatus, { leader, cut }: ClusterStatus): Reason {
-  if (leader === null) return { one: 'takes part in an election', many: 'take part in an election' };
-  return cut.bothWays(memberSlot, leader.memberSlot)
-    ? { one: 'does not follow the leader', many: 'do not follow the leader' }
-    : be('cut off from the leader by an injected fault');
-}
-
-function reasonOfMinority(member: MemberStatus, status: ClusterStatus): Reason {
-  if (isCutByFault(member, status)) return be('cut off by an injected fault');
-  const alive = status.members.filter((one) => one.alive === true && one.standing === 'voter').length;
-  return alive >= status.quorumSize
-    ? be('cut off from the quorum')
-    : { one: 'waits for a quorum', many: 'wait for a quorum' };
-}
-
-/** True if an injected fault cuts it off from another member. */
-export function isCutByFault(member: MemberStatus, status: ClusterStatus): boolean {
-  const self = member.memberSlot;
-  return status.members.some((other) => other.memberSlot !== self && !status.cut.bothWays(self, other.memberSlot));
 }

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { clusterStatusOf, hasQuorum, isServing } from './cluster-status.ts';
+import { clusterStatusOf, isServing } from './cluster-status.ts';
 import { type Change, observedExample } from './observed-example.ts';
 
 const stopped: Change = { service: { state: 'stopped', pid: null }, sample: false };
@@ -23,10 +23,10 @@ it.each([
   [3, 5, true],
 ])('%i nodes of %i are a quorum: %s', (working, voters, isQuorum) => {
   const status = statusOf(working, voters, stopped);
-  expect([isServing(status), hasQuorum(status)]).toEqual([isQuorum, isQuorum]);
+  expect(isServing(status)).toBe(isQuorum);
 });
 
 it('does not know whether one node of three has a quorum with those that do not report', () => {
   const status = statusOf(1, 3, unheard);
-  expect([isServing(status), hasQuorum(status)]).toEqual([null, null]);
+  expect(isServing(status)).toBeNull();
 });

@@ -4,7 +4,8 @@
  */
 import type { Link } from '../../../cluster-node/contract/fault.ts';
 import type { Consequence } from '../../contract/actions.ts';
-import { type ClusterStatus, isSilentPeer, votes } from './cluster-status.ts';
+import type { ClusterStatus } from './cluster-status.ts';
+import { isSilentPeer, votes } from './member-status.ts';
 import { type Impairment, impairmentsOf, unreliableLinks } from './impairments.ts';
 import { type Availability, availabilityOf, CutLinks } from './links.ts';
 import { holdingFaults } from './observed-cluster.ts';

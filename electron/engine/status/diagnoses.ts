@@ -1,218 +1,151 @@
-/** What is wrong with a cluster, where, and what to do. Nodes with the same trouble share one diagnosis. Pure. */
-import { faultName } from '../../../cluster-node/contract/fault.ts';
-import { formatDuration, listed } from '../../../cluster-node/contract/wording.ts';
-import { type Diagnosis, diagnosisKinds } from '../../contract/diagnoses.ts';
+/** The judge's findings as diagnoses: what is wrong, where, and what to do. Nodes with the same trouble share one. Pure. */
+import { diagnosisKinds } from '../../../cluster-node/contract/conditions.ts';
+import { listed } from '../../../cluster-node/contract/wording.ts';
+import { predicateOf } from '../../../cluster-node/judgement/headline.ts';
+import { type ConditionName, conditions, type Finding, isOfChange } from '../../../cluster-node/judgement/judge.ts';
+import { wayToRenew } from '../../contract/certificates.ts';
+import type { Diagnosis } from '../../contract/diagnoses.ts';
 import type { Remedy } from '../../contract/remedies.ts';
-import type { Runbook } from '../../contract/runbooks.ts';
-import { type Advice, advice, joined, remediesOf, textOf } from './advice.ts';
-import { runbookFor } from '../../../cluster-node/judgement/client-words.ts';
-import { clientsOf, hasClientFault, isInjected } from './clients-view.ts';
-import { certificatesOf, sentenceOf } from './cluster-health.ts';
-import type { ClusterStatus, MemberStatus } from './cluster-status.ts';
-import { findingsOf, type NodeFinding, type NodeKind } from './node-findings.ts';
+import { type Advice, advice, joined, remediesOf, seeLog, textOf } from './advice.ts';
+import { hasClientFault, isInjected } from './clients-view.ts';
+import type { ClusterStatus } from './cluster-status.ts';
+import type { MemberStatus } from './member-status.ts';
+import {
+  adviceUnder,
+  adviceWhileCutOff,
+  adviceWhileDown,
+  adviceWhileMissing,
+  adviceWhileUnreported,
+} from './next-steps.ts';
+import { isCutByFault, type Reason, reasonOf, sentenceOf } from './node-words.ts';
 import { holdingFaults } from './observed-cluster.ts';
+import { verdictOf } from './verdict.ts';
 
-/** The nodes that have a trouble. `nodes`, `hosts` and `ports` are lists in words. */
-interface Where {
-  readonly cluster: string;
-  readonly nodes: string;
-  readonly hosts: string;
-  readonly ports: string;
-  /** One remedy for each node. */
-  readonly each: (kind: Remedy['kind']) => Remedy[];
+/** A finding at a node, with what only the console knows of it. */
+interface AtNode {
+  readonly condition: ConditionName;
+  readonly member: MemberStatus;
+  /** What follows the names of the nodes. */
+  readonly reason: Reason;
+  /** It goes before the advice of the condition's row. */
+  readonly advice: Advice | null;
 }
 
-const runbook = (name: Runbook): Remedy => ({ kind: 'readRunbook', runbook: name });
-const start = ({ nodes, each }: Where) => advice(`Start ${nodes}.`, ...each('startNode'));
-const seeLog = ({ nodes, each }: Where) => advice(`See the log of ${nodes}.`, ...each('showLog'));
-const heal = ({ cluster }: Pick<Where, 'cluster'>) =>
-  advice('Heal it, or wait until it ends by itself.', { kind: 'healFaults', cluster });
-
-const ofKind: Readonly<Record<NodeKind, readonly [Diagnosis['level'], (where: Where) => Advice]>> = {
-  frozen: ['bad', ({ nodes, each }) => advice(`Restart ${nodes}.`, ...each('restartNode'))],
-  failed: ['bad', start],
-  stopped: ['warn', start],
-  notReporting: [
-    'bad',
-    ({ hosts, each }) =>
-      advice(`Check power, network and SSH of ${hosts}.`, ...each('showHost'), runbook('disk-or-host-dead')),
-  ],
-  diskFull: [
-    'bad',
-    ({ hosts, each }) =>
-      advice(
-        `Free some space on ${hosts}, or move the data to a larger disk.`,
-        ...each('showHost'),
-        ...each('moveNode'),
-        runbook('disk-full'),
-      ),
-  ],
-  diskHangs: [
-    'bad',
-    ({ hosts, each }) =>
-      advice(
-        `Check the disk of ${hosts}. If it is dead, replace the node.`,
-        ...each('showHost'),
-        ...each('replaceNode'),
-        runbook('disk-or-host-dead'),
-      ),
-  ],
-  cutOff: [
-    'bad',
-    ({ hosts, each }) =>
-      advice(`Check the network and the firewalls between ${hosts} and the other hosts.`, ...each('showHost')),
-  ],
-  quotaReached: ['bad', seeLog],
-  alarmActivated: ['bad', seeLog],
-  portBlocked: [
-    'bad',
-    ({ cluster, hosts, ports, each }) =>
-      advice(
-        `Open port ${ports} in the firewall of ${hosts}.`,
-        ...each('showHost'),
-        { kind: 'unwatchPorts', cluster },
-        runbook('clients-not-served'),
-      ),
-  ],
-  injectedFault: ['warn', heal],
-  alarm: ['warn', seeLog],
-  diskSlow: [
-    'warn',
-    ({ hosts, each }) =>
-      advice(
-        `Find what slows the disk of ${hosts}, or move the data to a faster one.`,
-        ...each('showHost'),
-        ...each('moveNode'),
-      ),
-  ],
-};
+/** These remedies are about the cluster, whichever node they are for. */
+const OF_CLUSTER: ReadonlySet<Remedy['kind']> = new Set(['healFaults', 'unwatchPorts', 'showClients']);
 
 export function diagnosesOf(status: ClusterStatus): Diagnosis[] {
-  const { lifecycle } = status.cluster;
-  if (status.isNew || lifecycle === 'provisioning' || lifecycle === 'destroying') return [];
-  const { blocked, others } = ofClients(status);
-  const findings = [...status.members.flatMap((member) => findingsOf(member, status)), ...blocked];
-  const ofNodes = [...Map.groupBy(findings, ({ kind, reason }) => `${kind} ${reason.many}`).values()].map((group) =>
-    together(group, status),
+  if (status.isNew || status.cluster.lifecycle === 'destroying') return [];
+  const findings = verdictOf(status).findings.filter(({ condition }) => conditions[condition].diagnosis);
+  const atNodes = findings.flatMap((finding) => atNode(finding, status) ?? []);
+  const groups = Map.groupBy(atNodes, ({ condition, reason }) => `${condition} ${reason.many}`);
+  const undos = ofFailedUndos(status);
+  const areFaultsTold =
+    atNodes.some(({ condition }) => condition === 'faultInjected') ||
+    undos.length === holdingFaults(status.faults).length;
+  const ofCluster = findings.filter(
+    ({ node, condition }) => !node && !(condition === 'faultInjected' && areFaultsTold),
   );
-  const faults = ofNodes.some(({ kind }) => kind === 'injectedFault') ? [] : ofFaults(status);
-  return [...ofCertificates(status), ...ofNodes, ...others, ...ofFailedUndos(status), ...faults].sort(
-    (a, b) => diagnosisKinds.indexOf(a.kind) - diagnosisKinds.indexOf(b.kind),
-  );
-}
-
-function together(group: readonly NodeFinding[], status: ClusterStatus): Diagnosis {
-  const [{ kind, reason }] = group as [NodeFinding];
-  const members = [...new Set(group.map(({ member }) => member))];
-  const where = whereOf(members, status);
-  const [level, usual] = ofKind[kind];
-  const own = [...new Map(group.flatMap((one) => (one.advice ? [[textOf(one.advice), one.advice]] : []))).values()];
-  const isAll = members.length > 1 && members.length === status.members.length;
-  const subject = isAll ? `All ${members.length} nodes` : `${where.nodes} on ${where.hosts}`;
-  const figure = kind === 'diskSlow' ? `: the median sync takes ${formatDuration(slowestSyncMs(members))}` : '';
-  const cause = sentenceOf(`${subject} ${members.length === 1 ? reason.one : reason.many}${figure}`);
-  return diagnosis({ kind, level, cause }, members, own.length > 0 ? joined(own) : usual(where));
-}
-
-function slowestSyncMs(members: readonly MemberStatus[]): number {
-  return Number(Math.max(...members.map(({ observation }) => observation?.slowSyncMs ?? 0)).toPrecision(2));
-}
-
-function whereOf(members: readonly MemberStatus[], { cluster: { name: cluster }, hosts }: ClusterStatus): Where {
-  const hostOf = ({ hostId }: MemberStatus) => hosts.get(hostId)?.name ?? hostId;
-  const all = (part: (member: MemberStatus) => string) => listed([...new Set(members.map(part))]);
-  return {
-    cluster,
-    nodes: all(({ name }) => name),
-    hosts: all(hostOf),
-    ports: all(({ clientPort }) => String(clientPort)),
-    each: (kind) => members.map((member) => ({ kind, cluster, node: member.name, host: hostOf(member) })),
-  };
-}
-
-function diagnosis(
-  said: Pick<Diagnosis, 'kind' | 'level' | 'cause'>,
-  members: readonly MemberStatus[],
-  next: Advice,
-): Diagnosis {
-  return { ...said, nodeIds: members.map(({ nodeId }) => nodeId), nextStep: textOf(next), ...remediesOf([next]) };
-}
-
-function ofCertificates(status: ClusterStatus): Diagnosis[] {
-  const { members, nowUnixMs, certificatesExpireAtUnixMs: endUnixMs } = status;
-  const [warning] = certificatesOf(status);
-  if (warning === undefined || endUnixMs === null) return [];
-  const next = advice('Replace the certificates.', ...(remediesOf([warning]).remedies ?? []));
-  if (endUnixMs >= nowUnixMs)
-    return [diagnosis({ kind: 'certificatesExpiring', level: 'warn', cause: textOf(warning) }, [], next)];
-  const expired = members.filter(
-    ({ sample }) => sample?.certificates && sample.certificates.expireAtUnixMs < nowUnixMs,
-  );
-  const owners = expired.length === 0 ? 'on this computer' : `of ${whereOf(expired, status).nodes}`;
-  const cause = `The certificates ${owners} expired on ${new Date(endUnixMs).toISOString().slice(0, 10)}: new connections fail.`;
   return [
-    diagnosis(
-      { kind: 'certificatesExpired', level: 'bad', cause },
-      expired,
-      joined([next, advice('No data is lost.', runbook('certificates-expired'))]),
-    ),
-  ];
+    ...[...groups.values()].map((group) => together(group, status)),
+    ...undos,
+    ...ofCluster.map((finding) => atCluster(finding, status)),
+  ].sort((a, b) => diagnosisKinds.indexOf(a.kind) - diagnosisKinds.indexOf(b.kind));
 }
 
-const portReasons = {
-  injected: {
-    one: 'is cut off from clients by an injected fault',
-    many: 'are cut off from clients by an injected fault',
-  },
-  dropped: {
-    one: 'cannot be reached by clients: its client port is blocked, and connections time out',
-    many: 'cannot be reached by clients: their client ports are blocked, and connections time out',
-  },
-  rejected: {
-    one: 'cannot be reached by clients: connections to its client port are refused',
-    many: 'cannot be reached by clients: connections to their client ports are refused',
-  },
-};
+/** The advice of a condition's row, with the names of these nodes. */
+export function adviceFor(condition: ConditionName, members: readonly MemberStatus[], status: ClusterStatus): Advice {
+  const { advice: say, remedies = [], runbook, incident } = conditions[condition];
+  const cluster = status.cluster.name;
+  const each = (kind: Remedy['kind']): Remedy[] =>
+    OF_CLUSTER.has(kind)
+      ? [{ kind, cluster }]
+      : members.map((member) => ({ kind, cluster, node: member.name, host: hostOf(member, status) }));
+  return advice(
+    say?.(placesOf(members, status)) ?? '',
+    ...(incident?.[0] === 'certificates' ? [wayToRenew(cluster, status.keys)] : remedies.flatMap(each)),
+    ...(runbook ? [{ kind: 'readRunbook', runbook } as const] : []),
+  );
+}
 
-/** Without the findings that alarms, disks and the dates of the certificates explain. */
-function ofClients(status: ClusterStatus): { blocked: NodeFinding[]; others: Diagnosis[] } {
-  const { findings, reasons, state } = clientsOf(status);
-  const hasExpired = (status.certificatesExpireAtUnixMs ?? Number.POSITIVE_INFINITY) < status.nowUnixMs;
-  const blocked: NodeFinding[] = [];
-  const others: Diagnosis[] = [];
-  for (const [at, finding] of findings.entries()) {
-    const { kind, memberSlots } = finding;
-    const members = status.members.filter(({ memberSlot }) => memberSlots.includes(memberSlot));
-    if (kind === 'dropped' || kind === 'rejected')
-      blocked.push(
-        ...members.map(
-          (member): NodeFinding =>
-            hasClientFault(member, status)
-              ? { kind: 'injectedFault', member, reason: portReasons.injected }
-              : { kind: 'portBlocked', member, reason: portReasons[kind] },
-        ),
-      );
-    else if (kind !== 'putsRefused' && !(hasExpired && (kind === 'expired' || kind === 'handshake'))) {
-      const next = isInjected(finding, status)
-        ? advice('Heal the injected fault, or wait until it ends by itself.', {
-            kind: 'healFaults',
-            cluster: status.cluster.name,
-          })
-        : advice(
-            'Find the clients that fail, and their errors.',
-            { kind: 'showClients', cluster: status.cluster.name },
-            runbook(runbookFor(finding)),
-          );
-      others.push(
-        diagnosis(
-          { kind: 'clientsFail', level: state === 'stopped' ? 'bad' : 'warn', cause: reasons[at] ?? '' },
-          [],
-          next,
-        ),
-      );
-    }
-  }
-  return { blocked, others };
+/** null: it is not about a member, or a running change has caused it. */
+function atNode(finding: Finding, status: ClusterStatus): AtNode | null {
+  const { condition, node, alarm } = finding;
+  const member = status.members.find(({ nodeId }) => nodeId === node?.nodeId);
+  if (member === undefined || member.standing === 'outside' || isOfChange(finding, verdictOf(status).situation))
+    return null;
+  // A node cannot tell an injected fault from a real one, so its own words would mislead.
+  const injected = injectedReason(finding, member, status);
+  if (injected !== null) return { condition: 'faultInjected', member, reason: injected, advice: null };
+  if (alarm)
+    return {
+      condition,
+      member,
+      reason: reasonIn(finding),
+      advice: condition === 'diskFull' ? null : adviceUnder(status, member, alarm),
+    };
+  const works = status.working.includes(member.memberSlot) || finding.ofClients !== undefined;
+  const reason =
+    works || condition === 'nodeCutOff' || condition === 'diskSlow' ? reasonIn(finding) : reasonOf(member, status);
+  return { condition, member, reason, advice: ownAdvice(finding, member, status) };
+}
+
+function injectedReason({ condition, node }: Finding, member: MemberStatus, status: ClusterStatus): Reason | null {
+  const by = (what: string) => ({ one: `is ${what} by an injected fault`, many: `are ${what} by an injected fault` });
+  if (node?.isDisabled && member.fresh) return reasonOf(member, status);
+  if (condition === 'portBlocked') return hasClientFault(member, status) ? by('cut off from clients') : null;
+  if (conditions[condition].diagnosis?.[0] === 'cutOff') return isCutByFault(member, status) ? by('cut off') : null;
+  const holdsFault = holdingFaults(status.faults).some(({ nodes }) =>
+    nodes.some(({ nodeId }) => nodeId === member.nodeId),
+  );
+  return condition === 'diskSlow' && holdsFault ? by('slowed') : null;
+}
+
+function reasonIn(finding: Finding): Reason {
+  const { alarm, condition, text } = finding;
+  if (alarm && conditions[condition].diagnosis?.[0] === 'alarm')
+    return { one: `reports: ${alarm.text}`, many: `report: ${alarm.text}` };
+  const more = alarm || condition === 'nodeCutOff' ? '' : `: ${text[0].charAt(0).toLowerCase()}${text[0].slice(1)}`;
+  return { one: `${predicateOf(finding, 1)}${more}`, many: `${predicateOf(finding, 2)}${more}` };
+}
+
+function ownAdvice({ condition, node }: Finding, member: MemberStatus, status: ClusterStatus): Advice | null {
+  if (condition === 'nodeMissing') return adviceWhileMissing(status, member);
+  if (node?.absence === 'exited' || node?.absence === 'stopped')
+    return (
+      adviceWhileDown(status, member, member.service?.exitReason) ??
+      (member.service?.state === 'restarting' ? seeLog({ cluster: status.cluster.name, node: member.name }) : null)
+    );
+  if (conditions[condition].diagnosis?.[0] === 'cutOff') return adviceWhileCutOff(status, member);
+  return member.fresh ? null : adviceWhileUnreported(status, member);
+}
+
+function together(group: readonly AtNode[], status: ClusterStatus): Diagnosis {
+  const [{ condition, reason }] = group as [AtNode];
+  const members = [...new Set(group.map(({ member }) => member))];
+  const { nodes, hosts } = placesOf(members, status);
+  const own = new Map(group.flatMap((one) => (one.advice ? [[textOf(one.advice), one.advice]] : [])));
+  const others = group.filter((one) => one.advice === null).map(({ member }) => member);
+  const next = joined([
+    ...own.values(),
+    ...(others.length > 0 ? [adviceFor(condition, [...new Set(others)], status)] : []),
+  ]);
+  const isAll = members.length > 1 && members.length === status.members.length;
+  const subject = isAll ? `All ${members.length} nodes` : `${nodes} on ${hosts}`;
+  return diagnosis(condition, {
+    cause: sentenceOf(`${subject} ${members.length === 1 ? reason.one : reason.many}`),
+    members,
+    next,
+  });
+}
+
+function atCluster({ condition, text: [cause], ofClients }: Finding, status: ClusterStatus): Diagnosis {
+  const hasExpired = ({ sample }: MemberStatus) =>
+    (sample?.certificates?.expireAtUnixMs ?? Infinity) < status.nowUnixMs;
+  const members = condition === 'certificatesExpired' ? status.members.filter(hasExpired) : [];
+  const next = adviceFor(ofClients && isInjected(ofClients, status) ? 'faultInjected' : condition, members, status);
+  const isOutage = ofClients && verdictOf(status).situation.clients.state === 'stopped';
+  return { ...diagnosis(condition, { cause, members, next }), ...(isOutage && { level: 'bad' }) };
 }
 
 /** Waiting does not end these. */
@@ -221,20 +154,34 @@ function ofFailedUndos({ faults, cluster }: ClusterStatus): Diagnosis[] {
     if (!command?.failure) return [];
     const cause = `${title} may still be in effect. ${command.failure.message}`;
     const next = advice(command.failure.nextStep, { kind: 'healFaults', cluster: cluster.name });
-    return diagnosis({ kind: 'injectedFault', level: 'warn', cause }, [], next);
+    return diagnosis('faultInjected', { cause, members: [], next });
   });
 }
 
-/** For faults that keep no node from working. */
-function ofFaults({ faults, cluster }: ClusterStatus): Diagnosis[] {
-  const names = [
-    ...new Set(
-      holdingFaults(faults)
-        .filter(({ command }) => !command?.failure)
-        .map(({ kind }) => faultName(kind)),
-    ),
-  ];
-  if (names.length === 0) return [];
-  const cause = `An injected fault is active: ${listed(names)}.`;
-  return [diagnosis({ kind: 'injectedFault', level: 'warn', cause }, [], heal({ cluster: cluster.name }))];
+function diagnosis(
+  condition: ConditionName,
+  { cause, members, next }: { cause: string; members: readonly MemberStatus[]; next: Advice },
+): Diagnosis {
+  const [kind, level] = conditions[condition].diagnosis ?? ['alarm', 'warn'];
+  return {
+    kind,
+    level,
+    cause,
+    nodeIds: members.map(({ nodeId }) => nodeId),
+    nextStep: textOf(next),
+    ...remediesOf([next]),
+  };
+}
+
+function placesOf(members: readonly MemberStatus[], status: ClusterStatus) {
+  const all = (part: (member: MemberStatus) => string) => listed([...new Set(members.map(part))]);
+  return {
+    nodes: all(({ name }) => name),
+    hosts: all((member) => hostOf(member, status)),
+    ports: all(({ clientPort }) => String(clientPort)),
+  };
+}
+
+function hostOf({ hostId }: MemberStatus, { hosts }: ClusterStatus): string {
+  return hosts.get(hostId)?.name ?? hostId;
 }

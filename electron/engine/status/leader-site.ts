@@ -4,7 +4,8 @@ import { formatDuration, listed } from '../../../cluster-node/contract/wording.t
 import { type Labelled, labelOf } from '../../contract/labels.ts';
 import type { LeaderSiteView } from '../../contract/survival.ts';
 import { type Advice, advice, remediesOf, textOf } from './advice.ts';
-import type { ClusterStatus, MemberStatus } from './cluster-status.ts';
+import type { ClusterStatus } from './cluster-status.ts';
+import type { MemberStatus } from './member-status.ts';
 
 export function isInLeaderSite({ cluster, hosts }: ClusterStatus, { hostId }: MemberStatus): boolean {
   const site = cluster.settings?.leaderSite;

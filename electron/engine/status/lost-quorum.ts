@@ -1,7 +1,8 @@
 /** Whether a cluster may have lost its quorum for good, and what to do then. Pure. */
 
 import { type Advice, advice } from './advice.ts';
-import { type ClusterStatus, isServing, type MemberStatus } from './cluster-status.ts';
+import { type ClusterStatus, isServing } from './cluster-status.ts';
+import type { MemberStatus } from './member-status.ts';
 import { unfinishedGeneration } from './unfinished-order.ts';
 
 /** True for a voter that was installed, and whose host reports without it. */

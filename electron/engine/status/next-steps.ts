@@ -4,9 +4,10 @@ import type { ExitReason } from '../../../cluster-node/contract/exit-codes.ts';
 import { wayToRenew } from '../../contract/certificates.ts';
 import type { FailureKind } from '../../contract/failure-kinds.ts';
 import type { Remedy } from '../../contract/remedies.ts';
-import type { Runbook } from '../../contract/runbooks.ts';
+import type { Runbook } from '../../../cluster-node/contract/runbooks.ts';
 import { type Advice, advice, textOf } from './advice.ts';
-import type { ClusterStatus, MemberStatus } from './cluster-status.ts';
+import type { ClusterStatus } from './cluster-status.ts';
+import type { MemberStatus } from './member-status.ts';
 import { sayUnfinishedReseed, unfinishedGeneration, unfinishedReseed } from './unfinished-order.ts';
 import { hasLostMajority, isMissing } from './lost-quorum.ts';
 import { type Refusing, wayOut } from './refused-data.ts';
@@ -58,7 +59,8 @@ const recover = ({ cluster, node }: Refusing) =>
     { kind: 'recoverCluster', cluster },
   );
 
-function whenMissing(names: Refusing, status: ClusterStatus): Advice {
+export function adviceWhileMissing(status: ClusterStatus, member: MemberStatus): Advice {
+  const names = namesOf(status, member);
   const mount = `If a disk of ${names.host} is not mounted, mount it.`;
   return hasLostMajority(status)
     ? advice(`${mount} Otherwise recover the cluster.`, { kind: 'recoverCluster', cluster: names.cluster })
@@ -167,7 +169,7 @@ export function nextStepsOf(status: ClusterStatus): Advice[] {
 
 function stepsFor(member: MemberStatus, status: ClusterStatus): Advice[] {
   const { service, sample } = member;
-  if (isMissing(status, member)) return [whenMissing(namesOf(status, member), status)];
+  if (isMissing(status, member)) return [adviceWhileMissing(status, member)];
   const exit =
     service === null || service.state === 'running' ? null : adviceWhileDown(status, member, service.exitReason);
   if (exit !== null) return [exit];

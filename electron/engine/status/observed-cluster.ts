@@ -10,6 +10,7 @@ import type { Generation } from '../../../cluster-node/contract/generation.ts';
 import type { NodeAddresses } from '../../../cluster-node/contract/node-addresses.ts';
 import type { MemberAddress } from '../../../cluster-node/contract/node-config.ts';
 import type { NodeSample, ServiceState } from '../../../cluster-node/contract/sample.ts';
+import type { Evidence } from '../../../cluster-node/judgement/evidence.ts';
 import type { HostNetwork } from '../../contract/host-network.ts';
 import type { Labelled } from '../../contract/labels.ts';
 import type { ConsolePath } from '../../../cluster-node/contract/client-service.ts';
@@ -124,6 +125,9 @@ export interface FleetHost extends HostNetwork {
   readonly port: number;
 }
 
+/** What the open incidents know that one moment does not show. */
+export type Trends = Required<Pick<Evidence, 'slowCommits' | 'recurring'>>;
+
 export interface ObservedCluster {
   readonly nowUnixMs: number;
   readonly cluster: ClusterDesired;
@@ -141,6 +145,11 @@ export interface ObservedCluster {
   readonly leaderSinceUnixMs: number | null;
   /** The paths from this console to the client ports. */
   readonly consoleProbes?: readonly ConsolePath[];
+  /** The title of the change that this console is making. */
+  readonly runningChange?: string | undefined;
+  /** This console has lately stood still. */
+  readonly isConsoleSlow?: boolean;
+  readonly trends?: Trends | undefined;
   /** This console is creating the cluster. */
   readonly isNew?: boolean;
   /** When the first certificate expires. null: unknown. */

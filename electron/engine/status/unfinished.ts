@@ -1,6 +1,7 @@
 /** Changes of a cluster that were started and not finished, each with the way to finish it. Pure. */
 import { type Advice, advice } from './advice.ts';
-import type { ClusterStatus, MemberStatus } from './cluster-status.ts';
+import type { ClusterStatus } from './cluster-status.ts';
+import type { MemberStatus } from './member-status.ts';
 import { sayLaterGeneration, sayRival } from './generations.ts';
 import { sayLaterAuthority, underLaterAuthority, unfinishedKeys } from './keys-state.ts';
 import type { MemberDesired } from './observed-cluster.ts';
@@ -17,7 +18,7 @@ export function unfinishedBesideKeys(status: ClusterStatus): Advice[] {
   return behind.length > 0 ? behind : [...unfinishedSetup(status), ...unfinishedMembers(status)];
 }
 
-function sayBehind(status: ClusterStatus): Advice[] {
+export function sayBehind(status: ClusterStatus): Advice[] {
   const later = underLaterAuthority(status.members, status.keys);
   if (later === undefined) return sayLaterGeneration(status);
   return [sayLaterAuthority(status.cluster.name, status.hosts.get(later.hostId)?.name)];

@@ -16,11 +16,10 @@ import {
   type ClusterStatus,
   clusterStatusOf,
   conditionOf,
-  hasQuorum,
   headOf,
-  type MemberStatus,
   writesPerSecondOf,
 } from './cluster-status.ts';
+import type { MemberStatus } from './member-status.ts';
 import { diagnosesOf } from './diagnoses.ts';
 import { leaderSiteOf } from './leader-site.ts';
 import { hasLostMajority } from './lost-quorum.ts';
@@ -28,9 +27,12 @@ import { maintenanceCautions, maintenanceOf } from './maintenance.ts';
 import { nextStepsOf } from './next-steps.ts';
 import { FRESH_MS, isObstacle, type ObservedCluster } from './observed-cluster.ts';
 import { sayDamagedKeys, underLaterAuthority } from './keys-state.ts';
+import { ownChangeOf } from './own-change.ts';
 import { survivalNow } from './survival.ts';
 import { unfinishedOf } from './unfinished.ts';
 import { hasUnrecordedMembers, sayUnmanaged } from './unmanaged.ts';
+import { verdictOf } from './verdict.ts';
+import { wayOutOf } from './way-out.ts';
 
 export interface HostObservation {
   readonly sample: HostSample;
@@ -109,7 +111,6 @@ export function clusterView(observed: ObservedCluster): ClusterView {
   // The cluster's median cannot be computed from the nodes' medians. So this shows the median of the busiest node, and
   // the highest 99th percentile.
   const busiest = samples.toSorted((a, b) => b.commitLatency.count - a.commitLatency.count)[0];
-  const health = healthOf(status);
   const alerts = alertsOf(status);
   const maintenance = maintenanceOf(status);
   const cautions = [
@@ -121,7 +122,11 @@ export function clusterView(observed: ObservedCluster): ClusterView {
   ];
   const survival = survivalNow(status);
   const leaderSite = leaderSiteOf(status);
-  const unfinished = [...unfinishedOf(status), ...sayUnmanaged(status), ...sayDamagedKeys(status)];
+  const unfinished = [
+    ...(status.runningChange ? [] : unfinishedOf(status)),
+    ...sayUnmanaged(status),
+    ...sayDamagedKeys(status),
+  ];
   return {
     clusterId: cluster.clusterId,
     name: cluster.name,
@@ -135,9 +140,7 @@ export function clusterView(observed: ObservedCluster): ClusterView {
     settings: cluster.settings ?? {},
     ...(cluster.duties?.proxy && { proxy: cluster.duties.proxy }),
     ...(cluster.lastApplied && { lastApplied: cluster.lastApplied }),
-    health: { ...health, ...remediesOf([{ remedies: repairsOf(status) }, health]) },
-    clients: clientsOf(status),
-    diagnoses: diagnosesOf(status),
+    ...verdictView(status),
     quorum: quorumView(status),
     leader: leaderView(status),
     writesPerSecond: writesPerSecondOf(status),
@@ -165,6 +168,20 @@ export function clusterView(observed: ObservedCluster): ClusterView {
     ...(hasUnrecordedMembers(status) && { hasUnrecordedMembers: true }),
     ...(hasLostMajority(status) && { hasLostMajority: true }),
     leaving: observed.leaving.map(({ nodeId, name, hostId }) => ({ nodeId, name, hostId })),
+  };
+}
+
+function verdictView(
+  status: ClusterStatus,
+): Pick<ClusterView, 'health' | 'clients' | 'diagnoses' | 'wayOut' | 'change'> {
+  const [health, diagnoses, change] = [healthOf(status), diagnosesOf(status), ownChangeOf(status)];
+  const wayOut = wayOutOf(status, diagnoses);
+  return {
+    health: { ...health, ...remediesOf([{ remedies: status.runningChange ? [] : repairsOf(status) }, health]) },
+    clients: clientsOf(status),
+    diagnoses,
+    ...(wayOut && { wayOut }),
+    ...(change && { change: { state: change.state, text: textOf(change.advice), ...remediesOf([change.advice]) } }),
   };
 }
 
@@ -213,7 +230,7 @@ function quorumView(status: ClusterStatus): ClusterView['quorum'] {
     voters: status.voters.length,
     size: status.quorumSize,
     working,
-    tolerates: hasQuorum(status) === null ? null : working - status.quorumSize,
+    tolerates: verdictOf(status).situation.quorum.hasQuorum === null ? null : working - status.quorumSize,
   };
 }
 

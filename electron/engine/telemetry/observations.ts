@@ -42,13 +42,15 @@ export class Observations {
     if (this.#listed.get(hostId)?.nodeIds.join() !== nodeIds.join())
       this.#listed.set(hostId, { nodeIds, sinceUnixMs: atUnixMs });
     this.#hosts.set(hostId, { sample: sample.host, observedAtUnixMs: atUnixMs });
-    for (const { service, node } of sample.nodes) {
+    for (const { service, node, isMute } of sample.nodes) {
       // The sample is older than the answer to a call.
       if (atUnixMs <= (this.#answeredAtUnixMs.get(service.nodeId) ?? 0)) continue;
+      // A command that has just started has never heard the node that is frozen.
+      const { answeredPid = isMute ? service.pid : null } = this.#nodes.get(service.nodeId) ?? {};
       this.#nodes.set(service.nodeId, {
         service,
         sample: node,
-        answeredPid: node?.pid ?? this.#nodes.get(service.nodeId)?.answeredPid ?? null,
+        answeredPid: node?.pid ?? answeredPid,
         observedAtUnixMs: atUnixMs,
         ...this.#rates(service.nodeId, node, sample.capturedAtUnixMs),
         ...(node && { isDiskHanging: this.#isDiskHanging(node, atUnixMs), ...this.#slowSync(node) }),

@@ -1,8 +1,7 @@
 /** Tells from a node's successive samples whether its disk is slow. Pure. */
+import { SLOW_SYNC_MS } from '../../../cluster-node/contract/conditions.ts';
 import type { Latency } from '../../../cluster-node/contract/sample.ts';
 
-/** A hard disk takes about 10 ms. */
-const SLOW_MS = 50;
 /** One slow second says nothing about the next. */
 const SLOW_SAMPLES = 3;
 /** After this many samples without a sync, the speed of the disk is unknown. */
@@ -22,7 +21,7 @@ export function slowSyncsOf(before: SlowSyncs | null, { p50Ms }: Latency): SlowS
     return before === null || before.idleSamples >= IDLE_SAMPLES
       ? null
       : { ...before, idleSamples: before.idleSamples + 1 };
-  return p50Ms < SLOW_MS ? null : { samples: (before?.samples ?? 0) + 1, idleSamples: 0, tookMs: p50Ms };
+  return p50Ms < SLOW_SYNC_MS ? null : { samples: (before?.samples ?? 0) + 1, idleSamples: 0, tookMs: p50Ms };
 }
 
 /** The field of an observation. Empty unless the disk has been slow for long enough. */

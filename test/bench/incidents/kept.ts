@@ -6,7 +6,7 @@ import { type Facts, nodeRecordingSchema } from '../../../electron/contract/caus
 import { thresholdsSchema } from '../../../electron/contract/incidents.ts';
 import type { ClusterView } from '../../../electron/contract/model.ts';
 import { explain } from '../../../electron/engine/causes/pure/explain.ts';
-import { ClusterJudge } from '../../../cluster-node/judgement/cluster-judge.ts';
+import { ClusterTrend } from '../../../cluster-node/judgement/cluster-trend.ts';
 import { IncidentLog } from '../../../electron/engine/incidents/pure/incident-log.ts';
 import { replay } from '../../../electron/engine/incidents/pure/replay.ts';
 import type { Testbed } from './testbed.ts';
@@ -40,9 +40,9 @@ export async function* keptIn(folder: string): AsyncGenerator<Trial> {
     const { clusterId, heartbeatMs, electionTimeoutMs } = cluster;
     const { fromUnixMs, toUnixMs } = trial.explanation;
     const facts: Facts = { clusterId, fromUnixMs, toUnixMs, heartbeatMs, electionTimeoutMs, nodes, faults, acts: [] };
-    const judge = new ClusterJudge(cluster, null);
+    const trend = new ClusterTrend(null);
     const thresholds = thresholdsSchema.parse({});
-    const found = replay({ facts: { ...facts, toUnixMs: trial.whole.toUnixMs }, cluster, judge, thresholds });
+    const found = replay({ facts: { ...facts, toUnixMs: trial.whole.toUnixMs }, cluster, trend, thresholds });
     const incidents = trial.glances === null ? new IncidentLog(found).incidents : trial.incidents;
     yield { ...trial, incidents, explanation: explain({ ...facts, incidents: [...incidents] }) };
   }

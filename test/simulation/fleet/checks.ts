@@ -24,6 +24,8 @@ interface AcceptedLoss extends Loss {
 }
 
 export class Checks {
+  /** Whether outages are put down to commands. */
+  isWatching = true;
   readonly #world: World;
   readonly #losses: AcceptedLoss[] = [];
   /** When each generation was first seen to have served. */
@@ -75,6 +77,7 @@ export class Checks {
 
   /** Call it after each event. */
   watch(): void {
+    if (!this.isWatching) return;
     const { scheduler, nodes, story, hostFailedAtMs } = this.#world;
     const { nowMs } = scheduler;
     if (nodes.world.network.processes.size === this.#seen.running.length && nowMs < this.#seen.atMs + LOOK_EVERY_MS)

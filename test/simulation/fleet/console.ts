@@ -59,6 +59,10 @@ export class SimulatedConsole {
     this.#engine = this.#process.run(() => startEngine(parts, this.#process));
   }
 
+  get fleet() {
+    return this.#engine.fleet;
+  }
+
   get isAlive(): boolean {
     return this.#process.isAlive;
   }
@@ -136,7 +140,7 @@ function startEngine({ name, world, watcher, release }: ConsoleParts, process: V
     calls: createRouterClient(handlers),
   });
   const calls = createRouterClient(os.use(answerFailures).router({ ...handlers, clusterFiles }));
-  return { calls, store, operations: control.shared.operations };
+  return { calls, store, fleet: control.fleet, operations: control.shared.operations };
 }
 
 function noSsh(): never {

@@ -2,6 +2,7 @@
  * The guards that keep commands from losing writes or stopping a cluster, each switched off. The simulator must find the
  * harm of each by itself. Where several guards cover one another, a control switches all of them off.
  */
+import { quorumOf } from '../../../cluster-node/judgement/quorum.ts';
 import { ClientPort } from '../../../cluster-node/runtime/clients/client-port.ts';
 import { FormerQuorum } from '../../../cluster-node/runtime/members/former-quorum.ts';
 import { checkSupersededNote } from '../../../cluster-node/storage/superseded.ts';
@@ -38,6 +39,12 @@ export const FLEET_CONTROLS: Readonly<Record<string, () => (() => void)[]>> = {
     swap<typeof stopVoter>(stopVoter, () => stopAtOnce),
   ],
   stopsWithoutTurn: () => [swap<typeof stopVoter>(stopVoter, () => stopWithoutTurn)],
+  outageCalledUnknown: () => [
+    swap(quorumOf, (real) => (known) => {
+      const found = real(known);
+      return { ...found, hasQuorum: found.hasQuorum || null };
+    }),
+  ],
   conflictsIgnored: () => [swap(isConflict, () => () => false)],
   returnedMajorityIgnored: () => [
     swap(refuseReturned, () => async () => undefined),

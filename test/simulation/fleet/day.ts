@@ -6,10 +6,12 @@ import type { Checks } from './checks.ts';
 import { drawCommand, type Theme } from './commands.ts';
 import { type Backup, backUp, recover } from './data-orders.ts';
 import { drawHabits, type Habits } from './habits.ts';
+import { Incident } from './incident.ts';
 import { type Mishaps, Operator, type Point } from './operator.ts';
 import { differsBy, type Order, type Seat } from './order.ts';
 import * as order from './orders.ts';
 import { orderFor, remediesIn } from './remedies.ts';
+import { watchVerdicts } from './verdicts.ts';
 import { CLUSTER, type World } from './world.ts';
 import { CALM_MS, withShortGap } from './write-gap.ts';
 
@@ -42,6 +44,7 @@ export class Day {
     clients.addWriter({ everyMs: 1500, location: this.#world.farSide });
     for (let count = 0; count < 2; count++)
       clients.addLocker({ everyMs: 1500, leaseSeconds: this.#habits.leaseSeconds });
+    watchVerdicts(this.#world, this.#first);
     await this.#addHosts(this.#first);
     await this.#playOrder(this.#first, this.#creation, {
       killAt: random.chance(0.2) ? { step: random.integer(1, 20) } : undefined,
@@ -61,6 +64,9 @@ export class Day {
     this.#checks.checkWrites();
     this.#checks.checkLock();
     if (this.#operators.length === 1 && (await this.#first.look()).found === null) await this.#beginAgain();
+    await this.#first.look();
+    this.#checks.isWatching = false;
+    if (this.#first.fleet !== null) await new Incident(this.#world, this.#first.fleet).play();
   }
 
   close(): void {

@@ -68,6 +68,11 @@ export class Operator {
     return [...this.#underWay].map(({ ended }) => ended);
   }
 
+  /** What the console shows. null: none runs. */
+  get fleet() {
+    return this.#console?.isAlive ? this.#console.fleet : null;
+  }
+
   look(): Promise<Seat> {
     return this.use(seatAt);
   }

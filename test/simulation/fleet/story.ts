@@ -9,6 +9,7 @@ export type Invariant =
   | 'run again ends like one run'
   | 'a stopped node stays stopped'
   | 'the remedies lead to a serving cluster'
+  | 'the verdict is what clients see'
   | 'every command ends'
   | 'no internal error';
 

@@ -134,6 +134,13 @@ export class World {
       else if (!this.#away.has(name)) this.#leave(name, how, forMs);
   }
 
+  /** The node's host goes away, or its disk hangs. */
+  strike({ machine: { name }, parts }: NodeProcess, forMs: number): void {
+    if (this.random.chance(0.6)) return this.#leave(name, this.random.pick(ABSENCES), forMs);
+    this.#happen(`the disk of ${name} hangs`, 'has a disk that hangs');
+    parts.log.hangsUntilMs = this.scheduler.nowMs + forMs;
+  }
+
   /** All hosts lose power for a moment. */
   cutPower(): void {
     if (!this.#isCalm) for (const name of this.names) this.#leave(name, 'loses power', this.random.gap(1000));

@@ -8,6 +8,9 @@ import { useAtNow } from '../../../state/clock.ts';
 import { useStore } from '../../../state/store.ts';
 import { Ago } from '../../../ui/figures.tsx';
 
+/** Incidents of these kinds may last while the cluster is healthy. */
+const BESIDE_HEALTH: ReadonlySet<string> = new Set(['backup', 'host', 'alarm', 'slowCommits']);
+
 /** The cluster's open incident, or else its newest one. Those of the cluster come before those of its hosts. */
 function useIncident({ clusterId, nodes }: ClusterView) {
   const all = useStore(incidents).filter((one) => concerns(one, clusterId, nodes));
@@ -37,7 +40,17 @@ export function OpenIncident({ cluster }: { cluster: ClusterView }) {
 export function LastIncident({ cluster }: { cluster: ClusterView }) {
   const { incident, href } = useIncident(cluster);
   if (incident === undefined) return <p className="text-faint">No incident is known.</p>;
-  const { title, endedAtUnixMs } = incident;
+  const { title, endedAtUnixMs, kind } = incident;
+  // An incident closes some seconds after its trouble.
+  if (endedAtUnixMs === null && cluster.health.level === 'ok' && !BESIDE_HEALTH.has(kind))
+    return (
+      <p className="text-faint">
+        <a href={href} data-testid="status-incident" className="text-accent underline">
+          An incident
+        </a>{' '}
+        has just ended.
+      </p>
+    );
   return (
     <p className="truncate text-faint">
       {endedAtUnixMs === null ? (

@@ -4,11 +4,10 @@
  */
 import type { ReactNode } from 'react';
 import type { ClusterView } from '../../../../electron/contract/model.ts';
-import { type NextMove, nextMoveOf } from '../../../actions/outage/next-move.ts';
+import { changeWays, type NextMove, nextMoveOf } from '../../../actions/outage/next-move.ts';
 import { Since } from '../../../actions/outage/outage-band.tsx';
 import { isTrialDown, RestartTrial } from '../../../actions/outage/restart-trial.tsx';
 import { WayButtons } from '../../../actions/outage/way-buttons.tsx';
-import { useHosts } from '../../../live/fleet.ts';
 import { useOutage } from '../../../live/outages.ts';
 import { useHealth } from '../../../live/shown-health.ts';
 import { formatRoute } from '../../../route/route.ts';
@@ -19,7 +18,6 @@ import { RunbookLink } from '../../../ui/runbook-link.tsx';
 import { hasNoMargin } from '../../../words/margin.ts';
 import { ClusterMenu } from '../cluster-menu.tsx';
 import { MoveLeaderMenu } from '../move-leader-menu.tsx';
-import { ResumeButton } from '../resume-button.tsx';
 import { FaultCountdown } from './fault-countdown.tsx';
 import { LastIncident, OpenIncident } from './incident-links.tsx';
 import { StatusDetails } from './status-details.tsx';
@@ -31,11 +29,17 @@ const NO_MOVE: NextMove = { cause: null, nextStep: null, ways: [], runbook: unde
 export function StatusBand({ cluster, children }: { cluster: ClusterView; children: ReactNode }) {
   const health = useHealth(cluster);
   const outage = useOutage(cluster);
-  const hosts = useHosts();
-  const move = useEngineReached() ? nextMoveOf(cluster, { hosts, isOut: outage !== null }) : NO_MOVE;
+  const move = useEngineReached() ? nextMoveOf(cluster) : NO_MOVE;
   const { level } = health;
   // An election takes a moment, and is no emergency.
-  const wash = outage === null ? (move.cause === null ? 'ok' : 'warn') : level === 'bad' ? 'bad' : 'warn';
+  const wash =
+    outage === null
+      ? move.cause === null && cluster.change?.state !== 'blocking'
+        ? 'ok'
+        : 'warn'
+      : level === 'bad'
+        ? 'bad'
+        : 'warn';
   const isImpaired = level === 'warn' && cluster.clients?.state === 'impaired';
   const { cause, nextStep, ways, runbook } = move;
   return (
@@ -48,14 +52,15 @@ export function StatusBand({ cluster, children }: { cluster: ClusterView; childr
       )}
     >
       <div className="flex items-center gap-2.5">
-        <h1 className="min-w-12 truncate text-xl font-semibold">{cluster.name}</h1>
+        <h1 className="max-w-1/4 shrink-0 truncate text-xl font-semibold">{cluster.name}</h1>
         <HealthIcon level={level} className="ml-1.5 size-5" />
         <b
           role={outage === null ? undefined : 'alert'}
           className={cn(
-            'shrink-0 text-xl',
+            'truncate text-xl',
             wash === 'bad' ? 'font-bold text-bad' : isImpaired ? 'font-bold text-warn' : 'font-medium text-dim',
           )}
+          title={health.headline}
           data-testid="health-headline"
         >
           {health.headline}
@@ -65,10 +70,7 @@ export function StatusBand({ cluster, children }: { cluster: ClusterView; childr
             <Since at={outage.sinceUnixMs} />
           </span>
         )}
-        <div className="ml-auto flex gap-2">
-          {cluster.lifecycle === 'incomplete' && cluster.remedies?.some(({ kind }) => kind === 'applyPlan') && (
-            <ResumeButton name={cluster.name} />
-          )}
+        <div className="ml-auto flex shrink-0 gap-2">
           <MoveLeaderMenu cluster={cluster} />
           <ClusterMenu cluster={cluster} />
         </div>
@@ -84,7 +86,8 @@ export function StatusBand({ cluster, children }: { cluster: ClusterView; childr
         {cause !== null && hasNoMargin(cluster.quorum) && (
           <p className="shrink-0 text-[15px] font-semibold text-warn">No further node may fail.</p>
         )}
-        {level !== 'ok' && <StatusDetails cluster={cluster} />}
+        {!cluster.wayOut?.isOfChange && <WayButtons ways={changeWays(cluster)} isPlain />}
+        {(level !== 'ok' || (health.points?.length ?? 0) > 1) && <StatusDetails cluster={cluster} />}
       </div>
       <div className="flex items-center gap-2">
         {nextStep === null ? (
@@ -95,11 +98,11 @@ export function StatusBand({ cluster, children }: { cluster: ClusterView; childr
             {nextStep}
           </p>
         )}
-        {outage !== null && isTrialDown(cluster) && <RestartTrial cluster={cluster} />}
+        {isTrialDown(cluster) && <RestartTrial cluster={cluster} />}
         <WayButtons ways={ways} />
         <div className="ml-auto flex shrink-0 items-center gap-4 pl-2">
           <FaultCountdown cluster={cluster} />
-          {nextStep !== null && <OpenIncident cluster={cluster} />}
+          {nextStep !== null && level !== 'ok' && <OpenIncident cluster={cluster} />}
           {runbook !== undefined && <RunbookLink runbook={runbook} isShort />}
         </div>
       </div>

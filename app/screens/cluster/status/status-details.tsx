@@ -10,7 +10,7 @@ import { RunbookLinks } from '../../../ui/runbook-link.tsx';
 
 export function StatusDetails({ cluster }: { cluster: ClusterView }) {
   const [open, setOpen] = useState(false);
-  const { headline, detail, remedies } = useHealth(cluster);
+  const { headline, detail, points = [detail], remedies } = useHealth(cluster);
   const { diagnoses = [] } = cluster;
   const closing = (run: () => void) => () => {
     setOpen(false);
@@ -25,7 +25,11 @@ export function StatusDetails({ cluster }: { cluster: ClusterView }) {
         <Popover.Positioner align="end" sideOffset={6} className="z-40">
           <Popover.Popup className="name grid max-h-[70vh] w-[600px] gap-2.5 overflow-y-auto rounded-xl border border-edge/70 bg-panel p-4 shadow-2xl shadow-black/40 outline-none [overflow-wrap:anywhere]">
             <Popover.Title className="text-base font-semibold">{headline}</Popover.Title>
-            <p className="text-dim">{detail}</p>
+            <ul className="list-disc pl-4 text-dim">
+              {[...new Set(points)].map((point) => (
+                <li key={point}>{point}</li>
+              ))}
+            </ul>
             {diagnoses.map((one) => (
               <div key={`${one.kind} ${one.nodeIds.join()} ${one.nextStep}`} className="flex gap-2 border-t pt-2.5">
                 <FindingIcon level={one.level} className="mt-0.5" />

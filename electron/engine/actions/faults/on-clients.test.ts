@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
-import { clusterStatusOf, type MemberStatus } from '../../status/cluster-status.ts';
+import { clusterStatusOf } from '../../status/cluster-status.ts';
+import type { MemberStatus } from '../../status/member-status.ts';
 import { observedExample } from '../../status/observed-example.ts';
 import type { FaultPort } from '../fault-port.ts';
 import { seenBy } from './on-clients.ts';

@@ -12,7 +12,8 @@ import { formatDuration, listed } from '../../../../cluster-node/contract/wordin
 import type { FaultNature } from '../../faults/pure/fault-state.ts';
 import type { OperationRun } from '../../operations/operations.ts';
 import { type Advice } from '../../status/advice.ts';
-import type { ClusterStatus, MemberStatus } from '../../status/cluster-status.ts';
+import type { ClusterStatus } from '../../status/cluster-status.ts';
+import type { MemberStatus } from '../../status/member-status.ts';
 import { availabilityAt, connectivityNow } from '../../status/connectivity.ts';
 import type { ActionKind, ActionOf, ActionPort, FaultKind } from '../action-kind.ts';
 import type { Draft } from '../draft.ts';

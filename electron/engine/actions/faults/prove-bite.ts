@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { Proof } from '../../../../cluster-node/contract/fault-description.ts';
 import { listed } from '../../../../cluster-node/contract/wording.ts';
 import type { OperationRun } from '../../operations/operations.ts';
-import type { MemberStatus } from '../../status/cluster-status.ts';
+import type { MemberStatus } from '../../status/member-status.ts';
 import type { FaultPort } from '../fault-port.ts';
 import { unlessNotRunning } from '../healing.ts';
 import { PROVE } from '../prove-cut.ts';

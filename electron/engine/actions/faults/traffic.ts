@@ -7,7 +7,8 @@ import {
   type TrafficFaultDescription,
 } from '../../../../cluster-node/contract/fault-description.ts';
 import { faultDescriptions, type KindIn } from '../../../../cluster-node/contract/fault-kinds.ts';
-import type { ClusterStatus, MemberStatus } from '../../status/cluster-status.ts';
+import type { ClusterStatus } from '../../status/cluster-status.ts';
+import type { MemberStatus } from '../../status/member-status.ts';
 import { holdingFaults } from '../../status/observed-cluster.ts';
 import type { Draft } from '../draft.ts';
 import type { FaultPort } from '../fault-port.ts';

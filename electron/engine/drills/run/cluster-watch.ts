@@ -3,7 +3,8 @@ import type { DrillOutcome } from '../../../contract/drills.ts';
 import type { FaultView } from '../../../contract/model.ts';
 import type { ActionPort } from '../../actions/action-kind.ts';
 import { headNow } from '../../changes/follow.ts';
-import { type ClusterStatus, isServing, type MemberStatus } from '../../status/cluster-status.ts';
+import { type ClusterStatus, isServing } from '../../status/cluster-status.ts';
+import type { MemberStatus } from '../../status/member-status.ts';
 import { holdingFaults } from '../../status/observed-cluster.ts';
 
 export class ClusterWatch {

@@ -4,7 +4,8 @@ import { formatDuration, listed } from '../../../../cluster-node/contract/wordin
 import { sayExit } from '../../faults/command-holder.ts';
 import type { CommandFaults, FollowedCommand } from '../../faults/command-faults.ts';
 import { sh } from '../../ssh/basics/shell-command.ts';
-import type { ClusterStatus, MemberStatus } from '../../status/cluster-status.ts';
+import type { ClusterStatus } from '../../status/cluster-status.ts';
+import type { MemberStatus } from '../../status/member-status.ts';
 import { newId } from '../../store/ids.ts';
 import type { FleetStore } from '../../store/store.ts';
 import type { MoveOf } from '../file/moves.ts';

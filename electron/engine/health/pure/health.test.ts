@@ -76,7 +76,10 @@ describe('syncs of a node beside its device', () => {
     [80, disk, 'warn', 'the latency of the device is unknown'],
     [5, null, 'unknown', 'is unknown'],
   ])('%s ms', (nodeP99Ms, figures, level, text) => {
-    expect(judgeSync({ nodeP99Ms, disk: figures })).toEqual({ level, text: expect.stringContaining(text) as string });
+    expect(judgeSync({ nodeP99Ms, nodeP50Ms: nodeP99Ms, disk: figures })).toEqual({
+      level,
+      text: expect.stringContaining(text) as string,
+    });
   });
 });
 

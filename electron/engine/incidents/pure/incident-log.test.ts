@@ -1,14 +1,17 @@
 import { describe, expect, it } from 'vitest';
-import type { ConditionName } from '../../../../cluster-node/contract/conditions.ts';
+import type { ConditionName } from '../../../../cluster-node/judgement/judge.ts';
 import { IncidentLog } from './incident-log.ts';
 import { keptSymptomSchema } from './kept-symptom.ts';
-import { clusterSubject, nodeSubject, type Subject, troubleOf } from '../../../../cluster-node/judgement/trouble.ts';
+import { type Subject, troubleOf } from '../../../../cluster-node/judgement/trouble.ts';
 
 const cluster = { clusterId: 'c-aaaaaaaa', name: 'orders' };
-const orders = clusterSubject(cluster);
-const [first, second] = [1, 2].map((number) =>
-  nodeSubject({ nodeId: `n-${number}`, name: `node-${number}`, hostId: `h-0000000${number}` }, cluster),
-) as [Subject, Subject];
+const orders = { ...cluster, id: cluster.clusterId, hostId: null };
+const [first, second] = [1, 2].map((number) => ({
+  ...cluster,
+  id: `n-${number}`,
+  name: `node-${number} of orders`,
+  hostId: `h-0000000${number}`,
+})) as [Subject, Subject];
 
 type Spell = readonly [ConditionName, Subject, fromSecond: number, toSecond: number];
 
@@ -16,7 +19,7 @@ function watch(log: IncidentLog, spells: readonly Spell[], [from, to]: readonly 
   for (let at = from; at <= to; at += 1) {
     const troubles = spells
       .filter((spell) => spell[2] <= at && at <= spell[3])
-      .map(([condition, subject]) => troubleOf(condition, subject, ['is', 'was']));
+      .map(([condition, subject]) => troubleOf(condition, subject, { text: ['is', 'was'] }));
     log.change((symptoms) =>
       symptoms.take({ atUnixMs: at * 1000, troubles, isUnknown: () => false, isPlanned: () => false }, 5000),
     );
@@ -82,15 +85,15 @@ describe('an incident', () => {
   it('keeps its times, but only so many repeats of a symptom', () => {
     const repeated = (condition: ConditionName, subject: Subject, from: number) =>
       Array.from({ length: 50 }, (_, at): Spell => [condition, subject, from + 20 * at, from + 20 * at + 9]);
-    const spells: Spell[] = [['noQuorum', orders, 0, 1000], ...repeated('nodeDown', first, 0)];
+    const spells: Spell[] = [['noQuorum', orders, 0, 1000], ...repeated('alarm', first, 0)];
     const log = watch(new IncidentLog(), spells, [0, 1010]);
-    expect(told(log)).toEqual([`1 orders had no quorum 0-1000${'; node-1 of orders was down'.repeat(20)}`]);
+    expect(told(log)).toEqual([`1 orders had no quorum 0-1000${'; node-1 of orders raised an alarm'.repeat(20)}`]);
     expect(log.symptoms).toHaveLength(21);
     const outages = repeated('noQuorum', orders, 0).map(
-      ([condition, , from], at): Spell => [condition, { ...orders, id: String(at % 2) }, from / 2, from / 2 + 9],
+      ([condition, , from], at): Spell => [condition, { ...orders, id: String(at % 2) }, from, from + 19],
     );
-    const chain = watch(new IncidentLog(), outages, [0, 510]);
-    expect(chain.incidents).toMatchObject([{ incidentId: 1, beganAtUnixMs: 0, endedAtUnixMs: 499_000 }]);
+    const chain = watch(new IncidentLog(), outages, [0, 1010]);
+    expect(chain.incidents).toMatchObject([{ incidentId: 1, beganAtUnixMs: 0, endedAtUnixMs: 999_000 }]);
     expect(new IncidentLog(chain.symptoms).incidents).toEqual(chain.incidents);
     expect(chain.symptoms).toHaveLength(40);
   });
@@ -120,7 +123,7 @@ describe('an incident', () => {
       after(['nodeDown', first, 10, 30], [condition, subject, 10, 30]).length;
     expect(beside('hostBad', host(first))).toBe(1);
     expect(beside('hostBad', host(second))).toBe(2);
-    expect(beside('noMargin', clusterSubject({ clusterId: 'c-bbbbbbbb', name: 'other' }))).toBe(2);
+    expect(beside('noMargin', { ...orders, id: 'other', clusterId: 'c-bbbbbbbb' })).toBe(2);
     expect(beside('certificatesExpiring', orders)).toBe(2);
   });
 
@@ -134,4 +137,12 @@ describe('an incident', () => {
       '5 orders tolerates no further failure 100-',
     );
   });
+});
+
+it('makes one incident of spells that are too short alone, from the first to the last', () => {
+  const spells = Array.from({ length: 12 }, (_, at): Spell => ['noQuorum', orders, 20 * at + 10, 20 * at + 12]);
+  expect(watch(new IncidentLog(), spells, [0, 80]).incidents).toEqual([]);
+  expect(watch(new IncidentLog(), spells, [0, 400]).incidents).toMatchObject([
+    { title: 'orders had no quorum again and again', beganAtUnixMs: 9000, endedAtUnixMs: 232_000 },
+  ]);
 });

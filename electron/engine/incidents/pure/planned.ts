@@ -1,5 +1,5 @@
 /** What an operator has planned opens no incident, unless clients suffer. */
-import { conditions } from '../../../../cluster-node/contract/conditions.ts';
+import { conditions } from '../../../../cluster-node/judgement/judge.ts';
 import type { Operation } from '../../../contract/model.ts';
 import type { Period } from '../../../contract/period.ts';
 import type { Trouble } from '../../../../cluster-node/judgement/trouble.ts';
@@ -17,6 +17,10 @@ const plannedKinds: ReadonlySet<string> = new Set<Operation['kind']>([
   'nodeRestart',
   'failover',
 ]);
+
+export function isPlannedKind(kind: string): boolean {
+  return plannedKinds.has(kind);
+}
 
 /** A node that an operator has stopped for longer than this may have been forgotten. */
 const MAINTENANCE_MS = 10 * 60_000;

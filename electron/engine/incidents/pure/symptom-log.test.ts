@@ -1,9 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import { SymptomLog } from './symptom-log.ts';
-import { clusterSubject, troubleOf } from '../../../../cluster-node/judgement/trouble.ts';
+import { troubleOf } from '../../../../cluster-node/judgement/trouble.ts';
 
 describe('symptoms', () => {
-  const trouble = troubleOf('noMargin', clusterSubject({ clusterId: 'c-1', name: 'orders' }), ['', '']);
+  const trouble = troubleOf(
+    'noMargin',
+    { id: 'c-1', clusterId: 'c-1', name: 'orders', hostId: null },
+    { text: ['', ''] },
+  );
   /** One character a second: x trouble, p planned trouble, . none, ? unknown. */
   const watched = (story: string, from = 0, log = new SymptomLog()) => {
     for (const [at, sign] of [...story].entries())

@@ -1,5 +1,6 @@
 /** Turns troubles into symptoms with a beginning and an end. Troubles that last only a moment are ignored. */
-import { conditionNames } from '../../../../cluster-node/contract/conditions.ts';
+import { conditionNames } from '../../../../cluster-node/judgement/judge.ts';
+import { type Recurrence, Recurrences } from '../../../../cluster-node/judgement/recurrence.ts';
 import type { Symptom } from '../../../contract/incidents.ts';
 import { type KeptSymptom, numberOf } from './kept-symptom.ts';
 import type { Trouble } from '../../../../cluster-node/judgement/trouble.ts';
@@ -12,6 +13,8 @@ export interface Look {
   readonly isUnknown: (symptom: Pick<Symptom, 'kind' | 'clusterId' | 'hostId'>) => boolean;
   /** Whether an operator's plan accounts for this trouble. It then opens no symptom, but keeps one open. */
   readonly isPlanned: (trouble: Trouble) => boolean;
+  /** Whether a fault is active. The short faults of a drill do not add up. */
+  readonly isInjected?: (trouble: Trouble) => boolean;
 }
 
 /** A trouble that was seen lately. */
@@ -28,12 +31,17 @@ interface Tracked {
 const RENEW_MS = 10_000;
 /** If two checks are further apart than this, the time between them counts as unobserved. */
 const GAP_MS = 15_000;
+/** An alert waits this many times as long as an incident. Spells add up for both at the same moment. */
+const ALERT_FACTOR = 2;
 const UNTOLD = { isRead: false, told: 'nothing' } as const;
 
 export class SymptomLog {
   /** Newest first. A change replaces the list and the changed symptom. */
   symptoms: readonly KeptSymptom[];
+  /** The troubles that keep coming back, also between their spells. */
+  recurring: readonly Trouble[] = [];
   readonly #tracked = new Map<string, Tracked>();
+  readonly #recurrences = new Recurrences<Trouble>();
   #lastId: number;
 
   constructor(symptoms: readonly KeptSymptom[] = []) {
@@ -44,9 +52,16 @@ export class SymptomLog {
         this.#tracked.set(key, { sinceUnixMs: beganAtUnixMs, seenAtUnixMs, goneAtUnixMs: null, lead: 0 });
   }
 
-  take({ atUnixMs, isUnknown, isPlanned, ...look }: Look, lastsMs: number): void {
+  take({ atUnixMs, isUnknown, isPlanned, isInjected, ...look }: Look, lastsMs: number): void {
     const troubles = look.troubles.filter((trouble) => this.#open(trouble.key) !== undefined || !isPlanned(trouble));
-    for (const trouble of troubles) this.#see(trouble, atUnixMs, lastsMs);
+    const real = troubles.filter((trouble) => !isInjected?.(trouble));
+    const recurrences = this.#recurrences.take(real, atUnixMs, ALERT_FACTOR * lastsMs);
+    this.recurring = recurrences.map(({ trouble }) => trouble);
+    for (const trouble of troubles) {
+      const recurrence = recurrences.find((one) => one.trouble.key === trouble.key);
+      if (recurrence === undefined) this.#see(trouble, atUnixMs, lastsMs);
+      else this.#seeRecurring(recurrence, atUnixMs);
+    }
     for (const [key, tracked] of this.#tracked) {
       if (troubles.some((trouble) => trouble.key === key)) continue;
       const open = this.#open(key);
@@ -54,12 +69,19 @@ export class SymptomLog {
       tracked.goneAtUnixMs ??= atUnixMs;
       tracked.lead -= 1;
       const { seenAtUnixMs, goneAtUnixMs, lead } = tracked;
+      if (this.recurring.some((trouble) => trouble.key === key)) continue;
       // Spikes that are present less than half of the time do not add up to a symptom.
       if (atUnixMs - seenAtUnixMs < lastsMs && (open !== undefined || lead >= 0)) continue;
       this.#tracked.delete(key);
       const isEndKnown = goneAtUnixMs - seenAtUnixMs <= GAP_MS;
       if (open !== undefined) this.put({ ...open, seenAtUnixMs, endedAtUnixMs: seenAtUnixMs, isEndKnown });
     }
+  }
+
+  /** It opens a symptom at once, from its first spell that no other symptom has. */
+  #seeRecurring({ trouble, beganMsAgo }: Recurrence<Trouble>, atUnixMs: number): void {
+    if (this.#open(trouble.key) === undefined) this.#tracked.delete(trouble.key);
+    this.#see({ ...trouble, hasLastedMs: beganMsAgo }, atUnixMs, 0);
   }
 
   #see({ hasLastedMs = 0, ...trouble }: Trouble, atUnixMs: number, lastsMs: number): void {

@@ -1,8 +1,6 @@
 /** Finds what is wrong with the fleet now. */
 
 import { listed } from '../../../../cluster-node/contract/wording.ts';
-import { backupTroubles } from '../../../../cluster-node/judgement/backup-troubles.ts';
-import { certificateTroubles } from '../../../../cluster-node/judgement/certificate-troubles.ts';
 import { hostTroubles } from '../../../../cluster-node/judgement/host-troubles.ts';
 import { RENEW_CERTIFICATES_BEFORE_MS } from '../../../contract/certificates.ts';
 import type { FleetSnapshot } from '../../../contract/fleet.ts';
@@ -10,22 +8,26 @@ import type { HostHealthSummary } from '../../../contract/host-health.ts';
 import type { Thresholds } from '../../../contract/incidents.ts';
 import type { ClusterView, HostView, NodeView } from '../../../contract/model.ts';
 import { type ToldReasons, tellOnce } from '../../../contract/one-computer.ts';
-import { isSilentPeer } from '../../status/cluster-status.ts';
-import type { ClusterJudge, Vitals } from '../../../../cluster-node/judgement/cluster-judge.ts';
-import { type NodeVitals, nodeTroubles } from '../../../../cluster-node/judgement/node-troubles.ts';
+import type { ClusterTrend, Pace } from '../../../../cluster-node/judgement/cluster-trend.ts';
+import type { SlowCommits } from '../../../../cluster-node/judgement/evidence.ts';
+import { clusterStatusOf } from '../../status/cluster-status.ts';
+import { holdingFaults, type ObservedCluster } from '../../status/observed-cluster.ts';
+import { verdictOf } from '../../status/verdict.ts';
 import { type Circumstances, isOfMaintenance, isPlanned } from './planned.ts';
 import type { Look } from './symptom-log.ts';
-import { clusterSubject, nodeSubject, quoted, type Trouble } from '../../../../cluster-node/judgement/trouble.ts';
+import { type Trouble, troublesOf } from '../../../../cluster-node/judgement/trouble.ts';
 
 type Fleet = Pick<FleetSnapshot, 'clusters' | 'hosts' | 'operations' | 'atUnixMs'>;
 
-interface Judges {
-  /** The same judge for a cluster at each moment. */
-  readonly judgeOf: (cluster: ClusterView) => ClusterJudge;
+interface Sources {
+  readonly observedOf: (cluster: ClusterView) => ObservedCluster;
+  /** The same one for a cluster at each moment. */
+  readonly trendOf: (cluster: ClusterView) => ClusterTrend;
   readonly thresholds: Thresholds;
 }
 
-export function lookAt(fleet: Fleet, health: readonly HostHealthSummary[], { judgeOf, thresholds }: Judges): Look {
+export function lookAt(fleet: Fleet, health: readonly HostHealthSummary[], sources: Sources): Look {
+  const { observedOf, trendOf, thresholds } = sources;
   const { clusters, hosts, atUnixMs } = fleet;
   const judged = judgedClusters(fleet);
   const told = tellOnce(hosts, health);
@@ -45,20 +47,19 @@ export function lookAt(fleet: Fleet, health: readonly HostHealthSummary[], { jud
     return node?.condition === 'unknown' && !(kind === 'nodeDown' && node.isVouchedFor);
   };
   const troubles = [
-    ...judged.flatMap((cluster) => [
-      ...judgeOf(cluster).troubles(vitalsOf(cluster, atUnixMs), thresholds),
-      ...cluster.nodes.flatMap((node) => nodeTroubles(nodeSubject(node, cluster), nodeVitalsOf(node, cluster, hosts))),
-      ...troublesOfCertificates(cluster, atUnixMs),
-      ...backupTroubles(clusterSubject(cluster), cluster.backups?.trouble ?? null),
-    ]),
+    ...judged.flatMap((cluster) =>
+      troublesOfCluster(observedOf(cluster), trendOf(cluster).take(paceOf(cluster, atUnixMs), thresholds)),
+    ),
     ...hosts.flatMap((host) => troublesOfHost(host, told.get(host.hostId))),
   ];
   const isAccountedFor = (trouble: Trouble) => {
     if (clusters.some((one) => isInMaintenance(trouble, one))) return true;
     const cluster = judged.find(({ clusterId }) => clusterId === trouble.clusterId);
-    return cluster !== undefined && isPlanned(trouble, circumstancesOf(cluster, fleet, judgeOf(cluster)));
+    return cluster !== undefined && isPlanned(trouble, circumstancesOf(cluster, fleet, trendOf(cluster)));
   };
-  return { atUnixMs, troubles, isUnknown, isPlanned: isAccountedFor };
+  const isInjected = ({ clusterId }: Trouble) =>
+    clusters.some((one) => one.clusterId === clusterId && holdingFaults(one.faults).length > 0);
+  return { atUnixMs, troubles, isUnknown, isPlanned: isAccountedFor, isInjected };
 }
 
 /** Leaves out clusters that are being removed, and those to whose hosts the engine is still connecting. */
@@ -78,7 +79,7 @@ function isInMaintenance(trouble: Trouble, { clusterId, maintenance, nodes }: Cl
   return isOfMaintenance(trouble, maintenance.hostId, missing);
 }
 
-function circumstancesOf(cluster: ClusterView, { operations, atUnixMs }: Fleet, judge: ClusterJudge): Circumstances {
+function circumstancesOf(cluster: ClusterView, { operations, atUnixMs }: Fleet, trend: ClusterTrend): Circumstances {
   const acts = operations
     .filter(({ clusterId }) => clusterId === cluster.clusterId)
     .map(({ kind, nodeId, startedAtUnixMs, endedAtUnixMs }) => ({
@@ -95,69 +96,27 @@ function circumstancesOf(cluster: ClusterView, { operations, atUnixMs }: Fleet, 
     hostId,
     isStopped: condition === 'stopped',
   }));
-  return { atUnixMs, acts, nodes, clientAtUnixMs: judge.clientAtUnixMs };
+  return { atUnixMs, acts, nodes, clientAtUnixMs: trend.clientAtUnixMs };
 }
 
-function vitalsOf({ quorum, commitP99Ms, decidedUpTo, leader, nodes, clients }: ClusterView, atUnixMs: number): Vitals {
+function paceOf({ commitP99Ms, leader, nodes }: ClusterView, atUnixMs: number): Pace {
   const leading = nodes.find(({ nodeId }) => nodeId === leader?.nodeId)?.sample;
   // Nodes of earlier releases count only writes.
   const served = nodes.flatMap(({ sample, writesPerSecond }) =>
     sample?.serving ? (sample.serving.servedMsAgo ?? []) : writesPerSecond ? 0 : [],
   );
-  return {
-    atUnixMs,
-    quorum,
-    commitP99Ms,
-    decidedUpTo,
-    hasLeader: leader !== null,
-    isWaiting: (leading?.queues.undecidedSlots ?? 0) > 0,
-    clients: clients ?? { state: 'served', findings: [], reasons: [] },
-    servedMsAgo: served.length === 0 ? null : Math.min(...served),
-  };
+  const isWaiting = (leading?.queues.undecidedSlots ?? 0) > 0;
+  return { atUnixMs, commitP99Ms, isWaiting, servedMsAgo: served.length === 0 ? null : Math.min(...served) };
 }
 
-function nodeVitalsOf(node: NodeView, cluster: ClusterView, hosts: readonly HostView[]): NodeVitals {
-  const { sample, memberSlot, standing } = node;
-  const { leader, quorum } = cluster;
-  const leading = cluster.nodes.find(({ nodeId }) => nodeId === leader?.nodeId)?.sample;
-  const isUnheard = leading?.peers.some((peer) => peer.memberSlot === memberSlot && isSilentPeer(peer, cluster));
-  const isLed = leader !== null && (quorum.tolerates ?? -1) >= 0 && standing === 'voter';
-  return {
-    absence: absenceOf(
-      node,
-      hosts.find(({ hostId }) => hostId === node.hostId),
-    ),
-    alarms: sample?.activeAlarms ?? [],
-    writePendingMs: sample?.writePendingMs ?? 0,
-    store: sample?.store,
-    isCutOff: isLed && sample !== null && (sample.believedLeader !== leader.memberSlot || isUnheard === true),
-  };
-}
-
-/** A node that an operator stopped is not in trouble, nor is one that only this console cannot see. */
-function absenceOf(node: NodeView, host: HostView | undefined): NodeVitals['absence'] {
-  const { condition, service, observedAtUnixMs } = node;
-  const failure = host?.reachability.failure ?? null;
-  if (condition === 'failed' || (condition === 'starting' && service?.exitReason !== undefined)) {
-    const text = `Its process ended on ${host?.name ?? 'its host'}.`;
-    return { condition: 'nodeDown', text: [text, text] };
-  }
-  if (condition === 'paused') return { condition: 'nodeFrozen', text: ['A fault pauses it.', 'A fault paused it.'] };
-  if (condition !== 'unknown' || node.isVouchedFor || (observedAtUnixMs === null && failure === null)) return null;
-  if (service?.state === 'running')
-    return {
-      condition: 'nodeSilent',
-      text: ['Its process is frozen or overloaded.', 'Its process was frozen or overloaded.'],
-    };
-  const text = failure ? quoted(failure.message) : (['Its state is unknown.', 'Its state was unknown.'] as const);
-  return { condition: 'nodeSilent', text };
-}
-
-function troublesOfCertificates(cluster: ClusterView, atUnixMs: number): Trouble[] {
-  const { certificatesExpireAtUnixMs: endUnixMs, createdAtUnixMs } = cluster;
-  if (endUnixMs === null) return [];
-  const hasLastedMs = Math.max(0, atUnixMs - Math.max(createdAtUnixMs, endUnixMs - RENEW_CERTIFICATES_BEFORE_MS));
-  return certificateTroubles(clusterSubject(cluster), { endUnixMs, atUnixMs }).map((one) => ({ ...one, hasLastedMs }));
+/** Without those of hosts, of which the console knows more than their nodes do. */
+function troublesOfCluster(observed: ObservedCluster, slowCommits: SlowCommits | null): Trouble[] {
+  const status = clusterStatusOf({ ...observed, trends: { slowCommits, recurring: [] } });
+  const dueAtUnixMs = (status.certificatesExpireAtUnixMs ?? Infinity) - RENEW_CERTIFICATES_BEFORE_MS;
+  const hasLastedMs = Math.max(0, status.nowUnixMs - Math.max(status.cluster.createdAtUnixMs, dueAtUnixMs));
+  return troublesOf(verdictOf(status))
+    .filter(({ kind }) => kind !== 'host')
+    .map((trouble) => (trouble.kind === 'certificates' ? { ...trouble, hasLastedMs } : trouble));
 }
 
 function troublesOfHost({ hostId, name }: HostView, told: ToldReasons | undefined): Trouble[] {

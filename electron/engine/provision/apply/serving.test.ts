@@ -1,6 +1,7 @@
 /** Tests when a new cluster has a quorum. */
 import { expect, it } from 'vitest';
-import { clusterStatusOf, type MemberStatus } from '../../status/cluster-status.ts';
+import { clusterStatusOf } from '../../status/cluster-status.ts';
+import type { MemberStatus } from '../../status/member-status.ts';
 import { type Example, observedExample } from '../../status/observed-example.ts';
 import { Observations } from '../../telemetry/observations.ts';
 import { waitForQuorum } from './serving.ts';

@@ -5,7 +5,7 @@ import type { Labels } from '../../../contract/labels.ts';
 import type { MembersChange, QuorumAt } from '../../../contract/members.ts';
 import { consentOf } from '../../changes/consent.ts';
 import { type Advice, advice, joined, remediesOf } from '../../status/advice.ts';
-import { hangingDisks } from '../../status/cluster-health.ts';
+import { hangingDisks } from '../../status/node-words.ts';
 import type { ClusterStatus } from '../../status/cluster-status.ts';
 import { emptySite } from '../../status/leader-site.ts';
 import { wayWithoutQuorum } from '../../status/lost-quorum.ts';

@@ -8,7 +8,8 @@ import type { NodePort } from '../../changes/node-port.ts';
 import { AgentError } from '../../agents/agent-error.ts';
 import { FailureError } from '../../failures/failure.ts';
 import { asNextStep, joined } from '../../status/advice.ts';
-import type { ClusterStatus, MemberStatus } from '../../status/cluster-status.ts';
+import type { ClusterStatus } from '../../status/cluster-status.ts';
+import type { MemberStatus } from '../../status/member-status.ts';
 import { nextStepsOr } from '../../status/next-steps.ts';
 
 export interface ConfigurationStep {

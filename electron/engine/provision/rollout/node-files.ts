@@ -8,7 +8,7 @@ import { follow, memberOf } from '../../changes/follow.ts';
 import { FailureError, failureOf } from '../../failures/failure.ts';
 import type { StepResult } from '../../operations/operations.ts';
 import { loginFor } from '../../port/host-port.ts';
-import type { MemberStatus } from '../../status/cluster-status.ts';
+import type { MemberStatus } from '../../status/member-status.ts';
 import { asSentence } from '../../status/wording.ts';
 import type { StoredCluster, StoredHost, StoredMember } from '../../store/records.ts';
 import { agentReady } from '../apply/agent-ready.ts';

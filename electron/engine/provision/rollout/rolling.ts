@@ -16,7 +16,7 @@ import { checkStop, type Stopping, stopVoter } from '../../changes/stop-voter.ts
 import { FailureError, failureOf } from '../../failures/failure.ts';
 import type { OperationRun } from '../../operations/operations.ts';
 import { asNextStep } from '../../status/advice.ts';
-import { isCutByFault } from '../../status/cluster-health.ts';
+import { isCutByFault } from '../../status/node-words.ts';
 import type { ClusterStatus } from '../../status/cluster-status.ts';
 import type { StoredMember } from '../../store/records.ts';
 

@@ -74,9 +74,12 @@ export class LogFile implements Log {
   readonly damages = [];
   readonly unsyncedBytes = 0;
   readonly foundUpTo: number;
+  /** No sync ends before this time. */
+  hangsUntilMs = 0;
   readonly #parts: LogFileParts;
   readonly #path: string;
   #isSyncing = false;
+  #syncBeganAtMs = 0;
   #isClosed = false;
 
   constructor(parts: LogFileParts) {
@@ -98,7 +101,7 @@ export class LogFile implements Log {
   }
 
   writingForMs(): number {
-    return 0;
+    return this.#isSyncing ? this.#parts.scheduler.nowMs - this.#syncBeganAtMs : 0;
   }
 
   attend(): void {}
@@ -113,7 +116,8 @@ export class LogFile implements Log {
     const count = content.unsyncedCount;
     if (this.#isSyncing || this.#isClosed || count === 0) return;
     this.#isSyncing = true;
-    scheduler.after(random.gap(MEAN_SYNC_MS), () => {
+    this.#syncBeganAtMs = scheduler.nowMs;
+    scheduler.after(Math.max(random.gap(MEAN_SYNC_MS), this.hangsUntilMs - scheduler.nowMs), () => {
       if (this.#isClosed) return;
       this.#isSyncing = false;
       const upTo = content.sync(count).at(-1)?.sequence ?? 0;

@@ -9,6 +9,7 @@ import { listenAddressesOf } from '../../../../cluster-node/contract/node-addres
 import { SUPERSEDED_FILE } from '../../../../cluster-node/contract/salvage.ts';
 import type { NodeGlance } from '../../../../cluster-node/contract/sample.ts';
 import { CertificateError } from '../../../../cluster-node/runtime/birth/node-certificates.ts';
+import { Stall } from '../../../../cluster-node/runtime/clients/stall.ts';
 import { nodeGlance } from '../../../../cluster-node/runtime/telemetry/sample.ts';
 import type { Scheduler } from '../../../../cluster-node/simulator/scheduler.ts';
 import { noteCaughtUp } from './caught-up.ts';
@@ -57,6 +58,7 @@ export class NodeProcess implements Peer {
   readonly #given: ProcessParts;
   /** Rejects the calls that wait for an answer. */
   readonly #waiting = new Set<() => void>();
+  readonly #stall = new Stall();
   #isStopping = false;
   #lookAtMs = 0;
   #failedLooks = 0;
@@ -143,7 +145,7 @@ export class NodeProcess implements Peer {
       watchers: 0,
       isConnected: (member) => links.isConnected(member),
       faults: [],
-      serving: { probes: [], servedMsAgo: null, refusal: null, refusesPuts: false, stalledMs: 0 },
+      serving: { probes: [], servedMsAgo: null, refusal: null, refusesPuts: false, stalledMs: this.#stall.stalledMs },
       leaderSite: placement.report(),
       maintenance: turns.turn,
       quotaBytes: null,
@@ -194,6 +196,7 @@ export class NodeProcess implements Peer {
       this.#followCertificates();
       this.#followDuties();
       this.#record();
+      this.#stall.look(loop.status(), LOOK_EVERY_MS);
     }
     this.#given.scheduler.after(this.node.config.heartbeatMs / TICKS_PER_HEARTBEAT, this.#tick);
   };

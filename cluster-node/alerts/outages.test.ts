@@ -1,0 +1,100 @@
+/** An outage pages once, and nothing else does. */
+import { expect, test } from 'vitest';
+import { itemOf } from './message.ts';
+import { Site } from './site.under-test.ts';
+
+const SENDER = { clusterId: 'c-1', cluster: 'orders', node: 'node-1', consoleUrl: undefined };
+const quiet = { probes: [], servedMsAgo: 0, refusal: null, refusesPuts: false, stalledMs: 0 };
+
+async function calm(size = 3): Promise<Site> {
+  const site = new Site(size);
+  await site.run(20);
+  return site;
+}
+
+function told(site: Site, severity = 'critical'): string[] {
+  const items = site.messages.flatMap(({ notices }) => notices.map((notice) => itemOf(notice, SENDER)));
+  return items
+    .filter(({ labels }) => labels['severity'] === severity)
+    .map(({ isFiring, summary }) => `${isFiring ? '+' : '-'} ${summary}`);
+}
+
+async function freeze(site: Site, slots: readonly number[], [seconds, pause, times = 1]: [number, number, number?]) {
+  for (let time = 0; time < times; time++) {
+    for (const slot of slots) site.down.add(slot);
+    await site.run(seconds);
+    site.down.clear();
+    await site.run(pause);
+  }
+}
+
+const ONE_OUTAGE = ['+ orders has no quorum', '- orders had no quorum'];
+
+test('an outage under a leader stays open until something is committed', async () => {
+  const site = await calm();
+  site.down.add(3);
+  site.extras.set(2, { writePendingMs: 9000 });
+  await site.run(100);
+  site.extras.clear();
+  site.extras.set(1, { serving: { ...quiet, stalledMs: 2000 } });
+  await site.run(60);
+  expect(told(site)).toEqual([ONE_OUTAGE[0]]);
+  site.extras.clear();
+  await site.run(15);
+  expect(told(site)).toEqual(ONE_OUTAGE);
+});
+
+test('an outage that changes its kind, with alarms at all nodes, pages once', async () => {
+  const site = await calm();
+  const alarms = [{ kind: 'memoryShort', text: 'full' } as const];
+  for (const changes of [{ refusesPuts: true }, { writesTimeOutForMs: 9000 }]) {
+    for (const slot of [1, 2, 3]) site.extras.set(slot, { alarms, serving: { ...quiet, ...changes } });
+    await site.run(40);
+  }
+  site.extras.clear();
+  await site.run(30);
+  expect(told(site)).toEqual(['+ orders refuses puts', '- orders refused puts']);
+});
+
+test('each of several long outages pages', async () => {
+  const site = await calm();
+  await freeze(site, [2, 3], [16, 20, 5]);
+  expect(told(site)).toEqual(Array.from({ length: 5 }, () => ONE_OUTAGE).flat());
+});
+
+test.each([[[1, 2]], [[2, 3]]])('short outages of %j add up to one alert, which hides no long one', async (slots) => {
+  const site = await calm();
+  await freeze(site, slots, [7, 9, 3]);
+  expect(told(site)).toEqual([]);
+  await freeze(site, slots, [7, 9, 5]);
+  const recurring = '+ orders had no quorum again and again';
+  expect(told(site)).toEqual([recurring]);
+  await freeze(site, slots, [20, 60]);
+  expect(told(site)).toEqual([recurring, ...ONE_OUTAGE]);
+});
+
+test.each([3, 1])('a node of %i that keeps flapping is one warning', async (size) => {
+  const site = await calm(size);
+  await freeze(site, [size], [6, 14, 15]);
+  await site.run(120);
+  expect(told(site)).toEqual([]);
+  expect(
+    told(site, 'warning')
+      .filter((one) => one.includes('node-'))
+      .map((one) => one[0]),
+  ).toEqual(['+', '-']);
+});
+
+test.each([
+  [['1-2', '1-3'], []],
+  [['1-2', '1-3', '2-3'], ONE_OUTAGE],
+])('with the peer links %j cut, the client ports tell who serves and who has paged', async (links, wanted) => {
+  const site = await calm();
+  site.areClientPortsOpen = true;
+  for (const link of links) site.cut.add(link);
+  await site.run(120);
+  site.cut.clear();
+  await site.run(60);
+  expect(told(site)).toEqual(wanted);
+  expect(site.messages).toHaveLength(2);
+});

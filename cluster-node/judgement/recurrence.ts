@@ -1,0 +1,75 @@
+/**
+ * Finds troubles that add up: each spell is too short to be reported, but together they fill a share of a window.
+ * Times are in units of the wait before an alert, which is 10 s unless an operator changes it.
+ */
+import { isOutage } from '../contract/conditions.ts';
+import { formatDuration, roughly } from '../contract/wording.ts';
+import { conditions } from './judge.ts';
+import type { Trouble } from './trouble.ts';
+
+const WINDOW_UNITS = 30;
+const SHARE = 0.05;
+const FEWEST_SPELLS = 4;
+/** It has stopped recurring after twice its longest pause, or at most this long. */
+const LONGEST_PAUSE_UNITS = 12;
+/** What planned work causes must last this long, so that a restart is not reported. */
+const PLANNED_UNITS = 6;
+/** One look stands for no more than this. */
+const LONGEST_LOOK_MS = 2000;
+
+export interface Recurrence<T extends Trouble> {
+  /** As last seen, with words that say how often. */
+  readonly trouble: T;
+  readonly beganMsAgo: number;
+  /** 0: it is there now. */
+  readonly seenMsAgo: number;
+}
+
+interface Spell {
+  readonly fromMs: number;
+  toMs: number;
+}
+
+/** How long a trouble must last to be reported by itself. */
+export function ripeAfterMs({ condition }: Pick<Trouble, 'condition'>, unitMs: number): number {
+  return unitMs * (conditions[condition].ifPlanned === 'expected' ? PLANNED_UNITS : 1);
+}
+
+export class Recurrences<T extends Trouble> {
+  readonly #kept = new Map<string, { readonly trouble: T; readonly spells: readonly Spell[] }>();
+  #lookedAtMs = -Infinity;
+
+  /** Call it once for each moment, in order. Returns the troubles that recur, also between their spells. */
+  take(troubles: readonly T[], nowMs: number, unitMs: number): Recurrence<T>[] {
+    const fromMs = Math.max(this.#lookedAtMs, nowMs - LONGEST_LOOK_MS);
+    for (const trouble of troubles.filter(addsUp)) {
+      const spells = (this.#kept.get(trouble.key)?.spells ?? []).filter(({ toMs }) => nowMs - toMs < WINDOW_UNITS * unitMs);
+      const spell = (spells.at(-1)?.toMs === this.#lookedAtMs && spells.pop()) || { fromMs, toMs: nowMs };
+      spell.toMs = nowMs;
+      // A spell that is reported by itself begins the count again.
+      const isLong = ({ fromMs, toMs }: Spell) => toMs - fromMs > ripeAfterMs(trouble, unitMs) + LONGEST_LOOK_MS;
+      this.#kept.set(trouble.key, { trouble, spells: isLong(spell) || spells.some(isLong) ? [spell] : [...spells, spell] });
+    }
+    this.#lookedAtMs = nowMs;
+    return [...this.#kept].flatMap(([key, { trouble, spells }]) => {
+      const seenMsAgo = nowMs - (spells.at(-1)?.toMs ?? 0);
+      if (seenMsAgo > WINDOW_UNITS * unitMs) this.#kept.delete(key);
+      const totalMs = spells.reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0);
+      if (spells.length < FEWEST_SPELLS || totalMs < SHARE * WINDOW_UNITS * unitMs) return [];
+      const pauseMs = Math.max(...spells.map(({ fromMs }, at) => fromMs - (spells[at - 1]?.toMs ?? fromMs)));
+      if (seenMsAgo > Math.min(2 * pauseMs, LONGEST_PAUSE_UNITS * unitMs)) return [];
+      const beganMsAgo = nowMs - (spells[0]?.fromMs ?? nowMs);
+      const [total, span] = [totalMs, beganMsAgo - seenMsAgo].map((ms) => formatDuration(roughly(ms)));
+      return { trouble: reworded(trouble, `${spells.length} times, for ${total} of ${span}`), beganMsAgo, seenMsAgo };
+    });
+  }
+}
+
+function addsUp(trouble: Trouble): boolean {
+  return isOutage(trouble) || trouble.kind === 'nodeDown';
+}
+
+function reworded<T extends Trouble>(trouble: T, howOften: string): T {
+  const past = { title: `${trouble.past.title} again and again`, text: `${trouble.past.text} That happened ${howOften}.` };
+  return { ...trouble, ...past, past };
+}

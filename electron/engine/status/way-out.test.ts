@@ -1,0 +1,81 @@
+import { describe, expect, it } from 'vitest';
+import type { ObservedCluster } from './observed-cluster.ts';
+import { type Change, NOW, observedExample } from './observed-example.ts';
+import { clusterView } from './views.ts';
+
+const alone: Change = { sample: { quorumConnected: false, believedLeader: 0, role: 'follower' } };
+const stopped: Change = { service: { state: 'stopped', pid: null }, sample: false };
+const refusing: Change = { service: { state: 'failed', pid: null, exitReason: 'dataRefused' }, sample: false };
+const frozen: Change = { sample: false, answeredPid: 102 };
+const lost: Change = { ageMs: 60_000 };
+const full: Change = { sample: { votes: false, activeAlarms: [{ kind: 'diskFull', text: '' }] } };
+
+function viewOf(nodes: readonly Change[], also: Partial<ObservedCluster> = {}, partition?: number[][]) {
+  const change = Object.fromEntries(nodes.map((node, at) => [at + 1, node]));
+  return clusterView({
+    ...observedExample({ voters: nodes.length, change, ...(partition && { partition }) }),
+    ...also,
+  });
+}
+
+it.each<[string, string, Change[], number[][]?]>([
+  ['Start node-2 and node-3.', 'startNode', [alone, stopped, stopped]],
+  ['Start node-3.', 'startNode', [alone, refusing, stopped]],
+  ['Start node-3.', 'startNode', [{}, full, stopped]],
+  ['Heal the injected faults.', 'healFaults', [alone, stopped, stopped, alone, alone], [[1, 2, 3, 4], [5]]],
+  ['Start node-2, node-3 and node-4.', 'startNode', [alone, stopped, stopped, stopped, alone], [[1, 2, 3, 4], [5]]],
+  ['Start node-2 and node-3. Heal the injected faults.', 'startNode', [alone, stopped, stopped], [[1], [2], [3]]],
+  ['Restart node-2.', 'restartNode', [alone, frozen, lost]],
+  ['Start node-2.', 'startNode', [alone, stopped, lost, lost, lost]],
+  ['Check power, network and SSH of host-2 and host-3.', 'showHost', [alone, lost, lost]],
+  ['Check the disk of host-2. If it is dead, replace the node.', 'showHost', [{}, { isDiskHanging: true }, lost]],
+])('%s', (...[nextStep, kind, nodes, partition]) => {
+  const { wayOut, health } = viewOf(nodes, {}, partition);
+  expect([health.level, wayOut?.nextStep, wayOut?.remedies?.[0]?.kind]).toEqual(['bad', nextStep, kind]);
+});
+
+it('blames a slow console on itself, also for its probes', () => {
+  const blind = viewOf([lost, frozen, lost], { isConsoleSlow: true });
+  expect([blind.health.headline, blind.diagnoses]).toEqual(['The state is unknown: this console is too slow.', []]);
+  const consoleProbes = [{ memberSlot: 1, state: 'unanswered' } as const];
+  expect([true, false].map((isConsoleSlow) => viewOf([{}], { consoleProbes, isConsoleSlow }).health.level)).toEqual([
+    'ok',
+    'warn',
+  ]);
+});
+
+describe("Synod's own work", () => {
+  const { cluster } = observedExample({ voters: 3 });
+  const kindsOf = ({ wayOut }: ReturnType<typeof viewOf>) => wayOut?.remedies?.map(({ kind }) => kind);
+
+  it('needs no advice while it runs, and can be continued or abandoned afterwards', () => {
+    const growing = [
+      { sample: { configuration: { configId: 2, voters: [1, 2, 3], learners: [4] } } },
+      {},
+      alone,
+      alone,
+    ];
+    expect(viewOf(growing, { runningChange: 'Replace node-3' })).toMatchObject({
+      health: { headline: 'Serving writes; “Replace node-3” is running.' },
+      diagnoses: [],
+      unfinished: [],
+    });
+    const left = viewOf(growing.with(2, {}));
+    expect(left.health.headline).toBe('Serving writes; a change of members did not finish.');
+    expect(kindsOf(left)).toEqual(['addNode', 'removeNode', 'abandonChange']);
+  });
+
+  it('comes first if it is an interrupted recovery', () => {
+    const generation = { number: 2, startedAtUnixMs: NOW, nextMemberSlot: 4 };
+    const order = { command: { kind: 'recover' as const, without: [] }, generation, fenced: [] };
+    const view = viewOf([stopped, stopped, lost], { cluster: { ...cluster, order } });
+    expect(view.health.headline).toBe('Writes have stopped: a recovery did not finish.');
+    expect(kindsOf(view)).toEqual(['continueChange', 'abandonChange']);
+  });
+
+  it('is named while settings wait, without changing the exit code', () => {
+    const view = viewOf([{}], { cluster: { ...cluster, lastApplied: { ...cluster, settings: {} } } });
+    expect(view.health).toMatchObject({ level: 'ok', headline: 'Serving writes; new settings are not applied.' });
+    expect(kindsOf(view)).toEqual(['applyPlan', 'abandonChange']);
+  });
+});

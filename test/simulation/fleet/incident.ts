@@ -1,0 +1,131 @@
+/**
+ * The end of a day: faults strike several hosts at once, while the nodes send alerts and a console keeps incidents.
+ * Status, incident and alert must all tell what the writer has seen.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Alerter } from '../../../cluster-node/alerts/alerter.ts';
+import { undelivered } from '../../../cluster-node/alerts/courier.ts';
+import { itemOf } from '../../../cluster-node/alerts/message.ts';
+import { vitalsOf } from '../../../cluster-node/alerts/report.ts';
+import { isOutage } from '../../../cluster-node/contract/conditions.ts';
+import { ClusterTrend } from '../../../cluster-node/judgement/cluster-trend.ts';
+import { thresholdsSchema } from '../../../electron/contract/incidents.ts';
+import { IncidentLog } from '../../../electron/engine/incidents/pure/incident-log.ts';
+import { lookAt } from '../../../electron/engine/incidents/pure/troubles.ts';
+import type { LiveFleet } from '../../../electron/engine/live-fleet.ts';
+import { reaches } from './node/network.ts';
+import type { NodeProcess } from './node/process.ts';
+import { NEAR_WRITER } from './verdicts.ts';
+import { CLUSTER, type World } from './world.ts';
+
+const PAGES_AFTER_MS = 15_000;
+/** Between the two, an outage may or may not be reported. */
+const UNNOTICED_MS = 4000;
+const RESOLVED_WITHIN_SECONDS = 45;
+const SENDER = { clusterId: '', cluster: CLUSTER, node: '', consoleUrl: undefined };
+const thresholds = thresholdsSchema.parse({});
+
+export class Incident {
+  readonly #world: World;
+  readonly #fleet: LiveFleet;
+  readonly #alerters = new Map<string, { readonly process: NodeProcess; readonly alerter: Alerter }>();
+  readonly #log = new IncidentLog();
+  readonly #trend = new ClusterTrend(null);
+  /** The critical alerts at a receiver in the writer's network. */
+  readonly #pages: ('firing' | 'resolved')[] = [];
+  #redSeconds = 0;
+
+  constructor(world: World, fleet: LiveFleet) {
+    this.#world = world;
+    this.#fleet = fleet;
+  }
+
+  async play(): Promise<void> {
+    const { random, scheduler, clients, story } = this.#world;
+    if (this.#fleet.snapshot().clusters[0]?.health.level !== 'ok') return;
+    await this.#pass(2);
+    const fromMs = scheduler.nowMs;
+    // One node stays, or nobody could send an alert.
+    const [, ...others] = random.shuffled(this.#voters());
+    const seconds = random.integer(14, 26);
+    for (const process of others.slice(0, random.integer(1, others.length + 1)))
+      this.#world.strike(process, seconds * 1000);
+    await this.#pass(seconds + 3);
+    const isOver = () =>
+      this.#pages.length % 2 === 0 && this.#log.incidents.every((one) => !isOutage(one) || one.endedAtUnixMs);
+    for (let left = RESOLVED_WITHIN_SECONDS; left > 0 && !isOver(); left--) await this.#pass(1);
+    const acks = clients.acknowledged.filter(({ key, atMs }) => key.startsWith(`${NEAR_WRITER}/`) && atMs > fromMs);
+    const times = [fromMs, ...acks.map(({ atMs }) => atMs), scheduler.nowMs];
+    const gapMs = Math.max(...times.map((atMs, at) => atMs - (times[at - 1] ?? atMs)));
+    if (gapMs > UNNOTICED_MS && gapMs <= PAGES_AFTER_MS) return;
+    const wasOut = gapMs > PAGES_AFTER_MS;
+    story.count(wasOut ? 'incidents with an outage' : 'incidents without an outage');
+    const told = `pages [${this.#pages.join()}], ${this.#log.incidents.filter(isOutage).length} incidents, ${this.#redSeconds * 1000 > UNNOTICED_MS ? 'red' : 'not red'}`;
+    if (told !== (wasOut ? 'pages [firing,resolved], 1 incidents, red' : 'pages [], 0 incidents, not red'))
+      story.fail('the verdict is what clients see', `the writer waited for ${Math.round(gapMs)} ms: ${told}`);
+  }
+
+  #voters(): NodeProcess[] {
+    const voters = this.#fleet.snapshot().clusters[0]?.nodes.filter(({ standing }) => standing === 'voter') ?? [];
+    return this.#world.nodes.running().filter(({ node }) => voters.some(({ nodeId }) => nodeId === node.self.nodeId));
+  }
+
+  async #pass(seconds: number): Promise<void> {
+    for (let second = 0; second < seconds; second++) {
+      await sleep(1000);
+      const snapshot = this.#fleet.snapshot();
+      const [cluster] = snapshot.clusters;
+      const look = lookAt(snapshot, [], {
+        observedOf: ({ clusterId }) => this.#fleet.observed(clusterId),
+        trendOf: () => this.#trend,
+        thresholds,
+      });
+      this.#log.change((symptoms) => symptoms.take(look, thresholds.lastsSeconds * 1000));
+      if (cluster?.health.level === 'bad') this.#redSeconds += 1;
+      this.#world.story.note(cluster?.health.headline ?? '');
+      this.#gossip(
+        this.#world.nodes
+          .running()
+          .filter(({ node }) => cluster?.nodes.some(({ nodeId }) => nodeId === node.self.nodeId)),
+      );
+    }
+  }
+
+  #gossip(running: readonly NodeProcess[]): void {
+    for (const process of running) {
+      const { node, machine, parts } = process;
+      const vitals = vitalsOf(process.glance(), node.config.electionTimeoutMs);
+      const gossip = this.#alerterOf(process).look({
+        monotonicMs: performance.now(),
+        unixMs: Date.now(),
+        vitals,
+        members: parts.membership.members,
+      });
+      for (const other of running)
+        if (gossip !== null && other !== process && reaches(machine, other.machine))
+          this.#alerterOf(other).hear(node.self.memberSlot, gossip);
+    }
+  }
+
+  #alerterOf(process: NodeProcess): Alerter {
+    const { self, config } = process.node;
+    const known = this.#alerters.get(self.nodeId);
+    if (known?.process === process) return known.alerter;
+    const alerter = new Alerter({
+      cluster: { clusterId: config.clusterId, name: CLUSTER },
+      self: self.memberSlot,
+      kept: known?.alerter.kept.text() ?? null,
+      send: async (_, notices) => {
+        if (!reaches({ isReachable: true }, process.machine)) return undelivered('refused', 'no route');
+        for (const { labels, isFiring, summary } of notices.map((notice) => itemOf(notice, SENDER))) {
+          this.#world.story.tell(`${self.name} sends: ${isFiring ? labels['severity'] : 'resolved'} ${summary}`);
+          if (labels['severity'] === 'critical') this.#pages.push(isFiring ? 'firing' : 'resolved');
+        }
+        return null;
+      },
+    });
+    alerter.configure({ receivers: [{ name: 'pager', kind: 'webhook', origin: '' }], silences: [] }, 1);
+    this.#alerters.set(self.nodeId, { process, alerter });
+    return alerter;
+  }
+}

@@ -1,0 +1,34 @@
+/** Holds a console's status against the record of the writer in its own network, all day long. */
+import type { ClusterView } from '../../../electron/contract/model.ts';
+import type { Operator } from './operator.ts';
+import type { World } from './world.ts';
+
+export const NEAR_WRITER = 'writer-1';
+const LOOK_MS = 2000;
+/** Samples, elections and a client's own timeouts each take seconds. */
+const WRONG_FOR_MS = 8000;
+
+export function watchVerdicts(world: World, operator: Operator): void {
+  const { scheduler, clients, story } = world;
+  let wrong: { readonly level: string; readonly sinceMs: number } | null = null;
+  const isWrong = ({ health: { level }, generationNumber }: ClusterView) => {
+    const last = clients.acknowledged.findLast(({ key }) => key.startsWith(`${NEAR_WRITER}/`));
+    const isServed = last !== undefined && scheduler.nowMs - last.atMs < LOOK_MS;
+    // Former members that still serve are not the cluster.
+    return isServed ? level === 'bad' && last.generation === generationNumber : level === 'ok';
+  };
+  const look = () => {
+    scheduler.after(LOOK_MS, look);
+    const [cluster] = clients.areIdle ? [] : (operator.fleet?.snapshot().clusters ?? []);
+    if (cluster !== undefined) story.count(`verdicts ${cluster.health.level}`);
+    if (cluster === undefined || !isWrong(cluster)) return void (wrong = null);
+    const { level, headline, detail } = cluster.health;
+    if (wrong?.level !== level) wrong = { level, sinceMs: scheduler.nowMs };
+    if (scheduler.nowMs - wrong.sinceMs >= WRONG_FOR_MS)
+      story.fail(
+        'the verdict is what clients see',
+        `the writer ${level === 'ok' ? 'fails' : 'is served'}, and ${operator.name} reads: ${headline} ${detail}`,
+      );
+  };
+  look();
+}
