@@ -6,7 +6,8 @@ import { diskSampleSchema } from '../../cluster-node/contract/sample.ts';
 import { hostReportSchema } from '../../cluster-node/contract/host-report.ts';
 import { call } from './call.ts';
 import { changeSchema } from './changes.ts';
-import { healthSchema, hostIdSchema, nodeIdSchema } from './model.ts';
+import { healthSchema } from './diagnoses.ts';
+import { hostIdSchema, nodeIdSchema } from './model.ts';
 
 export const healthReasonSchema = z.object({
   level: z.enum(['warn', 'bad']),
