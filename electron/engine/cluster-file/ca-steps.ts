@@ -4,6 +4,7 @@ import type { ClusterFile } from '../../contract/cluster-file-format.ts';
 import { nodeAddressesOf } from '../../contract/host-network.ts';
 import { subjectOf } from '../certificates/ca-files.ts';
 import { clientCasIn } from '../certificates/client-trust.ts';
+import { refuseWhatGoRefuses } from '../certificates/go-rules.ts';
 import { isSameRoot } from '../certificates/issuer.ts';
 import { fingerprintOf } from '../certificates/validity.ts';
 import { failureOf } from '../failures/failure.ts';
@@ -42,7 +43,7 @@ interface Wish {
   readonly clientCas: readonly string[];
 }
 
-/** For a new cluster there are none, but an intermediate that this console lacks is refused. */
+/** For a new cluster there are none, but an intermediate that this console lacks is refused. Throws FailureError `badCa`. */
 export async function caSteps(
   { calls, keysOf, cas, clock }: FileParts,
   { file, hosts, cluster, clientCas }: Wish,
@@ -90,6 +91,7 @@ export async function caSteps(
     return { steps: [], ...objections([advice(text, { kind: 'finishAuthority', cluster: name })], []) };
   }
   // This step comes last, so it must not be the first to find out.
+  if (issuer !== null) refuseWhatGoRefuses(issuer.chain);
   const members = hosts.map(({ login }) => nodeAddressesOf(login));
   const refusals = await unsignable(issuer, { members, tlsSans: file.settings.settings.tlsSans, nowUnixMs: clock() });
   if (refusals.length > 0) return { steps: [], ...objections(refusals, []) };
