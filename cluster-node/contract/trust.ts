@@ -37,7 +37,7 @@ export function plainSerial(serial: string): string {
 }
 
 /**
- * Of several, the last counts, as in etcd: a directory puts its containers first. `subject`: as `X509Certificate` gives
+ * The last common name counts, as in etcd: a directory puts its containers first. `subject`: as `X509Certificate` gives
  * it. Node's parsed form of a certificate is no option, because it crashes on some curves.
  */
 export function lastCommonName(subject = ''): string | undefined {

@@ -20,7 +20,7 @@ const EXTENSIONS = {
   '2.5.29.54': 'inhibitAnyPolicy',
 } as const;
 type ExtensionName = (typeof EXTENSIONS)[keyof typeof EXTENSIONS];
-const SINCE_GO_1_24: readonly ExtensionName[] = ['policyMappings', 'policyConstraints', 'inhibitAnyPolicy'];
+const SINCE_GO_1_24 = new Set<ExtensionName>(['policyMappings', 'policyConstraints', 'inhibitAnyPolicy']);
 
 /** The tags of the kinds of names that Go knows. */
 const NAME = { mail: 0x81, dns: 0x82, uri: 0x86, ip: 0x87 };
@@ -28,7 +28,7 @@ const isKnownName = ({ tag }: Der) => Object.values(NAME).includes(tag);
 
 const KEY = { rsa: '1.2.840.113549.1.1.1', ec: '1.2.840.10045.2.1', ed25519: '1.3.101.112' };
 /** P-224, P-256, P-384 and P-521. */
-const CURVES = ['1.3.132.0.33', '1.2.840.10045.3.1.7', '1.3.132.0.34', '1.3.132.0.35'];
+const CURVES = new Set(['1.3.132.0.33', '1.2.840.10045.3.1.7', '1.3.132.0.34', '1.3.132.0.35']);
 /** RSA and ECDSA with SHA-256, SHA-384 or SHA-512. */
 const SIGNATURE = /^1\.2\.840\.(113549\.1\.1\.1[123]|10045\.4\.3\.[234])$/;
 const RSA_PSS = '1.2.840.113549.1.1.10';
@@ -36,7 +36,7 @@ const HASH_BYTES = new Map([32, 48, 64].map((bytes, at) => [`2.16.840.1.101.3.4.
 /** serverAuth and anyExtendedKeyUsage. */
 const FOR_SERVERS = ['1.3.6.1.5.5.7.3.1', '2.5.29.37.0'];
 
-/** By their tags: UTF8String, NumericString, PrintableString, T61String, IA5String and BMPString. */
+/** What Go allows in UTF8String, NumericString, PrintableString, T61String, IA5String and BMPString, by tag. */
 const STRINGS: Readonly<Record<number, RegExp>> = {
   12: /^/,
   18: /^[\d ]*$/,
@@ -112,7 +112,7 @@ function criticalExtensions({ extensions, extension }: Link): Finding {
     const has = `has the critical extension ${name ?? oid}`;
     if (name === undefined || (name === 'subjectAltName' && !extension(name)?.items.some(isKnownName)))
       return { fault: `${has}, which Go cannot process`, instead };
-    if (SINCE_GO_1_24.includes(name)) return { fault: `${has}, which Go before 1.24 cannot process`, instead };
+    if (SINCE_GO_1_24.has(name)) return { fault: `${has}, which Go before 1.24 cannot process`, instead };
   }
   return null;
 }
@@ -150,7 +150,7 @@ function keyKind({ key, certificate }: Link): Finding {
   const isUncompressed = bits?.content[1] === 4;
   const isUsable = {
     [KEY.rsa]: parameters !== undefined && modulusLength <= 8192 && publicExponent < 2n ** 31n,
-    [KEY.ec]: CURVES.includes(oidOf(parameters)) && isUncompressed,
+    [KEY.ec]: CURVES.has(oidOf(parameters)) && isUncompressed,
     [KEY.ed25519]: true,
   }[oidOf(kind)];
   if (isUsable) return null;

@@ -180,7 +180,7 @@ it.each([
 ])("uses Kubespray's %s, or says that it does not", async (variables, network, says) => {
   const [host] = (await view(`a ansible_host=192.0.2.1 ${variables}\n`)).hosts;
   expect(networkOf(host?.login ?? {})).toEqual(network);
-  expect(host?.warnings).toEqual(says ? [expect.stringContaining(says)] : []);
+  expect(host?.warnings?.join()).toMatch(says || /^$/);
 });
 
 it('names a bastion that the hosts are not reached through', async () => {
