@@ -116,12 +116,15 @@ describe.skipIf(obstacle !== null)(`certificates and backups (skipped: ${obstacl
 
   it('go to the folder as the host has mounted it now, without an apply', async () => {
     const { client } = under;
+    // The data disks have no room for backups.
+    const copy = {
+      clusterId: (await client.fleet.get()).clusters.find(({ name }) => name === 'copy')?.clusterId ?? '',
+    };
     const onAll = (script: string) => Promise.all(lab.hosts.map((host) => host.root(script)));
-    const tested = async () =>
-      (await succeeded(client, (await client.backups.test({ clusterId })).operationId)).outcome;
+    const tested = async () => (await succeeded(client, (await client.backups.test(copy)).operationId)).outcome;
     await onAll('install -d -o synod /mnt/share');
     const store = { kind: 'folder', path: '/mnt/share' } as const;
-    await succeeded(client, (await client.backups.configure({ clusterId, store, why: null })).operationId);
+    await succeeded(client, (await client.backups.configure({ ...copy, store, why: null })).operationId);
     expect(await tested()).toContain('own disk');
     await onAll('mount -t tmpfs share /mnt/share');
     expect(await tested()).not.toContain('own disk');
