@@ -52,9 +52,12 @@ export function clientServiceOf(
     lockedOut(nodes),
     refusedClients(nodes, servedMsAgo),
   ].toSorted((a, b) => Number(b.isStopped) - Number(a.isStopped));
-  const findings = all
-    .flatMap((one) => one.findings)
-    .filter(({ kind, client }, at, each) => client !== undefined || each.findIndex((one) => one.kind === kind) === at);
+  const found = all.flatMap((one) => one.findings);
+  // Where the clients have names, nothing more is said of their kind of failure.
+  const findings = [...Map.groupBy(found, ({ kind }) => kind).values()].flatMap((same) => {
+    const named = same.filter(({ client }) => client !== undefined);
+    return named.length > 0 ? named : same.slice(0, 1);
+  });
   if (findings.length === 0) return { state: 'served', findings };
   return { state: all.some(({ isStopped }) => isStopped) ? 'stopped' : 'impaired', findings };
 }

@@ -79,7 +79,10 @@ describe.skipIf(process.platform !== 'linux')('whether clients are served', { ti
     at = await consoles.again(at, resources);
 
     const broken = await viewWhere((view) => pathsThatAre('untrusted')(view) === 3);
-    expect(broken.health).toMatchObject({ level: 'warn', headline: expect.stringMatching(/^Some clients cannot connect/) });
+    expect(broken.health).toMatchObject({
+      level: 'warn',
+      headline: expect.stringMatching(/^Some clients cannot connect/),
+    });
     expect(broken.clients?.findings).toEqual([{ kind: 'untrusted', memberSlots: [3], seenBy: [0, 1, 2] }]);
     expect(broken.nodes[2]?.sample?.clients?.total.refusedHandshakes).toEqual({});
 
@@ -100,7 +103,9 @@ describe.skipIf(process.platform !== 'linux')('whether clients are served', { ti
     await enableAuth(await keepPutting());
     const refused = await viewWhere(({ health }) => health.level === 'bad');
     expect(refused.health.headline).toMatch(/^Clients are refused/);
-    expect(refused.clients?.findings).toEqual([{ kind: 'unauthenticated', memberSlots: [1], seenBy: [] }]);
+    expect(refused.clients?.findings).toMatchObject([
+      { kind: 'unauthenticated', client: 'operator at 127.0.0.1', memberSlots: [1], seenBy: [] },
+    ]);
     expect(pathsThatAre('ok')(refused)).toBe(9);
 
     await keepPutting('alice');

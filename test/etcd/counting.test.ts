@@ -163,6 +163,7 @@ test('a probe is not counted, but its header hides no write', async () => {
 test('refused handshakes have their reason and address, and a port check is none', async () => {
   const { port, meter, client } = await serve();
   await client.must('maintenance/status');
+  const failed = vi.spyOn(meter.lockouts, 'failed');
   const foreign = await createAuthority('c-bbbbbbbb', Date.now());
   const to = { host: '127.0.0.1', port, localAddress: '127.0.0.7' };
   const ended = (socket: net.Socket) =>
@@ -183,6 +184,7 @@ test('refused handshakes have their reason and address, and a port check is none
   const refusedHandshakes = { expired: 1, untrusted: 1, noCertificate: 1, protocol: 1, aborted: 1 };
   await expect.poll(() => meter.totals().refusedHandshakes).toEqual(refusedHandshakes);
   expect(meter.sample(0).top).toContainEqual(expect.objectContaining({ address: '127.0.0.7', refusedHandshakes }));
+  expect(failed.mock.calls.flatMap(([who]) => who.client.certificate ?? [])).toEqual(['old', 'stranger']);
 });
 
 test('connections that the node turns away count once', async () => {

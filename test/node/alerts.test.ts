@@ -1,10 +1,14 @@
 /** Real nodes tell real receivers of an outage, with no console. `npm run bench -- alerts` does the same on lab hosts. */
 import { renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { connect } from 'node:tls';
 import { expect, onTestFinished, test } from 'vitest';
 import type { Receiver } from '../../cluster-node/contract/alert-settings.ts';
 import { SEND_WITHIN_MS } from '../../cluster-node/contract/alerts.ts';
 import { dutiesText } from '../../cluster-node/contract/duties.ts';
+import { REPORT_PROTOCOL } from '../../cluster-node/contract/probes.ts';
+import { isolate } from '../../electron/contract/partitions.ts';
+import { issue, operatorLeaf } from '../../electron/engine/certificates/certificates.ts';
 import { hasReceivers, MAIL_LOGIN, startReceivers } from '../fixtures/alert-receivers.ts';
 import { createTestCluster } from '../fixtures/test-cluster.ts';
 import { until } from '../fixtures/until.ts';
@@ -85,5 +89,23 @@ test.skipIf(!hasReceivers)(
     );
     await survivor.admin('testAlerts', { receiver: 'mail', timeoutMs: SEND_WITHIN_MS });
     await until('the test', () => hasMail(/A test from/));
+
+    // Alone, a node can call itself cut off from a leader only if it has asked the others at their client ports.
+    const self = survivor.member.memberSlot;
+    const links = isolate(
+      self,
+      lost.map(({ member }) => member.memberSlot),
+    );
+    await survivor.admin('injectFault', { faultId: 'f-alone001', fault: { kind: 'partition', links }, ttlMs: 60_000 });
+    await until('a warning instead of an outage', async () => {
+      const { alerts, believedLeader } = await survivor.sample();
+      const kinds = alerts?.firing.map(({ key }) => key.split('/').slice(0, 2).join()).join(' ') ?? '';
+      return (
+        believedLeader === 0 && kinds.includes(`nodeDown,${survivor.member.nodeId}`) && !kinds.includes('writesStopped')
+      );
+    });
+    const { certificate: cert, key } = await issue(cluster.authority, operatorLeaf(), Date.now());
+    const to = { host: '127.0.0.1', port: survivor.member.clientPort, ca: cluster.authority.certificate };
+    expect(await connect({ ...to, cert, key, ALPNProtocols: [REPORT_PROTOCOL] }).toArray()).toEqual([]);
   },
 );
