@@ -14,6 +14,8 @@ export interface Theme {
   readonly beside: number;
   /** The chance that the next command after such a loss is the recovery. */
   readonly recovery: number;
+  /** The chance of a fault between a kill and the repetition. Missing: as at other times, and none in a series of kills. */
+  readonly meanwhile?: number;
   /** Kills and faults come at a step within one of these ranges. One covers the longest command, and one favours its risky part. */
   readonly steps: readonly (readonly [from: number, to: number])[];
 }
@@ -74,6 +76,7 @@ const THEMES: readonly Theme[] = [
   },
   {
     ...USUAL,
+    meanwhile: 0.4,
     steps: [
       [1, 17],
       [7, 13],

@@ -140,8 +140,9 @@ export class Day {
     let patience = mishaps.killsAtNewSteps === 1 ? random.integer(...random.pick(this.#habits.steps)) : 1;
     while (result.state === 'killed') {
       if (changesMind && --patience === 0) return this.#giveAnother(operator, isAlone);
-      if (!mishaps.killsAtNewSteps && random.chance(this.#world.isWhole ? this.#habits.fault : 0.7))
-        await this.#meanwhile();
+      const { meanwhile, fault } = this.#habits;
+      const mayDisturb = meanwhile !== undefined || !mishaps.killsAtNewSteps;
+      if (mayDisturb && random.chance(this.#world.isWhole ? (meanwhile ?? fault) : 0.7)) await this.#meanwhile();
       await sleep(random.gap(2000));
       const { operations } = await operator.use((calls) => calls.fleet.get());
       // The kill may have come after the end.
