@@ -26,8 +26,10 @@ writeFileSync(join(dir, 'secret'), 'hush\r\n');
 
 const server = { host: 'mail.test', port: 587, tls: 'starttls', user: 'ops' };
 const duties = {
+  revision: 1,
   proxy: { url: 'http://proxy.test:3128', user: 'ops', except: [] },
   alerts: {
+    silences: [],
     receivers: [
       { name: 'mail', kind: 'mail', to: ['a@b'], from: 'a@b', ...server },
       { name: 'webhook', kind: 'webhook', origin: 'https://chat.test', bearer: true },

@@ -70,9 +70,12 @@ export async function adopt(parts: ClusterContext, request: AdoptionRequest & { 
   if ((await keys.authorityHere()).pair !== null) await keys.ensure();
   const hostIds = await hostsFor(parts, record, found);
   const duties = newestDuties(nodes);
-  if (duties !== null) await keepSecrets(dir, duties.secrets);
-  keep(parts.store, record, { hostIds, duties: duties?.duties });
-  keepKnownRecord(parts.store, clusterId, { sequence: view.sequence, digest: view.digest });
+  const storeCluster = () => {
+    keep(parts.store, record, { hostIds, duties: duties?.duties });
+    keepKnownRecord(parts.store, clusterId, { sequence: view.sequence, digest: view.digest });
+  };
+  if (duties === null) storeCluster();
+  else await keepSecrets(dir, duties, storeCluster);
   const cluster = parts.store.getCluster(clusterId);
   for (const hostId of new Set(hostIds.values())) {
     const host = parts.store.getHost(hostId);

@@ -112,10 +112,9 @@ async function store({ parts, cluster }: ClusterWork, edit: DutiesEdit['edit'], 
   const { dir } = parts.keysOf(cluster.clusterId);
   const { duties, secrets } = edit(before ?? NO_DUTIES);
   const file = { duties: { ...duties, revision: (before?.duties.revision ?? 0) + 1 }, secrets };
-  // Whatever is stored has its secrets, wherever this is interrupted.
-  await keepSecrets(dir, { ...before?.secrets, ...secrets });
-  parts.store.putCluster({ ...parts.store.cluster(cluster.clusterId), duties: file.duties });
-  await keepSecrets(dir, secrets);
+  await keepSecrets(dir, file, () =>
+    parts.store.putCluster({ ...parts.store.cluster(cluster.clusterId), duties: file.duties }),
+  );
   return file;
 }
 
