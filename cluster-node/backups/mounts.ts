@@ -10,7 +10,7 @@ const ANSWER_MS = 30_000;
 /** Whether the folder shares its file system with the node's data or with `/`. Rejects if its mount hangs or is missing. */
 export async function isOnOwnDisk(
   path: string,
-  { dataDir, signal }: { dataDir: string; signal: AbortSignal },
+  { dataDir, signal, fstabPath = '/etc/fstab' }: { dataDir: string; signal: AbortSignal; fstabPath?: string },
 ): Promise<boolean> {
   const late = AbortSignal.timeout(ANSWER_MS);
   const options = { signal: AbortSignal.any([signal, late]) };
@@ -28,15 +28,14 @@ export async function isOnOwnDisk(
   await ask('stat', '--file-system');
   await ask('touch', '--no-create');
   await ask('sync');
-  const device = await ask('stat', '--dereference', '--format=%d');
-  const own = await Promise.all([dataDir, '/'].map((one) => stat(one, { bigint: true })));
-  if (device !== null && own.every(({ dev }) => String(dev) !== device)) return false;
   const missing = missingMount((await ask('realpath', '--canonicalize-missing')) ?? path, {
-    fstab: await readFile('/etc/fstab', 'utf8').catch(() => ''),
+    fstab: await readFile(fstabPath, 'utf8').catch(() => ''),
     mounts: await readFile('/proc/self/mounts', 'utf8'),
   });
   if (missing !== null) throw new Error(`${missing} is in /etc/fstab, but is not mounted; mount it`);
-  return device !== null;
+  const device = await ask('stat', '--dereference', '--format=%d');
+  const own = await Promise.all([dataDir, '/'].map((one) => stat(one, { bigint: true })));
+  return own.some(({ dev }) => String(dev) === device);
 }
 
 /** The mount point that should hold the path, if nothing is mounted there or further down. */
