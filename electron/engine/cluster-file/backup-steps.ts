@@ -46,11 +46,20 @@ export async function backupSteps(parts: FileParts, given: Given): Promise<Step[
 }
 
 /** A line that was lost must not switch a protection off. */
-function refuseLostLines({ file: { backups }, refuse }: ReadFile, { recipients, store }: BackupSettings = {}): void {
+function refuseLostLines(
+  { file: { backups }, refuse }: ReadFile,
+  { keep = DEFAULT_KEEP, recipients, store }: BackupSettings = {},
+): void {
   if (recipients && backups?.['encrypt-to'] === undefined)
     refuse(['backups'], 'backups are encrypted, and "encrypt-to" is missing. To end that, write "encrypt-to: []".');
   if (store && backups?.to === undefined)
     refuse(['backups'], `backups are sent to ${locationOf(store)}, and "to" is missing. To end that, write "to: off".`);
+  const keepsMore = (['hours', 'days', 'weeks'] as const).some((unit) => keep[unit] > DEFAULT_KEEP[unit]);
+  if (keepsMore && backups?.keep === undefined)
+    refuse(
+      ['backups'],
+      `backups are kept ${showKeep(keep)}, and "keep" is missing. To keep fewer, write "keep: ${showKeep()}".`,
+    );
 }
 
 /** null: the file has no such section. */

@@ -41,11 +41,11 @@ const duties = {
   },
 };
 const cluster = { duties } as unknown as StoredCluster;
-const parts = { store: { cluster: () => cluster }, keysOf: () => ({ dir }), world: {} } as unknown as FileParts;
 
-async function plan(sections: string) {
+async function plan(sections: string, stored = cluster) {
+  const parts = { store: { cluster: () => stored }, keysOf: () => ({ dir }), world: {} } as unknown as FileParts;
   const read = readClusterFile(`name: orders\nhosts: db1\n${sections}`, 'f.yaml');
-  const given = { read, cluster, files: namedFiles(parts, read, dir) };
+  const given = { read, cluster: stored, files: namedFiles(parts, read, dir) };
   const steps = [
     ...(await proxySteps(parts, given)),
     ...(await alertSteps(parts, given)),
@@ -71,6 +71,12 @@ it.each([
   ['backups: {to: off, encrypt-to: }', '"encrypt-to" has no value'],
   ['backups: {encrypt-to: []}', 'write "to: off"'],
 ])('takes no protection away for %j', (sections, says) => expect(plan(sections)).rejects.toThrow(says));
+
+it('prunes no backups because the line that keeps them was lost', async () => {
+  const stored = { ...cluster, duties: { revision: 1, backups: { keep: { hours: 1, days: 1, weeks: 52 } } } };
+  await expect(plan('backups: {to: off}', stored)).rejects.toThrow('write "keep: 24h,7d,4w"');
+  expect((await plan('backups:\n  keep: 24h,7d,4w', stored)).titles).toHaveLength(1);
+});
 
 it('takes it away when the file says so', async () => {
   const { titles } = await plan('alerts: {receivers: []}\nbackups: {encrypt-to: [], to: off}');
